@@ -3,6 +3,7 @@
 mod archive;
 pub mod codec;
 pub mod db;
+mod fragments;
 pub mod keys;
 mod lock;
 mod manifest;

@@ -12,7 +12,7 @@ use std::{
 use rocksdb::{ColumnFamily, ColumnFamilyDescriptor, DB, ErrorKind, Options, WaitForCompactOptions, WriteBatch};
 
 use super::{
-    archive,
+    archive, fragments,
     keys::{self, CF_META, FIRST_FORMAT, META_FORMAT, META_INCARNATION, OLDEST_FORMAT},
     lock::{DATABASE_FOLDER, Lock},
     manifest,
@@ -63,6 +63,7 @@ impl Db {
         let unsynced = make_folder(dir).map_err(OpenError::io(dir))?;
         let lock = Lock::take(dir, &path)?;
         manifest::cut_hole(&path)?;
+        fragments::expose_damage(&path)?;
         let db = open_database(&path)?;
         let incarnation = check_identity(&db, &path)?;
         // RocksDB syncs the content of its own folder. That the folder exists is recorded in ours, and ours in those above.

@@ -4,8 +4,6 @@
 //! length while the new bytes were never written and read as zeros. RocksDB takes a record that ends in such a hole for damage and refuses
 //! to open. But nothing has followed from that record yet, so the database is intact without it. Any other damaged record may have been
 //! synced and acted on, so it stays a reason to refuse.
-//!
-//! The framing of records is in RocksDB's `db/log_format.h` and on its wiki page "Write Ahead Log File Format".
 
 use std::{
     fs::{self, File},
@@ -13,17 +11,9 @@ use std::{
     path::{Path, PathBuf},
 };
 
+use super::fragments::{BLOCK, FULL, Fragment, HEADER, LAST, length};
 use crate::disk::OpenError;
 
-/// Bytes of a block. Records are split into fragments that do not cross blocks.
-const BLOCK: usize = 32 << 10;
-/// Bytes before each fragment: a CRC of 4, the length of 2, the kind of 1. Integers are little-endian.
-const HEADER: usize = 7;
-/// Kinds of fragments: a whole record, and its first, middle and last part.
-const FULL: u8 = 1;
-const FIRST: u8 = 2;
-const MIDDLE: u8 = 3;
-const LAST: u8 = 4;
 /// The least zeros of a hole. No record ends in that many, because its fields are short and each has a tag.
 const HOLE: usize = 8;
 
@@ -41,7 +31,7 @@ enum End {
 /// Cuts off a last record that was never written. `folder` is the database's.
 ///
 /// # Errors
-/// The file system's, or damage. RocksDB must not see a damaged manifest: it has once read one in an endless loop.
+/// The file system's, or damage.
 pub fn cut_hole(folder: &Path) -> Result<(), OpenError> {
     let Some(path) = current(folder)? else { return Ok(()) };
     let bytes = fs::read(&path).map_err(OpenError::io(&path))?;
@@ -103,34 +93,6 @@ fn end(bytes: &[u8]) -> End {
     } else {
         End::Damaged(at)
     }
-}
-
-/// A fragment with a correct checksum.
-struct Fragment {
-    kind: u8,
-    end: usize,
-}
-
-impl Fragment {
-    fn read(bytes: &[u8], at: usize) -> Option<Self> {
-        let header = bytes.get(at..at + HEADER)?;
-        let kind = header[6];
-        let end = at + HEADER + length(header);
-        let summed = bytes.get(at + 6..end)?;
-        let stored = u32::from_le_bytes([header[0], header[1], header[2], header[3]]);
-        (matches!(kind, FULL | FIRST | MIDDLE | LAST) && stored == masked(crc32c::crc32c(summed)))
-            .then_some(Self { kind, end })
-    }
-}
-
-/// The length in a fragment's header.
-fn length(header: &[u8]) -> usize {
-    usize::from(u16::from_le_bytes([header[4], header[5]]))
-}
-
-/// RocksDB's stored form of a CRC (`util/crc32c.h`). It avoids weak CRCs over bytes that contain CRCs.
-fn masked(crc: u32) -> u32 {
-    crc.rotate_right(15).wrapping_add(0xa282_ead8)
 }
 
 #[cfg(test)]

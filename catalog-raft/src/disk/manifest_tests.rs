@@ -6,8 +6,12 @@ use tempfile::TempDir;
 use super::*;
 use crate::disk::{
     db::Db,
+    fragments::masked,
     keys::{CF_LOG, CF_META, CF_ORDERS},
 };
+
+/// The kind of the first fragment of a longer record.
+const FIRST: u8 = 2;
 
 /// A closed database whose manifest ends with records of flushes, and the manifest's path.
 fn database() -> (TempDir, PathBuf) {
