@@ -8,6 +8,8 @@ export CARGO_TARGET_DIR
 # The layout: a number for cluster-config/config_N.toml or a path. Empty: the one that runs here, else 4.
 LAYOUT ?=
 NODE ?=
+# `yes` has `make up`, `make compose-up` and `make faults` use TLS and tokens.
+SECURE ?=
 # Where `make add` and `make replace` have a new replica, if not here: host:port of its two ports.
 CLIENT ?=
 PEER ?=
@@ -54,6 +56,8 @@ BUILT := run/built
 INSTALLED := run/bin/cluster-config
 CARGO := .ci/with-target cargo
 layout := $(if $(LAYOUT),-c '$(LAYOUT)')
+$(if $(filter-out yes no,$(SECURE)),$(error SECURE is yes or no, not $(SECURE)))
+secure := $(if $(filter yes,$(SECURE)),--secure)
 
 .DEFAULT_GOAL := help
 .PHONY: help up demo drop test status kill stop restart upgrade backup restore pause resume logs down clean check fix bench growth questions bench-peers microbench faults faults-mutants overload simulate simulation tools build harness browser page images compose-up compose-demo compose-down dist replace add remove
@@ -61,12 +65,12 @@ layout := $(if $(LAYOUT),-c '$(LAYOUT)')
 help: ## shows this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
-up: ## builds, starts the cluster, waits until it serves [LAYOUT=4]
-	@if [ -x $(INSTALLED) ]; then \
+up: ## builds, starts the cluster, waits until it serves [LAYOUT=4 SECURE=yes]
+	@if [ -x $(INSTALLED) ] && [ -z '$(secure)' ]; then \
 		$(INSTALLED) $(layout) up --check && exit 0; \
 		[ $$? -eq 3 ] || exit 1; \
 	fi; \
-	$(MAKE) --no-print-directory build && $(BUILT)/cluster-config $(layout) up --from $(BUILT)
+	$(MAKE) --no-print-directory build && $(BUILT)/cluster-config $(layout) up --from $(BUILT) $(secure)
 
 demo: build ## tells the story of a crash and a recovery, with figures [VICTIM=catalog-2|leader]
 	@$(BUILT)/cluster-config $(layout) demo --from $(BUILT) $(if $(VICTIM),--victim '$(VICTIM)')
@@ -190,8 +194,8 @@ images: ## builds the three container images [TAG=local BUILDER=rust:1-bookworm]
 	@.ci/engine
 	@.ci/images '$(TAG)'
 
-compose-up: images ## starts the store in containers, waits until it serves [PUBLISH=127.0.0.1:35303]
-	@$(compose) up
+compose-up: images ## starts the store in containers, waits until it serves [PUBLISH=127.0.0.1:35303 SECURE=yes]
+	@$(compose) up $(secure)
 
 compose-demo: images ## tells the story of make demo on containers of its own [VICTIM=catalog-2|leader]
 	@$(CARGO) run --quiet --locked -p local-cluster -- demo --compose compose.yaml --tag '$(TAG)' $(if $(VICTIM),--victim '$(VICTIM)')
@@ -230,9 +234,9 @@ microbench: tools ## what parts cost alone: apply, codecs, log store, cache [PRO
 	@$(CARGO) bench --locked --profile '$(or $(PROFILE),dist)' \
 		-p catalog-raft -p catalog-client -p frontend --bench catalog --bench frame --bench cache -- '$(ONLY)'
 
-faults: harness ## faults at random, overlapping, under load, all checks [MINUTES=10 SEED=... EPISODES=... SECONDS=25]
+faults: harness ## faults at random, overlapping, under load, all checks [MINUTES=10 SEED=... EPISODES=... SECONDS=25 SECURE=yes]
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' $(BUILT)/faults --minutes '$(or $(MINUTES),10)' --seconds '$(or $(SECONDS),25)' \
-		$(if $(SEED),--seed '$(SEED)') $(if $(EPISODES),--episodes '$(EPISODES)')
+		$(if $(SEED),--seed '$(SEED)') $(if $(EPISODES),--episodes '$(EPISODES)') $(secure)
 
 # Built apart, since cargo adds features up within one build: nothing that ships has a simulated network or disk in it.
 simulation: tools

@@ -51,7 +51,7 @@ fn run() -> anyhow::Result<()> {
         return restore::lay_ready(&layout, &node, &args.run_dir, &backup);
     }
     if args.check {
-        return server::check(&node.listen_client);
+        return server::check(&layout, &node.name, &node.listen_client);
     }
     // A processor without SSE 4.1 does not get here: RocksDB's initializers before `main` need it too.
     #[cfg(target_arch = "x86_64")]

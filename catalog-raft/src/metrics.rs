@@ -4,7 +4,10 @@
 use std::{sync::Arc, time::Duration};
 
 use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
-use server_kit::metrics::{self, Exposition};
+use server_kit::{
+    metrics::{self, Exposition},
+    security::Security,
+};
 
 use crate::{
     figures::Figures,
@@ -26,6 +29,8 @@ pub struct Metrics {
     pub integrity: Arc<IntegrityMonitor>,
     /// Proposes commands.
     pub proposals: Proposals,
+    /// Certificates and the audit log.
+    pub security: Arc<Security>,
 }
 
 impl Metrics {
@@ -38,6 +43,7 @@ impl Metrics {
             this.disk(page);
             this.requests(page);
             this.state(page);
+            this.security.metrics("catalog", page);
         })
     }
 

@@ -10,10 +10,13 @@ use std::{
 };
 
 use anyhow::Context;
-use catalog_client::client::{CatalogClient, Options, ReplicaAddress};
 use cluster_config::{CatalogNode, Layout};
 use openraft::{Config, SnapshotPolicy, async_runtime::watch::WatchReceiver};
-use server_kit::{http::Gate, server};
+use server_kit::{
+    http::Gate,
+    security::{Security, refusal_log::RefusalLog, transport::catalog_client},
+    server,
+};
 use tokio::{
     sync::watch,
     time::{sleep, timeout},
@@ -39,7 +42,7 @@ use crate::{
     restore, seed,
     serve::{
         http::{self, Api},
-        peers::{self, Peers, RefusalLog},
+        peers::{self, Peers},
     },
     state::{Raft, SNAPSHOTS, StateMachine},
 };
@@ -61,6 +64,7 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(4);
 /// Why it cannot serve, and what to do about it.
 pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::Result<()> {
     let data = run_dir.join(&node.name);
+    let security = Security::start(&layout, &node.name, run_dir)?;
     let peer_listener = server::bind(&layout, &node.listen_peer).await?;
     let client_listener = server::bind(&layout, &node.listen_client).await?;
     let config = Arc::new(config(&layout)?);
@@ -68,7 +72,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     let tail = usize::try_from(layout.raft.log_cache_bytes).context("log_cache_bytes is too large")?;
     let (db, log, machine) = tokio::select! {
         opened = async {
-            restore::begin(&layout, &node, &data).await?;
+            restore::begin(&layout, &node, &security.transport, &data).await?;
             open(&node.name, &data, tail).await
         } => opened?,
         () = server::terminated() => return Ok(()),
@@ -81,6 +85,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         incarnation: db.incarnation(),
         since_ms: disk::start::program_since(&db, newest_level() as u8, now_ms(), is_empty)?,
         group: OnceLock::new(),
+        transport: security.transport.clone(),
     });
     let (space, figures) = (db.space().clone(), db.figures().clone());
     let state = machine.state();
@@ -95,7 +100,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     integrity.check_before_start(&layout.catalogs).await?;
     let raft = Raft::new(node.id, config, network.clone(), log.clone(), machine).await?;
     let leadership = Leadership::new(raft.clone(), network.clone(), log.clone());
-    let peers = client_of_all(&layout, &node.name);
+    let peers = catalog_client(&layout, &node.name, &security.transport);
     let reads = Reads::new(&node.name, raft.clone(), leadership, state.clone(), peers, integrity.fault(), is_loaded);
     let proposals = Proposals::new(&node.name, raft.clone(), state.clone(), space.clone(), figures);
     let metrics = Metrics {
@@ -104,6 +109,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         log: log.clone(),
         integrity: integrity.clone(),
         proposals: proposals.clone(),
+        security: security.clone(),
     };
     let snapshots = Snapshots::new(&node.name, raft.clone(), reads.state().clone(), space.clone());
     let membership = Arc::new(Membership::new(identity.clone(), raft.clone(), network.clone(), node.client.clone()));
@@ -131,6 +137,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         backups,
         upgrades: upgrades.clone(),
         refusals: RefusalLog::default(),
+        security: security.clone(),
     });
     let api = Arc::new(Api {
         reads: reads.clone(),
@@ -143,7 +150,8 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
 
     let (shutdown, is_shut_down) = watch::channel(());
     let serving_peers = tokio::spawn(peers::serve(peers, peer_listener));
-    let serving_clients = tokio::spawn(http::serve(api.clone(), client_listener, Gate::of(&layout), async move {
+    let gate = Gate::new(&layout, security.clone(), None);
+    let serving_clients = tokio::spawn(http::serve(api.clone(), client_listener, gate, async move {
         let mut is_shut_down = is_shut_down;
         let _ = is_shut_down.changed().await;
     }));
@@ -175,6 +183,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         tracing::warn!("requests were still in progress after {DRAIN_TIMEOUT:?}");
     }
     serving_peers.abort();
+    security.audit.finish();
     match timeout(SHUTDOWN_TIMEOUT, raft.shutdown()).await {
         Ok(shut_down) => shut_down.context("Raft did not shut down")?,
         // A write waits as long as the disk is full. The shutdown does not.
@@ -233,15 +242,6 @@ fn config(layout: &Layout) -> anyhow::Result<Config> {
         ..Config::default()
     };
     config.validate().context("the layout's Raft times do not go together")
-}
-
-fn client_of_all(layout: &Layout, sender: &str) -> CatalogClient {
-    let peer = |node: &CatalogNode| ReplicaAddress { id: node.id, name: node.name.clone(), address: node.peer.clone() };
-    CatalogClient::new(Options {
-        cluster: layout.cluster.clone(),
-        sender: sender.to_owned(),
-        replicas: layout.catalogs.iter().map(peer).collect(),
-    })
 }
 
 /// Ends the process when Raft ends: a replica that cannot store anything must not continue to answer.

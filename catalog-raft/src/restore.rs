@@ -10,6 +10,7 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
+use catalog_client::net::Transport;
 use cluster_config::{CatalogNode, Layout};
 use server_kit::{output::note, text::grouped};
 use tokio::time::sleep;
@@ -107,7 +108,7 @@ fn copy(backup: &Path, data: &Path) -> io::Result<()> {
 ///
 /// # Errors
 /// Another replica has data, or the disk's.
-pub async fn begin(layout: &Layout, node: &CatalogNode, data: &Path) -> anyhow::Result<()> {
+pub async fn begin(layout: &Layout, node: &CatalogNode, transport: &Transport, data: &Path) -> anyhow::Result<()> {
     let backup = data.join(READY);
     if !backup.exists() {
         return Ok(());
@@ -122,6 +123,7 @@ pub async fn begin(layout: &Layout, node: &CatalogNode, data: &Path) -> anyhow::
             incarnation: db.incarnation(),
             since_ms: 0,
             group: OnceLock::new(),
+            transport: transport.clone(),
         });
         let members = wait_for_others(&identity, layout).await?;
         let (db, backup, founder) = (db.clone(), backup.clone(), node.id);

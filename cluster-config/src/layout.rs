@@ -6,22 +6,28 @@ use std::{
     time::Duration,
 };
 
+pub use check::is_loopback;
 use check::{host, is_unspecified};
 use raw::RawLayout;
+pub use security::{Right, Roles, Tls};
 
 mod check;
 pub mod edit;
 mod origin;
 mod raw;
+mod security;
 
 /// A validated layout.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Layout {
     /// Name of the cluster. Servers of another cluster are refused. TOML `cluster`, default `bookshop`.
     pub cluster: String,
-    /// Whether servers may listen beyond loopback. TOML `insecure`, default false. Required if an address is not
-    /// loopback.
+    /// Whether servers may listen beyond loopback for plain connections. TOML `insecure`, default false.
     pub insecure: bool,
+    /// Encrypted connections. TOML table `tls`; without it all are plain.
+    pub tls: Option<Tls>,
+    /// Who may do what. TOML table `roles`; without it everybody may do everything.
+    pub roles: Option<Roles>,
     /// A CSV file of the first items, with the header `item_number,title,topic,cost,quantity`. `None` loads the seven
     /// books. TOML `items`, relative to the layout's file.
     pub items: Option<PathBuf>,
@@ -89,6 +95,10 @@ pub struct EdgeNode {
     pub address: String,
     /// `host:port` on which it listens, if that differs. TOML `listen`, default `address`.
     pub listen: String,
+    /// A certificate that browsers know, for a front end. TOML `certificate`, relative to the layout's file.
+    pub certificate: Option<PathBuf>,
+    /// Its private key. TOML `key`.
+    pub key: Option<PathBuf>,
 }
 
 /// Timing and log sizes of the Raft group.
@@ -169,7 +179,8 @@ impl Layout {
         }
     }
 
-    /// The same layout as TOML with other addresses. `addresses` has the client and peer address of each catalog, then
+    /// The same layout as TOML with other addresses, without TLS and roles.
+    /// `addresses` has the client and peer address of each catalog, then
     /// one address per order server and per front end.
     ///
     /// # Errors
@@ -204,6 +215,27 @@ impl Layout {
     /// Host names and addresses of all nodes, as others reach them. IPv6 addresses have no brackets.
     pub fn hosts(&self) -> impl Iterator<Item = &str> {
         self.addresses().filter_map(|(_, address)| host(address).ok())
+    }
+
+    /// The hosts at which others reach `node`. A replica has that of its client port first.
+    pub fn hosts_of<'a>(&'a self, node: &'a str) -> impl Iterator<Item = &'a str> {
+        self.addresses().filter(move |(name, _)| *name == node).filter_map(|(_, address)| host(address).ok())
+    }
+
+    /// Each node with the address of its HTTP port.
+    pub fn http_addresses(&self) -> impl Iterator<Item = (&str, &str)> {
+        let edges = self.orders.iter().chain(&self.frontends).map(|node| (node.name.as_str(), node.address.as_str()));
+        self.catalogs.iter().map(|node| (node.name.as_str(), node.client.as_str())).chain(edges)
+    }
+
+    /// Whether servers refuse plain connections.
+    pub fn is_tls_only(&self) -> bool {
+        self.tls.as_ref().is_some_and(|tls| !tls.also_plain)
+    }
+
+    /// `http` or `https`: the one that all servers answer, also while they change over.
+    pub fn scheme(&self) -> &'static str {
+        if self.is_tls_only() { "https" } else { "http" }
     }
 
     /// Each node with each address at which others reach it.

@@ -2,4 +2,4 @@
 
 pub mod layout;
 
-pub use layout::{CatalogNode, EdgeNode, Error, Layout, RaftTimes};
+pub use layout::{CatalogNode, EdgeNode, Error, Layout, RaftTimes, Right, Roles, Tls};

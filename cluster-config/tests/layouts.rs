@@ -221,8 +221,21 @@ fn a_server_may_listen_on_all_interfaces() {
 }
 
 #[test]
-fn the_reserved_tables_tls_and_roles_are_refused() {
-    for table in ["[tls]\ncertificate = \"a.pem\"", "[roles]\nadmin = [\"ops\"]"] {
-        refused("[[catalog]]", &format!("{table}\n[[catalog]]"), &["reserved for a later version", "neither encrypts"]);
+fn only_tls_without_plain_connections_needs_no_insecure() {
+    let parse = |more: &str| {
+        let text = format!("[[catalog]]\nid = 1\nclient = \"one:1\"\npeer = \"one:2\"\n{more}");
+        Layout::parse(&text, Path::new("/shop/layout.toml")).map_err(|error| error.to_string())
+    };
+    let layout = parse("[tls]\n[roles]").unwrap();
+    let (tls, roles) = (layout.tls.unwrap(), layout.roles.unwrap());
+    assert_eq!((tls.folder, roles.tokens, roles.anyone), ("/shop/tls".into(), "/shop/tokens.toml".into(), vec![]));
+    for (more, why) in [
+        ("[roles]", "insecure = true"),
+        ("[tls]\nalso_plain = true", "insecure = true"),
+        ("[tls]\n[roles]\nanyone = [\"write\"]", "`read`, `buy`, `edit`, `operate`"),
+        ("[tls]\n[[frontend]]\nid = 1\naddress = \"one:3\"\nkey = \"k\"", "give both"),
+        ("[tls]\n[[order]]\nid = 1\naddress = \"one:3\"\nkey = \"k\"", "for front ends"),
+    ] {
+        assert!(parse(more).unwrap_err().contains(why), "{more}");
     }
 }

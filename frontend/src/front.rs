@@ -7,11 +7,15 @@ use std::{
 
 use catalog_client::{
     NodeId,
-    client::{CatalogClient, Options, ReplicaAddress},
+    client::{CatalogClient, ReplicaAddress},
 };
 use cluster_config::Layout;
 use order_client::{Orders, Server};
-use server_kit::{http::Gate, metrics::Level};
+use server_kit::{
+    http::Gate,
+    metrics::Level,
+    security::{Security, transport::catalog_client},
+};
 use tokio::{
     sync::{Semaphore, watch},
     task::AbortHandle,
@@ -102,14 +106,11 @@ impl Known {
 impl Front {
     /// Connects to the catalog and the order servers and begins to follow the catalog, in the background. Must be
     /// called within a tokio runtime.
-    pub fn start(layout: Layout, node: &str) -> Arc<Self> {
-        let catalog = CatalogClient::new(Options {
-            cluster: layout.cluster.clone(),
-            sender: node.to_owned(),
-            replicas: peers(&layout),
-        });
+    pub fn start(layout: Layout, node: &str, security: Arc<Security>) -> Arc<Self> {
+        let catalog = catalog_client(&layout, node, &security.transport);
         let servers = layout.orders.iter().map(|o| Server { name: o.name.clone(), address: o.address.clone() });
-        let orders = Orders::new(node.to_owned(), servers.collect(), layout.queue);
+        let orders =
+            Orders::with_transport(node.to_owned(), servers.collect(), layout.queue, security.transport.clone());
         let groups = catalog.groups();
         let Known { upstream, writes, feed, following } = Known::new(&layout, &catalog, orders);
         let front = Arc::new(Self {
@@ -121,7 +122,7 @@ impl Front {
             behind: Arc::new(Semaphore::new(MAX_BEHIND)),
             observer: Arc::default(),
             lookers: Arc::new(Semaphore::new(MAX_LOOKERS)),
-            gate: Gate::of(&layout),
+            gate: Gate::new(&layout, security, None),
             connections: Level::default(),
             refusals: Arc::default(),
             stopping: CancellationToken::new(),
@@ -235,13 +236,4 @@ async fn begin_anew(front: Weak<Front>, mut groups: watch::Receiver<u64>) {
         tracing::warn!("all that was known of the catalog is dropped");
         front.current().give_way();
     }
-}
-
-fn peers(layout: &Layout) -> Vec<ReplicaAddress> {
-    let peer = |replica: &cluster_config::CatalogNode| ReplicaAddress {
-        id: replica.id,
-        name: replica.name.clone(),
-        address: replica.peer.clone(),
-    };
-    layout.catalogs.iter().map(peer).collect()
 }

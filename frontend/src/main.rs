@@ -5,7 +5,10 @@ use std::process::ExitCode;
 use anyhow::Context;
 use cluster_config::Layout;
 use frontend::{front::Front, server};
-use server_kit::server::{Args, bind, check, ended, raise_file_limit, runtime, start_logging, terminated};
+use server_kit::{
+    security::Security,
+    server::{Args, bind, check, ended, raise_file_limit, runtime, start_logging, terminated},
+};
 
 /// Threads often free memory that other threads have allocated. Under load, libc spent a tenth of the CPU time on that.
 /// jemalloc also reuses the memory that was freed last, which is still in the processor's cache.
@@ -24,17 +27,19 @@ fn run() -> anyhow::Result<()> {
         format!("layout {} has no front end {}; choose another with -i", args.config, args.instance)
     })?;
     if args.check {
-        return check(&node.listen);
+        return check(&layout, &node.name, &node.listen);
     }
     let _log = start_logging(&args, &node.name)?;
+    let security = Security::start(&layout, &node.name, &args.run_dir)?;
     raise_file_limit();
     runtime(&layout)?.block_on(async {
         let listener = bind(&layout, &node.listen).await?;
         tracing::info!(address = %node.address, "{} is listening", node.name);
-        let front = Front::start(layout, &node.name);
+        let front = Front::start(layout, &node.name, security.clone());
         server::run(front, listener, terminated()).await;
         anyhow::Ok(())
     })?;
+    security.audit.finish();
     tracing::info!("{} has stopped", node.name);
     Ok(())
 }

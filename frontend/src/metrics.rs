@@ -18,6 +18,7 @@ pub fn text(front: &Arc<Front>) -> String {
         stream(&front, page);
         writes(&front, page);
         requests(&front, page);
+        front.gate.security().metrics("frontend", page);
     })
 }
 

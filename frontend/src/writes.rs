@@ -13,6 +13,7 @@ use catalog_client::{
     protocol::Refusal,
 };
 use order_client::{NotPlaced, Orders, Placed, json::Key};
+use server_kit::security::audit;
 use tokio::time::Instant;
 
 use crate::cache::{
@@ -121,7 +122,9 @@ impl Writes {
 
     async fn change(&self, command: Command, deadline: Instant) -> Result<Placed, NotPlaced> {
         let weight = command.action.weight();
-        self.changes.run_weighing(weight, command, deadline).await.map_err(|no_result| match no_result {
+        audit::note_change(&command.action);
+        let decided = self.changes.run_weighing(weight, command, deadline).await;
+        decided.inspect(|placed| audit::note_answer(&placed.answer)).map_err(|no_result| match no_result {
             NoResult::Full => NotPlaced::Overloaded,
             NoResult::NotSent => NotPlaced::Unavailable("no leader with a quorum took it in time".to_owned()),
             NoResult::InFlight | NoResult::Failed(client::Error::Unknown) => NotPlaced::Unknown,

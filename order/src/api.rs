@@ -27,7 +27,10 @@ use axum::{
 use catalog_client::{Action, Command};
 use http_api::{compat::MAX_BODY, problem::nothing_done};
 use order_client::{BATCH_PATH, MAX_BATCH_BODY, NotPlaced, Placed, json::Key};
-use server_kit::metrics::{CONTENT_TYPE, Level};
+use server_kit::{
+    metrics::{CONTENT_TYPE, Level},
+    security::Security,
+};
 use tokio::time::Instant;
 
 use self::answer::{Refused, Surface};
@@ -39,6 +42,7 @@ pub(crate) struct Shop {
     pub(crate) checkout: Checkout,
     /// Connections of clients and front ends.
     pub(crate) connections: Level,
+    security: Arc<Security>,
     draining: Arc<AtomicBool>,
     deadline: Duration,
     log_requests: bool,
@@ -46,8 +50,8 @@ pub(crate) struct Shop {
 
 impl Shop {
     /// `deadline`: how long a request may take in all. `log_requests`: a line in the log for each.
-    pub(crate) fn new(checkout: Checkout, deadline: Duration, log_requests: bool) -> Self {
-        Self { checkout, connections: Level::default(), draining: Arc::default(), deadline, log_requests }
+    pub(crate) fn new(checkout: Checkout, security: Arc<Security>, deadline: Duration, log_requests: bool) -> Self {
+        Self { checkout, security, connections: Level::default(), draining: Arc::default(), deadline, log_requests }
     }
 
     /// Refuses every new request from now on.
@@ -108,7 +112,7 @@ async fn ready(State(shop): State<Shop>) -> Response {
 }
 
 async fn metrics(State(shop): State<Shop>) -> Response {
-    let text = crate::metrics::text(&shop.checkout, &shop.connections);
+    let text = crate::metrics::text(&shop.checkout, &shop.connections, shop.security.clone());
     ([(header::CONTENT_TYPE, CONTENT_TYPE)], text).into_response()
 }
 

@@ -4,7 +4,10 @@ use std::process::ExitCode;
 
 use anyhow::Context;
 use cluster_config::Layout;
-use server_kit::server::{Args, bind, check, ended, raise_file_limit, runtime, start_logging, terminated};
+use server_kit::{
+    security::Security,
+    server::{Args, bind, check, ended, raise_file_limit, runtime, start_logging, terminated},
+};
 
 /// Threads give back what others have allocated, all the time, and libc spent a tenth of the processors on that under load.
 /// What is allocated should be what was given back last, which the processor's cache still holds: here it is.
@@ -23,16 +26,18 @@ fn run() -> anyhow::Result<()> {
         format!("layout {} has no order server {}; choose another with -i", args.config, args.instance)
     })?;
     if args.check {
-        return check(&node.listen);
+        return check(&layout, &node.name, &node.listen);
     }
     let _log = start_logging(&args, &node.name)?;
+    let security = Security::start(&layout, &node.name, &args.run_dir)?;
     raise_file_limit();
     runtime(&layout)?.block_on(async {
         let listener = bind(&layout, &node.listen).await?;
         tracing::info!(address = %node.address, "{} is listening", node.name);
-        order::server::run(&layout, &node.name, listener, terminated()).await;
+        order::server::run(&layout, &node.name, security.clone(), listener, terminated()).await;
         anyhow::Ok(())
     })?;
+    security.audit.finish();
     tracing::info!("{} has stopped", node.name);
     Ok(())
 }

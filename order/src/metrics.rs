@@ -1,11 +1,16 @@
 //! The server's metrics at `/metrics`. docs/metrics.md says what each means.
 
-use server_kit::metrics::{self, Level};
+use std::sync::Arc;
+
+use server_kit::{
+    metrics::{self, Level},
+    security::Security,
+};
 
 use crate::checkout::Checkout;
 
 /// All metrics, as they are now. `connections` are those of clients and front ends.
-pub(crate) fn text(checkout: &Checkout, connections: &Level) -> String {
+pub(crate) fn text(checkout: &Checkout, connections: &Level, security: Arc<Security>) -> String {
     let (checkout, connections) = (checkout.clone(), connections.get() as u64);
     metrics::text(move |page| {
         page.counters(
@@ -26,5 +31,6 @@ pub(crate) fn text(checkout: &Checkout, connections: &Level) -> String {
         let known = u64::from(checkout.has_leader());
         page.gauge("order_leader_known", "Whether a leader of the catalog answered recently.", known);
         page.gauge("order_connections", "Connections of front ends and other clients.", connections);
+        security.metrics("order", page);
     })
 }

@@ -1,14 +1,15 @@
 //! Puts the server together, and shuts it down in order.
 
-use std::{future::Future, time::Duration};
+use std::{future::Future, sync::Arc, time::Duration};
 
-use catalog_client::{
-    client::{CatalogClient, Options, ReplicaAddress},
-    net::TcpListener,
-};
+use catalog_client::net::TcpListener;
 use cluster_config::Layout;
 use hyper_util::service::TowerToHyperService;
-use server_kit::http;
+use order_client::BATCH_PATH;
+use server_kit::{
+    http,
+    security::{Security, transport::catalog_client},
+};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -25,22 +26,19 @@ const NOTICE: Duration = Duration::from_millis(600);
 const LAST_WORDS: Duration = Duration::from_secs(1);
 
 /// Serves until `stop`, then takes no more, finishes what it has within the layout's deadline, and returns.
-pub async fn run(layout: &Layout, node: &str, listener: TcpListener, stop: impl Future<Output = ()>) {
-    let replicas = layout.catalogs.iter().map(|replica| ReplicaAddress {
-        id: replica.id,
-        name: replica.name.clone(),
-        address: replica.peer.clone(),
-    });
-    let catalog = CatalogClient::new(Options {
-        cluster: layout.cluster.clone(),
-        sender: node.to_owned(),
-        replicas: replicas.collect(),
-    });
-    let shop = Shop::new(Checkout::new(catalog, layout.queue), layout.deadline, layout.log_requests);
+pub async fn run(
+    layout: &Layout,
+    node: &str,
+    security: Arc<Security>,
+    listener: TcpListener,
+    stop: impl Future<Output = ()>,
+) {
+    let catalog = catalog_client(layout, node, &security.transport);
+    let shop = Shop::new(Checkout::new(catalog, layout.queue), security.clone(), layout.deadline, layout.log_requests);
     let closing = CancellationToken::new();
     let service = TowerToHyperService::new(api::router(shop.clone()));
     let open = shop.connections.clone();
-    let (gate, closed) = (http::Gate::of(layout), closing.clone().cancelled_owned());
+    let (gate, closed) = (http::Gate::new(layout, security, Some(BATCH_PATH)), closing.clone().cancelled_owned());
     let serving = tokio::spawn(async move { http::serve(listener, service, LIMITS, &gate, open, closed).await });
 
     stop.await;

@@ -42,9 +42,9 @@ impl Running {
         let layout = Layout::parse(&text, Path::new("test.toml")).unwrap();
         let (stop, stopped) = oneshot::channel();
         let server = tokio::spawn(async move {
-            crate::server::run(&layout, "order-1", listener, async { drop(stopped.await) }).await;
+            crate::server::run(&layout, "order-1", Default::default(), listener, async { drop(stopped.await) }).await;
         });
-        let http = Client::builder().no_proxy().build().unwrap();
+        let http = Client::builder().no_proxy().tls_certs_only([]).build().unwrap();
         Self { catalog, address, stop, server, http }
     }
 

@@ -21,7 +21,9 @@ async fn faults_drawn_from_a_seed_break_no_promise() {
     }
     let mut summary = Summary { seed, episodes: Vec::new() };
     for at in 0..EPISODES {
-        let episode = Episode::run(seed.wrapping_add(at), LASTS).await;
+        let seed = seed.wrapping_add(at);
+        // One of them has TLS.
+        let episode = Episode::run(seed, LASTS, seed.is_multiple_of(EPISODES)).await;
         println!("{}", episode.line());
         assert!(episode.report.violations.is_empty(), "{SEED}={} breaks promises: {episode:#?}", episode.seed);
         assert!(episode.faults() > 0 && episode.report.reads_checked > 0, "nothing was tried: {episode:?}");

@@ -117,11 +117,13 @@ impl Browser {
     async fn open(place: SemaphorePermit<'static>) -> anyhow::Result<Self> {
         let (driver, life, port) = tokio::task::spawn_blocking(start_driver).await??;
         let profile = tempfile::Builder::new().prefix("catalog-page-").tempdir()?;
-        let http = reqwest::Client::builder().no_proxy().timeout(PATIENCE).build()?;
+        let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).timeout(PATIENCE).build()?;
         let folder = format!("--user-data-dir={}", profile.path().display());
         let arguments: Vec<&str> = ARGUMENTS.into_iter().chain([folder.as_str()]).collect();
         let wanted = json!({
             "browserName": "chrome",
+            // As a user who confirms the warning about a cluster's own authority.
+            "acceptInsecureCerts": true,
             "goog:loggingPrefs": {"browser": "ALL"},
             "goog:chromeOptions": {"args": arguments},
         });

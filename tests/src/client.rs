@@ -8,6 +8,8 @@ use bytes::Bytes;
 use reqwest::{Method, header::HeaderMap};
 use serde_json::Value;
 
+use crate::secure::SecurePort;
+
 /// How long a request may take. It exceeds the servers' deadline, so a server that hangs is noticed.
 pub const REQUEST_PATIENCE: Duration = Duration::from_secs(20);
 
@@ -96,13 +98,15 @@ impl Client {
     fn with_idle_connections(count: usize) -> Self {
         let http = reqwest::Client::builder()
             .no_proxy()
+            // One client serves many clusters, whose authorities change. `tests/security` has clients that check.
+            .tls_danger_accept_invalid_certs(true)
             .tcp_nodelay(true)
             .redirect(reqwest::redirect::Policy::none())
             .retry(reqwest::retry::never())
             .pool_max_idle_per_host(count)
             .timeout(REQUEST_PATIENCE)
             .build()
-            .expect("an HTTP client without TLS can always be made");
+            .expect("an HTTP client without authorities can always be made");
         Self { http }
     }
 
@@ -111,13 +115,21 @@ impl Client {
         &self.http
     }
 
+    /// Begins a request, with TLS and a token if its port needs them.
+    pub fn request(&self, method: Method, url: &str) -> reqwest::RequestBuilder {
+        match SecurePort::of_url(url) {
+            Some((port, url)) => self.http.request(method, url).bearer_auth(port.token),
+            None => self.http.request(method, url),
+        }
+    }
+
     /// Sends a request once.
     ///
     /// # Errors
     /// When there is no complete answer.
     pub async fn try_send(&self, request: Request) -> anyhow::Result<Answer> {
         let what = format!("{} {}", request.method, request.url);
-        let mut out = self.http.request(request.method, &request.url);
+        let mut out = self.request(request.method, &request.url);
         for (name, value) in &request.headers {
             out = out.header(name, value);
         }

@@ -25,6 +25,7 @@ use crate::{
     eventually::try_eventually,
     net::{Net, ProxiedPort},
     options::Options,
+    secure,
 };
 
 mod acts;
@@ -55,6 +56,8 @@ static SLOTS: Semaphore = Semaphore::const_new(CLUSTERS_AT_ONCE);
 pub struct TestCluster {
     /// The processes.
     pub cluster: Cluster,
+    /// A token that may do everything, if it was started with roles.
+    pub token: Option<String>,
     name: String,
     overrides: Mutex<BTreeMap<String, Overrides>>,
     net: Option<Net>,
@@ -107,7 +110,7 @@ impl TestCluster {
         let slot = SLOTS.acquire().await.expect("the semaphore is never closed");
         let mut cluster = Self::lay_out(name, options, slot).unwrap_or_else(|error| panic!("{name}: {error:#}"));
         if options.proxied {
-            let net = Net::start(proxied_ports(&cluster.cluster.layout)).await;
+            let net = Net::start(proxied_ports(&cluster.cluster)).await;
             cluster.net = Some(net.unwrap_or_else(|error| panic!("{name}: no proxies: {error}")));
         }
         cluster
@@ -125,12 +128,14 @@ impl TestCluster {
         let selector = folder.join("layout.toml");
         std::fs::write(&selector, options.toml(id, items.map(|(file, _)| file), &addresses)?)?;
         let selector = selector.to_str().context("a folder whose name is no text")?.to_owned();
-        let cluster = Cluster { layout: Layout::load(&selector)?, selector, run_dir: folder };
+        let mut cluster = Cluster { layout: Layout::load(&selector)?, selector, run_dir: folder };
+        let token = if options.secure { local_cluster::secure::processes(&mut cluster)? } else { None };
+        secure::announce(&cluster.layout, token.as_deref());
         cluster.install_binaries(&binaries()?)?;
         let guard = Some(guard::start(&cluster.run_dir)?);
         let http = Client::without_pool();
         let (name, overrides, failed) = (name.to_owned(), Mutex::default(), AtomicBool::new(false));
-        Ok(Self { cluster, name, overrides, net: None, guard, failed, quiet: options.quiet, http, _slot: slot })
+        Ok(Self { cluster, token, name, overrides, net: None, guard, failed, quiet: options.quiet, http, _slot: slot })
     }
 
     /// A cluster whose servers something else has started. They are reached by `layout`, and their processes are
@@ -144,7 +149,7 @@ impl TestCluster {
         let cluster = Cluster { layout, selector: String::new(), run_dir: folder };
         let (name, overrides, failed) = (name.to_owned(), Mutex::default(), AtomicBool::new(false));
         let http = Client::without_pool();
-        Self { cluster, name, overrides, net: None, guard: None, failed, quiet: false, http, _slot: slot }
+        Self { cluster, token: None, name, overrides, net: None, guard: None, failed, quiet: false, http, _slot: slot }
     }
 
     /// The proxied network between the servers.
@@ -161,6 +166,7 @@ impl TestCluster {
     /// When the layout is invalid.
     pub fn reload_layout(&mut self) {
         self.cluster.layout = Layout::load(&self.cluster.selector).unwrap_or_else(|error| panic!("{error}"));
+        secure::announce(&self.cluster.layout, self.token.as_deref());
     }
 
     /// Changes how `node` is started, from its next start on.
@@ -227,12 +233,16 @@ impl TestCluster {
         Ok(())
     }
 
-    /// `http://host:port` of a node.
+    /// `http://host:port` of a node, or with `https`.
     ///
     /// # Panics
     /// When there is no such node.
     pub fn url(&self, node: &str) -> String {
-        format!("http://{}", self.cluster.address(node).unwrap_or_else(|| panic!("no node {node}")))
+        format!(
+            "{}://{}",
+            self.cluster.layout.scheme(),
+            self.cluster.address(node).unwrap_or_else(|| panic!("no node {node}"))
+        )
     }
 
     /// `http://host:port` of `frontend-1`.
@@ -283,7 +293,8 @@ impl TestCluster {
 }
 
 /// The ports through which servers reach each other.
-fn proxied_ports(layout: &Layout) -> Vec<ProxiedPort> {
+fn proxied_ports(cluster: &Cluster) -> Vec<ProxiedPort> {
+    let layout = &cluster.layout;
     let catalogs = layout.catalogs.iter().map(|node| (&node.name, &node.peer, &node.listen_peer, true));
     let orders = layout.orders.iter().map(|node| (&node.name, &node.address, &node.listen, false));
     let target = |(name, public, real, has_handshake): (&String, &String, &String, bool)| ProxiedPort {
@@ -291,6 +302,7 @@ fn proxied_ports(layout: &Layout) -> Vec<ProxiedPort> {
         public: public.clone(),
         real: real.clone(),
         has_handshake,
+        encrypted: layout.tls.as_ref().map(|_| cluster.clone()),
     };
     catalogs.chain(orders).map(target).collect()
 }
@@ -302,6 +314,7 @@ impl Drop for TestCluster {
         if let Ok(layout) = Layout::load(&self.cluster.selector) {
             self.cluster.layout = layout;
         }
+        secure::announce(&self.cluster.layout, None);
         if failed {
             for node in self.cluster.nodes() {
                 println!("--- [{}] the end of {node}'s log ---\n{}", self.name, self.log_end(&node));

@@ -5,6 +5,7 @@
 //! majority. The promises must hold all the time; all servers must serve again after the last fault.
 
 pub mod backups;
+mod certificates;
 pub mod disks;
 pub mod effect;
 pub mod episode;

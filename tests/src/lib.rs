@@ -21,6 +21,7 @@ pub mod operator;
 pub mod options;
 pub mod program;
 pub mod release;
+pub mod secure;
 pub mod shop;
 pub mod trial;
 pub mod watcher;

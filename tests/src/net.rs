@@ -10,9 +10,11 @@ use std::{
     time::Duration,
 };
 
+use local_cluster::launch::Cluster;
 use tokio::{net::TcpListener, sync::watch};
 use tokio_util::task::AbortOnDropHandle;
 
+mod owner;
 mod proxy;
 mod pump;
 
@@ -96,6 +98,8 @@ pub struct ProxiedPort {
     pub real: String,
     /// Whether connections begin with a handshake that names the sender.
     pub has_handshake: bool,
+    /// The processes, if TLS hides that name. A stream of changes cannot be told from other connections then.
+    pub encrypted: Option<Cluster>,
 }
 
 /// The network of one cluster. Dropping it cuts all links.

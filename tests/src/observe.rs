@@ -8,7 +8,7 @@ use catalog_client::{
     client::{CatalogClient, Options, ReplicaAddress},
     protocol::{Data, ReadAt, ReadScope},
 };
-use cluster_config::CatalogNode;
+use cluster_config::{CatalogNode, Layout};
 use serde::Deserialize;
 use tokio::time::Instant;
 use uuid::Uuid;
@@ -131,8 +131,7 @@ pub async fn observe(cluster: &TestCluster, before: &BTreeMap<Item, (i64, u64)>)
     for node in &cluster.cluster.layout.catalogs {
         let status = cluster.try_status(&node.name).await?;
         let books = books(&client, &cluster.url(&node.name)).await?;
-        let name = &cluster.cluster.layout.cluster;
-        replicas.push(replica(name, node, status.applied, status.state_hash, &books).await?);
+        replicas.push(replica(&cluster.cluster.layout, node, status.applied, status.state_hash, &books).await?);
     }
     let front = cluster.front();
     let mut ledgers = Ledgers::default();
@@ -192,15 +191,15 @@ impl Ledgers {
 /// # Errors
 /// When it cannot be read.
 pub async fn replica(
-    cluster: &str,
+    layout: &Layout,
     node: &CatalogNode,
     applied: u64,
     state_hash: String,
     books: &BTreeMap<Item, (i64, u64)>,
 ) -> anyhow::Result<Replica> {
     let peer = ReplicaAddress { id: node.id, name: node.name.clone(), address: node.listen_peer.clone() };
-    let catalog =
-        CatalogClient::new(Options { cluster: cluster.to_owned(), sender: "tests".to_owned(), replicas: vec![peer] });
+    let options = Options { cluster: layout.cluster.clone(), sender: "tests".to_owned(), replicas: vec![peer] };
+    let catalog = CatalogClient::with_transport(options, crate::secure::operator(layout));
     let read = async |view| {
         let read = catalog.read(Some(node.id), &view, ReadAt::Local, Instant::now() + READ_PATIENCE).await?;
         anyhow::Ok(read.data)

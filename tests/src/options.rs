@@ -13,6 +13,7 @@ pub struct Options {
     pub(crate) items: Option<String>,
     pub(crate) proxied: bool,
     pub(crate) quiet: bool,
+    pub(crate) secure: bool,
     settings: Vec<(&'static str, String)>,
     raft: Vec<(&'static str, u64)>,
 }
@@ -26,6 +27,7 @@ impl Default for Options {
             items: None,
             proxied: false,
             quiet: false,
+            secure: std::env::var("TESTS_SECURE").is_ok_and(|value| value == "yes"),
             settings: Vec::new(),
             raft: Vec::new(),
         }
@@ -90,6 +92,13 @@ impl Options {
     #[must_use]
     pub fn proxied(mut self) -> Self {
         self.proxied = true;
+        self
+    }
+
+    /// With TLS and tokens, as `make up SECURE=yes` has them. `TESTS_SECURE=yes` in the environment does it for all clusters.
+    #[must_use]
+    pub fn secure(mut self) -> Self {
+        self.secure = true;
         self
     }
 

@@ -134,7 +134,8 @@ pub fn direct_client(layout: &Layout) -> CatalogClient {
         address: node.listen_peer.clone(),
     };
     let replicas = layout.catalogs.iter().map(peer).collect();
-    CatalogClient::new(Options { cluster: layout.cluster.clone(), sender: "tests".to_owned(), replicas })
+    let options = Options { cluster: layout.cluster.clone(), sender: "tests".to_owned(), replicas };
+    CatalogClient::with_transport(options, crate::secure::operator(layout))
 }
 
 /// A client as [`direct_client`] makes it, and the replicas that it is to ask one by one.
@@ -174,7 +175,7 @@ impl Front for OverHttp {
 
     async fn open(&self, after: Revision) -> anyhow::Result<(u16, Body)> {
         let url = format!("{}/v1/watch", self.front);
-        let answer = self.client.http().get(url).header("last-event-id", after).send().await?;
+        let answer = self.client.request(reqwest::Method::GET, &url).header("last-event-id", after).send().await?;
         let status = answer.status().as_u16();
         Ok((status, answer.bytes_stream().map_err(anyhow::Error::from).boxed()))
     }

@@ -19,6 +19,7 @@ use crate::{
     Answer, Command, NodeId, Revision,
     deliveries::Deliveries,
     frame::{Hello, Purpose},
+    net::Transport,
     protocol::{Data, MAX_SUBMIT, ReadAt, ReadScope, Refusal, Request, Response, Status},
 };
 
@@ -106,6 +107,7 @@ struct Inner {
 #[derive(Debug)]
 struct Shared {
     options: Options,
+    transport: Transport,
     links: ReplicaLinks,
     turns: AtomicUsize,
     leadership: watch::Sender<Leadership>,
@@ -121,15 +123,24 @@ impl CatalogClient {
     /// # Panics
     /// If `options` has no replica or more than [`MAX_REPLICAS`].
     pub fn new(options: Options) -> Self {
+        Self::with_transport(options, Transport::default())
+    }
+
+    /// The same for a cluster that may have TLS.
+    ///
+    /// # Panics
+    /// As [`CatalogClient::new`].
+    pub fn with_transport(options: Options, transport: Transport) -> Self {
         assert!((1..=MAX_REPLICAS).contains(&options.replicas.len()), "1 to {MAX_REPLICAS} replicas");
         let shared = Arc::new(Shared {
-            links: ReplicaLinks::new(&options),
+            links: ReplicaLinks::new(&options, transport.clone()),
             turns: AtomicUsize::new(rand::random_range(0..MAX_REPLICAS)),
             leadership: watch::Sender::new(Leadership::default()),
             newest: NewestRevision::default(),
             check_now: Notify::new(),
             deliveries: Deliveries::default(),
             options,
+            transport,
         });
         let health = health::start(&shared);
         Self(Arc::new(Inner { shared, _health: health }))
@@ -138,6 +149,11 @@ impl CatalogClient {
     /// The options that the client was created with.
     pub fn options(&self) -> &Options {
         &self.0.shared.options
+    }
+
+    /// How it connects.
+    pub fn transport(&self) -> &Transport {
+        &self.0.shared.transport
     }
 
     /// The voters of the group as far as known, at first the replicas of the layout.

@@ -16,6 +16,6 @@ pub use self::{
     framing::{Frame, FrameReader, MAX_PAYLOAD, put_frame, take_frame, write_frame},
     handshake::{
         Connected, HANDSHAKE, HELLO_TIMEOUT, Hello, MAGIC, MAX_CHUNK, MAX_HANDSHAKE, MAX_REQUEST, Purpose,
-        RAFT_VERSION, ReplicaProgram, VERSION, Welcome, accept, answer_hello, connect,
+        RAFT_VERSION, ReplicaProgram, VERSION, Welcome, accept, answer_hello, connect, connect_over,
     },
 };

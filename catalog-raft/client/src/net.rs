@@ -1,9 +1,13 @@
 //! The sockets of all servers. The feature `simulation` replaces them with a simulated network: see `tests/simulation`.
 //!
-//! TLS between servers would be added here: no other code names the type of a connection.
+//! A [`Transport`] puts TLS on them where a cluster has it.
 
 #[cfg_attr(feature = "simulation", path = "net/simulated.rs")]
 mod sockets;
+mod stream;
+mod transport;
 
-pub use sockets::{OwnedReadHalf, OwnedWriteHalf, TcpListener, TcpStream, connect, miss_soon};
+pub use sockets::{TcpListener, TcpStream, connect, miss_soon};
 pub(crate) use sockets::{busy, prepare};
+pub use stream::{OwnedReadHalf, OwnedWriteHalf, Stream, send};
+pub use transport::{Port, Transport, is_certificate_error};

@@ -10,7 +10,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::{
     Event, NodeId, Revision,
     client::{CatalogClient, MAX_REPLICAS, ReplicaAddress, pause},
-    frame::{FrameReader, Hello, Purpose, connect, decode, encode, write_frame},
+    frame::{FrameReader, Hello, Purpose, connect_over, decode, encode, write_frame},
     net::{OwnedReadHalf, OwnedWriteHalf},
     protocol::{WATCH, WATCH_FROM, WATCH_IDLE_MS, WatchFrame, WatchFrom},
 };
@@ -224,7 +224,7 @@ impl Watch {
 
 impl OpenStream {
     async fn new(catalog: CatalogClient, address: String, hello: Hello, from: WatchFrom) -> io::Result<Self> {
-        let mut connected = connect(&address, &hello, CONNECT_TIMEOUT).await?;
+        let mut connected = connect_over(catalog.transport(), &address, &hello, CONNECT_TIMEOUT).await?;
         if !catalog.may_be_in_group(connected.id, connected.incarnation) {
             return Err(io::Error::other("it has a new disk"));
         }

@@ -47,11 +47,16 @@ impl Backups {
         Self { reads, snapshots, notes, one: Mutex::default() }
     }
 
-    /// Serves one connection for a backup, after its handshake.
+    /// Serves one connection for a backup, after its handshake. Calls `sends` before the first byte leaves.
     ///
     /// # Errors
     /// The socket's; `InvalidData` when the other side says something else.
-    pub async fn serve(&self, mut reader: FrameReader<OwnedReadHalf>, mut writer: OwnedWriteHalf) -> io::Result<()> {
+    pub async fn serve(
+        &self,
+        mut reader: FrameReader<OwnedReadHalf>,
+        mut writer: OwnedWriteHalf,
+        sends: impl FnOnce(Revision),
+    ) -> io::Result<()> {
         asked(&mut reader, READ_WITHIN).await?;
         let Ok(_one) = self.one.try_lock() else {
             let why =
@@ -71,6 +76,7 @@ impl Backups {
                 }
             }
         };
+        sends(revision);
         say(&mut writer, &BackupStep::Begins { revision, bytes: file.len() }).await?;
         let (mut at, mut pace) = (0, interval(CHUNK_EVERY));
         pace.set_missed_tick_behavior(MissedTickBehavior::Delay);

@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, io, sync::Arc, time::Duration};
 
 use catalog_client::{
     NodeId,
-    frame::{self, Connected, FrameReader, Purpose, ReplicaProgram, decode, encode, write_frame},
+    frame::{Connected, FrameReader, Purpose, ReplicaProgram, decode, encode, write_frame},
     net::{OwnedReadHalf, OwnedWriteHalf},
 };
 use cluster_config::Layout;
@@ -161,8 +161,8 @@ pub async fn ask_all(identity: &Arc<Identity>, layout: &Layout) -> anyhow::Resul
 }
 
 async fn ask(identity: &Arc<Identity>, id: NodeId, address: &str) -> io::Result<(ProbeAnswer, u128)> {
-    let hello = identity.hello(id, Purpose::Probe);
-    let Connected { incarnation, mut reader, mut writer, .. } = frame::connect(address, &hello, TIMEOUT).await?;
+    let Connected { incarnation, mut reader, mut writer, .. } =
+        identity.connect(id, address, Purpose::Probe, TIMEOUT).await?;
     write_frame(&mut writer, PROBE, &[]).await?;
     match reader.next().await? {
         Some(frame) if frame.kind == PROBE => Ok((decode(&frame.payload)?, incarnation)),

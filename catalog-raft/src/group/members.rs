@@ -206,7 +206,8 @@ impl Membership {
             }
             let known = self.members().await?.index;
             let others = peers.options().replicas.iter().chain(peers.replicas()).filter(|peer| peer.id != own);
-            let asked = others.map(|peer| async move { (peer, members_of(peers.options(), peer).await) });
+            let asked =
+                others.map(|peer| async move { (peer, members_of(peers.options(), peers.transport(), peer).await) });
             for (peer, answer) in join_all(asked).await {
                 if answer.is_ok_and(|members| members.index > known && members.get(own).is_none()) {
                     return Ok(Removed { name: self.identity.name.clone(), id: own, reported_by: peer.name.clone() });

@@ -14,9 +14,10 @@ use std::{
 
 use catalog_client::{
     NodeId,
-    frame::{self, Connected, Frame, Purpose},
+    frame::{Connected, Frame, Purpose},
+    net,
 };
-use tokio::{io::AsyncWriteExt, task::JoinSet, time::timeout};
+use tokio::{task::JoinSet, time::timeout};
 
 use super::identity::Identity;
 use crate::raft::Peer;
@@ -131,8 +132,7 @@ impl Channel {
 
 impl Destination {
     async fn connect(self) -> io::Result<Connected> {
-        let hello = self.own.hello(self.target, self.purpose);
-        let connected = frame::connect(&self.peer.address, &hello, CONNECT_TIMEOUT).await?;
+        let connected = self.own.connect(self.target, &self.peer.address, self.purpose, CONNECT_TIMEOUT).await?;
         if connected.incarnation != self.peer.incarnation {
             // The lost disk may have voted, so a new one must not vote under the same id.
             let message = format!("{} answers with another disk than the one that joined the group", self.peer.name);
@@ -166,7 +166,7 @@ impl OpenConnection {
     /// Sends a request, in a frame. If this is cancelled, the connection is not used again.
     pub async fn send(&mut self, request: &[u8]) -> io::Result<()> {
         self.is_broken = true;
-        self.connected.writer.write_all(request).await?;
+        net::send(&mut self.connected.writer, request).await?;
         self.is_broken = false;
         self.unanswered += 1;
         Ok(())

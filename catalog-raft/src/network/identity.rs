@@ -1,10 +1,11 @@
 //! Who this replica is, as it introduces itself on every connection.
 
-use std::sync::OnceLock;
+use std::{io, sync::OnceLock, time::Duration};
 
 use catalog_client::{
     NodeId,
-    frame::{self, Hello, Purpose, ReplicaProgram},
+    frame::{self, Connected, Hello, Purpose, ReplicaProgram},
+    net::Transport,
 };
 
 use crate::raft::newest_level;
@@ -24,11 +25,27 @@ pub struct Identity {
     pub since_ms: u64,
     /// The id of its group, as soon as there is one.
     pub group: OnceLock<u128>,
+    /// How it proves that.
+    pub transport: Transport,
 }
 
 impl Identity {
+    /// Connects to the replica `receiver` at `address`.
+    ///
+    /// # Errors
+    /// As [`frame::connect_over`].
+    pub async fn connect(
+        &self,
+        receiver: NodeId,
+        address: &str,
+        purpose: Purpose,
+        patience: Duration,
+    ) -> io::Result<Connected> {
+        frame::connect_over(&self.transport, address, &self.hello(receiver, purpose), patience).await
+    }
+
     /// The first message on a connection to `receiver`.
-    pub fn hello(&self, receiver: NodeId, purpose: Purpose) -> Hello {
+    fn hello(&self, receiver: NodeId, purpose: Purpose) -> Hello {
         Hello {
             magic: frame::MAGIC,
             version: purpose.version(),

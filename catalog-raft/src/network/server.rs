@@ -4,12 +4,11 @@ use std::{io, path::Path, pin::pin, sync::Arc, time::Duration};
 
 use catalog_client::{
     frame::{Frame, FrameReader, Purpose, decode, encode, write_frame},
-    net::{OwnedReadHalf, OwnedWriteHalf},
+    net::{OwnedReadHalf, OwnedWriteHalf, send},
 };
 use futures::{StreamExt, stream};
 use openraft::raft::TransferLeaderError;
 use tokio::{
-    io::AsyncWriteExt,
     sync::oneshot,
     time::{Instant, sleep_until, timeout},
 };
@@ -94,7 +93,7 @@ async fn serve_appends(
             pending.add(answer.map_err(io::Error::other)?.into(), Instant::now());
         }
         if pending.due() <= Instant::now() {
-            writer.write_all(&pending.take()).await?;
+            send(&mut writer, &pending.take()).await?;
         }
     }
 }

@@ -11,7 +11,7 @@ use anyhow::{Context, bail, ensure};
 use cluster_config::{CatalogNode, Layout};
 use serde::Deserialize;
 
-use crate::launch;
+use crate::{launch, secure};
 
 /// The network between replicas, as named in `compose.yaml`.
 pub const PEERS: &str = "peers";
@@ -20,6 +20,10 @@ pub const PEERS: &str = "peers";
 pub const PROJECT: &str = "catalog-store";
 /// The layout for `compose.yaml`, relative to it.
 const LAYOUT: &str = "deploy/compose.toml";
+/// What TLS and tokens add to `compose.yaml`, relative to it.
+const SECURE: &str = "deploy/compose.secure.yaml";
+/// The folder in the run folder that has the certificates and tokens of each project.
+pub const SECRETS: &str = "containers";
 /// The port of the front end inside its container.
 const FRONT_PORT: &str = "35303/tcp";
 
@@ -32,6 +36,8 @@ pub struct Compose {
     tag: String,
     /// `host:port` of this machine at which clients find the front end.
     pub publish: String,
+    /// The folder with its certificates and tokens, if it has any.
+    secrets: Option<PathBuf>,
 }
 
 /// The parts of `docker inspect` that are used.
@@ -81,7 +87,17 @@ impl Compose {
     /// The project `project` of the compose file `file`, with images tagged `tag`. Clients find the front end at
     /// `publish`, a `host:port` of this machine.
     pub fn new(file: &Path, project: &str, tag: &str, publish: &str) -> Self {
-        Self { project: project.into(), file: file.into(), tag: tag.into(), publish: publish.into() }
+        Self { project: project.into(), file: file.into(), tag: tag.into(), publish: publish.into(), secrets: None }
+    }
+
+    /// Has the project run with TLS and tokens, whose files go into `folder`. Returns a token if there was none.
+    ///
+    /// # Errors
+    /// When a file cannot be written.
+    pub fn secure(&mut self, folder: &Path) -> anyhow::Result<Option<String>> {
+        let plain = self.file.with_file_name(LAYOUT);
+        let text = std::fs::read_to_string(&plain).with_context(|| format!("cannot read {}", plain.display()))?;
+        secure::containers(&text, self.secrets.insert(std::path::absolute(folder)?))
     }
 
     /// The layout. Its addresses are the names that containers have for each other.
@@ -89,7 +105,10 @@ impl Compose {
     /// # Errors
     /// When it cannot be read.
     pub fn layout(&self) -> anyhow::Result<Layout> {
-        let path = self.file.parent().unwrap_or(Path::new("")).join(LAYOUT);
+        let path = match &self.secrets {
+            Some(folder) => folder.join(secure::CONTAINERS_LAYOUT),
+            None => self.file.with_file_name(LAYOUT),
+        };
         Ok(Layout::load(path.to_str().context("the path of the compose file must be UTF-8")?)?)
     }
 
@@ -115,7 +134,11 @@ impl Compose {
     /// As for [`Compose::up`].
     pub fn compose(&self, arguments: &[&str]) -> anyhow::Result<()> {
         let mut command = compose()?;
-        command.arg("-f").arg(&self.file).args(["-p", &self.project]).args(arguments);
+        command.arg("-f").arg(&self.file);
+        if let Some(folder) = &self.secrets {
+            command.arg("-f").arg(self.file.with_file_name(SECURE)).env("SECRETS", folder);
+        }
+        command.args(["-p", &self.project]).args(arguments);
         let prefix = if self.project == PROJECT { String::new() } else { format!("{}-", self.project) };
         command.env("TAG", &self.tag).env("PUBLISH", &self.publish).env("PREFIX", prefix);
         run(&mut command).map(drop)

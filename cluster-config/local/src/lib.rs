@@ -4,3 +4,4 @@
 pub mod containers;
 pub mod launch;
 pub mod run_folder;
+pub mod secure;

@@ -8,7 +8,7 @@ use std::{
 
 use clap::{Parser, Subcommand};
 use local_cluster::{
-    containers::{Compose, PROJECT},
+    containers::{Compose, PROJECT, SECRETS},
     run_folder,
 };
 use server_kit::{arguments, output, say};
@@ -42,6 +42,9 @@ enum Command {
         /// Starts nothing. Succeeds if everything serves, otherwise exits with status 3.
         #[arg(long, conflicts_with = "from")]
         check: bool,
+        /// With TLS and tokens: adds them to the layout, makes certificates, and prints the first token.
+        #[arg(long, conflicts_with = "check")]
+        secure: bool,
     },
     /// Stops everything and keeps the data.
     Down,
@@ -173,7 +176,11 @@ struct Project {
 #[derive(Debug, Subcommand)]
 enum ComposeCommand {
     /// Starts the containers that do not run, and waits until all serve.
-    Up,
+    Up {
+        /// With TLS and tokens, from now on.
+        #[arg(long)]
+        secure: bool,
+    },
     /// Stops and removes the containers and their networks.
     Down {
         /// Removes the volumes with the data too.
@@ -208,14 +215,26 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
         return demo::run(demo::Target::Processes { config, from: &from }, &cli.run_dir, demo::Story::Drop(drop)).await;
     }
     if let Command::Compose { project, command } = &cli.command {
-        let compose = Compose::new(&project.file, &project.project, &project.tag, &project.publish);
+        let secrets = cli.run_dir.join(SECRETS).join(&project.project);
+        let mut compose = Compose::new(&project.file, &project.project, &project.tag, &project.publish);
         match command {
-            ComposeCommand::Up => commands::compose::up(&compose).await?,
-            ComposeCommand::Down { volumes } => commands::compose::down(&compose, *volumes)?,
+            ComposeCommand::Up { secure } if *secure || secrets.exists() => {
+                commands::compose::up_secure(&mut compose, &secrets).await?
+            }
+            ComposeCommand::Up { .. } => commands::compose::up(&compose).await?,
+            ComposeCommand::Down { volumes } => {
+                commands::compose::down(&compose, *volumes)?;
+                if *volumes && secrets.exists() {
+                    std::fs::remove_dir_all(&secrets)?;
+                }
+            }
         }
         return Ok(ExitCode::SUCCESS);
     }
-    if let Command::Up { from, check } = &cli.command {
+    if let Command::Up { from, secure: true, .. } = &cli.command {
+        return commands::up::up_secure(run_folder::create(config, &cli.run_dir)?, from.as_deref()).await;
+    }
+    if let Command::Up { from, check, .. } = &cli.command {
         return commands::up::up(&run_folder::create(config, &cli.run_dir)?, from.as_deref(), *check).await;
     }
     if let Command::Restore { backup, from } = &cli.command {

@@ -5,14 +5,15 @@ use std::{
     time::Duration,
 };
 
-use anyhow::anyhow;
-use catalog_client::net;
+use anyhow::{Context, anyhow};
+use catalog_client::net::{Transport, is_certificate_error};
 use futures::future::join_all;
 use http_body_util::{BodyExt, Empty, Limited};
 use hyper::{Request, StatusCode, body::Bytes, client::conn::http1, header::HOST};
 use hyper_util::rt::TokioIo;
 use local_cluster::launch::Cluster;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use server_kit::security::transport;
 use tokio::time::timeout;
 
 /// How long a server may take to tell its status.
@@ -52,54 +53,71 @@ pub struct Answer {
     pub text: String,
 }
 
-/// Sends `GET path` to the server at `address`. Returns `None` if there is no answer within `patience`. Each request
+/// Sends `GET path` to the plain server at `address`. Returns `None` if there is no answer within `patience`. Each request
 /// has its own connection and closes it, so that no open connection blocks the port of a server that is restarted.
 ///
 /// # Errors
 /// When the connection fails.
 pub async fn get(address: &str, path: &str, patience: Duration) -> anyhow::Result<Option<Answer>> {
-    timeout(patience, exchange(address, path)).await.map_or(Ok(None), |answer| answer.map(Some))
+    timeout(patience, exchange(&Transport::default(), "", address, path))
+        .await
+        .map_or(Ok(None), |answer| answer.map(Some))
 }
 
-/// Whether the server at `address` is ready.
+/// The same for a node of a cluster, with TLS if that has it.
+async fn ask(cluster: &Cluster, node: &str, path: &str, patience: Duration) -> anyhow::Result<Option<Answer>> {
+    let (transport, address) =
+        (transport::of_tool(&cluster.layout)?, cluster.address(node).context("not in the layout")?);
+    let answer = timeout(transport.patience(patience), exchange(&transport, node, address, path)).await;
+    answer.map_or(Ok(None), |answer| answer.map(Some))
+}
+
+/// Whether `node` is ready.
 ///
 /// # Errors
 /// Why it is not, in a few words.
-pub async fn ready(address: &str) -> Result<(), String> {
-    succeeds(address, "/readyz").await
+pub async fn ready(cluster: &Cluster, node: &str) -> Result<(), String> {
+    succeeds(cluster, node, "/readyz").await
 }
 
-/// Whether the catalog at `address` answers searches. After a start it does so later than it answers everything else.
+/// Whether the catalog `node` answers searches. After a start it does so later than it answers everything else.
 ///
 /// # Errors
 /// As [`ready`].
-pub async fn search_ready(address: &str) -> Result<(), String> {
-    succeeds(address, "/v1/items?topic=any&limit=1").await
+pub async fn search_ready(cluster: &Cluster, node: &str) -> Result<(), String> {
+    succeeds(cluster, node, "/v1/items?topic=any&limit=1").await
 }
 
-async fn succeeds(address: &str, path: &str) -> Result<(), String> {
-    match get(address, path, READY_PATIENCE).await {
+async fn succeeds(cluster: &Cluster, node: &str, path: &str) -> Result<(), String> {
+    match ask(cluster, node, path, READY_PATIENCE).await {
         Ok(Some(answer)) if answer.status.is_success() => Ok(()),
+        // With roles and without TLS this program has no way to prove who it is.
+        Ok(Some(answer)) if answer.status == StatusCode::UNAUTHORIZED => Ok(()),
         Ok(Some(answer)) => Err(why(&answer.text)),
         Ok(None) => Err("no answer yet".into()),
-        Err(_) => Err("not listening yet".into()),
+        Err(error)
+            if error.is::<hyper::Error>() || error.downcast_ref().is_some_and(|error| !is_certificate_error(error)) =>
+        {
+            Err("not listening yet".into())
+        }
+        Err(error) => Err(format!("{error:#}")),
     }
 }
 
-/// Status of the catalog at `address`, if it answers.
-pub async fn status(address: &str) -> Option<Status> {
-    get_json(address, "/v1/status").await
+/// Status of the catalog `node`, if it answers.
+pub async fn status(cluster: &Cluster, node: &str) -> Option<Status> {
+    get_json(cluster, node, "/v1/status").await
 }
 
 /// The JSON document at `path`, if it arrives in time.
-async fn get_json<T: DeserializeOwned>(address: &str, path: &str) -> Option<T> {
-    let answer = get(address, path, STATUS_PATIENCE).await.ok()??;
+async fn get_json<T: DeserializeOwned>(cluster: &Cluster, node: &str, path: &str) -> Option<T> {
+    let answer = ask(cluster, node, path, STATUS_PATIENCE).await.ok()??;
     serde_json::from_str(&answer.text).ok().filter(|_| answer.status.is_success())
 }
 
-/// Names of the catalogs that the front end at `address` knows, if it answers.
-pub async fn catalogs_seen_by(address: &str) -> Option<BTreeSet<String>> {
-    let cluster: serde_json::Value = get_json(address, "/v1/cluster").await?;
+/// Names of the catalogs that the front end `node` knows, if it answers.
+pub async fn catalogs_seen_by(cluster: &Cluster, node: &str) -> Option<BTreeSet<String>> {
+    let cluster: serde_json::Value = get_json(cluster, node, "/v1/cluster").await?;
     let catalogs = cluster.get("catalogs")?.as_array()?.iter();
     catalogs.map(|catalog| catalog.get("node")?.as_str().map(str::to_owned)).collect()
 }
@@ -108,14 +126,14 @@ pub async fn catalogs_seen_by(address: &str) -> Option<BTreeSet<String>> {
 pub async fn statuses(cluster: &Cluster) -> BTreeMap<String, Status> {
     let requests = cluster.layout.catalogs.iter().map(|node| async {
         // Skips processes that are known to be down or paused: they would only cost the timeout.
-        let status = if cluster.may_answer(&node.name) { status(&node.client).await } else { None };
+        let status = if cluster.may_answer(&node.name) { status(cluster, &node.name).await } else { None };
         Some((node.name.clone(), status?))
     });
     join_all(requests).await.into_iter().flatten().collect()
 }
 
-async fn exchange(address: &str, path: &str) -> anyhow::Result<Answer> {
-    let stream = TokioIo::new(net::connect(address).await?);
+async fn exchange(transport: &Transport, node: &str, address: &str, path: &str) -> anyhow::Result<Answer> {
+    let stream = TokioIo::new(transport.connect(node, address).await?.0);
     let (mut connection, driver) = http1::handshake(stream).await?;
     // The task ends with the connection. `send_request` reports its errors.
     tokio::spawn(driver);

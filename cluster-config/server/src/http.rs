@@ -8,12 +8,14 @@ mod origins;
 mod over_limit;
 mod parse_errors;
 mod refusal;
+mod rights;
 #[cfg(test)]
 mod tests;
 
-use std::{error::Error, future::Future, sync::Arc, time::Duration};
+use std::{convert::Infallible, error::Error, future::Future, net::SocketAddr, sync::Arc, time::Duration};
 
-use catalog_client::net::{TcpListener, TcpStream};
+use catalog_client::net::{Port, Stream, TcpListener, TcpStream};
+use cluster_tls::Peer;
 use futures::TryFutureExt;
 use hyper::{
     Request, Response,
@@ -23,7 +25,10 @@ use hyper::{
 };
 use hyper_util::{rt::TokioIo, server::graceful::GracefulShutdown};
 use rustix::process::{Resource, getrlimit};
-use tokio::{sync::Semaphore, time::sleep};
+use tokio::{
+    sync::{Semaphore, watch},
+    time::{sleep, timeout},
+};
 
 pub use self::gate::Gate;
 
@@ -32,11 +37,14 @@ use self::{
     idle::{Activity, Answer},
     over_limit::OverLimit,
     parse_errors::{ExplainedErrors, MAX_HEAD},
+    rights::Caller,
 };
 use crate::metrics::Level;
 
 /// The pause after a connection could not be accepted, most likely for want of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+/// How long a client may take for the handshake of TLS.
+const HANDSHAKE_PATIENCE: Duration = Duration::from_secs(10);
 
 /// What limits a server's connections.
 #[derive(Debug, Clone, Copy)]
@@ -79,22 +87,23 @@ pub async fn serve<S, B>(
     stop: impl Future<Output = ()>,
 ) -> Open
 where
-    S: Service<Request<Incoming>, Response = Response<B>> + Clone + Send + 'static,
+    S: Service<Request<Incoming>, Response = Response<B>, Error = Infallible> + Clone + Send + 'static,
     S::Future: Send,
-    S::Error: Into<Box<dyn Error + Send + Sync>>,
     B: Body<Data = Bytes> + Send + Unpin + 'static,
     B::Error: Into<Box<dyn Error + Send + Sync>>,
 {
     let connections = GracefulShutdown::new();
     let limit = limits.connections.min(file_limit());
     let places = Arc::new(Semaphore::new(limit));
-    let (service, queue, mut over_limit) = (gate.before(service), Queue::default(), OverLimit::new(limit));
+    let (queue, mut over_limit) = (Queue::default(), OverLimit::new(limit));
     let mut http = http1::Builder::new();
     http.max_buf_size(MAX_HEAD);
+    // Dropped when no more connections are accepted, which ends handshakes too.
+    let is_accepting = watch::Sender::new(());
     let accepting = async {
         loop {
-            let stream = match listener.accept().await {
-                Ok((stream, _)) => TokioIo::new(no_delay(stream)),
+            let (socket, from) = match listener.accept().await {
+                Ok(accepted) => accepted,
                 Err(error) => {
                     tracing::warn!(%error, "a connection could not be accepted");
                     sleep(ACCEPT_PAUSE).await;
@@ -105,26 +114,43 @@ where
                 biased;
                 Ok(place) = places.clone().acquire_owned() => place,
                 Ok(turn) = over_limit.turns.clone().acquire_owned() => {
-                    over_limit.refuse(stream, turn);
+                    over_limit.refuse(gate.security().transport.clone(), socket, turn);
                     continue;
                 }
             };
-            let (fairness, activity) = (ConnectionFairness::new(&queue), Activity::default());
-            let service = service_fn({
-                let (fairness, activity, service) = (fairness.clone(), activity.clone(), service.clone());
-                move |request| {
-                    let answering = activity.begin_answer();
-                    fairness.answer(&service, request).map_ok(|answer| answer.map(|body| Answer { body, answering }))
-                }
-            });
-            let stream = ExplainedErrors::new(stream, activity.clone());
-            let connection = connections.watch(http.serve_connection(stream, service));
-            let counted = open.enter();
+            let (gate, service, http, watcher) = (gate.clone(), service.clone(), http.clone(), connections.watcher());
+            let (fairness, counted, mut stopped) =
+                (ConnectionFairness::new(&queue), open.enter(), is_accepting.subscribe());
             tokio::spawn(async move {
-                match activity.drive(fairness.drive(connection), limits.head).await {
-                    Some(Ok(())) => {}
-                    Some(Err(error)) => tracing::debug!(%error, "a connection ended early"),
-                    None => tracing::debug!("an idle connection was closed"),
+                let greeted = tokio::select! {
+                    biased;
+                    greeted = handshake(&gate, socket, from) => greeted,
+                    _ = stopped.changed() => None,
+                };
+                let Some((stream, peer)) = greeted else { return };
+                let caller =
+                    Caller { from, is_plain: stream.is_plain(), holder: peer.as_ref().map(|peer| peer.holder) };
+                let activity = Activity::default();
+                let service = service_fn({
+                    let (fairness, activity, service) =
+                        (fairness.clone(), activity.clone(), gate.before(service, caller));
+                    move |request| {
+                        let answering = activity.begin_answer();
+                        fairness
+                            .answer(&service, request)
+                            .map_ok(|answer| answer.map(|body| Answer { body, answering }))
+                    }
+                });
+                let stream = ExplainedErrors::new(TokioIo::new(stream), activity.clone());
+                let connection = watcher.watch(http.serve_connection(stream, service));
+                tokio::select! {
+                    biased;
+                    () = gate.security().transport.distrusts(peer.as_ref()) => tracing::debug!("a certificate is no longer trusted"),
+                    ended = activity.drive(fairness.drive(connection), limits.head) => match ended {
+                        Some(Ok(())) => {}
+                        Some(Err(error)) => tracing::debug!(%error, "a connection ended early"),
+                        None => tracing::debug!("an idle connection was closed"),
+                    }
                 }
                 drop((place, counted));
             });
@@ -143,10 +169,7 @@ fn file_limit() -> usize {
     files.map_or(usize::MAX, |files| files / 4 * 3)
 }
 
-fn no_delay(stream: TcpStream) -> TcpStream {
-    // Otherwise an answer waits up to 40 ms until the client has acknowledged the one before.
-    if let Err(error) = stream.set_nodelay(true) {
-        tracing::debug!(%error, "no TCP_NODELAY");
-    }
-    stream
+async fn handshake(gate: &Gate, socket: TcpStream, from: SocketAddr) -> Option<(Stream, Option<Peer>)> {
+    let accepted = timeout(HANDSHAKE_PATIENCE, gate.security().transport.accept(socket, Port::Http)).await.ok()?;
+    accepted.inspect_err(|error| gate.security().handshake_failed(from, error)).ok()
 }

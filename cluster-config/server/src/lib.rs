@@ -1,10 +1,11 @@
-//! What all servers and programs of the store share: arguments, log, listeners, HTTP connections, metrics, and printing.
+//! What all servers and programs of the store share: arguments, log, listeners, HTTP connections, rights, metrics, and printing.
 
 pub mod arguments;
 pub mod http;
 pub mod metrics;
 pub mod output;
 pub mod port;
+pub mod security;
 pub mod server;
 pub mod table;
 pub mod text;

@@ -17,6 +17,16 @@ pub fn shown_json(text: &str) -> Cow<'_, str> {
     written_out(text, |c| (is_active(c) && !c.is_ascii_whitespace()).then(|| format!("\\u{:04x}", u32::from(c))))
 }
 
+/// Quotes a word for a shell, if necessary.
+pub fn shell_word(word: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=,@%+".contains(c);
+    if !word.is_empty() && word.chars().all(plain) {
+        word.to_owned()
+    } else {
+        format!("'{}'", word.replace('\'', r"'\''"))
+    }
+}
+
 /// A whole number for people: `1,000,000`.
 pub fn grouped(number: u64) -> String {
     let digits = number.to_string();

@@ -25,6 +25,8 @@ async fn a_bind_says_which_address_another_program_has() {
 
 #[tokio::test]
 async fn check_asks_the_server_on_this_machine_whether_it_is_ready() {
+    let check =
+        |listen: String| tokio::task::spawn_blocking(move || server::check(&Layout::load("4")?, "order-1", &listen));
     for (status, body) in [("200 OK", "ready"), ("503 Service Unavailable", "no leader")] {
         let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
         let port = listener.local_addr().expect("its address").port();
@@ -39,12 +41,12 @@ async fn check_asks_the_server_on_this_machine_whether_it_is_ready() {
             String::from_utf8_lossy(&asked).into_owned()
         });
         // As one that listens on every interface.
-        let checked = tokio::task::spawn_blocking(move || server::check(&format!("0.0.0.0:{port}"))).await;
+        let checked = check(format!("0.0.0.0:{port}")).await;
         let checked = checked.expect("no panic").map_err(|error| error.to_string());
         let expected = if status.starts_with("200") { Ok(()) } else { Err("not ready (503): no leader".to_owned()) };
         assert_eq!(checked, expected);
         assert!(server.await.expect("no panic").starts_with("GET /readyz HTTP/1.1\r\n"));
     }
-    let error = server::check("127.0.0.1:1").expect_err("nobody listens there").to_string();
+    let error = check("127.0.0.1:1".to_owned()).await.expect("no panic").expect_err("nobody listens there").to_string();
     assert_eq!(error, "no answer from 127.0.0.1:1");
 }

@@ -29,6 +29,7 @@ pub(super) fn check(layout: &Layout) -> Result<(), String> {
         return Err(format!("[[catalog]]: id {id} is `retired`, and an id is never used again; give it a new one"));
     }
     check_addresses(layout)?;
+    check_certificates(layout)?;
     check_times(layout)?;
     for (name, value) in [("cache_entries", layout.cache_entries), ("queue", layout.queue)] {
         if value == 0 {
@@ -56,10 +57,10 @@ fn check_addresses(layout: &Layout) -> Result<(), String> {
         if is_public && is_unspecified(host) {
             return Err(format!("{node}: `{address}` {UNSPECIFIED}"));
         }
-        if !layout.insecure && !is_loopback(host) {
+        if !layout.insecure && !layout.is_tls_only() && !is_loopback(host) {
             return Err(format!(
                 "{node}: `{address}` is not loopback, and traffic is neither encrypted nor authenticated; \
-                 use 127.0.0.1, or say `insecure = true` if the network is trusted"
+                 use 127.0.0.1, add [tls] without `also_plain`, or say `insecure = true` if the network is trusted"
             ));
         }
         // Two machines may both listen on all interfaces at the same port.
@@ -70,6 +71,20 @@ fn check_addresses(layout: &Layout) -> Result<(), String> {
                 "{who} `{address}`; give every server, and both ports of a catalog, an address of its own"
             ));
         }
+    }
+    Ok(())
+}
+
+fn check_certificates(layout: &Layout) -> Result<(), String> {
+    for node in layout.orders.iter().chain(&layout.frontends) {
+        let mistake = match (&node.certificate, &node.key) {
+            (None, None) => continue,
+            _ if layout.orders.contains(node) => "are for front ends; remove them here",
+            (Some(_), None) | (None, Some(_)) => "go together; give both",
+            _ if layout.tls.is_none() => "need [tls]; add it, and run catalogctl cert make",
+            _ => continue,
+        };
+        return Err(format!("{}: `certificate` and `key` {mistake}", node.name));
     }
     Ok(())
 }
@@ -146,6 +161,7 @@ pub(super) fn is_unspecified(host: &str) -> bool {
     host.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_unspecified())
 }
 
-fn is_loopback(host: &str) -> bool {
+/// Whether a host can only be reached from its own machine.
+pub fn is_loopback(host: &str) -> bool {
     host == "localhost" || host.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }

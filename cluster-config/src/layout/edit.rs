@@ -1,4 +1,4 @@
-//! Edits the replicas in a layout's file. Everything else stays as it is, including comments.
+//! Edits a layout's file. Everything else stays as it is, including comments.
 
 use std::{
     fs::{self, File},
@@ -54,6 +54,19 @@ pub fn with_items(text: &str, path: &Path) -> Result<String, Error> {
     let mut layout = parse(text)?;
     let path = path.to_str().ok_or_else(|| invalid("the path of `items` must be UTF-8"))?;
     layout["items"] = value(path);
+    Ok(layout.to_string())
+}
+
+/// Adds the tables `tls` and `roles` unless they are there: anyone may read, and `tokens` is the file of the tokens.
+///
+/// # Errors
+/// When the text is not a layout.
+pub fn secured(text: &str, tokens: &str) -> Result<String, Error> {
+    let mut layout = parse(text)?;
+    layout.entry("tls").or_insert(Table::from_iter([("folder", "tls")]).into());
+    let mut roles = Table::from_iter([("tokens", tokens)]);
+    roles["anyone"] = value(toml_edit::Array::from_iter(["read"]));
+    layout.entry("roles").or_insert(roles.into());
     Ok(layout.to_string())
 }
 

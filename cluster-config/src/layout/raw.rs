@@ -4,7 +4,7 @@ use std::{path::Path, time::Duration};
 
 use serde::{Deserialize, Serialize};
 
-use super::{CatalogNode, EdgeNode, Layout, RaftTimes, origin};
+use super::{CatalogNode, EdgeNode, Layout, RaftTimes, Roles, Tls, origin};
 
 #[derive(Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
@@ -42,10 +42,8 @@ pub(super) struct RawLayout {
     order: Vec<RawEdge>,
     #[serde(default)]
     frontend: Vec<RawEdge>,
-    /// Reserved for encrypted connections.
-    tls: Option<toml::Value>,
-    /// Reserved for permissions.
-    roles: Option<toml::Value>,
+    tls: Option<Tls>,
+    roles: Option<Roles>,
 }
 
 /// What happens after all replicas run a new release.
@@ -80,6 +78,8 @@ struct RawEdge {
     id: u64,
     address: String,
     listen: Option<String>,
+    certificate: Option<std::path::PathBuf>,
+    key: Option<std::path::PathBuf>,
 }
 
 #[derive(Deserialize, Serialize)]
@@ -133,16 +133,8 @@ fn queue() -> usize {
 }
 
 impl RawLayout {
-    /// Names and sorts the nodes, and converts the times. A relative `items` lies in `folder`.
+    /// Names and sorts the nodes, and converts the times. Relative paths begin in `folder`.
     pub(super) fn into_layout(self, folder: &Path) -> Result<Layout, String> {
-        for (name, is_there) in [("tls", self.tls.is_some()), ("roles", self.roles.is_some())] {
-            if is_there {
-                return Err(format!(
-                    "`{name}` is reserved for a later version: this one neither encrypts nor authenticates; remove it, and \
-                     set `insecure = true` only on a trusted network"
-                ));
-            }
-        }
         // Whether the file exists is checked only when the first items are loaded.
         let items = self.items.map(|path| folder.join(path));
         let mut catalogs: Vec<CatalogNode> = self
@@ -162,6 +154,8 @@ impl RawLayout {
         Ok(Layout {
             cluster: self.cluster,
             insecure: self.insecure,
+            tls: self.tls.map(|tls| Tls { folder: folder.join(tls.folder), ..tls }),
+            roles: self.roles.map(|roles| Roles { tokens: folder.join(roles.tokens), ..roles }),
             items,
             raft: self.raft.into_times(),
             deadline: Duration::from_millis(self.deadline_ms),
@@ -175,8 +169,8 @@ impl RawLayout {
             holds_upgrades: self.upgrade == Upgrade::Hold,
             retired: self.retired,
             catalogs,
-            orders: edges("order", self.order),
-            frontends: edges("frontend", self.frontend),
+            orders: edges("order", self.order, folder),
+            frontends: edges("frontend", self.frontend, folder),
         })
     }
 
@@ -200,7 +194,7 @@ impl RawLayout {
         let mut edges = |nodes: &[EdgeNode]| {
             nodes
                 .iter()
-                .map(|node| Ok(RawEdge { id: node.id, address: next()?, listen: None }))
+                .map(|node| Ok(RawEdge { id: node.id, address: next()?, listen: None, certificate: None, key: None }))
                 .collect::<Result<Vec<_>, &str>>()
         };
         let raft = &from.raft;
@@ -251,7 +245,7 @@ impl RawRaft {
     }
 }
 
-fn edges(kind: &str, nodes: Vec<RawEdge>) -> Vec<EdgeNode> {
+fn edges(kind: &str, nodes: Vec<RawEdge>, folder: &Path) -> Vec<EdgeNode> {
     let mut nodes: Vec<EdgeNode> = nodes
         .into_iter()
         .map(|node| EdgeNode {
@@ -259,6 +253,8 @@ fn edges(kind: &str, nodes: Vec<RawEdge>) -> Vec<EdgeNode> {
             name: format!("{kind}-{}", node.id),
             listen: node.listen.unwrap_or_else(|| node.address.clone()),
             address: node.address,
+            certificate: node.certificate.map(|path| folder.join(path)),
+            key: node.key.map(|path| folder.join(path)),
         })
         .collect();
     nodes.sort_by_key(|node| node.id);

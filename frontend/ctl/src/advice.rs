@@ -22,6 +22,13 @@ pub fn of(problem: &Problem) -> String {
         "no-such-hold" => format!("{detail}: see catalogctl holds"),
         "already-bought" => format!("{detail}: see catalogctl orders {}", member("order")),
         "no-such-order" => format!("{detail}: see catalogctl orders"),
+        "token-needed" => {
+            format!(
+                "this needs a valid token that may {}: give one in CATALOG_STORE_TOKEN, or with --token",
+                member("right")
+            )
+        }
+        "not-permitted" => format!("{detail}: the operator makes one with catalogctl token add"),
         _ => detail.clone(),
     }
 }

@@ -1,6 +1,7 @@
 //! The command line of `catalogctl`: its commands, their help, and the checks that need no server.
 
 mod arguments;
+mod security;
 
 use std::{fmt::Write, path::PathBuf, sync::LazyLock};
 
@@ -13,6 +14,7 @@ pub use self::arguments::{
     ListOptions, Return, Stock, UpgradeAction,
 };
 use self::arguments::{count, item_number, topic};
+pub use self::security::{CertAction, Days, TokenAction};
 use crate::{failure::STATUSES, find::ClusterOptions, key, output::Format};
 
 /// The exit statuses, as the help lists them.
@@ -250,6 +252,12 @@ pub enum Command {
         /// Name of the new leader, such as catalog-2. If none is given, the replica with the longest log
         node: Option<String>,
     },
+    /// Make, renew, show and exchange the certificates of a layout with TLS
+    #[command(subcommand)]
+    Cert(CertAction),
+    /// Add, list and remove the tokens of a layout with roles
+    #[command(subcommand)]
+    Token(TokenAction),
     /// Print the completion script for a shell
     Completions {
         /// The shell

@@ -2,6 +2,7 @@
 
 pub mod backup;
 pub mod bench;
+pub mod cert;
 pub mod export;
 pub mod holds;
 pub mod import;
@@ -13,6 +14,7 @@ pub mod returns;
 pub mod shell;
 pub mod status;
 pub mod stock;
+pub mod token;
 pub mod upgrade;
 pub mod watch;
 
@@ -62,15 +64,19 @@ impl Tools {
 pub async fn run(cli: Cli) -> Result<(), Failure> {
     cli.check().map_err(Failure::usage)?;
     let out = Output::new(cli.output);
+    let environment = |name: &str| std::env::var(name).ok();
+    let timeout = std::time::Duration::from_secs(cli.timeout);
     let command = match cli.command {
         Command::Completions { shell } => return shell::completions(out, shell),
         Command::Man { command, folder } => return shell::manual(out, command.as_deref(), folder.as_deref()),
         Command::Import(args) if args.dry_run => return import::check_only(&args, out),
         Command::Backup(Backup { check: Some(file), .. }) => return backup::check(out, &file),
+        Command::Cert(action) => return cert::cert(out, &cli.cluster.layout(environment)?, action, timeout).await,
+        Command::Token(action) => return token::token(out, &cli.cluster.layout(environment)?, action),
         command => command,
     };
-    let cluster = cli.cluster.find(|name| std::env::var(name).ok())?;
-    let store = Store::new(cluster, std::time::Duration::from_secs(cli.timeout))?;
+    let cluster = cli.cluster.find(environment)?;
+    let store = Store::new(cluster, timeout)?;
     let mut tools = Tools { store, out };
     let done = match command {
         Command::List { topic, options } => items::list(&mut tools, topic, None, &options).await,
@@ -109,7 +115,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Upgrade { action } => upgrade::upgrade(&mut tools, action).await,
         Command::Snapshot { node } => operate::snapshot(&mut tools, &node).await,
         Command::TransferLeader { node } => operate::transfer_leader(&mut tools, node.as_deref()).await,
-        Command::Completions { .. } | Command::Man { .. } => Ok(()),
+        Command::Completions { .. } | Command::Man { .. } | Command::Cert(_) | Command::Token(_) => Ok(()),
     };
     // What was printed before a failure must appear too.
     let flushed = tools.out.flush();

@@ -79,3 +79,10 @@ impl Failure {
         }
     }
 }
+
+/// The errors of certificates and tokens, which are about files.
+impl From<anyhow::Error> for Failure {
+    fn from(error: anyhow::Error) -> Self {
+        Self::refused(format_args!("{error:#}"))
+    }
+}

@@ -8,7 +8,7 @@ use cluster_config::Layout;
 use local_cluster::run_folder;
 use reqwest::Url;
 
-use crate::failure::Failure;
+use crate::{access::Access, failure::Failure};
 
 /// Environment variable with addresses of front ends.
 pub const ADDRESS: &str = "CATALOG_STORE_ADDRESS";
@@ -28,18 +28,21 @@ pub struct ClusterOptions {
     /// CATALOG_STORE_ADDRESS and CATALOG_STORE_CONFIG, else the cluster that runs on this machine, else 4]
     #[arg(short = 'c', long = "config", global = true, value_name = "N|PATH")]
     pub config: Option<String>,
-    /// Front ends, as host:port or http://host:port, separated by commas. If one is down, the next is tried
+    /// Front ends, as host:port, http://host:port or https://host:port, separated by commas. If one is down, the next is tried
     #[arg(short = 'a', long, global = true, value_name = "ADDRESS", value_delimiter = ',')]
     pub address: Vec<String>,
     /// Data folder of a cluster that `make up` has started on this machine
     #[arg(long, global = true, value_name = "FOLDER", default_value = "run")]
     pub run_dir: std::path::PathBuf,
+    /// Token and authority.
+    #[command(flatten)]
+    pub access: Access,
 }
 
 /// A cluster to talk to.
 #[derive(Debug, Clone)]
 pub struct Cluster {
-    /// Front ends, as `http://host:port`, at least one.
+    /// Front ends, as `http://host:port` or with `https`, at least one.
     pub fronts: Vec<String>,
     /// The layout, if it is known.
     pub layout: Option<Layout>,
@@ -47,6 +50,15 @@ pub struct Cluster {
     pub patience: Duration,
     /// Its name in messages: `layout 4`, `10.0.0.1:35303`.
     pub name: String,
+    /// Token and authority.
+    pub access: Access,
+}
+
+impl Cluster {
+    /// `https` if a front end is asked so, else `http`.
+    pub fn scheme(&self) -> &'static str {
+        if self.fronts.iter().any(|front| front.starts_with("https:")) { "https" } else { "http" }
+    }
 }
 
 impl ClusterOptions {
@@ -55,6 +67,24 @@ impl ClusterOptions {
     /// # Errors
     /// When the arguments or variables do not name a cluster.
     pub fn find(&self, environment: impl Fn(&str) -> Option<String>) -> Result<Cluster, Failure> {
+        Ok(Cluster { access: self.access.clone(), ..self.locate(environment)? })
+    }
+
+    /// The layout, for commands that work on the files beside it.
+    ///
+    /// # Errors
+    /// When the arguments or variables do not name one.
+    pub fn layout(&self, environment: impl Fn(&str) -> Option<String>) -> Result<Layout, Failure> {
+        if !self.address.is_empty() {
+            return Err(Failure::usage(
+                "this command works on the files beside a layout: use -c instead of an address",
+            ));
+        }
+        let named = self.config.clone().or_else(|| environment(CONFIG).filter(|value| !value.trim().is_empty()));
+        Layout::load(&named.map_or_else(|| running(&self.run_dir), Ok)?).map_err(Failure::usage)
+    }
+
+    fn locate(&self, environment: impl Fn(&str) -> Option<String>) -> Result<Cluster, Failure> {
         let variable = |name| environment(name).filter(|value| !value.trim().is_empty());
         if let Some(config) = &self.config {
             // clap does not notice a conflict of two global arguments if one stands before the command and one after it.
@@ -84,29 +114,34 @@ fn running(run_dir: &Path) -> Result<String, Failure> {
 
 fn of_layout(selector: &str) -> Result<Cluster, Failure> {
     let layout = Layout::load(selector).map_err(Failure::usage)?;
-    let fronts: Vec<String> = layout.frontends.iter().map(|node| format!("http://{}", node.address)).collect();
+    let fronts: Vec<String> =
+        layout.frontends.iter().map(|node| format!("{}://{}", layout.scheme(), node.address)).collect();
     if fronts.is_empty() {
         return Err(Failure::usage(format_args!(
             "layout {selector} has no front end: add a [[frontend]] to it, or name one with --address host:port"
         )));
     }
     let patience = layout.deadline + GRACE;
-    Ok(Cluster { fronts, patience, layout: Some(layout), name: format!("layout {selector}") })
+    Ok(Cluster {
+        fronts,
+        patience,
+        layout: Some(layout),
+        name: format!("layout {selector}"),
+        access: Access::default(),
+    })
 }
 
 fn of_addresses(addresses: &[String]) -> Result<Cluster, Failure> {
     let fronts = addresses.iter().map(|address| front(address.trim())).collect::<Result<Vec<_>, _>>()?;
-    Ok(Cluster { fronts, layout: None, patience: PATIENCE, name: addresses.join(", ") })
+    Ok(Cluster { fronts, layout: None, patience: PATIENCE, name: addresses.join(", "), access: Access::default() })
 }
 
 /// Turns an address into `http://host:port`, without a slash at its end.
 fn front(address: &str) -> Result<String, Failure> {
     let wrong = |why: &str| Failure::usage(format_args!("`{address}` {why}; write host:port, as in 127.0.0.1:35303"));
-    if address.starts_with("https://") {
-        return Err(wrong("asks for TLS, which front ends do not support"));
-    }
-    let rest = address.strip_prefix("http://");
-    let text = format!("http://{}", rest.unwrap_or(address).trim_end_matches('/'));
+    let scheme = if address.starts_with("https://") { "https://" } else { "http://" };
+    let rest = address.strip_prefix(scheme);
+    let text = format!("{scheme}{}", rest.unwrap_or(address).trim_end_matches('/'));
     let url = Url::parse(&text).map_err(|_| wrong("is not the address of a front end"))?;
     if url.query().is_some() || url.fragment().is_some() || !url.username().is_empty() {
         return Err(wrong("is not the address of a front end"));
@@ -124,7 +159,12 @@ mod tests {
 
     fn named(config: Option<&str>, address: &[&str]) -> ClusterOptions {
         let address = address.iter().map(|text| (*text).to_owned()).collect();
-        ClusterOptions { config: config.map(str::to_owned), address, run_dir: "/nowhere".into() }
+        ClusterOptions {
+            config: config.map(str::to_owned),
+            address,
+            run_dir: "/nowhere".into(),
+            access: Access::default(),
+        }
     }
 
     #[test]
@@ -144,7 +184,7 @@ mod tests {
 
     #[test]
     fn invalid_addresses_are_refused() {
-        for bad in ["", "host", "https://host:1", "host:port", "http://", "a b:1", "u@h:1", "host:1/path", "h:1?x"] {
+        for bad in ["", "host", "https://", "host:port", "http://", "a b:1", "u@h:1", "host:1/path", "h:1?x"] {
             let error = named(None, &[bad]).find(|_| None).expect_err(bad);
             assert_eq!(error.status(), 2, "{bad}: {error:?}");
         }
@@ -152,6 +192,7 @@ mod tests {
             ("[::1]:35303", "http://[::1]:35303"),
             ("http://h", "http://h"),
             ("http://h/store/", "http://h/store"),
+            ("https://h:1/", "https://h:1"),
             ("h:80", "http://h:80"),
         ] {
             assert_eq!(named(None, &[good]).find(|_| None).expect(good).fronts, [expected]);

@@ -45,8 +45,10 @@ pub struct Store {
 ///
 /// # Errors
 /// When it cannot be created.
-pub fn client() -> Result<Client, Failure> {
-    Client::builder()
+pub fn client(cluster: &Cluster) -> Result<Client, Failure> {
+    cluster
+        .access
+        .apply(Client::builder(), cluster.layout.as_ref(), cluster.scheme() == "https")?
         .no_proxy()
         .tcp_nodelay(true)
         .connect_timeout(CONNECT)
@@ -62,7 +64,7 @@ impl Store {
     /// # Errors
     /// When no HTTP client can be created.
     pub fn new(cluster: Cluster, timeout: Duration) -> Result<Self, Failure> {
-        Ok(Self { cluster, http: client()?, at: AtomicUsize::new(0), timeout })
+        Ok(Self { http: client(&cluster)?, cluster, at: AtomicUsize::new(0), timeout })
     }
 
     /// Time limit for one request, including its retries.
@@ -108,6 +110,13 @@ impl Store {
                 // This attempt did nothing, and the store no longer knows about the earlier one.
                 Attempt::Refused(problem) if problem.code == "expired" && (doubt.is_some() || request.is_repeated) => {
                     return Err(request.without_outcome(doubt, &problem.detail));
+                }
+                // A token that was removed meanwhile says nothing of an earlier attempt.
+                Attempt::Refused(problem)
+                    if matches!(&*problem.code, "token-needed" | "not-permitted")
+                        && (doubt.is_some() || request.is_repeated) =>
+                {
+                    return Err(request.without_outcome(doubt, &advice::of(&problem)));
                 }
                 Attempt::Refused(problem) => {
                     return Err(RequestError::Refused { problem, doubt: doubt.is_some() || request.is_repeated });

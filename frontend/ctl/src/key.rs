@@ -1,6 +1,7 @@
 //! Idempotency keys of writes.
 
 use catalog_client::CommandId;
+use server_kit::text::shell_word;
 use uuid::Uuid;
 
 /// The idempotency key of a command.
@@ -39,26 +40,16 @@ pub fn of_part(whole: Uuid, part: u64) -> String {
 
 /// The command line that repeats this command.
 pub fn command_line(arguments: impl IntoIterator<Item = String>) -> String {
-    arguments.into_iter().map(|word| quoted(&word)).collect::<Vec<_>>().join(" ")
+    arguments.into_iter().map(|word| shell_word(&word)).collect::<Vec<_>>().join(" ")
 }
 
 /// The command line that repeats this command with `key`.
 pub fn again(arguments: impl IntoIterator<Item = String>, key: &str) -> String {
-    let mut words: Vec<String> = arguments.into_iter().map(|word| quoted(&word)).collect();
+    let mut words: Vec<String> = arguments.into_iter().map(|word| shell_word(&word)).collect();
     if !words.iter().any(|word| word == "--key" || word.starts_with("--key=")) {
-        words.extend(["--key".to_owned(), quoted(key)]);
+        words.extend(["--key".to_owned(), shell_word(key)]);
     }
     words.join(" ")
-}
-
-/// Quotes a word for a shell, if necessary.
-fn quoted(word: &str) -> String {
-    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./:=,@%+".contains(c);
-    if !word.is_empty() && word.chars().all(plain) {
-        word.to_owned()
-    } else {
-        format!("'{}'", word.replace('\'', r"'\''"))
-    }
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 //!
 //! It talks to front ends over HTTP. Snapshots and changes of the leader go to the replicas' peer ports.
 
+pub mod access;
 pub mod advice;
 pub mod cli;
 pub mod commands;

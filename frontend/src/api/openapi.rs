@@ -59,6 +59,8 @@ mod tests {
                 referred.insert(pointer.unwrap_or_default().to_owned());
             }
         });
+        let schemes = document["security"].as_array().unwrap().iter().flat_map(|one| one.as_object().unwrap().keys());
+        referred.extend(schemes.map(|name| format!("/components/securitySchemes/{name}")));
         for (kind, components) in document["components"].as_object().unwrap() {
             for name in components.as_object().unwrap().keys() {
                 assert!(referred.contains(&format!("/components/{kind}/{name}")), "nothing refers to {kind}/{name}");

@@ -14,6 +14,7 @@ use bytes::Bytes;
 use catalog_client::{
     Action, Answer, Change, Command, Event, FullOrder, Hold, Item, ItemNumber, OrderId, Outcome, Revision, Version,
     frame::{FrameReader, Purpose, Welcome, accept, answer_hello, decode, encode, write_frame},
+    net::{OwnedReadHalf, OwnedWriteHalf},
     protocol::{
         CHUNK, Data, Envelope, RESPONSE, ReadAt, ReadScope, Refusal, Request, Response, Status, WATCH, WatchFrame,
         WatchFrom,
@@ -24,10 +25,7 @@ use hyper::{server::conn::http1, service::service_fn};
 use hyper_util::rt::TokioIo;
 use order_client::{BATCH_PATH, BatchAnswer, PlaceBatch, Placed};
 use tokio::{
-    net::{
-        TcpListener, TcpStream,
-        tcp::{OwnedReadHalf, OwnedWriteHalf},
-    },
+    net::{TcpListener, TcpStream},
     sync::{Notify, mpsc},
     time::sleep,
 };

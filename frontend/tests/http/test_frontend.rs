@@ -63,11 +63,11 @@ impl TestFrontend {
         );
         let layout = Layout::parse(&text, Path::new("test.toml")).unwrap();
         let (stop, stopped) = oneshot::channel();
-        let front: Arc<Front> = Front::start(layout, "frontend-1");
+        let front: Arc<Front> = Front::start(layout, "frontend-1", Arc::default());
         let server = tokio::spawn(server::run(front.clone(), listener, async move {
             let _ = stopped.await;
         }));
-        let client = reqwest::Client::builder().no_proxy().build().unwrap();
+        let client = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().unwrap();
         Self { catalog, url: format!("http://{address}"), front, client, stop, server }
     }
 

@@ -8,7 +8,7 @@ use std::{
 };
 
 use bytes::{Bytes, BytesMut};
-use catalog_client::net;
+use catalog_client::net::{self, Transport};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::{
     Method, Request, Response, StatusCode,
@@ -19,7 +19,7 @@ use hyper::{
 use hyper_util::rt::TokioIo;
 use tokio::time::timeout;
 
-use crate::{BATCH_CONTENT_TYPE, MAX_BATCH_ANSWER};
+use crate::{BATCH_CONTENT_TYPE, MAX_BATCH_ANSWER, Server};
 
 /// How long a connection may take to be made.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
@@ -43,66 +43,68 @@ type Connection = http1::SendRequest<Full<Bytes>>;
 #[derive(Debug)]
 pub(crate) struct Http {
     sender: String,
+    transport: Transport,
     /// By address. A handful of servers, one or two exchanges at a time.
     idle: Mutex<HashMap<String, Vec<Connection>>>,
 }
 
 impl Http {
-    pub(crate) fn new(sender: &str) -> Self {
-        Self { sender: sender.to_owned(), idle: Mutex::default() }
+    pub(crate) fn new(sender: &str, transport: Transport) -> Self {
+        Self { sender: sender.to_owned(), transport, idle: Mutex::default() }
     }
 
     /// The status of an answer within `patience`.
-    pub(crate) async fn get(&self, address: &str, path: &str, patience: Duration) -> Result<StatusCode, String> {
-        let exchange = self.exchange(Method::GET, address, path, Bytes::new());
-        let (status, _) = within(patience, exchange).await.map_err(|failure| failure.to_string())?;
+    pub(crate) async fn get(&self, server: &Server, path: &str, patience: Duration) -> Result<StatusCode, String> {
+        let exchange = self.exchange(Method::GET, server, path, Bytes::new());
+        let (status, _) =
+            within(self.transport.patience(patience), exchange).await.map_err(|failure| failure.to_string())?;
         Ok(status)
     }
 
     /// The status of an answer within `patience`, and its body if that is 200.
     pub(crate) async fn post(
         &self,
-        address: &str,
+        server: &Server,
         path: &str,
         body: Bytes,
         patience: Duration,
     ) -> Result<(StatusCode, BytesMut), Failure> {
-        within(patience, self.exchange(Method::POST, address, path, body)).await
+        within(patience, self.exchange(Method::POST, server, path, body)).await
     }
 
     async fn exchange(
         &self,
         method: Method,
-        address: &str,
+        server: &Server,
         path: &str,
         body: Bytes,
     ) -> Result<(StatusCode, BytesMut), Failure> {
         let request = Request::builder()
             .method(method)
             .uri(path)
-            .header(HOST, address)
+            .header(HOST, &server.address)
             .header(USER_AGENT, &self.sender)
             .header(CONTENT_TYPE, BATCH_CONTENT_TYPE)
             .body(Full::new(body))
             .map_err(no_effect)?;
-        let (connection, response) = self.send(address, request).await?;
+        let (connection, response) = self.send(server, request).await?;
         let status = response.status();
         if status != StatusCode::OK {
             // The body is not needed.
             return Ok((status, BytesMut::new()));
         }
         let body = Limited::new(response.into_body(), MAX_BATCH_ANSWER).collect().await.map_err(lost)?;
-        self.keep(address, connection);
+        self.keep(&server.address, connection);
         Ok((status, body.to_bytes().into()))
     }
 
     /// Sends a request over an idle connection, or a new one. An idle one that the server has closed returns the unsent request.
     async fn send(
         &self,
-        address: &str,
+        server: &Server,
         mut request: Request<Full<Bytes>>,
     ) -> Result<(Connection, Response<Incoming>), Failure> {
-        while let Some(mut kept) = self.kept(address) {
+        while let Some(mut kept) = self.kept(&server.address) {
             if kept.ready().await.is_err() {
                 continue;
             }
@@ -114,7 +116,7 @@ impl Http {
                 },
             }
         }
-        let mut made = connect(address).await?;
+        let mut made = connect(&self.transport, server).await?;
         made.ready().await.map_err(no_effect)?;
         match made.try_send_request(request).await {
             Ok(response) => Ok((made, response)),
@@ -139,11 +141,11 @@ impl Http {
     }
 }
 
-async fn connect(address: &str) -> Result<Connection, Failure> {
-    let connecting = timeout(CONNECT_TIMEOUT, net::connect(address)).await;
-    let stream = connecting.map_err(|_| no_effect(format!("{address}: no connection in time")))?.map_err(no_effect)?;
-    // Otherwise a request waits up to 40 ms until the server has acknowledged the one before.
-    stream.set_nodelay(true).and_then(|()| net::miss_soon(&stream)).map_err(no_effect)?;
+async fn connect(transport: &Transport, Server { name, address }: &Server) -> Result<Connection, Failure> {
+    let connecting = timeout(transport.patience(CONNECT_TIMEOUT), transport.connect(name, address)).await;
+    let (stream, _) =
+        connecting.map_err(|_| no_effect(format!("{address}: no connection in time")))?.map_err(no_effect)?;
+    net::miss_soon(stream.socket()).map_err(no_effect)?;
     let (connection, driver) = http1::handshake(TokioIo::new(stream)).await.map_err(no_effect)?;
     // Ends with the connection.
     tokio::spawn(driver);

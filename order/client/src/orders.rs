@@ -6,6 +6,7 @@ use catalog_client::{
     Command,
     batch::{Batcher, Limits, NoResult},
     deliveries::Deliveries,
+    net::Transport,
 };
 use futures::future::join_all;
 use tokio::{task::JoinSet, time::Instant};
@@ -43,7 +44,12 @@ impl Orders {
     /// A client of which `queue` orders at most may wait; must be called within a tokio runtime. Watches the
     /// health of the servers in the background and logs changes of it.
     pub fn new(sender: String, servers: Vec<Server>, queue: usize) -> Self {
-        let servers = Arc::new(Servers::new(&sender, servers));
+        Self::with_transport(sender, servers, queue, Transport::default())
+    }
+
+    /// The same for a cluster that may have TLS.
+    pub fn with_transport(sender: String, servers: Vec<Server>, queue: usize, transport: Transport) -> Self {
+        let servers = Arc::new(Servers::new(&sender, servers, transport));
         let mut health = JoinSet::new();
         for index in 0..servers.len() {
             let servers = servers.clone();

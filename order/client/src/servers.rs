@@ -9,7 +9,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use catalog_client::{deliveries::Deliveries, frame};
+use catalog_client::{deliveries::Deliveries, frame, net::Transport};
 use hyper::StatusCode;
 use tokio::time::Instant;
 
@@ -51,12 +51,12 @@ pub(crate) struct Servers {
 }
 
 impl Servers {
-    pub(crate) fn new(sender: &str, servers: Vec<Server>) -> Self {
+    pub(crate) fn new(sender: &str, servers: Vec<Server>, transport: Transport) -> Self {
         let not_asked = || Some(Trouble { answers: false, why: "not asked yet".to_owned() });
         let entry = |server: Server| Entry { live: Mutex::new(None), trouble: Mutex::new(not_asked()), server };
         let entries = servers.into_iter().map(entry).collect();
         let (turn, deliveries) = (AtomicUsize::new(0), Deliveries::default());
-        Self { entries, http: Http::new(sender), turn, deliveries }
+        Self { entries, http: Http::new(sender, transport), turn, deliveries }
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -111,7 +111,7 @@ impl Servers {
     }
 
     async fn check(&self, index: usize) -> Result<(), Trouble> {
-        match self.http.get(&self.entries[index].server.address, "/readyz", HEALTH_TIMEOUT).await {
+        match self.http.get(&self.entries[index].server, "/readyz", HEALTH_TIMEOUT).await {
             Ok(StatusCode::OK) => Ok(()),
             Ok(status) => Err(Trouble { answers: true, why: format!("not ready ({status})") }),
             Err(why) => Err(Trouble { answers: false, why }),
@@ -121,7 +121,7 @@ impl Servers {
     /// Sends one batch to one server.
     pub(crate) async fn post(&self, index: usize, body: Bytes, patience: Duration) -> Result<BatchAnswer, Failure> {
         let begun = Instant::now();
-        let exchanged = self.http.post(&self.entries[index].server.address, BATCH_PATH, body, patience).await;
+        let exchanged = self.http.post(&self.entries[index].server, BATCH_PATH, body, patience).await;
         let answered = matches!(exchanged, Ok((StatusCode::OK, _)));
         self.deliveries.tried(begun.elapsed(), answered);
         let (status, body) = exchanged?;

@@ -201,7 +201,7 @@ async fn end(layout: &Layout, before: &std::collections::BTreeMap<u64, (i64, u64
     for node in &layout.catalogs {
         let Status { applied, state_hash, .. } = status(&node.client).await?;
         let books = observe::parse_books(&get(&node.client, "/list").await?)?;
-        replicas.push(observe::replica(&layout.cluster, node, applied, state_hash, &books).await?);
+        replicas.push(observe::replica(layout, node, applied, state_hash, &books).await?);
     }
     let front = &layout.frontends[0].address;
     let mut ledgers = Ledgers::default();

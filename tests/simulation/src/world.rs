@@ -84,7 +84,7 @@ impl<'a> World<'a> {
                 let (layout, node) = (layout.clone(), node.clone());
                 async move {
                     let listener = server::bind(&layout, &node.listen).await?;
-                    order::server::run(&layout, &node.name, listener, server::terminated()).await;
+                    order::server::run(&layout, &node.name, Default::default(), listener, server::terminated()).await;
                     Ok(())
                 }
             });
@@ -95,7 +95,7 @@ impl<'a> World<'a> {
                 let (layout, node) = (layout.clone(), node.clone());
                 async move {
                     let listener = server::bind(&layout, &node.listen).await?;
-                    let front = Front::start(layout, &node.name);
+                    let front = Front::start(layout, &node.name, Default::default());
                     frontend::server::run(front, listener, server::terminated()).await;
                     Ok(())
                 }

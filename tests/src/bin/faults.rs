@@ -27,6 +27,9 @@ struct Args {
     /// How long the load of one episode lasts, in seconds. It is part of what repeats an episode.
     #[arg(long, default_value_t = 25)]
     seconds: u64,
+    /// With TLS and tokens; certificates and their authority are exchanged meanwhile.
+    #[arg(long)]
+    secure: bool,
     /// Where the figures go, as JSON.
     #[arg(long, default_value = "run/faults")]
     out: PathBuf,
@@ -45,11 +48,19 @@ async fn main() -> anyhow::Result<ExitCode> {
     }
     let mut summary = Summary { seed, episodes: Vec::new() };
     while summary.episodes.len() < args.episodes && (summary.episodes.is_empty() || Instant::now() < until) {
-        let episode = Episode::run(seed.wrapping_add(summary.episodes.len() as u64), lasts).await;
+        let episode = Episode::run(seed.wrapping_add(summary.episodes.len() as u64), lasts, args.secure).await;
         say!("{:>4}  {}", summary.episodes.len() + 1, episode.line());
-        tell_violations(&episode, lasts);
+        tell_violations(&episode, lasts, args.secure);
         summary.episodes.push(episode);
         write(&args.out, &summary)?;
+    }
+    if args.secure {
+        let times = |command| summary.episodes.iter().filter_map(|one| one.certificates.get(command)).sum::<u64>();
+        say!(
+            "certificates were renewed {} times, and the authority exchanged {} times",
+            times("renew"),
+            times("new-authority")
+        );
     }
     say!("{}\n{}", summary.table(), summary.line());
     // A run that looked at nothing proves nothing.
@@ -62,7 +73,7 @@ async fn main() -> anyhow::Result<ExitCode> {
     Ok(if summary.violations() == 0 && looked { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn tell_violations(episode: &Episode, lasts: Duration) {
+fn tell_violations(episode: &Episode, lasts: Duration, secure: bool) {
     for violation in &episode.report.violations {
         say!("      {violation}");
     }
@@ -70,7 +81,8 @@ fn tell_violations(episode: &Episode, lasts: Duration) {
         say!("      kept {}: faults.log says what was done, history.txt what clients saw", folder.display());
     }
     if !episode.report.violations.is_empty() {
-        say!("      again: make faults SEED={} EPISODES=1 SECONDS={}", episode.seed, lasts.as_secs());
+        let secure = if secure { " SECURE=yes" } else { "" };
+        say!("      again: make faults SEED={} EPISODES=1 SECONDS={}{secure}", episode.seed, lasts.as_secs());
     }
 }
 

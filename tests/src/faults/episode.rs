@@ -10,7 +10,7 @@ use std::{
 use serde::Serialize;
 use tokio::time::sleep;
 
-use super::{Plan, backups, disks, disks::Disks, injector::FaultInjector, plan::Step};
+use super::{Plan, backups, certificates, disks, disks::Disks, injector::FaultInjector, plan::Step};
 use crate::{
     checks::Violation,
     cluster::TestCluster,
@@ -26,6 +26,8 @@ pub struct Episode {
     pub catalogs: u64,
     /// How often each kind of fault was injected.
     pub faults: BTreeMap<&'static str, u64>,
+    /// How often each command of `catalogctl cert` succeeded meanwhile.
+    pub certificates: BTreeMap<&'static str, u64>,
     /// Result of the checks.
     pub report: Report,
     /// Duration in milliseconds.
@@ -35,13 +37,13 @@ pub struct Episode {
 }
 
 impl Episode {
-    /// Runs the plan of `seed` with `lasts` of load.
-    pub async fn run(seed: u64, lasts: Duration) -> Self {
+    /// Runs the plan of `seed` with `lasts` of load. `secure`: with TLS and tokens.
+    pub async fn run(seed: u64, lasts: Duration, secure: bool) -> Self {
         let began = Instant::now();
         let plan = Plan::draw(seed, lasts, disks::skipped().is_none());
         let catalogs = plan.catalogs;
         let folder = Arc::new(Mutex::new(None));
-        let running = tokio::spawn(run(plan, folder.clone()));
+        let running = tokio::spawn(run(plan, secure, folder.clone()));
         let mut episode = running.await.unwrap_or_else(Self::unjudged);
         (episode.seed, episode.catalogs) = (seed, catalogs);
         episode.took_ms = u64::try_from(began.elapsed().as_millis()).unwrap_or(u64::MAX);
@@ -73,7 +75,7 @@ impl Episode {
 
 /// Runs a plan. Stores the cluster's folder in `folder` as soon as it exists, so that it can be examined after any
 /// failure.
-async fn run(plan: Plan, folder: Arc<Mutex<Option<PathBuf>>>) -> Episode {
+async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> Episode {
     let name = format!("faults-{}", plan.seed);
     let prepare = |cluster: &TestCluster| {
         *folder.lock().unwrap_or_else(PoisonError::into_inner) = Some(cluster.cluster.run_dir.clone());
@@ -84,7 +86,8 @@ async fn run(plan: Plan, folder: Arc<Mutex<Option<PathBuf>>>) -> Episode {
         }
         Disks::prepare(cluster, &plan)
     };
-    let (cluster, disks) = TestCluster::start_after(&name, plan.options().quiet(), prepare).await;
+    let options = if secure { plan.options().secure() } else { plan.options() };
+    let (cluster, disks) = TestCluster::start_after(&name, options.quiet(), prepare).await;
     let disks = match disks {
         Ok(disks) => disks,
         Err(error) => return Episode::unjudged(format_args!("{error:#}")),
@@ -96,8 +99,9 @@ async fn run(plan: Plan, folder: Arc<Mutex<Option<PathBuf>>>) -> Episode {
             Err(error) => return Episode::unjudged(format_args!("{error:#}")),
         };
     let mut made = Vec::new();
-    let FaultInjector { log, violations: exits, counts, clocks, .. } = tokio::select! {
-        injector = inject(&trial, &disks, &plan) => injector,
+    let exchanging = certificates::keep_exchanging(&trial.cluster, || !secure || trial.now() > plan.lasts);
+    let (FaultInjector { log, violations: exits, counts, clocks, .. }, exchanged) = tokio::select! {
+        both = futures::future::join(inject(&trial, &disks, &plan), exchanging) => both,
         () = backups::keep_making(&trial, &mut made) => unreachable!("it goes on for ever"),
     };
     clocks.into_iter().for_each(|(start, end, differs)| trial.clocks_were_set(start, end, differs));
@@ -122,6 +126,7 @@ async fn run(plan: Plan, folder: Arc<Mutex<Option<PathBuf>>>) -> Episode {
         Err(error) => Episode::unjudged(format_args!("{error:#}")),
     };
     episode.faults = counts;
+    episode.certificates = exchanged.into();
     episode.report.violations.extend(exits);
     if let Err(error) = upgraded {
         episode.report.violations.push(Violation { property: "upgrade", what: format!("{error:#}") });

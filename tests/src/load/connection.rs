@@ -3,8 +3,10 @@
 
 use std::{io, ops::Range};
 
-use catalog_client::net::TcpStream;
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use catalog_client::net::{Stream, TcpStream, send};
+use tokio::io::AsyncReadExt;
+
+use crate::secure::SecurePort;
 
 /// The longest answer that is read, head and body together, in bytes.
 const MAX_ANSWER: usize = 64 << 20;
@@ -16,7 +18,9 @@ const MAX_HEADERS: usize = 32;
 /// A connection to one server.
 #[derive(Debug)]
 pub struct Connection {
-    stream: TcpStream,
+    stream: Stream,
+    /// The header line with the token, if the port needs one.
+    authorization: Option<String>,
     buffer: Vec<u8>,
 }
 
@@ -58,7 +62,15 @@ impl Connection {
     pub async fn open(address: &str) -> io::Result<Self> {
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;
-        Ok(Self { stream, buffer: vec![0; FIRST_BUFFER] })
+        let (stream, authorization) = match SecurePort::at(address) {
+            Some(port) => {
+                // No request was sent, as when nobody listens.
+                let refused = |error| io::Error::new(io::ErrorKind::ConnectionRefused, error);
+                (port.greet(stream).await.map_err(refused)?, Some(format!("authorization: Bearer {}\r\n", port.token)))
+            }
+            None => (stream.into(), None),
+        };
+        Ok(Self { stream, authorization, buffer: vec![0; FIRST_BUFFER] })
     }
 
     /// Sends one request, head and body as they go on the wire, and reads its answer.
@@ -67,7 +79,11 @@ impl Connection {
     /// When the connection breaks or the answer is not one that this reader knows; the connection is of no use then.
     /// Nor is it when this future is dropped half way.
     pub async fn ask(&mut self, request: &[u8]) -> io::Result<Answer<'_>> {
-        self.stream.write_all(request).await?;
+        let with_token = self.authorization.as_ref().and_then(|line| {
+            let (first_line, rest) = request.split_at(request.iter().position(|byte| *byte == b'\n')? + 1);
+            Some([first_line, line.as_bytes(), rest].concat())
+        });
+        send(&mut self.stream, with_token.as_deref().unwrap_or(request)).await?;
         let mut filled = 0;
         let mut head = None;
         let head = loop {
@@ -144,6 +160,7 @@ fn strange(what: &str) -> io::Error {
 
 #[cfg(test)]
 mod tests {
+    use tokio::io::AsyncWriteExt;
     use tokio::net::TcpListener;
 
     use super::*;

@@ -16,7 +16,7 @@ use tokio::{
 };
 
 use super::{
-    ANYBODY, Cut, ProxiedPort, Rules,
+    ANYBODY, Cut, ProxiedPort, Rules, owner,
     pump::{Direction, pump},
 };
 
@@ -56,9 +56,12 @@ async fn carry(
 ) -> io::Result<()> {
     client.set_nodelay(true)?;
     let mut first = BytesMut::new();
-    let sender = match target.has_handshake {
-        true => sender(&mut client, &mut first).await?,
-        false => ANYBODY.to_owned(),
+    let sender = match (target.has_handshake, &target.encrypted) {
+        (true, Some(cluster)) => {
+            owner::of(cluster, client.peer_addr()?, client.local_addr()?).unwrap_or_else(|| ANYBODY.to_owned())
+        }
+        (true, None) => sender(&mut client, &mut first).await?,
+        (false, _) => ANYBODY.to_owned(),
     };
     let there = Direction { from: sender.clone(), to: target.name.clone(), rules: rules.clone() };
     let back = Direction { from: target.name.clone(), to: sender.clone(), rules: rules.clone() };

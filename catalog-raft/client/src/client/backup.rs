@@ -8,7 +8,8 @@ use tokio::time::timeout;
 use super::{Options, ReplicaAddress};
 use crate::{
     Revision,
-    frame::{Connected, Purpose, connect, decode, write_frame},
+    frame::{Connected, Purpose, connect_over, decode, write_frame},
+    net::Transport,
     protocol::{BACKUP, BACKUP_BYTES, BACKUP_STEP, BackupStep},
 };
 
@@ -42,9 +43,9 @@ impl BackupStream {
     ///
     /// # Errors
     /// If it does not answer.
-    pub async fn ask(options: &Options, replica: &ReplicaAddress) -> io::Result<Self> {
+    pub async fn ask(options: &Options, transport: &Transport, replica: &ReplicaAddress) -> io::Result<Self> {
         let hello = options.hello(replica.id, Purpose::Backup);
-        let mut connected = connect(&replica.address, &hello, CONNECTS_WITHIN).await?;
+        let mut connected = connect_over(transport, &replica.address, &hello, CONNECTS_WITHIN).await?;
         write_frame(&mut connected.writer, BACKUP, &[]).await?;
         Ok(Self(connected))
     }

@@ -15,7 +15,6 @@ use std::{
 
 use bytes::BytesMut;
 use tokio::{
-    io::AsyncWriteExt,
     sync::{Notify, oneshot},
     time::Instant,
 };
@@ -24,7 +23,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::{
     Revision,
     frame::{Connected, FrameReader, MAX_PAYLOAD, MAX_REQUEST, decode, decode_first, encode, put_frame},
-    net::{OwnedReadHalf, OwnedWriteHalf},
+    net::{OwnedReadHalf, OwnedWriteHalf, send},
     protocol::{Data, Envelope, REQUEST, RESPONSE, Refusal, Request, Response},
 };
 
@@ -267,7 +266,7 @@ async fn write(calls: &Calls, mut writer: OwnedWriteHalf) -> io::Result<Infallib
             tokio::task::yield_now().await;
             continue;
         }
-        writer.write_all(&batch).await?;
+        send(&mut writer, &batch).await?;
         if batch.capacity() > KEPT_OUTBOX {
             batch = BytesMut::new();
         } else {

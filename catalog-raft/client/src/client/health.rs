@@ -80,7 +80,7 @@ async fn check_repeatedly(shared: Arc<Shared>, index: usize) {
 
 /// Asks a replica for the members of the group. Returns the pause before the next such request.
 async fn update_members(shared: &Shared, link: &ReplicaLink) -> Duration {
-    match members_of(&shared.options, &link.replica).await {
+    match members_of(&shared.options, &shared.transport, &link.replica).await {
         Ok(members) => {
             link.set_client_address(&members.client);
             shared.update_voters(&members);

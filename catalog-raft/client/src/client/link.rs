@@ -13,7 +13,8 @@ use tokio::{sync::watch, time::Instant};
 
 use super::{connection::Connection, group::Group, options::ReplicaAddress};
 use crate::{
-    frame::{Hello, connect},
+    frame::{Hello, connect_over},
+    net::Transport,
     protocol::Status,
 };
 
@@ -36,6 +37,7 @@ pub(super) struct NotReached(pub(super) Arc<str>);
 pub(super) struct ReplicaLink {
     pub(super) replica: ReplicaAddress,
     hello: Hello,
+    transport: Transport,
     group: Arc<Group>,
     state: watch::Sender<State>,
     liveness: AtomicU8,
@@ -67,11 +69,12 @@ const LIVE: u8 = 1;
 const DOWN: u8 = 2;
 
 impl ReplicaLink {
-    pub(super) fn new(replica: ReplicaAddress, hello: Hello, group: Arc<Group>) -> Self {
+    pub(super) fn new(replica: ReplicaAddress, hello: Hello, transport: Transport, group: Arc<Group>) -> Self {
         let state = State::Down { until: Instant::now(), failures: 0, why: "never tried".into() };
         Self {
             replica,
             hello,
+            transport,
             group,
             state: watch::Sender::new(state),
             liveness: AtomicU8::new(NEVER_TRIED),
@@ -182,10 +185,11 @@ impl ReplicaLink {
         if started {
             let link = self.clone();
             tokio::spawn(async move {
-                let attempt = match connect(&link.replica.address, &link.hello, CONNECT_TIMEOUT).await {
-                    Ok(connected) => link.group.admit(connected).await,
-                    Err(error) => Err(error),
-                };
+                let attempt =
+                    match connect_over(&link.transport, &link.replica.address, &link.hello, CONNECT_TIMEOUT).await {
+                        Ok(connected) => link.group.admit(connected).await,
+                        Err(error) => Err(error),
+                    };
                 link.set_connected(attempt);
             });
         }

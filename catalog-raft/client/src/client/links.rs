@@ -14,7 +14,7 @@ use super::{
     link::ReplicaLink,
     options::{MAX_REPLICAS, Options, ReplicaAddress},
 };
-use crate::{NodeId, frame::Purpose, protocol::Members};
+use crate::{NodeId, frame::Purpose, net::Transport, protocol::Members};
 
 /// The links to all known replicas, at most [`MAX_REPLICAS`] during the life of a client.
 #[derive(Debug)]
@@ -27,10 +27,11 @@ pub(super) struct ReplicaLinks {
     /// The version of the current members: their group, and their log index in it. Hold the lock to add slots.
     known: Mutex<(u64, u64)>,
     changed: Notify,
+    transport: Transport,
 }
 
 impl ReplicaLinks {
-    pub(super) fn new(options: &Options) -> Self {
+    pub(super) fn new(options: &Options, transport: Transport) -> Self {
         let links = Self {
             slots: [const { OnceLock::new() }; MAX_REPLICAS],
             len: AtomicUsize::new(0),
@@ -38,6 +39,7 @@ impl ReplicaLinks {
             group: Arc::default(),
             known: Mutex::default(),
             changed: Notify::new(),
+            transport,
         };
         let given = options.replicas.iter().filter_map(|replica| links.add(options, replica.clone()));
         let voters = given.fold(0, |voters, index| voters | bit(index));
@@ -48,7 +50,10 @@ impl ReplicaLinks {
     fn add(&self, options: &Options, replica: ReplicaAddress) -> Option<usize> {
         let index = self.len.load(Ordering::Acquire);
         let hello = options.hello(replica.id, Purpose::Client);
-        self.slots.get(index)?.set(Arc::new(ReplicaLink::new(replica, hello, self.group.clone()))).ok()?;
+        self.slots
+            .get(index)?
+            .set(Arc::new(ReplicaLink::new(replica, hello, self.transport.clone(), self.group.clone())))
+            .ok()?;
         self.len.store(index + 1, Ordering::Release);
         Some(index)
     }
@@ -174,7 +179,7 @@ mod tests {
     #[test]
     fn voters_replace_the_replicas_of_the_layout() {
         let options = options(&[1, 2, 3]);
-        let links = ReplicaLinks::new(&options);
+        let links = ReplicaLinks::new(&options, Transport::default());
         assert!(
             links.voters_differ(&[1, 3, 4])
                 && links.voters_differ(&[1, 2])
@@ -192,7 +197,7 @@ mod tests {
     #[test]
     fn older_members_and_empty_groups_are_ignored() {
         let options = options(&[1, 2, 3]);
-        let links = ReplicaLinks::new(&options);
+        let links = ReplicaLinks::new(&options, Transport::default());
         links.update(&options, &members(9, &[1, 3, 4]));
         for old in [members(8, &[1, 2, 3]), members(9, &[1]), members(10, &[])] {
             links.update(&options, &old);
@@ -203,7 +208,7 @@ mod tests {
     #[test]
     fn a_replica_of_the_layout_is_used_once_it_votes() {
         let options = options(&[1, 2, 3, 4]);
-        let links = ReplicaLinks::new(&options);
+        let links = ReplicaLinks::new(&options, Transport::default());
         links.update(&options, &members(2, &[1, 2, 3]));
         assert_eq!(links.count(), 3);
         links.update(&options, &members(3, &[1, 2, 3, 4]));
@@ -213,7 +218,7 @@ mod tests {
     #[test]
     fn replicas_beyond_the_maximum_are_not_used() {
         let options = options(&[1]);
-        let links = ReplicaLinks::new(&options);
+        let links = ReplicaLinks::new(&options, Transport::default());
         for id in 2..=MAX_REPLICAS as u64 + 3 {
             links.update(&options, &members(id, &[1, id]));
         }

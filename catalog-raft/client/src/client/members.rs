@@ -7,7 +7,8 @@ use tokio::time::{Instant, timeout};
 use super::{CatalogClient, Error, Options, ReplicaAddress, Shared, leader};
 use crate::{
     NodeId,
-    frame::{Connected, Purpose, connect, decode, encode, write_frame},
+    frame::{Connected, Purpose, connect_over, decode, encode, write_frame},
+    net::Transport,
     protocol::{Envelope, MemberChange, Members, REQUEST, RESPONSE, Refusal, Request, Response},
 };
 
@@ -68,9 +69,9 @@ impl Shared {
 ///
 /// # Errors
 /// An error of the connection; `InvalidData` if the replica answers something else.
-pub async fn members_of(options: &Options, replica: &ReplicaAddress) -> io::Result<Members> {
+pub async fn members_of(options: &Options, transport: &Transport, replica: &ReplicaAddress) -> io::Result<Members> {
     let exchange = async {
-        let mut connected = open(options, replica.id, &replica.address).await?;
+        let mut connected = open(options, transport, replica.id, &replica.address).await?;
         let body = Request::Members { of_leader: false };
         write_frame(&mut connected.writer, REQUEST, &encode(&Envelope { id: 1, body })).await?;
         match connected.reader.next().await? {
@@ -88,10 +89,10 @@ pub async fn members_of(options: &Options, replica: &ReplicaAddress) -> io::Resu
 ///
 /// # Errors
 /// If no replica answers there, or another one.
-pub async fn incarnation_of(options: &Options, id: NodeId, address: &str) -> io::Result<u128> {
-    open(options, id, address).await.map(|connected| connected.incarnation)
+pub async fn incarnation_of(options: &Options, transport: &Transport, id: NodeId, address: &str) -> io::Result<u128> {
+    open(options, transport, id, address).await.map(|connected| connected.incarnation)
 }
 
-async fn open(options: &Options, id: NodeId, address: &str) -> io::Result<Connected> {
-    connect(address, &options.hello(id, Purpose::Client), PATIENCE).await
+async fn open(options: &Options, transport: &Transport, id: NodeId, address: &str) -> io::Result<Connected> {
+    connect_over(transport, address, &options.hello(id, Purpose::Client), PATIENCE).await
 }

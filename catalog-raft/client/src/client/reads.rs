@@ -10,7 +10,7 @@ use tokio::{
 use super::{Error, ReadAnswer, Shared, link::ReplicaLink, links::bit, millis_until, pause_between_tries};
 use crate::{
     NodeId, Revision,
-    frame::{Connected, Purpose, connect, decode, encode, write_frame},
+    frame::{Connected, Purpose, connect_over, decode, encode, write_frame},
     protocol::{Data, Envelope, REQUEST, RESPONSE, ReadAt, ReadScope, Refusal, Request, Response},
 };
 
@@ -198,7 +198,8 @@ impl PartStream {
     ) -> Result<(Self, Data, bool), Refusal> {
         let fail = |error: io::Error| unavailable(link, &error.to_string());
         let hello = shared.options.hello(link.replica.id, Purpose::Client);
-        let mut connected = connect(&link.replica.address, &hello, ATTEMPT_TIMEOUT).await.map_err(fail)?;
+        let mut connected =
+            connect_over(&shared.transport, &link.replica.address, &hello, ATTEMPT_TIMEOUT).await.map_err(fail)?;
         let body = Request::Read { view: view.clone(), at, wait_ms: millis_until(until) };
         write_frame(&mut connected.writer, REQUEST, &encode(&Envelope { id: 1, body })).await.map_err(fail)?;
         let (revision, data, last) = part(&mut connected).await?;

@@ -5,6 +5,7 @@
 use std::{io, time::Duration};
 
 use bytes::Bytes;
+use cluster_tls::Holder;
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
@@ -14,7 +15,7 @@ use super::{
 };
 use crate::{
     NodeId,
-    net::{self, OwnedReadHalf, OwnedWriteHalf, TcpStream},
+    net::{self, OwnedReadHalf, OwnedWriteHalf, Stream, Transport},
 };
 
 /// The protocol version on connections of clients and watchers. Replicas among themselves use [`RAFT_VERSION`].
@@ -172,17 +173,30 @@ pub struct Connected {
 /// # Errors
 /// An error of the socket; `TimedOut`; `PermissionDenied` with the replica's reason if it refuses; `InvalidData` if the
 /// peer is not a replica or not the expected one.
-pub async fn connect(address: &str, hello: &Hello, patience: Duration) -> io::Result<Connected> {
-    timeout(patience, shake_hands(address, hello))
+pub async fn connect_over(
+    transport: &Transport,
+    address: &str,
+    hello: &Hello,
+    patience: Duration,
+) -> io::Result<Connected> {
+    timeout(transport.patience(patience), shake_hands(transport, address, hello))
         .await
         .unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, "no handshake in time")))
 }
 
-async fn shake_hands(address: &str, hello: &Hello) -> io::Result<Connected> {
-    let stream = net::connect(address).await?;
-    net::prepare(&stream)?;
+/// The same without TLS.
+///
+/// # Errors
+/// As [`connect_over`].
+pub async fn connect(address: &str, hello: &Hello, patience: Duration) -> io::Result<Connected> {
+    connect_over(&Transport::default(), address, hello, patience).await
+}
+
+async fn shake_hands(transport: &Transport, address: &str, hello: &Hello) -> io::Result<Connected> {
+    let (stream, _) = transport.connect(&Holder::Catalog(hello.receiver).to_string(), address).await?;
+    net::prepare(stream.socket())?;
     if hello.purpose == Purpose::Client {
-        net::miss_soon(&stream)?;
+        net::miss_soon(stream.socket())?;
     }
     let (read, mut writer) = stream.into_split();
     write_frame(&mut writer, HANDSHAKE, &hello.encode()).await?;
@@ -205,8 +219,9 @@ async fn shake_hands(address: &str, hello: &Hello) -> io::Result<Connected> {
 /// # Errors
 /// An error of the socket; `TimedOut`; `InvalidData` if the peer does not speak this protocol or this version. A peer
 /// with another version is told so.
-pub async fn accept(stream: TcpStream) -> io::Result<(Hello, FrameReader<OwnedReadHalf>, OwnedWriteHalf)> {
-    net::prepare(&stream)?;
+pub async fn accept(stream: impl Into<Stream>) -> io::Result<(Hello, FrameReader<OwnedReadHalf>, OwnedWriteHalf)> {
+    let stream = stream.into();
+    net::prepare(stream.socket())?;
     let (read, mut writer) = stream.into_split();
     let mut reader = FrameReader::new(read);
     let payload = timeout(HELLO_TIMEOUT, read_handshake(&mut reader))

@@ -4,7 +4,7 @@ use std::{io, time::Duration};
 
 use catalog_client::{
     NodeId,
-    frame::{self, Connected, Purpose, decode_first, write_frame},
+    frame::{Connected, Purpose, decode_first, write_frame},
 };
 use tokio::time::timeout;
 
@@ -33,8 +33,7 @@ impl ReportConnection {
     }
 
     pub async fn connect(&self, own: &Identity, within: Duration) -> io::Result<Connected> {
-        let hello = own.hello(self.id, Purpose::Probe);
-        frame::connect(&self.address, &hello, within).await
+        own.connect(self.id, &self.address, Purpose::Probe, within).await
     }
 
     /// Sends an encoded report and returns the replica's name and answer; `None` when it does not answer.

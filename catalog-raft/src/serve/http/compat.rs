@@ -14,6 +14,7 @@ use catalog_client::{
     protocol::{Data, ReadAt, ReadScope, Refusal},
 };
 use http_api::compat::{self, BadRequest, ListWriter, Operation, command_action};
+use server_kit::security::audit;
 use tokio::{sync::mpsc, time::timeout};
 use tokio_stream::{StreamExt, wrappers::ReceiverStream};
 
@@ -101,12 +102,14 @@ impl Api {
                 }
             }
         };
+        audit::note_change(&action);
         let command = Command { id, origin, born: self.reads.newest_known(), action };
         let deadline = tokio::time::Instant::now() + self.deadline;
         let mut response = match self.reads.peers().submit(vec![command], deadline).await {
             Ok(submitted) => {
                 let (status, body, revision) = match submitted.answers.first() {
                     Some(answer) => {
+                        audit::note_answer(answer);
                         let (status, body) = compat::write_body(operation, &answer.outcome);
                         (status, body, answer.version.revision)
                     }

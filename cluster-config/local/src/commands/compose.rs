@@ -7,6 +7,7 @@ use futures::future::join_all;
 use local_cluster::{
     containers::{Compose, free_address},
     launch::Cluster,
+    secure,
 };
 use server_kit::{say, table::table};
 
@@ -37,9 +38,24 @@ pub async fn up(compose: &Compose) -> anyhow::Result<()> {
         .collect();
     say!("{}", table(["NODE", "ADDRESS"], &rows));
     for front_end in &cluster.layout.frontends {
-        say!("open http://{}/", front_end.address);
+        say!("open {}://{}/", cluster.layout.scheme(), front_end.address);
     }
     Ok(())
+}
+
+/// The same with TLS and tokens, whose files go into `folder`.
+///
+/// # Errors
+/// As [`up`].
+pub async fn up_secure(compose: &mut Compose, folder: &Path) -> anyhow::Result<()> {
+    let token = compose.secure(folder)?;
+    let brought_up = up(compose).await;
+    let mut layout = compose.layout()?;
+    layout.frontends.iter_mut().for_each(|front| front.address = compose.publish.replace("0.0.0.0:", "127.0.0.1:"));
+    let catalogctl = format!("catalogctl -c {}", folder.join(secure::CONTAINERS_LAYOUT).display());
+    // Also after a failure: nobody can learn the token later.
+    say!("{}", secure::directions(&layout, token.as_deref(), &catalogctl));
+    brought_up
 }
 
 /// Removes the containers and networks, and with `volumes` the data too.
@@ -75,7 +91,7 @@ pub async fn wait(compose: &Compose, cluster: &mut Cluster) -> anyhow::Result<()
         cluster.layout = compose.reachable_layout(compose.layout()?)?;
         let current = &*cluster;
         let checks = current.nodes().into_iter().map(|node| async move {
-            let why = probe::ready(current.address(&node).unwrap_or_default()).await.err()?;
+            let why = probe::ready(current, &node).await.err()?;
             Some((node, why))
         });
         let missing: Vec<(String, String)> = join_all(checks).await.into_iter().flatten().collect();

@@ -3,7 +3,10 @@
 use std::{ffi::OsStr, path::Path};
 
 use anyhow::{Context, bail, ensure};
-use local_cluster::launch::{Cluster, Process, supervised_in};
+use local_cluster::{
+    containers::SECRETS,
+    launch::{Cluster, Process, supervised_in},
+};
 use server_kit::say;
 
 use super::{signals::STOP_PATIENCE, supervisor};
@@ -73,7 +76,8 @@ fn stop_or_kill(cluster: &Cluster, node: &str, say: &impl Fn(String)) -> anyhow:
     Ok(())
 }
 
-/// Removes a cluster's data from its run folder. The programs stay, because compiling them takes minutes.
+/// Removes a cluster's data from its run folder. The programs stay, because compiling them takes minutes. So do the
+/// certificates and tokens of containers.
 ///
 /// # Errors
 /// When a server still runs.
@@ -98,7 +102,8 @@ pub fn clean(run_dir: &Path) -> anyhow::Result<()> {
     );
     let entries = std::fs::read_dir(run_dir).with_context(|| format!("cannot read {}", run_dir.display()))?;
     let entries: Vec<_> = entries.collect::<Result<_, _>>()?;
-    let (programs, data): (Vec<_>, Vec<_>) = entries.into_iter().partition(|entry| holds_programs(&entry.file_name()));
+    let (programs, data): (Vec<_>, Vec<_>) =
+        entries.into_iter().partition(|entry| holds_programs(&entry.file_name()) || entry.file_name() == SECRETS);
     if data.is_empty() {
         say!("nothing to clean");
         return Ok(());

@@ -10,13 +10,14 @@ use std::{
 use anyhow::{Context, bail, ensure};
 use catalog_client::{
     NodeId,
-    client::{CatalogClient, Error, Options, ReplicaAddress, incarnation_of},
+    client::{CatalogClient, Error, incarnation_of},
     protocol::{Member, MemberChange, Members},
 };
+use cluster_authority::Authority;
 use cluster_config::{CatalogNode, layout};
 use local_cluster::{launch::Cluster, run_folder};
 use rustix::fs::{FlockOperation, flock};
-use server_kit::say;
+use server_kit::{say, security::transport};
 use tokio::time::sleep;
 
 use super::{serving::log_end, supervisor};
@@ -57,13 +58,8 @@ impl MembershipChange {
         if flock(&lock, FlockOperation::NonBlockingLockExclusive).is_err() {
             bail!("another command is changing the group: let it end, or end it; then run this one again");
         }
-        let peer =
-            |node: &CatalogNode| ReplicaAddress { id: node.id, name: node.name.clone(), address: node.peer.clone() };
-        let catalog = CatalogClient::new(Options {
-            cluster: cluster.layout.cluster.clone(),
-            sender: "cluster-config".to_owned(),
-            replicas: cluster.layout.catalogs.iter().map(peer).collect(),
-        });
+        let catalog =
+            transport::catalog_client(&cluster.layout, "cluster-config", &transport::of_tool(&cluster.layout)?);
         Ok(Self { cluster, catalog, steps: 0, _lock: lock })
     }
 
@@ -130,7 +126,8 @@ impl MembershipChange {
         let began = Instant::now();
         loop {
             let heard = self.members().await?.progress(member.id).and_then(|progress| progress.heard_ms);
-            let answers = incarnation_of(self.catalog.options(), member.id, &member.address).await;
+            let answers =
+                incarnation_of(self.catalog.options(), self.catalog.transport(), member.id, &member.address).await;
             let lives = answers.is_ok_and(|incarnation| incarnation == member.incarnation);
             if !lives && heard.is_none_or(|ms| ms > ANSWERS_WITHIN_MS) {
                 return Ok(());
@@ -154,6 +151,7 @@ impl MembershipChange {
             self.say(format_args!("{name} votes already"));
             return Ok(());
         }
+        self.certify(name)?;
         if !self.cluster.is_local(name) {
             let (layout, id) = (&self.cluster.selector, node.id);
             say!("    waiting for {name}: start it on its host, with this layout: catalog-raft -c {layout} -i {id}");
@@ -174,14 +172,29 @@ impl MembershipChange {
         self.wait_until_caught_up(node).await
     }
 
+    /// Gives a new replica its certificate, or says how.
+    fn certify(&self, name: &str) -> anyhow::Result<()> {
+        if self.cluster.layout.tls.is_none() {
+            return Ok(());
+        }
+        match Authority::open(&self.cluster.layout) {
+            Ok(authority) if self.cluster.is_local(name) => local_cluster::secure::certify(&self.cluster, &authority)?,
+            _ => say!(
+                "    {name} needs a certificate: run catalogctl cert make with the new layout, and copy what it names"
+            ),
+        }
+        Ok(())
+    }
+
     async fn incarnation(&self, node: &CatalogNode) -> anyhow::Result<u128> {
         let (began, local) = (Instant::now(), self.cluster.is_local(&node.name));
         let patience = if local { START_PATIENCE } else { ELSEWHERE_PATIENCE };
         loop {
-            let error = match incarnation_of(self.catalog.options(), node.id, &node.peer).await {
-                Ok(incarnation) => return Ok(incarnation),
-                Err(error) => error,
-            };
+            let error =
+                match incarnation_of(self.catalog.options(), self.catalog.transport(), node.id, &node.peer).await {
+                    Ok(incarnation) => return Ok(incarnation),
+                    Err(error) => error,
+                };
             let name = &node.name;
             if local && self.cluster.process(name).is_none() {
                 bail!("{name} has ended{}", log_end(&self.cluster.run_dir, name));
@@ -281,7 +294,7 @@ impl MembershipChange {
         let (mut know, mut silent) = (0, Vec::new());
         for front in &fronts {
             loop {
-                match probe::catalogs_seen_by(&front.address).await {
+                match probe::catalogs_seen_by(&self.cluster, &front.name).await {
                     Some(seen) if seen == voters => know += 1,
                     Some(seen) => {
                         ensure!(

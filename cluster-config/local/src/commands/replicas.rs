@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, bail, ensure};
 use catalog_client::{NodeId, protocol::Members};
-use cluster_config::{CatalogNode, layout::edit};
+use cluster_config::{
+    CatalogNode,
+    layout::{edit, is_loopback},
+};
 use local_cluster::launch::{Cluster, free_addresses};
 use server_kit::say;
 
@@ -154,7 +157,7 @@ fn begin_addition(change: &mut MembershipChange, members: &Members, at: &NewAddr
         None => {
             let is_here = change.cluster.layout.catalogs.iter().all(|node| change.cluster.is_local(&node.name));
             ensure!(
-                is_here && !change.cluster.layout.insecure,
+                is_here && !change.cluster.layout.insecure && change.cluster.layout.hosts().all(is_loopback),
                 "give the addresses of the new replica: make add CLIENT=host:port PEER=host:port"
             );
             let mut free = free_addresses(2)?.into_iter();

@@ -81,7 +81,7 @@ async fn start_and_wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<(
 pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Result<Option<Status>> {
     let deadline = Deadline::within(serving::PATIENCE);
     let is_catalog = cluster.layout.catalogs.iter().any(|known| known.name == node);
-    let Some(address) = cluster.address(node) else { bail!("there is no node {node}") };
+    ensure!(cluster.address(node).is_some(), "there is no node {node}");
     let mut target = None;
     let mut progress = Progress::default();
     loop {
@@ -89,14 +89,16 @@ pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Resu
             let statuses = probe::statuses(cluster).await;
             target = probe::leader(&statuses).map(|(_, leads)| leads.committed);
         }
-        let why = match probe::ready(address).await {
+        let why = match probe::ready(cluster, node).await {
             Err(why) => why,
             Ok(()) if !is_catalog => return Ok(None),
-            Ok(()) => match (probe::status(address).await, target) {
-                (Some(status), Some(target)) if status.applied >= target => match probe::search_ready(address).await {
-                    Ok(()) => return Ok(Some(status)),
-                    Err(why) => why,
-                },
+            Ok(()) => match (probe::status(cluster, node).await, target) {
+                (Some(status), Some(target)) if status.applied >= target => {
+                    match probe::search_ready(cluster, node).await {
+                        Ok(()) => return Ok(Some(status)),
+                        Err(why) => why,
+                    }
+                }
                 (Some(status), Some(target)) => format!("applied {} of {target}", status.applied),
                 (_, None) => "there is no leader to catch up with; a majority of the catalogs must be up".into(),
                 (None, _) => "it does not answer /v1/status".into(),

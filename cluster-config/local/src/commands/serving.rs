@@ -87,10 +87,7 @@ pub async fn missing(cluster: &Cluster, nodes: &[String]) -> BTreeMap<String, St
         let why = match cluster.process(node).and_then(|process| process.state()) {
             None if cluster.is_local(node) => "not running".into(),
             Some(State::Paused) => format!("paused; run make resume NODE={node}"),
-            _ => match cluster.address(node) {
-                Some(address) => probe::ready(address).await.err()?,
-                None => "not in the layout".into(),
-            },
+            _ => probe::ready(cluster, node).await.err()?,
         };
         Some((node.clone(), why))
     });

@@ -53,6 +53,9 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
         if let Some(why) = agreement::find_disagreement(told) {
             say!("{why}");
         }
+        for warning in server_kit::security::inspect::warnings(&cluster.layout).await {
+            say!("{warning}");
+        }
         let leader = probe::agreed_leader(&statuses, cluster.layout.catalogs.len());
         let servers = states.iter().map(|NodeState { node, state, address, .. }| outage::Server {
             name: node,

@@ -5,7 +5,7 @@ use std::{path::Path, process::ExitCode};
 use anyhow::{Context, anyhow, ensure};
 use local_cluster::{
     launch::{Cluster, State},
-    run_folder,
+    run_folder, secure,
 };
 use server_kit::{say, table::table};
 use tokio::signal::unix::{SignalKind, signal};
@@ -73,6 +73,18 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
     Ok(ExitCode::SUCCESS)
 }
 
+/// The same with TLS and tokens.
+///
+/// # Errors
+/// As [`up`].
+pub async fn up_secure(mut cluster: Cluster, from: Option<&Path>) -> anyhow::Result<ExitCode> {
+    let token = secure::processes(&mut cluster)?;
+    let brought_up = up(&cluster, from, false).await;
+    // Also after a failure: nobody can learn the token later.
+    say!("{}", secure::directions(&cluster.layout, token.as_deref(), "run/bin/catalogctl"));
+    brought_up
+}
+
 async fn start(cluster: &Cluster, down: &[&String], all: &[String], started: &mut Vec<String>) -> anyhow::Result<()> {
     for &node in down {
         if cluster.start(node)? {
@@ -130,7 +142,7 @@ fn print_nodes(cluster: &Cluster) {
         .collect();
     say!("{}", table(["NODE", "ADDRESS", "PEER", "PID"], &rows));
     for front_end in &cluster.layout.frontends {
-        say!("open http://{}/", front_end.address);
+        say!("open {}://{}/", cluster.layout.scheme(), front_end.address);
     }
     let client = cluster.run_dir.join("bin").join(CLIENT);
     if client.is_file() {

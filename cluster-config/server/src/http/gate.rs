@@ -1,14 +1,16 @@
 //! What every request passes before a route sees it, so that no server and no route can forget it: writes from web pages of other
-//! sites are refused, and pages of the origins that the layout allows may read answers (CORS). `origins` decides.
+//! sites are refused, and pages of the origins that the layout allows may read answers (CORS). `origins` decides that.
+//! Then `rights` decides whether the sender may do this, and the audit log hears of it.
 
 use std::{
+    convert::Infallible,
     error::Error,
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
 
-use cluster_config::Layout;
-use futures::{TryFutureExt, future::Either};
+use cluster_config::{Layout, Right};
+use futures::{FutureExt, TryFutureExt, future::Either};
 use http_api::problem::Problem;
 use http_body_util::{Either as EitherBody, Full};
 use hyper::{
@@ -17,17 +19,27 @@ use hyper::{
     header::{
         ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS, ACCESS_CONTROL_ALLOW_ORIGIN,
         ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_HEADERS,
-        ACCESS_CONTROL_REQUEST_METHOD, HeaderValue, VARY,
+        ACCESS_CONTROL_REQUEST_METHOD, HeaderValue, RETRY_AFTER, VARY, WWW_AUTHENTICATE,
     },
     service::{Service, service_fn},
 };
 use prometheus_client::metrics::counter::Counter;
-use tokio::time::Instant;
+use tokio::{task::JoinError, time::Instant};
 
 use super::{
     origins::{Decision, FETCHED_AHEAD, FOREIGN_PAGE, Origins},
     refusal,
+    rights::{Caller, NOT_PERMITTED, Need, Proof, RATE_EXCEEDED, TOKEN_NEEDED},
 };
+use crate::security::{
+    Security,
+    audit::{self, Line},
+};
+
+/// The code of a refusal of a plain connection.
+const TLS_NEEDED: &str = "tls-needed";
+/// The codes of all refusals that are made here.
+const CODES: [&str; 6] = [FETCHED_AHEAD, FOREIGN_PAGE, NOT_PERMITTED, RATE_EXCEEDED, TLS_NEEDED, TOKEN_NEEDED];
 
 /// The log says at most this often that pages are refused: a page may send many requests a second.
 const LOG_EVERY: Duration = Duration::from_secs(60);
@@ -44,81 +56,143 @@ pub struct Gate(Arc<State>);
 struct State {
     origins: Origins,
     log_requests: bool,
-    fetched_ahead: Counter,
-    foreign_pages: Counter,
+    security: Arc<Security>,
+    servers_route: Option<&'static str>,
+    refusals: [Counter; CODES.len()],
     last_logged: Mutex<Option<Instant>>,
 }
 
 impl Gate {
-    /// The gate of a server with this layout.
-    pub fn of(layout: &Layout) -> Self {
+    /// The gate of a server with this layout. `servers_route` is a path that other servers use. On a plain connection they cannot
+    /// prove who they are, so there it is as open as a replica's peer port.
+    pub fn new(layout: &Layout, security: Arc<Security>, servers_route: Option<&'static str>) -> Self {
         Self(Arc::new(State {
             origins: Origins::of(layout),
             log_requests: layout.log_requests,
-            fetched_ahead: Counter::default(),
-            foreign_pages: Counter::default(),
+            security,
+            servers_route,
+            refusals: Default::default(),
             last_logged: Mutex::default(),
         }))
     }
 
-    /// How many requests were refused here, by the code of the refusal.
-    pub fn refusals(&self) -> [(&'static str, u64); 2] {
-        [(FETCHED_AHEAD, self.0.fetched_ahead.get()), (FOREIGN_PAGE, self.0.foreign_pages.get())]
+    /// The server's certificates, tokens and audit log.
+    pub fn security(&self) -> &Security {
+        &self.0.security
     }
 
-    /// The same service behind the gate.
+    /// How many requests were refused here, by the code of the refusal.
+    pub fn refusals(&self) -> impl Iterator<Item = (&'static str, u64)> {
+        CODES.into_iter().zip(self.0.refusals.iter().map(Counter::get))
+    }
+
+    /// The same service behind the gate, for the connection of `caller`.
     pub(super) fn before<S, B>(
         &self,
         service: S,
-    ) -> impl Service<Request<Incoming>, Response = Response<EitherBody<B, Full<Bytes>>>, Error = S::Error, Future: Send>
-    + Clone
+        caller: Caller,
+    ) -> impl Service<
+        Request<Incoming>,
+        Response = Response<EitherBody<B, Full<Bytes>>>,
+        Error = Infallible,
+        Future: Send,
+    > + Clone
     + use<S, B>
     where
-        S: Service<Request<Incoming>, Response = Response<B>, Future: Send> + Clone,
-        S::Error: Into<Box<dyn Error + Send + Sync>>,
-        B: Body<Data = Bytes, Error: Into<Box<dyn Error + Send + Sync>>>,
+        S: Service<Request<Incoming>, Response = Response<B>, Error = Infallible, Future: Send + 'static> + Clone,
+        B: Body<Data = Bytes, Error: Into<Box<dyn Error + Send + Sync>>> + Send + 'static,
     {
         let gate = self.clone();
         service_fn(move |request: Request<Incoming>| {
             let origins = &gate.0.origins;
-            let (reader, own_answer) = match origins.judge(request.method(), request.uri(), request.headers()) {
-                Decision::Serve => (None, None),
-                Decision::Share(origin) => (Some(origin), None),
-                Decision::Permit(origin) => (None, Some(preflight(request.headers(), origin))),
-                Decision::Refuse(problem) => {
-                    gate.count(&request, &problem);
-                    (None, Some(refusal::answer(request.uri().path(), &problem, &problem.detail)))
+            let decision = origins.judge(request.method(), request.uri(), request.headers());
+            let is_shared = origins.share() && matches!(decision, Decision::Serve | Decision::Share(_));
+            let admit = || gate.admit(&caller, &request).map_err(|problem| gate.refuse(&request, &problem));
+            let (reader, admitted) = match decision {
+                Decision::Serve => (None, admit()),
+                Decision::Share(origin) => (Some(origin), admit()),
+                Decision::Permit(origin) => (None, Err(Box::new(preflight(request.headers(), origin)))),
+                Decision::Refuse(problem) => (None, Err(gate.refuse(&request, &problem))),
+            };
+            let routed = |request| service.call(request).map_ok(|answer| answer.map(EitherBody::Left));
+            let answering = match admitted {
+                Ok(None) => Either::Left(routed(request)),
+                Ok(Some(line)) => Either::Right(gate.clone().audited(*line, routed(request)).boxed()),
+                Err(answer) => {
+                    if gate.0.log_requests {
+                        tracing::info!(status = answer.status().as_u16(), "{} {}", request.method(), request.uri());
+                    }
+                    Either::Right(
+                        refusal::read_body(request, BODY_PATIENCE)
+                            .map(|()| Ok((*answer).map(EitherBody::Right)))
+                            .boxed(),
+                    )
                 }
             };
-            if let Some(answer) = own_answer {
-                if gate.0.log_requests {
-                    tracing::info!(status = answer.status().as_u16(), "{} {}", request.method(), request.uri());
-                }
-                return Either::Right(Box::pin(async move {
-                    refusal::read_body(request, BODY_PATIENCE).await;
-                    Ok(answer.map(EitherBody::Right))
-                }));
-            }
-            let is_shared = origins.share();
-            Either::Left(service.call(request).map_ok(move |mut answer| {
+            answering.map_ok(move |mut answer| {
                 if is_shared {
                     share(answer.headers_mut(), reader);
                 }
-                answer.map(EitherBody::Left)
-            }))
+                answer
+            })
         })
     }
 
-    /// Counts a refusal, and logs it unless one was logged a moment ago.
-    fn count(&self, request: &Request<Incoming>, problem: &Problem) {
-        if problem.code == FETCHED_AHEAD {
-            self.0.fetched_ahead.inc();
-            return;
+    /// Checks the rights of a request. Returns the beginning of its audit line, if it is to have one.
+    fn admit(&self, caller: &Caller, request: &Request<Incoming>) -> Result<Option<Box<Line>>, Problem> {
+        let (Security { transport, tokens, audit, .. }, path) = (self.security(), request.uri().path());
+        if caller.is_plain && transport.is_tls_only() {
+            return Err(Problem::new(400, TLS_NEEDED, "this port takes encrypted connections only: use https://"));
         }
-        self.0.foreign_pages.inc();
-        if self.may_log(Instant::now()) {
-            tracing::warn!("{} {} was refused: {}", request.method(), request.uri().path(), problem.detail);
+        if (tokens.is_none() && !audit.is_on()) || (caller.is_plain && self.0.servers_route == Some(path)) {
+            return Ok(None);
         }
+        let (need, proof) = (Need::of(request.method(), path), Proof::of(tokens.as_ref(), caller, request.headers()));
+        let what = || format!("{} {path}", request.method());
+        if let Some(Err(problem)) = tokens.as_ref().map(|tokens| proof.check(tokens, need, caller, request)) {
+            if problem.code != RATE_EXCEEDED {
+                audit.refusal(&proof.actor(caller.from), &what(), Some(problem.status), &problem.detail);
+            }
+            return Err(problem);
+        }
+        let is_audited = matches!(need, Need::Right(Right::Edit | Right::Operate));
+        Ok(is_audited.then(|| Box::new(proof.actor(caller.from).does(&what()))))
+    }
+
+    /// Answers on a task of its own: a client must not escape the audit log by hanging up before the answer.
+    async fn audited<B: Send + 'static>(
+        self,
+        line: Line,
+        answering: impl Future<Output = Result<Response<B>, Infallible>> + Send + 'static,
+    ) -> Result<Response<B>, Infallible> {
+        let task = tokio::spawn(async move {
+            let (Ok(answer), line) = audit::collect(line, answering).await;
+            self.security().audit.act(Line { status: Some(answer.status().as_u16()), ..line });
+            answer
+        });
+        match task.await.map_err(JoinError::try_into_panic) {
+            Ok(answer) => Ok(answer),
+            Err(Ok(panic)) => std::panic::resume_unwind(panic),
+            // Only the end of the runtime cancels it.
+            Err(Err(_)) => std::future::pending().await,
+        }
+    }
+
+    /// Counts a refusal and makes its answer. That of a foreign page is logged, unless one was a moment ago.
+    fn refuse(&self, request: &Request<Incoming>, problem: &Problem) -> Box<Response<Full<Bytes>>> {
+        if let Some(at) = CODES.iter().position(|code| *code == problem.code) {
+            self.0.refusals[at].inc();
+        }
+        let mut answer = refusal::answer(request.uri().path(), problem, &problem.detail);
+        match problem.code {
+            TOKEN_NEEDED => drop(answer.headers_mut().insert(WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"))),
+            RATE_EXCEEDED => drop(answer.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1"))),
+            FOREIGN_PAGE if self.may_log(Instant::now()) => {
+                tracing::warn!("{} {} was refused: {}", request.method(), request.uri().path(), problem.detail);
+            }
+            _ => {}
+        }
+        Box::new(answer)
     }
 
     fn may_log(&self, now: Instant) -> bool {
@@ -171,7 +245,8 @@ mod tests {
     #[test]
     fn a_page_that_keeps_asking_is_logged_once_a_minute() {
         let layout = "[[catalog]]\nid = 1\nclient = \"127.0.0.1:1\"\npeer = \"127.0.0.1:2\"";
-        let gate = Gate::of(&Layout::parse(layout, Path::new("layout.toml")).expect("a good layout"));
+        let gate =
+            Gate::new(&Layout::parse(layout, Path::new("layout.toml")).expect("a good layout"), Arc::default(), None);
         let start = Instant::now();
         let is_logged = |second: &u64| gate.may_log(start + Duration::from_secs(*second));
         assert_eq!((0..150).filter(is_logged).collect::<Vec<_>>(), [0, 60, 120]);

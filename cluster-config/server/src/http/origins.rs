@@ -133,7 +133,7 @@ impl Origins {
 }
 
 /// Whether a request would change anything. What is not known to read counts as a write.
-fn writes(method: &Method, path: &str) -> bool {
+pub(super) fn writes(method: &Method, path: &str) -> bool {
     match *method {
         Method::GET | Method::HEAD => compat::path_writes(path) == Some(true),
         Method::OPTIONS => false,

@@ -2,16 +2,17 @@
 
 use std::{convert::Infallible, sync::Arc, time::Duration};
 
+use catalog_client::net::{Port, TcpStream, Transport};
 use http_api::problem::{Problem, nothing_done};
 use http_body_util::Full;
 use hyper::{
     Request, Response,
     body::{Bytes, Incoming},
     header::{HeaderValue, RETRY_AFTER},
-    rt::{Read, Write},
     server::conn::http1,
     service::service_fn,
 };
+use hyper_util::rt::TokioIo;
 use tokio::{
     sync::{OwnedSemaphorePermit, Semaphore},
     time::{Instant, timeout},
@@ -42,7 +43,7 @@ impl OverLimit {
     }
 
     /// Answers the first request that no connection is free, and closes.
-    pub fn refuse(&mut self, stream: impl Read + Write + Unpin + Send + 'static, turn: OwnedSemaphorePermit) {
+    pub fn refuse(&mut self, transport: Transport, socket: TcpStream, turn: OwnedSemaphorePermit) {
         let limit = self.limit;
         self.refused += 1;
         if Instant::now() >= self.next_log {
@@ -51,6 +52,8 @@ impl OverLimit {
             self.next_log = Instant::now() + LOG_EVERY;
         }
         tokio::spawn(async move {
+            let Ok(Ok((stream, _))) = timeout(PATIENCE, transport.accept(socket, Port::Http)).await else { return };
+            let stream = TokioIo::new(stream);
             let service = service_fn(move |request| answer(limit, request));
             let _ = timeout(PATIENCE, http1::Builder::new().keep_alive(false).serve_connection(stream, service)).await;
             drop(turn);

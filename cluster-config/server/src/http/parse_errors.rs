@@ -103,7 +103,9 @@ impl<T: Read + Write + Unpin> Write for ExplainedErrors<T> {
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.stream).poll_flush(cx)
+        // With TLS the end of an answer waits here for a slow client.
+        let outcome = Pin::new(&mut self.stream).poll_flush(cx);
+        self.activity.written(outcome)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {

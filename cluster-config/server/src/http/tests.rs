@@ -36,7 +36,8 @@ where
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let address = listener.local_addr().expect("an address").to_string();
     let layout = "[[catalog]]\nid = 1\nclient = \"127.0.0.1:1\"\npeer = \"127.0.0.1:2\"";
-    let gate = Gate::of(&Layout::parse(layout, Path::new("layout.toml")).expect("a good layout"));
+    let gate =
+        Gate::new(&Layout::parse(layout, Path::new("layout.toml")).expect("a good layout"), Arc::default(), None);
     tokio::spawn(async move { serve(listener, service, limits, &gate, Level::default(), pending()).await });
     address
 }

@@ -21,7 +21,7 @@ const BIND_PATIENCE: Duration = Duration::from_secs(3);
 /// Between two tries to bind.
 const BIND_PAUSE: Duration = Duration::from_millis(50);
 
-/// Binds a listener, with `SO_REUSEADDR`; refuses an address beyond loopback unless the layout says `insecure`.
+/// Binds a listener, with `SO_REUSEADDR`; refuses an address beyond loopback unless the layout has TLS or says `insecure`.
 ///
 /// # Errors
 /// Says what to do.
@@ -30,14 +30,19 @@ pub async fn bind(layout: &Layout, address: &str) -> anyhow::Result<TcpListener>
         .await
         .with_context(|| format!("cannot resolve {address}; correct the layout or the name service"))?
         .collect();
-    if let Some(open) = resolved.iter().find(|at| !layout.insecure && !at.ip().is_loopback()) {
+    if let Some(open) = resolved.iter().find(|at| !layout.insecure && !layout.is_tls_only() && !at.ip().is_loopback()) {
         bail!(
             "{address} is {open}, beyond loopback, and traffic is neither encrypted nor authenticated; \
-             use a loopback address, or say `insecure = true` in the layout if the network is trusted"
+             use a loopback address, add [tls], or say `insecure = true` in the layout if the network is trusted"
         );
     }
     let Some(&at) = resolved.first() else { bail!("{address} resolves to nothing; correct the layout") };
-    if !at.ip().is_loopback() {
+    if !at.ip().is_loopback() && layout.is_tls_only() && layout.roles.is_none() {
+        tracing::warn!(
+            "{address} is beyond loopback, and without [roles] whoever reaches an HTTP port can change everything"
+        );
+    }
+    if !at.ip().is_loopback() && !layout.is_tls_only() {
         tracing::warn!(
             "INSECURE: {address} is beyond loopback, and traffic is neither encrypted nor authenticated: whoever reaches \
              it can read and change everything. The layout says `insecure = true`: keep strangers off this network"

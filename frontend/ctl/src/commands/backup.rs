@@ -98,7 +98,7 @@ pub async fn backup(tools: &mut Tools, wanted: &Backup) -> Result<(), Failure> {
     let catalog = operate::catalog(tools)?;
     let replica = chosen(tools, &catalog, wanted.from.as_deref()).await?;
     let refused = |error: io::Error| Failure::unavailable(format_args!("{} made no backup: {error}", replica.name));
-    let mut stream = BackupStream::ask(catalog.options(), &replica).await.map_err(refused)?;
+    let mut stream = BackupStream::ask(catalog.options(), catalog.transport(), &replica).await.map_err(refused)?;
     let waiting = spinner(&format!("{} writes a backup, entries", replica.name));
     let (revision, bytes) = loop {
         match stream.next().await.map_err(refused)? {

@@ -95,7 +95,7 @@ pub async fn bench(tools: &mut Tools, args: &Bench) -> Result<(), Failure> {
     let fronts = &tools.store.cluster.fronts;
     let connections = (0..args.connections as usize).map(|at| {
         let front = fronts[at % fronts.len()].clone();
-        Ok(tokio::spawn(connection(client()?, front, load.clone())))
+        Ok(tokio::spawn(connection(client(&tools.store.cluster)?, front, load.clone())))
     });
     let connections = connections.collect::<Result<Vec<_>, Failure>>()?;
     let progress = bar(args.seconds, "seconds:");

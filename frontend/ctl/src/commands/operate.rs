@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use catalog_client::{
     NodeId,
-    client::{CatalogClient, Error, Options, ReplicaAddress},
+    client::{CatalogClient, Error},
 };
-use cluster_config::CatalogNode;
 use futures::future::join_all;
 use serde::Serialize;
+use server_kit::security::transport;
 use tokio::time::{Instant, sleep};
 
 use super::Tools;
@@ -132,12 +132,7 @@ pub(super) fn catalog(tools: &Tools) -> Result<CatalogClient, Failure> {
             "this command needs the peer ports of the replicas, which are in the layout: use -c instead of an address",
         ));
     };
-    let peer = |node: &CatalogNode| ReplicaAddress { id: node.id, name: node.name.clone(), address: node.peer.clone() };
-    Ok(CatalogClient::new(Options {
-        cluster: layout.cluster.clone(),
-        sender: "catalogctl".to_owned(),
-        replicas: layout.catalogs.iter().map(peer).collect(),
-    }))
+    Ok(transport::catalog_client(layout, "catalogctl", &transport::of_tool(layout)?))
 }
 
 /// The members of the group. If no leader answers, the replicas of the layout.

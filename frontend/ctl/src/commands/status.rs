@@ -14,11 +14,11 @@ use http_api::{
 };
 use reqwest::Client;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
-use server_kit::table::table;
+use server_kit::{security::inspect, table::table};
 use tokio::time::{Instant, sleep};
 
 use super::Tools;
-use crate::failure::Failure;
+use crate::{advice, failure::Failure, wire::Problem};
 
 /// Time limit for one question to a server.
 const QUICK: Duration = Duration::from_secs(1);
@@ -110,11 +110,17 @@ pub async fn status(tools: &mut Tools, watch: bool) -> Result<(), Failure> {
             sleep(ELECTION.1).await;
             servers = look(tools).await;
         }
+        if reported(&servers).next().is_none() {
+            check_rights(tools).await?;
+        }
         let is_terminal = stdout().is_terminal();
         if watch && is_terminal && !tools.out.is_json() {
             tools.out.bytes(b"\x1b[H\x1b[2J")?;
         }
         print(tools, &servers)?;
+        if let (Some(layout), false) = (&tools.store.cluster.layout, tools.out.is_json()) {
+            inspect::warnings(layout).await.iter().try_for_each(|warning| tools.out.line(warning))?;
+        }
         let outage = outage(tools, &servers);
         if !watch {
             break outage.map_or(Ok(()), |why| Err(Failure::unavailable(why)));
@@ -128,6 +134,15 @@ pub async fn status(tools: &mut Tools, watch: bool) -> Result<(), Failure> {
         tools.out.flush()?;
         sleep(EVERY).await;
     }
+}
+
+/// Fails if the front end refuses to show the cluster, which must not look like an outage.
+async fn check_rights(tools: &Tools) -> Result<(), Failure> {
+    let asked = tools.store.client().get(format!("{}/v1/cluster", tools.store.front())).timeout(QUICK);
+    let Ok(answer) = asked.send().await else { return Ok(()) };
+    let status @ (400 | 401 | 403) = answer.status().as_u16() else { return Ok(()) };
+    let problem = Problem::parse(status, &answer.bytes().await.unwrap_or_default());
+    problem.map_or(Ok(()), |problem| Err(Failure::refused(advice::of(&problem))))
 }
 
 async fn look(tools: &Tools) -> Vec<Server> {
@@ -148,7 +163,7 @@ async fn look(tools: &Tools) -> Vec<Server> {
         fronts.extend(layout.frontends.iter().map(|node| (node.name.clone(), not_seen(&node.name, &node.address))));
     }
     for (address, cluster) in asked.fronts.iter().zip(clusters) {
-        let address = address.trim_start_matches("http://");
+        let address = address.trim_start_matches("http://").trim_start_matches("https://");
         let Some(cluster) = cluster else {
             if asked.layout.is_none() {
                 fronts.insert(address.to_owned(), not_seen(address, address));
@@ -169,8 +184,9 @@ async fn look(tools: &Tools) -> Vec<Server> {
             }
         }
     }
-    let catalogs = join_all(catalogs.into_values().map(|seen| replica(http, seen)));
-    let others = join_all(orders.into_values().chain(fronts.into_values()).map(|seen| server(http, seen)));
+    let catalogs = join_all(catalogs.into_values().map(|seen| replica(http, asked.scheme(), seen)));
+    let others =
+        join_all(orders.into_values().chain(fronts.into_values()).map(|seen| server(http, asked.scheme(), seen)));
     let (mut servers, others) = tokio::join!(catalogs, others);
     let last = leader(&servers).map(|leads| leads.last_log);
     for server in &mut servers {
@@ -185,9 +201,9 @@ async fn look(tools: &Tools) -> Vec<Server> {
     servers
 }
 
-async fn replica(http: &Client, seen: ServerView) -> Server {
-    let front = format!("http://{}", seen.address);
-    let (said, server) = tokio::join!(get::<Status>(http, &front, "/v1/status"), server(http, seen.clone()));
+async fn replica(http: &Client, scheme: &str, seen: ServerView) -> Server {
+    let front = format!("{scheme}://{}", seen.address);
+    let (said, server) = tokio::join!(get::<Status>(http, &front, "/v1/status"), server(http, scheme, seen.clone()));
     let ServerView { active, role, term, applied, .. } = seen;
     let seen = Replica::Viewed { role, term, applied };
     let replica = said.map(Replica::Reported).or(active.then_some(seen));
@@ -195,9 +211,9 @@ async fn replica(http: &Client, seen: ServerView) -> Server {
 }
 
 /// Asks a server whether it serves. If it cannot be reached from here, the report of the front ends counts.
-async fn server(http: &Client, seen: ServerView) -> Server {
+async fn server(http: &Client, scheme: &str, seen: ServerView) -> Server {
     let ServerView { node, address, active, .. } = seen;
-    let sent = http.get(format!("http://{address}/readyz")).timeout(QUICK).send().await;
+    let sent = http.get(format!("{scheme}://{address}/readyz")).timeout(QUICK).send().await;
     let (state, why) = match sent {
         Ok(answer) if answer.status().is_success() => ("up", None),
         Ok(answer) => ("starting", Some(why(&answer.bytes().await.unwrap_or_default()))),

@@ -101,7 +101,7 @@ impl Watching<'_> {
             return match Problem::parse(status, &body) {
                 Some(problem) if problem.code == "compacted" => End::Compacted,
                 Some(problem) if matches!(status, 429 | 503) => End::Cut(problem.detail),
-                Some(problem) => End::Failed(Failure::refused(problem.detail)),
+                Some(problem) => End::Failed(Failure::refused(crate::advice::of(&problem))),
                 None => End::Cut(format!("{front} answered {status}")),
             };
         }

@@ -54,6 +54,13 @@ pub(super) enum Attempt {
 pub(super) async fn send(http: &Client, request: &StoreRequest, front: &str, patience: Duration) -> Attempt {
     let answer = match request.to(front, http).timeout(patience).send().await {
         Ok(answer) => answer,
+        Err(error) if error.is_connect() && cause(&error).contains("certificate") => {
+            let why = format!(
+                "{front} is not trusted ({}): check the address, or name its authority with --ca",
+                cause(&error)
+            );
+            return Attempt::NotDone(why, Duration::ZERO);
+        }
         Err(error) if error.is_connect() => {
             return Attempt::NotDone(format!("{front} does not answer ({})", cause(&error)), Duration::ZERO);
         }

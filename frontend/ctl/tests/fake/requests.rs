@@ -67,6 +67,7 @@ fn there_is_no_retry_without_time_for_an_answer() {
     let cluster = Cluster {
         fronts: vec![format!("http://{}", store.address)],
         layout: None,
+        access: Default::default(),
         patience: Duration::from_secs(6),
         name: store.address.clone(),
     };

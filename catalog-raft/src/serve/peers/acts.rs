@@ -1,0 +1,69 @@
+//! The audit lines of requests at the peer port.
+
+use catalog_client::{
+    Revision,
+    protocol::{MemberChange, Refusal, Request, Response, UpgradeStep},
+};
+use cluster_tls::Holder;
+use server_kit::security::audit::{Actor, Line, describe};
+
+/// What an operator does by a request, unless it only reads or submits commands.
+pub(super) fn name(request: &Request) -> Option<String> {
+    Some(match request {
+        Request::ChangeMembers { change, .. } => match change {
+            MemberChange::AddLearner(member) => format!("add {} at {}", member.name, member.address),
+            MemberChange::Voters(ids) => format!("make {ids:?} the voters"),
+            MemberChange::RemoveLearner(id) => format!("remove catalog-{id}"),
+        },
+        Request::Snapshot => "write a snapshot".to_owned(),
+        Request::TransferLeader { to: Some(id) } => format!("hand over to catalog-{id}"),
+        Request::TransferLeader { to: None } => "hand over".to_owned(),
+        Request::Upgrade(UpgradeStep::Finish) => "finish the upgrade".to_owned(),
+        Request::Upgrade(UpgradeStep::Hold) => "hold the upgrade".to_owned(),
+        Request::Upgrade(UpgradeStep::Look)
+        | Request::Submit { .. }
+        | Request::Read { .. }
+        | Request::ReadIndex { .. }
+        | Request::Status
+        | Request::Members { .. } => return None,
+    })
+}
+
+/// The lines that wait for the answer to a request, each with the place of its command.
+#[derive(Debug, Default)]
+pub(super) struct Acts(Vec<(usize, Line)>);
+
+impl Acts {
+    /// Servers write the lines of the changes that they pass on: only they know who asked.
+    pub fn of(actor: &Actor, holder: Option<Holder>, request: &Request) -> Self {
+        match (request, holder) {
+            (Request::Submit { commands, .. }, Some(Holder::Operator)) => {
+                let changes = commands.iter().map(|command| describe(&command.action)).enumerate();
+                let changes = changes.filter(|(_, change)| change.is_some());
+                Self(changes.map(|(at, change)| (at, Line { change, ..actor.does("change items") })).collect())
+            }
+            _ => Self(name(request).iter().map(|what| (0, actor.does(what))).collect()),
+        }
+    }
+
+    /// The lines with their outcomes. `applied` is this replica's revision.
+    pub fn answered(self, response: &Response, applied: impl Fn() -> Revision) -> impl Iterator<Item = Line> {
+        self.0.into_iter().filter_map(move |(at, line)| {
+            let (done, why, revision) = match response {
+                // The leader will be asked next.
+                Response::Refused(Refusal::NotLeader { .. }) => return None,
+                Response::Refused(Refusal::Unknown) => (None, None, None),
+                Response::Refused(refusal) => (Some(false), Some(refusal.to_string()), None),
+                Response::NotChanged(why) | Response::NotTransferred(why) | Response::NotUpgraded(why) => {
+                    (Some(false), Some(why.clone()), None)
+                }
+                Response::Submitted { answers, .. } => {
+                    let answer = answers.get(at)?;
+                    (Some(answer.outcome.took_effect()), None, Some(answer.version.revision))
+                }
+                _ => (Some(true), None, Some(applied())),
+            };
+            Some(Line { done, why, revision, ..line })
+        })
+    }
+}

@@ -1,0 +1,43 @@
+//! What the holder of a certificate may do at the peer port.
+//!
+//! A replica may do all that an operator may: whoever speaks Raft can read and write everything anyway.
+
+use catalog_client::{
+    Action, Command,
+    frame::{Hello, Purpose},
+    protocol::Request,
+};
+use cluster_tls::Holder;
+
+/// Refuses a connection whose sender is not the holder of its certificate, or may not come for this purpose.
+pub(super) fn check_hello(holder: Holder, hello: &Hello) -> Result<(), String> {
+    // Tools have names of their own.
+    let sender = Holder::parse(&hello.sender).unwrap_or(Holder::Operator);
+    let replica = hello.sender_replica.map(|(id, _)| Holder::Catalog(id));
+    if let Some(claimed) = [sender].into_iter().chain(replica).find(|claimed| *claimed != holder) {
+        return Err(format!("the certificate is that of {holder}, not of {claimed}"));
+    }
+    match (holder, hello.purpose) {
+        (Holder::Catalog(_), _) | (_, Purpose::Client | Purpose::Watch) | (Holder::Operator, Purpose::Backup) => Ok(()),
+        (_, purpose) => Err(format!("the certificate of {holder} does not permit a connection for {purpose:?}")),
+    }
+}
+
+/// Refuses a request that is not the business of this kind of server.
+pub(super) fn check_request(holder: Holder, request: &Request) -> Result<(), String> {
+    let (what, is_its_own): (_, fn(&Command) -> bool) = match holder {
+        Holder::Catalog(_) | Holder::Operator => return Ok(()),
+        Holder::Order(_) => ("submit orders", |command| command.action.is_order()),
+        Holder::Frontend(_) => {
+            ("change items", |Command { action, .. }| !action.is_order() && !matches!(action, Action::LoadItems { .. }))
+        }
+    };
+    let may = match request {
+        Request::Submit { commands, .. } => commands.iter().all(is_its_own),
+        Request::Read { .. } | Request::ReadIndex { .. } | Request::Status | Request::Members { .. } => true,
+        Request::ChangeMembers { .. } | Request::Snapshot | Request::TransferLeader { .. } | Request::Upgrade(_) => {
+            false
+        }
+    };
+    if may { Ok(()) } else { Err(format!("{holder} may {what} and read, nothing else")) }
+}

@@ -1,0 +1,259 @@
+//! The files of an authority, and the folders that it fills.
+//!
+//! The layout's folder, `tls`, gets what this machine needs: the certificates of the operator and of servers on loopback. Beside it,
+//! `tls-authority` has the authority's key, and below `hosts` a folder for each other machine. Every step can be interrupted and
+//! done again.
+
+use std::{
+    collections::BTreeMap,
+    fs::{self, DirBuilder, File, Permissions},
+    io::Write,
+    net::IpAddr,
+    os::unix::fs::{DirBuilderExt, MetadataExt, PermissionsExt, fchown},
+    path::{Path, PathBuf},
+    time::{Duration, SystemTime},
+};
+
+use anyhow::{Context, ensure};
+use cluster_config::{Layout, layout::is_loopback};
+use cluster_tls::{AUTHORITIES, Certificate, Credentials, Holder, KeyFiles, Pems, role_name};
+use rustix::fs::{FlockOperation, flock};
+use tempfile::NamedTempFile;
+
+use crate::signer::Signer;
+
+/// How long certificates last by default, and at most, in days.
+pub const TEN_YEARS: u32 = 3650;
+
+/// The authority that signs, the one that will, and the one that did.
+const CURRENT: &str = "current.pem";
+const NEXT: &str = "next.pem";
+const PREVIOUS: &str = "previous.pem";
+/// Modes of new files.
+const SECRET: u32 = 0o600;
+const PUBLIC: u32 = 0o644;
+
+/// How far an exchange of the authority is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Exchange {
+    /// None is under way.
+    Done,
+    /// The new authority is trusted beside the old one.
+    BothTrusted,
+    /// It has signed all certificates, and the old one is still trusted.
+    Reissued,
+}
+
+/// A machine, and what it needs.
+#[derive(Debug, Clone)]
+pub struct Host {
+    /// Its name or address. `None` for this machine, where nothing has to be copied.
+    pub name: Option<String>,
+    /// Its files.
+    pub folder: PathBuf,
+    /// Whose certificates they are.
+    pub holders: Vec<String>,
+}
+
+/// The authority of a cluster. No other program changes it while this lives.
+#[derive(Debug)]
+pub struct Authority<'a> {
+    layout: &'a Layout,
+    folder: PathBuf,
+    home: PathBuf,
+    _lock: File,
+}
+
+impl<'a> Authority<'a> {
+    /// Opens the authority of `layout`, or makes one if the cluster has no certificates yet.
+    ///
+    /// # Errors
+    /// What is missing or cannot be written, and what to do. The same holds for the methods below.
+    pub fn open_or_make(layout: &'a Layout) -> anyhow::Result<Self> {
+        let (folder, home) = folders(layout)?;
+        if !folder.join(AUTHORITIES).exists() {
+            let made = DirBuilder::new().recursive(true).mode(0o700).create(&home);
+            made.with_context(|| format!("cannot make {}", home.display()))?;
+            let _lock = lock(&home)?;
+            if !home.join(CURRENT).exists() {
+                write(&[(&home.join(CURRENT), &Signer::generate()?.pem(), SECRET)])?;
+            }
+        }
+        Self::open(layout)
+    }
+
+    /// Opens the authority of `layout`.
+    pub fn open(layout: &'a Layout) -> anyhow::Result<Self> {
+        let (folder, home) = folders(layout)?;
+        ensure!(
+            home.join(CURRENT).exists(),
+            "{} has no authority that this user can read: run this where catalogctl cert make was run first; to begin anew, move {} \
+             aside and run cert make",
+            home.display(),
+            folder.display()
+        );
+        Ok(Self { layout, folder, _lock: lock(&home)?, home })
+    }
+
+    /// The folder with its key.
+    pub fn home(&self) -> &Path {
+        &self.home
+    }
+
+    /// This machine, then the others.
+    pub fn hosts(&self) -> Vec<Host> {
+        let mut hosts = BTreeMap::from([(None, vec![Holder::Operator.to_string()])]);
+        for node in self.layout.names() {
+            let host = self.layout.hosts_of(&node).find(|host| !is_loopback(host)).map(str::to_owned);
+            hosts.entry(host).or_default().push(node);
+        }
+        let folder = |name: &Option<String>| {
+            name.as_ref().map_or(self.folder.clone(), |name| self.home.join("hosts").join(name))
+        };
+        hosts.into_iter().map(|(name, holders)| Host { folder: folder(&name), name, holders }).collect()
+    }
+
+    /// Issues the certificates that are missing or no longer right, for so many days. Returns whose they are.
+    pub fn complete(&self, days: u32) -> anyhow::Result<Vec<String>> {
+        self.fill(days, false)
+    }
+
+    /// Issues all certificates anew, with new keys. Returns whose they are.
+    pub fn renew(&self, days: u32) -> anyhow::Result<Vec<String>> {
+        self.fill(days, true)
+    }
+
+    /// How far an exchange is.
+    pub fn exchange(&self) -> Exchange {
+        match [NEXT, PREVIOUS].map(|name| self.home.join(name).exists()) {
+            [true, _] => Exchange::BothTrusted,
+            [false, true] => Exchange::Reissued,
+            [false, false] => Exchange::Done,
+        }
+    }
+
+    /// Takes the next step of an exchange, or the first. All servers must have the files of the step before.
+    pub fn advance(&self, days: u32) -> anyhow::Result<Exchange> {
+        let [current, next, previous] = [CURRENT, NEXT, PREVIOUS].map(|name| self.home.join(name));
+        match self.exchange() {
+            Exchange::Done => write(&[(&next, &Signer::generate()?.pem(), SECRET)])?,
+            Exchange::BothTrusted => {
+                write(&[(&previous, &self.signer(CURRENT)?.pem(), SECRET)])?;
+                fs::rename(next, current)?;
+            }
+            Exchange::Reissued => fs::remove_file(previous)?,
+        }
+        File::open(&self.home)?.sync_all()?;
+        self.complete(days)?;
+        Ok(self.exchange())
+    }
+
+    /// Credentials that connect only to a server that has the files of the last step.
+    pub fn probe(&self) -> anyhow::Result<Credentials> {
+        let newest = self.newest()?;
+        let authorities = match self.exchange() {
+            Exchange::BothTrusted => self.trusted()?,
+            Exchange::Reissued | Exchange::Done => newest.certificate.clone(),
+        };
+        let own = newest.issue(&self.names(&Holder::Operator.to_string()), after(1))?;
+        Ok(Credentials::unchecked(&self.layout.cluster, Pems { authorities, own, public: None })?)
+    }
+
+    /// The key that signs once any exchange is over.
+    pub fn newest(&self) -> anyhow::Result<Signer> {
+        self.signer(if self.exchange() == Exchange::BothTrusted { NEXT } else { CURRENT })
+    }
+
+    fn fill(&self, days: u32, renews: bool) -> anyhow::Result<Vec<String>> {
+        let (signer, authorities, mut issued) = (self.signer(CURRENT)?, self.trusted()?, Vec::new());
+        for Host { folder, holders, .. } in self.hosts() {
+            fs::create_dir_all(&folder).with_context(|| format!("cannot make {}", folder.display()))?;
+            write(&[(&folder.join(AUTHORITIES), &authorities, PUBLIC)])?;
+            for holder in holders {
+                let (files, names) = (KeyFiles::of(&folder, &holder), self.names(&holder));
+                let is_right = |old: Certificate| {
+                    old.names == names && old.issuer == signer.name() && old.ends > SystemTime::now()
+                };
+                if renews || !self.usable(&files, &authorities).is_some_and(is_right) {
+                    let new = signer.issue(&names, after(days))?;
+                    write(&[(&files.key, &new.key, SECRET), (&files.chain, &new.chain, PUBLIC)])?;
+                    issued.push(holder);
+                }
+            }
+        }
+        Ok(issued)
+    }
+
+    /// The certificate in `files`, if it is there with its key.
+    fn usable(&self, files: &KeyFiles, authorities: &str) -> Option<Certificate> {
+        let pems = Pems { authorities: authorities.to_owned(), own: files.read().ok()?, public: None };
+        Some(Credentials::unchecked(&self.layout.cluster, pems).ok()?.configs().own.clone())
+    }
+
+    /// The role, and for a server the hosts that HTTP clients ask for.
+    fn names(&self, holder: &str) -> Vec<String> {
+        let mut names = vec![role_name(holder, &self.layout.cluster)];
+        for host in self.layout.hosts_of(holder).flat_map(|host| [host, "localhost", "127.0.0.1", "::1"]) {
+            let host =
+                host.parse::<IpAddr>().map_or_else(|_| host.trim_end_matches('.').to_owned(), |ip| ip.to_string());
+            if !names.contains(&host) {
+                names.push(host);
+            }
+        }
+        names
+    }
+
+    fn trusted(&self) -> anyhow::Result<String> {
+        let present = [CURRENT, NEXT, PREVIOUS].into_iter().filter(|name| self.home.join(name).exists());
+        present.map(|name| Ok(self.signer(name)?.certificate)).collect()
+    }
+
+    fn signer(&self, name: &str) -> anyhow::Result<Signer> {
+        let path = self.home.join(name);
+        let read = || Signer::parse(&fs::read_to_string(&path)?);
+        read().with_context(|| format!("cannot read the authority in {}; put your copy of it back", path.display()))
+    }
+}
+
+fn after(days: u32) -> SystemTime {
+    SystemTime::now() + Duration::from_secs(86_400) * days
+}
+
+/// The layout's folder, and the authority's.
+fn folders(layout: &Layout) -> anyhow::Result<(PathBuf, PathBuf)> {
+    let tls =
+        layout.tls.as_ref().context("the layout has no [tls]: add that line at its end, or try make up SECURE=yes")?;
+    let folder: PathBuf = std::path::absolute(&tls.folder)?.components().collect();
+    let mut home = folder.clone().into_os_string();
+    home.push("-authority");
+    Ok((folder, home.into()))
+}
+
+fn lock(home: &Path) -> anyhow::Result<File> {
+    let folder = File::open(home).with_context(|| format!("cannot open {}", home.display()))?;
+    flock(&folder, FlockOperation::LockExclusive)?;
+    Ok(folder)
+}
+
+/// Replaces files of one folder, right after one another. Each keeps its mode and owner, so that its server can still read it.
+fn write(files: &[(&Path, &str, u32)]) -> anyhow::Result<()> {
+    let folder = files[0].0.parent().context("a file lies in a folder")?;
+    let replace = || {
+        let mut staged = Vec::new();
+        for (path, text, mode) in files {
+            let (mut file, old) = (NamedTempFile::new_in(folder)?, fs::metadata(path).ok());
+            file.write_all(text.as_bytes())?;
+            file.as_file().set_permissions(Permissions::from_mode(old.as_ref().map_or(*mode, MetadataExt::mode)))?;
+            if let Some(old) = old {
+                fchown(&file, Some(old.uid()), Some(old.gid()))?;
+            }
+            file.as_file().sync_all()?;
+            staged.push((file, path));
+        }
+        for (file, path) in staged {
+            file.persist(path)?;
+        }
+        File::open(folder)?.sync_all()
+    };
+    replace().with_context(|| format!("cannot write {}", files[0].0.display()))
+}

@@ -1,0 +1,114 @@
+//! `SECURE=yes`: the certificates and the first token of a cluster on this machine.
+
+use std::{
+    fs::{self, DirBuilder, Permissions},
+    os::unix::fs::{DirBuilderExt, PermissionsExt},
+    path::Path,
+};
+
+use anyhow::{Context, ensure};
+use cluster_authority::{Authority, TEN_YEARS};
+use cluster_config::{Layout, Right, layout::edit};
+use server_kit::security::token_file;
+
+use crate::{launch::Cluster, run_folder};
+
+/// The layout of containers, in the folder of their certificates and tokens.
+pub const CONTAINERS_LAYOUT: &str = "layout.toml";
+
+/// Gives a cluster of processes TLS and roles unless it has them. Returns a token if there was none.
+///
+/// # Errors
+/// If it runs without them, or a file cannot be written.
+pub fn processes(cluster: &mut Cluster) -> anyhow::Result<Option<String>> {
+    if cluster.layout.tls.is_none() || cluster.layout.roles.is_none() {
+        ensure!(
+            cluster.nodes().iter().all(|node| cluster.process(node).is_none()),
+            "the cluster runs without TLS or tokens: run make down first, which keeps its data, or change it over without a stop \
+             as docs/operating.md says"
+        );
+        run_folder::rewrite(cluster, |text| edit::secured(text, "tokens.toml"))?;
+    }
+    certify(cluster, &Authority::open_or_make(&cluster.layout)?)?;
+    first_token(&cluster.layout)
+}
+
+/// Issues the certificates that are missing, and puts those of this machine's servers where they look for them.
+///
+/// # Errors
+/// If a file cannot be written.
+pub fn certify(cluster: &Cluster, authority: &Authority<'_>) -> anyhow::Result<()> {
+    authority.complete(TEN_YEARS)?;
+    let hosts = authority.hosts();
+    let (here, others) = hosts.split_first().context("this machine is always among the hosts")?;
+    for host in others.iter().filter(|host| host.holders.iter().any(|node| cluster.is_local(node))) {
+        for file in fs::read_dir(&host.folder)? {
+            let file = file?;
+            fs::copy(file.path(), here.folder.join(file.file_name()))?;
+        }
+    }
+    Ok(())
+}
+
+/// Fills `folder` for containers whose plain layout is `text`. Returns a token if there was none.
+///
+/// # Errors
+/// If a file cannot be written.
+pub fn containers(text: &str, folder: &Path) -> anyhow::Result<Option<String>> {
+    let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
+    made.with_context(|| format!("cannot make {}", folder.display()))?;
+    let path = folder.join(CONTAINERS_LAYOUT);
+    if !path.exists() {
+        // A container sees a file that was replaced only if the folder around it is mounted.
+        edit::save(&path, &edit::secured(text, "roles/tokens.toml")?)?;
+    }
+    let layout = Layout::parse(&fs::read_to_string(&path)?, &path)?;
+    let authority = Authority::open_or_make(&layout)?;
+    authority.complete(TEN_YEARS)?;
+    let token = first_token(&layout)?;
+    // Containers run as another user. On this machine, nobody else gets into the folder above these.
+    let hosts = authority.hosts().into_iter().skip(1).map(|host| host.folder);
+    hosts.chain([path, folder.join("roles")]).try_for_each(|mounted| make_readable(&mounted))?;
+    Ok(token)
+}
+
+fn make_readable(path: &Path) -> std::io::Result<()> {
+    if !path.is_dir() {
+        return fs::set_permissions(path, Permissions::from_mode(0o644));
+    }
+    fs::set_permissions(path, Permissions::from_mode(0o755))?;
+    fs::read_dir(path)?.try_for_each(|file| make_readable(&file?.path()))
+}
+
+fn first_token(layout: &Layout) -> anyhow::Result<Option<String>> {
+    let missing = layout.roles.as_ref().filter(|roles| !roles.tokens.exists());
+    missing.map(|roles| token_file::add(&roles.tokens, "admin", &Right::ALL, None)).transpose()
+}
+
+/// How to get in. `catalogctl` is the command that finds this cluster.
+pub fn directions(layout: &Layout, token: Option<&str>, catalogctl: &str) -> String {
+    let mut lines = vec![match token {
+        Some(token) => format!(
+            "\nthe token admin may do everything, and is shown only now:\n    export CATALOG_STORE_TOKEN={token}"
+        ),
+        None => format!(
+            "\nthe tokens are as before; for another one: {catalogctl} token add NAME --can read,buy,edit,operate"
+        ),
+    }];
+    if let Some((tls, front)) = layout.tls.as_ref().zip(layout.frontends.first()) {
+        let authority = tls.folder.join(cluster_tls::AUTHORITIES);
+        let authority = authority.strip_prefix(std::env::current_dir().unwrap_or_default()).unwrap_or(&authority);
+        lines.push(format!(
+            "    curl --cacert {} -H \"Authorization: Bearer $CATALOG_STORE_TOKEN\" https://{}/buy/1",
+            server_kit::text::shell_word(&authority.to_string_lossy()),
+            front.address
+        ));
+        lines.push("the page asks for a token when it needs one".to_owned());
+        if front.certificate.is_none() {
+            lines.push(
+                "your browser does not know this cluster's authority: confirm its warning to open the page".to_owned(),
+            );
+        }
+    }
+    lines.join("\n")
+}

@@ -1,0 +1,137 @@
+//! Decides whether a request's token or certificate permits it. The same rules hold on every HTTP port.
+
+use std::{net::SocketAddr, sync::Arc};
+
+use cluster_config::Right;
+use cluster_tls::Holder;
+use http_api::problem::{Problem, nothing_done};
+use hyper::{HeaderMap, Method, Request, header::AUTHORIZATION};
+use tokio::time::Instant;
+
+use super::origins::writes;
+use crate::security::{
+    audit::Actor,
+    tokens::{KnownToken, Tokens},
+};
+
+/// The codes of the refusals.
+pub(super) const TOKEN_NEEDED: &str = "token-needed";
+pub(super) const NOT_PERMITTED: &str = "not-permitted";
+pub(super) const RATE_EXCEEDED: &str = "rate-exceeded";
+
+/// Headers by which a proxy on this machine gives away that its client is elsewhere.
+const PROXIED: [&str; 3] = ["forwarded", "x-forwarded-for", "x-real-ip"];
+
+/// The other side of a connection.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Caller {
+    pub from: SocketAddr,
+    pub is_plain: bool,
+    /// Whose certificate it has shown.
+    pub holder: Option<Holder>,
+}
+
+/// What a request needs.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Need {
+    /// Nothing: probes, and the page, which must load before it can ask for a token.
+    Nothing,
+    /// To come from this machine, or else `operate`.
+    Monitoring,
+    Right(Right),
+}
+
+impl Need {
+    /// A write that is not known to be anything else needs `edit`, so that a new route is not open by mistake.
+    pub fn of(method: &Method, path: &str) -> Self {
+        let mut segments = path.split(['/', ':']).skip(1);
+        match (writes(method, path), segments.next(), segments.next()) {
+            (true, Some("buy"), _) | (true, Some("v1"), Some("orders" | "holds")) => Self::Right(Right::Buy),
+            (true, Some("invalidate"), _) => Self::Right(Right::Operate),
+            (true, ..) => Self::Right(Right::Edit),
+            (false, Some("" | "livez" | "readyz" | "openapi.json" | "favicon.ico"), None)
+            | (false, Some("page"), _) => Self::Nothing,
+            (false, Some("metrics"), _) | (false, Some("v1"), Some("cluster" | "status")) => Self::Monitoring,
+            (false, ..) => Self::Right(Right::Read),
+        }
+    }
+}
+
+/// What a request has shown. A token counts before a certificate, so that an operator can try one.
+#[derive(Debug)]
+pub(super) enum Proof {
+    None,
+    UnknownToken,
+    Token(Arc<KnownToken>),
+    Certificate(Holder),
+}
+
+impl Proof {
+    pub fn of(tokens: Option<&Tokens>, caller: &Caller, headers: &HeaderMap) -> Self {
+        match tokens.and_then(|tokens| Some(tokens.find(bearer(headers)?))) {
+            Some(found) => found.map_or(Self::UnknownToken, Self::Token),
+            None => caller.holder.map_or(Self::None, Self::Certificate),
+        }
+    }
+
+    pub fn actor(&self, from: SocketAddr) -> Actor {
+        match self {
+            Self::None | Self::UnknownToken => Actor::anyone(from),
+            Self::Token(known) => Actor { who: known.token.name.clone(), from },
+            Self::Certificate(holder) => Actor { who: holder.to_string(), from },
+        }
+    }
+
+    fn may(&self, right: Right) -> bool {
+        match self {
+            Self::None | Self::UnknownToken => false,
+            Self::Token(known) => known.token.can.contains(&right),
+            Self::Certificate(Holder::Order(_) | Holder::Frontend(_)) => matches!(right, Right::Read | Right::Buy),
+            Self::Certificate(Holder::Catalog(_) | Holder::Operator) => true,
+        }
+    }
+
+    /// Refuses a request that this does not permit, or that is beyond its rate.
+    pub fn check<B>(&self, tokens: &Tokens, need: Need, caller: &Caller, request: &Request<B>) -> Result<(), Problem> {
+        let (path, headers) = (request.uri().path(), request.headers());
+        let is_local =
+            || caller.from.ip().to_canonical().is_loopback() && !PROXIED.iter().any(|name| headers.contains_key(*name));
+        let right = match need {
+            Need::Nothing => return Ok(()),
+            Need::Monitoring if is_local() => return Ok(()),
+            Need::Monitoring => Right::Operate,
+            Need::Right(right) => right,
+        };
+        let refuse = |status, code, more: &str| {
+            let detail = format!("{:.40} needs a token that may {right}{more}", route(path));
+            Err(Problem::new(status, code, detail).with("right", right.to_string()))
+        };
+        let may = self.may(right) || tokens.anyone_may(right);
+        match self {
+            Self::UnknownToken => {
+                refuse(401, TOKEN_NEEDED, ": this one is not known here; ask the shop's operator for another")
+            }
+            Self::None if !may => refuse(401, TOKEN_NEEDED, ": send one in the header `Authorization: Bearer TOKEN`"),
+            _ if !may => refuse(403, NOT_PERMITTED, ""),
+            Self::Token(known) if !known.admits(Instant::now()) => {
+                let may_have_key = headers.contains_key("idempotency-key") || path == "/v1/orders:batch";
+                let rate = known.token.rate.map_or(0, u32::from);
+                let detail = format!("this token may send {rate} requests a second; {}", nothing_done(may_have_key));
+                Err(Problem::new(429, RATE_EXCEEDED, detail))
+            }
+            _ => Ok(()),
+        }
+    }
+}
+
+/// The token of a request. Other schemes are meant for a proxy.
+fn bearer(headers: &HeaderMap) -> Option<&[u8]> {
+    let (scheme, token) = headers.get(AUTHORIZATION)?.as_bytes().split_at_checked("bearer ".len())?;
+    scheme.eq_ignore_ascii_case(b"bearer ").then(|| token.trim_ascii())
+}
+
+/// A path without its arguments: `/buy`, `/v1/items`.
+fn route(path: &str) -> &str {
+    let depth = if path.starts_with("/v1/") { 2 } else { 1 };
+    path.match_indices('/').nth(depth).map_or(path, |(end, _)| &path[..end])
+}

@@ -1,0 +1,109 @@
+//! The tokens that a server knows now, and how much of its rate each has used.
+
+use std::{
+    collections::{BTreeSet, HashMap},
+    sync::{Arc, Mutex, PoisonError, RwLock},
+    time::Duration,
+};
+
+use cluster_config::{Right, Roles};
+use cluster_tls::sha256;
+use tokio::time::Instant;
+
+use super::token_file::{self, Token};
+
+/// A token may use its rate for this long all at once.
+const BURST: Duration = Duration::from_secs(1);
+
+/// By their hashes.
+type Known = HashMap<String, Arc<KnownToken>>;
+
+#[derive(Debug)]
+pub(crate) struct Tokens {
+    roles: Roles,
+    /// The file as it was last read.
+    text: Mutex<String>,
+    known: RwLock<Known>,
+}
+
+#[derive(Debug)]
+pub(crate) struct KnownToken {
+    pub token: Token,
+    /// Until when the requests so far would have taken at its rate.
+    used_until: Mutex<Instant>,
+}
+
+impl Tokens {
+    pub fn load(roles: &Roles) -> anyhow::Result<Self> {
+        let tokens = Self { roles: roles.clone(), text: Mutex::default(), known: RwLock::default() };
+        if tokens.reload()?.is_none() {
+            tracing::warn!("{} has no token yet: make one with catalogctl token add", roles.tokens.display());
+        }
+        Ok(tokens)
+    }
+
+    /// Reads the file again, and says what is new, if anything. After an error the old tokens stay.
+    pub fn reload(&self) -> anyhow::Result<Option<String>> {
+        let mut last_text = self.text.lock().unwrap_or_else(PoisonError::into_inner);
+        let text = token_file::text(&self.roles.tokens)?;
+        if text == *last_text {
+            return Ok(None);
+        }
+        let mut gone = self.known.read().unwrap_or_else(PoisonError::into_inner).clone();
+        let (mut known, mut new) = (Known::new(), BTreeSet::new());
+        for token in token_file::parse(&text, &self.roles.tokens)? {
+            let entry = gone.remove(&token.sha256).filter(|old| old.token == token).unwrap_or_else(|| {
+                new.insert(token.name.clone());
+                Arc::new(KnownToken { token, used_until: Mutex::new(Instant::now()) })
+            });
+            known.insert(entry.token.sha256.clone(), entry);
+        }
+        *self.known.write().unwrap_or_else(PoisonError::into_inner) = known;
+        *last_text = text;
+        let removed = gone.values().map(|old| format!("{} is removed", old.token.name));
+        let changes: Vec<_> = removed.chain(new.iter().map(|name| format!("{name} is new or changed"))).collect();
+        Ok((!changes.is_empty()).then(|| format!("tokens were read anew: {}", changes.join(", "))))
+    }
+
+    pub fn anyone_may(&self, right: Right) -> bool {
+        self.roles.anyone.contains(&right)
+    }
+
+    /// Only hashes are compared, so the time that it takes says nothing of any token.
+    pub fn find(&self, secret: &[u8]) -> Option<Arc<KnownToken>> {
+        self.known.read().unwrap_or_else(PoisonError::into_inner).get(&sha256(secret)).cloned()
+    }
+}
+
+impl KnownToken {
+    /// Counts a request unless it is beyond the rate.
+    pub fn admits(&self, now: Instant) -> bool {
+        let Some(rate) = self.token.rate else { return true };
+        let mut used_until = self.used_until.lock().unwrap_or_else(PoisonError::into_inner);
+        let then = now.max(*used_until) + Duration::from_secs(1) / rate.get();
+        let admits = then <= now + BURST;
+        if admits {
+            *used_until = then;
+        }
+        admits
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_token_gets_its_rate_and_saves_up_one_second_at_most() {
+        for rate in [1, 3, 50, 500] {
+            let token =
+                Token { name: "till".into(), sha256: String::new(), can: [].into(), rate: rate.try_into().ok() };
+            let known = KnownToken { token, used_until: Mutex::new(Instant::now()) };
+            let later = Instant::now() + Duration::from_secs(3600);
+            let at_once = (0..1000).map(|_| u32::from(known.admits(later))).sum::<u32>();
+            let in_ten_seconds =
+                (1..=10_000).map(|ms| u32::from(known.admits(later + Duration::from_millis(ms)))).sum();
+            assert_eq!((at_once, in_ten_seconds), (rate, 10 * rate));
+        }
+    }
+}

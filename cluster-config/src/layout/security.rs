@@ -1,0 +1,76 @@
+//! The tables `tls` and `roles` of a layout.
+
+use std::{fmt, path::PathBuf, str::FromStr};
+
+use serde::{Deserialize, Serialize};
+
+/// Encrypted connections.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Tls {
+    /// The folder of the certificates. Default `tls`, relative to the layout's file.
+    pub folder: PathBuf,
+    /// Whether plain connections are made and accepted too, while an open cluster changes over. Default false.
+    pub also_plain: bool,
+}
+
+impl Default for Tls {
+    fn default() -> Self {
+        Self { folder: "tls".into(), also_plain: false }
+    }
+}
+
+/// Who may do what.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Roles {
+    /// The file of the tokens. Default `tokens.toml`, relative to the layout's file.
+    pub tokens: PathBuf,
+    /// What needs no token. Default nothing.
+    pub anyone: Vec<Right>,
+}
+
+impl Default for Roles {
+    fn default() -> Self {
+        Self { tokens: "tokens.toml".into(), anyone: Vec::new() }
+    }
+}
+
+/// What a client may do. None includes another.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Deserialize, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Right {
+    /// Read items, orders and holds, and watch changes.
+    Read,
+    /// Order, hold, return and cancel.
+    Buy,
+    /// Add, change and withdraw items.
+    Edit,
+    /// See metrics and the cluster, and drop cached answers.
+    Operate,
+}
+
+impl Right {
+    /// All rights.
+    pub const ALL: [Self; 4] = [Self::Read, Self::Buy, Self::Edit, Self::Operate];
+}
+
+impl fmt::Display for Right {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Read => "read",
+            Self::Buy => "buy",
+            Self::Edit => "edit",
+            Self::Operate => "operate",
+        })
+    }
+}
+
+impl FromStr for Right {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let found = Self::ALL.into_iter().find(|right| right.to_string().eq_ignore_ascii_case(text.trim()));
+        found.ok_or("the rights are read, buy, edit and operate")
+    }
+}

@@ -1,0 +1,92 @@
+//! What a certificate says.
+
+use std::{
+    net::IpAddr,
+    time::{Duration, SystemTime},
+};
+
+use aws_lc_rs::digest::{SHA256, digest};
+use rustls::pki_types::{CertificateDer, pem::PemObject};
+use x509_cert::{
+    der::Decode,
+    ext::pkix::{SubjectAltName, name::GeneralName},
+};
+
+use crate::error::Error;
+
+/// Operators are warned so long before a certificate ends.
+const NOTICE: Duration = Duration::from_secs(30 * 86_400);
+
+/// What a certificate says. That does not make it true.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Certificate {
+    /// Its names and IP addresses. Only the first is a role: a host may have a name that looks like one.
+    pub names: Vec<String>,
+    /// The authority that has signed it.
+    pub issuer: String,
+    /// When it stops being valid.
+    pub ends: SystemTime,
+    /// The SHA-256 of all its bytes.
+    pub fingerprint: String,
+}
+
+impl Certificate {
+    /// Reads the first certificate of a PEM file.
+    ///
+    /// # Errors
+    /// If there is none.
+    pub fn from_pem(pem: &[u8]) -> Result<Self, Error> {
+        Self::from_der(&CertificateDer::from_pem_slice(pem).map_err(Error::about("no certificate in PEM form"))?)
+    }
+
+    pub(crate) fn from_der(der: &[u8]) -> Result<Self, Error> {
+        let fields = x509_cert::Certificate::from_der(der).map_err(Error::about("not a certificate"))?.tbs_certificate;
+        let names = fields.get::<SubjectAltName>().map_err(Error::about("unreadable names in a certificate"))?;
+        Ok(Self {
+            names: names.iter().flat_map(|(_, names)| &names.0).filter_map(text).collect(),
+            issuer: fields.issuer.to_string().trim_start_matches("CN=").to_owned(),
+            ends: fields.validity.not_after.to_system_time(),
+            fingerprint: sha256(der),
+        })
+    }
+
+    /// Its first name.
+    pub fn name(&self) -> &str {
+        self.names.first().map_or("nobody", String::as_str)
+    }
+
+    /// Its last day, as `2036-12-21`.
+    pub fn last_day(&self) -> String {
+        day(self.ends)
+    }
+}
+
+fn text(name: &GeneralName) -> Option<String> {
+    match name {
+        GeneralName::DnsName(name) => Some(name.to_string()),
+        GeneralName::IpAddress(bytes) => {
+            let v4 = <[u8; 4]>::try_from(bytes.as_bytes()).map(IpAddr::from);
+            Some(v4.or_else(|_| <[u8; 16]>::try_from(bytes.as_bytes()).map(IpAddr::from)).ok()?.to_string())
+        }
+        _ => None,
+    }
+}
+
+fn day(time: SystemTime) -> String {
+    humantime::format_rfc3339_seconds(time).to_string().chars().take(10).collect()
+}
+
+/// A warning if a certificate of `holder` ends within 30 days, or has ended.
+pub fn ending_soon(holder: &str, ends: SystemTime) -> Option<String> {
+    let verb = match ends.duration_since(SystemTime::now()) {
+        Ok(left) if left > NOTICE => return None,
+        Ok(_) => "ends",
+        Err(_) => "ended",
+    };
+    Some(format!("a certificate of {holder} {verb} on {}: see catalogctl cert show, and cert renew", day(ends)))
+}
+
+/// The SHA-256 of `bytes`, in hexadecimal.
+pub fn sha256(bytes: &[u8]) -> String {
+    hex::encode(digest(&SHA256, bytes))
+}

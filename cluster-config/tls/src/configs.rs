@@ -1,0 +1,135 @@
+//! The settings of TLS for one set of certificates.
+
+use std::{fmt, sync::Arc, time::SystemTime};
+
+use rustls::{
+    ClientConfig, RootCertStore, ServerConfig,
+    client::Resumption,
+    crypto::aws_lc_rs::default_provider,
+    pki_types::{CertificateDer, PrivateKeyDer, UnixTime, pem::PemObject},
+    server::{WebPkiClientVerifier, danger::ClientCertVerifier},
+    version::TLS13,
+};
+
+use crate::{certificate::Certificate, error::Error};
+
+/// The protocol that servers and operators name in their greeting. An HTTP port asks only them for a certificate: a browser that is
+/// asked would show its user a dialog.
+pub const ALPN: &[u8] = b"ctlg";
+
+/// A certificate with its chain, and its private key, in PEM form.
+#[derive(Clone, PartialEq, Eq)]
+pub struct KeyPem {
+    /// The certificate first.
+    pub chain: String,
+    /// The key.
+    pub key: String,
+}
+
+impl fmt::Debug for KeyPem {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("KeyPem").finish_non_exhaustive()
+    }
+}
+
+impl KeyPem {
+    fn key(&self) -> Result<PrivateKeyDer<'static>, Error> {
+        let key = PrivateKeyDer::from_pem_slice(self.key.as_bytes());
+        key.map_err(|_| Error("the key's file has no private key in PEM form, without a password".to_owned()))
+    }
+}
+
+/// All that one server or operator needs, in PEM form.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Pems {
+    /// The authorities that it trusts: two while they are exchanged.
+    pub authorities: String,
+    /// Its certificate within the cluster.
+    pub own: KeyPem,
+    /// The one that a front end shows to browsers, if that is another.
+    pub public: Option<KeyPem>,
+}
+
+/// The settings for each side of a connection.
+#[derive(Debug)]
+pub struct Configs {
+    /// Connects to a server of the cluster.
+    pub client: Arc<ClientConfig>,
+    /// Accepts servers and operators, who must show a certificate.
+    pub mutual: Arc<ServerConfig>,
+    /// Accepts anybody.
+    pub public: Arc<ServerConfig>,
+    /// The certificate within the cluster.
+    pub own: Certificate,
+    /// When the first of the two certificates ends.
+    pub ends: SystemTime,
+    pub(crate) chain: Vec<CertificateDer<'static>>,
+    pub(crate) pems: Pems,
+    verifier: Arc<dyn ClientCertVerifier>,
+}
+
+impl Configs {
+    pub(crate) fn new(pems: Pems) -> Result<Self, Error> {
+        let mut roots = RootCertStore::empty();
+        for authority in certificates(&pems.authorities, "ca.crt")? {
+            roots.add(authority).map_err(Error::about("ca.crt"))?;
+        }
+        let roots = Arc::new(roots);
+        let provider = Arc::new(default_provider());
+        let verifier = WebPkiClientVerifier::builder_with_provider(roots.clone(), provider.clone())
+            .build()
+            .map_err(Error::about("ca.crt"))?;
+        let chain = certificates(&pems.own.chain, "the certificate's file")?;
+        let mismatch = || Error::about("the key does not go with the certificate");
+
+        // Older versions of TLS send certificates in the clear, and all send the name that is asked for.
+        let client = ClientConfig::builder_with_provider(provider.clone()).with_protocol_versions(&[&TLS13]);
+        let client = client.map_err(Error::about("TLS"))?.with_root_certificates(roots);
+        let mut client = client.with_client_auth_cert(chain.clone(), pems.own.key()?).map_err(mismatch())?;
+        client.enable_sni = false;
+        client.alpn_protocols = vec![ALPN.to_vec()];
+        // A resumed session would not check certificates again.
+        client.resumption = Resumption::disabled();
+
+        let mutual = ServerConfig::builder_with_provider(provider).with_protocol_versions(&[&TLS13]);
+        let mutual = mutual.map_err(Error::about("TLS"))?.with_client_cert_verifier(verifier.clone());
+        let mut mutual = mutual.with_single_cert(chain.clone(), pems.own.key()?).map_err(mismatch())?;
+        mutual.alpn_protocols = vec![ALPN.to_vec()];
+        mutual.send_tls13_tickets = 0;
+
+        let own = Certificate::from_der(&chain[0])?;
+        let public = for_anybody(pems.public.as_ref().unwrap_or(&pems.own));
+        let (public, shown) = public.map_err(Error::about("`certificate` and `key` of the front end"))?;
+        let ends = own.ends.min(shown.ends);
+        Ok(Self {
+            client: client.into(),
+            mutual: mutual.into(),
+            public: public.into(),
+            own,
+            ends,
+            chain,
+            pems,
+            verifier,
+        })
+    }
+
+    /// Checks that a chain leads to a trusted authority, and is valid now.
+    pub(crate) fn verify(&self, chain: &[CertificateDer<'_>]) -> Result<(), rustls::Error> {
+        let (first, rest) = chain.split_first().ok_or(rustls::Error::NoCertificatesPresented)?;
+        self.verifier.verify_client_cert(first, rest, UnixTime::now()).map(drop)
+    }
+}
+
+fn for_anybody(pem: &KeyPem) -> Result<(ServerConfig, Certificate), Error> {
+    let chain = certificates(&pem.chain, "the certificate's file")?;
+    let shown = Certificate::from_der(&chain[0])?;
+    let config = ServerConfig::builder_with_provider(default_provider().into()).with_safe_default_protocol_versions();
+    let config = config.map_err(Error::about("TLS"))?.with_no_client_auth().with_single_cert(chain, pem.key()?);
+    Ok((config.map_err(Error::about("the key does not go with the certificate"))?, shown))
+}
+
+/// The certificates of a file, at least one.
+fn certificates(pem: &str, file: &str) -> Result<Vec<CertificateDer<'static>>, Error> {
+    let all: Result<Vec<_>, _> = CertificateDer::pem_slice_iter(pem.as_bytes()).collect();
+    all.ok().filter(|all| !all.is_empty()).ok_or_else(|| Error(format!("{file} has no whole certificate in PEM form")))
+}

@@ -1,0 +1,191 @@
+//! The current certificates of one server or operator, and the files that they are read from.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    sync::Arc,
+    thread,
+    time::{Duration, SystemTime},
+};
+
+use rustls::pki_types::CertificateDer;
+use tokio::sync::watch;
+
+use crate::{
+    certificate::Certificate,
+    configs::{Configs, KeyPem, Pems},
+    error::Error,
+    holder::{Holder, role_name},
+};
+
+/// The file with the trusted authorities.
+pub const AUTHORITIES: &str = "ca.crt";
+/// A certificate and its key are not replaced at the same instant. So a start reads them again, this often and after this pause.
+const RETRIES: (u32, Duration) = (5, Duration::from_millis(100));
+
+/// The files of a certificate and of its key.
+#[derive(Debug, Clone)]
+pub struct KeyFiles {
+    /// The certificate, with its chain.
+    pub chain: PathBuf,
+    /// The key.
+    pub key: PathBuf,
+}
+
+impl KeyFiles {
+    /// Those of `holder` in a cluster's folder.
+    pub fn of(folder: &Path, holder: &str) -> Self {
+        Self { chain: folder.join(format!("{holder}.crt")), key: folder.join(format!("{holder}.key")) }
+    }
+
+    /// Reads both.
+    ///
+    /// # Errors
+    /// Names the file that cannot be read.
+    pub fn read(&self) -> Result<KeyPem, Error> {
+        Ok(KeyPem { chain: read(&self.chain)?, key: read(&self.key)? })
+    }
+}
+
+/// Where the certificates of a server or an operator are.
+#[derive(Debug, Clone)]
+pub struct Files {
+    /// The cluster's name.
+    pub cluster: String,
+    /// `catalog-2`, or `operator`.
+    pub holder: String,
+    /// The folder with `ca.crt`, and the holder's certificate and key.
+    pub folder: PathBuf,
+    /// What a front end shows to browsers instead.
+    pub public: Option<KeyFiles>,
+}
+
+impl Files {
+    fn read(&self) -> Result<Pems, Error> {
+        let advice = "make certificates with catalogctl cert make, copy them here, and let this user read them";
+        let advise = |error| Error(format!("{error}; {advice}"));
+        Ok(Pems {
+            authorities: read(&self.folder.join(AUTHORITIES)).map_err(advise)?,
+            own: KeyFiles::of(&self.folder, &self.holder).read().map_err(advise)?,
+            public: self.public.as_ref().map(KeyFiles::read).transpose()?,
+        })
+    }
+
+    /// Settings with which others will accept the holder. Here the reason is clearer than in their logs.
+    fn checked(&self, pems: Pems) -> Result<Configs, Error> {
+        let check = || {
+            let (configs, role) = (Configs::new(pems)?, role_name(&self.holder, &self.cluster));
+            if !configs.own.name().eq_ignore_ascii_case(&role) {
+                return Err(Error(format!("it is that of {}, not of {role}", configs.own.name())));
+            }
+            if configs.own.ends < SystemTime::now() {
+                return Err(Error(format!("it ended on {}", configs.own.last_day())));
+            }
+            configs.verify(&configs.chain).map_err(Error::about("ca.crt does not vouch for it"))?;
+            Ok(configs)
+        };
+        check().map_err(|why| {
+            Error(format!(
+                "the certificate of {} in {} cannot be used: {why}; copy the right files, or make new ones with catalogctl cert renew",
+                self.holder,
+                self.folder.display()
+            ))
+        })
+    }
+}
+
+/// The text of a PEM file, without what editors and pasting add to it.
+fn read(path: &Path) -> Result<String, Error> {
+    let bytes = fs::read(path).map_err(Error::about(format!("cannot read {}", path.display())))?;
+    Ok(String::from_utf8_lossy(&bytes).replace('\u{feff}', "").lines().flat_map(|line| [line.trim(), "\n"]).collect())
+}
+
+/// The other side of a connection, as its certificate has proven it.
+#[derive(Debug, Clone)]
+pub struct Peer {
+    /// Who it is.
+    pub holder: Holder,
+    /// What it has shown.
+    pub certificate: Certificate,
+    chain: Vec<CertificateDer<'static>>,
+}
+
+/// The current certificates of a server or an operator.
+#[derive(Debug)]
+pub struct Credentials {
+    cluster: String,
+    files: Option<Files>,
+    current: watch::Sender<Arc<Configs>>,
+}
+
+impl Credentials {
+    /// Reads and checks them.
+    ///
+    /// # Errors
+    /// What is wrong, and what to do.
+    pub fn load(files: Files) -> Result<Self, Error> {
+        let mut configs = files.checked(files.read()?);
+        for _ in 0..RETRIES.0 {
+            if configs.is_err() {
+                thread::sleep(RETRIES.1);
+                configs = files.checked(files.read()?);
+            }
+        }
+        Ok(Self { cluster: files.cluster.clone(), current: watch::Sender::new(configs?.into()), files: Some(files) })
+    }
+
+    /// Takes them as they are, to find out whether a server accepts them.
+    ///
+    /// # Errors
+    /// If they cannot be parsed.
+    pub fn unchecked(cluster: &str, pems: Pems) -> Result<Self, Error> {
+        Ok(Self { cluster: cluster.to_owned(), files: None, current: watch::Sender::new(Configs::new(pems)?.into()) })
+    }
+
+    /// Reads the files again, and returns whether they have changed.
+    ///
+    /// # Errors
+    /// Why the new ones cannot be used. The old ones stay then.
+    pub fn reload(&self) -> Result<bool, Error> {
+        let Some(files) = &self.files else { return Ok(false) };
+        let pems = files.read()?;
+        let is_new = pems != self.configs().pems;
+        if is_new {
+            self.current.send_replace(files.checked(pems)?.into());
+        }
+        Ok(is_new)
+    }
+
+    /// The settings for a new connection.
+    pub fn configs(&self) -> Arc<Configs> {
+        self.current.borrow().clone()
+    }
+
+    /// The cluster's name.
+    pub fn cluster(&self) -> &str {
+        &self.cluster
+    }
+
+    /// Whose they are.
+    pub fn holder(&self) -> Option<Holder> {
+        Holder::of_role(self.configs().own.name(), &self.cluster)
+    }
+
+    /// Who has shown `chain` in a handshake that succeeded.
+    ///
+    /// # Errors
+    /// If it names no role of this cluster.
+    pub fn peer(&self, chain: &[CertificateDer<'static>]) -> Result<Peer, Error> {
+        let certificate = Certificate::from_der(chain.first().map_or(&[], AsRef::as_ref))?;
+        let holder = Holder::of_role(certificate.name(), &self.cluster);
+        let stranger =
+            || Error(format!("its certificate is that of {}, who is not of this cluster", certificate.name()));
+        Ok(Peer { holder: holder.ok_or_else(stranger)?, certificate, chain: chain.to_vec() })
+    }
+
+    /// Returns when new files no longer vouch for `peer`. Its connection must end then, or a stolen key would outlive its authority.
+    pub async fn distrusts(&self, peer: &Peer) {
+        // The sender lives as long as `self`.
+        let _ = self.current.subscribe().wait_for(|configs| configs.verify(&peer.chain).is_err()).await;
+    }
+}

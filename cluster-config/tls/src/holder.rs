@@ -1,0 +1,78 @@
+//! Who holds a certificate, and the name that stands in it.
+
+use std::fmt;
+
+use rustls::pki_types::DnsName;
+
+use crate::certificate::sha256;
+
+/// The holder of a certificate.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Holder {
+    /// The replica with this id.
+    Catalog(u64),
+    /// An order server.
+    Order(u64),
+    /// A front end.
+    Frontend(u64),
+    /// Whoever runs `catalogctl` or `cluster-config`.
+    Operator,
+}
+
+impl Holder {
+    /// Parses `catalog-2` or `operator`.
+    pub fn parse(name: &str) -> Option<Self> {
+        match name.split_once('-') {
+            Some(("catalog", id)) => id.parse().ok().map(Self::Catalog),
+            Some(("order", id)) => id.parse().ok().map(Self::Order),
+            Some(("frontend", id)) => id.parse().ok().map(Self::Frontend),
+            _ => (name == "operator").then_some(Self::Operator),
+        }
+    }
+
+    /// The holder of a [`role_name`], if that is one of `cluster`.
+    pub(crate) fn of_role(role: &str, cluster: &str) -> Option<Self> {
+        let holder = Self::parse(role.split_once('.')?.0)?;
+        role_name(&holder.to_string(), cluster).eq_ignore_ascii_case(role).then_some(holder)
+    }
+}
+
+impl fmt::Display for Holder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Catalog(id) => write!(f, "catalog-{id}"),
+            Self::Order(id) => write!(f, "order-{id}"),
+            Self::Frontend(id) => write!(f, "frontend-{id}"),
+            Self::Operator => f.write_str("operator"),
+        }
+    }
+}
+
+/// The name in the certificate of `holder`: `catalog-2.bookshop`.
+pub fn role_name(holder: &str, cluster: &str) -> String {
+    // A running cluster cannot be renamed, so one whose name is no DNS name, such as `2027`, goes by a hash of it.
+    if DnsName::try_from(cluster).is_ok() && !cluster.ends_with('.') {
+        format!("{holder}.{cluster}")
+    } else {
+        format!("{holder}.x{:.16}", sha256(cluster.as_bytes()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_cluster_has_valid_names_that_no_other_accepts() {
+        let clusters = ["bookshop", "eu.bookshop", "2027", "shop.", "a..b", "-", "my_shop", &"a".repeat(64)];
+        for holder in [Holder::Catalog(12), Holder::Order(1), Holder::Frontend(3), Holder::Operator] {
+            for cluster in clusters {
+                let role = role_name(&holder.to_string(), cluster);
+                assert!(DnsName::try_from(role.as_str()).is_ok(), "{role}");
+                for other in clusters {
+                    assert_eq!(Holder::of_role(&role, other), (other == cluster).then_some(holder), "{role} {other}");
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,17 @@
+//! The certificates of a server or an operator: whose they are, how they are read, and the settings of TLS made of them.
+//!
+//! A certificate names a role, such as `catalog-2.bookshop`. Whoever connects asks for that name, whatever the address is.
+
+mod certificate;
+mod configs;
+mod credentials;
+mod error;
+mod holder;
+
+pub use self::{
+    certificate::{Certificate, ending_soon, sha256},
+    configs::{ALPN, Configs, KeyPem, Pems},
+    credentials::{AUTHORITIES, Credentials, Files, KeyFiles, Peer},
+    error::Error,
+    holder::{Holder, role_name},
+};

@@ -1,0 +1,67 @@
+//! How this program proves who it is to front ends, and whom it trusts.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use cluster_config::Layout;
+use reqwest::{
+    Certificate, ClientBuilder,
+    header::{AUTHORIZATION, HeaderValue},
+};
+use server_kit::security::transport;
+
+use crate::failure::Failure;
+
+/// The arguments for a cluster with TLS or roles.
+#[derive(Debug, Clone, Default, Args)]
+pub struct Access {
+    /// Token for a cluster with roles; not needed where the operator's certificate is. Prefer the variable: other users can see
+    /// arguments
+    #[arg(long, global = true, env = "CATALOG_STORE_TOKEN", hide_env_values = true)]
+    pub token: Option<String>,
+    /// Authority to trust at https:// addresses beside those of the system, such as the cluster's ca.crt
+    #[arg(long, global = true, value_name = "FILE", env = "CATALOG_STORE_CA")]
+    pub ca: Option<PathBuf>,
+}
+
+impl Access {
+    /// Gives a client its token and certificates.
+    ///
+    /// # Errors
+    /// When they cannot be used.
+    pub fn apply(
+        &self,
+        mut client: ClientBuilder,
+        layout: Option<&Layout>,
+        is_https: bool,
+    ) -> Result<ClientBuilder, Failure> {
+        if let Some(token) = self.token.as_deref().map(str::trim).filter(|token| !token.is_empty()) {
+            let value = HeaderValue::try_from(format!("Bearer {token}"));
+            let mut value =
+                value.map_err(|_| Failure::usage("the token must be one line, as catalogctl token add printed it"))?;
+            value.set_sensitive(true);
+            client = client.default_headers([(AUTHORIZATION, value)].into_iter().collect());
+        }
+        if !is_https {
+            // Otherwise the system's authorities are read, and a container has none.
+            return Ok(client.tls_certs_only([]));
+        }
+        if let Some(layout) = layout
+            && let Some(holder) = transport::tool_holder(layout)
+            && let Some(credentials) = transport::of(layout, &holder)?.credentials()
+        {
+            return Ok(client.tls_backend_preconfigured((*credentials.configs().client).clone()));
+        }
+        let of_layout = layout.and_then(|layout| Some(layout.tls.as_ref()?.folder.join(cluster_tls::AUTHORITIES)));
+        let file = self.ca.clone().or(of_layout.filter(|file| file.exists()));
+        Ok(client.tls_certs_merge(file.as_deref().map(authorities).transpose()?.unwrap_or_default()))
+    }
+}
+
+fn authorities(file: &Path) -> Result<Vec<Certificate>, Failure> {
+    let wrong =
+        |why: &str| Failure::usage(format_args!("{}: {why}; name the cluster's ca.crt with --ca", file.display()));
+    let pem = std::fs::read_to_string(file).map_err(|error| wrong(&error.to_string()))?;
+    let all = Certificate::from_pem_bundle(pem.trim_start_matches('\u{feff}').as_bytes());
+    all.ok().filter(|all| !all.is_empty()).ok_or_else(|| wrong("there is no certificate in PEM form"))
+}

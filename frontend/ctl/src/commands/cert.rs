@@ -1,0 +1,134 @@
+//! `cert`: makes, renews and exchanges the certificates of a layout.
+
+mod show;
+
+use std::{io, time::Duration};
+
+use catalog_client::net::Transport;
+use cluster_authority::{Authority, Exchange, Host};
+use cluster_config::Layout;
+use serde_json::json;
+use server_kit::{security::inspect, text::shell_word};
+use tokio::time::{Instant, sleep};
+
+use crate::{
+    cli::{CertAction, Days},
+    failure::Failure,
+    output::Output,
+};
+
+/// Pause between two rounds of asking servers whether they have read their files.
+const POLL: Duration = Duration::from_millis(200);
+/// Where the package's units look for the layout.
+const INSTALLED: &str = "/etc/catalog-store";
+
+/// `cert`. `patience`: how long servers may take to read new files.
+///
+/// # Errors
+/// When files cannot be written, or servers do not have them.
+pub async fn cert(mut out: Output, layout: &Layout, action: CertAction, patience: Duration) -> Result<(), Failure> {
+    match action {
+        CertAction::Show => show::show(&mut out, layout).await?,
+        CertAction::Make(Days { days }) => {
+            let authority = Authority::open_or_make(layout)?;
+            let home = authority.home().display();
+            let done = format!(
+                "{}\nthe authority's key is in {home}: keep it secret, and keep a copy",
+                issued(&authority.complete(days)?)
+            );
+            report(&mut out, &authority, &done)?;
+        }
+        CertAction::Renew(Days { days }) => {
+            let authority = Authority::open(layout)?;
+            report(&mut out, &authority, &issued(&authority.renew(days)?))?;
+        }
+        CertAction::NewAuthority { days: Days { days }, force } => {
+            let authority = Authority::open(layout)?;
+            // The last run may have been interrupted within its step.
+            authority.complete(days)?;
+            loop {
+                if !force && authority.exchange() != Exchange::Done {
+                    wait_for_servers(layout, &authority, patience).await?;
+                }
+                let reached = authority.advance(days)?;
+                report(&mut out, &authority, step(reached))?;
+                if reached == Exchange::Done {
+                    break;
+                }
+                if force || !copies(&authority).is_empty() {
+                    crate::output::note("when all servers have these files, run catalogctl cert new-authority again");
+                    break;
+                }
+            }
+        }
+    }
+    out.flush()
+}
+
+fn issued(holders: &[String]) -> String {
+    match holders {
+        [] => "all certificates are there already".to_owned(),
+        _ => format!("made certificates for {}", holders.join(", ")),
+    }
+}
+
+fn step(reached: Exchange) -> &'static str {
+    match reached {
+        Exchange::BothTrusted => {
+            "step 1 of 3: ca.crt has the new authority beside the old one; clients that use a copy of it need this one"
+        }
+        Exchange::Reissued => "step 2 of 3: the new authority has signed all certificates",
+        Exchange::Done => "step 3 of 3: ca.crt has the new authority alone",
+    }
+}
+
+fn report(out: &mut Output, authority: &Authority<'_>, done: &str) -> Result<(), Failure> {
+    let copies = copies(authority);
+    if out.is_json() {
+        out.json(&json!({"done": done, "copy": copies, "exchanging": authority.exchange() != Exchange::Done}))?;
+    } else if copies.is_empty() {
+        out.line(done)?;
+    } else {
+        out.line(format_args!("{done}\ncopy to each machine what it needs:\n    {}", copies.join("\n    ")))?;
+    }
+    out.flush()
+}
+
+/// The commands that copy each machine's folder to it.
+fn copies(authority: &Authority<'_>) -> Vec<String> {
+    let hosts = authority.hosts();
+    let last = hosts[0].folder.file_name().unwrap_or_default().to_string_lossy();
+    let command = |Host { name, folder, .. }: &Host| {
+        let host = name.as_ref().map(|name| if name.contains(':') { format!("[{name}]") } else { name.clone() })?;
+        let (from, to) = (format!("{}/", folder.display()), format!("root@{host}:{INSTALLED}/{last}/"));
+        Some(format!("rsync -ac --chown=catalog-store:catalog-store {} {}", shell_word(&from), shell_word(&to)))
+    };
+    hosts.iter().filter_map(command).collect()
+}
+
+/// Waits until all servers have the files of the last step. One that lacked them would be cut off by the next.
+async fn wait_for_servers(layout: &Layout, authority: &Authority<'_>, patience: Duration) -> Result<(), Failure> {
+    let (transport, deadline) = (Transport::tls(authority.probe()?, false), Instant::now() + patience);
+    let here = authority.hosts().swap_remove(0).holders;
+    loop {
+        let behind = inspect::presented(layout, &transport).await.into_iter().filter_map(|(node, presented)| {
+            let error = presented.err()?;
+            // A server of this machine finds its files when it starts.
+            let is_down =
+                error.downcast_ref::<io::Error>().is_some_and(|error| error.kind() == io::ErrorKind::ConnectionRefused);
+            (!is_down || !here.iter().any(|holder| holder == node)).then(|| format!("{node} ({error})"))
+        });
+        let behind: Vec<_> = behind.collect();
+        if behind.is_empty() {
+            return Ok(());
+        }
+        if Instant::now() >= deadline {
+            return Err(Failure::unavailable(format_args!(
+                "not all servers are known to have the files of the last step: {}. Copy them as catalogctl cert make says, and run \
+                 this again; --force goes on without these servers",
+                behind.join(", ")
+            )));
+        }
+        sleep(POLL).await;
+    }
+}

@@ -1,0 +1,106 @@
+//! `cert show`: the certificates on this machine, beside those that running servers present.
+
+use std::{collections::BTreeMap, fs, path::PathBuf};
+
+use cluster_authority::{Authority, Exchange};
+use cluster_config::Layout;
+use cluster_tls::{Certificate, Holder, KeyFiles, ending_soon};
+use serde_json::{Value, json};
+use server_kit::{
+    security::{inspect, transport},
+    table::table,
+};
+
+use crate::{
+    failure::Failure,
+    output::{Output, note},
+};
+
+struct Row {
+    holder: String,
+    file: Option<Certificate>,
+    /// `None` if no server was asked.
+    presented: Option<anyhow::Result<inspect::Presented>>,
+}
+
+pub(super) async fn show(out: &mut Output, layout: &Layout) -> Result<(), Failure> {
+    let rows = rows(layout).await?;
+    if out.is_json() {
+        return out.json(&rows.iter().map(Row::document).collect::<Vec<_>>());
+    }
+    let cells: Vec<_> = rows.iter().map(Row::cells).collect();
+    out.line(table(["HOLDER", "UNTIL", "AUTHORITY", "SHA-256", "THE SERVER PRESENTS"], &cells))?;
+    rows.iter().filter_map(Row::warning).try_for_each(|warning| out.line(warning))
+}
+
+async fn rows(layout: &Layout) -> Result<Vec<Row>, Failure> {
+    let tls =
+        layout.tls.as_ref().ok_or_else(|| Failure::refused("the layout has no [tls], so there are no certificates"))?;
+    let authority = Authority::open(layout).ok();
+    if authority.as_ref().is_some_and(|authority| authority.exchange() != Exchange::Done) {
+        note("the authority is being exchanged: catalogctl cert new-authority goes on");
+    }
+    let hosts = authority.map(|authority| authority.hosts()).unwrap_or_default();
+    let mut presented = BTreeMap::new();
+    match transport::of_tool(layout) {
+        Ok(transport) => presented.extend(inspect::presented(layout, &transport).await),
+        Err(error) => note(format_args!("servers are not asked: {error:#}")),
+    }
+    let files = layout.names().into_iter().chain([Holder::Operator.to_string()]).map(|holder| {
+        let folder = hosts.iter().find(|host| host.holders.contains(&holder)).map_or(&tls.folder, |host| &host.folder);
+        (KeyFiles::of(folder, &holder).chain, holder)
+    });
+    let public = layout
+        .frontends
+        .iter()
+        .filter_map(|node| Some((node.certificate.clone()?, format!("{} for browsers", node.name))));
+    let row = |(path, holder): (PathBuf, String)| Row {
+        file: fs::read(path).ok().and_then(|pem| Certificate::from_pem(&pem).ok()),
+        presented: presented.remove(holder.as_str()),
+        holder,
+    };
+    Ok(files.chain(public).map(row).collect())
+}
+
+impl Row {
+    fn running(&self) -> Option<&inspect::Presented> {
+        self.presented.as_ref()?.as_ref().ok()
+    }
+
+    fn warning(&self) -> Option<String> {
+        ending_soon(
+            &self.holder,
+            self.running().map(|running| running.ends).or(self.file.as_ref().map(|file| file.ends))?,
+        )
+    }
+
+    fn cells(&self) -> [String; 5] {
+        let of_file = |cell: fn(&Certificate) -> String| self.file.as_ref().map_or("-".to_owned(), cell);
+        let presented = match &self.presented {
+            None => "-".to_owned(),
+            Some(Ok(running)) if Some(&running.certificate) == self.file.as_ref() => "this one".to_owned(),
+            Some(Ok(running)) => {
+                format!("{:.16}, until {}", running.certificate.fingerprint, running.certificate.last_day())
+            }
+            Some(Err(error)) => format!("unknown: {error}"),
+        };
+        let fingerprint = of_file(|file| format!("{:.16}", file.fingerprint));
+        [
+            self.holder.clone(),
+            of_file(Certificate::last_day),
+            of_file(|file| file.issuer.clone()),
+            fingerprint,
+            presented,
+        ]
+    }
+
+    fn document(&self) -> Value {
+        let fields = |one: &Certificate| json!({"names": one.names, "until": one.last_day(), "authority": one.issuer, "sha256": one.fingerprint});
+        json!({
+            "holder": self.holder,
+            "file": self.file.as_ref().map(fields),
+            "presented": self.running().map(|running| fields(&running.certificate)),
+            "why": self.presented.as_ref().and_then(|presented| presented.as_ref().err()).map(ToString::to_string),
+        })
+    }
+}

@@ -1,0 +1,75 @@
+//! The audit log has every change, act and refusal, and never holds a request up.
+
+use std::{fs, time::Duration};
+
+use serde_json::{Value, json};
+use tests::{Options, TestCluster, eventually};
+
+use crate::stranger::{client, status, token};
+
+/// Waits for the line in `file` that has these members.
+async fn line(cluster: &TestCluster, file: &str, members: Value) -> Value {
+    eventually(&format!("{members} in {file}"), || async {
+        let text = fs::read_to_string(cluster.data(&format!("{file}.jsonl"))).unwrap_or_default();
+        let mut lines = text.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
+        lines
+            .find(|line| members.as_object().unwrap().iter().all(|(name, value)| line[name] == *value))
+            .ok_or(text.clone())
+    })
+    .await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn changes_acts_and_refusals_have_their_lines() {
+    let cluster = TestCluster::start("audit", Options::single().secure().set("deadline_ms", 30_000)).await;
+    let (http, office) = (client(&cluster), token(&cluster, "office", &["--can", "edit"]).await);
+    for node in ["frontend-1", "catalog-1"] {
+        let (change, file) = (json!({"item_number": 2, "cost": 77}), format!("{node}.audit"));
+        let answer =
+            http.post(cluster.url(node) + "/update_c").bearer_auth(&office).json(&change).send().await.unwrap();
+        let revision: u64 = answer.headers()["x-revision"].to_str().unwrap().parse().unwrap();
+        let found =
+            line(&cluster, &file, json!({"who": "office", "change": change, "done": true, "revision": revision})).await;
+        assert!(found["from"].as_str().unwrap().starts_with("127.0.0.1:"), "{found}");
+        status(http.get(cluster.url(node) + "/update_c/99/1").bearer_auth(&office)).await;
+        line(&cluster, &file, json!({"what": "GET /update_c/99/1", "done": false})).await;
+    }
+    let title = "\"}, {\"who\": \"nobody\"";
+    status(http.patch(cluster.front() + "/v1/items/3").bearer_auth(&office).json(&json!({"title": title}))).await;
+    line(&cluster, "frontend-1.audit", json!({"who": "office", "change": {"item_number": 3, "title": title}})).await;
+    status(http.get(cluster.url("order-1") + "/buy/1").bearer_auth(&office)).await;
+    line(&cluster, "order-1.audit-refused", json!({"who": "office", "what": "GET /buy/1", "status": 403})).await;
+    cluster.ctl(&["snapshot"]).await;
+    line(&cluster, "catalog-1.audit", json!({"who": "operator", "what": "write a snapshot", "done": true})).await;
+    let backup = cluster.backup(&cluster.data("a.backup"), "catalog-1").await;
+    line(&cluster, "catalog-1.audit", json!({"what": "take a backup", "revision": backup["revision"]})).await;
+
+    cluster.pause("catalog-1").await;
+    let impatient = http.get(cluster.front() + "/update_c/1/0").bearer_auth(&office).timeout(Duration::from_secs(2));
+    impatient.send().await.expect_err("it hangs up before the answer");
+    cluster.resume("catalog-1");
+    line(&cluster, "frontend-1.audit", json!({"what": "GET /update_c/1/0", "done": true})).await;
+
+    let files = fs::read_dir(&cluster.cluster.run_dir).unwrap().map(|file| file.unwrap().path());
+    for file in files.filter(|file| file.is_file()) {
+        assert!(!String::from_utf8_lossy(&fs::read(&file).unwrap()).contains(&office), "the token is in {file:?}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn lines_that_cannot_be_written_are_counted_and_stop_nothing() {
+    let cluster = TestCluster::start("audit-lost", Options::single().secure()).await;
+    let (http, file) = (tests::Client::new(), cluster.data("frontend-1.audit.jsonl"));
+    fs::create_dir(&file).unwrap();
+    for _ in 0..5 {
+        http.get(cluster.front() + "/update_q/1/1").await.expect(200);
+    }
+    eventually("five lost lines", || async {
+        let metrics = http.get(cluster.front() + "/metrics").await.text();
+        metrics.contains("frontend_audit_lost_total 5\n").then_some(()).ok_or(metrics)
+    })
+    .await;
+    fs::remove_dir(&file).unwrap();
+    http.get(cluster.front() + "/update_q/1/2").await.expect(200);
+    line(&cluster, "frontend-1.audit", json!({"change": {"item_number": 1, "add_quantity": 2}})).await;
+}

@@ -1,0 +1,183 @@
+//! Wrong certificates are refused by both sides of every kind of connection, and right ones permit only what their role needs.
+
+use std::{
+    fs, io,
+    time::{Duration, SystemTime},
+};
+
+use catalog_client::{
+    Action, Command, CommandId, KeyOrigin, Line,
+    frame::{Connected, Hello, MAGIC, Purpose, connect_over, decode, encode, write_frame},
+    net::{Port, TcpListener, Transport},
+    protocol::{Envelope, MemberChange, REQUEST, Refusal, Request, Response, UpgradeStep},
+};
+use cluster_authority::{Authority, Signer};
+use cluster_tls::{Credentials, Pems, role_name};
+use server_kit::security::{inspect, transport};
+use tests::{Options, PATIENCE, TestCluster};
+use tokio::{io::AsyncReadExt, time::timeout};
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::stranger::logs;
+
+const HOUR: Duration = Duration::from_secs(3600);
+
+/// Certificates that are not good enough for `holder`, each with words of the reason. They trust the cluster's authority.
+fn invalid(cluster: &TestCluster, holder: &str) -> [(Transport, &'static str); 3] {
+    let (layout, now) = (&cluster.cluster.layout, SystemTime::now());
+    let (own, role) = (Authority::open(layout).unwrap().newest().unwrap(), role_name(holder, &layout.cluster));
+    let showing = |signer: &Signer, names: &[&str], ends| {
+        let names: Vec<_> = names.iter().map(ToString::to_string).collect();
+        let pems =
+            Pems { authorities: own.certificate.clone(), own: signer.issue(&names, ends).unwrap(), public: None };
+        Transport::tls(Credentials::unchecked(&layout.cluster, pems).unwrap(), false)
+    };
+    [
+        (showing(&Signer::generate().unwrap(), &[&role], now + HOUR), "UnknownIssuer"),
+        (showing(&own, &[&role], now - HOUR), "expired"),
+        // As if the host of another cluster's server had a name that looks like the role.
+        (showing(&own, &[&role_name(holder, "other"), &role], now + HOUR), "not of this cluster"),
+    ]
+}
+
+fn valid(cluster: &TestCluster, holder: &str) -> Transport {
+    transport::of(&cluster.cluster.layout, holder).unwrap()
+}
+
+/// Connects to catalog-1, and claims to be this sender and replica.
+async fn connect(
+    cluster: &TestCluster,
+    by: &Transport,
+    (sender, replica): (&str, Option<(u64, u128)>),
+    purpose: Purpose,
+) -> io::Result<Connected> {
+    let layout = &cluster.cluster.layout;
+    let hello = Hello {
+        magic: MAGIC,
+        version: purpose.version(),
+        cluster: layout.cluster.clone(),
+        sender: sender.to_owned(),
+        sender_replica: replica,
+        receiver: 1,
+        purpose,
+        program: None,
+    };
+    connect_over(by, &layout.catalogs[0].peer, &hello, PATIENCE).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn servers_refuse_wrong_certificates_on_every_kind_of_connection() {
+    let cluster = TestCluster::start("wrong-clients", Options::new().secure()).await;
+    let members =
+        tests::watcher::direct_client(&cluster.cluster.layout).members(tokio::time::Instant::now() + PATIENCE).await;
+    let third = Some((3, members.unwrap().get(3).unwrap().incarnation));
+    let others = [
+        (Transport::default(), "takes only TLS"),
+        (valid(&cluster, "order-1"), "that of order-1, not of catalog-3"),
+        (valid(&cluster, "catalog-2"), "that of catalog-2, not of catalog-3"),
+        (valid(&cluster, "operator"), "that of operator, not of catalog-3"),
+    ];
+    for (wrong, why) in invalid(&cluster, "catalog-3").into_iter().chain(others) {
+        for purpose in Purpose::ALL {
+            connect(&cluster, &wrong, ("catalog-3", third), purpose).await.expect_err(why);
+        }
+        logs(&cluster, "catalog-1", why).await;
+    }
+    for purpose in Purpose::ALL {
+        let own_name = async |holder, replica| {
+            connect(&cluster, &valid(&cluster, holder), (holder, replica), purpose).await.is_ok()
+        };
+        assert!(own_name("catalog-3", third).await && !own_name("catalog-2", third).await, "{purpose:?}");
+        for edge in ["order-1", "frontend-1"] {
+            assert_eq!(
+                own_name(edge, None).await,
+                matches!(purpose, Purpose::Client | Purpose::Watch),
+                "{edge} {purpose:?}"
+            );
+        }
+    }
+    for (wrong, why) in invalid(&cluster, "frontend-1") {
+        for (node, answer) in inspect::presented(&cluster.cluster.layout, &wrong).await {
+            answer.expect_err(node);
+            logs(&cluster, node, why).await;
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn servers_say_nothing_to_one_with_a_wrong_certificate() {
+    let cluster = TestCluster::prepare("wrong-servers", &Options::new().secure()).await;
+    let layout = &cluster.cluster.layout;
+    let posts =
+        [("catalog-3", "catalog-2", &layout.catalogs[2].peer), ("order-2", "order-1", &layout.orders[1].address)];
+    for (claimed, other, address) in posts {
+        let listener = std::sync::Arc::new(TcpListener::bind(address).await.unwrap());
+        for (wrong, why) in
+            invalid(&cluster, claimed).into_iter().chain([(valid(&cluster, other), "not valid for name")])
+        {
+            let listener = listener.clone();
+            let hears = AbortOnDropHandle::new(tokio::spawn(async move {
+                loop {
+                    if let Ok((mut stream, _)) = wrong.accept(listener.accept().await.unwrap().0, Port::Peer).await
+                        && stream.read_u8().await.is_ok()
+                    {
+                        break;
+                    }
+                }
+            }));
+            let askers: &[_] =
+                if claimed == "order-2" { &["frontend-1"] } else { &["catalog-1", "order-1", "frontend-1"] };
+            for node in askers {
+                cluster.launch(node);
+                logs(&cluster, node, why).await;
+                cluster.kill(node).await;
+                fs::remove_file(cluster.data(&format!("{node}.log"))).unwrap();
+            }
+            assert!(!hears.is_finished(), "a false {claimed} was told something: {why}");
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_role_may_ask_only_its_own_and_only_while_its_authority_is_trusted() {
+    let cluster = TestCluster::start("roles", Options::single().secure()).await;
+    let submit = |actions: &[&Action]| {
+        let command = |action: &&Action| Command {
+            id: CommandId::new(),
+            origin: KeyOrigin::Made,
+            born: 1,
+            action: (*action).clone(),
+        };
+        Request::Submit { commands: actions.iter().map(command).collect(), wait_ms: 5000 }
+    };
+    let buy = Action::PlaceOrder { lines: vec![Line { item_number: 1, quantity: 1 }] };
+    let change = Action::WithdrawItem { item_number: 7, if_match: None };
+    let requests = [
+        (Request::Status, "order-1 frontend-1 operator"),
+        (submit(&[&buy]), "order-1 operator"),
+        (submit(&[&change]), "frontend-1 operator"),
+        (submit(&[&buy, &change]), "operator"),
+        (Request::Snapshot, "operator"),
+        (Request::TransferLeader { to: None }, "operator"),
+        (Request::Upgrade(UpgradeStep::Hold), "operator"),
+        (Request::ChangeMembers { based_on: 0, change: MemberChange::RemoveLearner(9) }, "operator"),
+    ];
+    let mut stolen = Vec::new();
+    for holder in ["order-1", "frontend-1", "operator"] {
+        let mut open = connect(&cluster, &valid(&cluster, holder), (holder, None), Purpose::Client).await.unwrap();
+        for (body, permitted) in &requests {
+            write_frame(&mut open.writer, REQUEST, &encode(&Envelope { id: 1, body })).await.unwrap();
+            let answer =
+                decode::<Envelope<Response>>(&open.reader.next().await.unwrap().unwrap().payload).unwrap().body;
+            let is_refused =
+                matches!(&answer, Response::Refused(Refusal::Invalid(why)) if why.ends_with("nothing else"));
+            assert_eq!(is_refused, !permitted.contains(holder), "{holder}: {body:?}: {answer:?}");
+        }
+        stolen.push(open);
+    }
+    cluster.ctl(&["cert", "new-authority"]).await;
+    for mut open in stolen {
+        let end = timeout(PATIENCE, open.reader.next()).await.expect("the connection is closed");
+        assert!(!matches!(end, Ok(Some(_))));
+    }
+}

@@ -1,0 +1,9 @@
+//! TLS, tokens and the audit log, from outside, on clusters of real processes.
+
+mod audit;
+mod certificates;
+mod changing;
+mod commands;
+mod rights;
+mod stranger;
+mod wire;
