@@ -1,11 +1,27 @@
 //! Requests to the front end. Each answer says where it came from.
 
+import { authorization, otherToken, wantsToken } from "./token.js";
+
 /** Time limit for an answer. The deadline of the servers is shorter. */
 const PATIENCE_MS = 15_000;
 
-/** Sends a request. Returns `{status, data, source, revision}`. `source` says in a few words where the answer came from. */
-export async function ask(path, { method = "GET", body, key, signal } = {}) {
-  const headers = { accept: "application/json" };
+/**
+ * Sends a request. Returns `{status, data, source, revision}`. `source` says in a few words where the answer came from.
+ * A request that needs a token waits until the user has given one, unless it `isOptional`.
+ */
+export async function ask(path, options = {}) {
+  for (;;) {
+    const sent = authorization();
+    const answer = await askOnce(path, sent, options);
+    if (!wantsToken(answer.data) || options.isOptional) return answer;
+    const isLate = await otherToken(sent, answer.data);
+    // The basket may have changed. Whoever sent the write decides whether to send it again, as after a lost answer.
+    if (isLate && (options.method ?? "GET") !== "GET") throw new Error("it had to wait for a token");
+  }
+}
+
+async function askOnce(path, sent, { method = "GET", body, key, signal }) {
+  const headers = { accept: "application/json", ...sent };
   if (body) headers["content-type"] = "application/json";
   if (key) headers["idempotency-key"] = key;
   const late = AbortSignal.timeout(PATIENCE_MS);

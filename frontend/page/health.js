@@ -2,6 +2,7 @@
 
 import { ask } from "./api.js";
 import { clock } from "./dom.js";
+import { wantsToken } from "./token.js";
 
 const EVERY_MS = 3000;
 /** The interval while something is wrong. */
@@ -33,6 +34,8 @@ export class Health {
   #last = null;
   #timer = 0;
   #isWatched = false;
+  /** Whoever may not see the cluster learns only whether the front end is ready. */
+  #path = "/v1/cluster";
 
   constructor(onChange) {
     this.onChange = onChange;
@@ -64,6 +67,11 @@ export class Health {
     return this.since ? `${this.halt} What you see is from ${clock.format(this.since)}.` : this.halt;
   }
 
+  #ready(isReady) {
+    if (isReady) this.#last = Date.now();
+    this.#set(isReady ? "" : halted("the shop cannot answer at the moment"), isReady ? null : this.#last);
+  }
+
   #set(halt, since) {
     const isNew = halt !== this.halt || (since === null) !== (this.since === null);
     this.halt = halt;
@@ -78,9 +86,12 @@ export class Health {
   }
 
   async #ask() {
-    const cluster = await ask("/v1/cluster", { signal: AbortSignal.timeout(PATIENCE_MS) }).catch(() => null);
+    const path = this.#path;
+    const answer = await ask(path, { signal: AbortSignal.timeout(PATIENCE_MS), isOptional: true }).catch(() => null);
     if (!this.#isWatched || document.hidden) return;
-    if (cluster?.status === 200) this.update(cluster.data);
+    if (wantsToken(answer?.data) || answer?.status === 429) this.#path = "/readyz";
+    else if (answer && path === "/readyz") this.#ready(answer.status === 200);
+    else if (answer?.status === 200) this.update(answer.data);
     else this.fail();
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.#restart(), this.halt ? SOON_MS : EVERY_MS);

@@ -3,6 +3,8 @@
 //! It uses `fetch`, because an `EventSource` does not distinguish a refusal from a cut, or a dead connection from a
 //! silent one.
 
+import { authorization, otherToken } from "./token.js";
+
 /** The servers send something at least every second. */
 const SILENCE_MS = 3500;
 const FIRST_PAUSE_MS = 150;
@@ -53,12 +55,14 @@ export function follow({ url, onMessage, onState, onGone }) {
     };
     heard();
     try {
+      const sent = authorization();
       const response = await fetch(url(), {
-        headers: { accept: "text/event-stream" },
+        headers: { accept: "text/event-stream", ...sent },
         cache: "no-store",
         signal: connection.signal,
       });
       if (response.status === 410) return onGone?.();
+      if (response.status === 401 || response.status === 403) return await otherToken(sent, await response.json());
       if (!response.ok) throw new Error(`the stream answered ${response.status}`);
       const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
       let text = "";

@@ -61,6 +61,7 @@ files![
     "sending.js",
     "stream.js",
     "timeline.js",
+    "token.js",
     "topics.js",
 ];
 

@@ -16,3 +16,4 @@ mod quorum;
 mod returns;
 mod rules;
 mod shop;
+mod token;
