@@ -174,3 +174,30 @@ async fn another_leads(cluster: &TestCluster, than: &str) {
     })
     .await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn containers_run_with_tls_and_tokens_and_read_them_anew() {
+    let _turn = turn().await;
+    let secrets = tempfile::tempdir().expect("a folder");
+    let Some(mut project) = Project::new("secure").await else { return };
+    let token = project.compose.secure(secrets.path()).expect("certificates").expect("the first token");
+    project.compose.up(&[]).expect("the engine starts them");
+    let cluster = project.seen().await;
+    project.ready(&cluster, &cluster.cluster.nodes()).await;
+    let (shop, layout) = (Shop::new(&cluster), project.compose.layout().expect("its layout"));
+    let with_token = |url| shop.client.send(Request::get(url).header("authorization", format!("Bearer {token}")));
+    shop.buy(1).await.expect(401);
+    assert_eq!(with_token(cluster.front() + "/buy/1").await.text(), BOUGHT);
+    // A container is beyond loopback.
+    shop.get_at("order-1", "/metrics").await.expect(401);
+    with_token(cluster.url("order-1") + "/metrics").await.expect(200);
+
+    cluster_authority::Authority::open(&layout).and_then(|authority| authority.renew(5)).expect("new certificates");
+    server_kit::security::token_file::remove(&layout.roles.expect("roles").tokens, "admin").expect("it is there");
+    eventually("the front end has read both", || async {
+        let log = project.compose.log_end("frontend-1", 50).expect("its log");
+        (log.contains("certificates were read anew") && log.contains("admin is removed")).then_some(()).ok_or(log)
+    })
+    .await;
+    with_token(cluster.front() + "/buy/1").await.expect(401);
+}
