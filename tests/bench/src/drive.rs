@@ -7,6 +7,7 @@ use ::tests::load::{
     mix::{Order, Requests},
     template::{Method, Template},
 };
+use ::tests::secure::SecurePort;
 use anyhow::{Context, ensure};
 use serde::Deserialize;
 use tokio::{process::Command, time::sleep};
@@ -106,7 +107,12 @@ impl Driver {
         let mut command = Command::new(wrk);
         // One thread: two would take both cores from the servers.
         command.args(["-t1", "-c", &connections, "-d", &time, "--timeout", "20s", "-s"]).arg(&script);
-        let said = output(command.arg(format!("http://{address}{}", ask.path.replace("{item}", "1")))).await?;
+        let url = format!("http://{address}{}", ask.path.replace("{item}", "1"));
+        match SecurePort::of_url(&url) {
+            Some((port, url)) => command.args(["-H", &format!("Authorization: Bearer {}", port.token), &url]),
+            None => command.arg(url),
+        };
+        let said = output(&mut command).await?;
         let figures = said.lines().find_map(|line| line.strip_prefix("FIGURES ")).context("wrk printed no figures")?;
         let printed: Printed = serde_json::from_str(figures)?;
         ensure!(printed.answers > 0, "nothing was answered: {said}");

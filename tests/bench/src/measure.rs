@@ -65,12 +65,13 @@ pub async fn measure(systems: &Systems, driver: &Driver, cell: Cell, seconds: u3
             return tokio::task::spawn_blocking(move || three_files(&folder, seconds)).await?;
         }
         Kind::Ours => return ours(&systems.ours, driver, cell, seconds).await,
+        Kind::OursTls => return ours(systems.secure()?, driver, cell, seconds).await,
         Kind::Redis => return redis::drive(systems.address()?, connections, seconds).await,
         Kind::Postgres => {
             let any = cell.work == Work::Uniform;
             return postgres::drive(&systems.folder, systems.address()?, any, connections, seconds).await;
         }
-        Kind::Bare | Kind::Nginx => Ask::get(format!("/lookup/{CACHED}")),
+        Kind::Bare | Kind::Nginx | Kind::NginxTls => Ask::get(format!("/lookup/{CACHED}")),
         // `item` and `1`, in etcd's JSON.
         Kind::Etcd => Ask::post("/v3/kv/put", r#"{"key": "aXRlbQ==", "value": "MQ=="}"#.to_owned()),
         Kind::Hiqlite => Ask::get("/buy/1"),

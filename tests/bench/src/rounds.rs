@@ -46,7 +46,7 @@ pub async fn run(
             report.step(&format!("round {round} of {}: {kind}, {}", settings.rounds, turn[0].at()));
             if let Err(error) = take(settings, turn, systems, driver, report, &mut samples).await {
                 // Without a peer the others still say something; without ours, or the disk, nothing does.
-                ensure!(!matches!(kind, Kind::Ours | Kind::Disk), "{kind}: {error:#}");
+                ensure!(!matches!(kind, Kind::Ours | Kind::OursTls | Kind::Disk), "{kind}: {error:#}");
                 let why = format!("{error:#}").split_whitespace().collect::<Vec<_>>().join(" ");
                 eprintln!("{kind} is left out from here on: {why}");
                 absent.insert(kind, why);
@@ -87,7 +87,7 @@ async fn take(
 /// The figures of a load, each with what it is held against, as far as that was measured.
 fn figures(load: &'static Load, samples: &BTreeMap<Cell, Vec<Sample>>) -> Vec<Figure> {
     let figure = |connections: &u32| {
-        let cell = Cell::new(Kind::Ours, load.work, *connections);
+        let cell = Cell::new(load.kind, load.work, *connections);
         let ours = samples.get(&cell)?.iter().cloned();
         let mut figure = Figure::new(load.row, cell.to_string(), cell.at(), cell.unit(), ours);
         figure.bound = cell.bound();

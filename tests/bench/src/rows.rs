@@ -6,8 +6,9 @@ use std::fmt;
 use crate::{figure::Bound, system::Kind};
 
 /// All rows with the groups that they belong to, in the order in which they are told.
-pub static ROWS: [(&str, &[&str]); 22] = [
+pub static ROWS: [(&str, &[&str]); 23] = [
     ("lookup", &["peers", "questions"]),
+    ("tls", &["peers"]),
     ("miss", &["peers", "questions"]),
     ("linearizable", &["peers"]),
     ("mixed", &["peers"]),
@@ -36,6 +37,8 @@ pub static ROWS: [(&str, &[&str]); 22] = [
 pub struct Load {
     /// The row that it belongs to.
     pub row: &'static str,
+    /// Which of our stores is asked.
+    pub kind: Kind,
     /// What is asked.
     pub work: Work,
     /// How many connections ask, each with one request outstanding.
@@ -45,10 +48,10 @@ pub struct Load {
 }
 
 /// The rows that are loads. A load beside itself is the same one with 64 connections.
-pub static LOADS: [Load; 15] = {
+pub static LOADS: [Load; 17] = {
     use {Kind as K, Work as W};
     const fn load(row: &'static str, work: W, connections: &'static [u32], beside: &'static [(K, W, f64)]) -> Load {
-        Load { row, work, connections, beside }
+        Load { row, kind: K::Ours, work, connections, beside }
     }
     const BUYS: &[(K, W, f64)] =
         &[(K::Etcd, W::Buy, 5.0), (K::Hiqlite, W::Buy, 0.0), (K::Postgres, W::Buy, 20.0), (K::Redis, W::Buy, 0.45)];
@@ -67,6 +70,11 @@ pub static LOADS: [Load; 15] = {
     ];
     [
         load("lookup", W::Lookup, &[64, 256], &[(K::Nginx, W::Lookup, 1.2), (K::Bare, W::Lookup, 0.9)]),
+        Load {
+            kind: K::OursTls,
+            ..load("tls", W::Lookup, &[64, 256], &[(K::NginxTls, W::Lookup, 0.9), (K::Ours, W::Lookup, 0.0)])
+        },
+        Load { kind: K::OursTls, ..load("tls", W::Buy, &[64], &[(K::Ours, W::Buy, 0.0)]) },
         load("miss", W::Miss, &[64], &[(K::Ours, W::Lookup, 0.0), (K::Bare, W::Lookup, 0.25)]),
         load("linearizable", W::Linearizable, &[64], &[(K::Ours, W::Lookup, 0.5)]),
         load("mixed", W::Mixed, &[64], &[(K::Ours, W::Plain, 0.6)]),
@@ -87,7 +95,7 @@ pub static LOADS: [Load; 15] = {
 impl Load {
     /// The figure that ours, with so many connections, is divided by.
     pub fn other(&self, kind: Kind, work: Work, connections: u32) -> Cell {
-        let is_itself = (kind, work) == (Kind::Ours, self.work);
+        let is_itself = (kind, work) == (self.kind, self.work);
         Cell::new(kind, work, if is_itself { 64 } else { connections })
     }
 
@@ -95,7 +103,7 @@ impl Load {
     pub fn cells(&self) -> impl Iterator<Item = Cell> {
         self.connections.iter().flat_map(|connections| {
             let beside = self.beside.iter().map(|(kind, work, _)| self.other(*kind, *work, *connections));
-            std::iter::once(Cell::new(Kind::Ours, self.work, *connections)).chain(beside)
+            std::iter::once(Cell::new(self.kind, self.work, *connections)).chain(beside)
         })
     }
 }

@@ -86,7 +86,7 @@ impl Store {
 
     /// `host:port` of a node's client port.
     pub fn address(&self, node: &str) -> String {
-        self.cluster.url(node).trim_start_matches("http://").to_owned()
+        self.cluster.url(node).trim_start_matches("http://").trim_start_matches("https://").to_owned()
     }
 
     /// A client of its replicas.

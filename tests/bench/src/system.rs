@@ -9,7 +9,7 @@ pub mod redis;
 
 use std::{fmt, path::PathBuf, sync::Arc};
 
-use ::tests::Options;
+use ::tests::{Options, secure::SecurePort};
 use anyhow::Context;
 use rustix::process::Signal;
 
@@ -31,6 +31,10 @@ pub enum Kind {
     Disk,
     /// Three catalogs, two order servers, one front end.
     Ours,
+    /// The same with TLS on all connections, and a token in each request.
+    OursTls,
+    /// nginx as below, with the certificate of that store's front end.
+    NginxTls,
     /// axum, answering the bytes of our cached lookup, and nothing else.
     Bare,
     /// nginx in front of `Bare`, answering from its cache.
@@ -50,8 +54,8 @@ impl Kind {
     pub fn missing(self) -> Option<&'static str> {
         let there = |programs: &[&str]| programs.iter().all(|program| find(program).is_some());
         let (is_there, package) = match self {
-            Self::Disk | Self::Ours | Self::Bare => (true, ""),
-            Self::Nginx => (there(&["nginx"]), "nginx-light"),
+            Self::Disk | Self::Ours | Self::OursTls | Self::Bare => (true, ""),
+            Self::Nginx | Self::NginxTls => (there(&["nginx"]), "nginx-light"),
             Self::Etcd => (there(&["etcd"]), "etcd-server"),
             Self::Hiqlite => (there(&[hiqlite::PROGRAM]), "its program"),
             Self::Postgres => (there(&["pgbench"]) && postgres::programs().is_some(), "postgresql"),
@@ -66,6 +70,8 @@ impl fmt::Display for Kind {
         f.write_str(match self {
             Self::Disk => "disk",
             Self::Ours => "ours",
+            Self::OursTls => "with TLS and tokens",
+            Self::NginxTls => "nginx with TLS",
             Self::Bare => "bare server",
             Self::Nginx => "nginx",
             Self::Redis => "Redis",
@@ -107,6 +113,8 @@ pub struct Systems {
     pub ours: Store,
     /// The peer that has its turn.
     pub peer: Option<Peer>,
+    /// Made at its first turn.
+    secure: Option<Store>,
     program: PathBuf,
     answer: PathBuf,
 }
@@ -118,7 +126,7 @@ impl Systems {
         let answer = folder.file("bare.json", &bare::answer(&ours.cluster, CACHED).await)?;
         ours.stop().await?;
         let program = std::env::current_exe()?.with_file_name("bare");
-        Ok(Self { folder, ours, peer: None, program, answer })
+        Ok(Self { folder, ours, peer: None, secure: None, program, answer })
     }
 
     /// Starts a system, and waits until it serves.
@@ -131,9 +139,17 @@ impl Systems {
                 None
             }
             Kind::Bare => Some(bare::start(folder, &self.program, &self.answer).await?),
-            Kind::Nginx => {
+            Kind::OursTls => {
+                match &self.secure {
+                    Some(store) => store.cluster.start_all().await?,
+                    None => self.secure = Some(Store::start("bench-tls", ITEMS, Options::new().secure()).await?.0),
+                }
+                None
+            }
+            Kind::Nginx | Kind::NginxTls => {
+                let like = if kind == Kind::NginxTls { Some(&self.secure()?.cluster) } else { None };
                 let bare = bare::start(folder, &self.program, &self.answer).await?;
-                let nginx = nginx::start(folder, &bare.address).await?;
+                let nginx = nginx::start(folder, &bare.address, like).await?;
                 // From now on only its cache can answer.
                 bare.stop(Signal::TERM).await?;
                 Some(nginx)
@@ -150,12 +166,22 @@ impl Systems {
     pub async fn stop(&mut self, kind: Kind) -> anyhow::Result<()> {
         match (kind, self.peer.take()) {
             (Kind::Ours, _) => self.ours.stop().await?,
+            (Kind::OursTls, _) => self.secure()?.stop().await?,
+            (Kind::NginxTls, Some(peer)) => {
+                SecurePort::set(&peer.address, None);
+                peer.stop(Signal::TERM).await?;
+            }
             // Where SIGTERM waits for clients.
             (Kind::Postgres, Some(peer)) => peer.stop(Signal::INT).await?,
             (_, Some(peer)) => peer.stop(Signal::TERM).await?,
             (_, None) => {}
         }
         self.folder.clear()
+    }
+
+    /// Our store with TLS and tokens.
+    pub fn secure(&self) -> anyhow::Result<&Store> {
+        self.secure.as_ref().context("the store with TLS has had no turn yet")
     }
 
     /// `host:port` of the peer that runs.

@@ -3,17 +3,25 @@
 
 use anyhow::{Context, ensure};
 use local_cluster::launch::free_addresses;
-use tests::Client;
+use tests::{Client, TestCluster, secure::SecurePort};
 use tokio::process::Command;
 
 use super::{CACHED, Peer, bare::accepts};
 use crate::process::{Folder, Server, find};
 
-/// Starts it, and has it cache the lookup that `behind` answers.
-pub(super) async fn start(folder: &Folder, behind: &str) -> anyhow::Result<Peer> {
+/// Starts it, and has it cache the lookup that `behind` answers. It has the TLS of the front end of `like`.
+pub(super) async fn start(folder: &Folder, behind: &str, like: Option<&TestCluster>) -> anyhow::Result<Peer> {
     let address = free_addresses(1)?.remove(0);
     let home = folder.turn("nginx")?;
-    std::fs::write(home.join("nginx.conf"), configuration(&address, behind))?;
+    let mut listen = format!("listen {address} backlog=4096");
+    if let Some(like) = like {
+        let files = like.data("tls/frontend-1").display().to_string();
+        listen += &format!(
+            " ssl; ssl_protocols TLSv1.3; ssl_certificate \"{files}.crt\"; ssl_certificate_key \"{files}.key\""
+        );
+        SecurePort::set(&address, SecurePort::of_url(&like.front()).map(|(port, _)| port));
+    }
+    std::fs::write(home.join("nginx.conf"), configuration(&listen, behind))?;
     let mut command = Command::new(find("nginx").context("nginx is not installed")?);
     command.arg("-p").arg(&home).args(["-c", "nginx.conf", "-e", "error.log"]);
     let mut server = Server::start(folder, "nginx", command)?;
@@ -25,7 +33,7 @@ pub(super) async fn start(folder: &Folder, behind: &str) -> anyhow::Result<Peer>
     Ok(Peer::new(address, vec![server]))
 }
 
-fn configuration(address: &str, behind: &str) -> String {
+fn configuration(listen: &str, behind: &str) -> String {
     format!(
         "daemon off;
 pid nginx.pid;
@@ -46,7 +54,7 @@ http {{
     scgi_temp_path scgi;
     proxy_cache_path cache levels=1:2 keys_zone=items:16m inactive=1h use_temp_path=off;
     server {{
-        listen {address} backlog=4096;
+        {listen};
         location / {{
             proxy_pass http://{behind};
             proxy_cache items;
