@@ -4,6 +4,7 @@ const { createServer } = require("node:http");
 const { setTimeout: sleep } = require("node:timers/promises");
 
 const STORE = process.env.STORE ?? "http://127.0.0.1:35303";
+const TOKEN = process.env.CATALOG_STORE_TOKEN;
 const PROVIDER = process.env.PROVIDER ?? "http://127.0.0.1:8001";
 const PORT = Number(process.env.PORT ?? 8000);
 const HOLD_SECONDS = Number(process.env.HOLD_SECONDS ?? 600);
@@ -62,6 +63,7 @@ class NoAnswer extends Error {}
 // Sends a request until the answer is final. Each of them has the same effect if it is sent twice.
 async function ask(method, url, body, key) {
   const headers = { "Content-Type": "application/json", ...(key && { "Idempotency-Key": key }) };
+  if (TOKEN && url.startsWith(`${STORE}/`)) headers.Authorization = `Bearer ${TOKEN}`;
   const giveUp = Date.now() + PATIENCE;
   for (;;) {
     let [status, text] = [503, ""];
@@ -72,7 +74,7 @@ async function ask(method, url, body, key) {
     } catch {
       // No connection, or the answer was lost.
     }
-    if (status < 500 && status !== 408 && status !== 429) return [status, JSON.parse(text || "null")];
+    if (status < 500 && ![401, 403, 408, 429].includes(status)) return [status, JSON.parse(text || "null")];
     if (Date.now() > giveUp) throw new NoAnswer();
     await sleep(PAUSE);
   }

@@ -10,6 +10,7 @@ from urllib.parse import quote
 from urllib.request import Request, urlopen
 
 STORE = os.environ.get("STORE", "http://127.0.0.1:35303")
+TOKEN = os.environ.get("CATALOG_STORE_TOKEN")
 PROVIDER = os.environ.get("PROVIDER", "http://127.0.0.1:8001")
 PORT = int(os.environ.get("PORT", "8000"))
 HOLD_SECONDS = int(os.environ.get("HOLD_SECONDS", "600"))
@@ -76,6 +77,8 @@ def ask(method, url, body=None, key=None):
     headers = {"Content-Type": "application/json"}
     if key:
         headers["Idempotency-Key"] = key
+    if TOKEN and url.startswith(f"{STORE}/"):
+        headers["Authorization"] = f"Bearer {TOKEN}"
     data = None if body is None else json.dumps(body).encode()
     give_up = time.monotonic() + PATIENCE
     while True:
@@ -86,7 +89,7 @@ def ask(method, url, body=None, key=None):
             status, text = refusal.code, refusal.read()
         except (OSError, HTTPException):
             status, text = 503, b""
-        if status < 500 and status not in (408, 429):
+        if status < 500 and status not in (401, 403, 408, 429):
             return status, json.loads(text or b"null")
         if time.monotonic() > give_up:
             raise NoAnswer

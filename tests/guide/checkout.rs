@@ -47,7 +47,7 @@ async fn the_shop_in_javascript_sells_what_is_paid() {
 }
 
 async fn sell(interpreter: &str, program: &str) {
-    let cluster = TestCluster::start("checkout", Options::new().items_csv(ITEMS).quiet()).await;
+    let cluster = TestCluster::start("checkout", Options::new().items_csv(ITEMS).secure().quiet()).await;
     let provider = Provider::start().await;
     let shop = ShopServer::start(interpreter, program, &cluster, &provider, HOLD_SECONDS).await;
     let trial = Trial { cluster, provider, shop, client: Client::new() };

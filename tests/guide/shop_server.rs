@@ -37,6 +37,8 @@ impl ShopServer {
             .arg(file(program))
             .envs([("STORE", cluster.front()), ("PROVIDER", provider.url.clone())])
             .envs([("PORT", "0".to_owned()), ("HOLD_SECONDS", hold_seconds.to_string())])
+            .envs(cluster.token.iter().map(|token| ("CATALOG_STORE_TOKEN", token)))
+            .envs(["SSL_CERT_FILE", "NODE_EXTRA_CA_CERTS"].map(|name| (name, cluster.data("tls/ca.crt"))))
             // Everything is local, so proxies of this machine must not be used.
             .envs([("NO_PROXY", "*"), ("no_proxy", "*")])
             .stdin(Stdio::null())
