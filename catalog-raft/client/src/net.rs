@@ -10,4 +10,4 @@ mod transport;
 pub use sockets::{TcpListener, TcpStream, connect, miss_soon};
 pub(crate) use sockets::{busy, prepare};
 pub use stream::{OwnedReadHalf, OwnedWriteHalf, Stream, send};
-pub use transport::{Port, Transport, is_certificate_error};
+pub use transport::{Port, Transport, is_certificate_error, is_refusal_by_peer};

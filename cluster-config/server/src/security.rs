@@ -16,7 +16,7 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use catalog_client::net::{Transport, is_certificate_error};
+use catalog_client::net::{Transport, is_certificate_error, is_refusal_by_peer};
 use cluster_config::Layout;
 use cluster_tls::ending_soon;
 use tokio::time::Instant;
@@ -72,7 +72,11 @@ impl Security {
 
     /// Notes a connection that failed before its first request, if a certificate was the reason.
     pub fn handshake_failed(&self, from: SocketAddr, error: &io::Error) {
-        if is_certificate_error(error) {
+        if is_refusal_by_peer(error) {
+            if self.refusals.is_new("a client", &error.to_string(), Instant::now()) {
+                tracing::info!("a client at {} does not accept this server's certificate: {error}", from.ip());
+            }
+        } else if is_certificate_error(error) {
             self.refused(&Actor::anyone(from), "connect", &error.to_string());
         }
     }

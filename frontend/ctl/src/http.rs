@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep};
 
 use self::attempt::Attempt;
 pub use self::{
-    attempt::Answer,
+    attempt::{Answer, distrust},
     request::{RequestError, StoreRequest, path_of, path_with},
 };
 use crate::{advice, failure::Failure, find::Cluster};

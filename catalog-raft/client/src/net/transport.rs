@@ -99,10 +99,16 @@ impl Transport {
 
 /// Whether a connection failed because one side did not accept the other, and not because of the network or of garbage.
 pub fn is_certificate_error(error: &io::Error) -> bool {
-    use rustls::Error::{AlertReceived, InvalidCertificate, NoCertificatesPresented};
+    use rustls::Error::{InvalidCertificate, NoCertificatesPresented};
     let Some(cause) = error.get_ref() else { return false };
     cause.is::<Impostor>()
-        || matches!(cause.downcast_ref(), Some(InvalidCertificate(_) | NoCertificatesPresented | AlertReceived(_)))
+        || matches!(cause.downcast_ref(), Some(InvalidCertificate(_) | NoCertificatesPresented))
+        || is_refusal_by_peer(error)
+}
+
+/// Whether it was the other side that did not accept this one.
+pub fn is_refusal_by_peer(error: &io::Error) -> bool {
+    matches!(error.get_ref().and_then(|cause| cause.downcast_ref()), Some(rustls::Error::AlertReceived(_)))
 }
 
 /// A valid certificate of somebody else.

@@ -18,7 +18,7 @@ use server_kit::{security::inspect, table::table};
 use tokio::time::{Instant, sleep};
 
 use super::Tools;
-use crate::{advice, failure::Failure, wire::Problem};
+use crate::{advice, failure::Failure, http::distrust, wire::Problem};
 
 /// Time limit for one question to a server.
 const QUICK: Duration = Duration::from_secs(1);
@@ -136,10 +136,15 @@ pub async fn status(tools: &mut Tools, watch: bool) -> Result<(), Failure> {
     }
 }
 
-/// Fails if the front end refuses to show the cluster, which must not look like an outage.
+/// Fails if the front end is not trusted or refuses to show the cluster, which must not look like an outage.
 async fn check_rights(tools: &Tools) -> Result<(), Failure> {
     let asked = tools.store.client().get(format!("{}/v1/cluster", tools.store.front())).timeout(QUICK);
-    let Ok(answer) = asked.send().await else { return Ok(()) };
+    let answer = match asked.send().await {
+        Ok(answer) => answer,
+        Err(error) => {
+            return distrust(tools.store.front(), &error).map_or(Ok(()), |why| Err(Failure::unavailable(why)));
+        }
+    };
     let status @ (400 | 401 | 403) = answer.status().as_u16() else { return Ok(()) };
     let problem = Problem::parse(status, &answer.bytes().await.unwrap_or_default());
     problem.map_or(Ok(()), |problem| Err(Failure::refused(advice::of(&problem))))

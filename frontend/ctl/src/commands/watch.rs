@@ -92,7 +92,11 @@ impl Watching<'_> {
         let request = self.tools.store.client().get(format!("{front}/v1/watch{query}"));
         let answer = match timeout(SILENCE, request.send()).await {
             Ok(Ok(answer)) => answer,
-            Ok(Err(_)) => return End::Cut(format!("{front} does not answer")),
+            Ok(Err(error)) => {
+                return End::Cut(
+                    crate::http::distrust(&front, &error).unwrap_or_else(|| format!("{front} does not answer")),
+                );
+            }
             Err(_) => return End::Cut(format!("{front} says nothing")),
         };
         let status = answer.status().as_u16();

@@ -54,15 +54,9 @@ pub(super) enum Attempt {
 pub(super) async fn send(http: &Client, request: &StoreRequest, front: &str, patience: Duration) -> Attempt {
     let answer = match request.to(front, http).timeout(patience).send().await {
         Ok(answer) => answer,
-        Err(error) if error.is_connect() && cause(&error).contains("certificate") => {
-            let why = format!(
-                "{front} is not trusted ({}): check the address, or name its authority with --ca",
-                cause(&error)
-            );
-            return Attempt::NotDone(why, Duration::ZERO);
-        }
         Err(error) if error.is_connect() => {
-            return Attempt::NotDone(format!("{front} does not answer ({})", cause(&error)), Duration::ZERO);
+            let why = distrust(front, &error).unwrap_or_else(|| format!("{front} does not answer ({})", cause(&error)));
+            return Attempt::NotDone(why, Duration::ZERO);
         }
         Err(error) => {
             return Attempt::Unknown(format!("{front}: the answer was lost ({})", cause(&error)), Duration::ZERO);
@@ -105,6 +99,12 @@ fn classify(front: &str, status: u16, headers: &HeaderMap, body: Bytes) -> Attem
 fn reason(detail: &str) -> &str {
     let without = |words| detail.strip_suffix(words)?.strip_suffix("; ");
     [true, false].into_iter().find_map(|has_own_key| without(nothing_done(has_own_key))).unwrap_or(detail)
+}
+
+/// What to say if the certificate of `front` is why there is no connection.
+pub fn distrust(front: &str, error: &reqwest::Error) -> Option<String> {
+    let cause = Some(cause(error)).filter(|cause| cause.contains("certificate"))?;
+    Some(format!("{front} is not trusted ({cause}): check the address, or name its authority with --ca"))
 }
 
 /// The innermost error: the outer ones only say that a request failed.
