@@ -2,7 +2,7 @@
 
 use rocksdb::{BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env, LogLevel, MemtableFactory, Options};
 
-use super::keys::{CF_CUSTOMER_UNITS, CF_ITEMS, CF_LASTING_IDS, CF_LOG, CF_ORDER_EXTRAS, CF_ORDER_IDS};
+use super::keys::{CF_CUSTOMER_UNITS, CF_HOLDS, CF_ITEMS, CF_LASTING_IDS, CF_LOG, CF_ORDER_EXTRAS, CF_ORDER_IDS};
 
 /// Bytes of the log's write buffer: some seconds of full load. So a flush writes one large file, and entries purged before it are
 /// never written.
@@ -122,10 +122,12 @@ pub(super) fn of_family(name: &str, cache: &Cache) -> Options {
         options.set_memtable_whole_key_filtering(true);
         options.set_memtable_prefix_bloom_ratio(BUFFER_FILTER);
     }
-    if name == CF_ITEMS {
+    if [CF_ITEMS, CF_HOLDS].contains(&name) {
         // These rows are read only from end to end, at a start and for a snapshot, so they need no order in the buffer. Keeping them
         // in order was the most expensive part of a buy of random items.
         options.set_memtable_factory(MemtableFactory::Vector);
+    }
+    if name == CF_ITEMS {
         options.set_write_buffer_size(ITEMS_WRITE_BUFFER);
     }
     options

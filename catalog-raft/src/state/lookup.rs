@@ -27,7 +27,7 @@ use crate::{
 #[derive(Debug, Default)]
 pub(super) struct Pending {
     orders: HashMap<OrderId, Arc<Order>>,
-    /// Rows of [`Table::Lasting`] and its index, and of [`Table::OF_SELLING`]; `None` for deleted ones.
+    /// Rows of [`Table::Lasting`] and its index, and of [`Table::OF_SELLING`] except holds; `None` for deleted ones.
     rows: BTreeMap<(Table, Vec<u8>), Option<Vec<u8>>>,
 }
 
@@ -35,8 +35,9 @@ impl Pending {
     /// Adds the rows of one more entry.
     pub fn add(&mut self, applied: &catalogue::Applied) {
         self.orders.extend(applied.placed.iter().map(|order| (order.id, order.clone())));
-        let is_looked_up =
-            |row: &&RowWrite| !matches!(row.table(), Table::Items | Table::Orders | Table::OrderIds | Table::Dedup);
+        let is_looked_up = |row: &&RowWrite| {
+            !matches!(row.table(), Table::Items | Table::Orders | Table::OrderIds | Table::Dedup | Table::Holds)
+        };
         for row in applied.rows.iter().filter(is_looked_up) {
             self.rows.insert((row.table(), row.key().to_vec()), row.value().map(<[u8]>::to_vec));
         }
