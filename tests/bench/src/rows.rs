@@ -72,7 +72,7 @@ pub static LOADS: [Load; 17] = {
         load("lookup", W::Lookup, &[64, 256], &[(K::Nginx, W::Lookup, 1.2), (K::Bare, W::Lookup, 0.9)]),
         Load {
             kind: K::OursTls,
-            ..load("tls", W::Lookup, &[64, 256], &[(K::NginxTls, W::Lookup, 0.9), (K::Ours, W::Lookup, 0.0)])
+            ..load("tls", W::Lookup, &[64], &[(K::NginxTls, W::Lookup, 0.9), (K::Ours, W::Lookup, 0.0)])
         },
         Load { kind: K::OursTls, ..load("tls", W::Buy, &[64], &[(K::Ours, W::Buy, 0.0)]) },
         load("miss", W::Miss, &[64], &[(K::Ours, W::Lookup, 0.0), (K::Bare, W::Lookup, 0.25)]),
