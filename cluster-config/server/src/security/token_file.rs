@@ -15,6 +15,8 @@ use rustix::fs::{FlockOperation, flock};
 use serde::Deserialize;
 use toml_edit::{Array, ArrayOfTables, DocumentMut, Table, value};
 
+use crate::text::shown;
+
 /// The longest name of a token, in characters.
 const MAX_NAME: usize = 64;
 
@@ -118,9 +120,12 @@ pub(super) fn parse(text: &str, path: &Path) -> anyhow::Result<Vec<Token>> {
 }
 
 fn check_name(name: &str) -> anyhow::Result<()> {
-    let is_plain = name.chars().all(|letter| letter.is_alphanumeric() || "-_.@".contains(letter));
+    let is_plain = !name.contains(char::is_whitespace) && shown(name) == name;
     let fits = is_plain && (1..=MAX_NAME).contains(&name.chars().count());
-    ensure!(fits, "the name of a token has 1 to {MAX_NAME} letters, digits, or any of - _ . @, as in till-3");
+    ensure!(
+        fits,
+        "{name:?} is no name for a token: write 1 to {MAX_NAME} visible characters without spaces, as in till-3"
+    );
     let is_taken = Holder::parse(name).is_some() || ["anyone", "files"].contains(&name);
     ensure!(!is_taken, "{name} means somebody else in the audit log: choose another name for the token");
     Ok(())
@@ -151,5 +156,6 @@ mod tests {
             assert!(add(path, unfit, &[Right::Read], None).is_err(), "{unfit}");
         }
         assert_eq!(read(path).unwrap().len(), 3);
+        add(path, "cafe\u{301}", &[Right::Read], None).unwrap();
     }
 }
