@@ -208,6 +208,7 @@ async fn an_interrupted_installation_of_a_snapshot_recovers() {
         }
         disk.heal(&victim);
         trial.cluster.restart(&victim).await;
+        assert!(trial.cluster.cluster.process(&victim).is_some(), "{victim} ended while it installed a whole snapshot");
     }
     assert!(deaths >= 4, "it died {deaths} times: the steps are not those of an installation any more");
     check_promises(trial).await;
