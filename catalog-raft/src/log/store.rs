@@ -36,7 +36,7 @@ use crate::{
 
 /// Why a leader may ask to remove committed entries. It never does while all replicas keep what they have synced.
 const LOST_BY_OTHERS: &str = "the leader lacks committed entries that this replica has: other replicas have lost them, most likely because a \
-    folder was restored from an older copy; keep this folder, stop all servers, and see \"A folder from another time or place\" in docs/operating.md";
+    folder was restored from an older copy; keep this folder, stop all servers, and see \"Outdated or swapped data folders\" in docs/operations/recovery.md";
 
 /// The log store of a replica. Clones share everything. Dropping the last one waits for pending syncs.
 #[derive(Debug, Clone)]

@@ -127,7 +127,7 @@ fn inodes(folders: &[&Path]) -> io::Result<BTreeMap<u64, PathBuf>> {
 fn forget(path: &Path, changes: &[Change], fate: Fate, random: &mut StdRng) -> io::Result<usize> {
     let file = File::options().read(true).write(true).open(path)?;
     // Unwritten parts of a manifest read as zeros, which RocksDB recognises at its start. It takes other bytes there,
-    // or fewer zeros, for damage (docs/operating.md, "Known limits"). Those cases are not drawn here.
+    // or fewer zeros, for damage (docs/guarantees.md, "Durability"). Those cases are not drawn here.
     let is_manifest = path.file_name().is_some_and(|name| name.to_string_lossy().starts_with("MANIFEST-"));
     let only_writes = !is_manifest && changes.iter().all(|change| change.length.is_some());
     match fate {
