@@ -1,6 +1,7 @@
 //! This replica as a member of its group: it proposes commands, answers reads, changes the members, hands the leadership over, and
 //! checks its disk and state against the other replicas.
 
+pub mod backlog;
 pub mod backups;
 pub mod founding;
 pub mod handover;

@@ -25,6 +25,7 @@ use tokio::{
 use crate::{
     disk::{self, Db, Space},
     group::{
+        backlog,
         backups::Backups,
         founding, handover, hold_clock,
         integrity::IntegrityMonitor,
@@ -166,7 +167,12 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     tokio::spawn(async move { upgrades.run().await });
     tokio::spawn({
         let (raft, state, proposals) = (raft.clone(), reads.state().clone(), proposals.clone());
-        async move { hold_clock::run(raft, &state, proposals).await }
+        async move {
+            tokio::join!(
+                hold_clock::run(raft.clone(), &state, proposals.clone()),
+                backlog::run(&raft, &state, &proposals)
+            )
+        }
     });
 
     tokio::select! {

@@ -167,7 +167,7 @@ async fn load(state: &State, proposals: &Proposals, layout: &Layout) -> anyhow::
 
 /// Proposes one part. Returns false if it must be tried again.
 async fn propose(proposals: &Proposals, action: Action) -> anyhow::Result<bool> {
-    let command = Command { id: CommandId::new(), origin: KeyOrigin::Made, issued_at: 0, action };
+    let command = Command::new(CommandId::new(), KeyOrigin::Made, 0, action);
     Ok(match proposals.submit(vec![command], TIMEOUT).await.as_deref() {
         Ok([answer]) => match answer.outcome {
             Outcome::Loaded(_) | Outcome::ShopChanged(_) => true,
@@ -243,7 +243,7 @@ mod tests {
         rows[1].profile.get_or_insert_default().sku = Some(Some("MUG".into()));
         let mut catalog = catalogue::Catalogue::new();
         let mut act = |index: u64, action| {
-            let command = Command { id: CommandId(index.into()), origin: KeyOrigin::Made, issued_at: 0, action };
+            let command = Command::new(CommandId(index.into()), KeyOrigin::Made, 0, action);
             catalog.apply(index, 0, catalogue::Level::NEWEST, &[command], &NoOrders).unwrap();
             interrupted_at(catalog.items(), &rows)
         };

@@ -186,7 +186,17 @@ impl State {
         (catalog.applied(), catalog.next_end())
     }
 
-    /// The milliseconds until the next ended hold is forgotten.
+    /// See [`Catalogue::has_backlog`].
+    pub fn has_backlog(&self) -> bool {
+        self.read_lock().has_backlog()
+    }
+
+    /// At most `limit` items whose sale should have opened by `time_ms`.
+    pub fn due_to_open(&self, time_ms: u64, limit: usize) -> Vec<catalog_client::ItemNumber> {
+        self.read_lock().due_to_open(time_ms).take(limit).collect()
+    }
+
+    /// See [`Catalogue::next_grace_end`].
     pub fn next_grace_end(&self) -> Option<u64> {
         self.read_lock().next_grace_end()
     }

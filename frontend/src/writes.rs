@@ -77,7 +77,7 @@ impl Writes {
         let (named, skus) = (items_in(&action), skus_in(&action));
         let (is_order, has_unnamed) = (action.is_order(), changes_unnamed(&action));
         audit::note_change(&action);
-        let command = Command { id: key.id, origin: key.origin, issued_at, action };
+        let command = Command::new(key.id, key.origin, issued_at, action);
         let placed = if is_order {
             self.orders.place_v2(command, deadline).await
         } else {
@@ -103,7 +103,7 @@ impl Writes {
         let issued_at = self.state.coherence().need(0);
         let named: Vec<_> = orders.iter().map(|(_, action)| (items_in(action), skus_in(action))).collect();
         let command = |(key, action): (Key, Action)| {
-            let command = Command { id: key.id, origin: key.origin, issued_at, action };
+            let command = Command::new(key.id, key.origin, issued_at, action);
             (key, command)
         };
         let (keys, commands): (Vec<_>, Vec<_>) = orders.into_iter().map(command).unzip();

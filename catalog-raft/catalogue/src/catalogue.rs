@@ -3,7 +3,7 @@
 use std::{hint::black_box, io, sync::Arc};
 
 use catalog_client::{
-    KeyOrigin, Order, Revision,
+    KeyOrigin, Order, Revision, Version,
     v2::{Action, Answer, Command, Outcome},
 };
 
@@ -22,8 +22,9 @@ use crate::{
     ledger::Ledger,
     level::Level,
     limits::Limits,
-    rows::{self, DedupRecord, Hashes, Lasting, Meta, Remembered, RowWrite},
+    rows::{self, DedupRecord, Hashes, JournalStart, Lasting, Meta, Remembered, RowWrite},
     selling::Selling,
+    waiting::{WaitingCounts, advance::advance},
 };
 
 const HAS_ROW: &str = "a touched item has a row, and rows are never removed";
@@ -41,6 +42,10 @@ pub struct Applied {
     pub rows: Vec<RowWrite>,
     /// How many holds ended because their time was over.
     pub ended_holds: u64,
+    /// What became of places.
+    pub waiting: WaitingCounts,
+    /// The customer and the version of each order that was erased, so that an index can drop them.
+    pub erased: Vec<(Arc<str>, Version)>,
 }
 
 /// The catalogue at one revision.
@@ -72,7 +77,7 @@ impl Catalogue {
 
     pub(super) fn with_limits(limits: Limits) -> Self {
         let (view, window, lasting) = (View::default(), Window::new(limits), Lasting::default());
-        let selling = Selling { max_holds: limits.holds, ..Selling::default() };
+        let selling = Selling { max_holds: limits.holds, max_places: limits.places, ..Selling::default() };
         let (write_back, orders, hashes, level, group) = Default::default();
         Self { limits, view, window, lasting, write_back, selling, orders, hashes, level, group }
     }
@@ -104,6 +109,9 @@ impl Catalogue {
         if level >= Level::Five && self.group == 0 {
             self.group = group_id(index, time_ms, commands);
         }
+        if level >= Level::Six && self.selling.journal.since == 0 {
+            self.selling.journal = JournalStart { since: index, opened_to: Some(0) };
+        }
         let mut draft = Draft::new(index, time_ms, level);
         if level >= Level::Four && time_ms > 0 {
             self.pass_time(&mut draft, ledger)?;
@@ -112,6 +120,11 @@ impl Catalogue {
         for (n, command) in (level.first_n(time_ms)..).zip(commands) {
             draft.version.n = n;
             answers.push(self.answer(&mut draft, command, ledger)?);
+        }
+        // Raft's own entries have no time to give to a hold or to the journal.
+        if level >= Level::Six && (time_ms > 0 || !commands.is_empty()) {
+            draft.version.n = level.first_n(time_ms) + commands.len() as u32;
+            self.take_steps(&mut draft, ledger)?;
         }
         if level >= Level::Three && !commands.is_empty() {
             let horizon = self.window.horizon();
@@ -150,25 +163,6 @@ impl Catalogue {
         self.orders
     }
 
-    /// The number of holds that have not ended, and the milliseconds until the next one ends.
-    pub fn next_end(&self) -> Option<(usize, u64)> {
-        let holds = &self.selling.holds;
-        holds.next_end().map(|ends_ms| (holds.live(), ends_ms.saturating_sub(self.selling.clock.now_ms)))
-    }
-
-    /// The milliseconds until the next ended hold is forgotten.
-    pub fn next_grace_end(&self) -> Option<u64> {
-        self.selling.holds.next_to_forget().map(|(at_ms, _)| at_ms.saturating_sub(self.selling.clock.now_ms))
-    }
-
-    /// Moves the store's time on before an entry whose leader reports that it led for `idle_ms` longer than the entry's own step
-    /// can say. With live holds a working leader is never idle that long, so the report is ignored and ends none early.
-    pub fn idle(&mut self, idle_ms: u32) {
-        if self.selling.holds.live() == 0 {
-            self.selling.clock.now_ms += u64::from(idle_ms);
-        }
-    }
-
     /// The number of commands in the dedup window.
     pub fn remembered(&self) -> usize {
         self.window.len()
@@ -194,7 +188,8 @@ impl Catalogue {
         let remembered = self.window.len() as u64;
         let (horizon, lasting, clock) = (self.window.horizon(), self.lasting, self.selling.clock);
         let (orders, hashes, level, group) = (self.orders, self.hashes, self.level, self.group);
-        Meta { horizon, orders, hashes, remembered, lasting, clock, level, group }
+        let Selling { journal, erased_at, .. } = self.selling;
+        Meta { horizon, orders, hashes, remembered, lasting, clock, level, group, journal, erased_at }
     }
 
     /// Moves a finished index into the catalogue, so that items can be listed by topic and words. If the catalogue has an index
@@ -223,6 +218,13 @@ impl Catalogue {
         holds::rules::end_due(&mut Context { view, selling, draft, ledger })
     }
 
+    /// Does a bounded part of the work that needs no command.
+    fn take_steps(&mut self, draft: &mut Draft, ledger: &dyn Ledger) -> io::Result<()> {
+        let mut context = Context { view: &mut self.view, selling: &mut self.selling, draft, ledger };
+        context.sweep_openings(self.limits.steps);
+        advance(&mut context, self.limits.steps)
+    }
+
     /// Answers one command: with its first answer if it was executed before, with a refusal, or by executing it.
     fn answer(&mut self, draft: &mut Draft, command: &Command, ledger: &dyn Ledger) -> io::Result<Answer> {
         let version = draft.version;
@@ -233,7 +235,7 @@ impl Catalogue {
             return Ok(Answer { version, outcome });
         }
         if let Some((first, record)) = self.window.get(command.id) {
-            if record.fingerprint != body.fingerprint() {
+            if !repeats::is_copy(&context, command, &body, record)? {
                 return Ok(Answer { version, outcome: Outcome::KeyReused });
             }
             return repeats::answer(&context, command, *first, &record.outcome);
@@ -273,7 +275,7 @@ impl Catalogue {
             // The order has the hold's id, under which it is found.
             Outcome::Placed(_) if matches!(command.action, Action::BuyHold { .. }) => return,
             // There may be room when the client tries again.
-            Outcome::TooManyHolds => return,
+            Outcome::TooManyHolds | Outcome::TooManyPlaces => return,
             Outcome::Placed(_) => Remembered::Placed,
             Outcome::Held(_) => Remembered::Held,
             Outcome::Returned(_) => Remembered::Returned,
@@ -310,6 +312,12 @@ impl Catalogue {
             | Outcome::NotOnSale { .. }
             | Outcome::RowRefused { .. }
             | Outcome::ShopChanged(_)
+            | Outcome::EditConflict { .. }
+            | Outcome::Erased { .. }
+            | Outcome::Opened(_)
+            | Outcome::NotOpen { .. }
+            | Outcome::AlreadyWaiting { .. }
+            | Outcome::SaleRunning { .. }
             | Outcome::OrderStands { .. } => outcome.into(),
             _ => outcome.into(),
         };
@@ -333,6 +341,9 @@ impl Catalogue {
         }
         draft.rows.extend(draft.placed.iter().map(|order| rows::put_order_id(order)));
         self.orders += draft.placed.iter().filter(|order| !order.lines.is_empty()).count() as u64;
+        for (version, row) in &draft.journal {
+            draft.selling.change(rows::Table::Journal, &rows::version_key(*version), None, Some(row));
+        }
         draft.rows.extend(std::mem::take(&mut draft.selling).finish(&mut self.hashes.selling));
         if !draft.others.is_empty() {
             let write = rows::put_dedup(index, &draft.others);
@@ -356,7 +367,8 @@ impl Catalogue {
         }
         debug_assert!(draft.rows.iter().all(|row| row.table().spec().since <= draft.level), "a row of a later level");
         self.view.applied = index;
-        Applied { answers, event, placed: draft.placed, rows: draft.rows, ended_holds: draft.ended_holds }
+        let Draft { placed, rows, ended_holds, waiting, erased, .. } = draft;
+        Applied { answers, event, placed, rows, ended_holds, waiting, erased }
     }
 
     /// Updates the hash of each item that the entry touched, and writes the rows of those that did more than sell.

@@ -1,22 +1,39 @@
 //! Which rule executes which command.
 
-use std::io;
+use std::{io, sync::Arc};
 
-use catalog_client::v2::{Action, Command, Outcome};
+use catalog_client::v2::{Action, Cancellation, Command, ItemPatch, MAX_REASON, Outcome, Return, StockCount};
 
 use crate::{
     context::{Context, Stop},
+    erasure,
     holds::rules as holds,
     idempotency::body::Body,
     items::{count, import, profile_rules, rules as items},
     orders::{returns, rules as orders},
+    waiting::rules as waiting,
 };
 
 /// Executes a command that was not executed before. `body` is the command's.
 pub(super) fn execute(context: &mut Context<'_>, command: &Command, body: &Body) -> io::Result<Outcome> {
+    let reason = reason_of(&command.action);
+    if reason.is_some_and(|reason| !(1..=MAX_REASON).contains(&reason.chars().count())) {
+        return Ok(Outcome::Invalid);
+    }
+    (context.draft.by, context.draft.reason) = (command.by.clone(), reason.cloned());
     match decide(context, command, body) {
         Ok(outcome) | Err(Stop::Refused(outcome)) => Ok(outcome),
         Err(Stop::Disk(error)) => Err(error),
+    }
+}
+
+fn reason_of(action: &Action) -> Option<&Arc<str>> {
+    match action {
+        Action::ChangeItem(ItemPatch { reason, .. })
+        | Action::CountStock(StockCount { reason, .. })
+        | Action::Return(Return { reason, .. })
+        | Action::Cancel(Cancellation { reason, .. }) => reason.as_ref(),
+        _ => None,
     }
 }
 
@@ -37,6 +54,8 @@ fn decide(context: &mut Context<'_>, command: &Command, body: &Body) -> Result<O
         Action::Return(units) => returns::take_back(context, units, body.lines()),
         Action::Cancel(cancellation) => returns::cancel(context, cancellation),
         Action::ChangeShop(patch) => Ok(profile_rules::change_shop(context, patch)),
+        Action::Erase(ids) => erasure::erase(context, ids),
+        Action::Open(opening) => waiting::open(context, opening),
         _ => Err(Outcome::Invalid.into()),
     }
 }

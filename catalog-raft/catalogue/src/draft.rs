@@ -1,13 +1,14 @@
 //! What the entry being applied has done so far: one change for each item, even if several commands touched it.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use catalog_client::{Item, ItemNumber, Order, Revision, Version};
 
 use crate::{
     level::Level,
-    rows::{DedupRecord, RowWrite},
+    rows::{DedupRecord, JournalRow, RowWrite, StoredList},
     selling_rows::SellingRows,
+    waiting::WaitingCounts,
 };
 
 pub(super) struct Draft {
@@ -29,6 +30,14 @@ pub(super) struct Draft {
     pub selling: SellingRows,
     /// Holds that ended because their time was over.
     pub ended_holds: u64,
+    /// The token's name and the reason of the command being executed.
+    pub by: Option<Arc<str>>,
+    pub reason: Option<Arc<str>>,
+    pub journal: BTreeMap<Version, JournalRow>,
+    /// The lists that have changed, as they were before the entry.
+    pub lists: BTreeMap<ItemNumber, StoredList>,
+    pub waiting: WaitingCounts,
+    pub erased: Vec<(Arc<str>, Version)>,
 }
 
 /// The state of an item before the entry, and how it was withdrawn if it was.
@@ -43,7 +52,26 @@ impl Draft {
     pub fn new(index: Revision, time_ms: u64, level: Level) -> Self {
         let version = Version { revision: index, n: 0 };
         let (sold, rewritten, placed, others, lasting, rows, selling) = Default::default();
-        Self { version, time_ms, level, sold, rewritten, placed, others, lasting, rows, selling, ended_holds: 0 }
+        let (by, reason, journal, lists, waiting, erased) = Default::default();
+        Self {
+            version,
+            time_ms,
+            level,
+            sold,
+            rewritten,
+            placed,
+            others,
+            lasting,
+            rows,
+            selling,
+            ended_holds: 0,
+            by,
+            reason,
+            journal,
+            lists,
+            waiting,
+            erased,
+        }
     }
 
     /// Notes that an item was added.
@@ -68,6 +96,11 @@ impl Draft {
     pub fn withdraws(&mut self, item: &Item) {
         let withdrawn = Some((self.version, item.topic.clone()));
         self.rewritten.push((item.item_number, Before { topic: Some(item.topic.clone()), withdrawn }));
+    }
+
+    /// The items that were changed by something else than an order so far, some of them more than once.
+    pub fn rewritten(&self) -> impl Iterator<Item = ItemNumber> {
+        self.rewritten.iter().map(|(item_number, _)| *item_number)
     }
 
     /// All items that were changed, and those of them that were changed by something else than orders. Both lists are sorted

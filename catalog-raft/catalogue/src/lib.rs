@@ -4,16 +4,19 @@
 //! rows to write, and an event for watchers. Nothing here knows tokio, openraft or RocksDB, reads a clock, or depends on
 //! chance. So replicas that apply the same log give the same answers, rows and hashes.
 //!
-//! [`Restore`] makes a catalogue from stored rows. The rules are grouped by subject, in `items`, `orders`, `holds` and `idempotency`.
+//! [`Restore`] makes a catalogue from stored rows. The rules are grouped by subject, in `items`, `orders`, `holds`, `waiting`,
+//! `journal` and `idempotency`.
 //! `commands` picks the rule, each rule works on a `Context`, and [`rows`] knows how its results are stored.
 
 mod catalogue;
 mod commands;
 mod context;
 mod draft;
+mod erasure;
 mod holds;
 mod idempotency;
 mod items;
+mod journal;
 mod ledger;
 mod level;
 mod limits;
@@ -22,11 +25,13 @@ mod orders;
 mod reads;
 mod restore;
 pub mod rows;
+mod schedule;
 mod search;
 mod selling;
 mod selling_rows;
 #[cfg(test)]
 mod tests;
+mod waiting;
 
 pub use catalogue::{Applied, Catalogue};
 pub use items::{events::EncodedEvent, index_builder::IndexBuilder, range::ItemRange, view::View};
@@ -38,3 +43,4 @@ pub use reads::{find_order, order_details};
 pub use restore::Restore;
 pub use rows::{Lasting, Row};
 pub use selling::LONGEST_STEP_MS;
+pub use waiting::WaitingCounts;

@@ -1,6 +1,6 @@
 //! The bounds of what is remembered of commands.
 
-use catalog_client::MAX_HOLDS;
+use catalog_client::{MAX_HOLDS, v2::MAX_PLACES};
 
 /// How many revisions the dedup window covers. At the greatest rate measured, about 3,500 entries a second, this is 14 s,
 /// well beyond the 5 s for which a front end retries.
@@ -32,6 +32,10 @@ pub struct Limits {
     pub lasting_keys: u64,
     /// See [`MAX_HOLDS`].
     pub holds: u64,
+    /// See [`MAX_PLACES`].
+    pub places: u64,
+    /// The most opening entries, and the most steps of each kind in waiting lists, that one entry adds to its commands.
+    pub steps: usize,
 }
 
 impl Default for Limits {
@@ -42,6 +46,8 @@ impl Default for Limits {
             lasts_ms: LASTS_MS,
             lasting_keys: LASTING_KEYS,
             holds: MAX_HOLDS,
+            places: MAX_PLACES,
+            steps: 500,
         }
     }
 }

@@ -85,10 +85,8 @@ impl MemoryStore {
             ReadScope::Order(id) => Data::Order(find_order(*id, ledger).expect(INTACT)),
             ReadScope::Orders(query) => ledger.page(query),
             ReadScope::Hold(id) => Data::Hold(catalogue.hold(*id, ledger).expect(INTACT).map(Box::new)),
-            ReadScope::Holds(query) => {
-                let mut rest = catalogue.holds(query.after);
-                Data::Holds { holds: rest.by_ref().take(query.limit as usize).collect(), more: rest.next().is_some() }
-            }
+            ReadScope::Holds(query) => catalogue.hold_page(query),
+            ReadScope::WaitingList(number) => Data::WaitingList(catalogue.waiting_list(*number)),
             ReadScope::Stock(number) => Data::Stock(catalogue.stock(*number)),
             ReadScope::Shop => Data::Shop(catalogue.shop().clone()),
             _ => unreachable!("the lint above keeps this match complete"),
@@ -108,7 +106,7 @@ impl MemoryLedger {
             found.reverse();
         }
         let page = found.iter().take(limit as usize).map(|order| order_details(Arc::clone(order), self).expect(INTACT));
-        Data::Orders { orders: page.collect(), more: found.len() > limit as usize }
+        Data::Orders { orders: page.collect(), more: found.len() > limit as usize, resume: None }
     }
 }
 

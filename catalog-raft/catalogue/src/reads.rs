@@ -4,7 +4,7 @@ use std::{io, sync::Arc};
 
 use catalog_client::{
     ItemNumber, Order, OrderId, Stock,
-    v2::{Absence, HoldDetails, ItemDetails, OrderDetails, Shop},
+    v2::{Absence, HoldDetails, ItemDetails, OrderDetails, Shop, WaitingList},
 };
 
 use crate::{
@@ -32,14 +32,23 @@ impl Catalogue {
         details
     }
 
-    /// A hold, also one within its grace period, or why there is none.
+    /// How far the waiting list of an item has come.
+    pub fn waiting_list(&self, item_number: ItemNumber) -> Option<Box<WaitingList>> {
+        self.selling.waiting.progress(&self.view, item_number)
+    }
+
+    /// The number of places that wait, in all lists.
+    pub fn waiting_places(&self) -> usize {
+        self.selling.waiting.len() - self.selling.waiting.ended.len()
+    }
+
+    /// A hold or a place, also one within its grace period, or why there is none.
     ///
     /// # Errors
     /// The ledger's.
     pub fn hold(&self, id: OrderId, ledger: &dyn Ledger) -> io::Result<Result<HoldDetails, Absence>> {
-        Ok(match self.selling.holds.get(id) {
-            Some(hold) if hold.released => Err(Absence::Released),
-            Some(hold) => Ok(as_answer(id, hold, self.selling.clock.now_ms)),
+        Ok(match self.selling.hold_or_place(id) {
+            Some(found) => found,
             None => match ledger.order(id)? {
                 Some(order) => Err(extras_of(&order, ledger)?.source.absence_of_hold()),
                 None => Err(Absence::Unknown),

@@ -161,6 +161,11 @@ impl Restore {
                     self.extras.insert(version, extras);
                 }
             }
+            Table::Journal => drop(rows::read_value::<rows::JournalRow>(value)?),
+            Table::WaitingLists => {
+                selling.waiting.lists.entry(rows::read_item_key(key)?).or_default().stored = rows::read_value(value)?
+            }
+            Table::Places => selling.waiting.insert(rows::read_id_key(key)?, rows::read_value(value)?),
             Table::CustomerUnits => drop(rows::read_value::<u64>(value)?),
         }
         if self.last_keys.insert(table, key.to_vec()).is_some_and(|last| last[..] >= *key) {
@@ -251,6 +256,7 @@ impl Restore {
         }
         catalogue.lasting = meta.lasting;
         catalogue.selling.clock = meta.clock;
+        (catalogue.selling.journal, catalogue.selling.erased_at) = (meta.journal, meta.erased_at);
         (catalogue.level, catalogue.group) = (meta.level, meta.group);
         others.extend(lasting);
         others.sort_by_key(|(version, _)| *version);

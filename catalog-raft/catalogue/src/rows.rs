@@ -4,14 +4,17 @@
 //! and never count as a missing row; the caller ends the process.
 
 mod encoding;
+mod journal;
 mod keys;
 mod legacy;
 mod meta;
 mod table;
 mod values;
+mod waiting;
 mod write;
 
 pub use encoding::FORMAT;
+pub use journal::{JournalRow, JournalStart, StoredEntry};
 pub use keys::{
     customer_key, id_key, item_key, read_id_key, read_item_key, read_revision_key, read_version_key, revision_key,
     version_key,
@@ -23,6 +26,7 @@ pub use values::{
     CustomerLimit, DedupRecord, LastingRecords, OrderExtras, OrderSource, Remembered, Row, StoredHold, read_dedup,
     read_item, read_lasting, read_lasting_id, read_order_id, read_orders, read_value,
 };
+pub use waiting::{Claim, Draw, StoredList, StoredPlace, Turn};
 pub use write::{RowWrite, derived_rows, put_item, put_lasting_id, put_order_id, row_hash};
 
 #[cfg(test)]

@@ -1,12 +1,16 @@
-//! What only some shops use: holds, limits for each customer, and cancelled orders.
+//! The state in memory besides items and remembered commands: holds, waiting lists, limits and settings.
 
 use std::collections::{BTreeMap, VecDeque};
 
-use catalog_client::{ItemNumber, OrderId, Revision, v2::Shop};
+use catalog_client::{
+    ItemNumber, OrderId, Revision,
+    v2::{Absence, HoldDetails, Shop},
+};
 
 use crate::{
-    holds::set::Holds,
-    rows::{Clock, CustomerLimit},
+    holds::set::{Holds, as_answer},
+    rows::{Clock, CustomerLimit, JournalStart},
+    waiting::set::Waiting,
 };
 
 /// The most that the store's time goes on from one entry to the next, in milliseconds.
@@ -22,9 +26,24 @@ pub(super) struct Selling {
     pub limits: BTreeMap<ItemNumber, CustomerLimit>,
     pub shop: Shop,
     pub voided: Voided,
+    /// The most places, counted as the holds are.
+    pub max_places: u64,
+    pub waiting: Waiting,
+    pub journal: JournalStart,
+    /// See [`Meta::erased_at`](crate::rows::Meta::erased_at).
+    pub erased_at: Revision,
 }
 
 impl Selling {
+    /// The hold or place with this id as clients see it, if it is remembered.
+    pub fn hold_or_place(&self, id: OrderId) -> Option<Result<HoldDetails, Absence>> {
+        match self.holds.get(id) {
+            Some(hold) if hold.released => Some(Err(Absence::Released)),
+            Some(hold) => Some(Ok(as_answer(id, hold, self.clock.now_ms))),
+            None => self.waiting.details(id),
+        }
+    }
+
     /// The most units of an item for one customer.
     pub fn limit(&self, item_number: ItemNumber) -> Option<u64> {
         self.limits.get(&item_number)?.units

@@ -7,17 +7,21 @@
 //! workspace, a `match` that must cover every variant denies `clippy::wildcard_enum_match_arm`.
 
 mod action;
+mod journal;
 pub mod legacy;
 mod message;
 mod outcome;
 mod profile;
 mod read;
 mod records;
+mod sales;
 #[cfg(test)]
 mod tests;
+mod waiting;
 
 pub use self::{
     action::{Action, Command},
+    journal::{Cursor, EntryKind, InvalidCursor, JournalEntry, JournalLine, JournalPage, JournalQuery},
     message::{REQUEST, RESPONSE, ReadAnswer, Request, Response, Submitted},
     outcome::{Answer, Outcome, RowFault},
     profile::{
@@ -25,10 +29,15 @@ pub use self::{
         Shop, ShopPatch,
     },
     read::{
-        Absence, Data, HoldDetails, HoldQuery, ItemDetails, ItemQuery, LineSkus, OrderDetails, OrderQuery, OrderState,
-        ReadScope, SaleFilter,
+        Absence, Data, HoldDetails, HoldFilter, HoldQuery, ItemDetails, ItemQuery, LineSkus, OrderDetails, OrderQuery,
+        OrderState, ReadScope, SaleFilter,
     },
-    records::{Cancellation, CountRow, ItemPatch, NewHold, NewItem, Purchase, Return, SkuLine, StockCount, Withdrawal},
+    records::{
+        Cancellation, CountRow, Erasure, ItemPatch, ItemValues, NewHold, NewItem, Purchase, Return, SkuLine,
+        StockCount, Withdrawal,
+    },
+    sales::{ItemSales, SALES_STEP_MS, Sales, SalesQuery, Sum, Totals},
+    waiting::{DEFAULT_CLAIM_SECONDS, HoldState, MAX_PLACES, MAX_WAIT_SECONDS, Opening, SaleState, Wait, WaitingList},
 };
 
 /// The first level whose replicas know these types.
@@ -39,3 +48,5 @@ pub const MAX_GRACE_SECONDS: u32 = 3 * 86_400;
 pub const MAX_COUNT_ROWS: usize = 1_000;
 /// The maximum length of a reason, in characters.
 pub const MAX_REASON: usize = 255;
+/// The maximum number of ids in an [`Erasure`].
+pub const MAX_ERASED_IDS: usize = 1_000;

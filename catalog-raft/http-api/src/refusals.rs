@@ -60,7 +60,7 @@ pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
                           whether it took effect, and only if it did not, send it with a new Idempotency-Key";
             Problem::new(422, "expired", detail)
         }
-        Outcome::OutOfStock { item_number, wanted, left } => {
+        Outcome::OutOfStock { item_number, wanted, left, .. } => {
             Problem::new(409, "out-of-stock", format!("item {item_number}: {wanted} wanted, {left} left"))
                 .with("item_number", *item_number)
                 .with("wanted", *wanted)

@@ -49,7 +49,7 @@ pub async fn run(raft: Raft, state: &State, proposals: Proposals) {
 }
 
 /// If this replica leads, whether a majority follows it.
-fn leadership(raft: &Raft) -> Option<bool> {
+pub(super) fn leadership(raft: &Raft) -> Option<bool> {
     let receiver = raft.metrics();
     let metrics = receiver.borrow_watched();
     let is_alone = metrics.membership_config.voter_ids().count() == 1;

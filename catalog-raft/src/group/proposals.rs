@@ -14,7 +14,7 @@ use catalog_client::{
     NodeId,
     batch::{Batcher, Limits, NoResult},
     protocol::{MAX_SUBMIT, Refusal},
-    v2::{Answer, Command, legacy::Downgrade},
+    v2::{Action, Answer, Command, legacy::Downgrade},
 };
 use catalogue::{LONGEST_STEP_MS, Level};
 use openraft::error::{ClientWriteError, ForwardReason, RaftError};
@@ -95,6 +95,11 @@ impl Proposals {
         if self.space.is_low() {
             return Err(Refusal::Unavailable(format!("{}: {}", self.name, self.space)));
         }
+        for command in &mut commands {
+            if let Action::Open(opening) = &mut command.action {
+                opening.seed = rand::random();
+            }
+        }
         let deadline = Instant::now() + wait;
         let level = self.state.level() as u8;
         if commands.iter().all(|command| command.action.min_level() <= level) {
@@ -128,6 +133,11 @@ impl Proposals {
         {
             tracing::debug!(%refusal, "an entry that tells the time was not committed");
         }
+    }
+
+    /// Returns whether another entry was applied within `wait`: one with the commands of others, or else an empty one.
+    pub async fn next_entry(&self, wait: Duration) -> bool {
+        !self.space.is_low() && self.commit(Vec::new(), Instant::now() + wait).await.is_ok()
     }
 
     /// Has this and all later entries applied by the rules of `level`. Returns when that is so here.

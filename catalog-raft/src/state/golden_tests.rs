@@ -40,7 +40,8 @@ fn applied() -> Applied {
     let clock = Clock { now_ms: 11, time_ms: 12 };
     let lasting = Lasting { keys: 6, age_ms: 7, time_ms: 8, oldest: Some((300, 9)) };
     let (level, group) = (Level::Five, 1 << 100);
-    let state = Meta { horizon: 300, orders: 2, hashes, remembered: 4, lasting, clock, level, group };
+    let state =
+        Meta { horizon: 300, orders: 2, hashes, remembered: 4, lasting, clock, level, group, ..Meta::default() };
     Applied { last_log_id: Some(ID), membership_log_id: None, membership: membership(), state }
 }
 
@@ -101,7 +102,7 @@ fn a_batch_of_an_unknown_level_says_what_to_install() {
 #[test]
 fn keys_keep_their_bytes() {
     let families = "meta log state items profiles shop order_extras orders order_ids dedup lasting lasting_ids holds customer_limits \
-                    customer_units";
+                    customer_units journal waiting_lists places";
     assert_eq!(keys::all().collect::<Vec<_>>().join(" "), families);
     let names = [
         keys::META_FORMAT,

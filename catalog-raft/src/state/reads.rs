@@ -8,7 +8,7 @@ use std::{
 use catalog_client::{
     ItemNumber, OrderId, Revision, Stock, Version,
     protocol::CHUNK,
-    v2::{Absence, HoldDetails, ItemDetails, OrderDetails, OrderQuery, Shop},
+    v2::{Absence, Data, HoldDetails, HoldQuery, ItemDetails, OrderDetails, OrderQuery, Shop},
 };
 use catalogue::{Catalogue, View, find_order, order_details};
 
@@ -124,20 +124,22 @@ impl State {
         Ok((catalog.applied(), found.unwrap_or_else(|error| fatal_read("the order ledger", &error))))
     }
 
-    /// At most `limit` holds with ids above `after`, and whether there are more.
+    /// A page of holds or places.
     ///
     /// # Errors
     /// [`Installing`].
-    pub fn holds(
-        &self,
-        after: Option<OrderId>,
-        limit: usize,
-    ) -> Result<(Revision, Vec<HoldDetails>, bool), Installing> {
+    pub fn holds(&self, query: &HoldQuery) -> Result<(Revision, Data), Installing> {
         let catalog = self.readable()?;
-        let mut holds = catalog.holds(after);
-        let page = holds.by_ref().take(limit).collect();
-        let is_more = holds.next().is_some();
-        Ok((catalog.applied(), page, is_more))
+        Ok((catalog.applied(), catalog.hold_page(query)))
+    }
+
+    /// How far the waiting list of an item has come.
+    ///
+    /// # Errors
+    /// [`Installing`].
+    pub fn waiting_list(&self, item_number: ItemNumber) -> Result<(Revision, Data), Installing> {
+        let catalog = self.readable()?;
+        Ok((catalog.applied(), Data::WaitingList(catalog.waiting_list(item_number))))
     }
 
     /// The settings of the shop.

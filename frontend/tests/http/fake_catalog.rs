@@ -224,7 +224,7 @@ impl FakeCatalog {
 
 /// A command with a new id.
 fn command(action: Action) -> Command {
-    Command { id: Default::default(), origin: catalog_client::KeyOrigin::Made, issued_at: 0, action }
+    Command::new(Default::default(), catalog_client::KeyOrigin::Made, 0, action)
 }
 
 async fn bind() -> TcpListener {

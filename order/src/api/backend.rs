@@ -39,7 +39,7 @@ impl Backend for Shop {
             let Some(issued_at) = self.checkout.revision() else {
                 return Err(NotPlaced::Unavailable("no leader was found yet".to_owned()));
             };
-            let command = Command { id: key.id, origin: key.origin, issued_at, action };
+            let command = Command::new(key.id, key.origin, issued_at, action);
             self.checkout.place(command, deadline).await.inspect(|placed| audit::note_answer(&placed.answer))
         })
     }

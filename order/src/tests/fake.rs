@@ -54,7 +54,7 @@ impl Fake {
             |(number, quantity)| NewItem::new(Some(number), format!("Item {number}").into(), "x".into(), 10, quantity);
         let action = Action::LoadItems { items: [(1, 3), (2, 10)].map(item).into() };
         let mut store = MemoryStore::new();
-        store.submit(0, vec![v2::Command { id: CommandId::new(), origin: KeyOrigin::Made, issued_at: 0, action }]);
+        store.submit(0, vec![v2::Command::new(CommandId::new(), KeyOrigin::Made, 0, action)]);
         while store.catalogue().applied() < START {
             store.submit(0, Vec::new());
         }

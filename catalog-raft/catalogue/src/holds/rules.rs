@@ -3,18 +3,19 @@
 use std::{io, sync::Arc};
 
 use catalog_client::{
-    Buyer, Line, MAX_HOLD_SECONDS, MAX_NUMBER, OrderId, OrderLine,
-    v2::{Absence, MAX_GRACE_SECONDS, NewHold, Outcome},
+    Buyer, MAX_HOLD_SECONDS, MAX_NUMBER, OrderId, OrderLine,
+    v2::{Absence, HoldState, MAX_GRACE_SECONDS, NewHold, Outcome},
 };
 
-use super::set::{SLACK_MS, as_answer};
+use super::set::SLACK_MS;
 use crate::{
     context::{Context, Stop},
-    idempotency::body::Body,
+    idempotency::body::{Body, unpriced},
     items::stock::Cause,
     level::Level,
-    orders::rules as orders,
+    orders::rules::{self as orders, Supply},
     rows::{OrderExtras, OrderSource, StoredHold, Table, id_key},
+    waiting::rules::join,
 };
 
 /// The most holds that end in one entry, so that none takes long. The next entry goes on.
@@ -28,6 +29,11 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
     if !is_duration(seconds) || grace_seconds.is_some_and(|grace| grace > MAX_GRACE_SECONDS) {
         return Err(Outcome::Invalid.into());
     }
+    if let Some(wait) = new.wait
+        && let Some(place) = join(context, id, new, wait, body)?
+    {
+        return Ok(place);
+    }
     if let Some(order) = replaces
         && context.selling.holds.get(order).is_none()
         && context.order_of_hold(order)?.is_some_and(|details| !details.cancelled)
@@ -36,7 +42,7 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
     }
     let holds = &context.selling.holds;
     let replaced = replaces.and_then(|old| holds.get(old)).filter(|old| !old.has_ended);
-    let lines = orders::check_purchase(context, purchase, body.lines(), replaced)?;
+    let lines = orders::check_purchase(context, purchase, body.lines(), Supply::Stock { replaced })?;
     // No stock bounds the held units of an untracked item.
     let is_too_many = |line: &OrderLine| {
         holds.held(line.item_number) + line.quantity > MAX_NUMBER && !context.view.is_tracked(line.item_number)
@@ -50,10 +56,9 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
     }
     if let Some(old) = replaces {
         context.release_hold(old)?;
+        context.leave(old);
     }
-    if is_full && let Some((_, ended)) = context.selling.holds.next_to_forget() {
-        context.put_hold(ended, None);
-    }
+    context.forget_hold_if_full();
     context.take_stock(&lines, Cause::Hold);
     context.add_units(purchase.buyer.customer.as_deref(), &lines)?;
     let hold = StoredHold {
@@ -67,6 +72,8 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
         fingerprint: body.fingerprint(),
         released: false,
         grace_seconds,
+        claim: None,
+        erased: false,
     };
     context.put_hold(id, Some(hold));
     Ok(context.held(id).expect("it was just made"))
@@ -83,40 +90,53 @@ pub(crate) fn buy(context: &mut Context<'_>, id: OrderId) -> Result<Outcome, Sto
     let mut source = OrderSource::Hold;
     if hold.has_ended {
         let customer = hold.buyer.customer.as_deref();
-        let lines: Vec<_> = hold
-            .lines
-            .iter()
-            .map(|OrderLine { item_number, quantity, .. }| Line { item_number: *item_number, quantity: *quantity })
-            .collect();
         // Whether all can be had. The prices stay those of the hold.
-        orders::price(context.view, &lines, &[], None)?;
-        context.check_limits(customer, &hold.lines, None)?;
+        orders::price(context, &unpriced(&hold.lines), &[], Supply::FREE)?;
+        if !hold.erased {
+            context.check_limits(customer, &hold.lines, None)?;
+        }
         context.take_stock(&hold.lines, Cause::Sale);
         context.add_units(customer, &hold.lines)?;
         source = OrderSource::EndedHold;
     } else if context.draft.level >= Level::Six {
         context.add_missed_units(&hold)?;
+        // The units on hand fall, although no item changes.
+        for line in &hold.lines {
+            context.ensure_opening(line.item_number);
+        }
     }
     context.put_hold(id, None);
-    let extras = OrderExtras { source, buyer: hold.buyer, skus: hold.skus.into(), ..OrderExtras::default() };
-    Ok(Outcome::Placed(orders::record(context.draft, id, hold.lines, extras)))
+    let extras = OrderExtras {
+        source,
+        buyer: hold.buyer,
+        skus: hold.skus.into(),
+        erased: hold.erased,
+        ..OrderExtras::default()
+    };
+    Ok(Outcome::Placed(orders::record(context, id, hold.lines, extras)))
 }
 
-/// Has a hold end `seconds` after now.
+/// Has a hold end `seconds` after now. One from a waiting list lasts at most as long as its place asked for.
 pub(crate) fn extend(context: &mut Context<'_>, id: OrderId, seconds: u32) -> Result<Outcome, Stop> {
     if !is_duration(seconds) {
         return Err(Outcome::Invalid.into());
     }
-    let Some(hold) = context.selling.holds.get(id).filter(|hold| !hold.has_ended).cloned() else {
+    let Some(mut hold) = context.selling.holds.get(id).filter(|hold| !hold.has_ended).cloned() else {
         return Err(context.no_such_hold(id)?.into());
     };
-    let ends_ms = context.end_after(seconds);
+    let mut ends_ms = context.end_after(seconds);
+    if let Some(claim) = &mut hold.claim {
+        ends_ms = ends_ms.min(*claim.latest_end_ms.get_or_insert(context.end_after(claim.seconds)));
+    }
     context.put_hold(id, Some(StoredHold { ends_ms, ..hold }));
     Ok(context.held(id).expect("it was just extended"))
 }
 
-/// Ends a hold for good.
+/// Ends a hold or a place for good.
 pub(crate) fn release(context: &mut Context<'_>, id: OrderId) -> Result<Outcome, Stop> {
+    if context.leave(id) {
+        return Ok(Outcome::Released);
+    }
     if context.selling.holds.get(id).is_none_or(|hold| hold.released) {
         return Err(context.no_such_hold(id)?.into());
     }
@@ -150,17 +170,20 @@ fn is_duration(seconds: u32) -> bool {
 }
 
 impl Context<'_> {
-    /// The hold as it is now.
+    /// The hold or place as it is now.
     pub fn held(&self, id: OrderId) -> Option<Outcome> {
-        let hold = self.selling.holds.get(id)?;
-        if hold.released {
-            return Some(Outcome::NoSuchHold(Absence::Released));
-        }
-        Some(Outcome::Held(Arc::new(as_answer(id, hold, self.selling.clock.now_ms))))
+        Some(self.selling.hold_or_place(id)?.map_or_else(Outcome::NoSuchHold, |hold| Outcome::Held(Arc::new(hold))))
     }
 
     /// The refusal for a hold that is not there, or has ended.
     pub fn no_such_hold(&self, id: OrderId) -> io::Result<Outcome> {
+        if let Some(place) = self.selling.waiting.place(id) {
+            return Ok(Outcome::NoSuchHold(match place.state {
+                HoldState::Waiting => Absence::Waiting,
+                HoldState::Ended => Absence::Released,
+                _ => Absence::NotServed,
+            }));
+        }
         let absence = match self.selling.holds.get(id) {
             Some(hold) if hold.released => Absence::Released,
             Some(_) => Absence::Ended,
@@ -189,6 +212,7 @@ impl Context<'_> {
             ends_ms,
             has_ended: true,
             released: true,
+            claim: None,
             ..*hold
         };
         self.put_hold(id, (self.draft.level >= Level::Six).then_some(mark));
@@ -207,13 +231,23 @@ impl Context<'_> {
     /// Adds, replaces or removes a hold, in memory and on disk.
     pub fn put_hold(&mut self, id: OrderId, hold: Option<StoredHold>) {
         let before = self.selling.holds.remove(id);
+        before.iter().flat_map(|hold| &hold.lines).for_each(|line| self.selling.waiting.wake(line.item_number));
         self.draft.selling.change(Table::Holds, &id_key(id), before.as_ref(), hold.as_ref());
         if let Some(hold) = hold {
             self.selling.holds.put(id, hold);
         }
     }
 
-    fn end_after(&self, seconds: u32) -> u64 {
+    /// Makes room for one more hold, if there is an ended one to forget.
+    pub fn forget_hold_if_full(&mut self) {
+        let holds = &self.selling.holds;
+        if let Some((_, ended)) = holds.next_to_forget().filter(|_| holds.len() as u64 >= self.selling.max_holds) {
+            self.put_hold(ended, None);
+        }
+    }
+
+    /// The store's time at which something ends that lasts `seconds` from now.
+    pub fn end_after(&self, seconds: u32) -> u64 {
         self.selling.clock.now_ms + u64::from(seconds) * 1000 + SLACK_MS
     }
 }

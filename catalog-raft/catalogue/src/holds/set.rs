@@ -1,6 +1,9 @@
 //! The holds in memory: by id, and by when they end.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Bound::{Excluded, Unbounded},
+};
 
 use catalog_client::{
     Hold, ItemNumber, OrderId,
@@ -63,9 +66,13 @@ impl Holds {
 
     /// Holds that have not ended, with ids above `after`.
     pub fn live_after(&self, after: Option<OrderId>) -> impl Iterator<Item = (OrderId, &StoredHold)> {
-        use std::ops::Bound::{Excluded, Unbounded};
         let from = after.map_or(Unbounded, Excluded);
         self.live_by_id.range((from, Unbounded)).map(|(id, hold)| (*id, &**hold))
+    }
+
+    /// The same of those that have ended.
+    pub fn ended_after(&self, after: Option<OrderId>) -> impl Iterator<Item = (OrderId, &StoredHold)> {
+        self.ended_by_id.range((after.map_or(Unbounded, Excluded), Unbounded)).map(|(id, hold)| (*id, &**hold))
     }
 
     /// The live holds that have any of `items`, the newest first. This scans them all: only rare edits need it, and an index would
@@ -133,5 +140,6 @@ pub(crate) fn as_answer(id: OrderId, hold: &StoredHold, now_ms: u64) -> HoldDeta
     let mut details =
         HoldDetails::new(Hold { id, version, time_ms, lines: lines.clone(), buyer: buyer.clone(), left_ms });
     details.skus = hold.skus.to_vec();
+    details.ticket = hold.claim.as_ref().map(|claim| claim.ticket);
     details
 }

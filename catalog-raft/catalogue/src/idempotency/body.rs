@@ -34,12 +34,17 @@ impl Body {
                     (None, None) => fingerprint(&base),
                     optional => fingerprint(&(base, optional)),
                 };
-                Self { fingerprint, lines: Some(lines) }.with_skus(&hold.purchase.sku_lines)
+                Self { fingerprint, lines: Some(lines) }.with_skus(&hold.purchase.sku_lines).with("wait", hold.wait)
             }
             Action::Return(units) => {
                 let lines = merged(units.lines.clone());
                 Self { fingerprint: fingerprint(&("return", units.order, &lines, units.restock)), lines: Some(lines) }
                     .with_skus(&units.sku_lines)
+                    .with("reason", units.reason.as_ref())
+            }
+            // Each attempt has another seed.
+            Action::Open(opening) => {
+                Self { fingerprint: fingerprint(&("open", opening.item_number, opening.if_due)), lines: None }
             }
             // A retry across an upgrade must have the fingerprint that the earlier release stored.
             other => match other.to_legacy() {
@@ -47,6 +52,25 @@ impl Body {
                 None => Self { fingerprint: fingerprint(&("v2", other)), lines: None },
             },
         }
+    }
+
+    /// Adds an optional field. A command without it keeps its fingerprint.
+    fn with(self, name: &str, field: Option<impl Serialize>) -> Self {
+        let fingerprint = field.map_or(self.fingerprint, |field| fingerprint(&(name, self.fingerprint, field)));
+        Self { fingerprint, ..self }
+    }
+
+    /// Whether `action`, whose body this is, is the one that placed `order`.
+    pub fn placed(&self, action: &Action, order: &Order, extras: &OrderExtras) -> bool {
+        if !extras.erased {
+            return Self::fingerprint_of_placed(order, extras) == self.fingerprint;
+        }
+        let Action::Buy(purchase) = action else { return false };
+        let by_sku = purchase.sku_lines.iter().map(|line| {
+            let as_bought = extras.skus.iter().find(|(_, sku)| *sku == line.sku);
+            Line { item_number: as_bought.map_or(0, |(item_number, _)| *item_number), quantity: line.quantity }
+        });
+        merged(self.lines().iter().copied().chain(by_sku).collect()) == unpriced(&order.lines)
     }
 
     /// Adds lines by SKU as they were sent, so that a retry is the same command even if the SKU has moved.
@@ -64,10 +88,7 @@ impl Body {
 
     /// The fingerprint of the command that placed `order`.
     pub fn fingerprint_of_placed(order: &Order, extras: &OrderExtras) -> u64 {
-        let line = |line: &OrderLine| Line { item_number: line.item_number, quantity: line.quantity };
-        extras
-            .fingerprint
-            .unwrap_or_else(|| fingerprint_of_order(&order.lines.iter().map(line).collect::<Vec<_>>(), &extras.buyer))
+        extras.fingerprint.unwrap_or_else(|| fingerprint_of_order(&unpriced(&order.lines), &extras.buyer))
     }
 
     /// A hash of the body. It is stored, so its input must never change.
@@ -79,6 +100,10 @@ impl Body {
     pub fn lines(&self) -> &[Line] {
         self.lines.as_deref().unwrap_or_default()
     }
+}
+
+pub(crate) fn unpriced(lines: &[OrderLine]) -> Vec<Line> {
+    lines.iter().map(|line| Line { item_number: line.item_number, quantity: line.quantity }).collect()
 }
 
 pub(crate) fn unguarded(lines: &[GuardedLine]) -> Vec<Line> {

@@ -12,17 +12,30 @@ use catalog_client::{
 use crate::{
     context::Context,
     idempotency::body::Body,
-    rows::{self, OrderSource, Remembered},
+    rows::{self, DedupRecord, OrderSource, Remembered},
 };
 
-/// The outcome of a command whose id is that of a hold, or void.
+/// The outcome of a command whose id is that of a hold or a place, or void.
 pub(crate) fn of_hold_or_void(context: &Context<'_>, command: &Command, body: &Body) -> Option<Outcome> {
     if context.selling.voided.contains(command.id) && command.action.takes_units() {
         return Some(Outcome::Cancelled);
     }
-    let hold = context.selling.holds.get(command.id)?;
-    let is_copy = matches!(command.action, Action::Hold(_)) && hold.fingerprint == body.fingerprint();
+    let of_hold = context.selling.holds.get(command.id).map(|hold| hold.fingerprint);
+    let fingerprint = of_hold.or_else(|| Some(context.selling.waiting.place(command.id)?.fingerprint))?;
+    let is_copy = matches!(command.action, Action::Hold(_)) && fingerprint == body.fingerprint();
     if is_copy { context.held(command.id) } else { Some(Outcome::KeyReused) }
+}
+
+/// Whether a command is a copy of the one in the dedup window that has its id.
+pub(crate) fn is_copy(context: &Context<'_>, command: &Command, body: &Body, first: &DedupRecord) -> io::Result<bool> {
+    // The window's fingerprint of an erased order depends on whether this replica has restarted since.
+    if first.outcome == Remembered::Placed
+        && context.selling.erased_at > 0
+        && let Some(order) = context.order(command.id)?
+    {
+        return Ok(body.placed(&command.action, &order, &context.extras(&order)?));
+    }
+    Ok(first.fingerprint == body.fingerprint())
 }
 
 /// The answer to a copy of a command that was executed at `first`.
@@ -67,9 +80,7 @@ pub(crate) fn of_ledger(context: &Context<'_>, command: &Command, body: &Body) -
         OrderSource::Hold | OrderSource::EndedHold if matches!(command.action, Action::Hold(_)) => {
             refuse(Outcome::AlreadyBought)
         }
-        OrderSource::Stock if Body::fingerprint_of_placed(&order, &extras) == body.fingerprint() => {
-            of_order(context, order).map(Some)
-        }
+        OrderSource::Stock if body.placed(&command.action, &order, &extras) => of_order(context, order).map(Some),
         OrderSource::Stock | OrderSource::Hold | OrderSource::EndedHold => refuse(Outcome::KeyReused),
     }
 }
@@ -77,7 +88,7 @@ pub(crate) fn of_ledger(context: &Context<'_>, command: &Command, body: &Body) -
 fn of_order(context: &Context<'_>, order: Arc<Order>) -> io::Result<Answer> {
     let extras = context.extras(&order)?;
     // Returns happened after the first answer. Released programs expect the current version for an order with a buyer too.
-    let is_as_placed = extras.returned.is_empty() && extras.buyer == Buyer::default();
+    let is_as_placed = extras.returned.is_empty() && extras.buyer == Buyer::default() && !extras.erased;
     let version = if is_as_placed { order.version } else { context.draft.version };
     Ok(Answer { version, outcome: Outcome::Placed(extras.into_details(order)) })
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog_client::{
     MAX_NUMBER, OrderLine,
-    v2::{CountRow, MAX_COUNT_ROWS, MAX_REASON, Outcome, RowFault, StockCount},
+    v2::{CountRow, EntryKind, MAX_COUNT_ROWS, Outcome, RowFault, StockCount},
 };
 
 use super::stock::{Cause, stock_of};
@@ -12,8 +12,7 @@ use crate::context::{Context, Stop};
 
 /// Applies all rows of a count, or none.
 pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Outcome, Stop> {
-    let is_reason = count.reason.as_ref().is_none_or(|reason| (1..=MAX_REASON).contains(&reason.chars().count()));
-    if !(1..=MAX_COUNT_ROWS).contains(&count.rows.len()) || !is_reason {
+    if !(1..=MAX_COUNT_ROWS).contains(&count.rows.len()) {
         return Err(Outcome::Invalid.into());
     }
     let number_of = |row: &CountRow| row.sku.as_ref().map_or(Ok(row.item_number), |sku| context.resolve(sku));
@@ -55,6 +54,12 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
     }
     for &(item_number, change) in &changes {
         context.move_stock(item_number, change, Cause::Count);
+        context.journal_stock(EntryKind::Count, item_number, change);
+    }
+    // Somebody has confirmed this item's stock. The unchanged rows of a batch, such as an hourly sync, would flood the journal.
+    if changes.is_empty() && count.rows.len() == 1 {
+        context.ensure_opening(first);
+        context.journal_stock(EntryKind::Count, first, 0);
     }
     let stock = stock_of(context.view, context.selling, first).expect("it was just counted");
     Ok(Outcome::Counted { counted: counted.len() as u64, changed: changes.len() as u64, ended_holds, stock })

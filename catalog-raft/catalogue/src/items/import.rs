@@ -13,7 +13,7 @@ use catalog_client::{
 use super::{
     profile_rules::ProfileChange,
     profiles::Identifier,
-    rules::{first_profile, insert, is_title, is_topic},
+    rules::{first_profile, insert, is_title, is_topic, replace},
     view::View,
 };
 use crate::context::{Context, Stop};
@@ -74,10 +74,7 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
     context.check_profiles(&profiles)?;
 
     let (added, updated) = (new.len() as u64, updates.len() as u64);
-    for item in updates {
-        context.draft.changes(context.view.item(item.item_number).expect("it was just matched"));
-        context.view.replace(item);
-    }
+    updates.into_iter().for_each(|item| replace(context, item));
     context.set_limits(limits)?;
     insert(context, new, profiles)?;
     Ok(Outcome::Imported { added, updated, kept: rows.len() as u64 - added - updated })

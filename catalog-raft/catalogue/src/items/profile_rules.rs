@@ -7,13 +7,14 @@ use std::{
 
 use catalog_client::{
     ItemNumber, OrderLine,
-    v2::{LineSkus, MAX_IDENTIFIER, Outcome, Profile, ProfilePatch, RowFault, Shop, ShopPatch},
+    v2::{EntryKind, LineSkus, MAX_IDENTIFIER, Outcome, Profile, ProfilePatch, RowFault, Shop, ShopPatch},
 };
 
 use super::{profiles::Identifier, stock::Cause};
 use crate::{
     context::Context,
     rows::{Table, item_key},
+    waiting::set::List,
 };
 
 /// The profile that a row of a command gives an item.
@@ -57,6 +58,11 @@ impl Context<'_> {
                     None => {}
                 }
             }
+            if profile.opens_at_ms.is_some()
+                && self.selling.waiting.lists.get(&item_number).is_some_and(List::is_running)
+            {
+                return Err(Outcome::SaleRunning { item_number });
+            }
             let held = self.selling.holds.held(item_number);
             if !profile.untracked && !self.view.is_tracked(item_number) && quantity < held {
                 return Err(Outcome::BelowHeld { item_number, on_hand: quantity, held });
@@ -66,7 +72,14 @@ impl Context<'_> {
     }
 
     /// Stores a checked profile. The caller rewrites the item's own row, which tells caches and watchers.
-    pub fn set_profile(&mut self, item_number: ItemNumber, profile: Profile) {
+    pub fn set_profile(&mut self, item_number: ItemNumber, mut profile: Profile) {
+        let is_live = self.view.item(item_number).is_some();
+        let awaits_draw = |list: &List| list.early > 0 && list.stored.draw.is_none();
+        if is_live && self.selling.waiting.lists.get(&item_number).is_some_and(awaits_draw) {
+            // Only an opening has a seed for the draw, so removing the time asks the leader for one now.
+            profile.opens_at_ms.get_or_insert(self.draft.time_ms);
+        }
+        let starts_tracking = is_live && !profile.untracked && !self.view.is_tracked(item_number);
         if profile.untracked == self.view.is_tracked(item_number) {
             // Holds take nothing from an untracked item. The units on hand stay the same across the switch.
             let held = self.selling.holds.held(item_number).cast_signed();
@@ -80,6 +93,9 @@ impl Context<'_> {
             now.as_ref(),
         );
         self.view.profiles.set(item_number, now);
+        if starts_tracking {
+            self.journal_stock(EntryKind::Count, item_number, 0);
+        }
     }
 
     /// The item that has a SKU now.

@@ -33,6 +33,8 @@ pub(crate) struct Profiles {
     by_number: OrdMap<ItemNumber, Arc<Profile>>,
     /// One for each [`Identifier`].
     indexes: [OrdSet<(Arc<str>, ItemNumber)>; 4],
+    /// The items whose sale has not opened, by when it will.
+    openings: OrdSet<(u64, ItemNumber)>,
 }
 
 impl Profiles {
@@ -56,12 +58,22 @@ impl Profiles {
         self.all_with(identifier, text.clone(), 0).next()
     }
 
+    /// The items with an opening time up to `time_ms`.
+    pub fn opening_by(&self, time_ms: u64) -> impl Iterator<Item = ItemNumber> {
+        self.openings.range(..=(time_ms, ItemNumber::MAX)).map(|(_, item_number)| *item_number)
+    }
+
     /// Replaces or removes a profile.
     pub fn set(&mut self, item_number: ItemNumber, profile: Option<Arc<Profile>>) {
         let before = match &profile {
             Some(profile) => self.by_number.insert(item_number, profile.clone()),
             None => self.by_number.remove(&item_number),
         };
+        let opening = |profile: &Option<Arc<Profile>>| Some((profile.as_ref()?.opens_at_ms?, item_number));
+        if let Some(old) = opening(&before) {
+            self.openings.remove(&old);
+        }
+        self.openings.extend(opening(&profile));
         for identifier in Identifier::ALL {
             let entry = |profile: &Option<Arc<Profile>>| Some((identifier.of(profile.as_ref()?)?.clone(), item_number));
             let index = &mut self.indexes[identifier as usize];

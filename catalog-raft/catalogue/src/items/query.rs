@@ -43,7 +43,10 @@ impl View {
             ),
             None => self.search(query.topic.as_deref(), &prefixes, after)?,
         };
-        let mut found = candidates.filter(|item| {
+        let is_low = |item: &&Item| {
+            query.max_quantity.is_none_or(|most| item.quantity <= most && self.is_tracked(item.item_number))
+        };
+        let mut found = candidates.filter(is_low).filter(|item| {
             let profile = self.profiles.get(item.item_number);
             let hidden =
                 if profile.is_some_and(|profile| profile.off_sale) { SaleFilter::OnSale } else { SaleFilter::OffSale };

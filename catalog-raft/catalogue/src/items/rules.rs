@@ -6,7 +6,7 @@ use std::io;
 
 use catalog_client::{
     Item, ItemNumber, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, Version,
-    v2::{ItemPatch, NewItem, Outcome, Profile, Withdrawal},
+    v2::{EntryKind, ItemPatch, ItemValues, NewItem, Outcome, Profile, Withdrawal},
 };
 
 use super::{profile_rules::ProfileChange, stock::Cause, view::View};
@@ -45,7 +45,7 @@ fn next_number(view: &View, level: Level) -> Option<ItemNumber> {
 pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Outcome, Stop> {
     let ItemPatch { item_number, ref title, ref topic, cost, add_quantity, if_match, per_customer, .. } = *patch;
     let mut empty = ItemPatch::new(item_number);
-    empty.if_match = if_match;
+    (empty.if_match, empty.reason, empty.if_unchanged) = (if_match, patch.reason.clone(), patch.if_unchanged.clone());
     if *patch == empty || !title.as_deref().is_none_or(is_title) || !topic.as_deref().is_none_or(is_topic) {
         return Err(Outcome::Invalid.into());
     }
@@ -53,6 +53,9 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
         return Err(Outcome::TooLarge.into());
     }
     let item = matching(context.view, item_number, if_match)?;
+    if patch.if_unchanged.as_ref().is_some_and(|seen| !has_values(context, item, seen)) {
+        return Err(Outcome::EditConflict { item_number }.into());
+    }
     let quantity = i128::from(item.quantity) + i128::from(add_quantity.unwrap_or(0));
     // Held units may all come back into stock.
     if quantity + i128::from(context.selling.holds.held(item_number)) > i128::from(MAX_NUMBER) {
@@ -71,10 +74,10 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
         version: context.draft.version,
         ..*item
     };
-    context.draft.changes(item);
-    context.view.replace(changed);
-    if let Some(change) = add_quantity {
+    replace(context, changed);
+    if let Some(change) = add_quantity.filter(|change| *change != 0) {
         context.move_stock(item_number, change, Cause::Adjustment);
+        context.journal_stock(EntryKind::Adjustment, item_number, change);
     }
     if let Some(change) = profile {
         context.set_profile(item_number, change.profile);
@@ -83,9 +86,31 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     Ok(Outcome::Changed(context.view.details(item_number).expect("it was just changed")))
 }
 
+fn has_values(context: &Context<'_>, item: &Item, seen: &ItemValues) -> bool {
+    seen.title.as_ref().is_none_or(|title| *title == item.title)
+        && seen.topic.as_ref().is_none_or(|topic| *topic == item.topic)
+        && seen.cost.is_none_or(|cost| cost == item.cost)
+        && seen.per_customer.is_none_or(|limit| limit == context.selling.limit(item.item_number))
+        && context.patched_profile(item.item_number, seen.profile.as_deref()).is_none()
+}
+
+/// Replaces a live item by one with the same stock.
+pub(super) fn replace(context: &mut Context<'_>, item: Item) {
+    let item_number = item.item_number;
+    context.ensure_opening(item_number);
+    let before = context.view.item(item_number).expect("the item is live");
+    let previous_cost = before.cost;
+    context.draft.changes(before);
+    context.view.replace(item);
+    context.journal_price(item_number, previous_cost);
+}
+
 pub(crate) fn withdraw(context: &mut Context<'_>, withdrawal: &Withdrawal) -> Result<Outcome, Stop> {
     let Withdrawal { item_number, if_match, end_holds, .. } = *withdrawal;
-    context.draft.withdraws(matching(context.view, item_number, if_match)?);
+    let item = matching(context.view, item_number, if_match)?.clone();
+    context.ensure_opening(item_number);
+    context.journal_stock(EntryKind::Withdrawn, item_number, -context.on_hand(item_number).cast_signed());
+    context.draft.withdraws(&item);
     context.view.withdraw(item_number);
     context.set_profile(item_number, Profile::default());
     // The outcome is stored, so below level 6 it must stay what earlier releases store.
@@ -131,6 +156,7 @@ pub(super) fn insert(
     rows.iter().for_each(|(number, _)| context.draft.added(*number));
     context.view.add(rows.iter().map(|(number, row)| item_of(*number, row, context.draft.version)).collect());
     profiles.into_iter().for_each(|change| context.set_profile(change.item_number, change.profile));
+    rows.iter().for_each(|(number, row)| context.journal_stock(EntryKind::Added, *number, row.quantity.cast_signed()));
     context.set_limits(rows.iter().filter_map(|(number, row)| Some((*number, row.per_customer?))))
 }
 

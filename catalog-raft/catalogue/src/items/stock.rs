@@ -1,8 +1,8 @@
 //! The one place where the stock of an item changes.
 
-use catalog_client::{ItemNumber, OrderLine, Stock};
+use catalog_client::{ItemNumber, OrderLine, Stock, v2::Outcome};
 
-use crate::{context::Context, items::view::View, selling::Selling};
+use crate::{context::Context, items::view::View, level::Level, selling::Selling};
 
 /// Why the available units of an item change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,12 +25,14 @@ pub(crate) enum Cause {
 
 impl Context<'_> {
     /// Adds `change` to the available units. The caller has checked that the result is in range. A withdrawn item has no stock.
-    pub fn move_stock(&mut self, item_number: ItemNumber, change: i64, cause: Cause) {
+    /// Returns the change that was made. Unless it is a sale or a hold, the caller adds it to the journal.
+    pub fn move_stock(&mut self, item_number: ItemNumber, change: i64, cause: Cause) -> i64 {
         let is_selling = matches!(cause, Cause::Sale | Cause::Hold | Cause::Return | Cause::Cancellation);
         if is_selling && !self.view.is_tracked(item_number) {
-            return;
+            return 0;
         }
-        let Some(item) = self.view.item_mut(item_number) else { return };
+        self.ensure_opening(item_number);
+        let Some(item) = self.view.item_mut(item_number) else { return 0 };
         match cause {
             // A start replays sales from the ledger, so the item's row can be written later.
             Cause::Sale => self.draft.sells(item),
@@ -40,6 +42,22 @@ impl Context<'_> {
         }
         item.quantity = item.quantity.checked_add_signed(change).expect("the rule has checked the stock");
         item.version = self.draft.version;
+        change
+    }
+
+    /// Gives a live item the version of the present change, which writes its row and tells watchers.
+    pub fn renew_version(&mut self, item_number: ItemNumber) {
+        if let Some(item) = self.view.item_mut(item_number) {
+            self.draft.changes(item);
+            item.version = self.draft.version;
+        }
+    }
+
+    /// The refusal of a line for which only `left` units can be had.
+    pub fn out_of_stock(&self, item_number: ItemNumber, wanted: u64, left: u64) -> Outcome {
+        // The outcome is stored, so below level 6 it must stay what earlier releases store.
+        let held = if self.draft.level >= Level::Six { self.selling.holds.held(item_number) } else { 0 };
+        Outcome::OutOfStock { item_number, wanted, left, held, waiting: self.selling.waiting.count(item_number) }
     }
 
     /// Takes the units of checked lines out of stock.

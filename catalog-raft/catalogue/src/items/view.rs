@@ -99,10 +99,25 @@ impl View {
         after: ItemNumber,
     ) -> Option<Box<dyn Iterator<Item = &'a Item> + 'a>> {
         if topic.is_none() && prefixes.is_empty() {
-            return Some(Box::new(self.rows.above(after).filter_map(|(_, kept)| kept.row.live())));
+            return Some(Box::new(self.live_above(after)));
         }
         let found = self.index.ready()?.find(topic, prefixes, after);
         Some(Box::new(found.filter_map(|number| self.item(number))))
+    }
+
+    /// The live items with numbers above `after`, in order.
+    pub(crate) fn live_above(&self, after: ItemNumber) -> impl Iterator<Item = &Item> {
+        self.rows.above(after).filter_map(|(_, kept)| kept.row.live())
+    }
+
+    /// When the item's sale opens, unless it is open.
+    pub(crate) fn opens_at_ms(&self, item_number: ItemNumber) -> Option<u64> {
+        self.profiles.get(item_number)?.opens_at_ms
+    }
+
+    /// Whether the item is live and tracked.
+    pub(crate) fn is_stocked(&self, item_number: ItemNumber) -> bool {
+        self.item(item_number).is_some() && self.is_tracked(item_number)
     }
 
     /// Whether sales, holds and returns change the item's quantity.

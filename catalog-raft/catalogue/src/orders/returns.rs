@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use catalog_client::{
     ItemNumber, Line, MAX_NUMBER, Order, OrderId,
-    v2::{Cancellation, Outcome, Return},
+    v2::{Cancellation, EntryKind, JournalLine, Outcome, Return},
 };
 
 use crate::{
@@ -60,6 +60,8 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
             context.give_back(id)?;
             context.put_hold(id, None);
         }
+        context.leave(id);
+        context.put_place(id, None);
         orders::void(context, id);
     }
     Ok(Outcome::Voided)
@@ -97,8 +99,14 @@ fn give_back(
             return Err(Outcome::TooLarge.into());
         }
     }
-    for line in lines.iter().filter(|_| restock) {
-        context.move_stock(line.item_number, line.quantity.cast_signed(), cause);
+    let mut journal = Vec::with_capacity(lines.len());
+    for &Line { item_number, quantity } in lines {
+        context.ensure_opening(item_number);
+        let change = if restock { context.move_stock(item_number, quantity.cast_signed(), cause) } else { 0 };
+        let bought = order.lines.iter().find(|line| line.item_number == item_number).expect("it is left of the order");
+        let mut line = JournalLine::new(item_number, quantity, change, bought.unit_cost);
+        line.sku = extras.skus.iter().find(|(number, _)| *number == item_number).map(|(_, sku)| sku.clone());
+        journal.push(line);
     }
     context.remove_bought_units(extras.buyer.customer.as_deref(), order.version, lines)?;
     let mut returned: BTreeMap<_, _> = extras.returned.iter().map(|line| (line.item_number, line.quantity)).collect();
@@ -107,8 +115,13 @@ fn give_back(
     }
     let returned = returned.into_iter().map(|(item_number, quantity)| Line { item_number, quantity }).collect();
     let cancelled = extras.cancelled || (cause == Cause::Cancellation && context.draft.level >= Level::Six);
-    let now = OrderExtras { returned, cancelled, ..extras.clone() };
+    let mut now = OrderExtras { returned, cancelled, ..extras.clone() };
     if now != extras {
+        let kind = if cause == Cause::Cancellation { EntryKind::Cancel } else { EntryKind::Return };
+        context.journal(kind, Some(order.id), journal);
+        if order.version.revision < context.selling.journal.since {
+            now.undated_returns.get_or_insert_with(|| extras.returned.clone());
+        }
         let before = Some(&extras).filter(|extras| **extras != OrderExtras::default());
         context.draft.selling.change(Table::OrderExtras, &version_key(order.version), before, Some(&now));
     }

@@ -9,15 +9,28 @@ use catalog_client::{
 
 use crate::{
     context::{Context, Stop},
-    draft::Draft,
     idempotency::body::{Body, merged, unguarded},
-    items::{stock::Cause, view::View},
+    items::stock::Cause,
+    level::Level,
     rows::{OrderExtras, OrderSource, StoredHold, Table, version_key},
 };
 
+/// Where the units of a purchase are to come from.
+#[derive(Clone, Copy)]
+pub(crate) enum Supply<'a> {
+    /// From stock now, once `replaced`, a live hold, is released.
+    Stock { replaced: Option<&'a StoredHold> },
+    /// From a waiting list, later.
+    List,
+}
+
+impl Supply<'_> {
+    pub const FREE: Self = Self::Stock { replaced: None };
+}
+
 /// Places an order.
 pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, purchase: &Purchase, body: &Body) -> Result<Outcome, Stop> {
-    let lines = check_purchase(context, purchase, body.lines(), None)?;
+    let lines = check_purchase(context, purchase, body.lines(), Supply::FREE)?;
     context.take_stock(&lines, Cause::Sale);
     context.add_units(purchase.buyer.customer.as_deref(), &lines)?;
     let extras = OrderExtras {
@@ -26,15 +39,15 @@ pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, purchase: &Purchase, b
         fingerprint: (!purchase.sku_lines.is_empty()).then(|| body.fingerprint()),
         ..OrderExtras::default()
     };
-    Ok(Outcome::Placed(record(context.draft, id, lines, extras)))
+    Ok(Outcome::Placed(record(context, id, lines, extras)))
 }
 
-/// The lines of a purchase with titles and costs, if all of them can be had once `replaced`, a live hold, is released.
+/// The lines of a purchase with titles and costs, if all of them can be had.
 pub(crate) fn check_purchase(
     context: &Context<'_>,
     purchase: &Purchase,
     lines: &[Line],
-    replaced: Option<&StoredHold>,
+    supply: Supply<'_>,
 ) -> Result<Vec<OrderLine>, Stop> {
     if !purchase.sku_lines.is_empty() {
         let mut resolved = Purchase::new(purchase.lines.clone(), purchase.buyer.clone());
@@ -45,7 +58,7 @@ pub(crate) fn check_purchase(
                 max_unit_cost: line.max_unit_cost,
             });
         }
-        return check_purchase(context, &resolved, &merged(unguarded(&resolved.lines)), replaced);
+        return check_purchase(context, &resolved, &merged(unguarded(&resolved.lines)), supply);
     }
     check_lines(purchase.lines.iter().map(|line| line.quantity), lines)?;
     let Buyer { customer, note } = &purchase.buyer;
@@ -53,7 +66,8 @@ pub(crate) fn check_purchase(
     if !customer.iter().chain(note).all(is_text) {
         return Err(Outcome::Invalid.into());
     }
-    let lines = price(context.view, lines, &purchase.lines, replaced)?;
+    let lines = price(context, lines, &purchase.lines, supply)?;
+    let replaced = if let Supply::Stock { replaced } = supply { replaced } else { None };
     context.check_limits(customer.as_deref(), &lines, replaced)?;
     Ok(lines)
 }
@@ -66,7 +80,18 @@ fn check_lines(mut asked: impl ExactSizeIterator<Item = u64>, merged: &[Line]) -
 }
 
 /// Adds an order to the ledger, with what is known of it besides its lines.
-pub(crate) fn record(draft: &mut Draft, id: OrderId, lines: Vec<OrderLine>, extras: OrderExtras) -> OrderDetails {
+pub(crate) fn record(
+    context: &mut Context<'_>,
+    id: OrderId,
+    lines: Vec<OrderLine>,
+    mut extras: OrderExtras,
+) -> OrderDetails {
+    let Context { view, draft, .. } = context;
+    if draft.level >= Level::Six {
+        // With these, the order is its own entry in the journal.
+        extras.by = draft.by.clone();
+        extras.unstocked.extend(lines.iter().map(|line| line.item_number).filter(|number| !view.is_stocked(*number)));
+    }
     if extras != OrderExtras::default() {
         draft.selling.change(Table::OrderExtras, &version_key(draft.version), None, Some(&extras));
     }
@@ -78,17 +103,18 @@ pub(crate) fn record(draft: &mut Draft, id: OrderId, lines: Vec<OrderLine>, extr
 /// Makes an id void: no order can be placed under it from now on.
 pub(crate) fn void(context: &mut Context<'_>, id: OrderId) {
     let extras = OrderExtras { source: OrderSource::Void, ..OrderExtras::default() };
-    record(context.draft, id, Vec::new(), extras);
+    record(context, id, Vec::new(), extras);
     context.selling.voided.insert(id, context.draft.version.revision);
 }
 
 /// The lines with titles and costs, or a refusal: for a missing item before one for a price, and that before one for the stock.
 pub(crate) fn price(
-    view: &View,
+    context: &Context<'_>,
     lines: &[Line],
     guards: &[GuardedLine],
-    replaced: Option<&StoredHold>,
+    supply: Supply<'_>,
 ) -> Result<Vec<OrderLine>, Outcome> {
+    let view = &*context.view;
     let mut short = None;
     let mut total = 0_u128;
     let mut priced = Vec::with_capacity(lines.len());
@@ -98,9 +124,20 @@ pub(crate) fn price(
         if profile.is_some_and(|profile| profile.off_sale) {
             return Err(Outcome::NotOnSale { item_number, wanted: quantity });
         }
-        let left = item.quantity + replaced.map_or(0, |hold| hold.units_of(item_number));
-        if left < quantity && short.is_none() && profile.is_none_or(|profile| !profile.untracked) {
-            short = Some(Outcome::OutOfStock { item_number, wanted: quantity, left });
+        if let Supply::Stock { replaced } = supply {
+            if let Some(opens_at_ms) = profile.and_then(|profile| profile.opens_at_ms) {
+                return Err(Outcome::NotOpen { item_number, wanted: quantity, opens_at_ms });
+            }
+            let left = if context.selling.waiting.count(item_number) > 0 {
+                0
+            } else if profile.is_some_and(|profile| profile.untracked) {
+                u64::MAX
+            } else {
+                item.quantity + replaced.map_or(0, |hold| hold.units_of(item_number))
+            };
+            if left < quantity && short.is_none() {
+                short = Some(context.out_of_stock(item_number, quantity, left));
+            }
         }
         total += u128::from(quantity) * u128::from(item.cost);
         priced.push(OrderLine { item_number, title: item.title.clone(), quantity, unit_cost: item.cost });

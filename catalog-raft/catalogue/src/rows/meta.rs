@@ -9,6 +9,7 @@ use crate::level::Level;
 
 use super::{
     encoding::{decode, encode_onto},
+    journal::JournalStart,
     table::{HashPart, Table},
     write::row_hash,
 };
@@ -35,7 +36,12 @@ record! {
         /// entry of [`Level::Five`].
         group: u128,
     }
-    optional {}
+    optional {
+        /// Where the journal begins.
+        journal: JournalStart = (tag 1, level 6),
+        /// The revision of the last erasure, or 0. Files with older data must be rewritten.
+        erased_at: Revision = (tag 2, level 6),
+    }
 }
 
 /// The store's own time, by which holds end. It goes on by what the times of entries say, by 2 seconds at most from one to the

@@ -108,6 +108,12 @@ tables! {
     CustomerLimits = 9 { name: "customer_limits", key_length: 8, hash: Some(Selling), access: InMemory, load: All, since: Four }
     /// Item number and a hash of the customer → the units that count towards the customer's limit.
     CustomerUnits = 10 { name: "customer_units", key_length: 24, hash: Some(Selling), access: Lookup, load: Nothing, since: Four }
+    /// Version of a change → [`JournalRow`](super::JournalRow).
+    Journal = 13 { name: "journal", key_length: 12, hash: Some(Selling), access: Seek, load: Nothing, since: Six }
+    /// Item number → [`StoredList`](super::StoredList), for the items that have had a place or an opening.
+    WaitingLists = 14 { name: "waiting_lists", key_length: 8, hash: Some(Selling), access: InMemory, load: All, since: Six }
+    /// Place id → [`StoredPlace`](super::StoredPlace).
+    Places = 15 { name: "places", key_length: 16, hash: Some(Selling), access: InMemory, load: All, since: Six }
 }
 
 impl Table {

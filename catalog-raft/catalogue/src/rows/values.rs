@@ -7,7 +7,10 @@ use catalog_client::{
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use super::encoding::{decode, invalid};
+use super::{
+    encoding::{decode, invalid},
+    waiting::Claim,
+};
 
 /// The value in [`Table::Items`](super::Table::Items). Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -87,6 +90,10 @@ record! {
         grace_seconds: Option<u32> = (tag 2, level 6),
         /// The SKUs that its items had.
         skus: Box<[(ItemNumber, Arc<str>)]> = (tag 3, level 6),
+        /// If it came from a waiting list.
+        claim: Option<Box<Claim>> = (tag 4, level 6),
+        /// Whether its buyer was erased, so that no limit can apply to it.
+        erased: bool = (tag 5, level 6),
     }
 }
 
@@ -122,6 +129,14 @@ record! {
         skus: v2::LineSkus = (tag 2, level 6),
         /// The fingerprint of a request by SKU, which cannot be computed from the order.
         fingerprint: Option<u64> = (tag 3, level 6),
+        /// The name of the token that placed it.
+        by: Option<Arc<str>> = (tag 4, level 6),
+        /// The items whose units on hand it left alone, because they were untracked or withdrawn. Sorted.
+        unstocked: Vec<ItemNumber> = (tag 5, level 6),
+        /// For an order from before the journal that has a return in the journal: what `returned` was before that.
+        undated_returns: Option<Vec<Line>> = (tag 6, level 6),
+        /// Whether its buyer was erased. A retry is then recognized by its lines alone.
+        erased: bool = (tag 7, level 6),
     }
 }
 
@@ -146,6 +161,7 @@ impl OrderExtras {
         let mut details = v2::OrderDetails::new(order, self.buyer, self.returned);
         details.cancelled = self.cancelled;
         details.skus = self.skus;
+        details.erased = self.erased;
         details
     }
 }

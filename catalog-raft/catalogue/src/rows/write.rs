@@ -173,6 +173,9 @@ pub fn derived_rows(table: Table, key: &[u8], value: &[u8]) -> io::Result<Vec<Ro
         | Table::Dedup
         | Table::LastingIds
         | Table::Holds
+        | Table::Journal
+        | Table::WaitingLists
+        | Table::Places
         | Table::CustomerLimits
         | Table::CustomerUnits => Vec::new(),
     })

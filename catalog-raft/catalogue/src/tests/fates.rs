@@ -74,7 +74,10 @@ fn a_hold_is_replaced_in_one_step_or_stays() {
     shop.replica.limits.holds = 1;
     shop.ok(limit(1, Some(2)));
     let first = shop.ok(hold(&[(1, 2)]));
-    assert_eq!(shop.act(replace(first, 3)), Outcome::OutOfStock { item_number: 1, wanted: 3, left: 2 });
+    assert_eq!(
+        shop.act(replace(first, 3)),
+        Outcome::OutOfStock { item_number: 1, wanted: 3, left: 2, held: 2, waiting: 0 }
+    );
     assert!(shop.hold(first).is_ok());
     let second = shop.ok(replace(first, 1));
     assert!(shop.send(second, replace(first, 1)).took_effect());

@@ -168,8 +168,17 @@ fn the_meta_keeps_its_bytes() {
     let hashes = Hashes { items: 1, orders: u128::MAX, dedup: 3, lasting: 5, selling: 11 };
     let lasting = Lasting { keys: 6, age_ms: 7, time_ms: 8, oldest: Some((9, 10)) };
     let clock = Clock { now_ms: 12, time_ms: 13 };
-    let meta =
-        Meta { horizon: 300, orders: 2, hashes, remembered: 4, lasting, clock, level: Level::Five, group: 1 << 100 };
+    let meta = Meta {
+        horizon: 300,
+        orders: 2,
+        hashes,
+        remembered: 4,
+        lasting,
+        clock,
+        level: Level::Five,
+        group: 1 << 100,
+        ..Meta::default()
+    };
     let orders = "feffffffffffffffffffffffffffffffff";
     assert_eq!(
         hex(&rows::meta_value(&meta)),

@@ -10,7 +10,8 @@ use proptest::{array::uniform2, collection::vec, option, prelude::*};
 
 use super::{Limits, Replica, Store, event, model::Model, nth_version, time_ms};
 
-const LIMITS: Limits = Limits { revisions: 8, records: 12, lasts_ms: 25, lasting_keys: 9, holds: 5 };
+const LIMITS: Limits =
+    Limits { revisions: 8, records: 12, lasts_ms: 25, lasting_keys: 9, holds: 5, places: 0, steps: 500 };
 
 /// How to make a command of a random log.
 #[derive(Debug, Clone)]

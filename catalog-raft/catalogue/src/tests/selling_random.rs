@@ -11,7 +11,8 @@ use super::{
     selling::{limit, purchase},
 };
 
-const LIMITS: Limits = Limits { revisions: 8, records: 12, lasts_ms: 60_000, lasting_keys: 30, holds: 12 };
+const LIMITS: Limits =
+    Limits { revisions: 8, records: 12, lasts_ms: 60_000, lasting_keys: 30, holds: 12, places: 0, steps: 500 };
 const STOCK: [u64; 3] = [20, 9, 30];
 const CUSTOMERS: [Option<&str>; 3] = [None, Some("ada"), Some("bob")];
 

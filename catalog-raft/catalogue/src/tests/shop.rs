@@ -25,8 +25,7 @@ impl Shop {
     pub fn send(&mut self, id: CommandId, action: impl Into<Action>) -> Outcome {
         let replica = &mut self.replica;
         self.now_ms += 1_000;
-        let command =
-            Command { id, origin: KeyOrigin::Client, issued_at: replica.catalogue.applied(), action: action.into() };
+        let command = Command::new(id, KeyOrigin::Client, replica.catalogue.applied(), action.into());
         let outcome = replica.apply(self.now_ms, &[command]).answers.remove(0).outcome;
         replica.catalogue = replica.store.restore_verified(replica.limits).unwrap();
         outcome

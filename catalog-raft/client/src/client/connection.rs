@@ -228,13 +228,16 @@ fn append(so_far: &mut Data, next: Data) -> io::Result<()> {
             items.extend(next);
             *more = next_more;
         }
-        (Data::Orders { orders, more }, Data::Orders { orders: next, more: next_more }) => {
+        (
+            Data::Orders { orders, more, resume },
+            Data::Orders { orders: next, more: next_more, resume: next_resume },
+        ) => {
             orders.extend(next);
-            *more = next_more;
+            (*more, *resume) = (next_more, next_resume);
         }
-        (Data::Holds { holds, more }, Data::Holds { holds: next, more: next_more }) => {
+        (Data::Holds { holds, more, resume }, Data::Holds { holds: next, more: next_more, resume: next_resume }) => {
             holds.extend(next);
-            *more = next_more;
+            (*more, *resume) = (next_more, next_resume);
         }
         _ => return Err(invalid("the list has parts of different types")),
     }
@@ -302,8 +305,8 @@ mod tests {
     fn the_parts_of_every_list_are_joined() {
         let lists = [
             |more| Data::Items { items: Vec::new(), more },
-            |more| Data::Orders { orders: Vec::new(), more },
-            |more| Data::Holds { holds: Vec::new(), more },
+            |more| Data::Orders { orders: Vec::new(), more, resume: None },
+            |more| Data::Holds { holds: Vec::new(), more, resume: None },
         ];
         for (at, list) in lists.iter().enumerate() {
             let mut so_far = list(false);

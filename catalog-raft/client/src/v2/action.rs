@@ -1,22 +1,34 @@
 //! Commands: what clients ask the catalog to change.
 
+use std::sync::Arc;
+
 use serde::{Deserialize, Serialize};
 
 use super::profile::{ProfilePatch, ShopPatch};
-use super::records::{Cancellation, CountRow, ItemPatch, NewHold, NewItem, Purchase, Return, StockCount, Withdrawal};
-use crate::{CommandId, Existing, KeyOrigin, MAX_LINES, OrderId, Revision};
+use super::records::{
+    Cancellation, CountRow, Erasure, ItemPatch, NewHold, NewItem, Purchase, Return, StockCount, Withdrawal,
+};
+use super::waiting::Opening;
+use crate::{CommandId, Existing, KeyOrigin, MAX_LINES, OrderId, Revision, record};
 
-/// A change of the catalog. All retries send it unchanged.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Command {
-    /// Identifies the command: one with the id of an earlier command gets that one's outcome.
-    pub id: CommandId,
-    /// Who chose the id.
-    pub origin: KeyOrigin,
-    /// The revision at which the id was made, see [`crate::Command::born`].
-    pub issued_at: Revision,
-    /// What to do.
-    pub action: Action,
+record! {
+    /// A change of the catalog. All retries send it unchanged.
+    #[non_exhaustive]
+    pub struct Command: Request {
+        /// Identifies the command: one with the id of an earlier command gets that one's outcome.
+        id: CommandId,
+        /// Who chose the id.
+        origin: KeyOrigin,
+        /// The revision at which the id was made, see [`crate::Command::born`].
+        issued_at: Revision,
+        /// What to do.
+        action: Action,
+    }
+    optional {
+        /// The name of the client's token, for the journal. It decides nothing: a retry may have another, and below level 6 it is
+        /// dropped.
+        by: Option<Arc<str>> = (tag 1, level 1),
+    }
 }
 
 /// What a command does. Each takes effect completely or not at all.
@@ -70,6 +82,10 @@ pub enum Action {
     CountStock(StockCount),
     /// Changes the settings of the shop.
     ChangeShop(ShopPatch),
+    /// Removes customer and note from orders, holds and places.
+    Erase(Erasure),
+    /// Opens the sale of an item, and draws the order of its early places.
+    Open(Opening),
 }
 
 impl Action {
@@ -87,6 +103,8 @@ impl Action {
             Self::Return(units) => units.min_level().max(4),
             Self::Cancel(cancellation) => cancellation.min_level().max(4),
             Self::ChangeShop(patch) => patch.min_level().max(6),
+            Self::Erase(erasure) => erasure.min_level().max(6),
+            Self::Open(opening) => opening.min_level().max(6),
             Self::CountStock(count) => {
                 count.rows.iter().map(CountRow::min_level).fold(count.min_level().max(6), u8::max)
             }
@@ -130,10 +148,13 @@ impl Action {
 
     fn shape(&self) -> Shape {
         match self {
-            Self::AddItem(NewItem { profile, .. }) | Self::ChangeItem(ItemPatch { profile, .. }) => {
-                Shape::Edit { rows: row_weight(profile.as_deref()) }
+            Self::AddItem(item) => Shape::Edit { rows: row_weight(item.profile.as_deref()) },
+            Self::ChangeItem(ItemPatch { profile, if_unchanged, .. }) => {
+                let condition = if_unchanged.as_ref().map_or(0, |seen| row_weight(seen.profile.as_deref()));
+                Shape::Edit { rows: row_weight(profile.as_deref()) + condition }
             }
-            Self::WithdrawItem(_) | Self::ChangeShop(_) => Shape::Edit { rows: 1 },
+            Self::WithdrawItem(_) | Self::ChangeShop(_) | Self::Open(_) => Shape::Edit { rows: 1 },
+            Self::Erase(erasure) => Shape::Edit { rows: erasure.ids.len() },
             Self::LoadItems { items } | Self::ImportItems { items, .. } => {
                 Shape::Edit { rows: items.iter().map(|row| row_weight(row.profile.as_deref())).sum() }
             }

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::profile::Shop;
 use super::read::{Absence, HoldDetails, ItemDetails, OrderDetails};
+use super::waiting::WaitingList;
 use crate::{ItemNumber, OrderId, Stock, TakenRow, Version};
 
 /// The result of a command. If [`Outcome::took_effect`] is false, the command changed nothing and never will.
@@ -50,8 +51,12 @@ pub enum Outcome {
         item_number: ItemNumber,
         /// Units ordered.
         wanted: u64,
-        /// Units in stock.
+        /// Units that can be had: none while anybody waits.
         left: u64,
+        /// Units in holds, which may come back. Always 0 below level 6.
+        held: u64,
+        /// Places in the item's waiting list.
+        waiting: u64,
     },
     /// `if_match` is not the item's last change.
     ChangedSince {
@@ -82,7 +87,7 @@ pub enum Outcome {
         /// The first [`MAX_NAMED_ROWS`](crate::MAX_NAMED_ROWS) of them, in the order of the import.
         rows: Vec<TakenRow>,
     },
-    /// The hold as it is now.
+    /// The hold, or the place in a waiting list, as it is now.
     Held(Arc<HoldDetails>),
     /// The hold has ended. Its units can be bought.
     Released,
@@ -188,6 +193,41 @@ pub enum Outcome {
     },
     /// The settings of the shop after the change.
     ShopChanged(Shop),
+    /// The item no longer has the values of `if_unchanged`.
+    EditConflict {
+        /// The number.
+        item_number: ItemNumber,
+    },
+    /// Customers and notes were removed.
+    Erased {
+        /// From how many orders.
+        orders: u64,
+        /// From how many holds and places.
+        holds: u64,
+    },
+    /// The item's list after an opening.
+    Opened(Box<WaitingList>),
+    /// The item's sale has not opened.
+    NotOpen {
+        /// The number.
+        item_number: ItemNumber,
+        /// Units ordered.
+        wanted: u64,
+        /// When it opens, in milliseconds since the Unix epoch.
+        opens_at_ms: u64,
+    },
+    /// The customer has another place in the item's list.
+    AlreadyWaiting {
+        /// The number.
+        item_number: ItemNumber,
+    },
+    /// [`MAX_PLACES`](super::MAX_PLACES) places wait.
+    TooManyPlaces,
+    /// An item cannot get an opening time while places of an open sale wait.
+    SaleRunning {
+        /// The number.
+        item_number: ItemNumber,
+    },
 }
 
 /// Why a row does not fit the catalogue.
@@ -221,6 +261,8 @@ impl Outcome {
             | Self::Released
             | Self::Returned(_)
             | Self::ShopChanged(_)
+            | Self::Erased { .. }
+            | Self::Opened(_)
             | Self::Voided => true,
             Self::NumberTaken { .. }
             | Self::NoSuchItem { .. }
@@ -247,6 +289,11 @@ impl Outcome {
             | Self::NotBought { .. }
             | Self::Cancelled
             | Self::CustomerNeeded { .. }
+            | Self::EditConflict { .. }
+            | Self::NotOpen { .. }
+            | Self::AlreadyWaiting { .. }
+            | Self::TooManyPlaces
+            | Self::SaleRunning { .. }
             | Self::LimitReached { .. } => false,
         }
     }

@@ -12,6 +12,8 @@ pub const MAX_ATTRIBUTE_BYTES: usize = 4096;
 pub const MAX_OPTION_BYTES: usize = 512;
 /// The maximum number of attributes of an item, and of options.
 pub const MAX_NAMED_TEXTS: usize = 100;
+/// The start of the year 9999, so that every opening time can be written in RFC 3339.
+const LATEST_OPENING_MS: u64 = 253_370_764_800_000;
 
 /// Texts by distinct, non-empty names.
 pub type NamedTexts = Vec<(Arc<str>, Arc<str>)>;
@@ -38,6 +40,8 @@ record! {
         untracked: bool = (tag 7, level 6),
         /// Orders and new holds are refused, and lists leave it out.
         off_sale: bool = (tag 8, level 6),
+        /// When its sale opens, in milliseconds since the Unix epoch. Nothing is sold until the opening removes this.
+        opens_at_ms: Option<u64> = (tag 9, level 6),
     }
 }
 
@@ -65,6 +69,8 @@ record! {
         on_sale: Option<bool> = (tag 8, level 6),
         /// Removes all attributes before `attributes` applies.
         clear_attributes: bool = (tag 9, level 6),
+        /// See [`Profile::opens_at_ms`].
+        opens_at_ms: Option<Option<u64>> = (tag 10, level 6),
     }
 }
 
@@ -88,13 +94,16 @@ impl Profile {
             attributes: attributes.into_iter().collect(),
             untracked: patch.tracked.map_or(self.untracked, |tracked| !tracked),
             off_sale: patch.on_sale.map_or(self.off_sale, |on_sale| !on_sale),
+            opens_at_ms: patch.opens_at_ms.unwrap_or(self.opens_at_ms),
         }
     }
 
-    /// Whether identifiers and options are within their limits.
+    /// Whether identifiers, options and the opening time are within their limits.
     pub fn is_well_formed(&self) -> bool {
         let mut identifiers = [&self.sku, &self.barcode, &self.product, &self.source_id].into_iter().flatten();
-        identifiers.all(|text| (1..=MAX_IDENTIFIER).contains(&text.len())) && fit(&self.options, MAX_OPTION_BYTES)
+        identifiers.all(|text| (1..=MAX_IDENTIFIER).contains(&text.len()))
+            && fit(&self.options, MAX_OPTION_BYTES)
+            && self.opens_at_ms.is_none_or(|at_ms| at_ms < LATEST_OPENING_MS)
     }
 
     /// Whether the attributes are within their limits.

@@ -4,7 +4,12 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::profile::{Profile, Shop};
+use super::{
+    journal::{Cursor, JournalPage, JournalQuery},
+    profile::{Profile, Shop},
+    sales::{Sales, SalesQuery},
+    waiting::{HoldState, WaitingList},
+};
 use crate::{Buyer, Hold, Item, ItemNumber, Line, Order, OrderId, Stock, Version, record};
 
 /// What can be read.
@@ -21,12 +26,18 @@ pub enum ReadScope {
     Orders(OrderQuery),
     /// One hold.
     Hold(OrderId),
-    /// Holds that have not ended, sorted by id.
+    /// Holds or places, sorted by id.
     Holds(HoldQuery),
     /// The stock of an item.
     Stock(ItemNumber),
     /// The settings of the shop.
     Shop,
+    /// Entries of the journal.
+    Journal(JournalQuery),
+    /// Sums of orders and returns.
+    Sales(SalesQuery),
+    /// How far the waiting list of an item has come.
+    WaitingList(ItemNumber),
 }
 
 record! {
@@ -58,6 +69,8 @@ record! {
         on_sale: SaleFilter = (tag 6, level 6),
         /// Leaves [`ItemDetails::profile`] out, which can be many times as large as the rest.
         without_profiles: bool = (tag 7, level 6),
+        /// Only tracked items with at most this many units available.
+        max_quantity: Option<u64> = (tag 8, level 6),
     }
 }
 
@@ -73,7 +86,18 @@ record! {
         /// Whether to begin with the newest.
         newest_first: bool,
     }
-    optional {}
+    optional {
+        /// Only orders of this customer.
+        customer: Option<String> = (tag 1, level 6),
+        /// Only orders with this item.
+        item: Option<ItemNumber> = (tag 2, level 6),
+        /// Only orders in this state.
+        state: Option<OrderState> = (tag 3, level 6),
+        /// Only orders from this time on, in milliseconds since the Unix epoch.
+        from_ms: Option<u64> = (tag 4, level 6),
+        /// Only orders before this time.
+        to_ms: Option<u64> = (tag 5, level 6),
+    }
 }
 
 record! {
@@ -86,7 +110,26 @@ record! {
         /// The maximum number of holds.
         limit: u32,
     }
-    optional {}
+    optional {
+        /// Only those of this customer.
+        customer: Option<String> = (tag 1, level 6),
+        /// Only those with this item.
+        item: Option<ItemNumber> = (tag 2, level 6),
+        /// Whether to list holds, places or both.
+        state: HoldFilter = (tag 3, level 6),
+    }
+}
+
+/// Which holds a list has.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+pub enum HoldFilter {
+    /// Holds that have not ended.
+    #[default]
+    Held,
+    /// Places that wait.
+    Waiting,
+    /// Both, and those that have ended and are still remembered.
+    Any,
 }
 
 /// The result of a read, in the variant of its [`ReadScope`].
@@ -110,6 +153,8 @@ pub enum Data {
         orders: Vec<OrderDetails>,
         /// Whether there is another page.
         more: bool,
+        /// If the bounded scan of a filter ended the page: the `after` of the next, in place of this one's last order.
+        resume: Option<Version>,
     },
     /// The hold, or why there is none.
     Hold(Result<Box<HoldDetails>, Absence>),
@@ -119,11 +164,31 @@ pub enum Data {
         holds: Vec<HoldDetails>,
         /// Whether there is another page.
         more: bool,
+        /// If the bounded scan of a filter ended the page: the `after` of the next, in place of this one's last hold.
+        resume: Option<OrderId>,
     },
     /// The stock, if the item exists.
     Stock(Option<Stock>),
     /// The settings of the shop.
     Shop(Shop),
+    /// A page of the journal.
+    Journal(JournalPage),
+    /// Sums of orders and returns.
+    Sales(Sales),
+    /// The list, if the item exists.
+    WaitingList(Option<Box<WaitingList>>),
+    /// In place of a page of the journal: its cursor names no entry, as after a restore.
+    CursorGone {
+        /// The last entry before it.
+        resume_after: Cursor,
+    },
+    /// In place of a result that needs an index which is still being built.
+    IndexNotReady {
+        /// How far it is.
+        percent: u8,
+    },
+    /// In place of a result that needs level 6.
+    UpgradeRequired,
 }
 
 /// Why there is no hold or order to return or to act on.
@@ -140,6 +205,10 @@ pub enum Absence {
     Bought,
     /// The hold's time is over, so it cannot be extended. It can still be read and bought.
     Ended,
+    /// It is a place that waits, so it cannot be bought or extended yet.
+    Waiting,
+    /// It is a place that ended without units.
+    NotServed,
 }
 
 record! {
@@ -173,6 +242,8 @@ record! {
         cancelled: bool = (tag 1, level 6),
         /// The SKUs that its items had.
         skus: LineSkus = (tag 2, level 6),
+        /// Whether its customer and note were erased.
+        erased: bool = (tag 3, level 6),
     }
 }
 
@@ -189,6 +260,19 @@ record! {
     optional {
         /// The SKUs that its items had.
         skus: LineSkus = (tag 1, level 6),
+        /// If it is a place in a waiting list, which has no units: its state.
+        place: Option<HoldState> = (tag 2, level 6),
+        /// Its number in the list, once it is drawn. The hold that a place becomes keeps it.
+        ticket: Option<u64> = (tag 3, level 6),
+        /// For a waiting place with a ticket: 1 plus the places before it.
+        position: Option<u64> = (tag 4, level 6),
+    }
+}
+
+impl HoldDetails {
+    /// What has become of it.
+    pub fn state(&self) -> HoldState {
+        self.place.unwrap_or(if self.left_ms == 0 { HoldState::Ended } else { HoldState::Held })
     }
 }
 
@@ -213,7 +297,7 @@ pub enum SaleFilter {
 }
 
 /// What has become of an order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum OrderState {
     /// Nothing was taken back.
     Placed,

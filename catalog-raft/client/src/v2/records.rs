@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use super::profile::ProfilePatch;
+use super::{profile::ProfilePatch, waiting::Wait};
 use crate::{Buyer, GuardedLine, ItemNumber, Line, OrderId, Version, record};
 
 record! {
@@ -57,6 +57,29 @@ record! {
         per_customer: Option<Option<u64>> = (tag 6, level 4),
         /// Changes to its profile.
         profile: Option<Box<ProfilePatch>> = (tag 7, level 6),
+        /// Why, for the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
+        reason: Option<Arc<str>> = (tag 8, level 6),
+        /// Applies only if the item still has these values. Unlike `if_match`, it ignores sales.
+        if_unchanged: Option<Box<ItemValues>> = (tag 9, level 6),
+    }
+}
+
+record! {
+    /// What an editor has seen of an item. A field that is `None` may have any value.
+    #[derive(Default)]
+    #[non_exhaustive]
+    pub struct ItemValues: Request {}
+    optional {
+        /// Its title.
+        title: Option<Arc<str>> = (tag 1, level 6),
+        /// Its topic.
+        topic: Option<Arc<str>> = (tag 2, level 6),
+        /// Its cost.
+        cost: Option<u64> = (tag 3, level 6),
+        /// Its limit for each customer.
+        per_customer: Option<Option<u64>> = (tag 4, level 6),
+        /// A patch that would leave its profile as it is.
+        profile: Option<Box<ProfilePatch>> = (tag 5, level 6),
     }
 }
 
@@ -104,6 +127,8 @@ record! {
         replaces: Option<OrderId> = (tag 1, level 6),
         /// How long the hold is remembered after its end: 0 to [`MAX_GRACE_SECONDS`](super::MAX_GRACE_SECONDS), the default.
         grace_seconds: Option<u32> = (tag 2, level 6),
+        /// Joins the item's waiting list if the units are not free. It needs one item and a customer, and replaces nothing.
+        wait: Option<Wait> = (tag 3, level 6),
     }
 }
 
@@ -121,6 +146,8 @@ record! {
     optional {
         /// More lines, by the SKUs that the order has, or else by those of today.
         sku_lines: Vec<SkuLine> = (tag 1, level 6),
+        /// Why, for the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
+        reason: Option<Arc<str>> = (tag 2, level 6),
     }
 }
 
@@ -134,6 +161,8 @@ record! {
     optional {
         /// Leaves a placed order alone, with [`Outcome::OrderStands`](super::Outcome::OrderStands).
         unless_bought: bool = (tag 1, level 6),
+        /// Why, for the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
+        reason: Option<Arc<str>> = (tag 2, level 6),
     }
 }
 
@@ -179,6 +208,16 @@ record! {
         quantity: u64,
         /// The most that a unit may cost. Returns ignore it.
         max_unit_cost: Option<u64>,
+    }
+    optional {}
+}
+
+record! {
+    /// The erasure of a customer. It names ids, so the log does not get the name once more.
+    #[non_exhaustive]
+    pub struct Erasure: Request {
+        /// Up to [`MAX_ERASED_IDS`](super::MAX_ERASED_IDS) orders, holds and places. Even without any, replicas rewrite their files.
+        ids: Vec<OrderId>,
     }
     optional {}
 }

@@ -10,6 +10,7 @@ use crate::{
 
 const ID: CommandId = CommandId(9);
 const VERSION: Version = Version { revision: 3, n: 4 };
+const CURSOR: Cursor = Cursor { version: VERSION, step: 2 };
 const STOCK: Stock = Stock { available: 2, held: 3, per_customer: None };
 
 fn item() -> ItemDetails {
@@ -31,17 +32,17 @@ fn cancelled() -> OrderDetails {
 fn actions_keep_their_bytes_and_their_levels() {
     let row = NewItem { per_customer: Some(Some(5)), ..NewItem::new(Some(7), "a".into(), "b".into(), 1, 2) };
     let patch = ItemPatch {
-        item_number: 7,
         title: Some("a".into()),
         topic: Some("b".into()),
         cost: Some(1),
         add_quantity: Some(-1),
         if_match: Some(VERSION),
         per_customer: Some(None),
-        profile: None,
+        ..ItemPatch::new(7)
     };
     let purchase = Purchase::new(vec![Line { item_number: 7, quantity: 2 }.into()], Buyer::default());
-    let hold = NewHold { purchase: purchase.clone(), seconds: 5, replaces: Some(ID), grace_seconds: Some(0) };
+    let hold =
+        NewHold { purchase: purchase.clone(), seconds: 5, replaces: Some(ID), grace_seconds: Some(0), wait: None };
     let rows = vec![CountRow { item_number: 7, on_hand: 5, if_on_hand: Some(4), sku: None }];
     let count = StockCount { rows, end_holds: true, reason: Some("a".into()) };
     let actions = [
@@ -56,15 +57,20 @@ fn actions_keep_their_bytes_and_their_levels() {
         (Action::ExtendHold { hold: ID, seconds: 5 }, "080905"),
         (Action::ReleaseHold { hold: ID }, "0909"),
         (Action::Return(Return::new(ID, vec![], true)), "0a09000100"),
-        (Action::Cancel(Cancellation { order: ID, unless_bought: true }), "0b0901010101"),
+        (Action::Cancel(Cancellation { order: ID, unless_bought: true, reason: None }), "0b0901010101"),
         (Action::CountStock(count), "0c0107050101020104020101010203010161"),
         (
             Action::ChangeShop(ShopPatch { name: Some(None), currency: Some(Some("a".into())) }),
             "0d0201020100020401010161",
         ),
+        (Action::Erase(Erasure::new(vec![ID])), "0e010900"),
+        (Action::Open(Opening { item_number: 7, seed: 5, if_due: true }), "0f0702010105020101"),
     ];
     variants_keep(&actions);
-    assert_eq!(actions.each_ref().map(|(action, _)| action.min_level()), [6, 4, 6, 1, 6, 1, 6, 4, 4, 4, 4, 6, 6, 6]);
+    assert_eq!(
+        actions.each_ref().map(|(action, _)| action.min_level()),
+        [6, 4, 6, 1, 6, 1, 6, 4, 4, 4, 4, 6, 6, 6, 6, 6]
+    );
     for (action, _) in actions {
         let back = action.to_legacy().map(Action::from);
         assert_eq!(back, (action.min_level() < FIRST_LEVEL).then_some(action));
@@ -84,7 +90,7 @@ fn outcomes_keep_their_bytes() {
         (Outcome::NumberTaken { item_number }, "0507"),
         (Outcome::NoSuchItem { item_number }, "0607"),
         (Outcome::BelowZero { item_number, left: 1 }, "070701"),
-        (Outcome::OutOfStock { item_number, wanted: 2, left: 1 }, "08070201"),
+        (Outcome::OutOfStock { item_number, wanted: 2, left: 1, held: 3, waiting: 4 }, "080702010304"),
         (Outcome::ChangedSince { version: VERSION }, "090304"),
         (Outcome::TooLarge, "0a"),
         (Outcome::Invalid, "0b"),
@@ -93,7 +99,7 @@ fn outcomes_keep_their_bytes() {
         (Outcome::Imported { added: 1, updated: 2, kept: 3 }, "0e010203"),
         (Outcome::RowsTaken { count: 1, rows: vec![] }, "0f0100"),
         (
-            Outcome::Held(Arc::new(HoldDetails { hold, skus: vec![(7, "a".into())] })),
+            Outcome::Held(Arc::new(HoldDetails { skus: vec![(7, "a".into())], ..HoldDetails::new(hold) })),
             "10090304050000000601010401070161",
         ),
         (Outcome::Released, "11"),
@@ -117,6 +123,16 @@ fn outcomes_keep_their_bytes() {
         (Outcome::NotOnSale { item_number, wanted: 2 }, "230702"),
         (Outcome::RowRefused { index: 1, fault: RowFault::UnknownKey }, "240103"),
         (Outcome::ShopChanged(Shop { name: Some("a".into()), currency: Some("b".into()) }), "250201030101610203010162"),
+        (Outcome::EditConflict { item_number }, "2607"),
+        (Outcome::Erased { orders: 1, holds: 2 }, "270102"),
+        (
+            Outcome::Opened(Box::new(WaitingList { state: SaleState::Drawing, called: 3, ..WaitingList::new(7) })),
+            "280702010102050103",
+        ),
+        (Outcome::NotOpen { item_number, wanted: 2, opens_at_ms: 5 }, "29070205"),
+        (Outcome::AlreadyWaiting { item_number }, "2a07"),
+        (Outcome::TooManyPlaces, "2b"),
+        (Outcome::SaleRunning { item_number }, "2c07"),
     ]);
     variants_keep(&[
         (Absence::Unknown, "00"),
@@ -124,6 +140,8 @@ fn outcomes_keep_their_bytes() {
         (Absence::Cancelled, "02"),
         (Absence::Bought, "03"),
         (Absence::Ended, "04"),
+        (Absence::Waiting, "05"),
+        (Absence::NotServed, "06"),
     ]);
 }
 
@@ -141,16 +159,25 @@ fn reads_keep_their_bytes() {
         (ReadScope::Holds(HoldQuery::new(Some(ID), 5)), "0501090500"),
         (ReadScope::Stock(7), "0607"),
         (ReadScope::Shop, "07"),
+        (ReadScope::Journal(JournalQuery::new(Some(CURSOR), 5, true)), "0801030402050100"),
+        (ReadScope::Sales(SalesQuery::new(vec![0, 5])), "0902000500"),
+        (ReadScope::WaitingList(7), "0a07"),
     ]);
     variants_keep(&[
         (Data::Item(None), "0000"),
         (Data::Items { items: vec![], more: true }, "010001"),
         (Data::Order(Err(Absence::Cancelled)), "020102"),
-        (Data::Orders { orders: vec![], more: true }, "030001"),
+        (Data::Orders { orders: vec![], more: true, resume: None }, "03000100"),
         (Data::Hold(Err(Absence::Bought)), "040103"),
-        (Data::Holds { holds: vec![], more: true }, "050001"),
+        (Data::Holds { holds: vec![], more: true, resume: Some(ID) }, "0500010109"),
         (Data::Stock(Some(STOCK)), "0601020300"),
         (Data::Shop(Shop::default()), "0700"),
+        (Data::Journal(JournalPage::new(vec![], CURSOR, true)), "08000304020100"),
+        (Data::Sales(Sales::new(vec![Totals::default()], vec![], true)), "090100000000000100"),
+        (Data::WaitingList(None), "0a00"),
+        (Data::CursorGone { resume_after: CURSOR }, "0b030402"),
+        (Data::IndexNotReady { percent: 5 }, "0c05"),
+        (Data::UpgradeRequired, "0d"),
     ]);
     keeps(&ItemDetails { stock: Some(STOCK), ..item() }, "07016101620102030401010401020300");
 }
@@ -186,6 +213,7 @@ fn profiles_keep_their_bytes() {
         tracked: Some(false),
         on_sale: Some(false),
         clear_attributes: true,
+        opens_at_ms: None,
     };
     keeps(
         &patch,
@@ -205,4 +233,23 @@ fn profiles_keep_their_bytes() {
         (RowFault::UnknownKey, "03"),
         (RowFault::AttributesTooLong, "04"),
     ]);
+}
+
+#[test]
+fn the_journal_and_waiting_lists_keep_their_bytes() {
+    let tags = ["00", "01", "02", "03", "04", "05", "06", "07", "08"];
+    variants_keep(&EntryKind::ALL.iter().copied().zip(tags).collect::<Vec<_>>());
+    use HoldState::*;
+    variants_keep(&[Held, Ended, Waiting, SoldOut, TimedOut, Withdrawn].into_iter().zip(tags).collect::<Vec<_>>());
+    let line = JournalLine { sku: Some("a".into()), previous_unit_cost: Some(4), ..JournalLine::new(7, 2, -2, 5) };
+    keeps(&line, "0702030502010301016102020104");
+    keeps(&Wait::new(5, Some(6)), "05010600");
+}
+
+#[test]
+fn a_cursor_is_read_from_its_own_text() {
+    assert_eq!(CURSOR.to_string().parse(), Ok(CURSOR));
+    for text in ["", "3", "3-4", "3-4-", "3-4-2-1", "-3-4-2", "3-4294967296-2", "3.4.2"] {
+        assert_eq!(text.parse::<Cursor>(), Err(InvalidCursor), "{text}");
+    }
 }

@@ -40,7 +40,7 @@ pub(super) fn routes() -> Vec<Route> {
 )]
 async fn list(call: Call) -> Handled {
     let query = parse_hold_query(call.query("limit"), call.query("after"))?;
-    let Read { data: Data::Holds { holds, more }, origin } = call.read(ReadScope::Holds(query)).await? else {
+    let Read { data: Data::Holds { holds, more, .. }, origin } = call.read(ReadScope::Holds(query)).await? else {
         return Err(Refused::unexpected_data());
     };
     call.page_response(origin, holds.len(), move |revision| selling::hold_page(&holds, more, revision)).await

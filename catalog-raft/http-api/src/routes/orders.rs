@@ -43,7 +43,7 @@ pub(super) fn routes() -> Vec<Route> {
 )]
 async fn list(call: Call) -> Handled {
     let query = parse_order_query(call.query("limit"), call.query("after"), call.query("order"))?;
-    let Read { data: Data::Orders { orders, more }, origin } = call.read(ReadScope::Orders(query)).await? else {
+    let Read { data: Data::Orders { orders, more, .. }, origin } = call.read(ReadScope::Orders(query)).await? else {
         return Err(Refused::unexpected_data());
     };
     call.page_response(origin, orders.len(), move |revision| selling::order_page(&orders, more, revision)).await

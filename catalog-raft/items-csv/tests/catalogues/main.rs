@@ -25,7 +25,7 @@ impl Shop {
     }
 
     fn apply(&mut self, action: Action) {
-        let command = Command { id: CommandId::new(), origin: KeyOrigin::Made, issued_at: self.revision(), action };
+        let command = Command::new(CommandId::new(), KeyOrigin::Made, self.revision(), action);
         let outcome = self.0.submit(0, vec![command]).answers.remove(0).outcome;
         assert!(outcome.took_effect(), "{outcome:?}");
     }

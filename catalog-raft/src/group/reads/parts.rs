@@ -5,7 +5,7 @@ use std::sync::Arc;
 use catalog_client::{
     Revision, check_query,
     protocol::{self, CHUNK, Refusal},
-    v2::{Data, HoldQuery, ItemQuery, ReadScope, legacy::OrderForm},
+    v2::{Data, ItemQuery, ReadScope, legacy::OrderForm},
 };
 use server_kit::bulk::{BulkPool, SHORT_PAGE};
 use tokio::time::Instant;
@@ -72,7 +72,7 @@ impl Parts {
                 let (mark, state, query) = (state.ledger_mark().map_err(unavailable)?, state.clone(), query.clone());
                 let page = pool.run(deadline, move || state.orders_at(mark, &query)).await?;
                 let (revision, orders, more) = page.map_err(unavailable)?;
-                Ok(Self { revision, first: Some(Data::Orders { orders, more }), rest: None })
+                Ok(Self { revision, first: Some(Data::Orders { orders, more, resume: None }), rest: None })
             }
             _ => Self::read(state, view, replica),
         }
@@ -104,17 +104,14 @@ impl Parts {
             }
             ReadScope::Orders(query) => {
                 let (revision, orders, more) = state.orders(query).map_err(unavailable)?;
-                (revision, Data::Orders { orders, more })
+                (revision, Data::Orders { orders, more, resume: None })
             }
             ReadScope::Hold(id) => {
                 let (revision, hold) = state.hold(*id).map_err(unavailable)?;
                 (revision, Data::Hold(hold.map(Box::new)))
             }
-            ReadScope::Holds(HoldQuery { after, limit, .. }) => {
-                let limit = (*limit as usize).min(CHUNK);
-                let (revision, holds, more) = state.holds(*after, limit).map_err(unavailable)?;
-                (revision, Data::Holds { holds, more })
-            }
+            ReadScope::Holds(query) => state.holds(query).map_err(unavailable)?,
+            ReadScope::WaitingList(item_number) => state.waiting_list(*item_number).map_err(unavailable)?,
             ReadScope::Stock(item_number) => {
                 let (revision, stock) = state.stock(*item_number).map_err(unavailable)?;
                 (revision, Data::Stock(stock))

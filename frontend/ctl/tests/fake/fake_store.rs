@@ -257,12 +257,7 @@ impl StoreState {
     }
 
     fn submit(&mut self, id: CommandId, origin: KeyOrigin, action: Action) -> Answer {
-        let command = Command {
-            id: CommandId(id.0 ^ self.key_epoch),
-            origin,
-            issued_at: self.store.catalogue().applied(),
-            action,
-        };
+        let command = Command::new(CommandId(id.0 ^ self.key_epoch), origin, self.store.catalogue().applied(), action);
         self.store.submit(0, vec![command]).answers.remove(0)
     }
 

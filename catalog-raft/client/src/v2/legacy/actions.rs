@@ -7,7 +7,7 @@ use crate::{
 
 impl From<old::Command> for Command {
     fn from(old::Command { id, origin, born, action }: old::Command) -> Self {
-        Self { id, origin, issued_at: born, action: action.into() }
+        Self::new(id, origin, born, action.into())
     }
 }
 

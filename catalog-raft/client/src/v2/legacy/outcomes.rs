@@ -53,7 +53,7 @@ macro_rules! convert {
     ($value:expr, $from:ident => $to:ident, $($others:tt)*) => {
         convert!(@ $value, $from, $to, [
             Loaded(count), NumberTaken { item_number }, NoSuchItem { item_number }, BelowZero { item_number, left },
-            OutOfStock { item_number, wanted, left }, ChangedSince { version }, TooLarge {}, Invalid {}, KeyReused {}, Expired {},
+            ChangedSince { version }, TooLarge {}, Invalid {}, KeyReused {}, Expired {},
             Imported { added, updated, kept }, RowsTaken { count, rows }, Released {}, AlreadyBought {},
             TooManyHolds {}, PriceChanged { item_number, cost, max_unit_cost }, NoSuchOrder {}, NotBought { item_number, left },
             Voided {}, Cancelled {}, CustomerNeeded { item_number }, LimitReached { item_number, limit, has }
@@ -79,6 +79,7 @@ impl From<Old> for Outcome {
             Old::Bought(order) => Self::Placed(Arc::unwrap_or_clone(order).into()),
             Old::Returned(order) => Self::Returned(Arc::unwrap_or_clone(order).into()),
             Old::Held(hold) => Self::Held(Arc::new(HoldDetails::new(Arc::unwrap_or_clone(hold)))),
+            Old::OutOfStock { item_number, wanted, left } => Self::OutOfStock { item_number, wanted, left, held: 0, waiting: 0 },
             Old::NoSuchHold => Self::NoSuchHold(Absence::Unknown),
         )
     }
@@ -96,7 +97,10 @@ impl Outcome {
             Self::Returned(details) => Old::Returned(Arc::new(details.into_legacy())),
             Self::NoSuchHold(_) => Old::NoSuchHold,
             Self::Held(details) => Old::Held(Arc::new(Arc::unwrap_or_clone(details).hold)),
-            Self::NotOnSale { item_number, wanted } => Old::OutOfStock { item_number, wanted, left: 0 },
+            Self::OutOfStock { item_number, wanted, left, .. } => Old::OutOfStock { item_number, wanted, left },
+            Self::NotOnSale { item_number, wanted } | Self::NotOpen { item_number, wanted, .. } => {
+                Old::OutOfStock { item_number, wanted, left: 0 }
+            }
             // No frozen action has these outcomes.
             Self::UpgradeRequired { .. }
             | Self::Counted { .. }
@@ -105,6 +109,12 @@ impl Outcome {
             | Self::NoSuchSku { .. }
             | Self::RowRefused { .. }
             | Self::ShopChanged(_)
+            | Self::EditConflict { .. }
+            | Self::Erased { .. }
+            | Self::Opened(_)
+            | Self::AlreadyWaiting { .. }
+            | Self::TooManyPlaces
+            | Self::SaleRunning { .. }
             | Self::OrderStands { .. } => Old::Invalid,
         )
     }

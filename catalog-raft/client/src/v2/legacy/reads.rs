@@ -7,7 +7,7 @@ use crate::{
     MAX_NUMBER, protocol as old,
     v2::{
         Absence, Data, HoldDetails, HoldQuery, ItemDetails, ItemQuery, OrderDetails, OrderQuery, ReadScope, SaleFilter,
-        Shop,
+        Shop, WaitingList,
     },
 };
 
@@ -37,9 +37,9 @@ impl ReadScope {
     /// What to ask a replica of an earlier release, whose items have no profiles. [`ReadScope::narrow`] completes the read.
     pub(super) fn into_legacy(self) -> old::ReadScope {
         use old::ReadScope as Old;
-        // No `..` in these patterns: a new filter must not be dropped unnoticed.
         match self {
-            Self::Item(number) => Old::Item(number),
+            Self::Item(number) | Self::WaitingList(number) => Old::Item(number),
+            // No `..` in this pattern: a new filter must not be dropped unnoticed.
             Self::Items(ItemQuery {
                 topic,
                 words,
@@ -52,8 +52,12 @@ impl ReadScope {
                 product,
                 numbers,
                 on_sale,
+                max_quantity,
             }) => {
-                let (after, limit) = if sku.or(barcode).or(product).is_some() || on_sale == SaleFilter::OffSale {
+                let (after, limit) = if sku.or(barcode).or(product).is_some()
+                    || on_sale == SaleFilter::OffSale
+                    || max_quantity.is_some()
+                {
                     (Some(MAX_NUMBER), limit)
                 } else if let Some(numbers) = numbers {
                     let below = numbers.iter().min().map_or(0, |least| least.saturating_sub(1));
@@ -65,14 +69,14 @@ impl ReadScope {
                 Old::Items { topic, words, after, limit }
             }
             // Only the revision is needed.
-            Self::Shop => Old::Item(0),
+            Self::Shop | Self::Journal(_) | Self::Sales(_) => Old::Item(0),
             Self::Order(id) => Old::FullOrder(id),
-            Self::Orders(OrderQuery { after, limit, newest_first: false }) => Old::FullOrders { after, limit },
-            Self::Orders(OrderQuery { after, limit, newest_first: true }) => {
+            Self::Orders(OrderQuery { after, limit, newest_first: false, .. }) => Old::FullOrders { after, limit },
+            Self::Orders(OrderQuery { after, limit, newest_first: true, .. }) => {
                 Old::NewestFullOrders { before: after, limit }
             }
             Self::Hold(id) => Old::Hold(id),
-            Self::Holds(HoldQuery { after, limit }) => Old::Holds { after, limit },
+            Self::Holds(HoldQuery { after, limit, .. }) => Old::Holds { after, limit },
             Self::Stock(number) => Old::Stock(number),
         }
     }
@@ -80,6 +84,14 @@ impl ReadScope {
     /// The result for this scope, given that for [`ReadScope::into_legacy`].
     pub(super) fn narrow(&self, data: Data) -> Data {
         match (self, data) {
+            (Self::Journal(_) | Self::Sales(_) | Self::Items(ItemQuery { max_quantity: Some(_), .. }), _) => {
+                Data::UpgradeRequired
+            }
+            (Self::Orders(query), _) if query.min_level() > 0 => Data::UpgradeRequired,
+            (Self::Holds(query), _) if query.min_level() > 0 => Data::UpgradeRequired,
+            (Self::WaitingList(number), Data::Item(item)) => {
+                Data::WaitingList(item.map(|_| Box::new(WaitingList::new(*number))))
+            }
             (Self::Shop, _) => Data::Shop(Shop::default()),
             (Self::Items(ItemQuery { numbers: Some(numbers), limit, .. }), Data::Items { mut items, .. }) => {
                 let wanted: std::collections::BTreeSet<_> = numbers.iter().collect();
@@ -103,10 +115,10 @@ impl From<old::Data> for Data {
             Old::Items { items, more } => Self::Items { items: each(items, ItemDetails::new), more },
             Old::Order(order) => Self::Order(order.map(plain).ok_or(Absence::Unknown)),
             Old::FullOrder(order) => Self::Order(order.map(|order| (*order).into()).ok_or(Absence::Unknown)),
-            Old::Orders { orders, more } => Self::Orders { orders: each(orders, plain), more },
-            Old::FullOrders { orders, more } => Self::Orders { orders: each(orders, Into::into), more },
+            Old::Orders { orders, more } => Self::Orders { orders: each(orders, plain), more, resume: None },
+            Old::FullOrders { orders, more } => Self::Orders { orders: each(orders, Into::into), more, resume: None },
             Old::Hold(hold) => Self::Hold(hold.map(|hold| Box::new(HoldDetails::new(*hold))).ok_or(Absence::Unknown)),
-            Old::Holds { holds, more } => Self::Holds { holds: each(holds, HoldDetails::new), more },
+            Old::Holds { holds, more } => Self::Holds { holds: each(holds, HoldDetails::new), more, resume: None },
             Old::Stock(stock) => Self::Stock(stock),
         }
     }
@@ -124,15 +136,27 @@ impl Data {
             (Self::Order(order), OrderForm::Full) => {
                 Old::FullOrder(order.ok().map(|order| Box::new(order.into_legacy())))
             }
-            (Self::Orders { orders, more }, OrderForm::Plain) => Old::Orders { orders: each(orders, plain), more },
-            (Self::Orders { orders, more }, OrderForm::Full) => {
+            (Self::Orders { orders, more, .. }, OrderForm::Plain) => Old::Orders { orders: each(orders, plain), more },
+            (Self::Orders { orders, more, .. }, OrderForm::Full) => {
                 Old::FullOrders { orders: each(orders, OrderDetails::into_legacy), more }
             }
-            (Self::Hold(hold), _) => Old::Hold(hold.ok().map(|details| Box::new(details.hold))),
-            (Self::Holds { holds, more }, _) => Old::Holds { holds: each(holds, |details| details.hold), more },
+            // An earlier release would take a place for a hold.
+            (Self::Hold(hold), _) => {
+                Old::Hold(hold.ok().filter(|details| details.place.is_none()).map(|details| Box::new(details.hold)))
+            }
+            (Self::Holds { holds, more, .. }, _) => Old::Holds { holds: each(holds, |details| details.hold), more },
             (Self::Stock(stock), _) => Old::Stock(stock),
-            // No frozen scope has this result.
-            (Self::Shop(_), _) => Old::Item(None),
+            // No frozen scope has these results.
+            (
+                Self::Shop(_)
+                | Self::Journal(_)
+                | Self::Sales(_)
+                | Self::WaitingList(_)
+                | Self::CursorGone { .. }
+                | Self::IndexNotReady { .. }
+                | Self::UpgradeRequired,
+                _,
+            ) => Old::Item(None),
         }
     }
 }

@@ -1,0 +1,58 @@
+//! Removes customers and notes from orders, holds and places. Amounts stay.
+
+use std::io;
+
+use catalog_client::{
+    Buyer, OrderId,
+    v2::{Erasure, MAX_ERASED_IDS, Outcome},
+};
+
+use crate::{
+    context::{Context, Stop},
+    rows::{OrderExtras, StoredHold, StoredPlace, Table, version_key},
+};
+
+/// Erases whatever has each id now: since the sender looked, a place may have become a hold, and a hold an order.
+pub(crate) fn erase(context: &mut Context<'_>, erasure: &Erasure) -> Result<Outcome, Stop> {
+    if erasure.ids.len() > MAX_ERASED_IDS {
+        return Err(Outcome::Invalid.into());
+    }
+    let (mut orders, mut holds) = (0, 0);
+    for &id in &erasure.ids {
+        holds += u64::from(erase_place(context, id) || erase_hold(context, id)?);
+        orders += u64::from(erase_order(context, id)?);
+    }
+    context.selling.erased_at = context.draft.version.revision;
+    Ok(Outcome::Erased { orders, holds })
+}
+
+fn erase_place(context: &mut Context<'_>, id: OrderId) -> bool {
+    let place = context.selling.waiting.place(id).filter(|place| place.buyer != Buyer::default());
+    let Some(place) = place.cloned() else { return false };
+    context.put_place(id, Some(StoredPlace { buyer: Buyer::default(), ..place }));
+    true
+}
+
+fn erase_hold(context: &mut Context<'_>, id: OrderId) -> io::Result<bool> {
+    let hold = context.selling.holds.get(id).filter(|hold| hold.buyer != Buyer::default());
+    let Some(hold) = hold.cloned() else { return Ok(false) };
+    if !hold.has_ended {
+        // Without the name, its end could not give the units back to the customer's limit.
+        context.remove_held_units(&hold)?;
+    }
+    context.put_hold(id, Some(StoredHold { buyer: Buyer::default(), erased: true, ..hold }));
+    Ok(true)
+}
+
+fn erase_order(context: &mut Context<'_>, id: OrderId) -> io::Result<bool> {
+    let Some(order) = context.order(id)? else { return Ok(false) };
+    let before = context.extras(&order)?;
+    if before.buyer == Buyer::default() {
+        return Ok(false);
+    }
+    // The fingerprint is a hash of the name. The mark also keeps the row from being the default, which is never stored.
+    let now = OrderExtras { buyer: Buyer::default(), fingerprint: None, erased: true, ..before.clone() };
+    context.draft.selling.change(Table::OrderExtras, &version_key(order.version), Some(&before), Some(&now));
+    context.draft.erased.extend(before.buyer.customer.map(|customer| (customer, order.version)));
+    Ok(true)
+}

@@ -1,0 +1,42 @@
+//! Pages of holds and places.
+
+use catalog_client::{
+    Buyer, OrderLine,
+    protocol::CHUNK,
+    v2::{Data, HoldFilter, HoldQuery, HoldState},
+};
+
+use crate::catalogue::Catalogue;
+
+/// The most ids that one page looks at, since `apply` waits meanwhile. An index would slow every checkout.
+const MAX_SCAN: usize = 5_000;
+
+impl Catalogue {
+    /// A page of holds or places, in order of their ids.
+    pub fn hold_page(&self, query: &HoldQuery) -> Data {
+        let (holds, waiting) = (&self.selling.holds, &self.selling.waiting);
+        let limit = CHUNK.min(query.limit as usize);
+        let scan = if *query == HoldQuery::new(query.after, query.limit) { limit + 1 } else { MAX_SCAN };
+        let matches = |buyer: &Buyer, lines: &[OrderLine]| {
+            query.customer.as_deref().is_none_or(|customer| buyer.customer.as_deref() == Some(customer))
+                && query.item.is_none_or(|item| lines.iter().any(|line| line.item_number == item))
+        };
+        let count = |state| if query.state == state || query.state == HoldFilter::Any { scan + 1 } else { 0 };
+
+        let live = holds.live_after(query.after).take(count(HoldFilter::Held));
+        let ended = holds.ended_after(query.after).take(count(HoldFilter::Any));
+        let mut seen: Vec<_> = live.chain(ended).map(|(id, hold)| (id, matches(&hold.buyer, &hold.lines))).collect();
+        seen.extend(waiting.after(query.after).take(count(HoldFilter::Waiting)).map(|(id, place)| {
+            let is_listed = place.state == HoldState::Waiting || query.state == HoldFilter::Any;
+            (id, is_listed && matches(&place.buyer, std::slice::from_ref(&place.line)))
+        }));
+        seen.sort();
+
+        let found = seen.iter().take(scan).filter(|(_, matches)| *matches);
+        let mut found = found.filter_map(|(id, _)| self.selling.hold_or_place(*id)?.ok());
+        let holds = found.by_ref().take(limit).collect();
+        let is_full = found.next().is_some();
+        let resume = (!is_full && seen.len() > scan).then(|| seen[scan - 1].0);
+        Data::Holds { holds, more: is_full || resume.is_some(), resume }
+    }
+}

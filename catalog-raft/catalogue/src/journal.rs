@@ -1,0 +1,93 @@
+//! Writes the journal, so that the `on_hand_change`s of each item add up to its available and held units.
+//!
+//! An item that is older than the journal gets one opening entry: before its first change, or when a sweep over all items reaches
+//! it. No mark is stored for it. An item has its opening if the sweep has passed it, or if its version is from the journal's time.
+
+use catalog_client::{
+    Item, ItemNumber, OrderId,
+    v2::{EntryKind, JournalLine},
+};
+
+use crate::{
+    context::Context,
+    items::stock::stock_of,
+    level::Level,
+    rows::{JournalRow, JournalStart, StoredEntry},
+};
+
+impl JournalStart {
+    fn lacks_opening(&self, item: &Item) -> bool {
+        self.opened_to.is_some_and(|last| item.item_number > last && item.version.revision < self.since)
+    }
+}
+
+impl Context<'_> {
+    /// Adds an entry for the present command.
+    pub fn journal(&mut self, kind: EntryKind, order: Option<OrderId>, lines: Vec<JournalLine>) {
+        let draft = &mut *self.draft;
+        if draft.level < Level::Six {
+            return;
+        }
+        let row = draft.journal.entry(draft.version).or_insert_with(|| JournalRow::new(draft.time_ms, Vec::new()));
+        if kind != EntryKind::Opening {
+            (row.by, row.reason) = (draft.by.clone(), draft.reason.clone());
+        }
+        row.entries.push(StoredEntry { kind, order, lines });
+    }
+
+    /// Adds an entry about a live item whose units on hand change by `change`.
+    pub fn journal_stock(&mut self, kind: EntryKind, item_number: ItemNumber, change: i64) {
+        let mut line = self.journal_line(item_number);
+        line.on_hand_change = change;
+        if kind == EntryKind::Adjustment {
+            line.quantity = change.unsigned_abs();
+        }
+        self.journal(kind, None, vec![line]);
+    }
+
+    /// Adds an entry if a live item no longer costs `previous`.
+    pub fn journal_price(&mut self, item_number: ItemNumber, previous: u64) {
+        let mut line = self.journal_line(item_number);
+        if line.unit_cost != previous {
+            line.previous_unit_cost = Some(previous);
+            self.journal(EntryKind::Price, None, vec![line]);
+        }
+    }
+
+    fn journal_line(&self, item_number: ItemNumber) -> JournalLine {
+        let cost = self.view.item(item_number).expect("the item is live").cost;
+        let mut line = JournalLine::new(item_number, self.on_hand(item_number), 0, cost);
+        line.sku = self.view.profiles.get(item_number).and_then(|profile| profile.sku.clone());
+        line
+    }
+
+    /// The available and the held units of an item.
+    pub fn on_hand(&self, item_number: ItemNumber) -> u64 {
+        stock_of(self.view, self.selling, item_number).map_or(0, |stock| stock.available + stock.held)
+    }
+
+    /// Writes the item's opening entry if it lacks one. This must precede each change of an item or of its units on hand.
+    pub fn ensure_opening(&mut self, item_number: ItemNumber) {
+        let start = &self.selling.journal;
+        if start.opened_to.is_some() && self.view.item(item_number).is_some_and(|item| start.lacks_opening(item)) {
+            self.write_opening(item_number);
+            self.renew_version(item_number);
+        }
+    }
+
+    /// Moves the sweep on by at most `count` items.
+    pub fn sweep_openings(&mut self, count: usize) {
+        let start = self.selling.journal;
+        let Some(after) = start.opened_to else { return };
+        let next = self.view.live_above(after).take(count);
+        let next: Vec<_> = next.map(|item| (item.item_number, start.lacks_opening(item))).collect();
+        self.selling.journal.opened_to = next.get(count - 1).map(|(item_number, _)| *item_number);
+        for (item_number, _) in next.into_iter().filter(|(_, lacks)| *lacks) {
+            self.write_opening(item_number);
+        }
+    }
+
+    fn write_opening(&mut self, item_number: ItemNumber) {
+        self.journal_stock(EntryKind::Opening, item_number, self.on_hand(item_number).cast_signed());
+    }
+}

@@ -1,0 +1,28 @@
+//! Waiting lists: places that become holds, in order, as units become free.
+//!
+//! Commands only join, leave and open (`rules`). The draw, promotions and the end of a list follow at the end of each log entry,
+//! in bounded steps (`advance`). That is safe because nothing else takes an item while anybody waits for it.
+
+pub(crate) mod advance;
+mod queue;
+pub(crate) mod rules;
+pub(crate) mod set;
+
+/// What one entry did to places, for metrics.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct WaitingCounts {
+    /// New places.
+    pub joined: u64,
+    /// Places that became holds.
+    pub served: u64,
+    /// Places that were sold out.
+    pub sold_out: u64,
+    /// Places whose time was over.
+    pub timed_out: u64,
+    /// Places whose item was withdrawn.
+    pub withdrawn: u64,
+    /// Places that were released or cancelled.
+    pub left: u64,
+    /// Sales that opened.
+    pub openings: u64,
+}

@@ -1,0 +1,152 @@
+//! What waiting lists do by themselves at the end of each entry: time out, draw, promote and end.
+
+use std::io;
+
+use catalog_client::{ItemNumber, MAX_NUMBER, OrderId, v2::HoldState};
+use xxhash_rust::xxh3::xxh3_128_with_seed;
+
+use crate::{
+    context::Context,
+    items::stock::Cause,
+    rows::{Claim, Draw, StoredHold, StoredList, StoredPlace, Table, Turn, item_key},
+};
+
+/// Takes one step in a list, and returns whether there was one to take.
+type Step = fn(&mut Context<'_>, ItemNumber) -> io::Result<bool>;
+
+/// Takes at most `steps` steps of each kind, so that no entry takes long and the end of one list does not stall another.
+pub(crate) fn advance(context: &mut Context<'_>, steps: usize) -> io::Result<()> {
+    if context.selling.waiting.lists.is_empty() {
+        return Ok(());
+    }
+    pass_time(context, steps);
+    context.draft.rewritten().for_each(|item_number| context.selling.waiting.wake(item_number));
+    // A step puts its list back, so a list is due until an entry has found nothing to do in it.
+    let due = std::mem::take(&mut context.selling.waiting.due);
+    for step in [draw as Step, serve_head, end_last] {
+        let mut left = steps;
+        for &item_number in &due {
+            while left > 0 && step(context, item_number)? {
+                left -= 1;
+            }
+            if left == 0 {
+                context.selling.waiting.due.insert(item_number);
+            }
+        }
+    }
+    for (item_number, before) in std::mem::take(&mut context.draft.lists) {
+        let list = &context.selling.waiting.lists[&item_number];
+        let before = Some(&before).filter(|before| **before != StoredList::default());
+        context.draft.selling.change(Table::WaitingLists, &item_key(item_number), before, Some(&list.stored));
+        // Front ends learn of the list's change as one of its item.
+        context.ensure_opening(item_number);
+        context.renew_version(item_number);
+    }
+    Ok(())
+}
+
+fn pass_time(context: &mut Context<'_>, steps: usize) {
+    let now_ms = context.selling.clock.now_ms;
+    let due = |first: Option<&(u64, OrderId)>| first.filter(|(at_ms, _)| *at_ms <= now_ms).map(|(_, id)| *id);
+    for _ in 0..steps {
+        let Some(id) = due(context.selling.waiting.timeouts.first()) else { break };
+        context.end_place(id, HoldState::TimedOut);
+        context.draft.waiting.timed_out += 1;
+    }
+    for _ in 0..steps {
+        let Some(id) = due(context.selling.waiting.ended.first()) else { break };
+        context.put_place(id, None);
+    }
+}
+
+/// Gives the next ticket to one of the early places that are left, each with the same chance. Unlike sorting them by a hash, this
+/// needs no pass over all of them before the first is served.
+fn draw(context: &mut Context<'_>, item_number: ItemNumber) -> io::Result<bool> {
+    let list = &context.selling.waiting.lists[&item_number];
+    let Some(Draw { seed, next_ticket }) = list.stored.draw else { return Ok(false) };
+    let lot = xxh3_128_with_seed(&next_ticket.to_be_bytes(), seed) % list.early as u128;
+    let (_, id) = list.queue.nth(list.queue.len() - list.early + lot as usize).expect("early places come last");
+    let place = context.selling.waiting.place(id).expect("it is in a list").clone();
+    context.change_list(item_number).stored.draw = Some(Draw { seed, next_ticket: next_ticket + 1 });
+    context.put_place(id, Some(StoredPlace { turn: Turn::Ticket(next_ticket), ..place }));
+    Ok(true)
+}
+
+/// Promotes the head if its units are free, or ends it if it stands in the way of free units and can never be served.
+fn serve_head(context: &mut Context<'_>, item_number: ItemNumber) -> io::Result<bool> {
+    let waiting = &context.selling.waiting;
+    let Some((ticket, id)) = waiting.lists[&item_number].head() else { return Ok(false) };
+    let wanted = waiting.place(id).expect("it is in a list").line.quantity;
+    let (free, ever) = context.units_for_list(item_number);
+    if wanted <= free {
+        promote(context, id, ticket)?;
+    } else if wanted > ever && free > 0 {
+        sell_out(context, item_number, id);
+    } else {
+        return Ok(false);
+    }
+    Ok(true)
+}
+
+/// Ends the last of the places that want most, if it can never be served. So units that arrive while a long list ends go to those
+/// who came first.
+fn end_last(context: &mut Context<'_>, item_number: ItemNumber) -> io::Result<bool> {
+    let list = &context.selling.waiting.lists[&item_number];
+    let Some(&(wanted, turn)) = list.by_quantity.last() else { return Ok(false) };
+    let id = list.queue.id_of(turn);
+    if context.view.item(item_number).is_none() {
+        context.end_place(id, HoldState::Withdrawn);
+        context.draft.waiting.withdrawn += 1;
+    } else if list.early == 0 && wanted > context.units_for_list(item_number).1 {
+        sell_out(context, item_number, id);
+    } else {
+        return Ok(false);
+    }
+    Ok(true)
+}
+
+fn sell_out(context: &mut Context<'_>, item_number: ItemNumber, id: OrderId) {
+    context.end_place(id, HoldState::SoldOut);
+    context.change_list(item_number).stored.sold_out += 1;
+    context.draft.waiting.sold_out += 1;
+}
+
+fn promote(context: &mut Context<'_>, id: OrderId, ticket: u64) -> io::Result<()> {
+    let place = context.put_place(id, None).expect("it is in a list");
+    let item_number = place.line.item_number;
+    let lines = vec![place.line];
+    // Each hold has its own version, so that a count which ends the newest holds ends those with the highest tickets.
+    context.draft.version.n += 1;
+    context.forget_hold_if_full();
+    context.take_stock(&lines, Cause::Hold);
+    context.add_units(place.buyer.customer.as_deref(), &lines)?;
+    let hold = StoredHold {
+        version: context.draft.version,
+        time_ms: context.draft.time_ms,
+        lines,
+        erased: place.buyer.customer.is_none(),
+        buyer: place.buyer,
+        ends_ms: context.end_after(place.claim_seconds),
+        has_ended: false,
+        fingerprint: place.fingerprint,
+        released: false,
+        grace_seconds: place.grace_seconds,
+        skus: place.sku.map(|sku| (item_number, sku)).into_iter().collect(),
+        claim: Some(Box::new(Claim { ticket, seconds: place.seconds, latest_end_ms: None })),
+    };
+    context.put_hold(id, Some(hold));
+    context.change_list(item_number).stored.served += 1;
+    context.draft.waiting.served += 1;
+    Ok(())
+}
+
+impl Context<'_> {
+    /// The units that a place could have now, and if all holds came back.
+    pub(super) fn units_for_list(&self, item_number: ItemNumber) -> (u64, u64) {
+        let Some(item) = self.view.item(item_number) else { return (0, 0) };
+        let held = self.selling.holds.held(item_number);
+        let available = if self.view.is_tracked(item_number) { item.quantity } else { MAX_NUMBER.saturating_sub(held) };
+        let is_paused = self.view.profiles.get(item_number).is_some_and(|profile| profile.off_sale);
+        (if is_paused { 0 } else { available }, available + held)
+    }
+}

@@ -1,0 +1,146 @@
+//! The commands of waiting lists: join, leave and open.
+
+use catalog_client::{
+    Buyer, ItemNumber, MAX_HOLD_SECONDS, OrderId,
+    v2::{HoldState, MAX_GRACE_SECONDS, MAX_WAIT_SECONDS, NewHold, Opening, Outcome, Profile, Wait},
+};
+
+use super::set::List;
+use crate::{
+    context::{Context, Stop},
+    idempotency::body::Body,
+    orders::rules::{Supply, check_purchase},
+    rows::{Draw, StoredPlace, Table, Turn, id_key},
+};
+
+/// Makes a place, or returns `None` if there is no need to wait.
+///
+/// The customer's limit is checked here, and counted when the place becomes a hold. In between the customer cannot get other units:
+/// there is one place for each, and nothing else takes the item.
+pub(crate) fn join(
+    context: &mut Context<'_>,
+    id: OrderId,
+    new: &NewHold,
+    wait: Wait,
+    body: &Body,
+) -> Result<Option<Outcome>, Stop> {
+    let is_valid = new.replaces.is_none()
+        && (1..=MAX_HOLD_SECONDS).contains(&wait.claim_seconds)
+        && wait.wait_seconds.is_none_or(|seconds| (1..=MAX_WAIT_SECONDS).contains(&seconds));
+    let customer = new.purchase.buyer.customer.as_ref().filter(|_| is_valid).ok_or(Outcome::Invalid)?;
+    let lines = check_purchase(context, &new.purchase, body.lines(), Supply::List)?;
+    let sku = context.skus_of(&lines).pop().map(|(_, sku)| sku);
+    let [line] = lines.try_into().map_err(|_| Outcome::Invalid)?;
+    let (item_number, waiting) = (line.item_number, &context.selling.waiting);
+    if waiting.lists.get(&item_number).is_some_and(|list| list.customers.contains(customer)) {
+        return Err(Outcome::AlreadyWaiting { item_number }.into());
+    }
+    let is_early = context.view.opens_at_ms(item_number).is_some();
+    if !is_early {
+        let (free, ever) = context.units_for_list(item_number);
+        let left = if waiting.count(item_number) == 0 { free } else { 0 };
+        if line.quantity <= left {
+            return Ok(None);
+        }
+        if line.quantity > ever {
+            return Err(context.out_of_stock(item_number, line.quantity, left).into());
+        }
+    }
+    make_room(context)?;
+
+    let deadline_ms = wait.wait_seconds.map(|seconds| context.end_after(seconds));
+    let list = &mut context.change_list(item_number).stored;
+    list.joined += 1;
+    list.last_ticket += u64::from(!is_early);
+    let place = StoredPlace {
+        turn: if is_early { Turn::Early(list.joined) } else { Turn::Ticket(list.last_ticket) },
+        version: context.draft.version,
+        time_ms: context.draft.time_ms,
+        line,
+        sku,
+        buyer: new.purchase.buyer.clone(),
+        fingerprint: body.fingerprint(),
+        state: HoldState::Waiting,
+        deadline_ms,
+        seconds: new.seconds,
+        claim_seconds: wait.claim_seconds.min(new.seconds),
+        grace_seconds: new.grace_seconds,
+    };
+    context.put_place(id, Some(place));
+    context.draft.waiting.joined += 1;
+    Ok(context.held(id))
+}
+
+fn make_room(context: &mut Context<'_>) -> Result<(), Outcome> {
+    let selling = &context.selling;
+    // A promotion is never refused, so this is what bounds the holds.
+    if selling.holds.live() as u64 >= selling.max_holds {
+        return Err(Outcome::TooManyHolds);
+    }
+    if selling.waiting.len() as u64 >= selling.max_places {
+        let &(_, ended) = selling.waiting.ended.first().ok_or(Outcome::TooManyPlaces)?;
+        context.put_place(ended, None);
+    }
+    Ok(())
+}
+
+/// Opens a sale. Removing the opening time in the same step is what prevents a second draw.
+pub(crate) fn open(context: &mut Context<'_>, opening: &Opening) -> Result<Outcome, Stop> {
+    let (item_number, time_ms) = (opening.item_number, context.draft.time_ms);
+    if let Some(profile) = context.view.profiles.get(item_number)
+        && profile.opens_at_ms.is_some_and(|at_ms| !opening.if_due || at_ms <= time_ms)
+    {
+        let mut profile = Profile::clone(profile);
+        profile.opens_at_ms = None;
+        let List { stored, early, .. } = context.change_list(item_number);
+        stored.opened_at_ms = Some(time_ms);
+        stored.draw = (*early > 0).then_some(Draw { seed: opening.seed, next_ticket: stored.last_ticket + 1 });
+        stored.last_ticket += *early as u64;
+        context.set_profile(item_number, profile);
+        context.renew_version(item_number);
+        context.draft.waiting.openings += 1;
+    }
+    let progress = context.selling.waiting.progress(context.view, item_number);
+    Ok(Outcome::Opened(progress.ok_or(Outcome::NoSuchItem { item_number })?))
+}
+
+impl Context<'_> {
+    /// Ends a place at its customer's request. Returns whether there was one to end.
+    pub fn leave(&mut self, id: OrderId) -> bool {
+        let place = self.selling.waiting.place(id).filter(|place| place.state != HoldState::Ended);
+        let Some(place) = place else { return false };
+        self.draft.waiting.left += u64::from(place.state == HoldState::Waiting);
+        self.end_place(id, HoldState::Ended);
+        true
+    }
+
+    /// Takes a place out of its list, and remembers why for its grace period.
+    pub(super) fn end_place(&mut self, id: OrderId, state: HoldState) {
+        let place = self.selling.waiting.place(id).expect("the caller has found it").clone();
+        let deadline_ms = Some(self.end_after(place.grace_seconds.unwrap_or(MAX_GRACE_SECONDS)));
+        let buyer = if state == HoldState::Ended { Buyer::default() } else { place.buyer };
+        self.put_place(id, Some(StoredPlace { state, deadline_ms, buyer, ..place }));
+    }
+
+    /// Adds, replaces or removes a place, in memory and on disk. Returns what it was.
+    pub fn put_place(&mut self, id: OrderId, place: Option<StoredPlace>) -> Option<StoredPlace> {
+        let before = self.selling.waiting.remove(id);
+        self.draft.selling.change(Table::Places, &id_key(id), before.as_ref(), place.as_ref());
+        if let Some(place) = place {
+            self.selling.waiting.insert(id, place);
+        }
+        if let Some(before) = before.as_ref().filter(|before| before.state == HoldState::Waiting) {
+            let list = self.change_list(before.line.item_number);
+            // A draw is complete when its last early place is drawn or gone.
+            list.stored.draw.take_if(|_| list.early == 0);
+        }
+        before
+    }
+
+    /// A list to change. The end of the entry stores it and tells watchers.
+    pub(super) fn change_list(&mut self, item_number: ItemNumber) -> &mut List {
+        let list = self.selling.waiting.lists.entry(item_number).or_default();
+        self.draft.lists.entry(item_number).or_insert(list.stored);
+        list
+    }
+}

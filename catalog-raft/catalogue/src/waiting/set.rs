@@ -1,0 +1,163 @@
+//! The places and lists in memory.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Bound::{Excluded, Unbounded},
+    sync::Arc,
+};
+
+use catalog_client::{
+    Hold, ItemNumber, OrderId,
+    v2::{Absence, HoldDetails, HoldState, SaleState, WaitingList},
+};
+
+use super::queue::Queue;
+use crate::{
+    items::view::View,
+    rows::{StoredList, StoredPlace, Turn},
+};
+
+/// All places, and those that have ended lately.
+#[derive(Debug, Default)]
+pub(crate) struct Waiting {
+    places: BTreeMap<OrderId, Box<StoredPlace>>,
+    pub lists: BTreeMap<ItemNumber, List>,
+    /// The waiting places that time out, by when.
+    pub timeouts: BTreeSet<(u64, OrderId)>,
+    /// The places that have ended, by when they are forgotten.
+    pub ended: BTreeSet<(u64, OrderId)>,
+    /// Includes each list that can advance. It has more after a restart, so looking at a list in vain must have no effect.
+    pub due: BTreeSet<ItemNumber>,
+}
+
+/// The places that wait for one item.
+#[derive(Debug, Default)]
+pub(crate) struct List {
+    pub stored: StoredList,
+    /// Those with tickets, and then the early ones.
+    pub queue: Queue,
+    /// The number of early places.
+    pub early: usize,
+    pub by_quantity: BTreeSet<(u64, Turn)>,
+    pub customers: BTreeSet<Arc<str>>,
+}
+
+impl List {
+    /// The ticket and the place to serve next. Nobody who came after the opening goes before the draw is complete.
+    pub fn head(&self) -> Option<(u64, OrderId)> {
+        let (Turn::Ticket(ticket), id) = self.queue.nth(0)? else { return None };
+        self.stored.draw.is_none_or(|draw| ticket < draw.next_ticket).then_some((ticket, id))
+    }
+
+    /// Whether places of an open sale wait.
+    pub fn is_running(&self) -> bool {
+        self.stored.draw.is_some() || self.queue.len() > self.early
+    }
+
+    fn position(&self, ticket: u64) -> u64 {
+        let is_behind_draw = self.stored.draw.is_some_and(|draw| ticket >= draw.next_ticket);
+        (1 + self.queue.rank(Turn::Ticket(ticket)) + if is_behind_draw { self.early } else { 0 }) as u64
+    }
+}
+
+impl Waiting {
+    pub fn place(&self, id: OrderId) -> Option<&StoredPlace> {
+        self.places.get(&id).map(Box::as_ref)
+    }
+
+    /// The places with ids above `after`.
+    pub fn after(&self, after: Option<OrderId>) -> impl Iterator<Item = (OrderId, &StoredPlace)> {
+        self.places.range((after.map_or(Unbounded, Excluded), Unbounded)).map(|(id, place)| (*id, &**place))
+    }
+
+    /// How many places there are, with those that have ended.
+    pub fn len(&self) -> usize {
+        self.places.len()
+    }
+
+    /// How many places wait for an item.
+    pub fn count(&self, item_number: ItemNumber) -> u64 {
+        self.lists.get(&item_number).map_or(0, |list| list.queue.len() as u64)
+    }
+
+    /// Notes that the list of an item, if it has one, may be able to advance.
+    pub fn wake(&mut self, item_number: ItemNumber) {
+        if self.count(item_number) > 0 {
+            self.due.insert(item_number);
+        }
+    }
+
+    /// Adds a place whose id is new.
+    pub fn insert(&mut self, id: OrderId, place: StoredPlace) {
+        let deadline = place.deadline_ms.map(|at_ms| (at_ms, id));
+        if place.state == HoldState::Waiting {
+            self.timeouts.extend(deadline);
+            self.due.insert(place.line.item_number);
+            let list = self.lists.entry(place.line.item_number).or_default();
+            list.queue.insert(place.turn, id);
+            list.early += usize::from(matches!(place.turn, Turn::Early(_)));
+            list.by_quantity.insert((place.line.quantity, place.turn));
+            list.customers.extend(place.buyer.customer.clone());
+        } else {
+            self.ended.extend(deadline);
+        }
+        self.places.insert(id, Box::new(place));
+    }
+
+    pub fn remove(&mut self, id: OrderId) -> Option<StoredPlace> {
+        let place = *self.places.remove(&id)?;
+        let deadline = (place.deadline_ms.unwrap_or(0), id);
+        if place.state != HoldState::Waiting {
+            self.ended.remove(&deadline);
+            return Some(place);
+        }
+        self.timeouts.remove(&deadline);
+        self.due.insert(place.line.item_number);
+        let list = self.lists.get_mut(&place.line.item_number).expect("a waiting place is in a list");
+        list.queue.remove(place.turn);
+        list.early -= usize::from(matches!(place.turn, Turn::Early(_)));
+        list.by_quantity.remove(&(place.line.quantity, place.turn));
+        if let Some(customer) = &place.buyer.customer {
+            list.customers.remove(customer);
+        }
+        Some(place)
+    }
+
+    /// A place as clients see it, if there is one.
+    pub fn details(&self, id: OrderId) -> Option<Result<HoldDetails, Absence>> {
+        let &StoredPlace { version, time_ms, ref line, ref sku, ref buyer, turn, state, .. } = self.place(id)?;
+        if state == HoldState::Ended {
+            return Some(Err(Absence::Released));
+        }
+        let hold = Hold { id, version, time_ms, lines: vec![line.clone()], buyer: buyer.clone(), left_ms: 0 };
+        let mut details = HoldDetails::new(hold);
+        details.skus.extend(sku.clone().map(|sku| (line.item_number, sku)));
+        details.place = Some(state);
+        if let Turn::Ticket(ticket) = turn {
+            details.ticket = Some(ticket);
+            details.position = (state == HoldState::Waiting).then(|| self.lists[&line.item_number].position(ticket));
+        }
+        Some(Ok(details))
+    }
+
+    /// How far the list of a live item has come.
+    pub fn progress(&self, view: &View, item_number: ItemNumber) -> Option<Box<WaitingList>> {
+        view.item(item_number)?;
+        let none = List::default();
+        let list = self.lists.get(&item_number).unwrap_or(&none);
+        let StoredList { joined, served, sold_out, last_ticket, opened_at_ms, draw } = list.stored;
+        let mut progress = Box::new(WaitingList::new(item_number));
+        (progress.opens_at_ms, progress.opened_at_ms) = (view.opens_at_ms(item_number), opened_at_ms);
+        progress.state = match (progress.opens_at_ms, draw) {
+            (Some(_), _) => SaleState::Scheduled,
+            (None, Some(_)) => SaleState::Drawing,
+            (None, None) => SaleState::Open,
+        };
+        let next = list.head().map(|(ticket, _)| ticket).or(draw.map(|draw| draw.next_ticket));
+        progress.called = next.map_or(last_ticket, |ticket| ticket - 1);
+        progress.waiting = list.queue.len() as u64;
+        progress.max_quantity = list.by_quantity.last().map_or(0, |(quantity, _)| *quantity);
+        (progress.joined, progress.served, progress.sold_out) = (joined, served, sold_out);
+        Some(progress)
+    }
+}

@@ -1,0 +1,177 @@
+//! The journal: every change of the units on hand, and of prices, in commit order.
+
+use std::{fmt, str::FromStr, sync::Arc};
+
+use serde::{Deserialize, Serialize};
+
+use crate::{ItemNumber, OrderId, Version, record};
+
+/// The position of an entry. Its text is `revision-n-step`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct Cursor {
+    /// The change that made the entry.
+    pub version: Version,
+    /// The position among the entries of that change, from 0.
+    pub step: u32,
+}
+
+impl Cursor {
+    /// The position before all entries.
+    pub const START: Self = Self { version: Version { revision: 0, n: 0 }, step: 0 };
+}
+
+impl fmt::Display for Cursor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}-{}-{}", self.version.revision, self.version.n, self.step)
+    }
+}
+
+/// A text that is not a [`Cursor`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("not a cursor of the journal: use the `cursor` of an entry, or the `next` of a page")]
+pub struct InvalidCursor;
+
+impl FromStr for Cursor {
+    type Err = InvalidCursor;
+
+    fn from_str(text: &str) -> Result<Self, InvalidCursor> {
+        let mut parts = text.splitn(3, '-');
+        let mut parse = || {
+            let version = Version { revision: parts.next()?.parse().ok()?, n: parts.next()?.parse().ok()? };
+            Some(Self { version, step: parts.next()?.parse().ok()? })
+        };
+        parse().ok_or(InvalidCursor)
+    }
+}
+
+/// What an entry records. It is stored, so it is append-only.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum EntryKind {
+    /// The units on hand of an item that is older than the journal.
+    Opening,
+    /// A new item, with its first stock.
+    Added,
+    /// An order.
+    Order,
+    /// Units of an order were taken back.
+    Return,
+    /// An order was cancelled. The lines are what was left of it.
+    Cancel,
+    /// The shop added or removed units.
+    Adjustment,
+    /// The shop counted, or switched tracking on.
+    Count,
+    /// A new price.
+    Price,
+    /// The item was withdrawn, and has nothing on hand from then on.
+    Withdrawn,
+}
+
+impl EntryKind {
+    /// All kinds.
+    pub const ALL: &[Self] = &[
+        Self::Opening,
+        Self::Added,
+        Self::Order,
+        Self::Return,
+        Self::Cancel,
+        Self::Adjustment,
+        Self::Count,
+        Self::Price,
+        Self::Withdrawn,
+    ];
+
+    /// Its name in JSON.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Opening => "opening",
+            Self::Added => "added",
+            Self::Order => "order",
+            Self::Return => "return",
+            Self::Cancel => "cancel",
+            Self::Adjustment => "adjustment",
+            Self::Count => "count",
+            Self::Price => "price",
+            Self::Withdrawn => "withdrawn",
+        }
+    }
+}
+
+record! {
+    /// One entry of the journal.
+    #[non_exhaustive]
+    pub struct JournalEntry: Response {
+        /// Its position.
+        cursor: Cursor,
+        /// When it was proposed, in milliseconds since the Unix epoch. Times can go backwards.
+        time_ms: u64,
+        /// What it records.
+        kind: EntryKind,
+        /// Sorted by item. An entry without an order has one.
+        lines: Vec<JournalLine>,
+    }
+    optional {
+        /// The order that was placed, returned or cancelled.
+        order: Option<OrderId> = (tag 1, level 6),
+        /// See [`Command::by`](super::Command::by).
+        by: Option<Arc<str>> = (tag 2, level 6),
+        /// The reason that its command gave.
+        reason: Option<Arc<str>> = (tag 3, level 6),
+    }
+}
+
+record! {
+    /// What an entry says of one item.
+    #[non_exhaustive]
+    pub struct JournalLine: Response {
+        /// The item.
+        item_number: ItemNumber,
+        /// The units that were sold, returned, adjusted or withdrawn. For other kinds, the units on hand afterwards.
+        quantity: u64,
+        /// The change of available plus held units.
+        on_hand_change: i64,
+        /// The price in the order, or else the item's.
+        unit_cost: u64,
+    }
+    optional {
+        /// The SKU in the order, or else the item's.
+        sku: Option<Arc<str>> = (tag 1, level 6),
+        /// For [`EntryKind::Price`].
+        previous_unit_cost: Option<u64> = (tag 2, level 6),
+    }
+}
+
+record! {
+    /// Which entries to list.
+    #[derive(Hash)]
+    #[non_exhaustive]
+    pub struct JournalQuery: Request {
+        /// Continues behind this entry, in the direction of the list.
+        after: Option<Cursor>,
+        /// The maximum number of entries.
+        limit: u32,
+        /// Whether to begin with the newest.
+        newest_first: bool,
+    }
+    optional {
+        /// Only entries with a line for this item.
+        item: Option<ItemNumber> = (tag 1, level 6),
+        /// Only these kinds, unless it is empty.
+        kinds: Vec<EntryKind> = (tag 2, level 6),
+    }
+}
+
+record! {
+    /// A page of the journal.
+    #[non_exhaustive]
+    pub struct JournalPage: Response {
+        /// At most [`CHUNK`](crate::protocol::CHUNK). A scan is bounded, so there may be none although `more` is true.
+        entries: Vec<JournalEntry>,
+        /// Where to continue: an existing entry, or [`Cursor::START`].
+        next: Cursor,
+        /// Whether there is more to read now.
+        more: bool,
+    }
+    optional {}
+}

@@ -1,0 +1,85 @@
+//! Sums of orders and returns.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use crate::{ItemNumber, record};
+
+/// Sales are summed by quarter hours, since every time zone begins its days on one.
+pub const SALES_STEP_MS: u64 = 15 * 60 * 1000;
+
+record! {
+    /// Which sales to sum. The sender turns days into times, so replicas know no time zones.
+    #[derive(Hash)]
+    #[non_exhaustive]
+    pub struct SalesQuery: Request {
+        /// The start of each period and the end of the last: ascending multiples of [`SALES_STEP_MS`] since the Unix epoch, for 1 to
+        /// [`CHUNK`](crate::protocol::CHUNK) periods.
+        bounds_ms: Vec<u64>,
+    }
+    optional {
+        /// How many items to list, at most [`CHUNK`](crate::protocol::CHUNK).
+        item_limit: u32 = (tag 1, level 6),
+        /// How many of the best-selling items to skip.
+        item_offset: u32 = (tag 2, level 6),
+    }
+}
+
+/// Units and what they cost.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct Sum {
+    /// The number of units.
+    pub units: u128,
+    /// Their price, in minor units of the currency.
+    pub amount: u128,
+}
+
+/// What was sold and what was taken back.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct Totals {
+    /// Orders.
+    pub sold: Sum,
+    /// Returns and cancellations.
+    pub returned: Sum,
+}
+
+impl std::ops::AddAssign for Totals {
+    fn add_assign(&mut self, other: Self) {
+        for (sum, more) in [(&mut self.sold, other.sold), (&mut self.returned, other.returned)] {
+            sum.units += more.units;
+            sum.amount += more.amount;
+        }
+    }
+}
+
+record! {
+    /// The sales of one item over all periods.
+    #[non_exhaustive]
+    pub struct ItemSales: Response {
+        /// The item.
+        item_number: ItemNumber,
+        /// Its sales.
+        totals: Totals,
+    }
+    optional {
+        /// Its title, if that is known.
+        title: Option<Arc<str>> = (tag 1, level 6),
+        /// Its SKU.
+        sku: Option<Arc<str>> = (tag 2, level 6),
+    }
+}
+
+record! {
+    /// The result of a [`SalesQuery`].
+    #[non_exhaustive]
+    pub struct Sales: Response {
+        /// One for each period.
+        periods: Vec<Totals>,
+        /// By net units, the most first, and then by number.
+        items: Vec<ItemSales>,
+        /// Whether the limit left out items.
+        more: bool,
+    }
+    optional {}
+}

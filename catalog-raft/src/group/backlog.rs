@@ -1,0 +1,42 @@
+//! The leader's own proposals: it opens sales on time, and keeps entries coming while the catalogue has work left.
+
+use std::time::Duration;
+
+use catalog_client::{
+    CommandId, KeyOrigin,
+    v2::{Action, Command, Opening},
+};
+
+use super::{
+    hold_clock::leadership,
+    proposals::{Proposals, now_ms},
+};
+use crate::state::{Raft, State};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const TIMEOUT: Duration = Duration::from_secs(1);
+/// The most sales that open in one entry.
+const MAX_OPENINGS: usize = 500;
+
+/// Runs as long as the replica does. A proposal that fails is made again, here or by the next leader.
+pub async fn run(raft: &Raft, state: &State, proposals: &Proposals) {
+    loop {
+        tokio::time::sleep(POLL_INTERVAL).await;
+        while leadership(raft) == Some(true) && propose(state, proposals).await {}
+    }
+}
+
+/// Returns whether there was work, and an entry for it was applied.
+async fn propose(state: &State, proposals: &Proposals) -> bool {
+    let open = |item_number| {
+        let mut opening = Opening::new(item_number);
+        opening.if_due = true;
+        Command::new(CommandId::new(), KeyOrigin::Made, state.applied(), Action::Open(opening))
+    };
+    let openings: Vec<_> = state.due_to_open(now_ms(), MAX_OPENINGS).into_iter().map(open).collect();
+    if openings.is_empty() {
+        state.has_backlog() && proposals.next_entry(TIMEOUT).await
+    } else {
+        proposals.submit(openings, TIMEOUT).await.is_ok()
+    }
+}
