@@ -2,10 +2,12 @@
 
 mod counts;
 mod dedup;
+mod erasure;
 mod fates;
 mod fuzz;
 mod golden;
 mod import;
+mod journal;
 mod lasting;
 mod level_five;
 mod model;
@@ -17,6 +19,8 @@ mod selling;
 mod selling_random;
 mod shop;
 mod six_random;
+mod waiting;
+mod waiting_random;
 mod writeback;
 
 use std::{collections::BTreeMap, io, sync::Arc};

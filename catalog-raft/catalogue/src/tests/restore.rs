@@ -36,8 +36,8 @@ fn a_flipped_bit_in_any_row_is_found() {
                     Ok(catalogue) => table == Table::Items && items(&catalogue) == items(&replica.catalogue),
                 };
                 assert!(is_found(store.restore_verified(replica.limits)), "{table:?} {key:?} bit {bit}");
-                // A start from the replica's own disk does not verify these two tables.
-                if !matches!(table, Table::Orders | Table::Lasting) {
+                // A start from the replica's own disk does not verify these tables.
+                if !matches!(table, Table::Orders | Table::Lasting | Table::Journal) {
                     assert!(is_found(store.restore(replica.limits)), "{table:?} {key:?} bit {bit}");
                 }
             }

@@ -2,7 +2,10 @@
 
 use catalog_client::{
     CommandId, KeyOrigin, OrderId,
-    v2::{Absence, Action, Command, CountRow, HoldDetails, NewHold, Outcome, StockCount},
+    v2::{
+        Absence, Action, Command, CountRow, HoldDetails, ItemPatch, NewHold, Opening, Outcome, ProfilePatch,
+        StockCount, Wait,
+    },
 };
 
 use super::{Level, Replica, selling::purchase};
@@ -88,4 +91,24 @@ pub(super) fn count(rows: &[(u64, u64)], end_holds: bool) -> Action {
     let mut count = StockCount::new(rows.iter().map(|&(item, on_hand)| CountRow::new(item, on_hand)).collect());
     count.end_holds = end_holds;
     Action::CountStock(count)
+}
+
+pub(super) fn edit(item_number: u64, adjust: impl FnOnce(&mut ItemPatch)) -> Action {
+    let mut patch = ItemPatch::new(item_number);
+    adjust(&mut patch);
+    Action::ChangeItem(patch)
+}
+
+pub(super) fn edit_profile(item_number: u64, adjust: impl FnOnce(&mut ProfilePatch)) -> Action {
+    edit(item_number, |patch| adjust(patch.profile.get_or_insert_default()))
+}
+
+pub(super) fn join(customer: &str, line: (u64, u64), wait: Wait) -> Action {
+    hold_with(&[line], |hold| (hold.purchase.buyer.customer, hold.wait) = (Some(customer.into()), Some(wait)))
+}
+
+pub(super) fn open(item_number: u64, seed: u64) -> Action {
+    let mut opening = Opening::new(item_number);
+    opening.seed = seed;
+    Action::Open(opening)
 }

@@ -1,6 +1,6 @@
 //! What waiting lists do by themselves at the end of each entry: time out, draw, promote and end.
 
-use std::io;
+use std::{collections::VecDeque, io};
 
 use catalog_client::{ItemNumber, MAX_NUMBER, OrderId, v2::HoldState};
 use xxhash_rust::xxh3::xxh3_128_with_seed;
@@ -14,7 +14,7 @@ use crate::{
 /// Takes one step in a list, and returns whether there was one to take.
 type Step = fn(&mut Context<'_>, ItemNumber) -> io::Result<bool>;
 
-/// Takes at most `steps` steps of each kind, so that no entry takes long and the end of one list does not stall another.
+/// Takes at most `steps` steps of each kind, so that no entry takes long. Lists take turns, so a long one stalls no other.
 pub(crate) fn advance(context: &mut Context<'_>, steps: usize) -> io::Result<()> {
     if context.selling.waiting.lists.is_empty() {
         return Ok(());
@@ -24,15 +24,16 @@ pub(crate) fn advance(context: &mut Context<'_>, steps: usize) -> io::Result<()>
     // A step puts its list back, so a list is due until an entry has found nothing to do in it.
     let due = std::mem::take(&mut context.selling.waiting.due);
     for step in [draw as Step, serve_head, end_last] {
-        let mut left = steps;
-        for &item_number in &due {
-            while left > 0 && step(context, item_number)? {
+        let (mut left, mut lists) = (steps, VecDeque::from_iter(due.iter().copied()));
+        while left > 0
+            && let Some(item_number) = lists.pop_front()
+        {
+            if step(context, item_number)? {
                 left -= 1;
-            }
-            if left == 0 {
-                context.selling.waiting.due.insert(item_number);
+                lists.push_back(item_number);
             }
         }
+        context.selling.waiting.due.extend(lists);
     }
     for (item_number, before) in std::mem::take(&mut context.draft.lists) {
         let list = &context.selling.waiting.lists[&item_number];
