@@ -4,13 +4,13 @@
 //! reader that holds the lock sees the same revision in both.
 
 mod applied;
+mod books;
 mod build;
 mod hash_samples;
 pub mod history;
 mod index;
 mod install;
 mod items;
-mod ledger;
 mod lookup;
 mod machine;
 mod reads;
@@ -41,6 +41,7 @@ use catalogue::{
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 pub use applied::{Applied, decode_applied, encode_applied, read_applied};
+pub use books::Indexer;
 pub use machine::{SNAPSHOTS, StateMachine};
 pub use restored::{Restored, found_with};
 pub use snapshot::{SnapshotFile, SnapshotReceiver};

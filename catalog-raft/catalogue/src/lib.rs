@@ -8,6 +8,7 @@
 //! `journal` and `idempotency`.
 //! `commands` picks the rule, each rule works on a `Context`, and [`rows`] knows how its results are stored.
 
+pub mod books;
 mod catalogue;
 mod commands;
 mod context;

@@ -4,15 +4,16 @@ use std::{collections::BTreeMap, io, sync::Arc};
 
 use catalog_client::{
     CommandId, Order, OrderId, Revision,
-    v2::{Command, Data, OrderQuery, ReadScope, legacy::Downgrade},
+    v2::{Command, Data, ReadScope, legacy::Downgrade},
 };
 
 use crate::{
+    books::{Books, IndexBatch, Rows, Tables, erased_rows},
     catalogue::{Applied, Catalogue},
     ledger::{LastingRow, Ledger},
     level::Level,
-    reads::{find_order, order_details},
-    rows::{self, Table},
+    reads::find_order,
+    rows::{self, Meta, RowWrite, Table},
 };
 
 const INTACT: &str = "rows in memory are as they were written";
@@ -22,7 +23,7 @@ const INTACT: &str = "rows in memory are as they were written";
 pub struct MemoryStore {
     catalogue: Catalogue,
     ledger: MemoryLedger,
-    level: Level,
+    pub(crate) level: Level,
 }
 
 #[derive(Debug, Default)]
@@ -54,17 +55,33 @@ impl MemoryStore {
     }
 
     /// Applies commands as the next entry, and refuses those above its level as a leader does.
-    pub fn submit(&mut self, time_ms: u64, mut commands: Vec<Command>) -> Applied {
+    pub fn submit(&mut self, time_ms: u64, commands: Vec<Command>) -> Applied {
+        let applied = self.apply(time_ms, commands);
+        while let Some(batch) = self.books().next_batch().expect(INTACT) {
+            self.write_index(&batch);
+        }
+        applied
+    }
+
+    pub(crate) fn tables(&self) -> &dyn Tables {
+        &self.ledger
+    }
+
+    pub(crate) fn books(&self) -> Books<'_> {
+        Books::new(self.tables(), self.catalogue.applied(), Meta { level: self.level, ..self.catalogue.meta() })
+    }
+
+    pub(crate) fn write_index(&mut self, batch: &IndexBatch) {
+        batch.customers.iter().chain(&batch.rows).for_each(|row| self.ledger.write(row));
+    }
+
+    /// As [`MemoryStore::submit`], without indexing.
+    pub(crate) fn apply(&mut self, time_ms: u64, mut commands: Vec<Command>) -> Applied {
         let downgrade = Downgrade::to_level(&mut commands, self.level as u8);
         let index = self.catalogue.applied() + 1;
         let applied = self.catalogue.apply(index, time_ms, self.level, &commands, &self.ledger).expect(INTACT);
-        for row in &applied.rows {
-            let key = (row.table(), row.key().to_vec());
-            match row.value() {
-                Some(value) => self.ledger.rows.insert(key, value.to_vec()),
-                None => self.ledger.rows.remove(&key),
-            };
-        }
+        applied.rows.iter().for_each(|row| self.ledger.write(row));
+        erased_rows(&applied.erased).for_each(|row| self.ledger.write(&row));
         self.ledger.orders.extend(applied.placed.iter().map(|order| (order.id, order.clone())));
         Applied { answers: downgrade.complete(applied.answers, index), ..applied }
     }
@@ -83,7 +100,9 @@ impl MemoryStore {
                 Data::Items { items: items.into_iter().map(details).collect(), more }
             }
             ReadScope::Order(id) => Data::Order(find_order(*id, ledger).expect(INTACT)),
-            ReadScope::Orders(query) => ledger.page(query),
+            ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => {
+                self.books().read(scope, catalogue.applied(), Some(catalogue.items())).expect(INTACT).1
+            }
             ReadScope::Hold(id) => Data::Hold(catalogue.hold(*id, ledger).expect(INTACT).map(Box::new)),
             ReadScope::Holds(query) => catalogue.hold_page(query),
             ReadScope::WaitingList(number) => Data::WaitingList(catalogue.waiting_list(*number)),
@@ -95,18 +114,27 @@ impl MemoryStore {
 }
 
 impl MemoryLedger {
-    fn page(&self, &OrderQuery { after, limit, newest_first, .. }: &OrderQuery) -> Data {
-        let follows = |order: &Order| {
-            after.is_none_or(|after| if newest_first { order.version < after } else { order.version > after })
+    fn write(&mut self, row: &RowWrite) {
+        let key = (row.table(), row.key().to_vec());
+        match row.value() {
+            Some(value) => self.rows.insert(key, value.to_vec()),
+            None => self.rows.remove(&key),
         };
-        let mut found: Vec<_> =
-            self.orders.values().filter(|order| !order.lines.is_empty() && follows(order)).collect();
-        found.sort_by_key(|order| order.version);
-        if newest_first {
-            found.reverse();
-        }
-        let page = found.iter().take(limit as usize).map(|order| order_details(Arc::clone(order), self).expect(INTACT));
-        Data::Orders { orders: page.collect(), more: found.len() > limit as usize, resume: None }
+    }
+}
+
+impl Tables for MemoryLedger {
+    fn get(&self, table: Table, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
+        self.selling(table, key)
+    }
+
+    fn scan(&self, table: Table, key: &[u8], backwards: bool) -> Rows<'_> {
+        let from = (table, key.to_vec());
+        let rows: Box<dyn Iterator<Item = _>> =
+            if backwards { Box::new(self.rows.range(..=from).rev()) } else { Box::new(self.rows.range(from..)) };
+        Box::new(
+            rows.map_while(move |((of, key), value)| (*of == table).then(|| Ok((key[..].into(), value[..].into())))),
+        )
     }
 }
 

@@ -146,7 +146,9 @@ impl Restore {
             Table::Orders => return self.orders(key, value).map(drop),
             Table::Dedup => return self.dedup(key, value),
             Table::Lasting => return self.lasting(key, value),
-            Table::OrderIds | Table::LastingIds => return Ok(()),
+            Table::CustomerOrders | Table::Postings | Table::Sales | Table::OrderIds | Table::LastingIds => {
+                return Ok(());
+            }
             Table::Profiles => {
                 self.catalogue.view.profiles.set(rows::read_item_key(key)?, Some(rows::read_value(value)?))
             }

@@ -1,5 +1,6 @@
 //! Tests of the catalogue, and what they share: a store in memory, and a replica made of a catalogue and a store.
 
+mod books;
 mod counts;
 mod dedup;
 mod erasure;

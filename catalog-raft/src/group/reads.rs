@@ -1,6 +1,7 @@
 //! Decides from which state a read is answered: this replica's own, one at least as new as a revision, or one that reflects
 //! every write acknowledged before.
 
+mod books;
 mod parts;
 
 use std::{
@@ -32,7 +33,7 @@ use crate::{
         integrity::Fault,
         leadership::{Leadership, Unconfirmed},
     },
-    state::{Raft, State},
+    state::{Indexer, Raft, State},
 };
 
 /// How long the leader may take to say where the log ends. A watcher gives a replica up after a second of silence.
@@ -49,6 +50,7 @@ pub struct Reads {
     leadership: Leadership,
     state: Arc<State>,
     bulk: BulkPool,
+    indexer: Indexer,
     /// Reaches the leader, for linearizable reads at a follower.
     peers: CatalogClient,
     fault: Arc<Fault>,
@@ -59,7 +61,7 @@ pub struct Reads {
 }
 
 impl Reads {
-    /// Reads `state`. `is_loaded` says whether its first items are known to be there.
+    /// Reads `state`, and starts its indexer. `is_loaded` says whether its first items are known to be there.
     pub fn new(
         name: &str,
         raft: Raft,
@@ -72,7 +74,8 @@ impl Reads {
         let (is_loaded, load_error) = (Arc::new(is_loaded.into()), Arc::default());
         let progress = state.history().progress();
         let bulk = BulkPool::start(move || *progress.borrow());
-        Self { name: name.into(), bulk, raft, leadership, state, peers, fault, is_loaded, load_error }
+        let indexer = Indexer::start(&state);
+        Self { name: name.into(), bulk, indexer, raft, leadership, state, peers, fault, is_loaded, load_error }
     }
 
     /// Records that the first items are loaded.
@@ -164,7 +167,7 @@ impl Reads {
             return self.read_state(view);
         }
         self.check_fault()?;
-        Parts::read_in(&self.bulk, &self.state, view, &self.name, deadline + MIN_BULK_WAIT.saturating_sub(wait)).await
+        Parts::read_in(self, view, deadline + MIN_BULK_WAIT.saturating_sub(wait)).await
     }
 
     /// As [`Reads::read_v2`], for a frozen scope.

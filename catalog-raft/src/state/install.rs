@@ -34,6 +34,8 @@ pub(super) fn install(state: &State, file: &SnapshotFile) -> io::Result<Header> 
     let (header, installed) = {
         // Waits for present readers. Later ones are refused.
         drop(state.write_lock());
+        // The same for the indexer, which writes under the lock that this takes.
+        state.write_deferred();
         replace(state.db(), file)?
     };
     let revision = installed.applied();

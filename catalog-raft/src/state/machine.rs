@@ -113,6 +113,7 @@ impl StateMachine {
             }
             db.figures().ended_holds.inc_by(applied.ended_holds);
             rows.extend(applied.rows);
+            rows.extend(catalogue::books::erased_rows(&applied.erased));
             events.extend(applied.event);
             responses.push((responder, Answers(applied.answers)));
             self.applied.last_log_id = Some(entry.log_id.into());

@@ -2,7 +2,10 @@
 
 use std::{fs::File, path::Path, time::Duration};
 
-use catalog_client::{Action, Command, CommandId, KeyOrigin, Line, NewItem, v2::OrderQuery};
+use catalog_client::{
+    Action, Command, CommandId, KeyOrigin, Line, NewItem, Version,
+    v2::{Data, OrderDetails, OrderQuery, ReadScope},
+};
 use catalogue::{
     self, Level, Row,
     rows::{Table, item_key, put_item, read_item},
@@ -155,7 +158,7 @@ async fn an_installed_state_equals_the_original() {
     other.install_snapshot(&snapshot.meta, snapshot.snapshot).await.unwrap();
     assert_eq!(other.state().summary(), taken);
     order_everything(&mut other, 3).await;
-    let (_, orders, _) = other.state().orders(&OrderQuery::new(None, 10, false)).unwrap();
+    let (orders, _) = order_page(&other.state(), None);
     assert_eq!(orders.len(), 2);
     assert_eq!(machine.state().summary().2, other.state().summary().2);
     drop((machine, other));
@@ -166,6 +169,14 @@ async fn an_installed_state_equals_the_original() {
             (2, 999_998),
             "after a restart"
         );
+    }
+}
+
+fn order_page(state: &super::State, after: Option<Version>) -> (Vec<OrderDetails>, bool) {
+    let scope = ReadScope::Orders(OrderQuery::new(after, 1000, false));
+    match state.read_books(&scope, state.written_revision().unwrap(), None).unwrap().1 {
+        Data::Orders { orders, more, resume: None } => (orders, more),
+        other => panic!("{other:?}"),
     }
 }
 
@@ -183,7 +194,7 @@ async fn an_order_can_be_read_before_it_is_written() {
         let on_disk = || read_applied(state.db()).unwrap().revision();
         assert_eq!((state.applied(), on_disk()), (2, 1));
         assert_eq!(state.order(id).unwrap().1.unwrap().order.id, id);
-        assert_eq!((on_disk(), state.orders(&OrderQuery::new(None, 10, false)).unwrap().1.len()), (2, 1));
+        assert_eq!((on_disk(), order_page(&state, None).0.len()), (2, 1));
         applying.await;
     }
     order_everything(&mut machine, 3).await;
@@ -282,7 +293,7 @@ async fn a_page_of_long_orders_ends_early() {
     }
     let (mut after, mut seen, mut pages) = (None, 0, 0);
     loop {
-        let (_, orders, more) = machine.state().orders(&OrderQuery::new(after, 1000, false)).unwrap();
+        let (orders, more) = order_page(&machine.state(), after);
         let bytes = catalog_client::frame::encode(&orders).len();
         assert!(bytes < catalog_client::frame::MAX_PAYLOAD / 4, "{bytes} bytes in one page");
         seen += orders.len();

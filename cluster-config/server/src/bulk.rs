@@ -37,8 +37,8 @@ const HIGH_RATE: f64 = 50.0;
 /// The shortest time over which the rate is measured.
 const RATE_WINDOW: Duration = Duration::from_millis(100);
 
-/// Whether a read is expensive: a search, a long list, a list of what is not on sale, for which there is no index, or a
-/// page of orders, which comes from the disk.
+/// Whether a read is expensive: a search, a long list, a list of what is low or not on sale, for which there is no index, or
+/// orders, the journal and sales, which come from the disk.
 pub fn is_bulk(scope: &ReadScope) -> bool {
     match scope {
         ReadScope::Items(query) => match &query.numbers {
@@ -46,11 +46,12 @@ pub fn is_bulk(scope: &ReadScope) -> bool {
             None if query.sku.is_some() => false,
             None => {
                 query.words.is_some()
+                    || query.max_quantity.is_some()
                     || query.on_sale == SaleFilter::OffSale
                     || query.limit.is_none_or(|limit| limit as usize > SHORT_PAGE)
             }
         },
-        ReadScope::Orders(_) => true,
+        ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => true,
         _ => false,
     }
 }

@@ -114,6 +114,12 @@ tables! {
     WaitingLists = 14 { name: "waiting_lists", key_length: 8, hash: Some(Selling), access: InMemory, load: All, since: Six }
     /// Place id → [`StoredPlace`](super::StoredPlace).
     Places = 15 { name: "places", key_length: 16, hash: Some(Selling), access: InMemory, load: All, since: Six }
+    /// A hash of a customer and the version of an order → nothing. [`books`](crate::books) fills this index and the next two.
+    CustomerOrders = 16 { name: "customer_orders", key_length: 20, hash: None, access: Seek, load: Nothing, since: Six }
+    /// A bucket of items, a kind of entry or a state, and a version → the changes that concern it, from that one on.
+    Postings = 17 { name: "postings", key_length: 14, hash: None, access: Seek, load: Nothing, since: Six }
+    /// A period → its sales, in total and by item.
+    Sales = 18 { name: "sales", key_length: 11, hash: None, access: Seek, load: Nothing, since: Six }
 }
 
 impl Table {

@@ -176,6 +176,9 @@ pub fn derived_rows(table: Table, key: &[u8], value: &[u8]) -> io::Result<Vec<Ro
         | Table::Journal
         | Table::WaitingLists
         | Table::Places
+        | Table::CustomerOrders
+        | Table::Postings
+        | Table::Sales
         | Table::CustomerLimits
         | Table::CustomerUnits => Vec::new(),
     })

@@ -1,7 +1,5 @@
 //! Reads a view of the state, part by part, so that a long list never lies in memory as a whole.
 
-use std::sync::Arc;
-
 use catalog_client::{
     Revision, check_query,
     protocol::{self, CHUNK, Refusal},
@@ -10,6 +8,7 @@ use catalog_client::{
 use server_kit::bulk::{BulkPool, SHORT_PAGE};
 use tokio::time::Instant;
 
+use super::Reads;
 use crate::state::{Installing, State};
 
 /// The data of one view.
@@ -52,15 +51,10 @@ impl ItemList {
 }
 
 impl Parts {
-    /// As [`Parts::read`], with the expensive work in `pool`. Locks are taken here and not there: `apply` must never wait for a
+    /// As [`Parts::read`], with the expensive work in the pool. Locks are taken here and not there: `apply` must never wait for a
     /// thread of low priority.
-    pub(super) async fn read_in(
-        pool: &BulkPool,
-        state: &Arc<State>,
-        view: &ReadScope,
-        replica: &str,
-        deadline: Instant,
-    ) -> Result<Self, Refusal> {
+    pub(super) async fn read_in(reads: &Reads, view: &ReadScope, deadline: Instant) -> Result<Self, Refusal> {
+        let Reads { bulk: pool, state, name: replica, .. } = reads;
         match view {
             ReadScope::Items(query) => {
                 let list = ItemList::open(state, query, replica)?;
@@ -68,11 +62,9 @@ impl Parts {
                 let parts = if is_short { list.read() } else { pool.run(deadline, || list.read()).await? };
                 parts.with_stock(state, query)
             }
-            ReadScope::Orders(query) => {
-                let (mark, state, query) = (state.ledger_mark().map_err(unavailable)?, state.clone(), query.clone());
-                let page = pool.run(deadline, move || state.orders_at(mark, &query)).await?;
-                let (revision, orders, more) = page.map_err(unavailable)?;
-                Ok(Self { revision, first: Some(Data::Orders { orders, more, resume: None }), rest: None })
+            ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => {
+                let (revision, data) = reads.read_books(view, deadline).await?;
+                Ok(Self { revision, first: Some(data), rest: None })
             }
             _ => Self::read(state, view, replica),
         }
@@ -102,10 +94,7 @@ impl Parts {
                 let (revision, order) = state.order(*id).map_err(unavailable)?;
                 (revision, Data::Order(order))
             }
-            ReadScope::Orders(query) => {
-                let (revision, orders, more) = state.orders(query).map_err(unavailable)?;
-                (revision, Data::Orders { orders, more, resume: None })
-            }
+            ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => unreachable!("these are bulk reads"),
             ReadScope::Hold(id) => {
                 let (revision, hold) = state.hold(*id).map_err(unavailable)?;
                 (revision, Data::Hold(hold.map(Box::new)))
@@ -158,6 +147,6 @@ impl Parts {
     }
 }
 
-fn unavailable(installing: Installing) -> Refusal {
+pub(super) fn unavailable(installing: Installing) -> Refusal {
     Refusal::Unavailable(installing.to_string())
 }
