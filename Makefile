@@ -1,5 +1,9 @@
 # The store's commands. Each is explained by `make help`; the program behind most of them is cluster-config.
 
+ifneq ($(shell uname -s),Linux)
+$(error The store needs Linux, Rust 1.88 and a C++ compiler. On this system, run: docker compose up --build)
+endif
+
 # Where cargo builds. Shared by all clones on this machine, so that dependencies are compiled once; CARGO_TARGET_DIR in the
 # environment wins.
 CARGO_TARGET_DIR ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/catalog-store/target
@@ -204,7 +208,7 @@ compose-demo: images ## tells the story of make demo on containers of its own [V
 compose-down: ## stops and removes the containers, keeps their data [VOLUMES=yes removes it]
 	@$(compose) down $(if $(VOLUMES),--volumes)
 
-dist: tools ## a tarball for other machines: programs, systemd units, layouts, the guide
+dist: tools ## a tarball and a Debian package in run/dist: programs, systemd units, layouts, the manual
 	@.ci/build/dist
 
 # Runs the rows of $(1), unless ONLY names others. What is measured is built as it ships. Data lies where it outlives a reboot:
@@ -212,6 +216,7 @@ dist: tools ## a tarball for other machines: programs, systemd units, layouts, t
 define measure
 	@.ci/build/programs $(BUILT)-dist --profile dist
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)-dist' TMPDIR="$${TMPDIR:-/var/tmp}" PATH="$$PATH:$(CARGO_TARGET_DIR)/peers/release" \
+		CATALOG_STORE_RELEASED_BIN="$$(.ci/build/released)" \
 		$(BUILT)-dist/bench --only '$(or $(ONLY),$(1))' $(if $(ROUNDS),--rounds '$(ROUNDS)') \
 		$(if $(SECONDS),--seconds '$(SECONDS)') $(if $(TIMES),--times '$(TIMES)') $(if $(ITEMS),--items '$(ITEMS)') \
 		$(if $(ORDERS),--orders '$(ORDERS)') $(if $(WATCHERS),--watchers '$(WATCHERS)') \

@@ -1,5 +1,5 @@
-# Three catalogs, two order servers and one front end. Start them with make compose-up, or with docker compose up once
-# the images are built.
+# Three catalogs, two order servers and one front end. Start them with docker compose up --build, which needs no Rust
+# on the host, or with make compose-up.
 #
 # Clients reach only the front end. Replicas talk to each other on `peers`. Each replica shares another network with the
 # servers that ask it. Only the network `clients` leads outside.
@@ -7,6 +7,8 @@
 # To see a partition: docker network disconnect catalog-store_peers catalog-1, and the same with `connect` to end it.
 
 x-server: &server
+  # The first service of each kind builds the image for all. No registry has them.
+  pull_policy: never
   # After a crash or a reboot, but not after docker stop or docker kill.
   restart: unless-stopped
   read_only: true
@@ -30,6 +32,7 @@ services:
   catalog-1:
     <<: *catalog
     container_name: ${PREFIX:-}catalog-1
+    build: {context: ., target: catalog-raft, args: [BUILDER]}
     environment: {CATALOG_STORE_INSTANCE: 1}
     volumes: ["./deploy/compose.toml:/etc/catalog-store/layout.toml:ro", "catalog-1:/var/lib/catalog-store"]
     networks: [peers, replica-1]
@@ -48,6 +51,7 @@ services:
   order-1:
     <<: *order
     container_name: ${PREFIX:-}order-1
+    build: {context: ., target: order, args: [BUILDER]}
     environment: {CATALOG_STORE_INSTANCE: 1}
     volumes: ["./deploy/compose.toml:/etc/catalog-store/layout.toml:ro", "order-1:/var/lib/catalog-store"]
   order-2:
@@ -58,6 +62,7 @@ services:
   frontend-1:
     <<: *server
     container_name: ${PREFIX:-}frontend-1
+    build: {context: ., target: frontend, args: [BUILDER]}
     image: catalog-store/frontend:${TAG:-local}
     environment: {CATALOG_STORE_INSTANCE: 1}
     volumes: ["./deploy/compose.toml:/etc/catalog-store/layout.toml:ro", "frontend-1:/var/lib/catalog-store"]
