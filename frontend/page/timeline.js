@@ -31,7 +31,7 @@ export class Timeline {
   constructor() {
     this.svg = s("svg", { class: "lanes", role: "img" });
     this.list = h("ol", { class: "events", tabindex: "0", "aria-label": "Events, newest first" });
-    this.empty = h("p", { class: "empty" }, "Nothing yet. Kill a replica, as with ", h("code", {}, "make kill NODE=leader"), ", and watch.");
+    this.empty = h("p", { class: "empty" }, "Nothing yet. Kill a replica, as with ", h("code", {}, "run/bin/cluster-config kill leader"), ", and watch.");
     this.element = h("section", { class: "card timeline", "aria-labelledby": "timeline-title" },
       h("h2", { id: "timeline-title" }, "What happened"),
       h("ul", { class: "legend" }, ["leader", "follower", "candidate", "down"].map((role) => h("li", {}, h("span", { class: `swatch ${role}` }), role))),

@@ -130,7 +130,7 @@ fn finish(front: &Front, mut reply: Reply) -> Reply {
 /// Answers any request, and logs it.
 pub async fn answer_and_log(front: Arc<Front>, request: hyper::Request<hyper::body::Incoming>) -> Reply {
     let begun = Instant::now();
-    let line = format!("{} {}", request.method(), request.uri());
+    let line = format!("{} {}", request.method(), http_api::redact::target(request.uri()));
     let id = request_id(request.headers());
     let reply = match cached_reply(&front, &request) {
         Some(reply) => reply,

@@ -115,7 +115,7 @@ async fn buy(mut call: Call) -> Handled {
 /// Refuses all but health and metrics while draining, marks answers `no-store` unless they say otherwise, and logs if the layout says so.
 async fn every_request(State(shop): State<Arc<Shop>>, request: Request, next: Next) -> Response {
     let begun = Instant::now();
-    let line = shop.log_requests.then(|| format!("{} {}", request.method(), request.uri()));
+    let line = shop.log_requests.then(|| format!("{} {}", request.method(), http_api::redact::target(request.uri())));
     let path = request.uri().path();
     let refuse = shop.is_draining() && !matches!(path, "/livez" | "/readyz" | "/metrics");
     let mut response = if refuse {

@@ -82,7 +82,7 @@ async fn status_says_when_nothing_can_be_bought() {
     let down = cluster.followers().await;
     cluster.kill_at_once(&down);
     let words = format!(
-        "nothing can be bought: 2 of 3 catalogs are down, and 2 must be up; make up starts {}",
+        "nothing can be bought: 2 of 3 catalogs are down, and 2 must be up; cluster-config up starts {}",
         down.join(", ")
     );
     // The front end notices a moment later.
@@ -101,7 +101,7 @@ async fn status_says_when_nothing_can_be_bought() {
     cluster.kill_at_once(&["order-1".to_owned(), "order-2".to_owned()]);
     eventually("it says that no order server is up", || async {
         let run = ctl(&cluster, &["status"]).await;
-        let is_said = run.err.contains("no order server is up; make up starts order-1, order-2");
+        let is_said = run.err.contains("no order server is up; cluster-config up starts order-1, order-2");
         if is_said && run.status == Some(3) { Ok(()) } else { Err(format!("{run:?}")) }
     })
     .await;

@@ -18,7 +18,7 @@ async fn is_refused(cluster: &TestCluster, node: &str, words: &str) {
     .await;
     let log = cluster.log(node);
     let told = &log[told_before.min(log.len())..];
-    assert!(told.contains(words) && told.contains(&format!("make replace NODE={node}")), "{told:.2000}");
+    assert!(told.contains(words) && told.contains(&format!("cluster-config replace {node}")), "{told:.2000}");
 }
 
 fn put(from: &std::path::Path, to: &std::path::Path) {

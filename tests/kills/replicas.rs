@@ -71,7 +71,7 @@ async fn a_lost_disk_is_replaced_under_load_and_refused_when_it_comes_back() {
     lose_disk(trial.cluster(), "catalog-2", &kept).await;
     let said = trial.cluster().log("catalog-2").len();
     trial.cluster().launch("catalog-2");
-    refused(trial.cluster(), "catalog-2", said, "make replace NODE=catalog-2").await;
+    refused(trial.cluster(), "catalog-2", said, "cluster-config replace catalog-2").await;
     trial.first_buy("catalog-2 has lost its disk").await;
 
     let said = trial.cluster_mut().operate(&["replace", "catalog-2"]).await;
@@ -154,7 +154,7 @@ async fn a_change_that_would_cost_the_quorum_is_refused_and_changes_nothing() {
     let mut cluster = TestCluster::start("quorum", Options::new().items_csv(items_csv(&[(1, 100)]))).await;
     let layout = std::fs::read_to_string(&cluster.cluster.selector).expect("a layout");
     let said = cluster.is_refused(&["replace", "catalog-2"]).await;
-    assert!(said.contains("catalog-2 runs") && said.contains("make remove NODE=catalog-2"), "{said}");
+    assert!(said.contains("catalog-2 runs") && said.contains("cluster-config remove catalog-2"), "{said}");
 
     let followers = cluster.followers().await;
     let (down, well) = (&followers[0], &followers[1]);

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::hint::{NODE, TOOL};
+
 /// The state that a replica reports.
 #[derive(Debug, Clone, Copy)]
 pub struct ReplicaState<'a> {
@@ -22,7 +24,7 @@ pub fn find_disagreement<'a>(told: impl Iterator<Item = ReplicaState<'a>>) -> Op
     let (names, revision) = (same.iter().map(|told| told.name).collect::<Vec<_>>().join(", "), same[0].applied);
     Some(format!(
         "{names} do not have the same state at revision {revision}, as they must: one whose state hash is not that of the others is to be \
-         replaced (make replace NODE=...)"
+         replaced ({TOOL} replace {NODE}NAME)"
     ))
 }
 

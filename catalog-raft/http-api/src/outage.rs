@@ -2,6 +2,8 @@
 
 use std::net::{IpAddr, SocketAddr};
 
+use crate::hint::TOOL;
+
 /// One server.
 #[derive(Debug, Clone, Copy)]
 pub struct Server<'a> {
@@ -47,7 +49,7 @@ fn start(down: &[Server<'_>]) -> String {
     let names: Vec<&str> = down.iter().map(|server| server.name).collect();
     let names = names.join(", ");
     let Some(elsewhere) = down.iter().find(|server| !is_here(server.address)) else {
-        return format!("make up starts {names}");
+        return format!("{TOOL} up starts {names}");
     };
     let (kind, id) = elsewhere.name.rsplit_once('-').unwrap_or((elsewhere.name, "1"));
     let unit = if kind == "catalog" { "catalog-raft" } else { kind };
@@ -84,15 +86,19 @@ mod tests {
             (
                 "catalog-1 catalog-2! catalog-3! order-1 frontend-1",
                 false,
-                "2 of 3 catalogs are down, and 2 must be up; make up starts catalog-2, catalog-3",
+                "2 of 3 catalogs are down, and 2 must be up; cluster-config up starts catalog-2, catalog-3",
             ),
             (
                 "catalog-1! order-1 frontend-1",
                 false,
-                "1 of 1 catalogs is down, and 1 must be up; make up starts catalog-1",
+                "1 of 1 catalogs is down, and 1 must be up; cluster-config up starts catalog-1",
             ),
             ("catalog-1 catalog-2 catalog-3! order-1 frontend-1", false, "the catalogs have no leader"),
-            ("catalog-1 order-1! order-2! frontend-1", true, "no order server is up; make up starts order-1, order-2"),
+            (
+                "catalog-1 order-1! order-2! frontend-1",
+                true,
+                "no order server is up; cluster-config up starts order-1, order-2",
+            ),
         ] {
             let told = told(names, here, is_led).expect(names);
             assert!(told.starts_with(&format!("nothing can be bought: {expected}")), "{names}: {told}");

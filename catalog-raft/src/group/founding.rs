@@ -9,6 +9,7 @@ use catalog_client::{
     net::{OwnedReadHalf, OwnedWriteHalf},
 };
 use cluster_config::Layout;
+use http_api::hint::{NODE, TOOL};
 use openraft::async_runtime::watch::WatchReceiver;
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
@@ -44,7 +45,7 @@ struct ProbeAnswer {
     "this disk is empty, but {name} has already been a member of the group with another disk, and that one's votes and entries \
      are missing here. \
      If you are restoring a backup, {witness} still has its old folder: move that aside, and restore again. \
-     Otherwise restore the old disk, or replace it by a replica with a new id: make replace NODE={name}"
+     Otherwise restore the old disk, or replace it by a replica with a new id: {TOOL} replace {NODE}{name}"
 )]
 pub struct DiskLost {
     name: String,
@@ -58,7 +59,7 @@ pub struct DiskLost {
     "{name} has been a member of the group before, or its id was skipped: the group has greater ids, and an id is never used \
      again. \
      If you are restoring a backup, {witness} still has its old folder: move that aside, and restore again. \
-     Otherwise have a replica join under a new one: make add"
+     Otherwise have a replica join under a new one: {TOOL} add"
 )]
 pub struct IdUsed {
     name: String,

@@ -22,6 +22,7 @@ use catalog_client::{
 use catalogue::Level;
 use cluster_config::CatalogNode;
 use futures::future::join_all;
+use http_api::hint::{NODE, TOOL};
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::{sync::SetOnce, time::sleep};
 
@@ -237,7 +238,7 @@ impl IntegrityMonitor {
                 let own = &self.identity.name;
                 let why = format!(
                     "the state of {own} differs from that of the other replicas at revision {revision}, so it no longer serves: \
-                     stop it and replace it by a replica with a new id: make stop NODE={own}, then make replace NODE={own}"
+                     stop it and replace it by a replica with a new id: {TOOL} stop {NODE}{own}, then {TOOL} replace {NODE}{own}"
                 );
                 tracing::error!("{why}");
                 disk::start::write_fault(&self.db, &why);
@@ -355,7 +356,7 @@ impl IntegrityMonitor {
         (*count >= MAX_MISSES).then(|| {
             format!(
                 "the group reaches {name} at {address}, and its layout says {}: restore the old address in the layout, or \
-                 replace it by a replica with a new id: make replace NODE={name}",
+                 replace it by a replica with a new id: {TOOL} replace {NODE}{name}",
                 report.address
             )
         })

@@ -12,6 +12,7 @@ use catalog_client::{
     protocol::{MemberChange, Members, Progress, Refusal, Response},
 };
 use futures::future::join_all;
+use http_api::hint::TOOL;
 use openraft::{
     Instant as _,
     async_runtime::watch::WatchReceiver,
@@ -53,7 +54,7 @@ pub struct Membership {
 #[derive(Debug, thiserror::Error)]
 #[error(
     "{name} belongs to the group no longer: replica {id} was replaced or removed, as {reported_by} reports, and its id is \
-     never used again; move its data folder away or delete it, and add this machine as a new replica: make add"
+     never used again; move its data folder away or delete it, and add this machine as a new replica: {TOOL} add"
 )]
 pub struct Removed {
     name: String,

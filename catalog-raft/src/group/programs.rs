@@ -8,6 +8,7 @@ use std::{
 
 use catalog_client::{NodeId, frame::ReplicaProgram};
 use catalogue::Level;
+use http_api::hint::{NODE, TOOL};
 
 /// How long a replica counts as running after its last report. Reports come every second.
 const HEARD_WITHIN: Duration = Duration::from_secs(5);
@@ -35,7 +36,7 @@ pub fn refusal(name: &str, program: &ReplicaProgram, level: Level, group: u128) 
     if ![0, group].contains(its_group) && group != 0 {
         return Some(format!(
             "{name} has data of another group, such as that of before a restore: move its folder aside, and have it join under a new \
-             id: make replace NODE={name}"
+             id: {TOOL} replace {NODE}{name}"
         ));
     }
     (*newest_level < level as u8).then(|| {

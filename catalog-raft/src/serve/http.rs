@@ -22,6 +22,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use catalog_client::{Revision, net::TcpListener, protocol::Status};
+use http_api::hint::TOOL;
 use http_api::{
     backend::Backend,
     compat as wire,
@@ -142,8 +143,11 @@ impl Api {
         let status = self.reads.status();
         if !status.voters.contains(&self.reads.id()) {
             let joins = !status.voters.is_empty();
-            let why = if joins { "a learner, without a vote: see make add" } else { "not yet a member of a group" };
-            return Some(why.to_owned());
+            return Some(if joins {
+                format!("a learner, without a vote: see {TOOL} add")
+            } else {
+                "not yet a member of a group".to_owned()
+            });
         }
         if let Err(refusal) = self.reads.read_index_from_leader(Instant::now() + READY_TIMEOUT).await {
             let why = || format!("{refusal}: a majority of the replicas must be up, and the first items loaded");

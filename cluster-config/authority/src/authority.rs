@@ -269,7 +269,7 @@ fn after(days: u32) -> SystemTime {
 /// The layout's folder, and the authority's.
 fn folders(layout: &Layout) -> anyhow::Result<(PathBuf, PathBuf)> {
     let tls =
-        layout.tls.as_ref().context("the layout has no [tls]: add that line at its end, or try make up SECURE=yes")?;
+        layout.tls.as_ref().context("the layout has no [tls]: add that line at its end; for a local cluster, cluster-config up --secure does it all")?;
     let folder: PathBuf = std::path::absolute(&tls.folder)?.components().collect();
     let mut home = folder.clone().into_os_string();
     home.push("-authority");

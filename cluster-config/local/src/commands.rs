@@ -14,6 +14,7 @@ pub mod supervisor;
 pub mod up;
 
 use anyhow::{Context, ensure};
+use http_api::hint::TOOL;
 use local_cluster::launch::Cluster;
 
 use crate::probe;
@@ -25,8 +26,9 @@ async fn resolve(cluster: &Cluster, name: &str) -> anyhow::Result<Vec<String>> {
         "all" => Ok(nodes),
         "leader" => {
             let statuses = probe::statuses(cluster).await;
-            let (leader, _) = probe::leader(&statuses)
-                .context("there is no leader: no catalog that answers claims to lead; see make status")?;
+            let (leader, _) = probe::leader(&statuses).with_context(|| {
+                format!("there is no leader: no catalog that answers claims to lead; see {TOOL} status")
+            })?;
             Ok(vec![leader.to_owned()])
         }
         _ => {

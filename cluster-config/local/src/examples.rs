@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::{Context, ensure};
 use cluster_config::layout::edit;
+use http_api::hint::{NO_EXAMPLES, TOOL};
 use server_kit::say;
 
 use crate::{launch::Cluster, run_folder};
@@ -22,8 +23,8 @@ pub fn leave_out(cluster: &mut Cluster) -> anyhow::Result<()> {
     }
     ensure!(
         !cluster.layout.catalogs.iter().any(|node| cluster.run_dir.join(&node.name).exists()),
-        "EXAMPLES=no is for a new store, and {} has one already: run make up, and remove items with catalogctl withdraw; or \
-         delete all its data first, with make down and make clean",
+        "{NO_EXAMPLES} is for a new store, and {} has one already: run {TOOL} up, and remove items with catalogctl withdraw; or \
+         delete all its data first, with {TOOL} down and {TOOL} clean",
         cluster.run_dir.display()
     );
     let is_shipped = cluster.selector.parse::<u64>().is_ok();

@@ -14,6 +14,7 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
+use http_api::hint::{NODE, TOOL};
 use rustix::{
     fs::{FlockOperation, flock},
     process::Signal,
@@ -115,7 +116,7 @@ impl Cluster {
             return Ok(false);
         }
         let program = self.program(binary);
-        ensure!(program.is_file(), "cannot start {node}: {} is missing; run make up", program.display());
+        ensure!(program.is_file(), "cannot start {node}: {} is missing; run {TOOL} up", program.display());
         self.wait_for_ports(node)?;
         let process = self.run(node, overrides)?;
         self.write_pid(node, process, false)?;
@@ -161,7 +162,9 @@ impl Cluster {
         command.args(self.arguments(&self.selector, id)).arg(OPTION);
         let output = spawn(command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::piped()))
             .and_then(Child::wait_with_output)
-            .with_context(|| format!("cannot run {}; build first with make up", program.display()))?;
+            .with_context(|| {
+                format!("cannot run {}; name the folder of the programs with --from", program.display())
+            })?;
         let why = String::from_utf8_lossy(&output.stderr);
         if output.status.code() == Some(2) && why.contains(OPTION) {
             return Ok(false);
@@ -230,7 +233,7 @@ impl Cluster {
         process.signal(Signal::CONT).with_context(|| format!("cannot resume {node}"))?;
         ensure!(
             ends_within(process, patience),
-            "{node} (pid {}) did not end within {} s of SIGTERM; run make kill NODE={node} to end it at once",
+            "{node} (pid {}) did not end within {} s of SIGTERM; run {TOOL} kill {NODE}{node} to end it at once",
             process.pid(),
             patience.as_secs()
         );
@@ -273,7 +276,11 @@ impl Cluster {
             .and_then(|()| std::fs::copy(program, &staged))
             .and_then(|_| std::fs::rename(&staged, bin.join(name)))
             .with_context(|| {
-                format!("cannot copy {} to {}; build first with make up", program.display(), bin.display())
+                format!(
+                    "cannot copy {} to {}; check that it exists, and that the folder is writable",
+                    program.display(),
+                    bin.display()
+                )
             })
     }
 

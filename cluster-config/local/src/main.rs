@@ -1,10 +1,7 @@
 //! The program behind the Make targets: starts a cluster on this machine, shows it, and stops or breaks its servers.
 //! This file has the command line.
 
-use std::{
-    path::{Path, PathBuf},
-    process::ExitCode,
-};
+use std::{path::PathBuf, process::ExitCode};
 
 use clap::{Parser, Subcommand};
 use local_cluster::{
@@ -17,6 +14,7 @@ mod commands;
 mod deadline;
 mod demo;
 mod probe;
+mod programs;
 
 /// Runs a bookshop cluster on this machine: starts, shows, breaks and repairs it.
 #[derive(Debug, Parser)]
@@ -36,7 +34,7 @@ struct Cli {
 enum Command {
     /// Starts the nodes that do not run, and waits until the cluster serves.
     Up {
-        /// Folder of built programs to install first.
+        /// Folder of built programs to install first. Default: the folder of this program.
         #[arg(long)]
         from: Option<PathBuf>,
         /// Starts nothing. Succeeds if everything serves, otherwise exits with status 3.
@@ -82,9 +80,9 @@ enum Command {
     Restore {
         /// The backup, or - for standard input.
         backup: PathBuf,
-        /// Folder of built programs.
+        /// Folder of built programs. Default: the folder of this program.
         #[arg(long)]
-        from: PathBuf,
+        from: Option<PathBuf>,
     },
     /// SIGSTOP.
     Pause {
@@ -132,8 +130,8 @@ enum Command {
     },
     /// Shows a crash on a cluster of its own: sell, kill a replica, sell on, restart it, sell again.
     Demo {
-        /// Folder of built programs.
-        #[arg(long, required_unless_present = "compose")]
+        /// Folder of built programs. Default: the folder of this program.
+        #[arg(long)]
         from: Option<PathBuf>,
         /// Runs on containers of this compose file instead, in a project of its own.
         #[arg(long, conflicts_with = "from")]
@@ -147,9 +145,9 @@ enum Command {
     },
     /// Shows a drop on a cluster of its own: many customers, few units, failing payments, a killed leader.
     Drop {
-        /// Folder of built programs.
+        /// Folder of built programs. Default: the folder of this program.
         #[arg(long)]
-        from: PathBuf,
+        from: Option<PathBuf>,
         /// How many customers come.
         #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u64).range(1..=1_000_000))]
         customers: u64,
@@ -210,11 +208,12 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
     if let Command::Demo { from, compose, tag, victim } = &cli.command {
         let target = match (from, compose) {
             (_, Some(file)) => demo::Target::Containers { file, tag },
-            (from, None) => demo::Target::Processes { config, from: from.as_deref().unwrap_or(Path::new("")) },
+            (from, None) => demo::Target::Processes { config, from: &programs::folder(from.as_deref(), &cli.run_dir)? },
         };
         return demo::run(target, &cli.run_dir, demo::Story::Crash { victim: victim.as_deref() }).await;
     }
     if let Command::Drop { from, customers, units } = cli.command {
+        let from = programs::folder(from.as_deref(), &cli.run_dir)?;
         let drop = demo::Drop { customers, units };
         return demo::run(demo::Target::Processes { config, from: &from }, &cli.run_dir, demo::Story::Drop(drop)).await;
     }
@@ -237,6 +236,7 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
         return Ok(ExitCode::SUCCESS);
     }
     if let Command::Up { from, check, secure, no_examples } = &cli.command {
+        let from = if *check { None } else { programs::to_install(from.as_deref(), &cli.run_dir)? };
         let mut cluster = run_folder::create(config, &cli.run_dir)?;
         if *no_examples {
             examples::leave_out(&mut cluster)?;
@@ -248,7 +248,8 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
     }
     if let Command::Restore { backup, from } = &cli.command {
         let cluster = run_folder::create(config, &cli.run_dir)?;
-        return commands::restore::restore(&cluster, from, backup).map(|()| ExitCode::SUCCESS);
+        let from = programs::folder(from.as_deref(), &cli.run_dir)?;
+        return commands::restore::restore(&cluster, &from, backup).map(|()| ExitCode::SUCCESS);
     }
     if let Command::Keep = &cli.command {
         return commands::supervisor::run(config, &cli.run_dir).map(|()| ExitCode::SUCCESS);

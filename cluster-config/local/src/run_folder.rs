@@ -4,6 +4,7 @@ use std::path::Path;
 
 use anyhow::Context;
 use cluster_config::{Layout, layout::edit};
+use http_api::hint::{LAYOUT, TOOL};
 use serde::{Deserialize, Serialize};
 
 use crate::launch::Cluster;
@@ -44,7 +45,7 @@ pub fn selector(run_dir: &Path) -> anyhow::Result<Option<String>> {
 /// # Errors
 /// When there is none.
 pub fn open(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
-    let remembered = remembered(run_dir)?.context("no cluster here: run make up first")?;
+    let remembered = remembered(run_dir)?.with_context(|| format!("no cluster here: run {TOOL} up first"))?;
     let selector = match config {
         Some(config) => remembered.current(absolute(config)?),
         None => remembered.layout,
@@ -78,7 +79,7 @@ pub fn create(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
         if saved.layout != selector {
             let other = saved.copy_of.unwrap_or(saved.layout);
             anyhow::bail!(
-                "{} holds a cluster of layout {other}: run make up LAYOUT={other}, or make down and make clean to remove its data first",
+                "{} holds a cluster of layout {other}: run {TOOL} up {LAYOUT}{other}, or {TOOL} down and {TOOL} clean to remove its data first",
                 run_dir.display()
             );
         }

@@ -9,6 +9,7 @@ use std::{
 use anyhow::{Context, ensure};
 use cluster_authority::Authority;
 use cluster_config::{Layout, Right, file::replace, layout::edit};
+use http_api::hint::TOOL;
 use server_kit::security::token_file;
 
 use crate::{launch::Cluster, run_folder};
@@ -24,8 +25,8 @@ pub fn processes(cluster: &mut Cluster) -> anyhow::Result<Option<String>> {
     if cluster.layout.tls.is_none() || cluster.layout.roles.is_none() {
         ensure!(
             cluster.nodes().iter().all(|node| cluster.process(node).is_none()),
-            "the cluster runs without TLS or tokens: run make down first, which keeps its data, or change it over without a stop \
-             as docs/operating.md says"
+            "the cluster runs without TLS or tokens: run {TOOL} down first, which keeps its data, or change it over without a stop \
+             as docs/operations/tls.md says"
         );
         run_folder::rewrite(cluster, |text| edit::secured(text, "tokens.toml"))?;
     }

@@ -106,7 +106,7 @@ fn stop_reports_a_node_that_ignores_sigterm() {
     let output = cluster.run_dir.join("order-1.out");
     until("its trap is set", || std::fs::read_to_string(&output).is_ok_and(|text| text == "ready\n"));
     let error = cluster.stop("order-1", Duration::from_millis(50)).expect_err("it stays").to_string();
-    assert!(error.contains("order-1") && error.contains("make kill NODE=order-1"), "{error}");
+    assert!(error.contains("order-1") && error.contains("cluster-config kill order-1"), "{error}");
     assert!(cluster.pid("order-1").is_some());
 }
 

@@ -150,7 +150,10 @@ fn clean_removes_data_and_keeps_programs() {
     let before = files(run_dir);
     let refused = test.run(&["clean"]);
     assert_eq!(refused.status, Some(1), "{refused:?}");
-    assert!(refused.err.contains("catalog-2 is running: run make down first; nothing was removed"), "{refused:?}");
+    assert!(
+        refused.err.contains("catalog-2 is running: run cluster-config down first; nothing was removed"),
+        "{refused:?}"
+    );
     assert_eq!(files(run_dir), before);
     assert_eq!(files(&run_dir.join("catalog-2/db")), ["CURRENT"]);
 
@@ -186,7 +189,7 @@ fn a_first_start_that_fails_leaves_nothing_running() {
     let run = test.up();
     assert_eq!(run.status, Some(1), "{run:?}");
     assert!(run.out.contains("order-1 started") || run.err.contains("catalog-3 ended at once"), "{run:?}");
-    assert!(run.err.trim_end().ends_with("run make up once more"), "{run:?}");
+    assert!(run.err.trim_end().ends_with("run cluster-config up once more"), "{run:?}");
     assert_eq!(test.runs(), Vec::<String>::new());
 }
 
@@ -290,7 +293,7 @@ fn restarts_slow_down_and_report_what_the_server_printed() {
     assert!(refused.status == Some(1) && refused.err.contains("catalog-2 is running"), "{refused:?}");
     drop(supervisor);
     let status = test.run(&["status"]);
-    assert!(status.out.contains("because the supervisor has ended: run make up"), "{status:?}");
+    assert!(status.out.contains("because the supervisor has ended: run cluster-config up"), "{status:?}");
     let stopped = test.run(&["stop", "catalog-2"]);
     assert!(
         stopped.status == Some(0) && stopped.out.contains("catalog-2 had ended by itself, and stays down"),

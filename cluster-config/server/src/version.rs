@@ -14,7 +14,7 @@ pub fn set_commit(commit: Option<&str>) {
     TEXT.get_or_init(|| with_commit(commit.unwrap_or_default()));
 }
 
-/// The version, with the commit as SemVer build metadata: `0.1.0+8f07379abc`.
+/// The version, with the commit as SemVer build metadata: `1.0.0+8f07379abc`.
 pub fn text() -> &'static str {
     TEXT.get().map_or(RELEASE, String::as_str)
 }

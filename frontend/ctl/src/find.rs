@@ -31,7 +31,7 @@ pub struct ClusterOptions {
     /// Front ends, as host:port, http://host:port or https://host:port, separated by commas. If one is down, the next is tried
     #[arg(short = 'a', long, global = true, value_name = "ADDRESS", value_delimiter = ',')]
     pub address: Vec<String>,
-    /// Data folder of a cluster that `make up` has started on this machine
+    /// Data folder of a cluster that `cluster-config up` has started on this machine
     #[arg(long, global = true, value_name = "FOLDER", default_value = "run")]
     pub run_dir: std::path::PathBuf,
     /// Token and authority.

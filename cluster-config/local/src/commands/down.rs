@@ -3,6 +3,7 @@
 use std::{ffi::OsStr, path::Path};
 
 use anyhow::{Context, bail, ensure};
+use http_api::hint::TOOL;
 use local_cluster::{
     containers::SECRETS,
     launch::{Cluster, Process, supervised_in},
@@ -35,7 +36,10 @@ fn ensure_none_left(cluster: &Cluster) -> anyhow::Result<()> {
     match running_in(&cluster.run_dir).filter(|node| cluster.address(node).is_none() && cluster.process(node).is_some())
     {
         Some(node) => {
-            bail!("{node} still runs, and is not in layout {}: put it back, and run make down again", cluster.selector)
+            bail!(
+                "{node} still runs, and is not in layout {}: put it back, and run {TOOL} down again",
+                cluster.selector
+            )
         }
         None => Ok(()),
     }
@@ -100,16 +104,15 @@ pub fn clean(run_dir: &Path) -> anyhow::Result<()> {
         return Ok(());
     }
     if let Some(node) = running_in(run_dir) {
-        bail!("{node} is running: run make down first; nothing was removed");
+        bail!("{node} is running: run {TOOL} down first; nothing was removed");
     }
     if let Some(node) = running_in(&run_dir.join("demo")) {
         bail!(
-            "{node} of a demo is running: let it end, or run make demo, which ends what an earlier one left; nothing was removed"
+            "{node} of a demo is running: let it end, or run {TOOL} demo, which ends what an earlier one left; nothing was removed"
         );
     }
-    let known = ["bin", "built", "demo", "cluster.json"];
     ensure!(
-        known.iter().any(|name| run_dir.join(name).exists()),
+        is_run_folder(run_dir),
         "{} does not look like the run folder of a cluster; nothing was removed",
         run_dir.display()
     );
@@ -138,6 +141,11 @@ pub fn clean(run_dir: &Path) -> anyhow::Result<()> {
         say!("removed the data in {}", run_dir.display());
     }
     Ok(())
+}
+
+/// Whether a cluster or a build has used this folder.
+pub fn is_run_folder(folder: &Path) -> bool {
+    ["bin", "built", "demo", "cluster.json"].iter().any(|name| folder.join(name).exists())
 }
 
 /// Whether a folder of this name holds programs: `bin`, or a name that begins with `built`.

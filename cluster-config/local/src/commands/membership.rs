@@ -15,6 +15,7 @@ use catalog_client::{
 };
 use cluster_authority::Authority;
 use cluster_config::{CatalogNode, layout};
+use http_api::hint::{NODE, TOOL};
 use local_cluster::{launch::Cluster, run_folder};
 use rustix::fs::{FlockOperation, flock};
 use server_kit::{say, security::transport};
@@ -84,7 +85,7 @@ impl MembershipChange {
         }
         bail!(
             "the group cannot be changed without a quorum: a majority of its voters must answer, and of {} replicas \
-             {down} does not; first start the replicas that still have their disks (make restart NODE=...); {error}",
+             {down} does not; first start the replicas that still have their disks ({TOOL} restart {NODE}NAME); {error}",
             catalogs.len()
         )
     }
@@ -102,7 +103,7 @@ impl MembershipChange {
         ensure!(
             members.voters.len() - silent.len() >= needed,
             "there is no quorum for it: of {} voters {needed} must answer, and {} does not; first start the \
-             replicas that still have their disks (make restart NODE=...)",
+             replicas that still have their disks ({TOOL} restart {NODE}NAME)",
             members.voters.len(),
             silent.join(", ")
         );
@@ -136,8 +137,8 @@ impl MembershipChange {
             let name = &member.name;
             ensure!(
                 !lives && began.elapsed() < 2 * Duration::from_millis(ANSWERS_WITHIN_MS),
-                "{name} runs and answers, so its disk is not lost: to have another replica instead, run make add and \
-                 then make remove NODE={name}, which keep every voter meanwhile; or make stop NODE={name} first"
+                "{name} runs and answers, so its disk is not lost: to have another replica instead, run {TOOL} add and \
+                 then {TOOL} remove {NODE}{name}, which keep every voter meanwhile; or {TOOL} stop {NODE}{name} first"
             );
             sleep(POLL).await;
         }
@@ -271,7 +272,7 @@ impl MembershipChange {
             let Some(change) = decide(&members) else { return Ok(members) };
             ensure!(
                 began.elapsed() < CHANGE_PATIENCE,
-                "the group does not settle: see make status, and run this again"
+                "the group does not settle: see {TOOL} status, and run this again"
             );
             match self.catalog.change_members(members.index, change, within(CHANGE_PATIENCE)).await {
                 Ok(Ok(_)) => {}
@@ -299,7 +300,7 @@ impl MembershipChange {
                     Some(seen) => {
                         ensure!(
                             began.elapsed() < SEEN_PATIENCE,
-                            "{} still sees the catalogs {seen:?}: restart it (make restart NODE={})",
+                            "{} still sees the catalogs {seen:?}: restart it ({TOOL} restart {NODE}{})",
                             front.name,
                             front.name
                         );

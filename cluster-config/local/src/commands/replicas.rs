@@ -9,6 +9,7 @@ use cluster_config::{
     CatalogNode,
     layout::{edit, is_loopback},
 };
+use http_api::hint::{ADDRESSES, NODE, TOOL};
 use local_cluster::launch::{Cluster, free_addresses};
 use server_kit::say;
 
@@ -51,9 +52,9 @@ pub async fn replace(cluster: Cluster, node: &str, at: &NewAddress) -> anyhow::R
         (None, Some(lost)) => begin_replacement(&mut change, &members, &lost, at).await?,
         (None, None) if change.cluster.layout.retired.contains(&old) => {
             if let Some((successor, lost)) = unfinished(&change.cluster, &members) {
-                bail!("{successor} is replacing {lost}: run make replace NODE={lost}");
+                bail!("{successor} is replacing {lost}: run {TOOL} replace {NODE}{lost}");
             }
-            bail!("{node} was removed for good and has no successor: run make add to add a replica")
+            bail!("{node} was removed for good and has no successor: run {TOOL} add to add a replica")
         }
         (None, None) => bail!("there is no catalog `{node}`: name one of {}", catalogs(&change.cluster)),
     };
@@ -83,11 +84,11 @@ async fn begin_replacement(
     let name = &lost.name;
     let member = members.get(lost.id);
     let member = member
-        .with_context(|| format!("{name} is in the layout but has not joined the group: run make add to go on"))?;
+        .with_context(|| format!("{name} is in the layout but has not joined the group: run {TOOL} add to go on"))?;
     ensure!(
         change.cluster.process(name).is_none(),
-        "{name} runs: run make stop NODE={name} first if its disk is lost; to have another replica instead of one that is \
-         well, run make add and then make remove NODE={name}, which keep every voter meanwhile"
+        "{name} runs: run {TOOL} stop {NODE}{name} first if its disk is lost; to have another replica instead of one that is \
+         well, run {TOOL} add and then {TOOL} remove {NODE}{name}, which keep every voter meanwhile"
     );
     // It may have crashed. Its ports may go to the successor, so it must not be restarted.
     change.cluster.unsupervise(name)?;
@@ -138,7 +139,7 @@ pub async fn add(cluster: Cluster, node: Option<&str>, at: &NewAddress) -> anyho
 /// The replica that was added to the layout and does not vote yet.
 fn pending(cluster: &Cluster, members: &Members) -> anyhow::Result<Option<CatalogNode>> {
     if let Some((successor, lost)) = unfinished(cluster, members) {
-        bail!("{successor} is replacing {lost}: let make replace NODE={lost} finish first");
+        bail!("{successor} is replacing {lost}: let {TOOL} replace {NODE}{lost} finish first");
     }
     Ok(cluster.layout.catalogs.iter().find(|node| !members.votes(node.id)).cloned())
 }
@@ -158,7 +159,7 @@ fn begin_addition(change: &mut MembershipChange, members: &Members, at: &NewAddr
             let is_here = change.cluster.layout.catalogs.iter().all(|node| change.cluster.is_local(&node.name));
             ensure!(
                 is_here && !change.cluster.layout.insecure && change.cluster.layout.hosts().all(is_loopback),
-                "give the addresses of the new replica: make add CLIENT=host:port PEER=host:port"
+                "give the addresses of the new replica: {TOOL} add {ADDRESSES}"
             );
             let mut free = free_addresses(2)?.into_iter();
             let (client, peer) = free.next().zip(free.next()).context("two addresses were asked for")?;
@@ -180,20 +181,20 @@ pub async fn remove(cluster: Cluster, node: &str) -> anyhow::Result<()> {
     let statuses = probe::statuses(&change.cluster).await;
     let leader = probe::leader(&statuses).map(|(name, _)| name.to_owned());
     let node = match node {
-        "leader" => leader.clone().context("there is no leader; see make status")?,
+        "leader" => leader.clone().with_context(|| format!("there is no leader; see {TOOL} status"))?,
         node => node.to_owned(),
     };
     let old = id_of(&node)?;
     let known = layout_node(&change, old);
     if known.is_none() && members.get(old).is_some() {
-        bail!("another replica is replacing {node}: run make replace NODE={node}");
+        bail!("another replica is replacing {node}: run {TOOL} replace {NODE}{node}");
     }
     if known.is_none() && change.cluster.layout.retired.contains(&old) {
         say!("{node} was removed before; nothing was changed");
         return Ok(());
     }
     ensure!(known.is_some(), "there is no catalog `{node}`: name one of {}", catalogs(&change.cluster));
-    ensure!(change.cluster.layout.catalogs.len() > 1, "{node} is the last replica: make down ends the cluster");
+    ensure!(change.cluster.layout.catalogs.len() > 1, "{node} is the last replica: {TOOL} down ends the cluster");
     if members.votes(old) {
         if leader.as_ref() == Some(&node) {
             change.say(format_args!("{node} leads and hands over first"));

@@ -3,6 +3,7 @@
 use std::{path::Path, process::Command};
 
 use anyhow::{Context, ensure};
+use http_api::hint::TOOL;
 use local_cluster::{launch::Cluster, run_folder};
 
 use super::down;
@@ -13,7 +14,7 @@ use super::down;
 /// When servers run, or the replica refuses. It has said why, and what to do.
 pub fn restore(cluster: &Cluster, from: &Path, backup: &Path) -> anyhow::Result<()> {
     if let Some(node) = down::running_in(&cluster.run_dir) {
-        anyhow::bail!("{node} runs: stop all servers first with make down");
+        anyhow::bail!("{node} runs: stop all servers first with {TOOL} down");
     }
     let founder = cluster.layout.catalogs.iter().map(|node| node.id).min().context("the layout has no catalogs")?;
     let program = from.join("catalog-raft");

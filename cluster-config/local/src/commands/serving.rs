@@ -9,6 +9,7 @@ use std::{
 
 use anyhow::bail;
 use futures::future::join_all;
+use http_api::hint::{NODE, TOOL};
 use local_cluster::launch::{Cluster, State};
 use server_kit::say;
 
@@ -86,7 +87,7 @@ pub async fn missing(cluster: &Cluster, nodes: &[String]) -> BTreeMap<String, St
     let checks = nodes.iter().map(|node| async move {
         let why = match cluster.process(node).and_then(|process| process.state()) {
             None if cluster.is_local(node) => "not running".into(),
-            Some(State::Paused) => format!("paused; run make resume NODE={node}"),
+            Some(State::Paused) => format!("paused; run {TOOL} resume {NODE}{node}"),
             _ => probe::ready(cluster, node).await.err()?,
         };
         Some((node.clone(), why))

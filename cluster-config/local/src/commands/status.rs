@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use catalog_client::protocol::DIFFERS;
+use http_api::hint::TOOL;
 use http_api::{
     agreement::{self, ReplicaState},
     outage,
@@ -66,7 +67,9 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
             say!("{why}");
         }
         if states.iter().any(|node| node.is_supervised) && !supervisor::is_running(&cluster.run_dir) {
-            say!("crashed servers are not restarted, because the supervisor has ended: run make up to start it again");
+            say!(
+                "crashed servers are not restarted, because the supervisor has ended: run {TOOL} up to start it again"
+            );
         }
     }
     Ok(())

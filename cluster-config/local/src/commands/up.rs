@@ -3,6 +3,7 @@
 use std::{path::Path, process::ExitCode};
 
 use anyhow::{Context, anyhow, ensure};
+use http_api::hint::{NODE, TOOL};
 use local_cluster::{
     launch::{Cluster, State},
     run_folder, secure,
@@ -35,7 +36,7 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
         return Ok(ExitCode::SUCCESS);
     }
     if let Some(paused) = here.iter().find(|node| is_paused(cluster, node)) {
-        anyhow::bail!("{paused} is paused: run make resume NODE={paused} first");
+        anyhow::bail!("{paused} is paused: run {TOOL} resume {NODE}{paused} first");
     }
     if check {
         return Ok(ExitCode::from(INCOMPLETE));
@@ -62,7 +63,7 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
         _ = interrupt.recv() => (Err(anyhow!("interrupted")), false),
     };
     let are_slow = wanted && here.iter().all(|node| cluster.process(node).is_some());
-    let left = if brought_up.is_err() { after_failure(cluster, &started, are_slow).await? } else { "" };
+    let left = if brought_up.is_err() { after_failure(cluster, &started, are_slow).await? } else { String::new() };
     // Only now: a server that crashes during the start is reported here, not restarted.
     supervisor::supervise(cluster, &here)?;
     if let Err(error) = brought_up {
@@ -98,16 +99,16 @@ async fn start(cluster: &Cluster, down: &[&String], all: &[String], started: &mu
 /// Decides what happens to the `started` nodes after a failure, and returns a sentence about it. Before the group is
 /// founded they are of no use, so they are stopped, unless they are only slow. Later they may form a majority, which
 /// a repair needs.
-async fn after_failure(cluster: &Cluster, started: &[String], are_slow: bool) -> anyhow::Result<&'static str> {
+async fn after_failure(cluster: &Cluster, started: &[String], are_slow: bool) -> anyhow::Result<String> {
     if !started.iter().any(|node| cluster.process(node).is_some()) {
-        return Ok("");
+        return Ok(String::new());
     }
     let is_founded = probe::statuses(cluster).await.values().any(|status| !status.voters.is_empty());
     if is_founded || are_slow {
-        return Ok("\nthe started servers keep running: make status shows them, make down stops them");
+        return Ok(format!("\nthe started servers keep running: {TOOL} status shows them, {TOOL} down stops them"));
     }
     stop_together(cluster, started, &|_| ())?;
-    Ok("\nthe started servers are stopped again: correct the error, and run make up once more")
+    Ok(format!("\nthe started servers are stopped again: correct the error, and run {TOOL} up once more"))
 }
 
 /// The command-line client. It is installed if it was built with the servers.

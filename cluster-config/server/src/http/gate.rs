@@ -127,7 +127,12 @@ impl Gate {
                 }
                 Err(answer) => {
                     if gate.0.log_requests {
-                        tracing::info!(status = answer.status().as_u16(), "{} {}", request.method(), request.uri());
+                        tracing::info!(
+                            status = answer.status().as_u16(),
+                            "{} {}",
+                            request.method(),
+                            http_api::redact::target(request.uri())
+                        );
                     }
                     Either::Right(
                         refusal::read_body(request, BODY_PATIENCE)

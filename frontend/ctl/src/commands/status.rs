@@ -8,6 +8,7 @@ use std::{
 
 use catalog_client::protocol::DIFFERS;
 use futures::future::join_all;
+use http_api::hint::TOOL;
 use http_api::{
     agreement::{self, ReplicaState},
     outage,
@@ -310,7 +311,9 @@ fn is_electing(servers: &[Server]) -> bool {
 fn outage(tools: &Tools, servers: &[Server]) -> Option<String> {
     if !servers.iter().any(answers) {
         let name = &tools.store.cluster.name;
-        return Some(format!("no server of {name} answers: start it (make up), or name another with -c or --address"));
+        return Some(format!(
+            "no server of {name} answers: start it ({TOOL} up), or name another with -c or --address"
+        ));
     }
     let seen = servers.iter().map(|server| {
         let Server { node: name, address, .. } = server;

@@ -5,6 +5,7 @@ mod remove;
 use std::{path::Path, time::Duration};
 
 use cluster_config::{Layout, layout::is_loopback};
+use http_api::hint::{SECURE, TOOL};
 use serde_json::json;
 use server_kit::{
     security::token_file::{self, Token},
@@ -29,7 +30,9 @@ pub async fn run(
     timeout: Duration,
 ) -> Result<(), Failure> {
     let Some(roles) = &layout.roles else {
-        return Err(Failure::refused("the layout has no [roles]: add that line at its end, or try make up SECURE=yes"));
+        return Err(Failure::refused(format!(
+            "the layout has no [roles]: add that line at its end, or try {TOOL} up {SECURE}"
+        )));
     };
     let (document, text) = match action {
         TokenAction::List => return list(out, &roles.tokens),

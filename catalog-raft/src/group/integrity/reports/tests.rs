@@ -64,7 +64,7 @@ fn refuses_the_folder_of_another_replica() {
     let membership = |incarnation| Membership::new(vec![[2].into()], BTreeMap::from([(2, peer(incarnation))])).unwrap();
     assert_eq!(refuse_wrong_disk(&membership(7), "catalog-2", &report()), None);
     let why = refuse_wrong_disk(&membership(8), "catalog-2", &report()).unwrap();
-    assert!(why.contains("make replace NODE=catalog-2"));
+    assert!(why.contains("cluster-config replace catalog-2"));
     assert_eq!(refuse_wrong_disk(&Membership::default(), "catalog-2", &report()), None, "no members yet");
 }
 
