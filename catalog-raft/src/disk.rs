@@ -11,6 +11,7 @@ mod mutex;
 mod open_error;
 mod options;
 pub mod removal;
+pub mod scrub;
 mod space;
 pub mod start;
 

@@ -13,5 +13,6 @@ pub mod notes;
 pub mod programs;
 pub mod proposals;
 pub mod reads;
+pub mod scrubber;
 pub mod snapshots;
 pub mod upgrade;

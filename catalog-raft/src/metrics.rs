@@ -10,6 +10,7 @@ use server_kit::{
 };
 
 use crate::{
+    disk::scrub,
     figures::Figures,
     group::{integrity::IntegrityMonitor, proposals::Proposals},
     log::LogStore,
@@ -105,6 +106,10 @@ impl Metrics {
         page.gauge("catalog_database_bytes", "Bytes of the database's table files.", db.table_bytes());
         let help = "Bytes free on the disk, the reserve apart.";
         page.gauge("catalog_disk_free_bytes", help, db.space().free());
+        let scrubbed = scrub::scrubbed(db);
+        page.gauge("catalog_scrubbed_index", "Revision of the last erasure whose data has left the files.", scrubbed);
+        let is_pending = self.state.erased_at() > scrubbed;
+        page.gauge("catalog_erasure_pending", "Whether the files may still hold erased data.", u64::from(is_pending));
     }
 
     fn requests(&self, page: &mut Exposition<'_>) {

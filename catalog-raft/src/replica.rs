@@ -33,6 +33,7 @@ use crate::{
         members::Membership,
         proposals::{Proposals, now_ms},
         reads::Reads,
+        scrubber::Scrubber,
         snapshots::Snapshots,
         upgrade::Upgrades,
     },
@@ -126,6 +127,13 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         notes: integrity.notes(),
         is_held: layout.holds_upgrades,
     });
+    let scrubber = Scrubber {
+        raft: raft.clone(),
+        state: reads.state().clone(),
+        log: log.clone(),
+        snapshots: snapshots.clone(),
+        staged_backups: restore::staged_paths(&data),
+    };
     let failover = Failover::new(identity.clone(), raft.clone());
     let peers = Arc::new(Peers {
         failover: failover.clone(),
@@ -162,6 +170,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     }));
     tokio::spawn(exit_when_raft_ends(raft.clone()));
     tokio::spawn(failover.run());
+    tokio::spawn(scrubber.run());
     tokio::spawn(snapshots.run(log, layout.clone()));
     tokio::spawn(handover::when_full(raft.clone(), network, space));
     tokio::spawn(async move { upgrades.run().await });

@@ -5,7 +5,7 @@ use std::{
     fs::{self, File},
     io::{self, IsTerminal, Seek},
     os::fd::AsFd,
-    path::Path,
+    path::{Path, PathBuf},
     sync::{Arc, OnceLock},
     time::Duration,
 };
@@ -48,6 +48,11 @@ const PAUSE: Duration = Duration::from_millis(200);
 const TIMEOUT: Duration = Duration::from_secs(3);
 /// After this many rounds the log says again what is missing.
 const ROUNDS_PER_LOG_LINE: u32 = 50;
+
+/// Where a backup is staged in the replica's folder `data`. A replica that has data never uses these files.
+pub fn staged_paths(data: &Path) -> [PathBuf; 2] {
+    [data.join(READY), data.join(DRAFT)]
+}
 
 /// Checks `backup`, which may be a pipe or `-`, and lays it ready for the next start of replica `node`.
 ///

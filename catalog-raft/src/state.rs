@@ -44,7 +44,9 @@ pub use applied::{Applied, decode_applied, encode_applied, read_applied};
 pub use books::Indexer;
 pub use machine::{SNAPSHOTS, StateMachine};
 pub use restored::{Restored, found_with};
-pub use snapshot::{SnapshotFile, SnapshotReceiver};
+pub use snapshot::{
+    SnapshotFile, SnapshotReceiver, UNFINISHED as UNFINISHED_SNAPSHOT, remove_older as remove_older_snapshots,
+};
 
 use crate::{
     disk::{
@@ -151,6 +153,11 @@ impl State {
     /// The id of the group: 0 before it has one.
     pub fn group(&self) -> u128 {
         self.read_lock().group()
+    }
+
+    /// The revision of the last erasure, or 0.
+    pub fn erased_at(&self) -> Revision {
+        self.read_lock().meta().erased_at
     }
 
     /// The revision and its state hash.

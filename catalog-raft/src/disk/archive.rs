@@ -38,6 +38,13 @@ pub(super) fn keep_empty<T: Send + Sync + 'static>(database: &Arc<T>, folder: &P
     threads::spawn("archive", keep_empty)
 }
 
+/// Empties the archive of the database in `folder` durably, without waiting for the next check.
+pub(super) fn empty_now(folder: &Path) -> io::Result<()> {
+    let archive = folder.join(FOLDER);
+    empty(&archive)?;
+    super::sync_dir(&archive)
+}
+
 fn empty(archive: &Path) -> io::Result<()> {
     for entry in fs::read_dir(archive)? {
         removal::remove(&entry?.path())?;

@@ -123,13 +123,19 @@ impl Snapshots {
     /// behind the last one, and a follower that is receiving that would have to start again, over and over. `bytes` is the log since
     /// the last snapshot.
     fn is_follower_behind(&self, bytes: u64) -> bool {
+        let purged = self.raft.metrics().borrow_watched().purged.as_ref().map_or(0, |id| id.index);
+        self.has_follower_before(purged)
+            && self.space.has_room_for(self.state.snapshot_bytes().saturating_add(bytes).saturating_mul(SPARE))
+    }
+
+    /// Whether this replica leads a follower that is up and lacks the entry at `revision`.
+    pub(super) fn has_follower_before(&self, revision: Revision) -> bool {
         let metrics = self.raft.metrics().borrow_watched().clone();
         let index = |id: &Option<crate::raft::LogId>| id.as_ref().map_or(0, |id| id.index);
         let heard = |id| metrics.heartbeat.as_ref()?.get(id).copied().flatten().map(|at| at.into_inner().elapsed());
         let followers = metrics.replication.iter().flatten().filter(|(id, _)| **id != metrics.id);
         let answering = followers.filter(|(id, _)| heard(id).is_some_and(|ago| ago < FOLLOWER_TIMEOUT));
-        needs_snapshot(index(&metrics.purged), answering.map(|(_, matched)| index(matched)))
-            && self.space.has_room_for(self.state.snapshot_bytes().saturating_add(bytes).saturating_mul(SPARE))
+        needs_snapshot(revision, answering.map(|(_, matched)| index(matched)))
     }
 
     /// The index up to which the last snapshot goes; 0 without one.

@@ -92,6 +92,11 @@ impl LogStore {
         self.inner.read_memory().last.map_or(0, |last| last.index)
     }
 
+    /// Index of the last entry purged, or 0. Raft's metrics report a purge before it is written.
+    pub fn purged_index(&self) -> u64 {
+        self.inner.read_memory().purged.map_or(0, |purged| purged.index)
+    }
+
     /// Bytes of commands appended since start.
     pub fn bytes_appended(&self) -> u64 {
         self.inner.bytes_appended.load(Relaxed)

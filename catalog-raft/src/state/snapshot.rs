@@ -44,7 +44,7 @@ const KEPT: &str = "backup";
 /// How the names of those begin that a rise of the group's level leaves.
 const BEFORE: &str = "before-level-";
 /// The extension of files that are being written. A start removes those that a crash has left.
-const UNFINISHED: &str = "tmp";
+pub const UNFINISHED: &str = "tmp";
 
 /// Describes a snapshot. The first frame of its file.
 pub type Header = snapshot_file::Header<StoredLogId, StoredMembership>;

@@ -1,0 +1,173 @@
+//! Rewrites the database's files, so that deleted and overwritten values are in none of them.
+//!
+//! The manifest and RocksDB's own log quote only keys, and no key contains a customer's name.
+
+use std::{
+    collections::BTreeSet,
+    fs, io,
+    path::{Path, PathBuf},
+    thread,
+    time::{Duration, Instant},
+};
+
+use catalog_client::Revision;
+use catalogue::rows::Table;
+use rocksdb::{BottommostLevelCompaction, CompactOptions, LiveFile, WriteBatch};
+
+use super::{
+    Db, archive,
+    codec::{from_bytes, to_bytes},
+    keys::{self, CF_META, META_SCRUBBED},
+    lock::DATABASE_FOLDER,
+    sync_dir,
+};
+
+/// Large tables that an erasure never changes. All others are rewritten, so a new table is covered by default.
+const SKIPPED: &[Table] = &[
+    Table::Items,
+    Table::Profiles,
+    Table::Orders,
+    Table::OrderIds,
+    Table::LastingIds,
+    Table::CustomerUnits,
+    Table::Journal,
+];
+/// How long a reader may keep old data before the attempt fails.
+const READER_TIMEOUT: Duration = Duration::from_secs(120);
+const POLL: Duration = Duration::from_millis(50);
+
+/// The revision of the last erasure whose data has left this disk, or 0.
+pub fn scrubbed(db: &Db) -> Revision {
+    // An unreadable record only causes another scrub.
+    let bytes = db.raw().get_pinned_cf(db.cf(CF_META), META_SCRUBBED).ok().flatten();
+    bytes.and_then(|bytes| from_bytes(&bytes).ok()).unwrap_or(0)
+}
+
+/// Records a finished scrub. It needs no sync: if it is lost, the scrub is repeated.
+pub fn set_scrubbed(db: &Db, revision: Revision) {
+    let mut batch = WriteBatch::default();
+    batch.put_cf(db.cf(CF_META), META_SCRUBBED, to_bytes(&revision));
+    db.write(batch);
+}
+
+/// Blocks until no WAL or table file has a value that was deleted or overwritten before the call. Writes continue meanwhile.
+///
+/// # Errors
+/// The disk lacks space or fails, or a reader keeps an old file. The call can be repeated.
+pub fn rewrite(db: &Db) -> io::Result<()> {
+    let folder = db.dir().join(DATABASE_FOLDER);
+    wait_for_readers(db)?;
+    let mut old = files_with_extension(&folder, "log")?;
+    // RocksDB starts a new WAL file only if there is something to flush.
+    set_scrubbed(db, scrubbed(db));
+    for family in keys::all() {
+        db.raw().flush_cf(db.cf(family)).map_err(io::Error::other)?;
+    }
+    for family in keys::all().filter(|family| SKIPPED.iter().all(|table| table.spec().name != *family)) {
+        compact(db, family)?;
+    }
+    old.extend(files_with_extension(&folder, "sst")?);
+    wait_for_deletion(db, &folder, old)?;
+    archive::empty_now(&folder)?;
+    sync_dir(&folder)
+}
+
+/// The files directly in `folder` that have this extension.
+///
+/// # Errors
+/// The folder cannot be read.
+pub fn files_with_extension(folder: &Path, extension: &str) -> io::Result<BTreeSet<PathBuf>> {
+    let mut paths = fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<BTreeSet<_>>>()?;
+    paths.retain(|path| path.extension().is_some_and(|found| found == extension));
+    Ok(paths)
+}
+
+fn compact(db: &Db, family: &str) -> io::Result<()> {
+    let mut before = live_files(db)?;
+    before.retain(|file| file.column_family_name == family);
+    if !db.space().has_room_for(before.iter().map(|file| file.size as u64).sum()) {
+        return Err(io::Error::other(format!("no room for a copy of the table {family}: {}", db.space())));
+    }
+    let mut options = CompactOptions::default();
+    options.set_exclusive_manual_compaction(false);
+    // By default a file may move to the last level unchanged.
+    options.set_bottommost_level_compaction(BottommostLevelCompaction::ForceOptimized);
+    db.raw().compact_range_cf_opt(db.cf(family), None::<&[u8]>, None::<&[u8]>, &options);
+    // RocksDB's C interface drops the status of a compaction.
+    if live_files(db)?.iter().any(|file| before.iter().any(|old| old.name == file.name)) {
+        return Err(io::Error::other(format!("the table {family} was not compacted: see {DATABASE_FOLDER}/LOG")));
+    }
+    Ok(())
+}
+
+/// Waits until each file is either current or gone. RocksDB deletes a replaced file when its last iterator is closed.
+fn wait_for_deletion(db: &Db, folder: &Path, mut files: BTreeSet<PathBuf>) -> io::Result<()> {
+    wait_while(|| {
+        for live in live_files(db)? {
+            files.remove(&folder.join(live.name.trim_start_matches('/')));
+        }
+        files.retain(|path| path.try_exists().unwrap_or(true));
+        Ok(files.first().map(|path| path.display().to_string()))
+    })
+}
+
+/// Waits for the RocksDB snapshots that exist now: a compaction keeps every value that one of them can see.
+fn wait_for_readers(db: &Db) -> io::Result<()> {
+    let now = db.raw().latest_sequence_number();
+    wait_while(|| {
+        let oldest = db.raw().property_int_value("rocksdb.oldest-snapshot-sequence").map_err(io::Error::other)?;
+        Ok(oldest.filter(|oldest| (1..now).contains(oldest)).map(|_| "an older view of the database".to_owned()))
+    })
+}
+
+/// Polls until `in_use` names nothing.
+fn wait_while(mut in_use: impl FnMut() -> io::Result<Option<String>>) -> io::Result<()> {
+    let deadline = Instant::now() + READER_TIMEOUT;
+    loop {
+        let Some(what) = in_use()? else { return Ok(()) };
+        if Instant::now() >= deadline {
+            return Err(io::Error::other(format!("{what} is still in use")));
+        }
+        thread::sleep(POLL);
+    }
+}
+
+fn live_files(db: &Db) -> io::Result<Vec<LiveFile>> {
+    db.raw().live_files().map_err(io::Error::other)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const NAME: &str = "Zq7xKw9vJb3Y";
+
+    fn is_in_tables(db: &Db) -> bool {
+        let tables = files_with_extension(&db.dir().join(DATABASE_FOLDER), "sst").unwrap();
+        tables.iter().any(|path| String::from_utf8_lossy(&fs::read(path).unwrap()).contains(NAME))
+    }
+
+    #[test]
+    fn a_rewrite_outlasts_readers_that_see_the_old_value() {
+        let dir = tempfile::tempdir().unwrap();
+        let db = Db::open(dir.path()).unwrap();
+        let extras = db.cf(Table::OrderExtras.spec().name);
+        for by_snapshot in [true, false] {
+            db.raw().put_cf(extras, b"order", NAME).unwrap();
+            rewrite(&db).unwrap();
+            let reader =
+                (by_snapshot.then(|| db.raw().snapshot()), (!by_snapshot).then(|| db.raw().raw_iterator_cf(extras)));
+            db.raw().put_cf(extras, b"order", b"erased").unwrap();
+            assert!(is_in_tables(&db));
+            thread::scope(|scope| {
+                scope.spawn(|| {
+                    rewrite(&db).unwrap();
+                    assert!(!is_in_tables(&db));
+                });
+                // Time for a rewrite that does not wait to finish too early.
+                thread::sleep(Duration::from_millis(500));
+                drop(reader);
+            });
+        }
+    }
+}

@@ -1,0 +1,99 @@
+//! Removes erased data from this replica's files: takes a snapshot, purges the log, and has the database rewritten.
+//!
+//! The replicated state has the revision of the last erasure, and each disk records how far it is scrubbed. So the work is
+//! found again after a crash, and by a replica that got the erasure only as part of a snapshot.
+
+use std::{path::PathBuf, sync::Arc, time::Duration};
+
+use anyhow::{Context, anyhow};
+use catalog_client::Revision;
+use tokio::time::{Instant, sleep, timeout};
+
+use super::snapshots::Snapshots;
+use crate::{
+    disk::{removal, scrub, sync_dir},
+    log::LogStore,
+    state::{Raft, SNAPSHOTS, State, UNFINISHED_SNAPSHOT, remove_older_snapshots},
+    threads,
+};
+
+/// The pause before each attempt, so that a series of erasures shares one.
+const DELAY: Duration = Duration::from_secs(4);
+/// After an attempt the replica rests this many times as long as it took, up to [`MAX_REST`].
+const REST_FACTOR: u32 = 4;
+const MAX_REST: Duration = Duration::from_secs(5 * 60);
+/// How long a leader keeps its log for a follower that is catching up. With the rest, this stays below the documented 10 minutes.
+const FOLLOWER_TIMEOUT: Duration = Duration::from_secs(4 * 60);
+/// How long an attempt waits for the purge, and for snapshots that others are writing.
+const STEP_TIMEOUT: Duration = Duration::from_secs(60);
+const POLL: Duration = Duration::from_millis(500);
+
+/// Scrubs one replica.
+#[derive(Debug)]
+pub struct Scrubber {
+    /// The Raft group.
+    pub raft: Raft,
+    /// The state.
+    pub state: Arc<State>,
+    /// The log.
+    pub log: LogStore,
+    /// Takes snapshots.
+    pub snapshots: Snapshots,
+    /// Where an abandoned restore may have left a copy of a backup.
+    pub staged_backups: [PathBuf; 2],
+}
+
+impl Scrubber {
+    /// Scrubs whenever there is a new erasure. Never returns.
+    pub async fn run(self) {
+        loop {
+            let scrubbed = scrub::scrubbed(self.state.db());
+            until(|| self.state.erased_at() > scrubbed).await;
+            sleep(DELAY).await;
+            let erased_at = self.state.erased_at();
+            // After the purge, such a follower would need a whole snapshot.
+            let _ = timeout(FOLLOWER_TIMEOUT, until(|| !self.snapshots.has_follower_before(erased_at))).await;
+            let began = Instant::now();
+            match self.scrub(erased_at).await {
+                Ok(()) => tracing::info!("scrubbed erasures up to revision {erased_at} in {:.1?}", began.elapsed()),
+                Err(error) => tracing::warn!("erased data is still on disk, scrubbing will be retried: {error:#}"),
+            }
+            sleep((began.elapsed() * REST_FACTOR).min(MAX_REST).saturating_sub(DELAY)).await;
+        }
+    }
+
+    async fn scrub(&self, erased_at: Revision) -> anyhow::Result<()> {
+        // Also in a retry: a new snapshot makes openraft resume a purge that it has postponed.
+        let requested = self.snapshots.request().map_err(|refusal| anyhow!("{refusal}"))?;
+        let (_, snapshot) = self.snapshots.reaches(requested.applied).await.map_err(|why| anyhow!(why))?;
+        self.raft.trigger().purge_log(erased_at).await?;
+        let purged = until(|| self.log.purged_index() >= erased_at);
+        timeout(STEP_TIMEOUT, purged).await.context("the log is still being sent to a follower")?;
+
+        // A snapshot from before the erasure may still be arriving, or be written although a newer one was installed.
+        let folder = self.state.dir().join(SNAPSHOTS);
+        let unfinished = scrub::files_with_extension(&folder, UNFINISHED_SNAPSHOT)?;
+        let finished = until(|| !unfinished.iter().any(|path| path.exists()));
+        timeout(STEP_TIMEOUT, finished).await.context("another snapshot is still being written")?;
+
+        let (db, staged_backups) = (self.state.db().clone(), self.staged_backups.clone());
+        threads::run_blocking(move || {
+            remove_older_snapshots(&folder, &snapshot)?;
+            sync_dir(&folder)?;
+            for path in staged_backups {
+                removal::remove(&path).with_context(|| format!("delete {}", path.display()))?;
+            }
+            sync_dir(db.dir())?;
+            scrub::rewrite(&db)?;
+            scrub::set_scrubbed(&db, erased_at);
+            Ok(())
+        })
+        .await?
+    }
+}
+
+async fn until(condition: impl Fn() -> bool) {
+    while !condition() {
+        sleep(POLL).await;
+    }
+}
