@@ -40,8 +40,10 @@ ONLY ?=
 # How often `make bench` takes each figure (3), for how long (SECONDS, 3), and how often a replica is killed or stopped (20).
 ROUNDS ?=
 TIMES ?=
-# `yes` has `make bench` write what it measured into the table of docs/benchmarks.md.
+# `yes` has `make bench` replace all figures of docs/benchmarks.md; use it with ONLY=all.
 DOCS ?=
+# `yes` has `make bench` continue its last run.
+RESUME ?=
 # How large the store becomes that `make growth` measures.
 ITEMS ?=
 ORDERS ?=
@@ -219,11 +221,11 @@ define measure
 		CATALOG_STORE_RELEASED_BIN="$$(.ci/build/released)" \
 		$(BUILT)-dist/bench --only '$(or $(ONLY),$(1))' $(if $(ROUNDS),--rounds '$(ROUNDS)') \
 		$(if $(SECONDS),--seconds '$(SECONDS)') $(if $(TIMES),--times '$(TIMES)') $(if $(ITEMS),--items '$(ITEMS)') \
-		$(if $(ORDERS),--orders '$(ORDERS)') $(if $(WATCHERS),--watchers '$(WATCHERS)') \
+		$(if $(ORDERS),--orders '$(ORDERS)') $(if $(WATCHERS),--watchers '$(WATCHERS)') $(if $(RESUME),--resume) \
 		$(if $(filter loadgen,$(DRIVER)),--loadgen) $(if $(BASELINE),--baseline '$(BASELINE)') $(if $(DOCS),--docs docs/benchmarks.md)
 endef
 
-bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=FOLDER DOCS=yes]
+bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=FOLDER DOCS=yes RESUME=yes]
 	$(call measure,peers)
 
 bench-peers: tools ## installs the peers of make bench that are missing
