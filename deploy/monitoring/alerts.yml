@@ -12,7 +12,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.cluster }} has no leader with a majority, and cannot sell."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operating.md#no-leader
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#no-leader
 
       - alert: CatalogReplicaDown
         expr: up{job="catalog-store", role="catalog"} == 0
@@ -20,7 +20,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Replica {{ $labels.instance }} does not respond."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operating.md#a-server-is-down
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-server-is-down
 
       - alert: CatalogServerDown
         expr: up{job="catalog-store", role!="catalog"} == 0
@@ -28,7 +28,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.role }} server {{ $labels.instance }} does not respond."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operating.md#a-server-is-down
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-server-is-down
 
       - alert: CatalogNoServerLeft
         expr: max by (cluster, role) (up{job="catalog-store", role!="catalog"}) == 0
@@ -36,7 +36,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "No {{ $labels.role }} server of {{ $labels.cluster }} responds."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operating.md#a-server-is-down
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-server-is-down
 
       - alert: CatalogReplicaBehind
         # In time, not in entries, so that it fits quiet and busy shops.
@@ -45,7 +45,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Replica {{ $labels.instance }} is more than a minute behind."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operating.md#a-replica-is-behind
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-replica-is-behind
 
       - alert: CatalogReplicaDiffers
         expr: max by (cluster) (catalog_differing_replicas) > 0
@@ -53,7 +53,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The state of a replica of {{ $labels.cluster }} differs from that of the majority."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operating.md#a-folder-from-another-time-or-place
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-replica-differs
 
       - alert: CatalogSlowSyncs
         expr: histogram_quantile(0.99, rate(catalog_fdatasync_seconds_bucket[5m])) > 0.1
@@ -61,7 +61,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "More than 1% of the disk syncs of {{ $labels.instance }} take over 100 ms."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operating.md#syncs-are-slow
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#syncs-are-slow
 
       - alert: CatalogDiskFilling
         expr: predict_linear(catalog_disk_free_bytes[6h], 24 * 3600) < 0
@@ -69,7 +69,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "At this rate the disk of {{ $labels.instance }} is full within a day."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operating.md#a-full-disk
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-disk-is-full
 
       - alert: CatalogDiskAlmostFull
         expr: catalog_disk_free_bytes < 2 ^ 30
@@ -77,7 +77,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has only {{ $value | humanize1024 }}B of disk space left."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operating.md#a-full-disk
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-disk-is-full
 
       - alert: CatalogBackupTooOld
         # The age is infinite if there never was a backup.
@@ -86,7 +86,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.cluster }} has no backup from the last three hours."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operating.md#the-backup-is-too-old
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-backup-is-too-old
 
       - alert: CatalogCertificateExpiring
         expr: (catalog_certificate_expiring or order_certificate_expiring or frontend_certificate_expiring) == 1
@@ -94,7 +94,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires soon."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operating.md#a-certificate-expires
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-certificate-expires
 
       - alert: CatalogReloadFailed
         expr: (catalog_reload_failing or order_reload_failing or frontend_reload_failing) == 1
@@ -102,7 +102,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot reload its {{ $labels.file }}, and uses what it had before."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operating.md#a-reload-failed
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-reload-failed
 
       - alert: CatalogTokensDiffer
         expr: |
@@ -111,7 +111,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The servers of {{ $labels.cluster }} have different tokens: a removed one may still work."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operating.md#a-reload-failed
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-reload-failed
 
       - alert: CatalogHighErrorRate
         expr: |
@@ -121,4 +121,4 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} fail."
-          runbook_url: file:///usr/local/share/doc/catalog-store/operating.md#requests-fail
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#requests-fail

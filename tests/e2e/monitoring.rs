@@ -17,7 +17,7 @@ use tokio::process::{Child, Command};
 
 use crate::shop::Shop;
 
-const GUIDE: &str = include_str!("../../docs/operating.md");
+const GUIDE: &str = include_str!("../../docs/operations/monitoring.md");
 /// Prometheus takes 5 s to find its targets.
 const TIMEOUT: Duration = Duration::from_secs(90);
 
@@ -163,7 +163,8 @@ fn each_alert_has_a_test_and_a_remedy_in_the_guide() {
     assert!(!rules.is_empty());
     for rule in rules {
         let name = rule.lines().next().expect("a name");
-        let anchor = rule.split_once("/operating.md#").and_then(|(_, rest)| rest.lines().next()).expect("a link");
+        let anchor =
+            rule.split_once("/operations/monitoring.md#").and_then(|(_, rest)| rest.lines().next()).expect("a link");
         assert!(cases.contains(&format!("alertname=\"{name}\"")), "{name} has no test");
         // The guide's own tests check that its links lead to headings.
         assert!(GUIDE.contains(&format!("[`{name}`](#{anchor})")), "the guide does not link {name} to #{anchor}");

@@ -1,4 +1,4 @@
-//! The shops of `docs/checkout.md` in the situations that the guide names, over TLS and with a token that may only buy.
+//! The shops of `docs/guides/checkout.md` in the situations that the guide names, over TLS and with a token that may only buy.
 
 use cluster_config::Right;
 use futures::future::join_all;
@@ -215,7 +215,7 @@ async fn a_restore_refunds_no_sale(shop: &ShopServer) {
 /// The page cannot show anything else than what runs.
 #[test]
 fn the_page_shows_the_files_as_they_are() {
-    let page = read("docs/checkout.md");
+    let page = read("docs/guides/checkout.md");
     for (kind, program) in [("python", "docs/checkout/shop.py"), ("js", "docs/checkout/shop.js")] {
         let program = read(program);
         let start = format!("```{kind}\n");

@@ -4,9 +4,11 @@ use tests::{Options, TestCluster};
 
 use crate::{matching, page::Page, read, shell::Shell, tour::catalogctl};
 
+/// This page starts with an empty store.
+pub const NAME: &str = "docs/guides/import.md";
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_import_guide_prints_what_it_shows() {
-    const NAME: &str = "docs/import.md";
     let text = read(NAME);
     let page = Page::parse(NAME, &text).expect(NAME);
     assert!(page.examples.len() > 5, "the examples of {NAME} are not found");

@@ -1,19 +1,11 @@
 //! Links between the repository's pages lead to existing files and headings.
 
-use crate::{file, read};
+use crate::{file, pages_in, read};
 
-const PAGES: [&str; 10] = [
-    "README.md",
-    "ARCHITECTURE.md",
-    "CHANGELOG.md",
-    "docs/http.md",
-    "docs/checkout.md",
-    "docs/catalogctl.md",
-    "docs/operating.md",
-    "docs/metrics.md",
-    "docs/benchmarks.md",
-    "tests/README.md",
-];
+/// The pages outside `docs`.
+const OTHER_PAGES: [&str; 4] = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "tests/README.md"];
+/// The manual's tables of contents.
+const INDEXES: [&str; 3] = ["docs/README.md", "docs/http.md", "docs/operating.md"];
 
 /// The targets of a page's links `[text](target)`, including pictures.
 fn links(text: &str) -> Vec<&str> {
@@ -50,12 +42,21 @@ fn broken(page: &str, target: &str) -> Option<String> {
 #[test]
 fn all_links_have_a_target() {
     let mut wrong = Vec::new();
-    for page in PAGES {
+    for page in pages_in("docs").iter().map(String::as_str).chain(OTHER_PAGES) {
         wrong.extend(links(&read(page)).into_iter().filter_map(|target| broken(page, target)));
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     let first = links(&read("README.md")).len();
     assert!(first > 10, "only {first} links were found in the README");
+}
+
+#[test]
+fn every_page_is_in_a_table_of_contents() {
+    let indexes = INDEXES.map(read).concat();
+    let listed: Vec<_> = links(&indexes).into_iter().map(|target| format!("docs/{target}")).collect();
+    let mut missing = pages_in("docs");
+    missing.retain(|page| page != INDEXES[0] && !listed.contains(page));
+    assert!(missing.is_empty(), "add these to one of {INDEXES:?}: {missing:?}");
 }
 
 #[test]

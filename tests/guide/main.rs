@@ -1,14 +1,15 @@
-//! Runs the examples of the guide as a reader would. Each `$ command` of `docs/http.md`, `docs/catalogctl.md` and the
-//! README's tour runs in a shell, in order, on a new cluster, and must print what the page shows.
+//! Runs the manual as a reader would. Each `$ command` of a page runs in a shell, in order, on a new cluster, and must print
+//! what the page shows.
 //!
-//! The pages of `docs/operating.md` on upgrades, backups and lost disks are walked on one machine, with orders before and after.
+//! The guides to upgrades, backups and lost disks are followed on one machine, with orders before and after.
 //!
-//! The two shops of `docs/checkout.md` run too, with a payment provider that fails, loses responses, and calls several times.
+//! The two shops of `docs/guides/checkout.md` run too, with a payment provider that fails, loses responses, and calls several times.
 //!
 //! Without curl, `python3` or Node.js their tests are skipped with a message. The links of all pages are tested anyway.
 
 mod checkout;
 mod checkout_histories;
+mod examples;
 mod import;
 mod links;
 mod matching;
@@ -22,9 +23,7 @@ mod tour;
 
 use std::path::PathBuf;
 
-use page::Page;
-use shell::Shell;
-use tests::{Options, TestCluster};
+use tests::TestCluster;
 
 /// The path of a file in the repository.
 fn file(name: &str) -> PathBuf {
@@ -33,6 +32,22 @@ fn file(name: &str) -> PathBuf {
 
 fn read(name: &str) -> String {
     std::fs::read_to_string(file(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
+}
+
+/// The Markdown pages in a folder of the repository and below it, sorted.
+fn pages_in(folder: &str) -> Vec<String> {
+    let mut pages = Vec::new();
+    for entry in std::fs::read_dir(file(folder)).expect(folder) {
+        let entry = entry.expect(folder);
+        let name = format!("{folder}/{}", entry.file_name().to_string_lossy());
+        if entry.path().is_dir() {
+            pages.extend(pages_in(&name));
+        } else if entry.path().extension().is_some_and(|extension| extension == "md") {
+            pages.push(name);
+        }
+    }
+    pages.sort();
+    pages
 }
 
 /// Whether a program is installed. Reports a skip if not, with the package that has it.
@@ -66,35 +81,4 @@ fn at(cluster: &TestCluster, text: &str) -> String {
         text.replace(&format!("localhost:{port}"), &named(n)).replace(address, &named(n))
     });
     other.iter().enumerate().fold(text, |text, (n, address)| text.replace(&named(n), address))
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_example_of_the_guide_answers_what_the_page_shows() {
-    const NAME: &str = "docs/http.md";
-    let text = read(NAME);
-    let commands = Page::parse(NAME, &text).expect(NAME).examples.len();
-    assert!(commands >= 40, "only {commands} examples were found in {NAME}");
-    if !has_curl() {
-        return;
-    }
-    // A pause of the machine must not turn a hit into a miss.
-    let cluster = TestCluster::start("guide", Options::new().set("freshness_ms", 30_000).quiet()).await;
-    let page = Page::parse(NAME, &at(&cluster, &text)).expect(NAME);
-    let shell = Shell::new("");
-    let mut wrong = Vec::new();
-    let mut ran = 0;
-    for example in &page.examples {
-        let printed = shell.run(&example.command).await;
-        println!("{example}{printed}");
-        if let Err(why) = matching::matches(&example.expected, &printed) {
-            wrong.push(format!("{NAME}:{}: {}\n{why}", example.line, example.command));
-        }
-        ran += 1;
-    }
-    assert_eq!(
-        ran,
-        text.lines().filter(|line| line.starts_with("$ ")).count(),
-        "each command that the page shows is run"
-    );
-    assert!(wrong.is_empty(), "{} of {ran} examples are wrong:\n\n{}", wrong.len(), wrong.join("\n\n"));
 }

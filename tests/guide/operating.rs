@@ -1,4 +1,4 @@
-//! Walks the pages of `docs/operating.md` that somebody needs at night, on one machine: upgrade, back up and restore, and
+//! Walks the pages of `docs/operations` that somebody needs at night, on one machine: upgrade, back up and restore, and
 //! two of three disks gone. Also runs its nginx configuration, and a restart with a broken file.
 
 use std::{fs, path::Path};
@@ -14,13 +14,13 @@ use tokio::process::Command;
 
 use crate::{read, shell::Shell, tour::make};
 
-const NAME: &str = "docs/operating.md";
+const BACKUP: &str = "docs/operations/backup.md";
 /// The backup in the examples.
 const EXAMPLE: &str = "backups/bookshop-20261224T014140Z-812334.backup";
 
 /// The blocks of commands in a section, without their comments.
-fn blocks(section: &str) -> Vec<Vec<String>> {
-    let text = read(NAME);
+fn blocks(page: &str, section: &str) -> Vec<Vec<String>> {
+    let text = read(page);
     let title = format!("{section}\n");
     let section = text.split("\n## ").find(|section| section.starts_with(&title)).expect("the section");
     let blocks = section.split("```sh\n").skip(1).map(|rest| rest.split("```").next().unwrap_or_default());
@@ -73,8 +73,8 @@ async fn buy(shop: &Shop<'_>, times: usize) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restored_backup_has_all_orders_before_it() {
-    let blocks = blocks("Back up and restore");
-    let [take, .., put_back, _] = &blocks[..] else { panic!("{blocks:?}") };
+    let take = &blocks(BACKUP, "Make a backup")[0];
+    let put_back = &blocks(BACKUP, "Restore a backup")[0];
     let reader = Reader::new("back-up").await;
     let shop = Shop::new(&reader.cluster);
     buy(&shop, 5).await;
@@ -95,7 +95,7 @@ async fn a_restored_backup_has_all_orders_before_it() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_disk_of_three_is_enough_for_all_orders() {
-    let blocks = blocks("Two of three disks are gone");
+    let blocks = blocks("docs/operations/recovery.md", "Loss of a majority of disks");
     let [rescue] = &blocks[..] else { panic!("{blocks:?}") };
     let reader = Reader::new("rescue").await;
     let shop = Shop::new(&reader.cluster);
@@ -114,7 +114,7 @@ async fn one_disk_of_three_is_enough_for_all_orders() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn make_upgrade_restarts_all_and_keeps_all() {
-    assert!(read(NAME).contains("`make upgrade` builds"));
+    assert!(read("docs/operations/upgrade.md").contains("`make upgrade` builds"));
     let reader = Reader::new("upgrade").await;
     let shop = Shop::new(&reader.cluster);
     buy(&shop, 5).await;
@@ -143,7 +143,7 @@ async fn a_restart_with_broken_tokens_stops_no_server() {
 /// A mount point cannot be renamed, so the folder itself must stay.
 #[tokio::test]
 async fn old_data_is_set_aside_inside_the_data_folder() {
-    let steps = blocks("Back up and restore").pop().expect("the steps on three machines");
+    let steps = blocks(BACKUP, "Restore a backup").pop().expect("the steps on three machines");
     let step = steps[1].strip_prefix("all$   sudo ").expect("the step that moves the data");
     assert!(step.contains("/var/lib/catalog-store"), "{step}");
     let shell = Shell::new("");
@@ -168,7 +168,7 @@ async fn nginx_sells_through_front_ends_with_tls() {
     let cluster = TestCluster::start("nginx", Options::single().frontends(2).secure()).await;
     let (folder, fronts) = (&cluster.cluster.run_dir, &cluster.cluster.layout.frontends);
     let address = free_addresses(1).expect("a free port").remove(0);
-    let text = read(NAME);
+    let text = read("docs/operations/proxy.md");
     let mut site = text.split("```").find_map(|block| block.strip_prefix("nginx")).expect("the example").to_owned();
     for (example, own) in [
         ("listen 443", format!("listen {address}").as_str()),
