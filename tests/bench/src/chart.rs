@@ -1,49 +1,57 @@
-//! Figures as bars, in an SVG: each figure that was compared, and what it was compared with. Must not know how they came about.
+//! Draws figures as an SVG bar chart, each beside what it was compared with.
 
 use std::fmt::Write;
 
-use crate::figure::{Figure, Sample, Spread, shown};
+use crate::figure::{Figure, Sample, Spread};
 
-/// In pixels: a line, where bars begin, and the longest of them.
-const LINE: usize = 20;
-const LEFT: usize = 460;
-const LONGEST: f64 = 420.0;
-const OURS: &str = "#4678b4";
-const BESIDE: &str = "#b9b9b9";
+/// In pixels: the height of a line, where bars begin, the longest bar, and the whole chart.
+const LINE: usize = 24;
+const LEFT: usize = 290;
+const LONGEST: f64 = 400.0;
+const WIDTH: usize = 800;
+/// The chart has its own background, because a site's theme need not match the browser's.
+const STYLE: &str = "text{font:13px sans-serif;fill:#1f2328}.title{font-weight:bold}\
+    .back{fill:#fff}.ours{fill:#0969da}.other{fill:#8c959f}\
+    @media(prefers-color-scheme:dark){text{fill:#e6edf3}.back{fill:#0d1117}.ours{fill:#4493f8}.other{fill:#6e7681}}";
 
-/// The chart. Bars of one figure have one scale.
-pub fn draw(figures: &[Figure]) -> String {
-    let (mut bars, mut top) = (String::new(), LINE);
-    for figure in figures.iter().filter(|figure| !figure.beside.is_empty()) {
-        let median = |samples: &[Sample]| Spread::of(samples.iter().map(|sample| sample.value)).map(|of| of.median);
-        let ours = std::iter::once((format!("{}, {}", figure.what, figure.at), OURS, median(&figure.samples)));
-        let beside = figure.beside.iter().map(|one| (one.what.clone(), BESIDE, median(&one.samples)));
-        let all: Vec<_> = ours.chain(beside).collect();
-        let longest = all.iter().filter_map(|(.., value)| *value).fold(f64::MIN_POSITIVE, f64::max);
-        for (name, colour, value) in all {
+/// One group of bars for each titled figure. Each group has its own scale, from zero.
+pub fn draw<'a>(groups: impl IntoIterator<Item = (&'a str, &'a Figure)>) -> String {
+    let median = |samples: &[Sample]| Spread::of(samples.iter().map(|sample| sample.value)).map(|of| of.median);
+    let (mut body, mut y) = (String::new(), LINE);
+    for (title, figure) in groups {
+        // Writing to a string cannot fail.
+        let _ =
+            writeln!(body, r#"<text class="title" x="16" y="{y}">{}, {}</text>"#, escaped(title), escaped(&figure.at));
+        let others = figure.beside.iter().map(|one| (one.what.as_str(), "other", median(&one.samples)));
+        let bars: Vec<_> = std::iter::once(("catalog-store", "ours", median(&figure.samples))).chain(others).collect();
+        let longest = bars.iter().filter_map(|(.., value)| *value).fold(f64::MIN_POSITIVE, f64::max);
+        for (name, class, value) in bars {
             let Some(value) = value else { continue };
-            let (width, text) = (value / longest * LONGEST, top + LINE * 3 / 4);
-            // Writing to a string cannot fail.
-            let _ = write!(
-                bars,
-                "<text x=\"{}\" y=\"{text}\" text-anchor=\"end\">{name}</text>\n\
-                 <rect x=\"{LEFT}\" y=\"{}\" width=\"{width:.1}\" height=\"{}\" fill=\"{colour}\"/>\n\
-                 <text x=\"{:.1}\" y=\"{text}\">{} {}</text>\n",
+            y += LINE;
+            let width = value / longest * LONGEST;
+            let _ = writeln!(
+                body,
+                "<text x=\"{}\" y=\"{y}\" text-anchor=\"end\">{}</text>\
+                 <rect class=\"{class}\" x=\"{LEFT}\" y=\"{}\" width=\"{width:.1}\" height=\"18\"/>\
+                 <text x=\"{:.1}\" y=\"{y}\">{}</text>",
                 LEFT - 8,
-                top + 2,
-                LINE - 4,
+                escaped(name),
+                y - 14,
                 LEFT as f64 + width + 6.0,
-                shown(value),
-                figure.unit,
+                figure.with_unit(value),
             );
-            top += LINE;
         }
-        top += LINE / 2;
+        y += LINE * 3 / 2;
     }
+    let height = y - LINE / 2;
     format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"1000\" height=\"{top}\" font-family=\"sans-serif\" font-size=\"13\">\n\
-         <rect width=\"100%\" height=\"100%\" fill=\"white\"/>\n{bars}</svg>\n"
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{WIDTH}\" height=\"{height}\" viewBox=\"0 0 {WIDTH} {height}\">\n\
+         <style>{STYLE}</style>\n<rect class=\"back\" width=\"100%\" height=\"100%\"/>\n{body}</svg>\n"
     )
+}
+
+fn escaped(text: &str) -> String {
+    text.replace('&', "&amp;").replace('<', "&lt;")
 }
 
 #[cfg(test)]
@@ -51,12 +59,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn whatever_was_compared_has_its_bar_its_name_and_its_value() {
+    fn bars_are_proportional_and_labelled() {
         let lookup = Figure::new("lookup", "cached lookup", "64 connections", "/s", [90_000.0]);
-        let alone = Figure::new("failover", "killed", "64 connections", "ms", [600.0]);
-        let svg = draw(&[lookup.beside("nginx: cached lookup", [45_000.0], None), alone]);
-        assert_eq!(svg.matches("<rect x").count(), 2);
-        assert!(svg.contains("width=\"420.0\"") && svg.contains("width=\"210.0\""), "{svg}");
-        assert!(svg.contains(">nginx: cached lookup</text>") && svg.contains(">90,000 /s</text>"), "{svg}");
+        let svg = draw([("?a=1&b=2", &lookup.beside("nginx", [45_000.0], None))]);
+        for part in ["width=\"400.0\"", "width=\"200.0\"", ">nginx</text>", ">90,000/s</text>", "?a=1&amp;b=2"] {
+            assert!(svg.contains(part), "{part} is not in {svg}");
+        }
     }
 }

@@ -1,10 +1,10 @@
 //! One figure: its samples, what it is to reach, and what was measured beside it. Must not know how it was taken.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use server_kit::text::grouped;
 
 /// What one turn gave.
-#[derive(Debug, Clone, Default, Serialize)]
+#[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Sample {
     /// The figure itself: for a load what was done in a second, without refusals.
     pub value: f64,
@@ -31,7 +31,7 @@ impl From<f64> for Sample {
 }
 
 /// On which side of its target a figure should lie.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Bound {
     /// Not below.
@@ -51,7 +51,7 @@ impl Bound {
 }
 
 /// The middle of some values, and their ends.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Spread {
     /// The median.
     pub median: f64,
@@ -73,7 +73,7 @@ impl Spread {
 }
 
 /// Something that was measured beside a figure, in the same rounds.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Beside {
     /// What.
     pub what: String,
@@ -87,23 +87,23 @@ pub struct Beside {
 }
 
 /// A figure of our store.
-#[derive(Debug, Clone, Serialize)]
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Figure {
     /// The row that it belongs to.
-    pub row: &'static str,
+    pub row: String,
     /// What it is.
     pub what: String,
     /// In which circumstances: how many clients, how large a store.
     pub at: String,
     /// `/s`, `ms` and the like.
-    pub unit: &'static str,
+    pub unit: String,
     /// One a round.
     pub samples: Vec<Sample>,
     /// What its median is to reach.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bound: Option<Bound>,
     /// What it is compared with.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub beside: Vec<Beside>,
 }
 
@@ -117,7 +117,15 @@ impl Figure {
         samples: impl IntoIterator<Item = S>,
     ) -> Self {
         let samples = samples.into_iter().map(Into::into).collect();
-        Self { row, what: what.into(), at: at.into(), unit, samples, bound: None, beside: Vec::new() }
+        Self {
+            row: row.into(),
+            what: what.into(),
+            at: at.into(),
+            unit: unit.into(),
+            samples,
+            bound: None,
+            beside: Vec::new(),
+        }
     }
 
     /// Held against a target.
@@ -140,6 +148,15 @@ impl Figure {
         let ratio = Spread::of(pairs.map(|(ours, beside)| ours.value / beside.value));
         self.beside.push(Beside { what: what.into(), samples, ratio, bound });
         self
+    }
+
+    /// A value in this figure's unit: `29,073/s`, `3.62 ms`, or a plain count.
+    pub fn with_unit(&self, value: f64) -> String {
+        match self.unit.as_str() {
+            "" => shown(value).trim_end_matches(".00").to_owned(),
+            unit if unit.starts_with('/') => shown(value) + unit,
+            unit => format!("{} {unit}", shown(value)),
+        }
     }
 
     /// Of its values.

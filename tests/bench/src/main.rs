@@ -11,6 +11,7 @@ mod consistency;
 mod drive;
 mod figure;
 mod growth;
+mod highlights;
 mod import;
 mod ledger;
 mod machine;
@@ -22,9 +23,11 @@ mod profiles;
 mod readers;
 mod replicas;
 mod report;
+mod results;
 mod rounds;
 mod rows;
 mod settings;
+mod setup;
 mod shop;
 mod store;
 mod system;
@@ -33,7 +36,6 @@ mod watchers;
 use std::{process::ExitCode, sync::Arc};
 
 use ::tests::Options;
-use anyhow::Context;
 use clap::Parser;
 
 use crate::{
@@ -42,6 +44,7 @@ use crate::{
     report::Report,
     rows::LOADS,
     settings::Settings,
+    setup::Setup,
     store::Store,
     system::{Kind, Systems},
 };
@@ -63,75 +66,65 @@ async fn run(settings: &Settings) -> anyhow::Result<()> {
         eprintln!("data lies in memory: all that syncs is too fast; set TMPDIR to a folder on a disk");
     }
     let driver = Driver::new(folder.clone(), !settings.loadgen);
-    let mut report = Report::new(settings.clone(), machine::warn_if_busy(), driver.name())?;
-    let measured = measure(settings, folder, &driver, &mut report).await;
-    // What is known is told, whatever has happened.
-    report.finish()?;
-    measured
+    let load = machine::warn_if_busy();
+    let mut report = Report::new(settings.clone(), load, Setup::detect(driver.name()).await?)?;
+    measure(settings, folder, &driver, &mut report).await;
+    report.finish()
 }
 
-async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, report: &mut Report) -> anyhow::Result<()> {
-    let rows = settings.rows()?;
-    let wanted = |name: &str| rows.contains(&name);
-    let any = |names: &[&str]| names.iter().any(|name| wanted(name));
-    let has_loads = LOADS.iter().any(|load| wanted(load.row));
-    if has_loads || any(&["failover", "stop", "follower", "consistency"]) {
-        let mut systems = Systems::new(folder).await?;
-        if has_loads {
-            rounds::run(settings, &wanted, &mut systems, driver, report).await?;
-        }
-        if wanted("failover") {
-            outages::of_etcd(settings, &systems.folder, report).await?;
-        }
-        systems.start(Kind::Ours).await?;
-        outages::run(settings, &wanted, &systems.ours, report).await?;
-        if wanted("consistency") {
-            consistency::run(settings, &systems.ours, driver, report).await.context("consistency")?;
-        }
-    }
+async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, report: &mut Report) {
+    let shared: Vec<_> =
+        LOADS.iter().map(|load| load.row).chain(["failover", "stop", "follower", "consistency"]).collect();
+    report.attempt_group(&shared, async |report| beside_peers(settings, folder, driver, report).await).await;
     if let Some(programs) = &settings.baseline {
-        baseline::run(settings, programs, driver, report).await.context("baseline")?;
+        report.attempt("baseline", async |report| baseline::run(settings, programs, driver, report).await).await;
     }
-    if any(&["import", "readers"]) {
-        report.step("importing items");
-        let (store, figure) = import::run(settings).await.context("import")?;
-        if wanted("import") {
-            report.add(figure)?;
-        }
-        if wanted("readers") {
-            readers::run(settings, driver, &store, report).await.context("readers")?;
-        }
-    }
-    if wanted("items") {
-        growth::items(settings, driver, report).await.context("items")?;
-    }
-    if wanted("skus") {
-        profiles::rates(settings, driver, report).await.context("skus")?;
-    }
-    if wanted("item-memory") {
-        profiles::memory(settings, report).await.context("item-memory")?;
-    }
-    if wanted("watchers") {
-        watchers::run(settings, report).await.context("watchers")?;
-    }
-    if any(&["orders", "behind", "snapshots", "backup"]) {
-        let options = Options::new().raft("log_kept_entries", LOG_KEPT);
-        let (store, _) = Store::start("orders", ITEMS_OF_ORDERS, options).await?;
-        if wanted("orders") {
-            growth::orders(settings, driver, &store, report).await.context("orders")?;
-        } else {
-            ledger::place(&store.catalog(), settings.orders, store.items).await?;
-        }
-        if wanted("behind") {
-            replicas::behind(settings, &store, report).await.context("behind")?;
-        }
-        if wanted("snapshots") {
-            replicas::snapshots(settings, &store, report).await.context("snapshots")?;
-        }
-        if wanted("backup") {
-            backup::run(settings, &store, report).await.context("backup")?;
-        }
-        store.cluster.try_equal_hashes().await?;
-    }
+    report.attempt_group(&["import", "readers"], async |report| imported_store(settings, driver, report).await).await;
+    report.attempt("items", async |report| growth::items(settings, driver, report).await).await;
+    report.attempt("skus", async |report| profiles::rates(settings, driver, report).await).await;
+    report.attempt("item-memory", async |report| profiles::memory(settings, report).await).await;
+    report.attempt("watchers", async |report| watchers::run(settings, report).await).await;
+    let shared = ["orders", "behind", "snapshots", "backup"];
+    report.attempt_group(&shared, async |report| large_ledger(settings, driver, report).await).await;
+}
+
+async fn beside_peers(
+    settings: &Settings,
+    folder: Arc<Folder>,
+    driver: &Driver,
+    report: &mut Report,
+) -> anyhow::Result<()> {
+    let rows = report.rows.clone();
+    let mut systems = Systems::new(folder).await?;
+    rounds::run(settings, &|row| rows.contains(&row), &mut systems, driver, report).await?;
+    outages::run(settings, &systems.ours, &systems.folder, report).await;
+    systems.start(Kind::Ours).await?;
+    report.attempt("consistency", async |report| consistency::run(settings, &systems.ours, driver, report).await).await;
     Ok(())
+}
+
+async fn imported_store(settings: &Settings, driver: &Driver, report: &mut Report) -> anyhow::Result<()> {
+    report.step("importing items");
+    let (store, figure) = import::run(settings).await?;
+    report.attempt("import", async |report| report.add(figure)).await;
+    report.attempt("readers", async |report| readers::run(settings, driver, &store, report).await).await;
+    Ok(())
+}
+
+async fn large_ledger(settings: &Settings, driver: &Driver, report: &mut Report) -> anyhow::Result<()> {
+    report.step("placing orders");
+    let options = Options::new().raft("log_kept_entries", LOG_KEPT);
+    let (store, _) = Store::start("orders", ITEMS_OF_ORDERS, options).await?;
+    if !report.rows.contains(&"orders") {
+        ledger::place(&store.catalog(), settings.orders, store.items).await?;
+    }
+    report.attempt("orders", async |report| growth::orders(settings, driver, &store, report).await).await;
+    // Each of these rows kills a replica, and leaves it dead if it fails.
+    store.cluster.start_all().await?;
+    report.attempt("behind", async |report| replicas::behind(settings, &store, report).await).await;
+    store.cluster.start_all().await?;
+    report.attempt("snapshots", async |report| replicas::snapshots(settings, &store, report).await).await;
+    store.cluster.start_all().await?;
+    report.attempt("backup", async |report| backup::run(settings, &store, report).await).await;
+    store.cluster.try_equal_hashes().await.map(drop)
 }

@@ -89,21 +89,23 @@ impl Total {
     }
 }
 
-/// Has replicas go in each way whose row is wanted. The store runs.
-pub async fn run(
-    settings: &Settings,
-    wanted: &dyn Fn(&str) -> bool,
-    store: &Store,
-    report: &mut Report,
-) -> anyhow::Result<()> {
-    for (row, way, name) in WAYS.into_iter().filter(|(row, ..)| wanted(row)) {
-        trials(settings, store, report, row, way, name).await.context(name)?;
+/// Has replicas go in each way whose row is wanted.
+pub async fn run(settings: &Settings, store: &Store, folder: &Folder, report: &mut Report) {
+    for (row, way, name) in WAYS {
+        let measure = async |report: &mut Report| {
+            if way == Way::LeaderKilled {
+                of_etcd(settings, folder, report).await?;
+            }
+            // Also brings back a replica that a failed row has left dead.
+            store.cluster.start_all().await?;
+            trials(settings, store, report, row, way, name).await
+        };
+        report.attempt(row, measure).await;
     }
-    Ok(())
 }
 
 /// Measures the failover of etcd. If it is missing or fails, it is left out and named.
-pub async fn of_etcd(settings: &Settings, folder: &Folder, report: &mut Report) -> anyhow::Result<()> {
+async fn of_etcd(settings: &Settings, folder: &Folder, report: &mut Report) -> anyhow::Result<()> {
     let mut times = Vec::new();
     for _ in 0..settings.times.min(ETCD_TIMES) {
         let took = etcd::failover(folder, BUYERS, STEADY).await;

@@ -1,38 +1,91 @@
 //! What a run has measured: a line with each figure as it is taken, the JSON written anew with it, so that a run that is cut
 //! short has said what it knew, and a table at the end. Must not know how a figure was taken.
 
-use std::{path::Path, time::Instant};
+use std::{panic::AssertUnwindSafe, path::Path, time::Instant};
 
-use anyhow::Context;
+use anyhow::{Context, anyhow, ensure};
+use futures::FutureExt;
 use serde_json::{Value, json};
 use server_kit::{say, table::table};
 
 use crate::{
     chart,
     figure::{Bound, Figure, Sample, Spread, shown},
+    highlights::{self, CHART},
     page,
+    results::Results,
     settings::Settings,
+    setup::Setup,
 };
+
+const RESULTS: &str = "results.json";
 
 /// All figures of a run.
 #[derive(Debug)]
 pub struct Report {
-    figures: Vec<Figure>,
+    /// The rows to measure.
+    pub rows: Vec<&'static str>,
+    results: Results,
     settings: Settings,
     how: Value,
     began: Instant,
 }
 
 impl Report {
-    /// None yet. `load` is what the machine had to do before.
-    pub fn new(settings: Settings, load: f64, driver: &str) -> anyhow::Result<Self> {
+    /// Begins or resumes a run. `load` is what the machine had to do before.
+    pub fn new(settings: Settings, load: f64, setup: Setup) -> anyhow::Result<Self> {
         std::fs::create_dir_all(&settings.out).with_context(|| format!("cannot make {}", settings.out.display()))?;
         let how = json!({
             "rounds": settings.rounds, "seconds": settings.seconds, "times": settings.times, "items": settings.items,
-            "orders": settings.orders, "watchers": settings.watchers, "driver": driver, "load": load,
+            "orders": settings.orders, "watchers": settings.watchers, "driver": setup.driver, "load": load,
             "cores": std::thread::available_parallelism()?.get(), "optimised": !cfg!(debug_assertions),
         });
-        Ok(Self { figures: Vec::new(), settings, how, began: Instant::now() })
+        let mut results =
+            if settings.resume { Results::load(&settings.out.join(RESULTS), &setup)? } else { Results::new(setup) };
+        let mut rows = settings.rows()?;
+        rows.retain(|row| *row != "baseline");
+        rows.extend(settings.baseline.as_ref().map(|_| "baseline"));
+        rows.retain(|row| !results.is_complete(row));
+        rows.iter().for_each(|row| results.forget(row));
+        if !rows.is_empty() {
+            results.commands.push(settings.command());
+        }
+        Ok(Self { rows, results, settings, how, began: Instant::now() })
+    }
+
+    /// Measures a row if it is wanted. A failure is recorded, and the run continues.
+    pub async fn attempt(&mut self, row: &str, work: impl AsyncFnOnce(&mut Self) -> anyhow::Result<()>) {
+        if !self.rows.contains(&row) {
+            return;
+        }
+        // Saved with each figure, so that a row that is cut short does not pass for complete.
+        self.results.failures.insert(row.to_owned(), "interrupted".to_owned());
+        let outcome = caught(work(self)).await;
+        self.results.failures.remove(row);
+        if let Err(error) = outcome.and_then(|()| self.save()) {
+            self.fail(row, &error);
+        }
+    }
+
+    /// Runs work that several rows share, if any is wanted. If it fails, so do those of them that are not complete.
+    pub async fn attempt_group(&mut self, rows: &[&str], work: impl AsyncFnOnce(&mut Self) -> anyhow::Result<()>) {
+        let mut wanted: Vec<_> = self.rows.iter().copied().filter(|row| rows.contains(row)).collect();
+        if wanted.is_empty() {
+            return;
+        }
+        if let Err(error) = caught(work(self)).await {
+            // If all are complete, a final check has failed, which casts doubt on all of them.
+            if !wanted.iter().all(|row| self.results.is_complete(row)) {
+                wanted.retain(|row| !self.results.is_complete(row));
+            }
+            wanted.iter().for_each(|row| self.fail(row, &error));
+        }
+    }
+
+    /// Records that a row is incomplete. Its first error is kept.
+    pub fn fail(&mut self, row: &str, error: &anyhow::Error) {
+        self.step(&format!("{row} FAILED: {error:#}"));
+        self.results.failures.entry(row.to_owned()).or_insert_with(|| format!("{error:#}"));
     }
 
     /// Adds a figure, and tells it.
@@ -40,7 +93,7 @@ impl Report {
         for [row, what, at, median, _, p99, _, ratio, verdict] in cells(&figure) {
             self.step(&format!("{row:<12} {what:<52} {at:<18} {median:>12} {p99:>9} {ratio}  {verdict}"));
         }
-        self.figures.push(figure);
+        self.results.figures.push(figure);
         self.save()
     }
 
@@ -49,37 +102,54 @@ impl Report {
         say!("[{:>5.0} s] {}", self.began.elapsed().as_secs_f64(), what.trim_end());
     }
 
-    /// The table of all figures, the chart, and the page if one is wanted.
+    /// The table of all figures, the chart, and the page if one is wanted. Then fails if a row did.
     pub fn finish(&self) -> anyhow::Result<()> {
         self.save()?;
-        let rows: Vec<[String; 9]> = self.figures.iter().flat_map(cells).collect();
+        let figures = &self.results.figures;
+        let rows: Vec<[String; 9]> = figures.iter().flat_map(cells).collect();
         let headings = ["row", "what", "at", "median", "spread", "p99 ms", "max ms", "ours : it", "target"];
-        let verdicts: Vec<bool> = self.figures.iter().flat_map(Figure::verdicts).collect();
+        let verdicts: Vec<bool> = figures.iter().flat_map(Figure::verdicts).collect();
         let met = verdicts.iter().filter(|met| **met).count();
         say!("\n{}\n\n{met} of {} targets met", table(headings, &rows), verdicts.len());
-        let (json, svg) = (self.settings.out.join("results.json"), self.settings.out.join("results.svg"));
-        write(&svg, &chart::draw(&self.figures))?;
+        let (json, svg) = (self.settings.out.join(RESULTS), self.settings.out.join("results.svg"));
+        let compared = figures.iter().filter(|figure| !figure.beside.is_empty());
+        write(&svg, &chart::draw(compared.map(|figure| (figure.what.as_str(), figure))))?;
         say!("written: {}, {}", json.display(), svg.display());
-        if let Some(path) = &self.settings.docs {
-            let before = std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
-            let after = page::fill(&before, &self.figures, &self.run()).with_context(|| path.display().to_string())?;
-            write(path, &after)?;
-            say!("written: {}", path.display());
+        if let Some(path) = self.settings.docs.as_ref().filter(|_| !figures.is_empty()) {
+            self.write_page(path)?;
+        }
+        let failed: Vec<_> = self.results.failures.iter().map(|(row, why)| format!("{row}: {why}")).collect();
+        ensure!(failed.is_empty(), "these rows failed; RESUME=yes measures them again:\n{}", failed.join("\n"));
+        Ok(())
+    }
+
+    fn write_page(&self, path: &Path) -> anyhow::Result<()> {
+        let svg = path.with_extension("svg");
+        let name = svg.file_name().unwrap_or_default().to_string_lossy();
+        let before = std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
+        write(path, &page::fill(&before, &self.results, &name).with_context(|| path.display().to_string())?)?;
+        let groups = CHART.iter().filter_map(|one| Some((one.0, highlights::find(&self.results.figures, one)?)));
+        write(&svg, &chart::draw(groups))?;
+        say!("written: {}, {}", path.display(), svg.display());
+        let readme = path.with_file_name("..").join("README.md");
+        if let Ok(before) = std::fs::read_to_string(&readme) {
+            write(&readme, &page::fill_overview(&before, &self.results).context("the README")?)?;
+            say!("written: {}", readme.display());
         }
         Ok(())
     }
 
-    /// How it was measured, in a few words.
-    fn run(&self) -> String {
-        let (Settings { rounds, seconds, .. }, cores) = (&self.settings, &self.how["cores"]);
-        let unfit = if cfg!(debug_assertions) { ", **not built as it ships**" } else { "" };
-        format!("{rounds} x {seconds} s, {cores} cores, {}{unfit}", chrono::Utc::now().format("%Y-%m-%d"))
-    }
-
     fn save(&self) -> anyhow::Result<()> {
-        let all = json!({ "run": self.how, "seconds": self.began.elapsed().as_secs_f64(), "figures": self.figures });
-        write(&self.settings.out.join("results.json"), &serde_json::to_string_pretty(&all)?)
+        let mut all = serde_json::to_value(&self.results)?;
+        all["run"] = self.how.clone();
+        all["seconds"] = self.began.elapsed().as_secs_f64().into();
+        write(&self.settings.out.join(RESULTS), &serde_json::to_string_pretty(&all)?)
     }
+}
+
+/// Turns a panic into an error. The test harness, which starts our stores, reports failures by panicking.
+pub async fn caught<T>(work: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
+    AssertUnwindSafe(work).catch_unwind().await.unwrap_or_else(|_| Err(anyhow!("it panicked; see the message above")))
 }
 
 fn write(path: &Path, text: &str) -> anyhow::Result<()> {
@@ -104,7 +174,7 @@ fn cells(figure: &Figure) -> Vec<[String; 9]> {
                 format!("{sign} {}: {}", shown(target), if bound.is_met(judged.median) { "met" } else { "MISSED" })
             });
             [
-                figure.row.to_owned(),
+                figure.row.clone(),
                 format!("{what}{hits}{refused}"),
                 figure.at.clone(),
                 values.map_or_else(|| "-".to_owned(), |values| format!("{} {}", shown(values.median), figure.unit)),
@@ -136,7 +206,7 @@ mod tests {
     fn a_run_that_is_cut_short_has_said_what_it_knew() {
         let folder = tempfile::tempdir().unwrap();
         let out = folder.path().to_str().unwrap();
-        let mut report = Report::new(Settings::parse_from(["bench", "--out", out]), 0.1, "wrk").unwrap();
+        let mut report = Report::new(Settings::parse_from(["bench", "--out", out]), 0.1, Setup::default()).unwrap();
         let figure = Figure::new("buy", "buy of one item", "64 connections", "/s", [30_000.0, 20_000.0]);
         let refused = Sample { value: 4_000.0, p99_ms: Some(21.0), refused: 3, ..Sample::default() };
         report.add(figure.beside("etcd", [refused], Some(Bound::AtLeast(10.0)))).unwrap();
@@ -145,9 +215,29 @@ mod tests {
         assert_eq!(saved["figures"][0]["samples"][1]["value"], 20_000.0);
         assert_eq!(saved["figures"][0]["beside"][0]["ratio"]["median"], 7.5);
         report.finish().unwrap();
-        let [ours, etcd]: [[String; 9]; 2] = cells(&report.figures[0]).try_into().unwrap();
+        let [ours, etcd]: [[String; 9]; 2] = cells(&report.results.figures[0]).try_into().unwrap();
         assert_eq!((ours[3].as_str(), ours[4].as_str()), ("25,000 /s", "20,000 - 30,000"));
         assert_eq!((etcd[1].as_str(), etcd[5].as_str()), ("  etcd, 3 refused", "21.0"));
         assert_eq!((etcd[7].as_str(), etcd[8].as_str()), ("7.50 x (7.50 - 7.50)", ">= 10.0: MISSED"));
+    }
+
+    #[tokio::test]
+    async fn failed_rows_lose_no_others_and_can_be_resumed() {
+        let folder = tempfile::tempdir().unwrap();
+        let settings =
+            Settings::parse_from(["bench", "--only", "item,buy,stop", "--out", folder.path().to_str().unwrap()]);
+        let figure = |row| Figure::new(row, "rate", "1 client", "/s", [1.0]);
+        let mut report = Report::new(settings.clone(), 0.0, Setup::default()).unwrap();
+        report.attempt("item", async |report| report.add(figure("item")).and(Err(anyhow!("halfway")))).await;
+        report.attempt("stop", async |_| panic!("no leader")).await;
+        report.attempt("buy", async |report| report.add(figure("buy"))).await;
+        let error = report.finish().unwrap_err().to_string();
+        assert!(error.contains("item: halfway") && error.contains("stop: it panicked"), "{error}");
+
+        let settings = Settings { resume: true, ..settings };
+        let resumed = Report::new(settings.clone(), 0.0, Setup::default()).unwrap();
+        assert_eq!(resumed.rows, ["item", "stop"]);
+        assert_eq!(resumed.results.figures.len(), 1);
+        assert!(Report::new(settings, 0.0, Setup { build: "another".into(), ..Setup::default() }).is_err());
     }
 }

@@ -3,14 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::{Context, ensure};
+use anyhow::Context;
 use server_kit::say;
 
 use crate::{
     drive::Driver,
     figure::{Bound, Figure, Sample},
     measure::{measure, warm_up},
-    report::Report,
+    report::{Report, caught},
     rows::{Cell, LOADS, Load},
     settings::Settings,
     system::{Kind, Systems},
@@ -44,14 +44,16 @@ pub async fn run(
                 continue;
             }
             report.step(&format!("round {round} of {}: {kind}, {}", settings.rounds, turn[0].at()));
-            if let Err(error) = take(settings, turn, systems, driver, report, &mut samples).await {
-                // Without a peer the others still say something; without ours, or the disk, nothing does.
-                ensure!(!matches!(kind, Kind::Ours | Kind::OursTls | Kind::Disk), "{kind}: {error:#}");
+            if let Err(error) = caught(take(settings, turn, systems, driver, report, &mut samples)).await {
+                // It may be half up.
+                let _ = systems.stop(kind).await;
+                if is_required(kind) {
+                    fail_rows(turn, &error, report);
+                    continue;
+                }
                 let why = format!("{error:#}").split_whitespace().collect::<Vec<_>>().join(" ");
                 eprintln!("{kind} is left out from here on: {why}");
                 absent.insert(kind, why);
-                // It may be half up.
-                let _ = systems.stop(kind).await;
             }
         }
     }
@@ -64,20 +66,40 @@ pub async fn run(
     Ok(())
 }
 
+/// Whether a row is incomplete without this system. A peer that fails is only left out.
+fn is_required(kind: Kind) -> bool {
+    matches!(kind, Kind::Ours | Kind::OursTls | Kind::Disk)
+}
+
+/// Marks the wanted rows that need one of these cells as failed.
+fn fail_rows(cells: &[Cell], error: &anyhow::Error, report: &mut Report) {
+    for load in LOADS.iter().filter(|load| load.cells().any(|cell| cells.contains(&cell))) {
+        if report.rows.contains(&load.row) {
+            report.fail(load.row, error);
+        }
+    }
+}
+
 /// One turn of a system.
 async fn take(
     settings: &Settings,
     cells: &[Cell],
     systems: &mut Systems,
     driver: &Driver,
-    report: &Report,
+    report: &mut Report,
     samples: &mut BTreeMap<Cell, Vec<Sample>>,
 ) -> anyhow::Result<()> {
     let kind = cells[0].kind;
     systems.start(kind).await.context("starting")?;
     warm_up(systems, driver, cells[0]).await.context("warming up")?;
     for cell in cells {
-        let sample = measure(systems, driver, *cell, settings.seconds).await.with_context(|| cell.to_string())?;
+        let sample = match caught(measure(systems, driver, *cell, settings.seconds)).await.context(*cell) {
+            Err(error) if is_required(kind) => {
+                fail_rows(&[*cell], &error, report);
+                continue;
+            }
+            sample => sample?,
+        };
         report.step(&format!("    {cell}, {}: {:.0} {}", cell.at(), sample.value, cell.unit()));
         samples.entry(*cell).or_default().push(sample);
     }

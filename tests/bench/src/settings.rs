@@ -11,7 +11,7 @@ use crate::rows::ROWS;
 #[derive(Debug, Clone, Parser)]
 #[command(name = "bench", version)]
 pub struct Settings {
-    /// Rows to measure, or groups of them (shop, peers, growth, questions), joined by commas. Default: all.
+    /// Rows to measure, or groups of them (all, shop, peers, growth, questions), joined by commas. Default: all.
     #[arg(long, value_delimiter = ',')]
     pub only: Vec<String>,
     /// How often each figure is taken.
@@ -42,18 +42,35 @@ pub struct Settings {
     /// The folder for figures.
     #[arg(long, default_value = "run/bench")]
     pub out: PathBuf,
-    /// A page whose table is to have the figures of this run.
+    /// Continue the run in that folder: keep its complete rows, and measure the other wanted ones.
+    #[arg(long)]
+    pub resume: bool,
+    /// A page whose figures are replaced by those of this run. Its chart is written beside it, and five figures into the
+    /// README of the folder above.
     #[arg(long)]
     pub docs: Option<PathBuf>,
 }
 
 impl Settings {
+    /// The command that repeats this run.
+    pub fn command(&self) -> String {
+        let Self { rounds, seconds, times, items, orders, watchers, .. } = self;
+        let only = if self.only.is_empty() { "all".to_owned() } else { self.only.join(",") };
+        let resume = if self.resume { " RESUME=yes" } else { "" };
+        format!(
+            "make bench ONLY={only} ROUNDS={rounds} SECONDS={seconds} TIMES={times} ITEMS={items} ORDERS={orders} \
+             WATCHERS={watchers}{resume}"
+        )
+    }
+
     /// The rows that are wanted, in their order.
     pub fn rows(&self) -> anyhow::Result<Vec<&'static str>> {
-        let is = |(row, groups): &(&str, &[&str]), name: &String| row == name || groups.contains(&name.as_str());
+        let is = |(row, groups): &(&str, &[&str]), name: &String| {
+            name == "all" || row == name || groups.contains(&name.as_str())
+        };
         if let Some(name) = self.only.iter().find(|name| !ROWS.iter().any(|row| is(row, name))) {
             let names = ROWS.map(|(name, _)| name).join(", ");
-            bail!("there is no row {name}; rows are {names}; groups are shop, peers, growth, questions");
+            bail!("there is no row {name}; rows are {names}; groups are all, shop, peers, growth, questions");
         }
         let wanted = ROWS.iter().filter(|row| self.only.is_empty() || self.only.iter().any(|name| is(row, name)));
         Ok(wanted.map(|(name, _)| *name).collect())
