@@ -4,6 +4,7 @@ mod backend;
 mod cluster;
 mod compat;
 mod health;
+mod journal;
 mod openapi;
 mod watch;
 

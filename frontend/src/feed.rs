@@ -6,6 +6,7 @@
 
 use std::{
     collections::VecDeque,
+    fmt::Display,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
@@ -182,7 +183,7 @@ fn encode(event: &Event) -> (Revision, Bytes) {
 }
 
 /// Encodes a Server-Sent Event. JSON has no line breaks, so the data is one line.
-pub fn message(event: &str, id: Revision, data: &[u8]) -> Bytes {
+pub fn message(event: &str, id: impl Display, data: &[u8]) -> Bytes {
     let mut text = format!("id: {id}\nevent: {event}\ndata: ").into_bytes();
     text.extend_from_slice(data);
     text.extend_from_slice(b"\n\n");

@@ -39,6 +39,8 @@ pub const MAX_WATCHERS: usize = 2048;
 const MAX_BEHIND: usize = 256;
 /// Clients that may look at the cluster live at a time.
 pub const MAX_LOOKERS: usize = 64;
+/// Clients that may follow the journal at a time. Each reads from replicas for itself.
+pub const MAX_JOURNAL_STREAMS: usize = 64;
 
 /// A leader that has not proven for this long that a majority follows it does not count. It is asked five times a second.
 const LEADS_FOR: Duration = Duration::from_secs(2);
@@ -69,6 +71,8 @@ pub struct Front {
     pub observer: Arc<Observer>,
     /// Places for those who look at the cluster live.
     pub lookers: Arc<Semaphore>,
+    /// Permits for streams of the journal.
+    pub journal_streams: Arc<Semaphore>,
     /// What requests pass before they are answered.
     pub gate: Gate,
     /// Connections of clients.
@@ -122,6 +126,7 @@ impl Front {
             behind: Arc::new(Semaphore::new(MAX_BEHIND)),
             observer: Arc::default(),
             lookers: Arc::new(Semaphore::new(MAX_LOOKERS)),
+            journal_streams: Arc::new(Semaphore::new(MAX_JOURNAL_STREAMS)),
             gate: Gate::new(&layout, security, None),
             connections: Level::default(),
             refusals: Arc::default(),
@@ -171,6 +176,7 @@ impl Front {
             behind: self.behind.clone(),
             observer: self.observer.clone(),
             lookers: self.lookers.clone(),
+            journal_streams: self.journal_streams.clone(),
             gate: self.gate.clone(),
             connections: self.connections.clone(),
             refusals: self.refusals.clone(),

@@ -14,7 +14,7 @@ use catalog_client::{
     v2::{Action, Command},
 };
 use http_api::{
-    backend::{Decided, NotPlaced, Placed},
+    backend::{Author, Decided, NotPlaced, Placed},
     key::Key,
 };
 use order_client::Orders;
@@ -69,7 +69,7 @@ impl Writes {
     ///
     /// # Errors
     /// [`NotPlaced`] says whether the write may have taken effect.
-    pub async fn decide(&self, action: Action, key: &Key, deadline: Instant) -> Decided {
+    pub async fn decide(&self, action: Action, key: &Key, by: Author, deadline: Instant) -> Decided {
         if !self.state.wait_for_beginning(deadline).await {
             return Err(no_quorum_yet());
         }
@@ -77,7 +77,7 @@ impl Writes {
         let (named, skus) = (items_in(&action), skus_in(&action));
         let (is_order, has_unnamed) = (action.is_order(), changes_unnamed(&action));
         audit::note_change(&action);
-        let command = Command::new(key.id, key.origin, issued_at, action);
+        let command = by.command(key, issued_at, action);
         let placed = if is_order {
             self.orders.place_v2(command, deadline).await
         } else {
@@ -96,14 +96,19 @@ impl Writes {
 
     /// Sends orders with their keys. Each is decided for itself. The cached items about which the outcomes reveal
     /// something are invalidated when this returns.
-    pub async fn decide_orders(&self, orders: Vec<(Key, Action)>, deadline: Instant) -> Vec<(Key, Decided)> {
+    pub async fn decide_orders(
+        &self,
+        orders: Vec<(Key, Action)>,
+        by: Author,
+        deadline: Instant,
+    ) -> Vec<(Key, Decided)> {
         if !self.state.wait_for_beginning(deadline).await {
             return orders.into_iter().map(|(key, _)| (key, Err(no_quorum_yet()))).collect();
         }
         let issued_at = self.state.coherence().need(0);
         let named: Vec<_> = orders.iter().map(|(_, action)| (items_in(action), skus_in(action))).collect();
         let command = |(key, action): (Key, Action)| {
-            let command = Command::new(key.id, key.origin, issued_at, action);
+            let command = by.clone().command(&key, issued_at, action);
             (key, command)
         };
         let (keys, commands): (Vec<_>, Vec<_>) = orders.into_iter().map(command).unzip();

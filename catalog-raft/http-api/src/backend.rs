@@ -7,14 +7,14 @@ use bytes::Bytes;
 use catalog_client::{
     NodeId, Revision,
     protocol::Refusal,
-    v2::{Action, Answer, Data, ReadScope},
+    v2::{Action, Answer, Command, Data, ReadScope},
 };
 pub use futures::future::BoxFuture;
 use futures::future::{join_all, ready};
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use crate::{key::Key, request::Call, response::Handled, routes::Server};
+use crate::{key::Key, problem::Problem, refusals::upgrade_required, request::Call, response::Handled, routes::Server};
 
 /// A server's access to the catalog. Handlers take it as a trait object, so they are compiled once.
 pub trait Backend: Send + Sync {
@@ -28,12 +28,17 @@ pub trait Backend: Send + Sync {
     fn replica_name(&self, id: NodeId) -> &str;
 
     /// Submits a command.
-    fn write<'a>(&'a self, action: Action, key: &'a Key, deadline: Instant) -> BoxFuture<'a, Decided>;
+    fn write<'a>(&'a self, action: Action, key: &'a Key, by: Author, deadline: Instant) -> BoxFuture<'a, Decided>;
 
     /// Submits independent orders, and returns their results in the same order.
-    fn write_all(&self, orders: Vec<(Key, Action)>, deadline: Instant) -> BoxFuture<'_, Vec<(Key, Decided)>> {
-        Box::pin(join_all(orders.into_iter().map(|(key, action)| async move {
-            let decided = self.write(action, &key, deadline).await;
+    fn write_all(
+        &self,
+        orders: Vec<(Key, Action)>,
+        by: Author,
+        deadline: Instant,
+    ) -> BoxFuture<'_, Vec<(Key, Decided)>> {
+        Box::pin(join_all(orders.into_iter().zip(std::iter::repeat(by)).map(|((key, action), by)| async move {
+            let decided = self.write(action, &key, by, deadline).await;
             (key, decided)
         })))
     }
@@ -55,6 +60,20 @@ pub trait Backend: Send + Sync {
     fn local(self: Arc<Self>, endpoint: LocalEndpoint, call: Call) -> BoxFuture<'static, Handled>;
 }
 
+/// Who sends a write, for the journal: the name of a token or certificate. In a store with tokens, the gate adds it to
+/// the request as an extension.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Author(pub Option<Arc<str>>);
+
+impl Author {
+    /// A command of this author.
+    pub fn command(self, key: &Key, issued_at: Revision, action: Action) -> Command {
+        let mut command = Command::new(key.id, key.origin, issued_at, action);
+        command.by = self.0;
+        command
+    }
+}
+
 /// Produces the body of a page.
 pub type Render = Box<dyn FnOnce() -> Bytes + Send>;
 
@@ -71,6 +90,8 @@ pub enum LocalEndpoint {
     Status,
     /// `/v1/watch`, at front ends.
     Watch,
+    /// The stream of `/v1/journal`, at front ends.
+    Journal,
     /// `/v1/cluster`, at front ends.
     Cluster,
     /// `/openapi.json`, at front ends.
@@ -93,6 +114,20 @@ pub struct Read {
     pub data: Data,
     /// Where it comes from.
     pub origin: Origin,
+}
+
+impl Read {
+    /// Fails if the replica cannot give such data yet.
+    pub(crate) fn ready(self) -> Result<Self, Problem> {
+        match self.data {
+            Data::UpgradeRequired => Err(upgrade_required()),
+            Data::IndexNotReady { percent } => {
+                let detail = format!("older orders are being indexed, {percent} % so far: try again later");
+                Err(Problem::new(503, "index-not-ready", detail).with("percent", percent))
+            }
+            _ => Ok(self),
+        }
+    }
 }
 
 /// Where data comes from.

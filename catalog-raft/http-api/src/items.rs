@@ -21,6 +21,7 @@ pub use parse::{
     bad_request, check_encoding, parse_change, parse_content_type, parse_if_match, parse_new_item, parse_number,
     tags_match, too_large,
 };
+pub(crate) use query::parse_max_quantity;
 pub use query::{ItemPage, parse_page};
 
 pub use crate::{

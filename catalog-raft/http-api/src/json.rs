@@ -3,17 +3,24 @@
 //! Doc comments here are the descriptions in `/openapi.json`. A response member that older servers do not send is an
 //! `Option`, so that a client can read both during an upgrade.
 
+mod access;
 mod holds;
 mod items;
+mod journal;
 mod orders;
 mod problem;
 mod profile;
+mod sales;
 pub mod schema;
 mod shop;
 mod stock;
+mod time;
 mod watch;
 
-pub use self::{holds::*, items::*, orders::*, problem::*, profile::Options, shop::*, stock::*, watch::*};
+pub use self::{
+    access::*, holds::*, items::*, journal::*, orders::*, problem::*, profile::Options, sales::*, shop::*, stock::*,
+    time::Time, watch::*,
+};
 pub use crate::number::Integer;
 
 /// Serializes a document.

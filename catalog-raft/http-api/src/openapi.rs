@@ -34,10 +34,13 @@ use crate::{
         (name = "items", description = "The catalogue and its stock."),
         (name = "orders", description = "Orders, returns and cancellations."),
         (name = "holds", description = "Units that are kept for a customer who is about to pay."),
+        (name = "reports", description = "The journal of all movements, and sales."),
         (name = "changes", description = "Changes of items as they happen."),
         (name = "server", description = "The cluster, health, metrics, and this document."),
     ),
-    components(schemas(json::WatchChange, json::WatchBookmark, json::WatchCompacted, json::schema::EntityTags)),
+    components(schemas(
+        json::WatchChange, json::WatchBookmark, json::WatchCompacted, json::JournalBookmark, json::schema::EntityTags,
+    )),
 )]
 struct Base;
 

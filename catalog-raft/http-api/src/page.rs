@@ -1,18 +1,49 @@
 //! Parses the parameters of paged lists. Each function returns 400 for an invalid value.
 
 use catalog_client::{
-    OrderId, Version,
-    v2::{HoldQuery, OrderQuery},
+    MAX_BUYER_TEXT, OrderId, Version,
+    v2::{HoldQuery, OrderQuery, OrderState},
 };
 
-use crate::{items::bad_request, problem::Problem};
+use crate::{
+    body::optional_text,
+    items::{bad_request, parse_number},
+    problem::Problem,
+    time::{Period, to_millis},
+};
 
 /// The maximum number of rows in a page.
 pub const MAX_PAGE: u32 = 1000;
 /// The number of rows in a page without a `limit`.
 pub const DEFAULT_PAGE: u32 = 100;
 
-/// The query of `GET /v1/orders`.
+/// The query of `GET /v1/orders`. `parameter` looks up a query parameter.
+pub fn parse_order_search<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Result<OrderQuery, Problem> {
+    let mut query = parse_order_query(parameter("limit"), parameter("after"), parameter("order"))?;
+    query.customer = parse_customer(parameter("customer"))?;
+    query.item = parameter("item").map(parse_number).transpose()?;
+    query.state = parameter("state").map(parse_order_state).transpose()?;
+    let Period { from, to, .. } = Period::parse(parameter("from"), parameter("to"), parameter("zone"))?;
+    (query.from_ms, query.to_ms) = (from.map(to_millis), to.map(to_millis));
+    Ok(query)
+}
+
+fn parse_customer(text: Option<&str>) -> Result<Option<String>, Problem> {
+    optional_text("customer", text.map(Into::into), MAX_BUYER_TEXT).map_err(bad_request)?;
+    Ok(text.map(Into::into))
+}
+
+fn parse_order_state(text: &str) -> Result<OrderState, Problem> {
+    match text {
+        "placed" => Ok(OrderState::Placed),
+        "partly-returned" => Ok(OrderState::PartlyReturned),
+        "returned" => Ok(OrderState::Returned),
+        "cancelled" => Ok(OrderState::Cancelled),
+        _ => Err(bad_request("state must be placed, partly-returned, returned or cancelled")),
+    }
+}
+
+/// The same without filters.
 pub fn parse_order_query(limit: Option<&str>, after: Option<&str>, order: Option<&str>) -> Result<OrderQuery, Problem> {
     let cursor = |text: &str| {
         let (revision, n) = text.split_once('.')?;

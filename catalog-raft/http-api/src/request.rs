@@ -18,7 +18,7 @@ use tokio::time::{Instant, timeout_at};
 use utoipa::openapi::path::ParameterIn;
 
 use crate::{
-    backend::{Backend, ReadOptions},
+    backend::{Author, Backend, ReadOptions},
     compat::MAX_BODY,
     items::{self, Conditions, too_large},
     key::{Key, parse_id},
@@ -41,6 +41,7 @@ pub struct Call {
     body: Mutex<Body>,
     deadline: Instant,
     query: Vec<(String, String)>,
+    author: Author,
 }
 
 impl<S: Sync> FromRequest<S> for Call {
@@ -57,7 +58,7 @@ impl<S: Sync> FromRequest<S> for Call {
 impl Call {
     /// A request whose query is not checked. Its deadline starts now.
     pub fn new(backend: Arc<dyn Backend>, request: Request) -> Self {
-        let (head, body) = request.into_parts();
+        let (mut head, body) = request.into_parts();
         let parse = |query: &str| form_urlencoded::parse(query.as_bytes()).into_owned().collect();
         let mut query: Vec<_> = head.uri.query().map(parse).unwrap_or_default();
         // Replicas have always used the last value of a repeated parameter.
@@ -65,7 +66,8 @@ impl Call {
             query.reverse();
         }
         let (body, deadline) = (Mutex::new(body), backend.deadline());
-        Self { backend, method: head.method, uri: head.uri, headers: head.headers, body, deadline, query }
+        let author = head.extensions.remove().unwrap_or_default();
+        Self { backend, method: head.method, uri: head.uri, headers: head.headers, body, deadline, query, author }
     }
 
     /// Refuses query parameters that the route does not declare, and repeated ones.
@@ -89,6 +91,10 @@ impl Call {
             }
         }
         Ok(())
+    }
+
+    pub(crate) fn author(&self) -> Author {
+        self.author.clone()
     }
 
     /// The method.

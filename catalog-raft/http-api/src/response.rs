@@ -121,6 +121,11 @@ impl Refused {
         Self::new(503, "unavailable", "a replica answered with data of another kind: try again later")
     }
 
+    /// Why the request is refused.
+    pub fn problem(&self) -> &Problem {
+        &self.problem
+    }
+
     /// Adds a header.
     #[must_use]
     pub fn with(mut self, name: HeaderName, value: impl Into<String>) -> Self {

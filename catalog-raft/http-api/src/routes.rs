@@ -3,10 +3,12 @@
 //! To add a route, write its handler with `#[utoipa::path]` in the module of its resource, and list it in that module's
 //! `routes()` with its [`Access`].
 
+mod access;
 mod holds;
 mod items;
 mod local;
 mod orders;
+mod reports;
 mod shop;
 mod stock;
 mod submit;
@@ -69,10 +71,19 @@ const FRONTEND_AND_REPLICA: &[Server] = &[Server::Frontend, Server::Replica];
 const ALL_SERVERS: &[Server] = &[Server::Frontend, Server::Order, Server::Replica];
 
 pub(crate) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
-    [items::routes(), stock::routes(), shop::routes(), orders::routes(), holds::routes(), local::routes()]
-        .into_iter()
-        .flatten()
-        .collect()
+    [
+        items::routes(),
+        stock::routes(),
+        shop::routes(),
+        orders::routes(),
+        holds::routes(),
+        reports::routes(),
+        access::routes(),
+        local::routes(),
+    ]
+    .into_iter()
+    .flatten()
+    .collect()
 });
 
 /// One method of one path.

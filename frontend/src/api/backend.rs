@@ -9,7 +9,7 @@ use catalog_client::{
     v2::{Action, ReadAnswer, ReadScope},
 };
 use http_api::{
-    backend::{Backend, BoxFuture, Decided, LocalEndpoint, Origin, Read, ReadOptions, Render},
+    backend::{Author, Backend, BoxFuture, Decided, LocalEndpoint, Origin, Read, ReadOptions, Render},
     key::Key,
     request::Call,
     response::{Handled, Refused},
@@ -18,7 +18,7 @@ use http_api::{
 use hyper::{StatusCode, header::CONTENT_TYPE};
 use tokio::time::Instant;
 
-use super::{cluster, health, openapi, watch};
+use super::{cluster, health, journal, openapi, watch};
 use crate::{
     cache::{
         entries::CacheKey,
@@ -41,12 +41,17 @@ impl Backend for Front {
         self.catalog.name_of(id)
     }
 
-    fn write<'a>(&'a self, action: Action, key: &'a Key, deadline: Instant) -> BoxFuture<'a, Decided> {
-        Box::pin(self.writes.decide(action, key, deadline))
+    fn write<'a>(&'a self, action: Action, key: &'a Key, by: Author, deadline: Instant) -> BoxFuture<'a, Decided> {
+        Box::pin(self.writes.decide(action, key, by, deadline))
     }
 
-    fn write_all(&self, orders: Vec<(Key, Action)>, deadline: Instant) -> BoxFuture<'_, Vec<(Key, Decided)>> {
-        Box::pin(self.writes.decide_orders(orders, deadline))
+    fn write_all(
+        &self,
+        orders: Vec<(Key, Action)>,
+        by: Author,
+        deadline: Instant,
+    ) -> BoxFuture<'_, Vec<(Key, Decided)>> {
+        Box::pin(self.writes.decide_orders(orders, by, deadline))
     }
 
     fn read(&self, scope: ReadScope, options: ReadOptions, deadline: Instant) -> BoxFuture<'_, Result<Read, Refusal>> {
@@ -85,6 +90,7 @@ impl Backend for Front {
                     Ok(response)
                 }
                 LocalEndpoint::Watch => watch::stream(&self, call).await,
+                LocalEndpoint::Journal => journal::stream(self, call).await,
                 LocalEndpoint::Cluster => cluster::answer(&self, &call),
                 LocalEndpoint::OpenApi => Ok(openapi::document(call.if_none_match().as_deref())),
                 LocalEndpoint::Status => Err(Refused::not_found()),

@@ -38,7 +38,7 @@ const HOLD: Duration = Duration::from_secs(1);
 const CATCH_UP: Duration = Duration::from_millis(200);
 /// The shortest time between two reads of the feed. It limits the work for thousands of clients when changes come fast.
 const PACE: Duration = Duration::from_millis(10);
-const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
+pub(super) const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
 /// Starts a stream, or says why it cannot start.
 pub(super) async fn stream(front: &Arc<Front>, request: Call) -> Result<Reply, Refused> {

@@ -160,7 +160,8 @@ pub fn page_key(mut page: ItemQuery) -> Option<CacheKey> {
         page.sku = Some(sku);
     }
     let rows = page.numbers.as_ref().map_or(0, Vec::len).max(page.limit? as usize);
-    (!page.with_stock && rows <= SHORT_PAGE).then(|| CacheKey::Page(Arc::new(page)))
+    // Any sale can add an item to a page with `max_quantity`.
+    (!page.with_stock && page.max_quantity.is_none() && rows <= SHORT_PAGE).then(|| CacheKey::Page(Arc::new(page)))
 }
 
 /// The view of `/list` or `/search` without a limit, for lists that are streamed.

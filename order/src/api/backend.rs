@@ -6,10 +6,10 @@ use catalog_client::{
     NodeId,
     client::Error,
     protocol::{ReadAt, Refusal},
-    v2::{Action, Command, ReadAnswer, ReadScope},
+    v2::{Action, ReadAnswer, ReadScope},
 };
 use http_api::{
-    backend::{Backend, BoxFuture, Decided, LocalEndpoint, NotPlaced, Origin, Read, ReadOptions},
+    backend::{Author, Backend, BoxFuture, Decided, LocalEndpoint, NotPlaced, Origin, Read, ReadOptions},
     key::Key,
     request::Call,
     response::{Handled, Refused},
@@ -33,13 +33,13 @@ impl Backend for Shop {
         self.checkout.catalog.name_of(id)
     }
 
-    fn write<'a>(&'a self, action: Action, key: &'a Key, deadline: Instant) -> BoxFuture<'a, Decided> {
+    fn write<'a>(&'a self, action: Action, key: &'a Key, by: Author, deadline: Instant) -> BoxFuture<'a, Decided> {
         Box::pin(async move {
             audit::note_change(&action);
             let Some(issued_at) = self.checkout.revision() else {
                 return Err(NotPlaced::Unavailable("no leader was found yet".to_owned()));
             };
-            let command = Command::new(key.id, key.origin, issued_at, action);
+            let command = by.command(key, issued_at, action);
             self.checkout.place(command, deadline).await.inspect(|placed| audit::note_answer(&placed.answer))
         })
     }
@@ -64,9 +64,11 @@ impl Backend for Shop {
             LocalEndpoint::Alive => Ok(super::alive()),
             LocalEndpoint::Ready => Ok(super::ready(&self)),
             LocalEndpoint::Metrics => Ok(super::metrics(&self)),
-            LocalEndpoint::Status | LocalEndpoint::Watch | LocalEndpoint::Cluster | LocalEndpoint::OpenApi => {
-                Err(Refused::not_found())
-            }
+            LocalEndpoint::Status
+            | LocalEndpoint::Watch
+            | LocalEndpoint::Journal
+            | LocalEndpoint::Cluster
+            | LocalEndpoint::OpenApi => Err(Refused::not_found()),
         }))
     }
 }

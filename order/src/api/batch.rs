@@ -3,12 +3,14 @@
 use std::{sync::Arc, time::Duration};
 
 use axum::{
+    Extension,
     extract::State,
     http::{HeaderValue, header},
     response::Response,
 };
 use catalog_client::{MAX_LINES, v2::Command};
 use http_api::{
+    backend::Author,
     request::Call,
     response::{Handled, Refused},
 };
@@ -19,14 +21,18 @@ use tokio::time::Instant;
 use super::Shop;
 
 /// `POST` [`order_client::BATCH_PATH`]
-pub(super) async fn place(State(shop): State<Arc<Shop>>, mut call: Call) -> Handled {
+pub(super) async fn place(State(shop): State<Arc<Shop>>, author: Option<Extension<Author>>, mut call: Call) -> Handled {
     let body = call.body_within(MAX_BATCH_BODY).await?;
-    let batch = Batch::decode(&body).map_err(|error| bad(error.to_string()))?;
+    let mut batch = Batch::decode(&body).map_err(|error| bad(error.to_string()))?;
     if batch.commands.len() > MAX_BATCH {
         return Err(bad(format!("{} commands, beyond {MAX_BATCH}", batch.commands.len())));
     }
     if !batch.commands.iter().all(is_order) {
         return Err(bad(format!("each command must be about an order or a hold, of 1 to {MAX_LINES} lines")));
+    }
+    // Only front ends may name the authors of their commands. The gate names every other sender.
+    if let Some(Extension(Author(name))) = author {
+        batch.commands.iter_mut().for_each(|command| command.by.clone_from(&name));
     }
     let wait = Duration::from_millis(batch.wait_ms.into()).min(shop.deadline);
     let deadline = Instant::now() + wait;

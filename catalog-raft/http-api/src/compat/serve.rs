@@ -28,7 +28,7 @@ pub async fn operation_of(call: &mut Call) -> Result<Operation, Refused> {
 /// Submits an operation that writes, and builds the response.
 pub async fn write(call: &Call, operation: &Operation) -> Result<Response, Refused> {
     let (action, key) = (command_action(operation).ok_or_else(Refused::not_found)?, call.key()?);
-    let decided = call.backend.write(action.into(), &key, call.deadline()).await;
+    let decided = call.backend.write(action.into(), &key, call.author(), call.deadline()).await;
     let placed = decided.map_err(|why| Refused::from(not_placed(&why, &key)).with(IDEMPOTENCY_KEY, &key.text))?;
     let (status, body) = write_body(operation, &placed.answer.outcome.into_legacy(OrderForm::Plain));
     let mut response = response::json(StatusCode::from_u16(status).unwrap_or(StatusCode::OK), body);

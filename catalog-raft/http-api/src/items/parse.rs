@@ -2,12 +2,12 @@
 
 use catalog_client::{
     ItemNumber, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, Version,
-    v2::{Action, ItemPatch, NewItem},
+    v2::{Action, ItemPatch, ItemValues, MAX_REASON, NewItem},
 };
 
 use super::profile::check_profile;
 use crate::{
-    body::parse,
+    body::{optional_text, parse},
     compat::MAX_BODY,
     json::{self, Integer},
     page::digits,
@@ -76,7 +76,20 @@ pub fn parse_change(item_number: ItemNumber, if_match: Option<Version>, body: &[
         return Err(bad_request("nothing to change: give title, topic, cost, add_quantity or another member"));
     }
     patch.if_match = if_match;
+    patch.reason = optional_text("reason", body.reason, MAX_REASON).map_err(invalid)?;
+    let seen = body.if_unchanged.map(|seen| item_values(*seen).map(Box::new)).transpose();
+    patch.if_unchanged = seen.map_err(|problem| invalid(format!("if_unchanged: {}", problem.detail)))?;
     Ok(Action::ChangeItem(patch))
+}
+
+fn item_values(body: json::ItemValues) -> Result<ItemValues, Problem> {
+    let mut values = ItemValues::default();
+    values.profile = check_profile(body.profile())?;
+    values.title = body.title.map(title).transpose()?.map(Into::into);
+    values.topic = body.topic.map(topic).transpose()?.map(Into::into);
+    values.cost = body.cost.map(|cost| in_range("cost", &cost, 0)).transpose()?;
+    values.per_customer = body.per_customer.map(nullable_limit).transpose()?;
+    Ok(values)
 }
 
 pub(super) fn nullable_limit(limit: Option<Integer>) -> Result<Option<u64>, Problem> {

@@ -76,6 +76,11 @@ pub fn parse_page(page: ItemPage<'_>) -> Result<ItemQuery, Problem> {
     Ok(query)
 }
 
+pub(crate) fn parse_max_quantity(text: &str) -> Result<u64, Problem> {
+    let quantity = digits(text).filter(|quantity| *quantity <= MAX_NUMBER);
+    quantity.ok_or_else(|| bad_request(format!("max_quantity must be an integer from 0 to {MAX_NUMBER}")))
+}
+
 fn identifier(name: &str, text: Option<&str>) -> Result<Option<String>, Problem> {
     text.map_or(Ok(()), |text| check_identifier(name, text)).map_err(bad_request)?;
     Ok(text.map(Into::into))

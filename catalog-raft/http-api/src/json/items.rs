@@ -9,8 +9,11 @@ use catalog_client::{
 use serde::{Deserialize, Serialize};
 use utoipa::{ToSchema, openapi::ObjectBuilder};
 
-use super::{Integer, Options, profile::with_profile, schema};
-use crate::object::{nullable, objects};
+use super::{Integer, Options, Time, profile::with_profile, schema};
+use crate::{
+    object::{nullable, objects, optional_object},
+    time::rfc3339,
+};
 
 /// What is stocked and sold: a product, or one variant of it. Optional members are left out at their defaults.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -64,6 +67,10 @@ pub struct Item {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, default = true)]
     pub on_sale: Option<bool>,
+    /// When its sale opens. It cannot be ordered until the opening removes this member.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime, nullable = false)]
+    pub opens_at: Option<String>,
     /// With `stock=true`: units in holds.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
@@ -145,6 +152,38 @@ with_profile! {
         pub add_quantity: Option<Integer>,
         /// The most units that one customer can have: held, or bought since there is a limit. Orders and holds must then
         /// name the `customer`. Null removes the limit.
+        #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<schema::Quantity>)]
+        pub per_customer: Option<Option<Integer>>,
+        /// Why, for the journal.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<schema::Reason>)]
+        pub reason: Option<String>,
+        /// Applies the change only if the item still has these values. Unlike `If-Match`, it ignores sales.
+        #[serde(default, deserialize_with = "optional_object", skip_serializing_if = "Option::is_none")]
+        pub if_unchanged: Option<Box<ItemValues>>,
+    }
+}
+
+with_profile! {
+    /// What an editor has seen of an item. Only the given members and attributes are compared. Null stands for an
+    /// absent one, where a change can remove it with null.
+    #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+    #[serde(deny_unknown_fields)]
+    pub struct ItemValues {
+        /// The title.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<schema::Title>)]
+        pub title: Option<String>,
+        /// The topic.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<schema::Topic>)]
+        pub topic: Option<String>,
+        /// The price.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<schema::Number>)]
+        pub cost: Option<Integer>,
+        /// The limit for each customer.
         #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Quantity>)]
         pub per_customer: Option<Option<Integer>>,
@@ -243,6 +282,7 @@ impl Item {
         profile.attributes =
             self.attributes.iter().map(|(name, value)| (name.as_str().into(), value.as_str().into())).collect();
         (profile.untracked, profile.off_sale) = (!self.is_tracked(), !self.is_on_sale());
+        profile.opens_at_ms = self.opens_at.as_ref().and_then(|text| text.parse().ok()).map(|Time(ms)| ms);
         profile
     }
 }
@@ -274,6 +314,7 @@ impl From<&ItemDetails> for Item {
             attributes: profile.attributes.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect(),
             tracked: profile.untracked.then_some(false),
             on_sale: profile.off_sale.then_some(false),
+            opens_at: profile.opens_at_ms.map(rfc3339),
             held: stock.map(|stock| stock.held),
             on_hand: stock.map(|stock| stock.available + stock.held),
             per_customer: stock.and_then(|stock| stock.per_customer),

@@ -79,6 +79,10 @@ pub struct Order {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = OrderState, required = true)]
     pub state: Option<OrderState>,
+    /// True if its `customer` and `note` were erased.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub erased: Option<bool>,
 }
 
 /// A line of an order or hold.
@@ -104,7 +108,7 @@ pub struct OrderLine {
 /// A page of orders.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OrderPage {
-    /// In the requested order.
+    /// In the requested order. With a filter there may be none although `next` is not null.
     #[schema(max_items = 1000)]
     pub orders: Vec<Order>,
     /// The `after` of the next page; null on the last page.
@@ -139,6 +143,10 @@ pub struct NewReturn {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = true)]
     pub restock: Option<bool>,
+    /// Why, for the journal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Reason>)]
+    pub reason: Option<String>,
 }
 
 /// A line of a return.
@@ -159,13 +167,17 @@ pub struct ReturnLine {
 }
 
 /// Options of a cancellation.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Cancellation {
     /// Leaves an order that stands alone, and answers 409 `already-bought`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = false)]
     pub unless_bought: Option<bool>,
+    /// Why, for the journal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Reason>)]
+    pub reason: Option<String>,
 }
 
 /// The result of a cancellation.

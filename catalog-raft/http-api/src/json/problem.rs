@@ -89,6 +89,14 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Revision)]
     pub oldest: Option<u64>,
+    /// The cursor at which to resume reading the journal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Cursor)]
+    pub resume_after: Option<String>,
+    /// How much of an index is built.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(maximum = 100, nullable = false)]
+    pub percent: Option<u8>,
     /// A position in a batch, or the id of an order.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(schema_with = order)]
@@ -120,7 +128,7 @@ pub struct ProblemRow {
 }
 
 fn right() -> ObjectBuilder {
-    schema::one_of(&["browse", "read", "buy", "edit", "operate"]).description(Some("The right that the token needs."))
+    schema::one_of(&super::RIGHTS).description(Some("The right that the token needs."))
 }
 
 fn order() -> ObjectBuilder {

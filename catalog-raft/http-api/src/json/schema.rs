@@ -2,7 +2,7 @@
 
 use catalog_client::{
     MAX_BUYER_TEXT, MAX_NUMBER, MAX_TITLE, MAX_TOPIC,
-    v2::{MAX_IDENTIFIER, MAX_NAMED_TEXTS},
+    v2::{MAX_IDENTIFIER, MAX_NAMED_TEXTS, MAX_REASON},
 };
 use utoipa::{
     PartialSchema, ToSchema,
@@ -48,6 +48,12 @@ schemas! {
     BuyerText = text(MAX_BUYER_TEXT);
     /// 1 to 255 visible ASCII characters. Double quotes around a key are not part of it.
     Key = text(255).pattern(Some(r#"^([!#-~][!-~]*|"([!#-~]|[!-~]{2,})?)$"#));
+    /// Why, for the journal: 1 to 255 characters. It is kept for ever, so leave personal data out.
+    Reason = text(MAX_REASON);
+    /// A position in the journal. Store it as text, and do not compare or build cursors.
+    Cursor = string();
+    /// What an entry of the journal records. Later versions may add kinds.
+    EntryKind = one_of(&crate::journal::kind_names());
     /// A comma-separated list of entity tags, or `*`.
     EntityTags = string().pattern(Some(r#"^(\*|(W/)?"[^"]*"( *, *(W/)?"[^"]*")*)$"#));
 }

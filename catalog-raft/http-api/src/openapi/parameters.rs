@@ -53,6 +53,28 @@ parameters! {
     Numbers = Query("numbers", string().pattern(Some("^[1-9][0-9]*(,[1-9][0-9]*)*$")));
     /// Lists the items that are on sale, the others, or both. `false` and `any` need the right `read`.
     OnSale = Query("on_sale", one_of(&["true", "false", "any"]).default(Some("true".into())));
+    /// Only tracked items with at most this many units available. Such pages are not cached.
+    MaxQuantity = Query("max_quantity", named("Number"));
+    /// Only the orders of this customer, compared exactly.
+    OrderCustomer = Query("customer", named("BuyerText"));
+    /// Only those with a line for this item. They keep their other lines.
+    WithItem = Query("item", named("ItemNumber"));
+    /// Only orders in this state.
+    InState = Query("state", named("OrderState"));
+    /// Only entries of these kinds, separated by commas: `return,cancel`.
+    EntryKinds = Query("kind", string());
+    /// The start of the period, inclusive: a date such as `2026-12-01`, or an RFC 3339 time.
+    FromTime = Query("from", string());
+    /// The end of the period: a date, whose whole day is included, or an RFC 3339 time, which is not.
+    ToTime = Query("to", string());
+    /// The IANA name of the time zone in which days begin, such as `Europe/Berlin`.
+    Zone = Query("zone", string().default(Some("UTC".into())));
+    /// What a row stands for. `limit` and `offset` need `item`.
+    GroupBy = Query("by", one_of(&["day", "item"]).default(Some("day".into())));
+    /// How many of the best-selling items to skip.
+    Offset = Query("offset", integer(0).maximum(Some(u32::MAX)));
+    /// `next` of the previous page, or the `cursor` of an entry.
+    AfterCursor = Query("after", named("Cursor"));
     /// The size of the page.
     Limit = Query("limit", integer(1).format(None).maximum(Some(MAX_PAGE)).default(Some(DEFAULT_PAGE.into())));
     /// Only numbers above this one: `next` of the previous page.
@@ -63,7 +85,7 @@ parameters! {
     AfterHold = Query("after", string().format(Some(SchemaFormat::Custom("uuid".to_owned()))));
     /// The last revision that the client knows.
     AfterRevision = Query("after", named("Revision"));
-    /// Which orders come first.
+    /// Which come first.
     SortOrder = Query("order", one_of(&["oldest", "newest"]).default(Some("oldest".into())));
     /// Adds `held`, `on_hand` and `per_customer` to each item. Such pages are not cached.
     WithStock = Query("stock", flag());
@@ -88,6 +110,8 @@ parameters! {
     IdempotencyKey = Header("Idempotency-Key", named("Key"));
     /// The `id` of the last event that the client has seen.
     LastEventId = Header("Last-Event-ID", named("Revision"));
+    /// For the stream: the `id` of the last event that the client has seen. It overrides `after`.
+    LastCursor = Header("Last-Event-ID", named("Cursor"));
 }
 
 fn parameter(location: ParameterIn, name: &str, description: &str) -> ParameterBuilder {

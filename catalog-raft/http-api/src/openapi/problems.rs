@@ -17,6 +17,8 @@ pub(crate) const OVERLOADED: &str = "`overloaded`: too many requests are waiting
 pub(crate) const UNAVAILABLE: &str = "`unavailable`: no majority of the replicas, or none that is new enough; this \
     attempt did nothing. `outcome-unknown`: the write may have taken effect. Retry, with the key that the response \
     names if it names one.";
+pub(crate) const INDEX_NOT_READY: &str = "`index-not-ready`: the replica is indexing older orders, and is `percent` \
+    done. `unavailable`: no majority of the replicas, or none that is new enough. Retry.";
 
 pub(crate) const NO_SUCH_ITEM: &str = "`no-such-item`: there is no item with this `item_number` or `sku`.";
 pub(crate) const NO_SUCH_ORDER: &str = "`no-such-order`, with `cancelled` if the id was cancelled before it was used.";
@@ -27,6 +29,7 @@ pub(crate) const NUMBER_TAKEN: &str = "`number-taken`: a number is, or was, anot
     the first hundred of `count` rows.";
 pub(crate) const ITEM_CONFLICT: &str = "`sku-taken`, `source-id-taken`: `item_number` has it; in a batch, `index` is \
     the row. `below-held`: an item that is to be tracked again has more units `held` than `on_hand`. \
+    `sale-running`: `opens_at` cannot be set while customers of an open sale wait. \
     `upgrade-required`: a member needs `catalogctl upgrade finish` first.";
 pub(crate) const CHANGED_SINCE: &str = "`changed-since`: the condition does not hold. `etag` is the current tag.";
 pub(crate) const NOT_COUNTED: &str = "`below-held`: more units of `item_number` are `held` than were counted. \

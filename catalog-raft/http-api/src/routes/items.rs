@@ -39,7 +39,10 @@ pub(super) fn routes() -> Vec<Route> {
 /// Lists or searches items, sorted by number
 #[utoipa::path(
     get, path = "/v1/items", operation_id = "listItems", tag = "items",
-    params(Topic, Search, Limit, AfterItem, Consistency, MinRevision, WithStock, Sku, Barcode, Product, Numbers, OnSale),
+    params(
+        Topic, Search, Limit, AfterItem, Consistency, MinRevision, WithStock, Sku, Barcode, Product, Numbers, OnSale,
+        MaxQuantity,
+    ),
     responses(
         (status = 200, description = "The page.", body = ItemPage),
         (status = 409, description = UPGRADE_REQUIRED),
@@ -49,6 +52,7 @@ async fn list(call: Call) -> Handled {
     let with_stock = call.flag("stock")?;
     let mut query = items::parse_page(items::ItemPage::new(items::ItemPage::NAMES.map(|name| call.query(name))))?;
     query.with_stock = with_stock;
+    query.max_quantity = call.query("max_quantity").map(items::parse_max_quantity).transpose()?;
     let scope = ReadScope::Items(query);
     if !with_stock && let Some(cached) = call.backend.cached(&scope, call.read_options()?, call.deadline()) {
         return cached.await;
@@ -95,6 +99,7 @@ async fn get(call: Call) -> Handled {
         "item_number": 8, "title": "Paxos Made Live", "topic": "Consensus", "cost": 40, "quantity": 3, "per_customer": 2,
         "sku": "PAXOS-PB", "barcode": "0012345678905", "product": "paxos", "options": {"Binding": "Paperback"},
         "source_id": "4711", "attributes": {"vendor": "Ada"}, "tracked": true, "on_sale": true,
+        "opens_at": "2030-12-01T09:00:00Z",
     })),
     responses(
         (status = 201, description = "The new item.", body = Item, headers(("ETag"))),
@@ -117,7 +122,7 @@ async fn add(mut call: Call) -> Handled {
     request_body(content = ImportBatch, example = json!({"existing": "update", "items": [{
         "item_number": 101, "title": "Chains", "topic": "Replication", "cost": 15, "quantity": 5, "per_customer": 2,
         "sku": "CHAINS-PB", "barcode": "0012345678912", "product": "chains", "options": {"Binding": "Paperback"},
-        "source_id": "4712", "attributes": {"vendor": "Ada"}, "tracked": true, "on_sale": true,
+        "source_id": "4712", "attributes": {"vendor": "Ada"}, "tracked": true, "on_sale": true, "opens_at": null,
     }]})),
     responses(
         (status = 200, description = "All rows were applied, at one revision.", body = Imported),
@@ -144,11 +149,13 @@ async fn import(mut call: Call) -> Handled {
         "title": "Paxos Made Simple", "topic": "Consensus", "cost": 25, "add_quantity": -1, "per_customer": 40,
         "sku": "PAXOS-HC", "barcode": null, "product": "paxos", "options": {"Binding": "Hardcover"},
         "source_id": "4713", "attributes": {"vendor": "Ada", "image": null}, "tracked": true, "on_sale": true,
+        "opens_at": null, "reason": "Water damage", "if_unchanged": {"barcode": null},
     })),
     responses(
         (status = 200, description = "The item as it is now.", body = Item, headers(("ETag"))),
         (status = 404, description = NO_SUCH_ITEM),
-        (status = 409, description = format!("`below-zero`: the change takes more from the stock than is `left`. {ITEM_CONFLICT}")),
+        (status = 409, description = format!("`below-zero`: the change takes more from the stock than is `left`. \
+            `edit-conflict`: the item no longer has the values of `if_unchanged`. {ITEM_CONFLICT}")),
         (status = 412, description = CHANGED_SINCE),
     ),
 )]

@@ -28,7 +28,7 @@ pub(super) fn routes() -> Vec<Route> {
 }
 
 /// Describes a stream by the names and schemas of its events, for which OpenAPI 3.1 has no field.
-fn with_events(mut route: Route, events: &[(&str, &str)]) -> Route {
+pub(super) fn with_events(mut route: Route, events: &[(&str, &str)]) -> Route {
     let events: Map<_, _> =
         events.iter().map(|&(name, schema)| (name.to_owned(), json!(Ref::from_schema_name(schema)))).collect();
     let mut content = Content::new(Some(string()));
@@ -39,7 +39,7 @@ fn with_events(mut route: Route, events: &[(&str, &str)]) -> Route {
     route
 }
 
-async fn delegate(endpoint: LocalEndpoint, call: Call) -> Handled {
+pub(super) async fn delegate(endpoint: LocalEndpoint, call: Call) -> Handled {
     call.backend.clone().local(endpoint, call).await
 }
 

@@ -16,7 +16,7 @@ use crate::{
     body::MAX_BATCH_BODY,
     json::{Cancellation, Cancelled, NewOrder, NewReturn, Order, OrderBatch, OrderBatchAnswer, OrderPage},
     openapi::{parameters::*, problems::*},
-    page::parse_order_query,
+    page::parse_order_search,
     refusals::{absent_order, no_such_order},
     request::Call,
     response::{self, Handled, IDEMPOTENCY_KEY, RETRY_SECONDS, Refused},
@@ -35,18 +35,31 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-/// Lists orders
+/// Lists or searches orders
+///
+/// An order must match all filters. The work for one request is bounded, so a filtered page may be short or empty:
+/// follow `next` until it is null.
 #[utoipa::path(
     get, path = "/v1/orders", operation_id = "listOrders", tag = "orders",
-    params(Limit, AfterOrder, SortOrder, Consistency, MinRevision),
-    responses((status = 200, description = "The page.", body = OrderPage)),
+    params(
+        Limit, AfterOrder, SortOrder, Consistency, MinRevision, OrderCustomer, WithItem, InState, FromTime, ToTime, Zone,
+    ),
+    responses(
+        (status = 200, description = "The page.", body = OrderPage),
+        (status = 409, description = UPGRADE_REQUIRED),
+        (status = 503, description = INDEX_NOT_READY),
+    ),
 )]
 async fn list(call: Call) -> Handled {
-    let query = parse_order_query(call.query("limit"), call.query("after"), call.query("order"))?;
-    let Read { data: Data::Orders { orders, more, .. }, origin } = call.read(ReadScope::Orders(query)).await? else {
+    let scope = ReadScope::Orders(parse_order_search(|name| call.query(name))?);
+    let Read { data: Data::Orders { orders, more, resume }, origin } = call.read(scope).await? else {
         return Err(Refused::unexpected_data());
     };
-    call.page_response(origin, orders.len(), move |revision| selling::order_page(&orders, more, revision)).await
+    call.page_response(origin, orders.len(), move |revision| {
+        let page = selling::order_page(&orders, more, revision);
+        OrderPage { next: resume.map(|after| after.to_string()).or(page.next), ..page }
+    })
+    .await
 }
 
 /// Returns an order
@@ -111,7 +124,7 @@ async fn place_many(mut call: Call) -> Handled {
     let key = Some(call.key()?).filter(|key| key.origin == KeyOrigin::Client);
     let body = call.body_within(MAX_BATCH_BODY).await?;
     let orders = selling::parse_purchases(key.as_ref(), call.content_type(), &body)?;
-    let results = call.backend.write_all(orders, call.deadline()).await;
+    let results = call.backend.write_all(orders, call.author(), call.deadline()).await;
     let needs_retry = results.iter().any(|(_, decided)| decided.is_err());
     let leader = results.iter().find_map(|(_, decided)| Some(decided.as_ref().ok()?.leader));
 
@@ -136,13 +149,13 @@ async fn place_many(mut call: Call) -> Handled {
     post, path = "/v1/orders/{id}/returns", operation_id = "returnUnits", tag = "orders",
     params(OrderId, IdempotencyKey),
     request_body(content = Option<NewReturn>, example = json!({
-        "lines": [{"item_number": 1, "quantity": 1}], "restock": true,
+        "lines": [{"item_number": 1, "quantity": 1}], "restock": true, "reason": "Too small",
     })),
     responses(
         (status = 200, description = "The order as it is now.", body = Order),
         (status = 404, description = "`no-such-order`, or `no-such-item` for an unknown `sku`."),
         (status = 409, description = "`not-bought`: only so many units of `item_number` are `left` of the order. \
-            `upgrade-required`: `sku` needs `catalogctl upgrade finish` first."),
+            `upgrade-required`: `sku` and `reason` need `catalogctl upgrade finish` first."),
     ),
 )]
 async fn return_units(mut call: Call) -> Handled {
@@ -158,11 +171,11 @@ async fn return_units(mut call: Call) -> Handled {
 #[utoipa::path(
     post, path = "/v1/orders/{id}/cancel", operation_id = "cancelOrder", tag = "orders",
     params(OrderId),
-    request_body(content = Option<Cancellation>, example = json!({"unless_bought": false})),
+    request_body(content = Option<Cancellation>, example = json!({"unless_bought": false, "reason": "Ordered twice"})),
     responses(
         (status = 200, description = "Cancelled.", body = Cancelled),
-        (status = 409, description = "With `unless_bought`. `already-bought`: the `order` stands. `upgrade-required`: \
-            run `catalogctl upgrade finish` first."),
+        (status = 409, description = "`already-bought`: with `unless_bought`, the `order` stands. `upgrade-required`: \
+            the options need `catalogctl upgrade finish` first."),
     ),
 )]
 async fn cancel(mut call: Call) -> Handled {

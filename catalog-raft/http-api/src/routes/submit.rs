@@ -49,8 +49,8 @@ impl Call {
         draft: impl FnOnce(&Answer) -> Draft,
     ) -> Handled {
         let decided = match key {
-            Some(key) => self.backend.write(action, key, self.deadline()).await,
-            None => self.backend.write(action, &Key::made(), self.deadline()).await,
+            Some(key) => self.backend.write(action, key, self.author(), self.deadline()).await,
+            None => self.backend.write(action, &Key::made(), self.author(), self.deadline()).await,
         };
         Ok(self.write_response(&decided, key, draft))
     }
@@ -82,7 +82,7 @@ impl Call {
 
     /// Reads a state as recent as the request asks for.
     pub(super) async fn read(&self, scope: ReadScope) -> Result<Read, Refused> {
-        Ok(self.backend.read(scope, self.read_options()?, self.deadline()).await?)
+        Ok(self.backend.read(scope, self.read_options()?, self.deadline()).await?.ready()?)
     }
 
     pub(super) fn read_response(&self, origin: Origin, draft: Draft) -> Response {

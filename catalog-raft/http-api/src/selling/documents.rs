@@ -1,7 +1,5 @@
 //! Converts orders, holds and the outcomes of commands about them to documents.
 
-use std::time::{Duration, UNIX_EPOCH};
-
 use catalog_client::{
     Line, MAX_NUMBER, OrderId, OrderLine, Revision,
     v2::{HoldDetails, LineSkus, OrderDetails, OrderState, Outcome},
@@ -14,10 +12,8 @@ use crate::{
     key::Key,
     problem::Problem,
     refusals::{already_bought, not_placed, refusal_of},
+    time::rfc3339,
 };
-
-/// The last moment that RFC 3339 can express, in milliseconds since the Unix epoch.
-const LAST_TIME_MS: u64 = 253_402_300_799_999;
 
 /// The order that a command placed or changed, or why it was refused.
 pub fn order_of(outcome: &Outcome) -> Result<json::Order, Problem> {
@@ -99,6 +95,7 @@ impl From<&OrderDetails> for json::Order {
             customer: buyer.customer.as_deref().map(Into::into),
             note: buyer.note.as_deref().map(Into::into),
             returned: returned.iter().map(units).collect(),
+            erased: details.erased.then_some(true),
             state: Some(match details.state() {
                 OrderState::Placed => json::OrderState::Placed,
                 OrderState::PartlyReturned => json::OrderState::PartlyReturned,
@@ -132,8 +129,4 @@ fn lines_of(lines: &[OrderLine], skus: &LineSkus) -> Vec<json::OrderLine> {
         json::OrderLine { item_number, title: (*line.title).to_owned(), quantity, unit_cost, sku }
     };
     lines.iter().map(document).collect()
-}
-
-fn rfc3339(time_ms: u64) -> String {
-    humantime::format_rfc3339_millis(UNIX_EPOCH + Duration::from_millis(time_ms.min(LAST_TIME_MS))).to_string()
 }

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 
 use catalog_client::{
     GuardedLine, Line, MAX_HOLD_SECONDS, OrderId,
-    v2::{Action, Cancellation, MAX_GRACE_SECONDS, NewHold, Return, SkuLine},
+    v2::{Action, Cancellation, MAX_GRACE_SECONDS, MAX_REASON, NewHold, Return, SkuLine},
 };
 use serde::de::DeserializeOwned;
 
@@ -77,11 +77,12 @@ pub fn parse_extension(hold: OrderId, content_type: Option<&str>, body: &[u8]) -
 
 /// Parses an optional [`json::NewReturn`].
 pub fn parse_return(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
-    let json::NewReturn { lines, restock } =
+    let json::NewReturn { lines, restock, reason } =
         if body.is_empty() { json::NewReturn::default() } else { parse("a return", content_type, body)? };
     let (lines, sku_lines) = lines.map(returned_lines).transpose()?.unwrap_or_default();
     let mut units = Return::new(order, lines, restock.unwrap_or(true));
     units.sku_lines = sku_lines;
+    units.reason = body::optional_text("reason", reason, MAX_REASON).map_err(invalid)?;
     Ok(Action::Return(units))
 }
 
@@ -107,8 +108,9 @@ fn returned_lines(lines: Vec<json::ReturnLine>) -> Result<(Vec<Line>, Vec<SkuLin
 pub fn parse_cancellation(order: OrderId, body: &[u8]) -> Result<Action, Problem> {
     let mut cancellation = Cancellation::new(order);
     if !body.trim_ascii().is_empty() {
-        let json::Cancellation { unless_bought } = body::parse("a cancellation", MAX_BODY, body)?;
+        let json::Cancellation { unless_bought, reason } = body::parse("a cancellation", MAX_BODY, body)?;
         cancellation.unless_bought = unless_bought.unwrap_or(false);
+        cancellation.reason = body::optional_text("reason", reason, MAX_REASON).map_err(invalid)?;
     }
     Ok(Action::Cancel(cancellation))
 }

@@ -10,7 +10,7 @@ use catalog_client::{
     v2::{Action, ReadScope},
 };
 use http_api::{
-    backend::{Backend, BoxFuture, Decided, LocalEndpoint, NotPlaced, Origin, Read, ReadOptions, Render},
+    backend::{Author, Backend, BoxFuture, Decided, LocalEndpoint, NotPlaced, Origin, Read, ReadOptions, Render},
     key::Key,
     request::Call,
     response::{Handled, Refused},
@@ -34,7 +34,7 @@ impl Backend for Api {
     }
 
     /// No route of a replica under `/v1` writes.
-    fn write<'a>(&'a self, _: Action, _: &'a Key, _: Instant) -> BoxFuture<'a, Decided> {
+    fn write<'a>(&'a self, _: Action, _: &'a Key, _: Author, _: Instant) -> BoxFuture<'a, Decided> {
         Box::pin(ready(Err(NotPlaced::Unavailable("writes of /v1 go to a front end".to_owned()))))
     }
 
@@ -63,7 +63,9 @@ impl Backend for Api {
                 LocalEndpoint::Ready => Ok(super::ready(&self).await),
                 LocalEndpoint::Metrics => Ok(super::metrics(&self)),
                 LocalEndpoint::Status => Ok(super::status(&self).into_response()),
-                LocalEndpoint::Watch | LocalEndpoint::Cluster | LocalEndpoint::OpenApi => Err(Refused::not_found()),
+                LocalEndpoint::Watch | LocalEndpoint::Journal | LocalEndpoint::Cluster | LocalEndpoint::OpenApi => {
+                    Err(Refused::not_found())
+                }
             }
         })
     }

@@ -9,11 +9,15 @@ use axum::{
     response::Response,
 };
 use catalog_client::{
-    Command, CommandId, Item, KeyOrigin, Revision,
+    CommandId, Item, KeyOrigin, Revision,
     client::Error,
     protocol::{Data, ReadAt, ReadScope, Refusal},
+    v2::{Command, legacy::OrderForm},
 };
-use http_api::compat::{self, BadRequest, ListWriter, Operation, command_action};
+use http_api::{
+    backend::Author,
+    compat::{self, BadRequest, ListWriter, Operation, command_action},
+};
 use server_kit::{bulk::BulkPool, security::audit};
 use tokio::{sync::mpsc, time::timeout};
 use tokio_stream::{StreamExt, wrappers::ReceiverStream};
@@ -36,7 +40,8 @@ pub(super) async fn answer(State(api): State<Arc<Api>>, request: Request) -> Res
         Ok(Err(response)) => response,
         Ok(Ok(operation)) => match command_action(&operation) {
             Some(action) => {
-                let (response, used) = api.write(&parts.headers, &operation, action).await;
+                let author = parts.extensions.get().cloned().unwrap_or_default();
+                let (response, used) = api.write(&parts.headers, &operation, action, author).await;
                 key = used;
                 response
             }
@@ -86,6 +91,7 @@ impl Api {
         headers: &HeaderMap,
         operation: &Operation,
         action: catalog_client::Action,
+        Author(by): Author,
     ) -> (Response, Option<String>) {
         if headers.get_all(IDEMPOTENCY_KEY).iter().count() > 1 {
             return (error(StatusCode::BAD_REQUEST, "the header idempotency-key must be there once"), None);
@@ -102,15 +108,17 @@ impl Api {
                 }
             }
         };
-        audit::note_change(&action.clone().into());
-        let command = Command { id, origin, born: self.reads.newest_known(), action };
+        let mut command = Command::new(id, origin, self.reads.newest_known(), action.into());
+        command.by = by;
+        audit::note_change(&command.action);
         let deadline = tokio::time::Instant::now() + self.deadline;
-        let mut response = match self.reads.peers().submit(vec![command], deadline).await {
+        let mut response = match self.reads.peers().submit_v2(vec![command], deadline).await {
             Ok(submitted) => {
                 let (status, body, revision) = match submitted.answers.first() {
                     Some(answer) => {
-                        audit::note_answer(&answer.clone().into());
-                        let (status, body) = compat::write_body(operation, &answer.outcome);
+                        audit::note_answer(answer);
+                        let outcome = answer.outcome.clone().into_legacy(OrderForm::Plain);
+                        let (status, body) = compat::write_body(operation, &outcome);
                         (status, body, answer.version.revision)
                     }
                     None => (500, compat::error_body("the leader gave no answer"), 0),

@@ -13,6 +13,7 @@ use cluster_config::Layout;
 use cluster_tls::Holder;
 use futures::{FutureExt, TryFutureExt, future::Either};
 use http_api::{
+    backend::Author,
     problem::Problem,
     routes::{self, Access},
 };
@@ -33,7 +34,7 @@ use tokio::{task::JoinError, time::Instant};
 use super::{
     origins::{Decision, FETCHED_AHEAD, FOREIGN_PAGE, Origins},
     refusal,
-    rights::{Caller, NOT_PERMITTED, Proof, RATE_EXCEEDED, TOKEN_NEEDED},
+    rights::{ACCESS_PATH, Caller, NOT_PERMITTED, Proof, RATE_EXCEEDED, TOKEN_NEEDED},
 };
 use crate::security::{
     Security,
@@ -107,11 +108,11 @@ impl Gate {
         B: Body<Data = Bytes, Error: Into<Box<dyn Error + Send + Sync>>> + Send + 'static,
     {
         let gate = self.clone();
-        service_fn(move |request: Request<Incoming>| {
+        service_fn(move |mut request: Request<Incoming>| {
             let origins = &gate.0.origins;
             let decision = origins.judge(request.method(), request.uri(), request.headers());
             let is_shared = origins.share() && matches!(decision, Decision::Serve | Decision::Share(_));
-            let admit = || gate.admit(&caller, &request).map_err(|problem| gate.refuse(&request, &problem));
+            let mut admit = || gate.admit(&caller, &mut request).map_err(|problem| gate.refuse(&request, &problem));
             let (reader, admitted) = match decision {
                 Decision::Serve => (None, admit()),
                 Decision::Share(origin) => (Some(origin), admit()),
@@ -150,8 +151,9 @@ impl Gate {
         })
     }
 
-    /// Checks the rights of a request. Returns the beginning of its audit line, if it is to have one.
-    fn admit(&self, caller: &Caller, request: &Request<Incoming>) -> Result<Option<Box<Line>>, Problem> {
+    /// Checks the rights of a request, and tells its route who sent it.
+    /// Returns the beginning of its audit line, if it is to have one.
+    fn admit(&self, caller: &Caller, request: &mut Request<Incoming>) -> Result<Option<Box<Line>>, Problem> {
         let (Security { tokens, audit, .. }, path) = (self.security(), request.uri().path());
         let what = || format!("{} {path}", request.method());
         if let Err(problem) = self.check_connection(caller) {
@@ -182,7 +184,15 @@ impl Gate {
         let is_foreign_batch =
             self.0.servers_route == Some(path) && !matches!(proof, Proof::Certificate(Holder::Frontend(_)));
         let is_audited = is_foreign_batch || matches!(access, Access::Edit | Access::Operate | Access::UndoSale);
-        Ok(is_audited.then(|| Box::new(proof.actor(caller.from).does(&what()))))
+        let line = is_audited.then(|| Box::new(proof.actor(caller.from).does(&what())));
+        if let Some(tokens) = tokens {
+            if path == ACCESS_PATH {
+                request.extensions_mut().insert(proof.permissions(tokens));
+            } else if is_audited || (access == Access::Buy && self.0.servers_route != Some(path)) {
+                request.extensions_mut().insert(Author(proof.name()));
+            }
+        }
+        Ok(line)
     }
 
     /// Refuses a connection that should have TLS, or has the certificate of a retired replica.

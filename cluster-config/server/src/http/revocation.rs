@@ -10,7 +10,7 @@ use super::{
 };
 
 /// The routes whose responses may go on without end.
-const STREAMS: [&str; 2] = ["/v1/watch", "/v1/cluster"];
+const STREAMS: [&str; 3] = ["/v1/watch", "/v1/journal", "/v1/cluster"];
 
 /// Completes when the stream must end.
 pub(super) type Revocation = BoxFuture<'static, ()>;

@@ -5,6 +5,7 @@ use std::{net::SocketAddr, sync::Arc};
 use cluster_config::Right;
 use cluster_tls::Holder;
 use http_api::{
+    json::Permissions,
     problem::{Problem, nothing_done},
     routes::Access,
 };
@@ -20,6 +21,9 @@ use crate::security::{
 pub(super) const TOKEN_NEEDED: &str = "token-needed";
 pub(super) const NOT_PERMITTED: &str = "not-permitted";
 pub(super) const RATE_EXCEEDED: &str = "rate-exceeded";
+
+/// The route that tells a client its rights.
+pub(super) const ACCESS_PATH: &str = "/v1/access";
 
 /// Headers by which a proxy on this machine gives away that its client is elsewhere.
 const PROXIED: [&str; 3] = ["forwarded", "x-forwarded-for", "x-real-ip"];
@@ -58,6 +62,21 @@ impl Proof {
         }
     }
 
+    /// The name of the token or certificate.
+    pub fn name(&self) -> Option<Arc<str>> {
+        match self {
+            Self::None | Self::UnknownToken => None,
+            Self::Token(known) => Some(known.token.name.as_str().into()),
+            Self::Certificate(holder) => Some(holder.to_string().into()),
+        }
+    }
+
+    pub fn permissions(&self, tokens: &Tokens) -> Permissions {
+        let rights = Right::ALL.into_iter().filter(|right| self.may(*right) || tokens.anyone_may(*right));
+        let rights = rights.map(|right| right.to_string()).collect();
+        Permissions { tokens_required: true, name: self.name().as_deref().map(Into::into), rights }
+    }
+
     fn may(&self, right: Right) -> bool {
         match self {
             Self::None | Self::UnknownToken => false,
@@ -82,6 +101,10 @@ impl Proof {
             || caller.from.ip().to_canonical().is_loopback() && !PROXIED.iter().any(|name| headers.contains_key(*name));
         let has = |right| self.may(right) || tokens.anyone_may(right);
         let right = match access {
+            Access::Public if path == ACCESS_PATH && matches!(self, Self::UnknownToken) => {
+                let detail = "this token is not known here, or has expired; ask the shop's operator for another";
+                return Err(Problem::new(401, TOKEN_NEEDED, detail));
+            }
             Access::Public => return Ok(()),
             Access::Monitor if is_local() => return Ok(()),
             Access::Monitor | Access::Operate => Right::Operate,

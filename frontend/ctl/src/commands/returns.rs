@@ -23,7 +23,7 @@ pub async fn take_back(tools: &mut Tools, units: &Return) -> Result<(), Failure>
     });
     // Without lines, the store takes back all that is left.
     let lines = (!units.lines.is_empty()).then(|| lines.collect());
-    let body = body(&NewReturn { lines, restock: Some(!units.no_restock) });
+    let body = body(&NewReturn { lines, restock: Some(!units.no_restock), reason: None });
     let path = key::path("/v1/orders", &units.order) + "/returns";
     let request = StoreRequest::post(path, body, &key.text).repeated(key.is_given);
     let answer = tools.write(&request).await.map_err(|error| tools.write_failed(error, &key))?;
@@ -42,7 +42,7 @@ pub async fn cancel(tools: &mut Tools, order: &str, unless_bought: bool) -> Resu
             key::order_id(order)
         )));
     }
-    let body = body(&Cancellation { unless_bought: unless_bought.then_some(true) });
+    let body = body(&Cancellation { unless_bought: unless_bought.then_some(true), reason: None });
     let request = StoreRequest::post(key::path("/v1/orders", order) + "/cancel", body, &key::fresh());
     let answer = tools.write(&request).await.map_err(|error| tools.repeatable_failed(error))?;
     let cancelled: Cancelled = answer.json()?;

@@ -53,7 +53,7 @@ pub(super) async fn write(
 ) -> Handled {
     let (mut key, mut if_match) = (call.key()?, conditions.first());
     loop {
-        let decided = call.backend.write(action(if_match)?, &key, call.deadline()).await;
+        let decided = call.backend.write(action(if_match)?, &key, call.author(), call.deadline()).await;
         if let Ok(placed) = &decided
             && let Outcome::ChangedSince { version } = placed.answer.outcome
             && conditions.hold_for(version)

@@ -77,7 +77,7 @@ pub fn describe(action: &Action) -> Option<Value> {
             (per_customer, profile) = (patch.per_customer, patch.profile.as_deref());
             json!({
                 "item_number": patch.item_number, "title": patch.title, "topic": patch.topic, "cost": patch.cost,
-                "add_quantity": patch.add_quantity,
+                "add_quantity": patch.add_quantity, "reason": patch.reason,
             })
         }
         Action::WithdrawItem(item) => {
@@ -94,10 +94,11 @@ pub fn describe(action: &Action) -> Option<Value> {
             let by_sku = units.sku_lines.iter().map(|line| json!({"sku": line.sku, "quantity": line.quantity}));
             let lines: Vec<_> = units.lines.iter().map(|line| json!(line)).chain(by_sku).collect();
             let returned = if lines.is_empty() { json!("all") } else { json!(lines) };
-            json!({"order": units.order.to_string(), "returned": returned, "restock": units.restock})
+            json!({"order": units.order.to_string(), "returned": returned, "restock": units.restock, "reason": units.reason})
         }
         Action::Cancel(cancel) => json!({
             "order": cancel.order.to_string(), "cancelled": true, "unless_bought": cancel.unless_bought.then_some(true),
+            "reason": cancel.reason,
         }),
         Action::ChangeShop(patch) => {
             let settings = [("name", &patch.name), ("currency", &patch.currency)].into_iter();

@@ -1,0 +1,64 @@
+//! Parses the query of `GET /v1/journal`, and reads its pages. Responses and streams share this.
+
+use catalog_client::v2::{Cursor, Data, EntryKind, JournalPage, JournalQuery, ReadScope};
+use tokio::time::Instant;
+
+use crate::{
+    backend::{Backend, Origin, Read, ReadOptions},
+    items::{bad_request, parse_number},
+    page::{is_newest_first, parse_after, parse_limit},
+    problem::Problem,
+    response::Refused,
+};
+
+/// `parameter` looks up a query parameter.
+///
+/// # Errors
+/// 400 if the query is invalid.
+pub fn parse_query<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Result<JournalQuery, Problem> {
+    let after = parse_after(parameter("after"), |text| text.parse().ok())?;
+    let mut query = JournalQuery::new(after, parse_limit(parameter("limit"))?, is_newest_first(parameter("order"))?);
+    query.item = parameter("item").map(parse_number).transpose()?;
+    if let Some(list) = parameter("kind") {
+        query.kinds = list.split(',').map(parse_kind).collect::<Result<_, _>>()?;
+        query.kinds.sort_unstable();
+        query.kinds.dedup();
+    }
+    Ok(query)
+}
+
+/// The names of all kinds of entries.
+pub fn kind_names() -> Vec<&'static str> {
+    EntryKind::ALL.iter().map(|kind| kind.name()).collect()
+}
+
+fn parse_kind(name: &str) -> Result<EntryKind, Problem> {
+    let kind = EntryKind::ALL.iter().copied().find(|kind| kind.name() == name);
+    kind.ok_or_else(|| bad_request(format!("kind must be a comma-separated list of: {}", kind_names().join(", "))))
+}
+
+/// Reads one page.
+///
+/// # Errors
+/// 410 if the cursor names no entry, and those of other reads.
+pub async fn read_page(
+    backend: &dyn Backend,
+    query: &JournalQuery,
+    options: ReadOptions,
+    deadline: Instant,
+) -> Result<(JournalPage, Origin), Refused> {
+    let Read { data, origin } = backend.read(ReadScope::Journal(query.clone()), options, deadline).await?.ready()?;
+    match data {
+        Data::Journal(page) => Ok((page, origin)),
+        Data::CursorGone { resume_after } => Err(cursor_gone(resume_after).into()),
+        _ => Err(Refused::unexpected_data()),
+    }
+}
+
+fn cursor_gone(resume_after: Cursor) -> Problem {
+    let detail = format!(
+        "this cursor names no entry, as after a restore from a backup: discard the entries that you read after \
+         {resume_after}, and resume there"
+    );
+    Problem::new(410, "cursor-gone", detail).with("resume_after", resume_after.to_string())
+}

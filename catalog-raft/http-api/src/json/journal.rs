@@ -1,0 +1,106 @@
+//! Documents of `/v1/journal`.
+
+use catalog_client::v2;
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::schema;
+use crate::time::rfc3339;
+
+/// A page of the journal.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct JournalPage {
+    /// In the requested order. With a filter there may be none although `more` is true.
+    #[schema(max_items = 1000)]
+    pub entries: Vec<JournalEntry>,
+    /// The `after` of the next request. The last page has it too.
+    #[schema(value_type = schema::Cursor)]
+    pub next: String,
+    /// Whether there is more to read now.
+    pub more: bool,
+    /// The revision that was read.
+    #[schema(value_type = schema::Revision)]
+    pub revision: u64,
+}
+
+/// A movement of stock, or a change of a price.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct JournalEntry {
+    /// Its position.
+    #[schema(value_type = schema::Cursor)]
+    pub cursor: String,
+    /// By the leader's clock, so a later entry can have an earlier time.
+    #[schema(format = DateTime)]
+    pub time: String,
+    /// What it records.
+    #[schema(value_type = schema::EntryKind)]
+    pub kind: String,
+    /// The order that was placed, returned or cancelled.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = "uuid", nullable = false)]
+    pub order: Option<String>,
+    /// The name of the request's token or certificate, if the store has tokens.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub by: Option<String>,
+    /// The reason that the request gave.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub reason: Option<String>,
+    /// Sorted by item number. An entry without an `order` has one.
+    #[schema(max_items = 100)]
+    pub lines: Vec<JournalLine>,
+}
+
+/// What an entry says of one item.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct JournalLine {
+    /// The item.
+    #[schema(value_type = schema::ItemNumber)]
+    pub item_number: u64,
+    /// The units that were sold, returned, adjusted or withdrawn. For other kinds, the units on hand afterwards.
+    pub quantity: u64,
+    /// The change of available plus held units.
+    pub on_hand_change: i64,
+    /// The price in the order, or else the item's.
+    #[schema(value_type = schema::Number)]
+    pub unit_cost: u64,
+    /// For `price`: the price before.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Number)]
+    pub previous_unit_cost: Option<u64>,
+    /// The item's SKU at the time, if it had one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Identifier)]
+    pub sku: Option<String>,
+}
+
+/// How far a stream of the journal has come.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct JournalBookmark {
+    /// All matching entries up to here have been sent.
+    #[schema(value_type = schema::Cursor)]
+    pub cursor: String,
+}
+
+impl From<&v2::JournalEntry> for JournalEntry {
+    fn from(entry: &v2::JournalEntry) -> Self {
+        let line = |line: &v2::JournalLine| JournalLine {
+            item_number: line.item_number,
+            quantity: line.quantity,
+            on_hand_change: line.on_hand_change,
+            unit_cost: line.unit_cost,
+            previous_unit_cost: line.previous_unit_cost,
+            sku: line.sku.as_deref().map(Into::into),
+        };
+        Self {
+            cursor: entry.cursor.to_string(),
+            time: rfc3339(entry.time_ms),
+            kind: entry.kind.name().to_owned(),
+            order: entry.order.map(|id| id.to_string()),
+            by: entry.by.as_deref().map(Into::into),
+            reason: entry.reason.as_deref().map(Into::into),
+            lines: entry.lines.iter().map(line).collect(),
+        }
+    }
+}

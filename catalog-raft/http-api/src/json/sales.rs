@@ -1,0 +1,98 @@
+//! Documents of `/v1/sales`.
+
+use catalog_client::v2::{Sum, Totals};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+use super::schema;
+
+/// The sales of a period.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SalesReport {
+    /// The start of the period, inclusive.
+    #[schema(format = DateTime)]
+    pub from: String,
+    /// Its end, exclusive.
+    #[schema(format = DateTime)]
+    pub to: String,
+    /// The time zone of its days.
+    pub zone: String,
+    /// What a row stands for.
+    pub by: SalesGrouping,
+    /// Every day, oldest first; or the items with sales or returns, by net units, the most first.
+    #[schema(max_items = 1000)]
+    pub rows: Vec<SalesRow>,
+    /// The whole period, whatever `limit` and `offset` are.
+    pub total: SalesTotals,
+    /// Whether `limit` left out items.
+    pub more: bool,
+    /// The revision that was read.
+    #[schema(value_type = schema::Revision)]
+    pub revision: u64,
+}
+
+/// What a row of a report stands for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum SalesGrouping {
+    /// A day.
+    Day,
+    /// An item.
+    Item,
+}
+
+/// The sales of a day or of an item.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SalesRow {
+    /// With `by=day`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = Date, nullable = false)]
+    pub day: Option<String>,
+    /// With `by=item`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::ItemNumber)]
+    pub item_number: Option<u64>,
+    /// The item's title, if it is still known.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub title: Option<String>,
+    /// The item's SKU, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Identifier)]
+    pub sku: Option<String>,
+    /// Orders.
+    pub sold: SalesSum,
+    /// Returns and cancellations.
+    pub returned: SalesSum,
+    /// `sold` minus `returned`.
+    pub net: SalesSum,
+}
+
+/// The sales of all rows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SalesTotals {
+    /// Orders.
+    pub sold: SalesSum,
+    /// Returns and cancellations.
+    pub returned: SalesSum,
+    /// `sold` minus `returned`.
+    pub net: SalesSum,
+}
+
+/// Units and money. Net values can be negative.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SalesSum {
+    /// The number of units.
+    pub units: i128,
+    /// Their price in the orders, in minor units of the currency.
+    pub amount: i128,
+}
+
+impl From<Totals> for SalesTotals {
+    fn from(totals: Totals) -> Self {
+        let signed = |sum: Sum| SalesSum { units: sum.units as i128, amount: sum.amount as i128 };
+        let (sold, returned) = (signed(totals.sold), signed(totals.returned));
+        let net = SalesSum { units: sold.units - returned.units, amount: sold.amount - returned.amount };
+        Self { sold, returned, net }
+    }
+}

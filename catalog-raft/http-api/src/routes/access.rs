@@ -1,0 +1,27 @@
+//! `/v1/access`: what the sender may do.
+
+use axum::{Extension, response::Response};
+use utoipa_axum::routes;
+
+use super::{Access, FRONTEND, Route, submit::ok};
+use crate::json::{Permissions, RIGHTS};
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![Route::new(Access::Public, FRONTEND, routes!(get))]
+}
+
+/// Shows the name and the rights of the request's token
+#[utoipa::path(
+    get, path = "/v1/access", operation_id = "getAccess", tag = "server",
+    responses(
+        (status = 200, description = "What the sender may do.", body = Permissions),
+        (status = 401, description = "`token-needed`: the token is unknown or has expired."),
+    ),
+)]
+async fn get(checked: Option<Extension<Permissions>>) -> Response {
+    // The gate adds the extension if the store has tokens.
+    match checked {
+        Some(Extension(permissions)) => ok(&permissions),
+        None => ok(&Permissions { tokens_required: false, name: None, rights: RIGHTS.map(String::from).into() }),
+    }
+}

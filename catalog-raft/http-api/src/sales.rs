@@ -1,0 +1,164 @@
+//! Turns the query of `GET /v1/sales` into bounds for a replica, and its sums into a report.
+
+use catalog_client::{
+    Revision,
+    protocol::CHUNK,
+    v2::{ItemSales, SALES_STEP_MS, Sales, SalesQuery, Totals},
+};
+use jiff::{SignedDuration, Timestamp, ToSpan, civil::Date, tz::TimeZone};
+
+use crate::{
+    items::bad_request,
+    json::{SalesGrouping, SalesReport, SalesRow, SalesTotals},
+    page::{digits, parse_limit},
+    problem::Problem,
+    time::{Period, end_of, rfc3339, start_of, to_millis},
+};
+
+/// The length of a period without `from`.
+const DEFAULT_DAYS: i32 = 30;
+
+/// A valid request for a report.
+#[derive(Debug)]
+pub struct SalesRequest {
+    /// What to ask a replica.
+    pub query: SalesQuery,
+    by: SalesGrouping,
+    days: Vec<Date>,
+    zone: TimeZone,
+}
+
+impl SalesRequest {
+    /// `parameter` looks up a query parameter.
+    ///
+    /// # Errors
+    /// 400 if the query is invalid.
+    pub fn parse<'a>(parameter: impl Fn(&str) -> Option<&'a str>, now: Timestamp) -> Result<Self, Problem> {
+        let Period { from, to, zone } = Period::parse(parameter("from"), parameter("to"), parameter("zone"))?;
+        let day_of = |time| zone.to_datetime(time).date();
+        let to = to.unwrap_or_else(|| end_of(day_of(now), &zone));
+        let last_day = day_of(to.checked_sub(SignedDuration::from_nanos(1)).unwrap_or(to));
+        let from = from.unwrap_or_else(|| start_of(last_day.saturating_sub((DEFAULT_DAYS - 1).days()), &zone));
+        let (days, bounds_ms) = split_into_days(from, to, &zone)?;
+
+        let (limit, offset) = (parameter("limit"), parameter("offset"));
+        let (by, query) = match parameter("by") {
+            None | Some("day") if limit.or(offset).is_some() => {
+                return Err(bad_request("limit and offset need by=item: choose days with from and to"));
+            }
+            None | Some("day") => (SalesGrouping::Day, SalesQuery::new(bounds_ms)),
+            Some("item") => {
+                let mut query = SalesQuery::new(vec![to_millis(from), to_millis(to)]);
+                query.item_limit = parse_limit(limit)?;
+                let offset = offset.map_or(Some(0), |text| digits(text)?.try_into().ok());
+                query.item_offset = offset.ok_or_else(|| bad_request("offset must be the number of items to skip"))?;
+                (SalesGrouping::Item, query)
+            }
+            Some(_) => return Err(bad_request("by must be day or item")),
+        };
+        Ok(Self { query, by, days, zone })
+    }
+
+    /// The report with a replica's sums.
+    pub fn report(&self, sales: &Sales, revision: Revision) -> SalesReport {
+        let day_row = |(day, totals): (&Date, &Totals)| SalesRow { day: Some(day.to_string()), ..row(*totals) };
+        let item_row = |item: &ItemSales| SalesRow {
+            item_number: Some(item.item_number),
+            title: item.title.as_deref().map(Into::into),
+            sku: item.sku.as_deref().map(Into::into),
+            ..row(item.totals)
+        };
+        let (rows, more) = match self.by {
+            SalesGrouping::Day => (self.days.iter().zip(&sales.periods).map(day_row).collect(), false),
+            SalesGrouping::Item => (sales.items.iter().map(item_row).collect(), sales.more),
+        };
+        let mut total = Totals::default();
+        sales.periods.iter().for_each(|period| total += *period);
+        let bounds = &self.query.bounds_ms;
+        SalesReport {
+            from: rfc3339(bounds[0]),
+            to: rfc3339(bounds[bounds.len() - 1]),
+            zone: self.zone.iana_name().unwrap_or("UTC").to_owned(),
+            by: self.by,
+            rows,
+            total: total.into(),
+            more,
+            revision,
+        }
+    }
+}
+
+fn row(totals: Totals) -> SalesRow {
+    let SalesTotals { sold, returned, net } = totals.into();
+    SalesRow { day: None, item_number: None, title: None, sku: None, sold, returned, net }
+}
+
+/// The days that a period touches, and their bounds within it.
+fn split_into_days(from: Timestamp, to: Timestamp, zone: &TimeZone) -> Result<(Vec<Date>, Vec<u64>), Problem> {
+    if from < Timestamp::UNIX_EPOCH || from >= to {
+        return Err(bad_request("from must be after 1969, and before to, which is today unless it is given"));
+    }
+    let (mut days, mut bounds_ms, mut reached) = (Vec::new(), vec![to_millis(from)], from);
+    for day in zone.to_datetime(from).date().series(1.day()) {
+        if reached == to {
+            break;
+        }
+        if days.len() == CHUNK {
+            return Err(bad_request(format!("a report covers at most {CHUNK} days: ask for shorter periods")));
+        }
+        // A zone that crosses the date line skips a day.
+        let end = end_of(day, zone).min(to);
+        if end > reached {
+            days.push(day);
+            bounds_ms.push(to_millis(end));
+            reached = end;
+        }
+    }
+    if !bounds_ms.iter().all(|bound| bound.is_multiple_of(SALES_STEP_MS)) {
+        return Err(bad_request("sales are summed by quarter hours: give dates, or times at :00, :15, :30 or :45"));
+    }
+    Ok((days, bounds_ms))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn parse(query: &str) -> Result<SalesRequest, Problem> {
+        let parameter = |name: &str| query.split('&').find_map(|pair| pair.strip_prefix(name)?.strip_prefix('='));
+        SalesRequest::parse(parameter, "2026-06-30T23:00:00Z".parse().unwrap())
+    }
+
+    #[test]
+    fn a_period_is_split_at_local_midnights() {
+        for (query, first, hours) in [
+            ("", "2026-06-01", vec![24; 30]),
+            ("zone=Asia/Tokyo", "2026-06-02", vec![24; 30]),
+            ("to=2026-01-30", "2026-01-01", vec![24; 30]),
+            ("from=2026-06-29T18:00:00Z", "2026-06-29", vec![6, 24]),
+            ("from=2026-03-07&to=2026-03-09&zone=America/New_York", "2026-03-07", vec![24, 23, 24]),
+            ("from=2011-12-29&to=2011-12-31&zone=Pacific/Apia", "2011-12-29", vec![24, 24]),
+            ("from=2020-01-01&to=2022-09-26", "2020-01-01", vec![24; 1000]),
+        ] {
+            let request = parse(query).unwrap();
+            let lengths: Vec<_> = request.query.bounds_ms.windows(2).map(|day| (day[1] - day[0]) / 3_600_000).collect();
+            assert_eq!((request.days[0].to_string().as_str(), lengths), (first, hours), "{query}");
+        }
+    }
+
+    #[test]
+    fn errors_name_the_cause() {
+        for (query, expected) in [
+            ("from=2020-01-01&to=2022-09-27", "1000 days"),
+            ("from=2020-01-01&to=9999-12-31", "1000 days"),
+            ("from=2026-07-01", "today"),
+            ("to=0000-01-01", "1969"),
+            ("from=2026-06-01T10:05:00Z", "quarter hours"),
+            ("by=week", "day or item"),
+            ("limit=5", "by=item"),
+            ("by=item&offset=-1", "offset"),
+        ] {
+            assert!(parse(query).unwrap_err().detail.contains(expected), "{query}");
+        }
+    }
+}
