@@ -39,4 +39,4 @@ pub use money::Currency;
 pub use plan::{Count, Plan, Step};
 pub use rows::{Found, Row, Rows};
 pub use sheet::{Options, Sheet};
-pub use write::{For, write_header, write_row};
+pub use write::{For, write_header, write_row, write_spreadsheet_text};

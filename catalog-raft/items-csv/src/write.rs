@@ -45,6 +45,16 @@ pub(crate) fn write_cells(to: &mut Vec<u8>, reader: For, item_number: u64, [titl
     end(to, reader, [title, topic, rest].iter().any(|text| text.contains("\r\n")));
 }
 
+/// Writes one cell that a spreadsheet shows as text, even if it looks like a formula.
+pub fn write_spreadsheet_text(to: &mut Vec<u8>, text: &str) {
+    // LibreOffice also splits unquoted text at semicolons and tabs.
+    if is_formula(text) || text.contains([';', '\t']) {
+        write_quoted(to, text, if is_formula(text) { "'" } else { "" });
+    } else {
+        write_text(to, text, "");
+    }
+}
+
 fn end(to: &mut Vec<u8>, reader: For, has_breaks: bool) {
     let is_plain = reader == For::Programs || has_breaks;
     to.extend(if is_plain { "\n" } else { "\r\n" }.bytes());
@@ -58,6 +68,10 @@ pub(crate) fn write_text(to: &mut Vec<u8>, text: &str, before: &str) {
     if is_plain {
         to.extend(text.bytes());
     } else {
-        to.extend(format!("\"{before}{}\"", text.replace('"', "\"\"")).bytes());
+        write_quoted(to, text, before);
     }
+}
+
+fn write_quoted(to: &mut Vec<u8>, text: &str, before: &str) {
+    to.extend(format!("\"{before}{}\"", text.replace('"', "\"\"")).bytes());
 }

@@ -77,14 +77,26 @@ impl Currency {
 
     /// `€12.50`, or `CHF 12.50` if it has no well-known symbol.
     pub fn format(self, minor: u64) -> String {
-        let (symbol, number) = (self.iso.symbol().symbol, self.major(minor));
-        if symbol.ends_with(is_symbol) { format!("{symbol}{number}") } else { format!("{self} {number}") }
+        self.format_sum(minor.into())
+    }
+
+    /// As [`Self::format`], for a sum that may be large or negative: `-€12.50`.
+    pub fn format_sum(self, minor: i128) -> String {
+        let (symbol, number) = (self.iso.symbol().symbol, self.major_sum(minor));
+        let (sign, digits) = number.split_at(usize::from(minor < 0));
+        if symbol.ends_with(is_symbol) { format!("{sign}{symbol}{digits}") } else { format!("{self} {number}") }
     }
 
     /// `12.50`.
     pub fn major(self, minor: u64) -> String {
-        let (unit, width) = (10_u64.pow(self.decimals.into()), usize::from(self.decimals));
-        if width == 0 { minor.to_string() } else { format!("{}.{:0width$}", minor / unit, minor % unit) }
+        self.major_sum(minor.into())
+    }
+
+    /// As [`Self::major`], for a sum that may be large or negative.
+    pub fn major_sum(self, minor: i128) -> String {
+        let (sign, size) = (if minor < 0 { "-" } else { "" }, minor.unsigned_abs());
+        let (unit, width) = (10_u128.pow(self.decimals.into()), usize::from(self.decimals));
+        if width == 0 { minor.to_string() } else { format!("{sign}{}.{:0width$}", size / unit, size % unit) }
     }
 
     /// The minor units of one typed price: `12.50`, `12,50`, `€1.234,50`, `12.50 EUR`. It reads what [`Self::format`]

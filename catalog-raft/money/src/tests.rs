@@ -59,3 +59,9 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_negative_sum_keeps_its_sign() {
+    let [euro, yen] = ["EUR", "JPY"].map(|code| Currency::from_code(code).unwrap());
+    assert_eq!([euro.format_sum(-5), euro.major_sum(-5), yen.format_sum(-5)], ["-€0.05", "-0.05", "-¥5"]);
+}

@@ -53,6 +53,11 @@ pub fn of(problem: &Problem) -> String {
             format!("it was bought already, and is left as it is: see catalogctl orders {}", member("order"))
         }
         "no-such-order" => format!("{detail}: see catalogctl orders"),
+        "cursor-gone" => format!(
+            "the journal has no entry with this cursor, as after a restore from a backup: discard what you read after {0}, \
+             and continue with --after {0}",
+            member("resume_after")
+        ),
         "token-needed" => {
             format!(
                 "this needs a valid token that may {}: give one in CATALOG_STORE_TOKEN, or with --token",

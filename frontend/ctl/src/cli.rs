@@ -5,6 +5,7 @@ mod backup;
 mod import;
 mod items;
 mod lines;
+mod reports;
 mod security;
 
 use std::{fmt::Write, path::PathBuf, sync::LazyLock};
@@ -14,11 +15,11 @@ use clap::{Parser, Subcommand, value_parser};
 use clap_complete::Shell;
 
 pub use self::arguments::{
-    Add, Bench, Buy, BuyerOptions, CountOptions, CustomerLimit, Hold, HoldSeconds, KeyOption, ListOptions, Return,
-    SetStock,
+    Add, Bench, Buy, BuyerOptions, CountOptions, CustomerLimit, Hold, HoldSeconds, KeyOption, ListOptions,
+    ReasonOption, Return, SetStock,
 };
 use self::arguments::{count, topic};
-pub use self::{backup::*, import::*, items::*, lines::*, security::*};
+pub use self::{backup::*, import::*, items::*, lines::*, reports::*, security::*};
 use crate::{failure::STATUSES, find::ClusterOptions, key, output::Format};
 
 /// The exit statuses, as the help lists them.
@@ -137,21 +138,23 @@ pub enum Command {
         /// Leave an order that was placed as it is, and end with 1. For a checkout that is given up
         #[arg(long)]
         unless_bought: bool,
+        /// The reason.
+        #[command(flatten)]
+        why: ReasonOption,
     },
-    /// Show one order, or list all orders, oldest first
-    Orders {
-        /// Id of the order to show, or the key under which it was sent
-        id: Option<String>,
-        /// List at most this many orders
-        #[arg(long, value_name = "COUNT", conflicts_with = "id", value_parser = value_parser!(u64).range(1..))]
-        limit: Option<u64>,
-        /// List only orders after this position, as in the `next` of a page
-        #[arg(long, value_name = "REVISION.PLACE", conflicts_with = "id")]
-        after: Option<String>,
-        /// List the newest orders first
-        #[arg(long, conflicts_with = "id")]
-        newest: bool,
-    },
+    /// Show one order, or list and search orders, oldest first
+    Orders(Orders),
+    /// List or follow every movement of stock and change of a price, oldest first
+    #[command(after_help = "Examples:\n  \
+                            catalogctl journal --item 7               why item 7 has the stock that it has\n  \
+                            catalogctl journal --follow --after now   new entries, as they are committed")]
+    Journal(Journal),
+    /// Sum units and money sold, returned and net. For the last 30 days if no period is given
+    #[command(after_help = "Examples:\n  \
+                            catalogctl sales --from yesterday --to yesterday\n  \
+                            catalogctl sales --by item --limit 10\n  \
+                            catalogctl sales --from 2026-11-01 --to 2026-11-30 -o csv > november.csv")]
+    Sales(Sales),
     /// Set the price of an item
     SetCost {
         /// Number of the item, or sku:TEXT
@@ -162,6 +165,9 @@ pub enum Command {
         /// New price of one unit, in the shop's currency: 12.50
         #[arg(long, conflicts_with = "cost")]
         price: Option<String>,
+        /// The reason.
+        #[command(flatten)]
+        why: ReasonOption,
         /// The key of this change.
         #[command(flatten)]
         key: KeyOption,
@@ -173,6 +179,9 @@ pub enum Command {
         /// How many units to add. A negative number removes units
         #[arg(allow_negative_numbers = true, value_parser = value_parser!(i64).range(-(MAX_NUMBER as i64)..=MAX_NUMBER as i64))]
         delta: i64,
+        /// The reason.
+        #[command(flatten)]
+        why: ReasonOption,
         /// The key of this change.
         #[command(flatten)]
         key: KeyOption,
@@ -332,6 +341,16 @@ impl Cli {
     /// # Errors
     /// What is wrong, in one sentence.
     pub fn check(&self) -> Result<(), String> {
+        let has_csv = matches!(
+            self.command,
+            Command::Orders(Orders { id: None, .. })
+                | Command::Holds { id: None, .. }
+                | Command::Journal(_)
+                | Command::Sales(_)
+        );
+        if self.output == Format::Csv && !has_csv {
+            return Err("-o csv is for journal, sales, and lists of orders and holds: for items use catalogctl export --for-spreadsheet".to_owned());
+        }
         match &self.command {
             Command::Buy(Buy { lines, .. }) if line_count(lines) > MAX_LINES => Err(format!(
                 "an order has at most {MAX_LINES} lines, and this one has {}: place several orders",

@@ -7,11 +7,14 @@ pub mod export;
 pub mod holds;
 pub mod import;
 pub mod items;
+pub mod journal;
 pub mod limits;
+pub mod listing;
 pub mod lookup;
 pub mod operate;
 pub mod orders;
 pub mod returns;
+pub mod sales;
 pub mod shell;
 pub mod shop;
 pub mod status;
@@ -24,7 +27,7 @@ use serde::Serialize;
 
 use crate::{
     advice,
-    cli::{Backup, Buy, Cli, Command},
+    cli::{Backup, Buy, Cli, Command, Orders},
     failure::{Exit, Failure},
     http::{Answer, RequestError, Store, StoreRequest},
     key::{self, Key},
@@ -122,10 +125,12 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
             items::list(&mut tools, topic, Some(words.join(" ")), &options).await
         }
         Command::Show { item, linearizable } => items::show(&mut tools, &item, linearizable).await,
-        Command::SetCost { item, cost, price, key } => {
-            items::set_cost(&mut tools, &item, cost, price.as_deref(), &key.get()).await
+        Command::SetCost { item, cost, price, why, key } => {
+            items::set_cost(&mut tools, &item, cost, price.as_deref(), why.reason, &key.get()).await
         }
-        Command::AddStock { item, delta, key } => items::add_stock(&mut tools, &item, delta, &key.get()).await,
+        Command::AddStock { item, delta, why, key } => {
+            items::add_stock(&mut tools, &item, delta, why.reason, &key.get()).await
+        }
         Command::Limit { item, units: None, .. } => limits::show(&mut tools, &item).await,
         Command::Limit { item, units: Some(limit), key } => limits::set(&mut tools, &item, limit, &key.get()).await,
         Command::SetStock(count) => stock::set_stock(&mut tools, &count).await,
@@ -142,9 +147,13 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Extend { hold, duration } => holds::extend(&mut tools, &hold, duration.seconds).await,
         Command::Release { hold } => holds::release(&mut tools, &hold).await,
         Command::Return(units) => returns::take_back(&mut tools, &units).await,
-        Command::Cancel { order, unless_bought } => returns::cancel(&mut tools, &order, unless_bought).await,
-        Command::Orders { id: Some(id), .. } => orders::show(&mut tools, &id).await,
-        Command::Orders { id: None, limit, after, newest } => orders::list(&mut tools, limit, after, newest).await,
+        Command::Cancel { order, unless_bought, why } => {
+            returns::cancel(&mut tools, &order, unless_bought, why.reason).await
+        }
+        Command::Orders(Orders { id: Some(id), .. }) => orders::show(&mut tools, &id).await,
+        Command::Orders(args) => orders::list(&mut tools, &args).await,
+        Command::Journal(args) => journal::journal(&mut tools, &args).await,
+        Command::Sales(args) => sales::sales(&mut tools, &args).await,
         Command::Watch { after, count } => watch::watch(&mut tools, after, count).await,
         Command::Status { watch } => status::status(&mut tools, watch).await,
         Command::Import(args) => import::import(&mut tools, &args).await,

@@ -20,7 +20,7 @@ pub use self::{
     attempt::{Answer, distrust},
     request::{RequestError, StoreRequest, path_with},
 };
-use crate::{advice, failure::Failure, find::Cluster};
+use crate::{advice, failure::Failure, find::Cluster, output::note};
 
 /// Time limit for opening a connection.
 const CONNECT: Duration = Duration::from_secs(2);
@@ -101,12 +101,13 @@ impl Store {
         self.send(&request).await.map_err(|error| self.failed(error, None))?.json()
     }
 
-    /// Sends a request until it is answered, or no time is left.
+    /// Sends a request until it is answered, or no time is left. The time starts again whenever an index that it
+    /// waits for has grown.
     ///
     /// # Errors
     /// See [`RequestError`].
     pub async fn send(&self, request: &StoreRequest) -> Result<Answer, RequestError> {
-        let deadline = Instant::now() + self.timeout;
+        let (mut deadline, mut indexed) = (Instant::now() + self.timeout, None);
         let (mut doubt, mut attempts, mut pause) = (None, 0, PAUSES_MS.0);
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
@@ -133,6 +134,14 @@ impl Store {
                     return Err(request.without_outcome(doubt, &why));
                 }
                 Attempt::CertificateRefused(why) => (why, Duration::ZERO),
+                Attempt::Indexing(percent, wait) => {
+                    let why = format!("the store is indexing older orders: {percent} %");
+                    if Some(percent) > indexed {
+                        note(&why);
+                        (deadline, indexed) = (Instant::now() + self.timeout, Some(percent));
+                    }
+                    (why, wait)
+                }
                 Attempt::NotDone(why, wait) => (why, wait),
                 Attempt::Unknown(why, wait) => {
                     if request.is_write() {

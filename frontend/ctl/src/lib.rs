@@ -6,6 +6,7 @@ pub mod access;
 pub mod advice;
 pub mod cli;
 pub mod commands;
+pub mod csv;
 pub mod failure;
 pub mod find;
 pub mod http;

@@ -11,7 +11,7 @@ use serde::Serialize;
 pub use server_kit::output::note;
 use server_kit::text::{shown_json, shown_lines};
 
-use crate::failure::Failure;
+use crate::{csv::CsvRow, failure::Failure};
 
 /// The output format.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
@@ -20,6 +20,8 @@ pub enum Format {
     Table,
     /// One JSON document. Long lists and streams print one document a line
     Json,
+    /// For spreadsheets. Only for journal, sales, and lists of orders and holds
+    Csv,
 }
 
 /// Standard output.
@@ -28,12 +30,13 @@ pub struct Output {
     /// The format.
     pub format: Format,
     out: BufWriter<Stdout>,
+    is_terminal: bool,
 }
 
 impl Output {
     /// Prints in this format.
     pub fn new(format: Format) -> Self {
-        Self { format, out: BufWriter::with_capacity(64 << 10, io::stdout()) }
+        Self { format, out: BufWriter::with_capacity(64 << 10, io::stdout()), is_terminal: io::stdout().is_terminal() }
     }
 
     /// Whether JSON is wanted.
@@ -58,12 +61,23 @@ impl Output {
         self.line(shown_json(&text))
     }
 
+    /// Prints a row of CSV.
+    ///
+    /// # Errors
+    /// When it cannot be written.
+    pub fn csv(&mut self, row: CsvRow) -> Result<(), Failure> {
+        if self.is_terminal {
+            return self.line(String::from_utf8_lossy(&row.finish("")).trim_start_matches('\u{feff}'));
+        }
+        self.bytes(&row.finish("\r\n"))
+    }
+
     /// Prints data that a file or a pipe gets byte for byte. On a terminal, control characters are escaped.
     ///
     /// # Errors
     /// When it cannot be written.
     pub fn data(&mut self, text: &[u8]) -> Result<(), Failure> {
-        if io::stdout().is_terminal() {
+        if self.is_terminal {
             return self.bytes(shown_lines(&String::from_utf8_lossy(text)).as_bytes());
         }
         self.bytes(text)

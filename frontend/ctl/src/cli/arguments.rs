@@ -124,6 +124,9 @@ pub struct Return {
     /// Do not put the units back into stock
     #[arg(long)]
     pub no_restock: bool,
+    /// The reason.
+    #[command(flatten)]
+    pub why: ReasonOption,
     /// The key of this return.
     #[command(flatten)]
     pub key: KeyOption,
@@ -178,6 +181,14 @@ pub struct SetStock {
     /// The key of this count.
     #[command(flatten)]
     pub key: KeyOption,
+}
+
+/// The option `--reason`.
+#[derive(Debug, Args)]
+pub struct ReasonOption {
+    /// Why, for the journal. It is kept for ever, so leave personal data out
+    #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
+    pub reason: Option<String>,
 }
 
 /// Options of a stock count.
@@ -241,7 +252,7 @@ pub(super) fn topic(text: &str) -> Result<String, String> {
     check_length(text, MAX_TOPIC)
 }
 
-fn buyer_text(text: &str) -> Result<String, String> {
+pub(super) fn buyer_text(text: &str) -> Result<String, String> {
     if (1..=MAX_BUYER_TEXT).contains(&text.chars().count()) {
         Ok(text.to_owned())
     } else {

@@ -169,18 +169,25 @@ pub async fn set_cost(
     item: &ItemRef,
     cost: Option<u64>,
     price: Option<&str>,
+    reason: Option<String>,
     key: &Key,
 ) -> Result<(), Failure> {
     let cost = tools.cost_of(price, key).await?.or(cost);
-    patch(tools, item, &ItemChange { cost: cost.map(Into::into), ..ItemChange::default() }, key).await
+    patch(tools, item, &ItemChange { cost: cost.map(Into::into), reason, ..ItemChange::default() }, key).await
 }
 
 /// `add-stock`.
 ///
 /// # Errors
 /// Why it failed.
-pub async fn add_stock(tools: &mut Tools, item: &ItemRef, delta: i64, key: &Key) -> Result<(), Failure> {
-    patch(tools, item, &ItemChange { add_quantity: Some(delta.into()), ..ItemChange::default() }, key).await
+pub async fn add_stock(
+    tools: &mut Tools,
+    item: &ItemRef,
+    delta: i64,
+    reason: Option<String>,
+    key: &Key,
+) -> Result<(), Failure> {
+    patch(tools, item, &ItemChange { add_quantity: Some(delta.into()), reason, ..ItemChange::default() }, key).await
 }
 
 /// `change`.

@@ -31,7 +31,23 @@ impl Prices {
 
     /// `€12.50` or `1250`.
     pub fn format(self, cost: u64) -> String {
-        self.0.map_or_else(|| cost.to_string(), |currency| currency.format(cost))
+        self.format_sum(cost.into())
+    }
+
+    /// The same for a sum, which may be negative.
+    pub fn format_sum(self, sum: i128) -> String {
+        self.0.map_or_else(|| sum.to_string(), |currency| currency.format_sum(sum))
+    }
+
+    /// `12.50` or `1250`, for spreadsheets.
+    pub fn decimal(self, amount: impl Into<i128>) -> String {
+        let amount = amount.into();
+        self.0.map_or_else(|| amount.to_string(), |currency| currency.major_sum(amount))
+    }
+
+    /// The code of the currency.
+    pub fn code(self) -> Option<&'static str> {
+        self.0.map(Currency::code)
     }
 }
 
@@ -85,6 +101,15 @@ impl Tools {
             Err(error) => return Err(self.store.failed(error, None)),
         };
         page.items.into_iter().next().ok_or_else(|| Failure::refused(advice::unknown_sku(sku)))
+    }
+
+    /// The number of the item in `--item`.
+    pub(super) async fn item_filter(&self, item: Option<&ItemRef>) -> Result<Option<u64>, Failure> {
+        Ok(match item {
+            None => None,
+            Some(ItemRef::Number(number)) => Some(*number),
+            Some(ItemRef::Sku(sku)) => Some(self.find_sku(sku, false).await?.item_number),
+        })
     }
 
     /// The number of the item that a write is to change.

@@ -6,16 +6,19 @@ use server_kit::{
     text::shown,
 };
 
-use super::{Tools, body, lookup::Prices};
-use crate::{
-    cli::{BuyerOptions, LineWord, lines_of},
-    failure::Failure,
-    http::{RequestError, StoreRequest, path_with},
-    key::{self, Key},
+use super::{
+    Tools, body,
+    listing::{Listed, Listing},
+    lookup::Prices,
 };
-
-/// Orders in one page. Each may have a hundred lines.
-const PAGE: u64 = 200;
+use crate::{
+    cli::{BuyerOptions, LineWord, Orders, lines_of},
+    csv::CsvRow,
+    failure::Failure,
+    http::{RequestError, StoreRequest},
+    key::{self, Key},
+    output::note,
+};
 
 /// The lines of a request.
 ///
@@ -96,6 +99,9 @@ pub async fn print(tools: &mut Tools, order: &Order) -> Result<(), Failure> {
         let units = order.returned.iter().map(|units| (units.item_number, units.quantity));
         tools.out.line(format_args!("returned: {}", in_short(units)))?;
     }
+    if order.erased == Some(true) {
+        tools.out.line("customer and note: erased")?;
+    }
     print_buyer(tools, order.customer.as_deref(), order.note.as_deref())
 }
 
@@ -145,40 +151,65 @@ pub fn in_short(units: impl Iterator<Item = (u64, u64)>) -> String {
 ///
 /// # Errors
 /// When the store does not answer.
-pub async fn list(tools: &mut Tools, limit: Option<u64>, after: Option<String>, newest: bool) -> Result<(), Failure> {
-    let order = newest.then(|| "newest".to_owned());
-    let mut columns = Columns::new([
+pub async fn list(tools: &mut Tools, args: &Orders) -> Result<(), Failure> {
+    let mut filters = vec![
+        ("order", args.newest.then(|| "newest".to_owned())),
+        ("customer", args.customer.clone()),
+        ("item", tools.item_filter(args.item.as_ref()).await?.map(|number| number.to_string())),
+        ("state", args.state.clone()),
+    ];
+    if args.period.from.is_some() || args.period.to.is_some() {
+        let period = args.period.query()?;
+        if let ([.., (_, Some(zone))], None) = (&period, &args.period.zone) {
+            note(format_args!("the days of --from and --to are in the time zone {zone}"));
+        }
+        filters.extend(period);
+    }
+    let (mut listing, mut after) = (Listing::new(args.limit), args.after.clone());
+    loop {
+        let page: OrderPage = tools.query("/v1/orders", listing.page_query(after, &filters)).await?;
+        listing.print(tools, &page.orders).await?;
+        after = page.next;
+        if after.is_none() || listing.is_full() {
+            return listing.finish(tools, "no orders");
+        }
+    }
+}
+
+impl Listed<5> for Order {
+    const COLUMNS: [(&'static str, Align); 5] = [
         ("ORDER", Align::Left),
         ("TIME", Align::Left),
         ("TOTAL", Align::Right),
         ("ITEMS", Align::Left),
         ("STATE", Align::Left),
-    ]);
-    let row = |order: &Order, prices: Prices| {
-        let items = in_short(order.lines.iter().map(|line| (line.item_number, line.quantity)));
-        [order.id.clone(), order.time.clone(), prices.format(order.total), items, state(order).to_string()]
-    };
-    let (mut after, mut left, mut count) = (after, limit, 0);
-    loop {
-        let limit = left.map_or(PAGE, |left| left.min(PAGE));
-        let query = [("limit", Some(limit.to_string())), ("after", after), ("order", order.clone())];
-        let query = query.into_iter().filter_map(|(name, value)| Some((name, value?)));
-        let page: OrderPage = tools.store.read(StoreRequest::get(path_with("/v1/orders", query))).await?;
-        count += page.orders.len();
-        if tools.out.is_json() {
-            page.orders.iter().try_for_each(|order| tools.out.json(order))?;
-        } else if !page.orders.is_empty() {
-            let prices = tools.prices().await;
-            tools.out.line(columns.part(&page.orders.iter().map(|order| row(order, prices)).collect::<Vec<_>>()))?;
-        }
-        left = left.map(|left| left.saturating_sub(page.orders.len() as u64));
-        after = page.next;
-        if after.is_none() || left == Some(0) {
-            break;
-        }
+    ];
+    const CSV_HEADER: &'static str =
+        "order,time,state,customer,note,item_number,sku,title,quantity,unit_price,amount,currency,returned";
+
+    fn table_rows(&self, prices: Prices) -> Vec<[String; 5]> {
+        let items = in_short(self.lines.iter().map(|line| (line.item_number, line.quantity)));
+        vec![[self.id.clone(), self.time.clone(), prices.format(self.total), items, state(self).to_string()]]
     }
-    if count == 0 && !tools.out.is_json() {
-        tools.out.line("no orders")?;
+
+    fn csv_rows(&self, prices: Prices) -> Vec<CsvRow> {
+        let order = CsvRow::default().text(&*self.id).text(&*self.time).text(&*state(self).to_string());
+        let order = order.text(self.customer.as_deref()).text(self.note.as_deref());
+        let row = |line: &OrderLine| {
+            let returned = self.returned.iter().find(|units| units.item_number == line.item_number);
+            with_line(order.clone(), line, prices).number(returned.map_or(0, |units| units.quantity))
+        };
+        self.lines.iter().map(row).collect()
     }
-    Ok(())
+}
+
+/// Adds the cells from `item_number` to `currency`.
+pub fn with_line(row: CsvRow, line: &OrderLine, prices: Prices) -> CsvRow {
+    row.number(line.item_number)
+        .text(line.sku.as_deref())
+        .text(&*line.title)
+        .number(line.quantity)
+        .number(prices.decimal(line.unit_cost))
+        .number(prices.decimal(line.unit_cost.saturating_mul(line.quantity)))
+        .text(prices.code())
 }

@@ -23,7 +23,7 @@ pub async fn take_back(tools: &mut Tools, units: &Return) -> Result<(), Failure>
     });
     // Without lines, the store takes back all that is left.
     let lines = (!units.lines.is_empty()).then(|| lines.collect());
-    let body = body(&NewReturn { lines, restock: Some(!units.no_restock), reason: None });
+    let body = body(&NewReturn { lines, restock: Some(!units.no_restock), reason: units.why.reason.clone() });
     let path = key::path("/v1/orders", &units.order) + "/returns";
     let request = StoreRequest::post(path, body, &key.text).repeated(key.is_given);
     let answer = tools.write(&request).await.map_err(|error| tools.write_failed(error, &key))?;
@@ -34,7 +34,12 @@ pub async fn take_back(tools: &mut Tools, units: &Return) -> Result<(), Failure>
 ///
 /// # Errors
 /// Why it is not cancelled, or that the outcome is unknown.
-pub async fn cancel(tools: &mut Tools, order: &str, unless_bought: bool) -> Result<(), Failure> {
+pub async fn cancel(
+    tools: &mut Tools,
+    order: &str,
+    unless_bought: bool,
+    reason: Option<String>,
+) -> Result<(), Failure> {
     if key::is_near_id(order) && !is_known(tools, order).await? {
         return Err(Failure::refused(format_args!(
             "{order} looks like an incomplete or mistyped id, and nothing was cancelled: copy the id from catalogctl orders. If it \
@@ -42,7 +47,7 @@ pub async fn cancel(tools: &mut Tools, order: &str, unless_bought: bool) -> Resu
             key::order_id(order)
         )));
     }
-    let body = body(&Cancellation { unless_bought: unless_bought.then_some(true), reason: None });
+    let body = body(&Cancellation { unless_bought: unless_bought.then_some(true), reason });
     let request = StoreRequest::post(key::path("/v1/orders", order) + "/cancel", body, &key::fresh());
     let answer = tools.write(&request).await.map_err(|error| tools.repeatable_failed(error))?;
     let cancelled: Cancelled = answer.json()?;

@@ -52,6 +52,8 @@ pub(super) enum Attempt {
     NotDone(String, Duration),
     /// It may have taken effect. Try again after the pause.
     Unknown(String, Duration),
+    /// A read needs an index, of which this percentage is built. Try again after the pause.
+    Indexing(u64, Duration),
     NotAFrontEnd(String),
     /// The handshake failed, so the request was never read.
     CertificateRefused(String),
@@ -91,6 +93,9 @@ fn classify(front: &str, status: u16, headers: &HeaderMap, body: Bytes) -> Attem
     match Problem::parse(status, &body) {
         Some(problem) if problem.code == "outcome-unknown" => {
             Attempt::Unknown(format!("{front}: no answer came in time"), wait)
+        }
+        Some(problem) if problem.code == "index-not-ready" => {
+            Attempt::Indexing(problem.members["percent"].as_u64().unwrap_or(0), wait)
         }
         Some(problem) if matches!(status, 408 | 429 | 503) => {
             Attempt::NotDone(format!("{front}: {}", reason(&problem.detail)), wait)

@@ -21,7 +21,7 @@ use catalog_client::{
 };
 use catalogue::{Level, MemoryStore};
 use http_api::{
-    backend::{Backend, BoxFuture, Decided, LocalEndpoint, Origin, Placed, Read, ReadOptions},
+    backend::{Author, Backend, BoxFuture, Decided, LocalEndpoint, Origin, Placed, Read, ReadOptions},
     key::Key,
     request::Call,
     response::{Handled, Refused},
@@ -230,7 +230,7 @@ impl Backend for Shared {
         "catalog-1"
     }
 
-    fn write<'a>(&'a self, action: Action, key: &'a Key, _: Instant) -> BoxFuture<'a, Decided> {
+    fn write<'a>(&'a self, action: Action, key: &'a Key, _: Author, _: Instant) -> BoxFuture<'a, Decided> {
         Box::pin(ready(Ok(Placed { leader: 1, answer: self.lock().submit(key.id, key.origin, action) })))
     }
 

@@ -1,0 +1,126 @@
+//! Arguments of `orders`, `journal` and `sales`.
+
+use catalog_client::v2::Cursor;
+use clap::{Args, builder::PossibleValuesParser, value_parser};
+use http_api::{
+    journal::kind_names,
+    time::{Period, parse_zone},
+};
+use jiff::{Timestamp, ToSpan, tz::TimeZone};
+
+use super::{ItemRef, arguments::buyer_text};
+use crate::{failure::Failure, output::note};
+
+/// Arguments of `orders`.
+#[derive(Debug, Args)]
+pub struct Orders {
+    /// Id of the order to show, or the key under which it was sent
+    #[arg(conflicts_with_all = ["limit", "after", "newest", "customer", "item", "state", "from", "to", "zone"])]
+    pub id: Option<String>,
+    /// List at most this many orders
+    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u64).range(1..))]
+    pub limit: Option<u64>,
+    /// List only orders after this position, as in the `next` of a page
+    #[arg(long, value_name = "REVISION.PLACE")]
+    pub after: Option<String>,
+    /// List the newest orders first
+    #[arg(long)]
+    pub newest: bool,
+    /// Only orders of this customer. Case matters
+    #[arg(long, value_name = "ID", value_parser = buyer_text)]
+    pub customer: Option<String>,
+    /// Only orders with this item: its number, or sku:TEXT
+    #[arg(long)]
+    pub item: Option<ItemRef>,
+    /// Only orders in this state
+    #[arg(long, value_parser = ["placed", "partly-returned", "returned", "cancelled"])]
+    pub state: Option<String>,
+    /// When they were placed.
+    #[command(flatten)]
+    pub period: PeriodOptions,
+}
+
+/// Arguments of `journal`.
+#[derive(Debug, Args)]
+pub struct Journal {
+    /// Keep printing new entries. Switches to another front end by itself
+    #[arg(short, long, conflicts_with = "newest")]
+    pub follow: bool,
+    /// Only this item: its number, or sku:TEXT
+    #[arg(long)]
+    pub item: Option<ItemRef>,
+    /// Only these kinds, separated by commas
+    #[arg(long, value_delimiter = ',', value_parser = PossibleValuesParser::new(kind_names()))]
+    pub kind: Vec<String>,
+    /// Continue behind the entry with this cursor. now is the newest entry
+    #[arg(long, value_name = "CURSOR|now", value_parser = cursor)]
+    pub after: Option<String>,
+    /// Stop after this many entries
+    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u64).range(1..))]
+    pub limit: Option<u64>,
+    /// List the newest entries first
+    #[arg(long)]
+    pub newest: bool,
+}
+
+/// Arguments of `sales`.
+#[derive(Debug, Args)]
+pub struct Sales {
+    /// One row for each day, or for each item with the best sellers first
+    #[arg(long, default_value = "day", value_parser = ["day", "item"])]
+    pub by: String,
+    /// With --by item: list at most this many items
+    #[arg(long, value_name = "COUNT", value_parser = value_parser!(u64).range(1..))]
+    pub limit: Option<u64>,
+    /// The period.
+    #[command(flatten)]
+    pub period: PeriodOptions,
+}
+
+/// A period of days or times.
+#[derive(Debug, Args)]
+pub struct PeriodOptions {
+    /// The first day: 2026-12-01, today or yesterday. Or a time: 2026-12-01T09:00:00+01:00
+    #[arg(long, value_name = "DAY|TIME")]
+    pub from: Option<String>,
+    /// The last day, which is included. Or a time, which is not
+    #[arg(long, value_name = "DAY|TIME")]
+    pub to: Option<String>,
+    /// The time zone of days, such as Europe/Berlin. This machine's if none is given
+    #[arg(long, value_name = "NAME")]
+    pub zone: Option<String>,
+}
+
+impl PeriodOptions {
+    /// The query parameters `from`, `to` and `zone`.
+    ///
+    /// # Errors
+    /// If they form no period.
+    pub fn query(&self) -> Result<[(&'static str, Option<String>); 3], Failure> {
+        let name = self.zone.clone().unwrap_or_else(local_zone);
+        let zone = parse_zone(&name).map_err(|problem| Failure::usage(format_args!("--{}", problem.detail)))?;
+        let today = zone.to_datetime(Timestamp::now()).date();
+        let resolve = |text: &str| match text {
+            "today" => today.to_string(),
+            "yesterday" => today.saturating_sub(1.day()).to_string(),
+            other => other.replace(' ', "T"),
+        };
+        let (from, to) = (self.from.as_deref().map(resolve), self.to.as_deref().map(resolve));
+        Period::parse(from.as_deref(), to.as_deref(), Some(&name)).map_err(|problem| Failure::usage(problem.detail))?;
+        Ok([("from", from), ("to", to), ("zone", Some(name))])
+    }
+}
+
+fn local_zone() -> String {
+    TimeZone::system().iana_name().map(Into::into).unwrap_or_else(|| {
+        note("this machine's time zone has no name, so days are in UTC: choose another with --zone");
+        "UTC".to_owned()
+    })
+}
+
+fn cursor(text: &str) -> Result<String, String> {
+    if text != "now" {
+        text.parse::<Cursor>().map_err(|error| error.to_string())?;
+    }
+    Ok(text.to_owned())
+}

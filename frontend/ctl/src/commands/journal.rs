@@ -1,0 +1,119 @@
+//! `journal`.
+//!
+//! `--follow` polls with the cursor, so it has the retries and the failover of every other read.
+
+use std::time::Duration;
+
+use http_api::json::{JournalEntry, JournalLine, JournalPage};
+use server_kit::table::Align;
+use tokio::time::sleep;
+
+use super::{
+    Tools,
+    listing::{Listed, Listing},
+    lookup::Prices,
+};
+use crate::{
+    cli::Journal,
+    csv::CsvRow,
+    failure::{Exit, Failure},
+    http::StoreRequest,
+};
+
+/// The pause at the end of the journal.
+const POLL: Duration = Duration::from_millis(250);
+
+/// `journal`.
+///
+/// # Errors
+/// When the cursor is gone, or no front end answers for the time of `--timeout`.
+pub async fn journal(tools: &mut Tools, args: &Journal) -> Result<(), Failure> {
+    let item = tools.item_filter(args.item.as_ref()).await?;
+    let filters = vec![
+        ("item", item.map(|number| number.to_string())),
+        ("kind", (!args.kind.is_empty()).then(|| args.kind.join(","))),
+        ("order", args.newest.then(|| "newest".to_owned())),
+    ];
+    let mut after = if args.after.as_deref() == Some("now") { newest_cursor(tools).await? } else { args.after.clone() };
+    let mut listing = Listing::new(args.limit);
+    loop {
+        let page = tools.query("/v1/journal", listing.page_query(after.clone(), &filters)).await;
+        let JournalPage { mut entries, next, more, .. } = page.map_err(|failure| match (&failure, &after) {
+            (Failure::Exit(Exit::Unavailable, _), Some(after)) => {
+                failure.and(format_args!("; continue with --after {after}"))
+            }
+            _ => failure,
+        })?;
+        // Without the other lines of its orders, an item's changes add up to its stock.
+        if let Some(item) = item.filter(|_| !tools.out.is_json()) {
+            entries.iter_mut().for_each(|entry| entry.lines.retain(|line| line.item_number == item));
+        }
+        listing.print(tools, &entries).await?;
+        if listing.is_full() || !(more || args.follow) {
+            return listing.finish(tools, "no entries");
+        }
+        if !more {
+            sleep(POLL).await;
+        }
+        after = Some(next);
+    }
+}
+
+async fn newest_cursor(tools: &Tools) -> Result<Option<String>, Failure> {
+    let request = StoreRequest::get("/v1/journal?order=newest&limit=1&read=linearizable");
+    Ok(tools.store.read::<JournalPage>(request).await?.entries.pop().map(|entry| entry.cursor))
+}
+
+impl Listed<9> for JournalEntry {
+    const COLUMNS: [(&'static str, Align); 9] = [
+        ("CURSOR", Align::Left),
+        ("TIME", Align::Left),
+        ("KIND", Align::Left),
+        ("ITEM", Align::Right),
+        ("QUANTITY", Align::Right),
+        ("CHANGE", Align::Right),
+        ("UNIT COST", Align::Right),
+        ("BY", Align::Left),
+        ("DETAILS", Align::Left),
+    ];
+    const CSV_HEADER: &'static str = "cursor,time,kind,item_number,sku,quantity,on_hand_change,unit_price,previous_unit_price,currency,order,by,reason";
+
+    fn table_rows(&self, prices: Prices) -> Vec<[String; 9]> {
+        let row = |line: &JournalLine| {
+            let previous = line.previous_unit_cost.map(|cost| format!("was {}", prices.format(cost)));
+            let details: Vec<_> = [self.order.clone(), previous, self.reason.clone()].into_iter().flatten().collect();
+            [
+                self.cursor.clone(),
+                self.time.clone(),
+                self.kind.clone(),
+                line.item_number.to_string(),
+                line.quantity.to_string(),
+                if line.on_hand_change == 0 { "0".to_owned() } else { format!("{:+}", line.on_hand_change) },
+                prices.format(line.unit_cost),
+                self.by.as_deref().unwrap_or("-").to_owned(),
+                details.join(", "),
+            ]
+        };
+        self.lines.iter().map(row).collect()
+    }
+
+    fn csv_rows(&self, prices: Prices) -> Vec<CsvRow> {
+        let row = |line: &JournalLine| {
+            CsvRow::default()
+                .text(&*self.cursor)
+                .text(&*self.time)
+                .text(&*self.kind)
+                .number(line.item_number)
+                .text(line.sku.as_deref())
+                .number(line.quantity)
+                .number(line.on_hand_change)
+                .number(prices.decimal(line.unit_cost))
+                .number(line.previous_unit_cost.map(|cost| prices.decimal(cost)).unwrap_or_default())
+                .text(prices.code())
+                .text(self.order.as_deref())
+                .text(self.by.as_deref())
+                .text(self.reason.as_deref())
+        };
+        self.lines.iter().map(row).collect()
+    }
+}

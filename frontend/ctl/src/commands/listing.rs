@@ -1,0 +1,100 @@
+//! Prints a list page by page: as a table, as JSON lines, or as CSV.
+
+use serde::{Serialize, de::DeserializeOwned};
+use server_kit::table::{Align, Columns};
+
+use super::{Tools, lookup::Prices};
+use crate::{
+    csv::CsvRow,
+    failure::Failure,
+    http::{StoreRequest, path_with},
+    output::Format,
+};
+
+/// Records in one page. Each may have a hundred lines.
+const PAGE: u64 = 200;
+
+/// Query parameters. Those without a value are left out.
+pub type Query = Vec<(&'static str, Option<String>)>;
+
+/// A record that is listed in a table of `N` columns.
+pub trait Listed<const N: usize>: Serialize {
+    /// The columns of the table.
+    const COLUMNS: [(&'static str, Align); N];
+    /// The first row of the CSV.
+    const CSV_HEADER: &'static str;
+
+    /// Its rows of the table.
+    fn table_rows(&self, prices: Prices) -> Vec<[String; N]>;
+    /// Its rows of the CSV.
+    fn csv_rows(&self, prices: Prices) -> Vec<CsvRow>;
+}
+
+/// A list that is being printed.
+#[derive(Debug)]
+pub struct Listing<const N: usize> {
+    /// `None` before the first page.
+    columns: Option<Columns<'static, N>>,
+    count: u64,
+    limit: u64,
+}
+
+impl<const N: usize> Listing<N> {
+    /// A list of at most `limit` records.
+    pub fn new(limit: Option<u64>) -> Self {
+        Self { columns: None, count: 0, limit: limit.unwrap_or(u64::MAX) }
+    }
+
+    /// Whether the limit is reached.
+    pub fn is_full(&self) -> bool {
+        self.count >= self.limit
+    }
+
+    /// The query of the next page.
+    pub fn page_query(&self, after: Option<String>, filters: &Query) -> Query {
+        let limit = PAGE.min(self.limit - self.count).to_string();
+        [("limit", Some(limit)), ("after", after)].into_iter().chain(filters.iter().cloned()).collect()
+    }
+
+    /// Prints a page.
+    ///
+    /// # Errors
+    /// When it cannot be written.
+    pub async fn print<T: Listed<N>>(&mut self, tools: &mut Tools, records: &[T]) -> Result<(), Failure> {
+        if self.columns.is_none() && tools.out.format == Format::Csv {
+            tools.out.csv(CsvRow::header(T::CSV_HEADER))?;
+        }
+        let columns = self.columns.get_or_insert_with(|| Columns::new(T::COLUMNS));
+        self.count += records.len() as u64;
+        if !records.is_empty() {
+            let (prices, mut records) = (tools.prices().await, records.iter());
+            match tools.out.format {
+                Format::Json => records.try_for_each(|record| tools.out.json(record))?,
+                Format::Csv => {
+                    records.flat_map(|record| record.csv_rows(prices)).try_for_each(|row| tools.out.csv(row))?
+                }
+                Format::Table => {
+                    let rows: Vec<_> = records.flat_map(|record| record.table_rows(prices)).collect();
+                    tools.out.line(columns.part(&rows))?;
+                }
+            }
+        }
+        tools.out.flush()
+    }
+
+    /// Prints `if_empty` in place of a table without rows.
+    ///
+    /// # Errors
+    /// When it cannot be written.
+    pub fn finish(self, tools: &mut Tools, if_empty: &str) -> Result<(), Failure> {
+        if self.count == 0 && tools.out.format == Format::Table { tools.out.line(if_empty) } else { Ok(()) }
+    }
+}
+
+impl Tools {
+    /// Reads a document.
+    pub(super) async fn query<T: DeserializeOwned>(&self, path: &str, query: Query) -> Result<T, Failure> {
+        let given = query.into_iter().filter_map(|(name, value)| Some((name, value?)));
+        self.store.read(StoreRequest::get(path_with(path, given))).await
+    }
+}

@@ -1,0 +1,122 @@
+//! `sales`.
+
+use std::collections::HashSet;
+
+use http_api::{
+    json::{SalesGrouping, SalesReport, SalesSum},
+    page::MAX_PAGE,
+};
+use jiff::{Timestamp, civil::Time, tz::TimeZone};
+use server_kit::table::{Align, Columns};
+
+use super::{Tools, listing::Query, lookup::Prices};
+use crate::{
+    cli::Sales,
+    csv::CsvRow,
+    failure::Failure,
+    output::{Format, note, spinner},
+};
+
+/// `sales`.
+///
+/// # Errors
+/// When the period is invalid, or the store does not answer.
+pub async fn sales(tools: &mut Tools, args: &Sales) -> Result<(), Failure> {
+    let period = args.period.query()?.into();
+    let report = match (args.by.as_str(), args.limit) {
+        ("item", limit) => read_by_item(tools, period, limit.unwrap_or(u64::MAX)).await?,
+        (_, Some(_)) => return Err(Failure::usage("--limit needs --by item: choose days with --from and --to")),
+        (_, None) => tools.query("/v1/sales", period).await?,
+    };
+    let prices = tools.prices().await;
+    match tools.out.format {
+        Format::Json => tools.out.json(&report),
+        Format::Table => tools.out.line(format_args!("{}\n{}", caption(&report), table(&report, prices))),
+        Format::Csv => {
+            note(caption(&report));
+            csv(&report, prices).try_for_each(|row| tools.out.csv(row))
+        }
+    }
+}
+
+/// Joins the pages of a report.
+async fn read_by_item(tools: &Tools, period: Query, limit: u64) -> Result<SalesReport, Failure> {
+    let read = |mut query: Query, offset: u64| {
+        let limit = (limit - offset).min(MAX_PAGE.into());
+        query.extend([
+            ("by", Some("item".into())),
+            ("limit", Some(limit.to_string())),
+            ("offset", Some(offset.to_string())),
+        ]);
+        tools.query::<SalesReport>("/v1/sales", query)
+    };
+    let mut report = read(period, 0).await?;
+    let (progress, mut has_changed) = (spinner("items"), false);
+    while report.more && (report.rows.len() as u64) < limit {
+        progress.set_position(report.rows.len() as u64);
+        // A default period would move at midnight.
+        let period = [("from", &report.from), ("to", &report.to), ("zone", &report.zone)];
+        let page =
+            read(period.map(|(name, value)| (name, Some(value.clone()))).into(), report.rows.len() as u64).await?;
+        has_changed |= page.total != report.total;
+        report.more = page.more;
+        report.rows.extend(page.rows);
+    }
+    progress.finish_and_clear();
+    if has_changed {
+        let mut seen = HashSet::new();
+        report.rows.retain(|row| seen.insert(row.item_number));
+        note(
+            "sales went on while the pages were read, so an item may be missing: a period that is over, as with --to yesterday, is exact",
+        );
+    }
+    Ok(report)
+}
+
+/// The period in local time, and its zone.
+fn caption(report: &SalesReport) -> String {
+    let local = |text: &str, is_end: bool| {
+        let time = TimeZone::get(&report.zone).ok()?.to_datetime(text.parse::<Timestamp>().ok()?);
+        Some(match (time.time() == Time::midnight(), is_end) {
+            (true, false) => time.date().to_string(),
+            (true, true) => time.date().yesterday().ok()?.to_string(),
+            (false, _) => time.to_string(),
+        })
+    };
+    let shown = |text: &str, is_end| local(text, is_end).unwrap_or_else(|| text.to_owned());
+    format!("sales from {} to {}, time zone {}", shown(&report.from, false), shown(&report.to, true), report.zone)
+}
+
+fn table(report: &SalesReport, prices: Prices) -> String {
+    let cells = |name: String, [sold, returned, net]: [SalesSum; 3], title: &str| {
+        let (units, amount) = (|sum: SalesSum| sum.units.to_string(), |sum: SalesSum| prices.format_sum(sum.amount));
+        [name, units(sold), amount(sold), units(returned), amount(returned), units(net), amount(net), title.to_owned()]
+    };
+    let rows = report.rows.iter().map(|row| {
+        let name = row.item_number.map(|number| number.to_string()).or_else(|| row.day.clone());
+        cells(name.unwrap_or_default(), [row.sold, row.returned, row.net], row.title.as_deref().unwrap_or_default())
+    });
+    let remark = if report.more { "(with the items that are not listed)" } else { "" };
+    let total = cells("total".to_owned(), [report.total.sold, report.total.returned, report.total.net], remark);
+    let (name, title) = if report.by == SalesGrouping::Day { ("DAY", "") } else { ("ITEM", "TITLE") };
+    let [sold, returned, net, amount] = ["SOLD", "RETURNED", "NET", "AMOUNT"].map(|heading| (heading, Align::Right));
+    Columns::new([(name, Align::Left), sold, amount, returned, amount, net, amount, (title, Align::Left)])
+        .part(&rows.chain([total]).collect::<Vec<_>>())
+}
+
+/// Without a row for the total, which would double the sum of a column.
+fn csv(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow> {
+    let names = if report.by == SalesGrouping::Day { "day" } else { "item_number,sku,title" };
+    let header = format!("{names},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,currency");
+    let rows = report.rows.iter().map(move |row| {
+        let mut cells = match row.item_number {
+            Some(number) => CsvRow::default().number(number).text(row.sku.as_deref()).text(row.title.as_deref()),
+            None => CsvRow::default().text(row.day.as_deref()),
+        };
+        for sum in [row.sold, row.returned, row.net] {
+            cells = cells.number(sum.units).number(prices.decimal(sum.amount));
+        }
+        cells.text(prices.code())
+    });
+    [CsvRow::header(&header)].into_iter().chain(rows)
+}
