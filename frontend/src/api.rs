@@ -23,7 +23,7 @@ use http_api::{
     compat::methods_of,
     items::{ItemPage, check_encoding, parse_page},
     request::Call,
-    response::{MIN_REVISION, NO_STORE, ProblemCode, Refused, Surface},
+    response::{MIN_REVISION, NO_STORE, ProblemCode, Refused, Surface, or_not_modified},
     routes::{self, Server},
 };
 use hyper::{
@@ -55,8 +55,9 @@ pub type Request = hyper::Request<hyper::body::Incoming>;
 /// An answer on its way.
 pub type Answering = Pin<Box<dyn Future<Output = Reply> + Send>>;
 
-/// Answers a plain GET of `/v1/items`, `/v1/items/{n}`, `/lookup/{n}` or `/get_quantity/{n}` from the cache, without routing and
-/// without an `.await`. `None` if the request is another one, or the cache has no fresh entry: [`answer`] handles it.
+/// Answers a plain GET of `/v1/items`, `/v1/items/{n}`, its waiting list, `/lookup/{n}` or `/get_quantity/{n}` from the cache,
+/// without routing and without an `.await`. `None` if the request is another one, or the cache has no fresh entry: [`answer`]
+/// handles it.
 pub fn cached_reply(front: &Front, request: &Request) -> Option<Reply> {
     let (path, headers) = (request.uri().path(), request.headers());
     if request.method() != Method::GET || headers.contains_key(MIN_REVISION) {
@@ -67,6 +68,11 @@ pub fn cached_reply(front: &Front, request: &Request) -> Option<Reply> {
     } else if request.uri().query().is_some() {
         return None;
     } else if let Some(number) = path.strip_prefix("/v1/items/") {
+        if let Some(number) = number.strip_suffix("/waiting-list") {
+            // Browsers and proxies revalidate at every poll.
+            let known = headers.get(IF_NONE_MATCH).and_then(|tags| tags.to_str().ok());
+            return Some(or_not_modified(hit(front, &CacheKey::WaitingList(plain_number(number)?))?, known));
+        }
         if headers.contains_key(IF_MATCH) || headers.contains_key(IF_NONE_MATCH) {
             return None;
         }
@@ -76,7 +82,11 @@ pub fn cached_reply(front: &Front, request: &Request) -> Option<Reply> {
     } else {
         CacheKey::Quantity(plain_number(path.strip_prefix("/get_quantity/")?)?)
     };
-    match front.state().lookup(&key, 0) {
+    hit(front, &key)
+}
+
+fn hit(front: &Front, key: &CacheKey) -> Option<Reply> {
+    match front.state().lookup(key, 0) {
         Lookup::Hit(CachedValue::Response(response)) => {
             Some(reply::cached_response(&response, front.cache_status.of(Source::Hit)))
         }

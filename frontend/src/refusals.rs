@@ -4,7 +4,17 @@ use order_client::json::REFUSALS;
 use server_kit::metrics::Counter;
 
 /// The codes that are counted besides those of orders and holds. All others count as the last.
-const OWN: [&str; 4] = ["not-on-sale", "not-found", "bad-request", "other"];
+const OWN: [&str; 9] = [
+    "not-on-sale",
+    "not-open",
+    "already-waiting",
+    "still-waiting",
+    "not-served",
+    "too-many-places",
+    "not-found",
+    "bad-request",
+    "other",
+];
 const COUNT: usize = REFUSALS.len() + OWN.len();
 
 /// All reasons that are counted.

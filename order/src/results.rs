@@ -6,13 +6,19 @@ use order_client::{NotPlaced, json::REFUSALS, v2::Placed};
 use server_kit::metrics::Counter;
 
 /// What took effect, and the refusals that only this server counts. All others count as the last.
-const OWN: [&str; 11] = [
+const OWN: [&str; 17] = [
     "placed",
     "held",
+    "waiting",
     "released",
     "returned",
     "voided",
     "not-on-sale",
+    "not-open",
+    "already-waiting",
+    "still-waiting",
+    "not-served",
+    "too-many-places",
     "too-large",
     "key-reused",
     "expired",
@@ -31,6 +37,7 @@ fn name_of(result: &Result<Placed, NotPlaced>) -> &'static str {
     match result {
         Ok(placed) => match &placed.answer.outcome {
             Outcome::Placed(_) => "placed",
+            Outcome::Held(hold) if hold.place.is_some() => "waiting",
             Outcome::Held(_) => "held",
             Outcome::Released => "released",
             Outcome::Returned(_) => "returned",
@@ -84,6 +91,11 @@ mod tests {
             (Outcome::NotBought { item_number, left }, "not-bought"),
             (Outcome::Cancelled, "cancelled"),
             (Outcome::NotOnSale { item_number, wanted: 1 }, "not-on-sale"),
+            (Outcome::NotOpen { item_number, wanted: 1, opens_at_ms: 1 }, "not-open"),
+            (Outcome::AlreadyWaiting { item_number }, "already-waiting"),
+            (Outcome::NoSuchHold(Absence::Waiting), "still-waiting"),
+            (Outcome::NoSuchHold(Absence::NotServed), "not-served"),
+            (Outcome::TooManyPlaces, "too-many-places"),
             (Outcome::TooLarge, "too-large"),
             (Outcome::KeyReused, "key-reused"),
             (Outcome::Expired, "expired"),

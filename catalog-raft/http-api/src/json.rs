@@ -15,11 +15,12 @@ pub mod schema;
 mod shop;
 mod stock;
 mod time;
+mod waiting;
 mod watch;
 
 pub use self::{
     access::*, holds::*, items::*, journal::*, orders::*, problem::*, profile::Options, sales::*, shop::*, stock::*,
-    time::Time, watch::*,
+    time::Time, waiting::*, watch::*,
 };
 pub use crate::number::Integer;
 

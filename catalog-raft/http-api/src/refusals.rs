@@ -2,7 +2,7 @@
 
 use catalog_client::{
     MAX_HOLDS, MAX_NUMBER,
-    v2::{Absence, Outcome},
+    v2::{Absence, MAX_PLACES, Outcome},
 };
 
 use crate::{
@@ -10,6 +10,7 @@ use crate::{
     items::{no_such_item, row_fault, row_refused, rows_taken},
     key::Key,
     problem::Problem,
+    time::rfc3339,
 };
 
 /// The problem for an outcome without effect; `None` if the command took effect.
@@ -27,6 +28,8 @@ pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
         | Outcome::Released
         | Outcome::Returned(_)
         | Outcome::ShopChanged(_)
+        | Outcome::Erased { .. }
+        | Outcome::Opened(_)
         | Outcome::Voided => return None,
         Outcome::RowsTaken { count, rows } => rows_taken(*count, rows),
         Outcome::NoSuchItem { item_number } => no_such_item(*item_number),
@@ -60,11 +63,46 @@ pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
                           whether it took effect, and only if it did not, send it with a new Idempotency-Key";
             Problem::new(422, "expired", detail)
         }
-        Outcome::OutOfStock { item_number, wanted, left, .. } => {
-            Problem::new(409, "out-of-stock", format!("item {item_number}: {wanted} wanted, {left} left"))
+        Outcome::OutOfStock { item_number, wanted, left, held, waiting } => {
+            let mut detail = format!("item {item_number}: {wanted} wanted, {left} left");
+            if *held > 0 || *waiting > 0 {
+                detail = format!("{detail}, {held} held, {waiting} waiting");
+            }
+            Problem::new(409, "out-of-stock", detail)
                 .with("item_number", *item_number)
                 .with("wanted", *wanted)
                 .with("left", *left)
+                .with("held", *held)
+                .with("waiting", *waiting)
+        }
+        Outcome::NotOpen { item_number, opens_at_ms, .. } => {
+            let opens_at = rfc3339(*opens_at_ms);
+            let detail = format!(
+                "the sale of item {item_number} opens at {opens_at}: ask for a hold with wait to join its list"
+            );
+            Problem::new(409, "not-open", detail).with("item_number", *item_number).with("opens_at", opens_at)
+        }
+        Outcome::AlreadyWaiting { item_number } => {
+            let detail =
+                format!("this customer already waits for item {item_number}: keep that place, or release it first");
+            Problem::new(409, "already-waiting", detail).with("item_number", *item_number)
+        }
+        Outcome::TooManyPlaces => {
+            let detail = format!("the waiting lists are full with {MAX_PLACES} places: try again later");
+            Problem::new(429, "too-many-places", detail)
+        }
+        Outcome::SaleRunning { item_number } => {
+            let detail = format!(
+                "the sale of item {item_number} is open and customers are waiting, so nothing was done: set an opening \
+                 time once its list is empty"
+            );
+            Problem::new(409, "sale-running", detail).with("item_number", *item_number)
+        }
+        Outcome::EditConflict { item_number } => {
+            let detail = format!(
+                "item {item_number} no longer has the values in if_unchanged, and nothing was done: read it again"
+            );
+            Problem::new(409, "edit-conflict", detail).with("item_number", *item_number)
         }
         Outcome::PriceChanged { item_number, cost, max_unit_cost } => {
             let detail = format!(
@@ -157,7 +195,7 @@ pub(crate) fn upgrade_required() -> Problem {
     Problem::new(409, "upgrade-required", detail)
 }
 
-/// The 404 for a hold, with what became of it.
+/// The 404 for a hold, with what became of it, or the 409 for a place that is not a hold.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub fn absent_hold(absence: Absence) -> Problem {
     let problem = |detail| Problem::new(404, "no-such-hold", detail);
@@ -166,6 +204,10 @@ pub fn absent_hold(absence: Absence) -> Problem {
         Absence::Cancelled => problem("the hold was cancelled").with("cancelled", true),
         Absence::Ended => problem("the hold has ended: buy it or replace it").with("ended", true),
         Absence::Bought => problem("the hold has become an order"),
+        Absence::Waiting => {
+            Problem::new(409, "still-waiting", "this place has no units yet: wait until its state is held")
+        }
+        Absence::NotServed => Problem::new(409, "not-served", "this place ended without units: its state says why"),
         Absence::Unknown => problem("there is no such hold, or it has ended"),
         _ => problem("the hold is gone"),
     }

@@ -4,7 +4,7 @@ use axum::{
     body::Body,
     http::{
         Method, StatusCode,
-        header::{ALLOW, CACHE_CONTROL, CONTENT_TYPE, HeaderName, HeaderValue, RETRY_AFTER},
+        header::{ALLOW, CACHE_CONTROL, CONTENT_TYPE, ETAG, HeaderName, HeaderValue, RETRY_AFTER},
     },
     response::{IntoResponse, Response},
 };
@@ -13,6 +13,7 @@ use catalog_client::{Revision, protocol::Refusal};
 
 use crate::{
     compat::{BadRequest, error_body},
+    items::tags_match,
     problem::{self, Problem},
 };
 
@@ -76,6 +77,18 @@ pub fn empty(status: StatusCode) -> Response {
         return (status, Body::from_stream(futures::stream::empty::<std::io::Result<Bytes>>())).into_response();
     }
     status.into_response()
+}
+
+/// Turns a response into 304 if its `ETag` is listed in `if_none_match`.
+pub fn or_not_modified(mut response: Response, if_none_match: Option<&str>) -> Response {
+    let etag = || response.headers().get(ETAG)?.to_str().ok();
+    if !if_none_match.is_some_and(|known| etag().is_some_and(|etag| tags_match(known, etag))) {
+        return response;
+    }
+    let mut not_modified = empty(StatusCode::NOT_MODIFIED);
+    response.headers_mut().remove(CONTENT_TYPE);
+    std::mem::swap(not_modified.headers_mut(), response.headers_mut());
+    not_modified
 }
 
 /// Adds the headers for the revision of an answer, and for the replica that gave it.

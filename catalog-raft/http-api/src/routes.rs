@@ -12,6 +12,7 @@ mod reports;
 mod shop;
 mod stock;
 mod submit;
+mod waiting;
 
 use std::{future::ready, sync::LazyLock};
 
@@ -77,6 +78,7 @@ pub(crate) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         shop::routes(),
         orders::routes(),
         holds::routes(),
+        waiting::routes(),
         reports::routes(),
         access::routes(),
         local::routes(),
@@ -217,6 +219,8 @@ mod tests {
         for (method, path, expected, name) in [
             (Method::HEAD, "/v1/items/7/stock", Access::Browse, "/v1/items/{n}/stock"),
             (Method::PUT, "/v1/items/7/stock", Access::Edit, "/v1/items/{n}/stock"),
+            (Method::GET, "/v1/items/7/waiting-list", Access::Browse, "/v1/items/{n}/waiting-list"),
+            (Method::POST, "/v1/items/7/open", Access::Edit, "/v1/items/{n}/open"),
             (Method::GET, "/v1/orders", Access::Read, "/v1/orders"),
             (Method::GET, "/v1/orders/", Access::Read, "other"),
             (Method::GET, "/v1/orders/a:b%2Fc", Access::ReadById, "/v1/orders/{id}"),

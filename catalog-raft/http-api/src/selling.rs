@@ -3,6 +3,7 @@
 mod documents;
 mod lines;
 mod parse;
+mod waiting;
 
 pub use self::{
     documents::{
@@ -11,6 +12,7 @@ pub use self::{
     parse::{
         MAX_ORDERS, parse_cancellation, parse_extension, parse_hold, parse_purchase, parse_purchases, parse_return,
     },
+    waiting::waiting_list_json,
 };
 use crate::problem::Problem;
 

@@ -65,6 +65,7 @@ impl Backend for Front {
     fn cached(&self, scope: &ReadScope, options: ReadOptions, deadline: Instant) -> Option<BoxFuture<'_, Handled>> {
         let key = match scope {
             ReadScope::Item(number) => CacheKey::V1Item(*number),
+            ReadScope::WaitingList(number) => CacheKey::WaitingList(*number),
             ReadScope::Items(query) => page_key(query.clone())?,
             _ => return None,
         };

@@ -38,6 +38,8 @@ pub enum CacheKey {
     Quantity(ItemNumber),
     /// `/v1/items/{n}`
     V1Item(ItemNumber),
+    /// `/v1/items/{n}/waiting-list`. Every change of a list is also a change of its item.
+    WaitingList(ItemNumber),
     /// `/list`
     List,
     /// `/search/{topic}`
@@ -291,7 +293,9 @@ impl<V: Clone> Cache<V> {
 
     fn last_invalidation(&self, key: &CacheKey, owner: Option<ItemNumber>) -> Revision {
         let noted = match key {
-            CacheKey::Lookup(n) | CacheKey::Quantity(n) | CacheKey::V1Item(n) => self.tombstones.of(Tag::Item(*n)),
+            CacheKey::Lookup(n) | CacheKey::Quantity(n) | CacheKey::V1Item(n) | CacheKey::WaitingList(n) => {
+                self.tombstones.of(Tag::Item(*n))
+            }
             CacheKey::List => self.list,
             CacheKey::Sku(sku) => {
                 let shown = owner.map_or(self.list, |item| self.tombstones.of(Tag::Item(item)));
@@ -335,8 +339,8 @@ impl Tombstones {
     }
 }
 
-fn views_of(item: ItemNumber) -> [CacheKey; 3] {
-    [CacheKey::Lookup(item), CacheKey::Quantity(item), CacheKey::V1Item(item)]
+fn views_of(item: ItemNumber) -> [CacheKey; 4] {
+    [CacheKey::Lookup(item), CacheKey::Quantity(item), CacheKey::V1Item(item), CacheKey::WaitingList(item)]
 }
 
 #[cfg(test)]

@@ -81,6 +81,7 @@ enum Reveals<'a> {
 fn reveals(outcome: &Outcome) -> Reveals<'_> {
     match outcome {
         Outcome::ShopChanged(_)
+        | Outcome::Erased { .. }
         | Outcome::KeyReused
         | Outcome::Expired
         | Outcome::Invalid
@@ -95,6 +96,10 @@ fn reveals(outcome: &Outcome) -> Reveals<'_> {
         | Outcome::StockChanged { item_number, .. }
         | Outcome::OutOfStock { item_number, .. }
         | Outcome::NotOnSale { item_number, .. }
+        | Outcome::NotOpen { item_number, .. }
+        | Outcome::AlreadyWaiting { item_number, .. }
+        | Outcome::SaleRunning { item_number, .. }
+        | Outcome::EditConflict { item_number, .. }
         | Outcome::PriceChanged { item_number, .. }
         | Outcome::CustomerNeeded { item_number, .. }
         | Outcome::LimitReached { item_number, .. }
@@ -112,6 +117,8 @@ fn reveals(outcome: &Outcome) -> Reveals<'_> {
         | Outcome::ChangedSince { .. }
         | Outcome::TooLarge
         | Outcome::TooManyHolds
+        | Outcome::TooManyPlaces
+        | Outcome::Opened(_)
         | Outcome::NoSuchSku { .. }
         | Outcome::NoSuchOrder
         | Outcome::Cancelled => Reveals::Named,
@@ -132,6 +139,7 @@ pub fn items_in(action: &Action) -> Vec<ItemNumber> {
         Action::AddItem(item) => item.item_number.into_iter().collect(),
         Action::ChangeItem(patch) => vec![patch.item_number],
         Action::WithdrawItem(withdrawal) => vec![withdrawal.item_number],
+        Action::Open(opening) => vec![opening.item_number],
         Action::LoadItems { items } | Action::ImportItems { items, .. } => {
             items.iter().filter_map(|item| item.item_number).collect()
         }
@@ -143,6 +151,7 @@ pub fn items_in(action: &Action) -> Vec<ItemNumber> {
         | Action::ExtendHold { .. }
         | Action::ReleaseHold { .. }
         | Action::Cancel(_)
+        | Action::Erase(_)
         | Action::ChangeShop(_) => Vec::new(),
         _ => Vec::new(),
     }

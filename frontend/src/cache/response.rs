@@ -7,7 +7,7 @@ use catalog_client::{
     Item, ItemNumber, Revision, protocol,
     v2::{Data, ItemDetails, ItemQuery, ReadScope},
 };
-use http_api::{compat, items};
+use http_api::{compat, items, selling};
 use hyper::{StatusCode, header::HeaderValue};
 use server_kit::bulk::SHORT_PAGE;
 
@@ -27,7 +27,7 @@ pub struct CachedResponse {
     pub revision: HeaderValue,
     /// `X-Served-By`.
     pub served_by: HeaderValue,
-    /// `ETag`, of an item on `/v1`.
+    /// `ETag`, of an item or its waiting list on `/v1`.
     pub etag: Option<HeaderValue>,
     /// The item that the answer for a SKU shows.
     pub owner: Option<ItemNumber>,
@@ -94,7 +94,12 @@ impl CachedValue {
             (CacheKey::Quantity(_), Data::Item(item)) => {
                 (compat::quantity_body(item.as_ref().map(row)), None, StatusCode::OK)
             }
-            (CacheKey::V1Item(n), Data::Item(item)) => v1_item(*n, item.as_ref()),
+            (CacheKey::V1Item(n), Data::Item(item)) => {
+                tagged(*n, item.as_ref().map(|item| (items::item_json(item), items::etag(row(item)))))
+            }
+            (CacheKey::WaitingList(n), Data::WaitingList(list)) => {
+                tagged(*n, list.as_deref().map(selling::waiting_list_json))
+            }
             (CacheKey::List | CacheKey::Search(_), Data::Items { items, more })
                 if *more || items.len() > MAX_CACHED_ITEMS =>
             {
@@ -124,9 +129,10 @@ fn row(details: &ItemDetails) -> &Item {
     &details.item
 }
 
-fn v1_item(number: u64, item: Option<&ItemDetails>) -> (Bytes, Option<HeaderValue>, StatusCode) {
-    match item {
-        Some(item) => (items::item_json(item), HeaderValue::from_str(&items::etag(row(item))).ok(), StatusCode::OK),
+/// A body with its entity tag, or the 404 of the item.
+fn tagged(number: u64, found: Option<(impl Into<Bytes>, String)>) -> (Bytes, Option<HeaderValue>, StatusCode) {
+    match found {
+        Some((body, etag)) => (body.into(), HeaderValue::from_str(&etag).ok(), StatusCode::OK),
         None => (items::no_such_item(number).body(), None, StatusCode::NOT_FOUND),
     }
 }
@@ -139,6 +145,7 @@ pub fn view_of(key: &CacheKey) -> ReadScope {
     };
     match key {
         CacheKey::Lookup(n) | CacheKey::Quantity(n) | CacheKey::V1Item(n) => ReadScope::Item(*n),
+        CacheKey::WaitingList(n) => ReadScope::WaitingList(*n),
         CacheKey::List => list(None),
         CacheKey::Search(topic) => list(Some(topic.to_string())),
         CacheKey::Page(page) => ReadScope::Items(ItemQuery::clone(page)),

@@ -19,3 +19,4 @@ mod skus;
 mod storm;
 mod test_frontend;
 mod v1;
+mod waiting;

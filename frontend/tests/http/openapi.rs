@@ -160,6 +160,7 @@ async fn answers_have_the_described_form() {
         ("/v1/items", "/v1/items?limit=1"),
         ("/v1/items", "/v1/items?read=linearizable"),
         ("/v1/items/{n}", "/v1/items/1"),
+        ("/v1/items/{n}/waiting-list", "/v1/items/1/waiting-list"),
         ("/v1/cluster", "/v1/cluster"),
         ("/v1/shop", "/v1/shop"),
         ("/livez", "/livez"),
@@ -252,6 +253,7 @@ async fn answers_have_the_described_form() {
     described.json(200, Method::PUT, "/v1/items/{n}/stock", "/v1/items/1/stock", &json!({"on_hand": 9})).await;
     let counts = json!({"counts": [{"item_number": 1, "on_hand": 8}]});
     described.json(200, Method::POST, "/v1/stock:batch", "/v1/stock:batch", &counts).await;
+    described.json(200, Method::POST, "/v1/items/{n}/open", "/v1/items/1/open", &json!({})).await;
     let (holds, hold, buy) = ("/v1/holds", "/v1/holds/{id}", "/v1/holds/{id}/order");
     let held = described.json(201, Method::POST, holds, holds, &json!({"lines": line(3, 1), "customer": "ada"})).await;
     described.json(409, Method::POST, holds, holds, &json!({"lines": line(3, 9)})).await;

@@ -36,7 +36,7 @@ fn units(quantity: u64) -> Value {
     json!({"lines": [{"item_number": 3, "quantity": quantity}], "customer": "ada"})
 }
 
-fn with(mut body: Value, name: &str, member: impl Into<Value>) -> Value {
+pub fn with(mut body: Value, name: &str, member: impl Into<Value>) -> Value {
     body[name] = member.into();
     body
 }

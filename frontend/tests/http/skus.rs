@@ -35,7 +35,7 @@ async fn open() -> Described {
     shop
 }
 
-async fn cut_stream(shop: &Described) {
+pub async fn cut_stream(shop: &Described) {
     shop.frontend.catalog.with(|state| state.stream = false);
     eventually("the stream is cut", async || !shop.frontend.front.state().stream().live).await;
 }

@@ -34,6 +34,17 @@ pub struct NewHold {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<u32>, minimum = 0, maximum = 259200)]
     pub grace_seconds: Option<Integer>,
+    /// Joins the waiting list if the units cannot be held now. Needs one line and a `customer`, and no `replaces`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wait: Option<bool>,
+    /// With `wait`: how long a hold from the list lasts unless it is extended. The default is 60.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<u32>, minimum = 1, maximum = 86400)]
+    pub claim_seconds: Option<Integer>,
+    /// With `wait`: the place ends this long after joining. By default it has no time limit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<u32>, minimum = 1, maximum = 2592000)]
+    pub wait_seconds: Option<Integer>,
 }
 
 /// An extension of a hold.
@@ -45,7 +56,7 @@ pub struct HoldChange {
     pub seconds: Integer,
 }
 
-/// Units that are kept for a customer.
+/// Units that are kept for a customer, or a place in the waiting list for them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Hold {
     /// Its id, and that of the order that it may become.
@@ -57,10 +68,10 @@ pub struct Hold {
     /// The price of all lines.
     #[schema(value_type = schema::Number)]
     pub total: u64,
-    /// 0 when its time is over. It ends within about two seconds of that.
+    /// 0 when its time is over. It ends within about two seconds of that. Always 0 for a place.
     #[schema(maximum = 86402)]
     pub seconds_left: u64,
-    /// The revision at which it was made.
+    /// The revision at which it was made. For a hold from a waiting list, that of its turn.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
     /// When it was made: UTC, to the millisecond.
@@ -74,6 +85,42 @@ pub struct Hold {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::BuyerText)]
     pub note: Option<String>,
+    /// What has become of it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = HoldState)]
+    pub state: Option<HoldState>,
+    /// Of a waiting place: 1 is next. Absent until the place is drawn.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1, nullable = false)]
+    pub position: Option<u64>,
+    /// Its fixed number in the list, to compare with `called`. Absent until the place is drawn. It stays on the hold.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1, nullable = false)]
+    pub ticket: Option<u64>,
+}
+
+/// `held` and `ended` are holds. `waiting` is a place in a waiting list, and the others are places that got no units.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "kebab-case")]
+pub enum HoldState {
+    /// The units are kept.
+    Held,
+    /// The hold's time is over.
+    Ended,
+    /// Its turn has not come.
+    Waiting,
+    /// It wanted more than was available and held.
+    SoldOut,
+    /// Its `wait_seconds` are over.
+    TimedOut,
+    /// Its item was withdrawn.
+    Withdrawn,
+}
+
+impl std::fmt::Display for HoldState {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.serialize(f)
+    }
 }
 
 /// A page of holds.

@@ -61,10 +61,18 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub on_hand: Option<u64>,
-    /// Units in holds.
+    /// Units in holds. With `out-of-stock` they may come back; it is 0 until the upgrade to level 6 is finished.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub held: Option<u64>,
+    /// Places in the item's waiting list.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub waiting: Option<u64>,
+    /// When the item's sale opens.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime, nullable = false)]
+    pub opens_at: Option<String>,
     /// True if the hold or order was cancelled.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]

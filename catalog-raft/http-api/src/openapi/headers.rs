@@ -54,7 +54,7 @@ pub(super) fn complete(route: &Route, status: &str, response: &mut Response) {
         (has_revision, "X-Served-By"),
         (has_revision && !route.is_write(), "Cache-Status"),
         (reaches_store && takes_key(route), "Idempotency-Key"),
-        (status == "201", "Location"),
+        (matches!(status, "201" | "202"), "Location"),
         (status == "401", "WWW-Authenticate"),
         (matches!(status, "429" | "503"), "Retry-After"),
     ] {

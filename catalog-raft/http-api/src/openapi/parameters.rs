@@ -83,6 +83,12 @@ parameters! {
     AfterOrder = Query("after", string().pattern(Some(r"^[0-9]+\.[0-9]+$")));
     /// Only ids above this one: `next` of the previous page.
     AfterHold = Query("after", string().format(Some(SchemaFormat::Custom("uuid".to_owned()))));
+    /// Only those of this customer, compared exactly.
+    HoldCustomer = Query("customer", named("BuyerText"));
+    /// Only those with this item.
+    HoldItem = Query("item", named("ItemNumber"));
+    /// Holds that have not ended, places that wait, or all that the store remembers.
+    HoldStates = Query("state", one_of(&["held", "waiting", "any"]).default(Some("held".into())));
     /// The last revision that the client knows.
     AfterRevision = Query("after", named("Revision"));
     /// Which come first.

@@ -35,8 +35,11 @@ pub(crate) const CHANGED_SINCE: &str = "`changed-since`: the condition does not 
 pub(crate) const NOT_COUNTED: &str = "`below-held`: more units of `item_number` are `held` than were counted. \
     `stock-changed`: `on_hand` differs from `if_on_hand`. `upgrade-required`: run `catalogctl upgrade finish` first.";
 pub(crate) const ALREADY_BOUGHT: &str = "`already-bought`: the hold has become `order`.";
+pub(crate) const NOT_HELD: &str = "`still-waiting`: it is a place in a waiting list. `not-served`: it was one, and \
+    ended without units.";
 pub(crate) const NOT_SOLD: &str = "Nothing was bought or held. `out-of-stock`: fewer units of `item_number` are `left` \
-    than `wanted`. `price-changed`: its `cost` is above `max_unit_cost`. `limit-reached`: the customer `has` so many, \
+    than `wanted`; `held` ones may come back, first to those who are `waiting`. \
+    `price-changed`: its `cost` is above `max_unit_cost`. `limit-reached`: the customer `has` so many, \
     and can have `limit`. `cancelled`: the order was cancelled before it came. `already-bought`: the hold has become \
-    `order`. `not-on-sale`: `item_number` is not on sale. \
+    `order`. `not-on-sale`: `item_number` is not on sale. `not-open`: its sale opens at `opens_at`. \
     `upgrade-required`: an option needs `catalogctl upgrade finish` first.";

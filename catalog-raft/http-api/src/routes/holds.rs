@@ -1,7 +1,10 @@
 //! `/v1/holds`: keeps units for a customer who is about to pay.
 
-use axum::http::StatusCode;
-use catalog_client::v2::{Absence, Action, Data, Outcome, ReadScope};
+use axum::{http::StatusCode, response::IntoResponse};
+use catalog_client::{
+    MAX_BUYER_TEXT,
+    v2::{Absence, Action, Data, HoldFilter, HoldQuery, Outcome, ReadScope},
+};
 use utoipa_axum::routes;
 
 use super::{
@@ -11,10 +14,12 @@ use super::{
 };
 use crate::{
     backend::Read,
-    body::check_no_body,
-    json::{Hold, HoldChange, HoldPage, NewHold, Order},
+    body::{check_no_body, optional_text},
+    items::{bad_request, parse_number},
+    json::{Hold, HoldChange, HoldPage, HoldState, NewHold, Order},
     openapi::{parameters::*, problems::*},
     page::parse_hold_query,
+    problem::Problem,
     refusals::absent_hold,
     request::Call,
     response::{self, Handled, Refused},
@@ -32,21 +37,42 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-/// Lists the holds that have not ended, sorted by id
+/// Lists holds or waiting places, sorted by id
+///
+/// A filtered page may be short or empty and still have a `next`.
 #[utoipa::path(
     get, path = "/v1/holds", operation_id = "listHolds", tag = "holds",
-    params(Limit, AfterHold, Consistency, MinRevision),
-    responses((status = 200, description = "The page.", body = HoldPage)),
+    params(Limit, AfterHold, Consistency, MinRevision, HoldCustomer, HoldItem, HoldStates),
+    responses((status = 200, description = "The page.", body = HoldPage), (status = 409, description = UPGRADE_REQUIRED)),
 )]
 async fn list(call: Call) -> Handled {
-    let query = parse_hold_query(call.query("limit"), call.query("after"))?;
-    let Read { data: Data::Holds { holds, more, .. }, origin } = call.read(ReadScope::Holds(query)).await? else {
+    let scope = ReadScope::Holds(query_of(&call)?);
+    let Read { data: Data::Holds { holds, more, resume }, origin } = call.read(scope).await? else {
         return Err(Refused::unexpected_data());
     };
-    call.page_response(origin, holds.len(), move |revision| selling::hold_page(&holds, more, revision)).await
+    call.page_response(origin, holds.len(), move |revision| {
+        let page = selling::hold_page(&holds, more, revision);
+        HoldPage { next: resume.map(|id| id.to_string()).or(page.next), ..page }
+    })
+    .await
 }
 
-/// Returns a hold
+fn query_of(call: &Call) -> Result<HoldQuery, Problem> {
+    let mut query = parse_hold_query(call.query("limit"), call.query("after"))?;
+    query.customer = call.query("customer").map(Into::into);
+    optional_text("customer", query.customer.clone(), MAX_BUYER_TEXT).map_err(bad_request)?;
+    let item = call.query("item").map(parse_number).transpose();
+    query.item = item.map_err(|_| bad_request("item must be the number of an item"))?;
+    query.state = match call.query("state") {
+        None | Some("held") => HoldFilter::Held,
+        Some("waiting") => HoldFilter::Waiting,
+        Some("any") => HoldFilter::Any,
+        Some(_) => return Err(bad_request("state must be held, waiting or any")),
+    };
+    Ok(query)
+}
+
+/// Returns a hold, or a place in a waiting list
 ///
 /// One that has ended has 0 `seconds_left` until its grace period is over.
 #[utoipa::path(
@@ -71,30 +97,43 @@ async fn get(call: Call) -> Handled {
 ///
 /// Nobody else can buy them until the hold ends, and their prices stay. The hold's id comes from the `Idempotency-Key`
 /// like that of an order, and becomes the id of its order.
+///
+/// With `wait`, a customer who cannot have the units now gets a place in the item's waiting list. When its turn comes it
+/// becomes a hold with the same id. A retry returns the current `state`.
 #[utoipa::path(
     post, path = "/v1/holds", operation_id = "holdUnits", tag = "holds",
     params(IdempotencyKey),
     request_body(content = NewHold, example = json!({
         "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50}],
         "seconds": 600, "customer": "ada", "note": "A gift", "replaces": "ada-19", "grace_seconds": 3600,
+        "wait": false, "claim_seconds": 60, "wait_seconds": 3600,
     })),
     responses(
+        (status = 200, description = "For a retry with `wait`: the place has ended without units.", body = Hold),
         (status = 201, description = "The hold.", body = Hold),
+        (status = 202, description = "With `wait`: the place in the waiting list.", body = Hold),
         (status = 404, description = "`no-such-item`. For a retry, `no-such-hold` if the hold is gone."),
-        (status = 409, description = NOT_SOLD),
-        (status = 429, description = format!("`too-many-holds`: the store is at its limit. {OVERLOADED}")),
+        (status = 409, description = format!("{NOT_SOLD} `already-waiting`: the customer has another place.")),
+        (status = 429, description = format!("`too-many-holds`, `too-many-places`: the store is at its limit. {OVERLOADED}")),
     ),
 )]
 async fn create(mut call: Call) -> Handled {
     let (key, body) = (call.key()?, call.body().await?);
     call.write(selling::parse_hold(call.content_type(), &body)?, Some(&key), |answer| {
         let hold = selling::hold_of(key.id, &answer.outcome)?;
-        Ok(created(ok(&hold), &["/v1/holds/", &hold.id].concat()))
+        let located = || created(ok(&hold), &["/v1/holds/", &hold.id].concat());
+        Ok(match hold.state {
+            None | Some(HoldState::Held | HoldState::Ended) => located(),
+            Some(HoldState::Waiting) => (StatusCode::ACCEPTED, located()).into_response(),
+            Some(HoldState::SoldOut | HoldState::TimedOut | HoldState::Withdrawn) => ok(&hold),
+        })
     })
     .await
 }
 
 /// Moves the end of a hold
+///
+/// The first extension claims a hold from a waiting list. From then on it lasts at most the `seconds` asked for on joining.
 #[utoipa::path(
     patch, path = "/v1/holds/{id}", operation_id = "extendHold", tag = "holds",
     params(HoldId, IdempotencyKey),
@@ -102,7 +141,7 @@ async fn create(mut call: Call) -> Handled {
     responses(
         (status = 200, description = "The hold as it is now.", body = Hold),
         (status = 404, description = NO_SUCH_HOLD),
-        (status = 409, description = ALREADY_BOUGHT),
+        (status = 409, description = format!("{ALREADY_BOUGHT} {NOT_HELD}")),
     ),
 )]
 async fn extend(mut call: Call) -> Handled {
@@ -111,7 +150,7 @@ async fn extend(mut call: Call) -> Handled {
     call.write(action, Some(&key), |answer| Ok(ok(&selling::hold_of(id, &answer.outcome)?))).await
 }
 
-/// Releases a hold, so that others can buy its units
+/// Releases a hold, so that others can buy its units, or leaves a waiting list
 #[utoipa::path(
     delete, path = "/v1/holds/{id}", operation_id = "releaseHold", tag = "holds",
     params(HoldId),
@@ -140,7 +179,7 @@ async fn release(call: Call) -> Handled {
     responses(
         (status = 201, description = "The order. A retry shows its current `state`.", body = Order),
         (status = 404, description = format!("{NO_SUCH_HOLD} {NO_SUCH_ITEM}")),
-        (status = 409, description = NOT_SOLD),
+        (status = 409, description = format!("{NOT_SOLD} {NOT_HELD}")),
     ),
 )]
 async fn buy(mut call: Call) -> Handled {

@@ -2,7 +2,7 @@
 
 use catalog_client::{
     Line, MAX_NUMBER, OrderId, OrderLine, Revision,
-    v2::{HoldDetails, LineSkus, OrderDetails, OrderState, Outcome},
+    v2::{HoldDetails, HoldState, LineSkus, OrderDetails, OrderState, Outcome},
 };
 
 use super::invalid;
@@ -118,7 +118,23 @@ impl From<&HoldDetails> for json::Hold {
             time: rfc3339(hold.time_ms),
             customer: hold.buyer.customer.as_deref().map(Into::into),
             note: hold.buyer.note.as_deref().map(Into::into),
+            state: Some(state_of(hold)),
+            position: hold.position,
+            ticket: hold.ticket,
         }
+    }
+}
+
+#[deny(clippy::wildcard_enum_match_arm)]
+fn state_of(hold: &HoldDetails) -> json::HoldState {
+    match hold.state() {
+        HoldState::Held => json::HoldState::Held,
+        HoldState::Ended => json::HoldState::Ended,
+        HoldState::Waiting => json::HoldState::Waiting,
+        HoldState::SoldOut => json::HoldState::SoldOut,
+        HoldState::TimedOut => json::HoldState::TimedOut,
+        HoldState::Withdrawn => json::HoldState::Withdrawn,
+        _ => json::HoldState::Ended,
     }
 }
 

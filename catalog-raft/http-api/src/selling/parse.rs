@@ -6,7 +6,10 @@ use std::ops::RangeInclusive;
 
 use catalog_client::{
     GuardedLine, Line, MAX_HOLD_SECONDS, OrderId,
-    v2::{Action, Cancellation, MAX_GRACE_SECONDS, MAX_REASON, NewHold, Return, SkuLine},
+    v2::{
+        Action, Cancellation, DEFAULT_CLAIM_SECONDS, MAX_GRACE_SECONDS, MAX_REASON, MAX_WAIT_SECONDS, NewHold, Return,
+        SkuLine, Wait,
+    },
 };
 use serde::de::DeserializeOwned;
 
@@ -57,8 +60,9 @@ pub fn parse_purchases(
 
 /// Parses a [`json::NewHold`].
 pub fn parse_hold(content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
-    let json::NewHold { lines, seconds, customer, note, replaces, grace_seconds } =
-        parse("a hold", content_type, body)?;
+    let new = parse("a hold", content_type, body)?;
+    let wait = wait_of(&new)?;
+    let json::NewHold { lines, seconds, customer, note, replaces, grace_seconds, .. } = new;
     let seconds = seconds.map_or(Ok(DEFAULT_SECONDS), |seconds| within("seconds", &seconds, 1..=MAX_HOLD_SECONDS))?;
     let mut hold = NewHold::new(purchase("a hold", lines, customer, note)?, seconds);
     hold.replaces = replaces.as_deref().map(OrderId::from_key).transpose().map_err(|_| {
@@ -66,7 +70,29 @@ pub fn parse_hold(content_type: Option<&str>, body: &[u8]) -> Result<Action, Pro
     })?;
     hold.grace_seconds =
         grace_seconds.map(|grace| within("grace_seconds", &grace, 0..=MAX_GRACE_SECONDS)).transpose()?;
+    hold.wait = wait;
     Ok(Action::Hold(hold))
+}
+
+/// Without `wait` its times are checked and ignored, so a client can send one body and switch only that.
+fn wait_of(hold: &json::NewHold) -> Result<Option<Wait>, Problem> {
+    let seconds =
+        |name, given: &Option<Integer>, max| given.as_ref().map(|given| within(name, given, 1..=max)).transpose();
+    let claim_seconds = seconds("claim_seconds", &hold.claim_seconds, MAX_HOLD_SECONDS)?;
+    let wait_seconds = seconds("wait_seconds", &hold.wait_seconds, MAX_WAIT_SECONDS)?;
+    if hold.wait != Some(true) {
+        return Ok(None);
+    }
+    if hold.lines.len() != 1 {
+        return Err(invalid("wait needs exactly one line: each item has its own list, so send one request for each"));
+    }
+    if hold.customer.is_none() {
+        return Err(invalid("wait needs a customer, because each customer has one place in a list"));
+    }
+    if hold.replaces.is_some() {
+        return Err(invalid("wait cannot be combined with replaces: keep the other hold, or release it first"));
+    }
+    Ok(Some(Wait::new(claim_seconds.unwrap_or(DEFAULT_CLAIM_SECONDS), wait_seconds)))
 }
 
 /// Parses a [`json::HoldChange`].

@@ -235,7 +235,7 @@ impl World {
     /// The items that `key` shows at a revision. That nothing has the SKU says something about every item.
     fn shown_items(&self, key: &CacheKey, at: Revision) -> Vec<ItemNumber> {
         match key {
-            CacheKey::Lookup(n) | CacheKey::Quantity(n) | CacheKey::V1Item(n) => vec![*n],
+            CacheKey::Lookup(n) | CacheKey::Quantity(n) | CacheKey::V1Item(n) | CacheKey::WaitingList(n) => vec![*n],
             CacheKey::List | CacheKey::Search(_) | CacheKey::Page(_) => (1..=ITEMS).collect(),
             CacheKey::Sku(_) => self.owner_at(at).map_or_else(|| (0..=ITEMS).collect(), |owner| vec![OWNERSHIP, owner]),
         }

@@ -196,7 +196,7 @@ fn refusals_say_what_and_what_to_do() {
     let body: Value = serde_json::from_slice(&order_of(&out_of_stock).unwrap_err().body()).unwrap();
     let expected = json!({
         "type": "/problems/out-of-stock", "title": "Out of stock", "status": 409,
-        "detail": "item 4: 3 wanted, 2 left", "item_number": 4, "wanted": 3, "left": 2,
+        "detail": "item 4: 3 wanted, 2 left", "item_number": 4, "wanted": 3, "left": 2, "held": 0, "waiting": 0,
     });
     assert_eq!(body, expected);
     let status = |outcome: Outcome| order_of(&outcome).map(|_| ()).map_err(|problem| problem.status);

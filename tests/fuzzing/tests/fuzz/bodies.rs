@@ -4,8 +4,8 @@ use catalog_client::{
     Buyer, CommandId, Existing, GuardedLine, Line, MAX_BUYER_TEXT, MAX_HOLD_SECONDS, MAX_LINES, MAX_NUMBER, MAX_TITLE,
     MAX_TOPIC,
     v2::{
-        Action, Cancellation, CountRow, ItemPatch, MAX_GRACE_SECONDS, MAX_REASON, NewHold, NewItem, ProfilePatch,
-        Purchase, Return, SkuLine, StockCount,
+        Action, Cancellation, CountRow, ItemPatch, MAX_GRACE_SECONDS, MAX_REASON, MAX_WAIT_SECONDS, NewHold, NewItem,
+        ProfilePatch, Purchase, Return, SkuLine, StockCount, Wait,
     },
 };
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
@@ -208,11 +208,13 @@ fn of_action(action: &Action) -> Value {
             let lines = of_lines(json!(lines), sku_lines);
             json!({ "lines": lines, "customer": buyer.customer, "note": buyer.note })
         }
-        Action::Hold(NewHold { purchase, seconds, replaces, grace_seconds, .. }) => {
+        Action::Hold(NewHold { purchase, seconds, replaces, grace_seconds, wait, .. }) => {
             let (lines, buyer) = (of_lines(json!(purchase.lines), &purchase.sku_lines), &purchase.buyer);
             json!({
                 "lines": lines, "customer": buyer.customer, "note": buyer.note, "seconds": seconds,
                 "replaces": replaces.map(|id| id.to_string()), "grace_seconds": grace_seconds,
+                "wait": wait.is_some(), "claim_seconds": wait.map(|wait| wait.claim_seconds),
+                "wait_seconds": wait.and_then(|wait| wait.wait_seconds),
             })
         }
         Action::ExtendHold { seconds, .. } => json!({ "seconds": seconds }),
@@ -364,6 +366,20 @@ fn holds() {
         Action::Hold(hold)
     });
     v1("bodies of holds", good, |body| parse_hold(JSON, body));
+}
+
+#[test]
+fn places() {
+    let times = (1..=MAX_HOLD_SECONDS, prop::option::of(1..=MAX_WAIT_SECONDS));
+    let good = (purchases(), times).prop_map(|(mut purchase, (claim_seconds, wait_seconds))| {
+        purchase.lines.truncate(1);
+        purchase.sku_lines.truncate(1 - purchase.lines.len());
+        purchase.buyer.customer.get_or_insert_with(|| "ada".into());
+        let mut hold = NewHold::new(purchase, 600);
+        hold.wait = Some(Wait::new(claim_seconds, wait_seconds));
+        Action::Hold(hold)
+    });
+    v1("bodies of places", good, |body| parse_hold(JSON, body));
 }
 
 #[test]

@@ -1,10 +1,7 @@
 //! Conditional reads and changes of an item (RFC 9110 section 13).
 
 use axum::{
-    http::{
-        StatusCode,
-        header::{CONTENT_TYPE, ETAG},
-    },
+    http::header::ETAG,
     response::{IntoResponse, Response},
 };
 use catalog_client::{
@@ -13,11 +10,11 @@ use catalog_client::{
 };
 
 use crate::{
-    items::{Conditions, parse_if_match, tags_match},
+    items::{Conditions, parse_if_match},
     problem::Problem,
     refusals::refusal,
     request::Call,
-    response::{CACHE_STATUS, Handled, REVISION, Refused, SERVED_BY, empty},
+    response::{CACHE_STATUS, Handled, REVISION, Refused, SERVED_BY, or_not_modified},
     routes::submit::Draft,
 };
 
@@ -31,13 +28,7 @@ pub(super) fn read(call: &Call, conditions: &Conditions, mut response: Response)
         }
         return Ok(refused);
     }
-    if call.if_none_match().is_some_and(|known| tags_match(&known, etag)) {
-        let mut not_modified = empty(StatusCode::NOT_MODIFIED);
-        response.headers_mut().remove(CONTENT_TYPE);
-        std::mem::swap(not_modified.headers_mut(), response.headers_mut());
-        return Ok(not_modified);
-    }
-    Ok(response)
+    Ok(or_not_modified(response, call.if_none_match().as_deref()))
 }
 
 /// Submits the command that `action` builds for a version, and builds the response.

@@ -83,6 +83,7 @@ pub fn describe(action: &Action) -> Option<Value> {
         Action::WithdrawItem(item) => {
             json!({"item_number": item.item_number, "withdrawn": true, "end_holds": item.end_holds.then_some(true)})
         }
+        Action::Open(opening) => json!({"item_number": opening.item_number, "opened": true}),
         Action::LoadItems { items } | Action::ImportItems { items, .. } => {
             json!({"imported": items.iter().map(key_of).collect::<Vec<_>>()})
         }

@@ -22,7 +22,7 @@ fn hold(left_ms: u64) -> Hold {
 
 #[test]
 fn a_hold_as_json() {
-    let expected = r#"{"id":"01234567-89ab-7def-8123-456789abcdef","lines":[{"item_number":1,"title":"A","quantity":2,"unit_cost":50}],"total":100,"seconds_left":600,"revision":41,"time":"2024-02-29T12:34:56.007Z","customer":"ada"}"#;
+    let expected = r#"{"id":"01234567-89ab-7def-8123-456789abcdef","lines":[{"item_number":1,"title":"A","quantity":2,"unit_cost":50}],"total":100,"seconds_left":600,"revision":41,"time":"2024-02-29T12:34:56.007Z","customer":"ada","state":"held"}"#;
     assert_eq!(std::str::from_utf8(&hold_json(&hold(600_000))).unwrap(), expected);
     for (left_ms, seconds) in [(0, 0), (1, 1), (1000, 1), (1001, 2)] {
         let body: Value = serde_json::from_slice(&hold_json(&hold(left_ms))).unwrap();

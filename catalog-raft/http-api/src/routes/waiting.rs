@@ -1,0 +1,85 @@
+//! The waiting list of an item, and the opening of its sale. Customers join through `/v1/holds`.
+
+use axum::{
+    http::{StatusCode, header::ETAG},
+    response::Response,
+};
+use catalog_client::v2::{self, Action, Data, Opening, Outcome, ReadScope};
+use utoipa_axum::routes;
+
+use super::{Access, FRONTEND, FRONTEND_AND_REPLICA, Route, submit::ok};
+use crate::{
+    backend::Read,
+    body::check_no_body,
+    items::no_such_item,
+    json::WaitingList,
+    openapi::{parameters::*, problems::*},
+    refusals::refusal,
+    request::Call,
+    response::{self, Handled, Refused},
+    selling::waiting_list_json,
+};
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::new(Access::Browse, FRONTEND_AND_REPLICA, routes!(get)),
+        Route::new(Access::Edit, FRONTEND, routes!(open)),
+    ]
+}
+
+/// Returns how far the waiting list of an item has come
+///
+/// It is cached, so all waiting customers can poll it. A client reads its own hold only when its `ticket` is at most
+/// `called`, when it wants more than `max_quantity`, or when it has no ticket and the `state` is `open`.
+#[utoipa::path(
+    get, path = "/v1/items/{n}/waiting-list", operation_id = "getWaitingList", tag = "holds",
+    params(ItemNumber, CachedTags, Consistency, MinRevision),
+    responses(
+        (status = 200, description = "The list, which may be empty.", body = WaitingList, headers(("ETag"))),
+        (status = 304, description = "The client has it already.", headers(("ETag"))),
+        (status = 404, description = NO_SUCH_ITEM),
+    ),
+)]
+async fn get(call: Call) -> Handled {
+    let number = call.item_number()?;
+    let scope = ReadScope::WaitingList(number);
+    let response = if let Some(cached) = call.backend.cached(&scope, call.read_options()?, call.deadline()) {
+        cached.await?
+    } else {
+        let Read { data: Data::WaitingList(list), origin } = call.read(scope).await? else {
+            return Err(Refused::unexpected_data());
+        };
+        call.read_response(origin, list.as_deref().map(with_etag).ok_or_else(|| no_such_item(number)))
+    };
+    Ok(response::or_not_modified(response, call.if_none_match().as_deref()))
+}
+
+fn with_etag(list: &v2::WaitingList) -> Response {
+    let (body, etag) = waiting_list_json(list);
+    let mut response = response::json(StatusCode::OK, body);
+    response::put(&mut response, ETAG, &etag);
+    response
+}
+
+/// Opens the sale of an item now
+///
+/// Removes its `opens_at`, and draws the order of the places that joined early. It does nothing to an item that is open.
+/// The request has no body, or `{}`.
+#[utoipa::path(
+    post, path = "/v1/items/{n}/open", operation_id = "openSale", tag = "holds",
+    params(ItemNumber),
+    responses(
+        (status = 200, description = "The list after the opening.", body = WaitingList),
+        (status = 404, description = NO_SUCH_ITEM),
+        (status = 409, description = UPGRADE_REQUIRED),
+    ),
+)]
+async fn open(mut call: Call) -> Handled {
+    let opening = Opening::new(call.item_number()?);
+    check_no_body(&call.body().await?)?;
+    call.write(Action::Open(opening), None, |answer| {
+        let Outcome::Opened(list) = &answer.outcome else { return Err(refusal(&answer.outcome)) };
+        Ok(ok(&WaitingList::from(&**list)))
+    })
+    .await
+}
