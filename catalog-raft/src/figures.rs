@@ -1,11 +1,13 @@
 //! The counters of a replica, shared by all its parts. `metrics.rs` publishes them.
 
 mod stages;
+mod waiting;
 
 use catalog_client::protocol::Refusal;
 use server_kit::metrics::{Counter, Histogram, Level};
 
 pub use stages::{Micros, Point, Stages};
+pub use waiting::WaitingMetrics;
 
 /// Why requests were refused.
 const REASONS: [&str; 5] = ["not-leader", "overloaded", "unavailable", "outcome-unknown", "invalid"];
@@ -25,6 +27,8 @@ pub struct Figures {
     pub clients: Level,
     /// Holds that ended because their time was over.
     pub ended_holds: Counter,
+    /// What became of places in waiting lists.
+    pub waiting: WaitingMetrics,
     /// Requests of servers that were refused.
     refusals: [Counter; REASONS.len()],
 }
@@ -38,6 +42,7 @@ impl Default for Figures {
             peers: Level::default(),
             clients: Level::default(),
             ended_holds: Counter::default(),
+            waiting: WaitingMetrics::default(),
             refusals: Default::default(),
         }
     }

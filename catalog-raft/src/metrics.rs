@@ -138,6 +138,8 @@ impl Metrics {
         page.gauge("catalog_holds", "Holds that have not ended.", holds);
         let help = "Holds that ended because their time was over, since this replica started.";
         page.counter("catalog_holds_ended_total", help, self.figures().ended_holds.get());
+        page.gauge("catalog_places_waiting", "Places that wait, in all lists.", self.state.waiting_places());
+        self.figures().waiting.publish(page);
         page.gauge(
             "catalog_level",
             "The level of the group: the rules by which it applies entries.",

@@ -183,6 +183,11 @@ impl State {
         (catalog.items().len(), catalog.orders(), catalog.remembered(), catalog.lasting())
     }
 
+    /// The number of places that wait, in all lists.
+    pub fn waiting_places(&self) -> u64 {
+        self.read_lock().waiting_places() as u64
+    }
+
     /// The number of orders.
     pub fn orders_placed(&self) -> u64 {
         self.read_lock().orders()

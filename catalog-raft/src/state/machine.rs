@@ -112,6 +112,7 @@ impl StateMachine {
                 pending.add(&applied);
             }
             db.figures().ended_holds.inc_by(applied.ended_holds);
+            db.figures().waiting.add(applied.waiting);
             rows.extend(applied.rows);
             rows.extend(catalogue::books::erased_rows(&applied.erased));
             events.extend(applied.event);

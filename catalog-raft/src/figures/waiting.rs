@@ -1,0 +1,37 @@
+//! Counters of waiting lists.
+
+use catalogue::WaitingCounts;
+use server_kit::metrics::{Counter, Exposition};
+
+const CAUSES: [&str; 4] = ["sold-out", "timed-out", "withdrawn", "left"];
+
+/// What became of places since this replica started.
+#[derive(Debug, Default)]
+pub struct WaitingMetrics {
+    joined: Counter,
+    promoted: Counter,
+    ended: [Counter; CAUSES.len()],
+    openings: Counter,
+}
+
+impl WaitingMetrics {
+    /// Counts what one entry did.
+    pub fn add(&self, counts: WaitingCounts) {
+        let WaitingCounts { joined, served, sold_out, timed_out, withdrawn, left, openings } = counts;
+        self.joined.inc_by(joined);
+        self.promoted.inc_by(served);
+        self.openings.inc_by(openings);
+        for (counter, count) in self.ended.iter().zip([sold_out, timed_out, withdrawn, left]) {
+            counter.inc_by(count);
+        }
+    }
+
+    /// Adds the counters to `/metrics`.
+    pub fn publish(&self, page: &mut Exposition<'_>) {
+        page.counter("catalog_places_joined_total", "Places that joined a waiting list.", self.joined.get());
+        page.counter("catalog_places_promoted_total", "Places that became holds.", self.promoted.get());
+        let ended = CAUSES.into_iter().zip(self.ended.iter().map(Counter::get));
+        page.counters("catalog_places_ended_total", "Places that ended without units, by cause.", "cause", ended);
+        page.counter("catalog_sale_openings_total", "Sales that opened, on time or by hand.", self.openings.get());
+    }
+}
