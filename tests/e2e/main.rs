@@ -35,6 +35,7 @@ mod shipped;
 mod snapshots;
 mod surviving;
 mod upgrades;
+mod waiting;
 mod watch;
 
 use tests::shop;

@@ -28,7 +28,7 @@ pub fn parse_order_search<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Re
     Ok(query)
 }
 
-fn parse_customer(text: Option<&str>) -> Result<Option<String>, Problem> {
+pub(crate) fn parse_customer(text: Option<&str>) -> Result<Option<String>, Problem> {
     optional_text("customer", text.map(Into::into), MAX_BUYER_TEXT).map_err(bad_request)?;
     Ok(text.map(Into::into))
 }

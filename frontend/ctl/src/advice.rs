@@ -4,7 +4,7 @@ use std::fmt::Display;
 
 use serde_json::Value;
 
-use crate::{cli::Units, problem::Problem};
+use crate::{cli::Units, commands::waiting::local_time, problem::Problem};
 
 /// What is wrong, and the next step.
 pub fn of(problem: &Problem) -> String {
@@ -20,6 +20,17 @@ pub fn of(problem: &Problem) -> String {
         }
         "no-such-item" if problem.members["sku"].is_string() => unknown_sku(&member("sku")),
         "not-on-sale" => format!("{detail}: catalogctl change {item} --on-sale yes puts it on sale"),
+        "out-of-stock" if is_worth_waiting(problem) => {
+            format!("{detail}: held units may come back, and catalogctl hold --wait joins the list for them")
+        }
+        "not-open" => format!(
+            "the sale of item {item} opens at {}: catalogctl hold --wait joins its list, and catalogctl open {item} opens it now",
+            local_time(&member("opens_at"))
+        ),
+        "already-waiting" => format!("{detail}; see catalogctl holds --state waiting --item {item} --customer NAME"),
+        "still-waiting" => "this place has no units yet: catalogctl holds ID --follow waits for its turn".to_owned(),
+        "not-served" => "this place ended without units: catalogctl holds ID says why".to_owned(),
+        "sale-running" => format!("{detail}; see catalogctl waiting-list {item}"),
         "customer-needed" => format!("item {item} has a limit for each customer: say with --customer who buys"),
         "limit-reached" => format!("{detail}; catalogctl limit {item} none ends the limit"),
         "cancelled" => "it was cancelled before it came, and nothing was done: use a new --key".to_owned(),
@@ -70,6 +81,11 @@ pub fn of(problem: &Problem) -> String {
         ),
         _ => detail.clone(),
     }
+}
+
+fn is_worth_waiting(problem: &Problem) -> bool {
+    let [wanted, left, held] = ["wanted", "left", "held"].map(|name| problem.members[name].as_u64().unwrap_or(0));
+    held > 0 && wanted <= left.saturating_add(held)
 }
 
 /// The refusal of a SKU that no item has.

@@ -2,9 +2,11 @@
 
 mod arguments;
 mod backup;
+mod holds;
 mod import;
 mod items;
 mod lines;
+mod opening;
 mod reports;
 mod security;
 
@@ -19,7 +21,7 @@ pub use self::arguments::{
     ReasonOption, Return, SetStock,
 };
 use self::arguments::{count, topic};
-pub use self::{backup::*, import::*, items::*, lines::*, reports::*, security::*};
+pub use self::{backup::*, holds::*, import::*, items::*, lines::*, reports::*, security::*};
 use crate::{failure::STATUSES, find::ClusterOptions, key, output::Format};
 
 /// The exit statuses, as the help lists them.
@@ -96,17 +98,17 @@ pub enum Command {
     /// Hold units while a customer pays: all of them, or nothing if one is out of stock
     #[command(long_about = HOLD)]
     Hold(Hold),
-    /// Show one hold, or list all that have not ended
-    Holds {
-        /// Id of the hold to show
-        #[arg(value_parser = key::parse)]
-        id: Option<String>,
-        /// List at most this many holds
-        #[arg(long, value_name = "COUNT", conflicts_with = "id", value_parser = value_parser!(u64).range(1..))]
-        limit: Option<u64>,
-        /// List only holds after this one
-        #[arg(long, value_name = "HOLD", conflicts_with = "id")]
-        after: Option<String>,
+    /// Show one hold or waiting place, or list them
+    Holds(Holds),
+    /// Show how far the waiting list of an item has come
+    WaitingList {
+        /// Number of the item, or sku:TEXT
+        item: ItemRef,
+    },
+    /// Open the sale of an item now, and draw the order of those who joined early
+    Open {
+        /// Number of the item, or sku:TEXT
+        item: ItemRef,
     },
     /// Give a customer more time to pay
     Extend {
@@ -117,7 +119,7 @@ pub enum Command {
         #[command(flatten)]
         duration: HoldSeconds,
     },
-    /// End a hold. Others can buy its units at once
+    /// End a hold, so that others can buy its units at once, or leave a waiting list
     Release {
         /// Id of the hold
         #[arg(value_parser = key::parse)]
@@ -310,7 +312,10 @@ Hold units while a customer pays: all of them, or nothing if one is out of stock
 
 Nobody else can buy the units, and their prices stay. When the customer has paid, buy them with catalogctl buy --hold and the id of \
 the hold, which becomes the id of the order. If that comes after the end of the hold, it takes the units from stock again, and is \
-refused if they are sold.";
+refused if they are sold.
+
+With --wait, a customer who cannot have the units now gets a place in the item's waiting list. When its turn comes it becomes a hold \
+with the same id, for --claim-seconds. Buy it then, or claim the full --seconds with catalogctl extend.";
 
 const CANCEL: &str = "\
 Cancel an order, whether it was placed or not.
@@ -344,7 +349,7 @@ impl Cli {
         let has_csv = matches!(
             self.command,
             Command::Orders(Orders { id: None, .. })
-                | Command::Holds { id: None, .. }
+                | Command::Holds(Holds { id: None, .. })
                 | Command::Journal(_)
                 | Command::Sales(_)
         );
@@ -356,6 +361,9 @@ impl Cli {
                 "an order has at most {MAX_LINES} lines, and this one has {}: place several orders",
                 line_count(lines)
             )),
+            Command::Hold(Hold { lines, waiting, .. }) if waiting.wait && line_count(lines) > 1 => {
+                Err("each item has its own waiting list: run hold --wait once for each".to_owned())
+            }
             Command::Hold(Hold { lines, .. }) if line_count(lines) > MAX_LINES => Err(format!(
                 "a hold has at most {MAX_LINES} lines, and this one has {}: make several holds",
                 line_count(lines)

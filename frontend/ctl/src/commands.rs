@@ -21,13 +21,14 @@ pub mod status;
 pub mod stock;
 pub mod token;
 pub mod upgrade;
+pub mod waiting;
 pub mod watch;
 
 use serde::Serialize;
 
 use crate::{
     advice,
-    cli::{Backup, Buy, Cli, Command, Orders},
+    cli::{Backup, Buy, Cli, Command, Holds, Orders},
     failure::{Exit, Failure},
     http::{Answer, RequestError, Store, StoreRequest},
     key::{self, Key},
@@ -142,8 +143,10 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Buy(Buy { hold: Some(hold), .. }) => holds::buy(&mut tools, &hold).await,
         Command::Buy(Buy { lines, buyer, key, .. }) => orders::buy(&mut tools, &lines, &buyer, &key.get()).await,
         Command::Hold(hold) => holds::hold(&mut tools, &hold).await,
-        Command::Holds { id: Some(id), .. } => holds::show(&mut tools, &id).await,
-        Command::Holds { id: None, limit, after } => holds::list(&mut tools, limit, after).await,
+        Command::Holds(Holds { id: Some(id), follow, .. }) => holds::show(&mut tools, &id, follow).await,
+        Command::Holds(args) => holds::list(&mut tools, args).await,
+        Command::WaitingList { item } => waiting::show(&mut tools, &item).await,
+        Command::Open { item } => waiting::open(&mut tools, &item).await,
         Command::Extend { hold, duration } => holds::extend(&mut tools, &hold, duration.seconds).await,
         Command::Release { hold } => holds::release(&mut tools, &hold).await,
         Command::Return(units) => returns::take_back(&mut tools, &units).await,

@@ -1,10 +1,7 @@
 //! `/v1/holds`: keeps units for a customer who is about to pay.
 
 use axum::{http::StatusCode, response::IntoResponse};
-use catalog_client::{
-    MAX_BUYER_TEXT,
-    v2::{Absence, Action, Data, HoldFilter, HoldQuery, Outcome, ReadScope},
-};
+use catalog_client::v2::{Absence, Action, Data, HoldFilter, HoldQuery, Outcome, ReadScope};
 use utoipa_axum::routes;
 
 use super::{
@@ -14,11 +11,11 @@ use super::{
 };
 use crate::{
     backend::Read,
-    body::{check_no_body, optional_text},
+    body::check_no_body,
     items::{bad_request, parse_number},
     json::{Hold, HoldChange, HoldPage, HoldState, NewHold, Order},
     openapi::{parameters::*, problems::*},
-    page::parse_hold_query,
+    page::{parse_customer, parse_hold_query},
     problem::Problem,
     refusals::absent_hold,
     request::Call,
@@ -59,10 +56,8 @@ async fn list(call: Call) -> Handled {
 
 fn query_of(call: &Call) -> Result<HoldQuery, Problem> {
     let mut query = parse_hold_query(call.query("limit"), call.query("after"))?;
-    query.customer = call.query("customer").map(Into::into);
-    optional_text("customer", query.customer.clone(), MAX_BUYER_TEXT).map_err(bad_request)?;
-    let item = call.query("item").map(parse_number).transpose();
-    query.item = item.map_err(|_| bad_request("item must be the number of an item"))?;
+    query.customer = parse_customer(call.query("customer"))?;
+    query.item = call.query("item").map(parse_number).transpose()?;
     query.state = match call.query("state") {
         None | Some("held") => HoldFilter::Held,
         Some("waiting") => HoldFilter::Waiting,

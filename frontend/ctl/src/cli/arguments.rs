@@ -6,7 +6,7 @@ use catalog_client::{MAX_BUYER_TEXT, MAX_HOLD_SECONDS, MAX_NUMBER, MAX_TITLE, MA
 use clap::{Args, builder::RangedU64ValueParser, value_parser};
 use serde::{Deserialize, Serialize};
 
-use super::{ItemFilter, ItemRef, LineWord, ProfileOptions, lines::returned_word};
+use super::{ItemFilter, ItemRef, LineWord, ProfileOptions, WaitOptions, lines::returned_word};
 use crate::key;
 
 /// How long a hold lasts if nothing else is said, in seconds.
@@ -83,6 +83,9 @@ pub struct Hold {
     /// How long after its end the hold can still be bought, if its units are in stock. Three days by default
     #[arg(long, value_name = "SECONDS", value_parser = value_parser!(u64).range(0..=u64::from(MAX_GRACE_SECONDS)))]
     pub grace: Option<u64>,
+    /// Whether and how to wait.
+    #[command(flatten)]
+    pub waiting: WaitOptions,
     /// For whom.
     #[command(flatten)]
     pub buyer: BuyerOptions,

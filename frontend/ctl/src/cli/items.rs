@@ -9,6 +9,7 @@ use money::{Currency, UnknownCurrency};
 use super::{
     ItemRef, KeyOption,
     arguments::{check_length, count, title, topic},
+    opening::{OpensAt, opens_at},
 };
 
 /// Arguments of `change`.
@@ -63,6 +64,10 @@ pub struct ProfileOptions {
     /// Whether it is listed, and can be bought
     #[arg(long)]
     on_sale: Option<YesNo>,
+    /// Sell nothing before this time, and then draw the order of those who wait: 18:00, 'tomorrow 9:30' or '2030-12-01 18:00'
+    /// in this machine's time zone, 2030-12-01T18:00Z, or +10m. none opens the sale now
+    #[arg(long, value_name = "TIME", value_parser = opens_at)]
+    opens_at: Option<OpensAt>,
 }
 
 impl ProfileOptions {
@@ -79,6 +84,7 @@ impl ProfileOptions {
         patch.attributes = self.attributes.iter().map(|(name, value)| (name.as_str().into(), text(value))).collect();
         patch.tracked = self.tracked.map(|given| given == YesNo::Yes);
         patch.on_sale = self.on_sale.map(|given| given == YesNo::Yes);
+        patch.opens_at_ms = self.opens_at.map(|time| time.0);
         patch
     }
 }

@@ -1,24 +1,24 @@
 //! `hold`, `holds`, `extend`, `release` and `buy --hold`.
 
-use http_api::json::{Hold, HoldChange, HoldPage, NewHold};
+use http_api::json::{Hold, HoldChange, HoldPage, HoldState, NewHold};
 use serde::Serialize;
-use server_kit::table::{Align, Columns};
+use server_kit::table::Align;
 
 use super::{
     Tools, body,
+    listing::{Listed, Listing},
     lookup::Prices,
     orders::{self, in_short},
+    waiting,
 };
 use crate::{
     cli,
+    csv::CsvRow,
     failure::Failure,
-    http::{RequestError, StoreRequest, path_with},
+    http::{RequestError, StoreRequest},
     key,
     output::note,
 };
-
-/// Holds in one page. Each may have a hundred lines.
-const PAGE: u64 = 200;
 
 /// `hold`.
 ///
@@ -33,10 +33,42 @@ pub async fn hold(tools: &mut Tools, hold: &cli::Hold) -> Result<(), Failure> {
         note: hold.buyer.note.clone(),
         replaces: hold.replaces.as_deref().map(key::order_id),
         grace_seconds: hold.grace.map(Into::into),
+        wait: hold.waiting.wait.then_some(true),
+        claim_seconds: hold.waiting.claim_seconds.map(Into::into),
+        wait_seconds: hold.waiting.wait_seconds.map(Into::into),
     });
     let request = StoreRequest::post("/v1/holds", body, &key.text).repeated(key.is_given);
     let answer = tools.write(&request).await.map_err(|error| tools.write_failed(error, &key))?;
+    if hold.waiting.wait {
+        return report_place(tools, answer.json()?, hold.waiting.follow).await;
+    }
     print(tools, &answer.json()?).await
+}
+
+/// Prints what a place is or, with `follow`, becomes. Fails if it neither has units nor waits for them.
+async fn report_place(tools: &mut Tools, mut place: Hold, follow: bool) -> Result<(), Failure> {
+    // The end of a place is a definite refusal, although joining was accepted.
+    let has_written = std::mem::take(&mut tools.has_written);
+    if follow {
+        place = waiting::follow(tools, place).await?;
+    }
+    let why = match state(&place) {
+        HoldState::Held | HoldState::Waiting => {
+            tools.has_written = has_written;
+            return print(tools, &place).await;
+        }
+        HoldState::Ended => "the hold has ended: join again with a new key",
+        HoldState::SoldOut => "sold out: too few units are available or held for this place",
+        HoldState::TimedOut => "the place's --wait-seconds are over: join again with a new key",
+        HoldState::Withdrawn => "the item was withdrawn, and its waiting list has ended",
+    };
+    print(tools, &place).await?;
+    Err(Failure::refused(why))
+}
+
+/// Older servers send no state, and have no places.
+fn state(hold: &Hold) -> HoldState {
+    hold.state.unwrap_or(if hold.seconds_left > 0 { HoldState::Held } else { HoldState::Ended })
 }
 
 /// `buy --hold`.
@@ -101,18 +133,23 @@ pub async fn release(tools: &mut Tools, hold: &str) -> Result<(), Failure> {
 ///
 /// # Errors
 /// When it does not exist, or the store does not answer.
-pub async fn show(tools: &mut Tools, id: &str) -> Result<(), Failure> {
+pub async fn show(tools: &mut Tools, id: &str, follow: bool) -> Result<(), Failure> {
     let hold: Hold = tools.store.read(StoreRequest::get(key::path("/v1/holds", id))).await?;
-    print(tools, &hold).await
+    if follow { report_place(tools, hold, true).await } else { print(tools, &hold).await }
 }
 
 async fn print(tools: &mut Tools, hold: &Hold) -> Result<(), Failure> {
     if tools.out.is_json() {
         return tools.out.json(hold);
     }
-    let time = if hold.seconds_left > 0 { format!("{} s left", hold.seconds_left) } else { "has ended".to_owned() };
+    let (kind, status) = match state(hold) {
+        HoldState::Held => ("hold", format!("{} s left", hold.seconds_left)),
+        HoldState::Ended => ("hold", "has ended".to_owned()),
+        HoldState::Waiting => ("place", waiting::standing(hold)),
+        ended => ("place", ended.to_string()),
+    };
     let prices = tools.prices().await;
-    tools.out.line(format_args!("hold {}, {time}, total {}", hold.id, prices.format(hold.total)))?;
+    tools.out.line(format_args!("{kind} {}, {status}, total {}", hold.id, prices.format(hold.total)))?;
     orders::print_lines(tools, &hold.lines, prices)?;
     orders::print_buyer(tools, hold.customer.as_deref(), hold.note.as_deref())
 }
@@ -121,40 +158,51 @@ async fn print(tools: &mut Tools, hold: &Hold) -> Result<(), Failure> {
 ///
 /// # Errors
 /// When the store does not answer.
-pub async fn list(tools: &mut Tools, limit: Option<u64>, after: Option<String>) -> Result<(), Failure> {
-    let mut columns = Columns::new([
+pub async fn list(tools: &mut Tools, args: cli::Holds) -> Result<(), Failure> {
+    let filters = vec![
+        ("customer", args.customer),
+        ("item", tools.item_filter(args.item.as_ref()).await?.map(|number| number.to_string())),
+        // The default is not sent, because older servers know no filter.
+        ("state", (args.state != "held").then_some(args.state)),
+    ];
+    let (mut listing, mut after) = (Listing::new(args.limit), args.after);
+    loop {
+        let page: HoldPage = tools.query("/v1/holds", listing.page_query(after, &filters)).await?;
+        listing.print(tools, &page.holds).await?;
+        after = page.next;
+        if after.is_none() || listing.is_full() {
+            return listing.finish(tools, "no holds");
+        }
+    }
+}
+
+impl Listed<6> for Hold {
+    const COLUMNS: [(&'static str, Align); 6] = [
         ("HOLD", Align::Left),
         ("SECONDS LEFT", Align::Right),
         ("TOTAL", Align::Right),
         ("ITEMS", Align::Left),
         ("CUSTOMER", Align::Left),
-    ]);
-    let row = |hold: &Hold, prices: Prices| {
-        let items = in_short(hold.lines.iter().map(|line| (line.item_number, line.quantity)));
-        let customer = hold.customer.clone().unwrap_or_default();
-        [hold.id.clone(), hold.seconds_left.to_string(), prices.format(hold.total), items, customer]
-    };
-    let (mut after, mut left, mut count) = (after, limit, 0);
-    loop {
-        let limit = left.map_or(PAGE, |left| left.min(PAGE));
-        let query = [("limit", Some(limit.to_string())), ("after", after)];
-        let query = query.into_iter().filter_map(|(name, value)| Some((name, value?)));
-        let page: HoldPage = tools.store.read(StoreRequest::get(path_with("/v1/holds", query))).await?;
-        count += page.holds.len();
-        if tools.out.is_json() {
-            page.holds.iter().try_for_each(|hold| tools.out.json(hold))?;
-        } else if !page.holds.is_empty() {
-            let prices = tools.prices().await;
-            tools.out.line(columns.part(&page.holds.iter().map(|hold| row(hold, prices)).collect::<Vec<_>>()))?;
-        }
-        left = left.map(|left| left.saturating_sub(page.holds.len() as u64));
-        after = page.next;
-        if after.is_none() || left == Some(0) {
-            break;
-        }
+        ("STATE", Align::Left),
+    ];
+    const CSV_HEADER: &'static str =
+        "hold,time,state,seconds_left,position,customer,note,item_number,sku,title,quantity,unit_price,amount,currency";
+
+    fn table_rows(&self, prices: Prices) -> Vec<[String; 6]> {
+        let items = in_short(self.lines.iter().map(|line| (line.item_number, line.quantity)));
+        let customer = self.customer.clone().unwrap_or_default();
+        let state = match state(self) {
+            HoldState::Waiting => waiting::standing(self),
+            other => other.to_string(),
+        };
+        vec![[self.id.clone(), self.seconds_left.to_string(), prices.format(self.total), items, customer, state]]
     }
-    if count == 0 && !tools.out.is_json() {
-        tools.out.line("no holds")?;
+
+    fn csv_rows(&self, prices: Prices) -> Vec<CsvRow> {
+        let position = self.position.map(|position| position.to_string()).unwrap_or_default();
+        let hold = CsvRow::default().text(&*self.id).text(&*self.time).text(&*state(self).to_string());
+        let hold =
+            hold.number(self.seconds_left).number(position).text(self.customer.as_deref()).text(self.note.as_deref());
+        self.lines.iter().map(|line| orders::with_line(hold.clone(), line, prices)).collect()
     }
-    Ok(())
 }

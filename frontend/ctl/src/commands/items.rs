@@ -10,7 +10,7 @@ use server_kit::{
 };
 use tokio::time::timeout;
 
-use super::{Tools, body, lookup::Prices, read_query};
+use super::{Tools, body, lookup::Prices, read_query, waiting};
 use crate::{
     cli::{Add, Change, ItemRef, ListOptions},
     failure::Failure,
@@ -144,6 +144,7 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
         ("limit", item.per_customer.map(|units| format!("{units} for each customer"))),
         ("tracked", (!item.is_tracked()).then(|| "no: it never runs out".to_owned())),
         ("on sale", (!item.is_on_sale()).then(|| "no".to_owned())),
+        ("opens", item.opens_at.as_deref().map(waiting::local_time)),
         ("sku", text(&item.sku)),
         ("barcode", text(&item.barcode)),
         ("product", text(&item.product)),
@@ -198,7 +199,9 @@ pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
     let key = args.key.get();
     let cost = tools.cost_of(args.price.as_deref(), &key).await?.or(args.cost).map(Into::into);
     let change = ItemChange { title: args.title.clone(), topic: args.topic.clone(), cost, ..ItemChange::default() };
-    let change = change.with_profile(&args.profile.patch());
+    let profile = args.profile.patch();
+    waiting::pin_opening(&mut tools.arguments, profile.opens_at_ms.flatten());
+    let change = change.with_profile(&profile);
     if change == ItemChange::default() {
         return Err(Failure::usage("say what to change, such as --title or --price: see catalogctl change --help"));
     }
@@ -228,7 +231,9 @@ pub async fn add(tools: &mut Tools, new: &Add) -> Result<(), Failure> {
         per_customer: new.per_customer.map(Into::into),
         ..NewItem::default()
     };
-    let body = body(&item.with_profile(&new.profile.patch()));
+    let profile = new.profile.patch();
+    waiting::pin_opening(&mut tools.arguments, profile.opens_at_ms.flatten());
+    let body = body(&item.with_profile(&profile));
     let item: Item = write(tools, StoreRequest::post("/v1/items", body, &key.text), &key).await?.json()?;
     print(tools, &Item { per_customer: new.per_customer, ..item }).await
 }

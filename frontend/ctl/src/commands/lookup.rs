@@ -105,11 +105,16 @@ impl Tools {
 
     /// The number of the item in `--item`.
     pub(super) async fn item_filter(&self, item: Option<&ItemRef>) -> Result<Option<u64>, Failure> {
-        Ok(match item {
-            None => None,
-            Some(ItemRef::Number(number)) => Some(*number),
-            Some(ItemRef::Sku(sku)) => Some(self.find_sku(sku, false).await?.item_number),
-        })
+        let Some(item) = item else { return Ok(None) };
+        self.number_of(item).await.map(Some)
+    }
+
+    /// The number of an item to read.
+    pub(super) async fn number_of(&self, item: &ItemRef) -> Result<u64, Failure> {
+        match item {
+            ItemRef::Number(number) => Ok(*number),
+            ItemRef::Sku(sku) => Ok(self.find_sku(sku, false).await?.item_number),
+        }
     }
 
     /// The number of the item that a write is to change.
