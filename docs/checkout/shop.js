@@ -26,6 +26,9 @@ class ReviewError extends Error {}
 /** The customer presses "Buy". Without a response, the page sends the same again, with the same key. @type {Route} */
 async function checkout({ key, customer, lines, replaces }) {
   const [status, hold] = await store("POST", "/holds", { lines, customer, replaces, seconds: HOLD_SECONDS }, given(key));
+  if (hold.type === "/problems/out-of-stock" && (hold.waiting > 0 || hold.left + hold.held >= hold.wanted)) {
+    return [409, { ...hold, type: "/problems/in-other-baskets", title: "In other baskets" }]; // They may come back.
+  }
   if (status !== 201) return [status, hold]; // Sold out, another price, a limit: the page tells the customer.
   const { id, total, seconds_left } = hold;
   if (seconds_left === 0) return [409, { type: "/problems/hold-ended", detail: "the time is over: check out with a new key" }];

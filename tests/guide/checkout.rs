@@ -99,6 +99,9 @@ async fn a_refused_checkout_holds_nothing(shop: &ShopServer) {
 async fn a_late_payment_buys_what_is_there_or_is_refunded(shop: &ShopServer) {
     let last = wanted(3, 2);
     let (lucky, unlucky) = (shop.checkout(&wanted(2, 1)).await, shop.checkout(&last).await);
+    for (quantity, problem) in [(2, "/problems/in-other-baskets"), (3, "/problems/out-of-stock")] {
+        assert_eq!(shop.ask("/checkout", &wanted(3, quantity)).await.expect(409).json()["type"], problem);
+    }
     tokio::join!(shop.end_hold(&lucky.order), shop.end_hold(&unlucky.order));
     shop.patch("/items/2", json!({"cost": 70})).await.expect(200);
     assert_eq!(shop.advance(&lucky, Paid).await, "sold", "at the price of the hold");
