@@ -210,3 +210,17 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="CatalogHighErrorRate", cluster="bad"}', value: 1}
+
+  - name: an erasure stays pending; a steady stream of erasures does not count
+    interval: 1m
+    input_series:
+      - {series: 'catalog_erasure_pending{cluster="bad", instance="a"}', values: 1x70}
+      - {series: 'catalog_scrubbed_index{cluster="bad", instance="a"}', values: 7x70}
+      - {series: 'catalog_erasure_pending{cluster="good", instance="z"}', values: 1x70}
+      - {series: 'catalog_scrubbed_index{cluster="good", instance="z"}', values: 7+1x70}
+    promql_expr_test:
+      - {eval_time: 59m, exp_samples: [], expr: *firing}
+      - eval_time: 61m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogErasurePending", cluster="bad"}', value: 1}

@@ -122,3 +122,11 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} fail."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#requests-fail
+
+      - alert: CatalogErasurePending
+        expr: catalog_erasure_pending == 1 and changes(catalog_scrubbed_index[5m]) == 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The files of {{ $labels.instance }} still hold an erased customer."
+          runbook_url: file:///usr/local/share/doc/catalog-store/guides/erasure.md#an-erasure-stays-pending

@@ -4,7 +4,9 @@
 //! `frontend/ctl/tests` has the tests that need a simulated store.
 
 mod empty_store;
+mod erasure;
 mod imports;
+mod installed;
 mod operating;
 mod selling;
 mod shop;

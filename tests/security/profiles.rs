@@ -29,6 +29,7 @@ async fn items_off_sale_are_listed_only_with_read_and_changes_are_audited() {
         ),
         ("POST", "/v1/stock:batch", count.clone(), count),
         ("PATCH", "/v1/shop", shop.clone(), shop),
+        ("POST", "/v1/customers:erase", json!({"customer": "ada"}), json!({"erased": 0})),
     ] {
         for (token, expected) in [(&window, 403), (&office, 200)] {
             let request = http.request(method.parse().unwrap(), cluster.front() + path).bearer_auth(token);

@@ -4,6 +4,7 @@
 //! `Option`, so that a client can read both during an upgrade.
 
 mod access;
+mod customers;
 mod holds;
 mod items;
 mod journal;
@@ -19,8 +20,8 @@ mod waiting;
 mod watch;
 
 pub use self::{
-    access::*, holds::*, items::*, journal::*, orders::*, problem::*, profile::Options, sales::*, shop::*, stock::*,
-    time::Time, waiting::*, watch::*,
+    access::*, customers::*, holds::*, items::*, journal::*, orders::*, problem::*, profile::Options, sales::*,
+    shop::*, stock::*, time::Time, waiting::*, watch::*,
 };
 pub use crate::number::Integer;
 

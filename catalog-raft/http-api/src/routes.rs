@@ -4,6 +4,7 @@
 //! `routes()` with its [`Access`].
 
 mod access;
+mod customers;
 mod holds;
 mod items;
 mod local;
@@ -77,6 +78,7 @@ pub(crate) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         stock::routes(),
         shop::routes(),
         orders::routes(),
+        customers::routes(),
         holds::routes(),
         waiting::routes(),
         reports::routes(),

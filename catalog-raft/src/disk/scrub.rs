@@ -31,6 +31,8 @@ const SKIPPED: &[Table] = &[
     Table::LastingIds,
     Table::CustomerUnits,
     Table::Journal,
+    Table::Postings,
+    Table::Sales,
 ];
 /// How long a reader may keep old data before the attempt fails.
 const READER_TIMEOUT: Duration = Duration::from_secs(120);

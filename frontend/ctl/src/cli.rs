@@ -131,6 +131,14 @@ pub enum Command {
                             catalogctl return ID 4x2               two units of item 4\n  \
                             catalogctl return ID 4 --no-restock    one unit that cannot be sold again")]
     Return(Return),
+    /// Remove a customer's id and notes from all orders and holds, for good
+    ///
+    /// Lines and amounts stay. Replicas then rewrite their files, but existing backups keep the customer. It is safe to run again.
+    EraseCustomer {
+        /// The customer, exactly as in the orders
+        #[arg(value_name = "ID")]
+        customer: String,
+    },
     /// Cancel an order, whether it was placed or not
     #[command(long_about = CANCEL)]
     Cancel {

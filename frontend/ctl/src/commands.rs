@@ -3,6 +3,7 @@
 pub mod backup;
 pub mod bench;
 pub mod cert;
+pub mod erase;
 pub mod export;
 pub mod holds;
 pub mod import;
@@ -157,6 +158,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Orders(args) => orders::list(&mut tools, &args).await,
         Command::Journal(args) => journal::journal(&mut tools, &args).await,
         Command::Sales(args) => sales::sales(&mut tools, &args).await,
+        Command::EraseCustomer { customer } => erase::erase_customer(&mut tools, customer).await,
         Command::Watch { after, count } => watch::watch(&mut tools, after, count).await,
         Command::Status { watch } => status::status(&mut tools, watch).await,
         Command::Import(args) => import::import(&mut tools, &args).await,

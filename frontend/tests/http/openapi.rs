@@ -204,6 +204,9 @@ async fn answers_have_the_described_form() {
     while changes.next("change").await["changes"][0]["type"] != "withdrawn" {}
 
     described.json(200, Method::PATCH, "/v1/shop", "/v1/shop", &json!({"currency": "EUR"})).await;
+    let erase = "/v1/customers:erase";
+    described.json(200, Method::POST, erase, erase, &json!({"customer": "ada"})).await;
+    described.json(422, Method::POST, erase, erase, &json!({"customer": ""})).await;
     let batch = "/v1/items:batch";
     described
         .json(

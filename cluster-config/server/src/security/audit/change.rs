@@ -97,6 +97,7 @@ pub fn describe(action: &Action) -> Option<Value> {
             let returned = if lines.is_empty() { json!("all") } else { json!(lines) };
             json!({"order": units.order.to_string(), "returned": returned, "restock": units.restock, "reason": units.reason})
         }
+        Action::Erase(erasure) => json!({"erased": erasure.ids.len()}),
         Action::Cancel(cancel) => json!({
             "order": cancel.order.to_string(), "cancelled": true, "unless_bought": cancel.unless_bought.then_some(true),
             "reason": cancel.reason,

@@ -1,0 +1,57 @@
+//! `erase-customer`.
+
+use http_api::json::{Erased, Erasure};
+use server_kit::table::table;
+
+use super::{Tools, body};
+use crate::{
+    failure::Failure,
+    http::{RequestError, StoreRequest},
+    key,
+    output::spinner,
+};
+
+/// Erases in rounds until one finds nothing, so that orders and holds made meanwhile are covered too.
+///
+/// # Errors
+/// Why it failed. The command can always be repeated.
+pub async fn erase_customer(tools: &mut Tools, customer: String) -> Result<(), Failure> {
+    let erasure = body(&Erasure { customer });
+    let progress = spinner("orders and holds erased");
+    let mut total = Erased::default();
+    loop {
+        let request = StoreRequest::post("/v1/customers:erase", erasure.clone(), &key::fresh());
+        let round: Erased = match tools.store.send(&request).await {
+            Ok(answer) => answer.json()?,
+            Err(error) if total.revision == 0 => return Err(tools.repeatable_failed(error)),
+            Err(error) => return Err(interrupted(&total, error)),
+        };
+        progress.inc(round.orders + round.holds);
+        total = Erased { orders: total.orders + round.orders, holds: total.holds + round.holds, ..round };
+        if round.orders + round.holds == 0 && !round.more {
+            break;
+        }
+    }
+    progress.finish_and_clear();
+    if tools.out.is_json() {
+        return tools.out.json(&total);
+    }
+    let row = [total.orders, total.holds, total.revision].map(|number| number.to_string());
+    tools.out.line(table(["ORDERS", "HOLDS", "REVISION"], &[row]))?;
+    if total.orders + total.holds == 0 {
+        tools.out.line("no order or hold has this customer: it was erased before, or is spelled differently")?;
+    }
+    tools.out.line("replicas start to rewrite their files within 10 minutes; existing backups keep the customer")
+}
+
+/// The failure of a later round. Its exit status must not say that nothing was done.
+fn interrupted(total: &Erased, error: RequestError) -> Failure {
+    let why = match error {
+        RequestError::Refused { problem, .. } => problem.detail,
+        RequestError::Unavailable(why) | RequestError::Unknown(why) => why,
+    };
+    let Erased { orders, holds, .. } = total;
+    Failure::unknown(format_args!(
+        "the erasure stopped after {orders} orders and {holds} holds: {why}; run it again to finish"
+    ))
+}
