@@ -11,7 +11,7 @@ from pathlib import Path
 NOTICE = re.compile(r"(licen[sc]e|copying|copyright|notice|unlicense)(?!.*\.(rs|py|sh|c|h)$)", re.IGNORECASE)
 INTRODUCTION = """The programs contain these libraries. Where one offers a choice that includes Apache-2.0, as RocksDB
 does, it is used under that licence. Their unmodified sources are the published crates of these names and versions.
-The notices that come with them follow the list.
+All notices that come with them follow the list, also those of parts that are not linked, such as the tools of LZ4.
 
 The Rust standard library: MIT OR Apache-2.0; The Rust Project Developers"""
 
