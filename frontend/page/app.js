@@ -10,8 +10,8 @@ import { Health } from "./health.js";
 import { Orders } from "./orders.js";
 import { isExample, onSettings, shopName } from "./settings.js";
 
-const VIEWS = ["shop", "basket", "orders", "cluster"];
-const TITLES = { shop: "", basket: "Basket · ", orders: "Orders · ", cluster: "Cluster · " };
+const VIEWS = ["shop", "basket", "orders", "admin", "cluster"];
+const TITLES = { shop: "", basket: "Basket · ", orders: "Orders · ", admin: "Admin · ", cluster: "Cluster · " };
 const STATES = { connecting: "Connecting", live: "Live", cut: "Cut off: reconnecting", resting: "Resting" };
 
 /** Shows the state of the stream. A cut shorter than this is not shown. */
@@ -45,7 +45,7 @@ const health = new Health(() => {
 
 /** Shows why nothing can be bought, and how old the data is, if there is any. */
 function drawHalt() {
-  setText(byId("halt"), view === "cluster" || catalogue.items.size > 0 ? health.text : health.halt);
+  setText(byId("halt"), areaOf(view) !== "shop" || catalogue.items.size > 0 ? health.text : health.halt);
 }
 
 const catalogue = new Catalogue();
@@ -67,7 +67,7 @@ async function openShop() {
 }
 
 async function untilDone(work, onFailure) {
-  for (let pause = 250; view !== "cluster"; pause = Math.min(pause * 2, 3000)) {
+  for (let pause = 250; areaOf(view) === "shop"; pause = Math.min(pause * 2, 3000)) {
     try {
       return await work();
     } catch (error) {
@@ -78,9 +78,24 @@ async function untilDone(work, onFailure) {
 }
 
 let view = null;
+/** The basket and the orders are parts of the shop. */
+const areaOf = (name) => (name === "basket" || name === "orders" ? "shop" : name);
+
+let admin = null;
+let adminTitle = "";
+
+/** Customers never download the admin's modules. */
+async function openAdmin() {
+  const { Admin } = await import("./admin/main.js");
+  admin ??= new Admin(byId("admin-view"), showState, (title) => {
+    adminTitle = `${title} · `;
+    drawName();
+  });
+  if (view === "admin") admin.open();
+}
 
 function drawName() {
-  document.title = TITLES[view] + shopName();
+  document.title = (view === "admin" ? adminTitle : "") + TITLES[view] + shopName();
   setText(document.querySelector(".brand span"), shopName());
   const icon = isExample() ? "/page/icon.svg" : "/page/bag.svg";
   setAttr(document.querySelector(".brand img"), "src", icon);
@@ -88,11 +103,11 @@ function drawName() {
 }
 
 function route() {
-  const asked = location.hash.slice(1);
+  const [asked] = location.hash.slice(1).split(/[/?]/);
   // Other anchors, such as the link to the content, do not change the view.
   if (asked && !VIEWS.includes(asked) && view) return;
   const next = VIEWS.includes(asked) ? asked : "shop";
-  const wasCluster = view === "cluster";
+  const previousArea = areaOf(view);
   const isFirst = view === null;
   view = next;
   setAttr(document.body, "data-view", view);
@@ -100,23 +115,21 @@ function route() {
   for (const link of document.querySelectorAll("[data-to]")) {
     setAttr(link, "aria-current", link.dataset.to === view ? "page" : false);
   }
-  const isCluster = view === "cluster";
-  byId("cluster-view").hidden = !isCluster;
-  byId("shop-view").hidden = isCluster;
-  if (isFirst || wasCluster !== isCluster) {
+  const area = areaOf(view);
+  for (const name of ["shop", "admin", "cluster"]) byId(`${name}-view`).hidden = name !== area;
+  if (area !== previousArea) {
     showState("connecting");
     // One stream at a time, because a browser has six connections for all of its windows.
-    if (isCluster) {
-      catalogue.close();
-      orders.close();
-      cluster.open(showState);
-    } else {
-      cluster.close();
-      openShop().catch(reportError);
-    }
+    catalogue.close();
+    orders.close();
+    cluster.close();
+    admin?.close();
+    if (area === "cluster") cluster.open(showState);
+    if (area === "shop") openShop().catch(reportError);
   }
+  if (area === "admin") openAdmin().catch(reportError);
   drawHalt();
-  if (!isCluster) books.refresh();
+  if (area === "shop") books.refresh();
   if (!isFirst) {
     scrollTo({ top: 0 });
     if (view === "basket" || view === "orders") byId(`${view}-title`).focus({ preventScroll: true });
@@ -128,9 +141,10 @@ addEventListener("hashchange", route);
 addEventListener("keydown", (event) => {
   // A key that is held down would click again, on whichever button has the focus next.
   if (event.repeat && event.key === "Enter" && event.target.matches(".side button")) event.preventDefault();
-  const isTyping = event.target instanceof HTMLInputElement;
+  const isTyping = event.target instanceof HTMLInputElement || event.target instanceof HTMLTextAreaElement;
   if (event.key !== "/" || isTyping || event.ctrlKey || event.metaKey || event.altKey || view === "cluster") return;
   event.preventDefault();
+  if (view === "admin") return byId("admin-search")?.focus();
   location.hash = "shop";
   byId("search").focus();
 });

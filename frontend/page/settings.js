@@ -83,6 +83,9 @@ export const isExample = () => Boolean(settings.hasExamples) && !settings.name &
 /** @returns {string} */
 export const shopName = () => settings.name ?? (isExample() ? "The book shop" : "The shop");
 
+/** @returns {{code: string, decimals: number}} the code is empty if the shop has no currency */
+export const currency = () => ({ code: settings.currency ?? "", decimals: settings.decimals ?? 0 });
+
 /** @returns {string} what the shop sells, in the singular */
 export const noun = () => (isExample() ? "book" : "item");
 

@@ -59,6 +59,19 @@ export function askForToken({ sent, problem }) {
   return true;
 }
 
+/** Opens the dialog without a refused request. */
+export function signIn() {
+  if (!form) {
+    form = build();
+    form.notice.hidden = true;
+  }
+  setText(form.need, "Sign in with your token. ");
+  if (!form.dialog.open) form.dialog.showModal();
+}
+
+/** Forgets this tab's token. */
+export const signOut = () => keep("");
+
 function answerClicks(isGiven) {
   for (const resolve of clicks) resolve(isGiven);
   clicks = [];

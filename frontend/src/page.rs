@@ -33,6 +33,32 @@ macro_rules! files {
 }
 
 files![
+    "admin/access.js",
+    "admin/admin.css",
+    "admin/chart.js",
+    "admin/csv.js",
+    "admin/dialogs.js",
+    "admin/fields.js",
+    "admin/format.js",
+    "admin/history.js",
+    "admin/holds.js",
+    "admin/item-forms.js",
+    "admin/item-search.js",
+    "admin/item.js",
+    "admin/items.js",
+    "admin/lists.js",
+    "admin/live.js",
+    "admin/main.js",
+    "admin/order.js",
+    "admin/orders.js",
+    "admin/overview.js",
+    "admin/purchases.js",
+    "admin/requests.js",
+    "admin/sale.js",
+    "admin/stock.js",
+    "admin/types.js",
+    "admin/widgets.js",
+    "admin/writes.js",
     "index.html",
     "style.css",
     "shop.css",
@@ -143,14 +169,16 @@ mod tests {
     /// All files of the folder are built in, have a content type, and are loaded by another file.
     #[test]
     fn the_page_has_all_of_its_files() {
-        let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/page");
-        for entry in std::fs::read_dir(folder).unwrap() {
-            let name = entry.unwrap().file_name().into_string().unwrap();
-            assert!(has(&name), "{name} is not built in");
+        for folder in ["", "admin/"] {
+            for entry in std::fs::read_dir(format!("{}/page/{folder}", env!("CARGO_MANIFEST_DIR"))).unwrap() {
+                let name = format!("{folder}{}", entry.unwrap().file_name().display());
+                assert!(name == "admin" || has(&name), "{name} is not built in");
+            }
         }
         for (name, _) in FILES {
             assert_ne!(content_type(name), "application/octet-stream", "{name}");
-            let loaded = *name == "index.html" || FILES.iter().any(|(_, content)| content.contains(name));
+            let file = name.trim_start_matches("admin");
+            let loaded = *name == "index.html" || FILES.iter().any(|(_, content)| content.contains(file));
             assert!(loaded, "nothing loads {name}");
         }
     }

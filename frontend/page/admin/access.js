@@ -1,0 +1,43 @@
+//! What this tab's token permits. The servers enforce it; the page only leaves out what they would refuse.
+
+import { h } from "../dom.js";
+import { askForToken, authorization, signIn, signOut } from "../token.js";
+import { Problem, get } from "./requests.js";
+import { button } from "./widgets.js";
+import { forgetUnconfirmed } from "./writes.js";
+
+/** @type {{tokens_required: boolean, name: string | null, rights: string[]}} */
+let access = { tokens_required: false, name: null, rights: [] };
+
+/** @type {(right: string) => boolean} */
+export const may = (right) => access.rights.includes(right) || (right === "browse" && may("read"));
+
+/** @param {AbortSignal} signal */
+export async function loadAccess(signal) {
+  const sent = authorization();
+  try {
+    access = await get("/v1/access", {}, signal);
+  } catch (error) {
+    if (error instanceof Problem && error.code === "token-needed") {
+      // Drops the unknown token, which makes the admin start again without it.
+      askForToken({ sent, problem: error.facts });
+      signIn();
+    }
+    throw error;
+  }
+}
+
+/** @returns {HTMLElement} who is signed in, and the button to change that */
+export function account() {
+  const leave = () => {
+    forgetUnconfirmed();
+    signOut();
+  };
+  const content = access.name ? [h("p", {}, "Signed in as ", h("b", {}, access.name)), button("Sign out", leave)] : [button("Sign in", signIn)];
+  return h("div", { class: "account", hidden: !access.tokens_required }, content);
+}
+
+/** @type {(right: string, what: string) => HTMLElement} Stands in for content that needs `right`. */
+export const locked = (right, what) => h("div", { class: "card blank" },
+  h("p", {}, `To see ${what}, you need a token with the right “${right}”.`),
+  button(access.name ? "Use another token" : "Sign in", signIn, "primary"));

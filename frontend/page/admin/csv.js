@@ -1,0 +1,66 @@
+//! Downloads all orders of a search as CSV, one row for each item of an order.
+
+import { h, many, setText } from "../dom.js";
+import { currency } from "../settings.js";
+import { closeDialog, openDialog } from "./dialogs.js";
+import { daysAgo, decimal } from "./format.js";
+import { linesOf } from "./purchases.js";
+import { Problem, get, retrying } from "./requests.js";
+import { actions, button, toast } from "./widgets.js";
+
+/** Without the byte order mark, Excel does not read the file as UTF-8. */
+const HEADER = "\uFEFForder,time,state,customer,note,item_number,sku,title,quantity,returned,unit_price,amount,currency\r\n";
+const PAGE_SIZE = 1000;
+/** Enough to outlast an election. */
+const RETRIES = 6;
+const KEEP_URL_MS = 60_000;
+
+/**
+ * Quotes text, and puts an apostrophe where a spreadsheet would see a formula. In many countries spreadsheets split at
+ * semicolons and then ignore the quotes, so a cell can also begin inside the text.
+ */
+const textCell = (text = "") => text && `"${text.replace(/(^|[;\t\r\n])(?=[\s"]*[=+\-@＝＋－＠])/g, "$1'").replaceAll('"', '""')}"`;
+
+/** @type {(order: import("./types.js").Order) => string[]} */
+function rowsOf(order) {
+  const { code, decimals } = currency();
+  return linesOf(order).map((line) => `${[
+    order.id, order.time, order.state, textCell(order.customer), textCell(order.note),
+    line.item_number, textCell(line.sku), textCell(line.title), line.quantity, line.returned,
+    decimal(line.unit_cost, decimals), decimal(BigInt(line.unit_cost) * BigInt(line.quantity), decimals), code,
+  ].join(",")}\r\n`);
+}
+
+/** @param {(signal: AbortSignal) => Promise<import("./types.js").Query>} selection the filters */
+export async function downloadOrders(selection) {
+  const status = h("p", { role: "status" }, "Reading orders…");
+  const progress = h("progress", { "aria-label": "Reading orders" });
+  const dialog = openDialog("Download CSV", status, progress, h("div", { class: "dialog-foot" }, actions(button("Cancel", closeDialog))));
+  const download = new AbortController();
+  const { signal } = download;
+  dialog.addEventListener("close", () => download.abort());
+  const parts = [new Blob([HEADER])];
+  let total = 0;
+  try {
+    const query = { ...(await selection(signal)), limit: PAGE_SIZE, after: null };
+    do {
+      const { orders, next } = await retrying(RETRIES, () => get("/v1/orders", query, signal));
+      parts.push(new Blob([orders.flatMap(rowsOf).join("")]));
+      total += orders.length;
+      setText(status, `${many(total, "order")} read so far…`);
+      query.after = next;
+    } while (query.after);
+  } catch (error) {
+    if (signal.aborted) return;
+    if (!(error instanceof Problem)) throw error;
+    setText(status, `${error.message} No file was saved, because it would be incomplete.`);
+    progress.remove();
+    dialog.querySelector(".actions")?.append(button("Try again", () => downloadOrders(selection), "primary"));
+    return;
+  }
+  const url = URL.createObjectURL(new Blob(parts, { type: "text/csv;charset=utf-8" }));
+  h("a", { href: url, download: `orders-${daysAgo(0)}.csv` }).click();
+  setTimeout(() => URL.revokeObjectURL(url), KEEP_URL_MS);
+  dialog.close();
+  toast(`Downloaded ${many(total, "order")}.`);
+}

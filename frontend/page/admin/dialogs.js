@@ -1,0 +1,95 @@
+//! Modal forms. They are outside the live panels, so no update touches what is being typed.
+
+import { byId, h, setAttr, setText } from "../dom.js";
+import { Invalid } from "./fields.js";
+import { Problem } from "./requests.js";
+import { actions, button, toast } from "./widgets.js";
+import { Unconfirmed, send } from "./writes.js";
+
+/** @typedef {import("./writes.js").Write} Write */
+
+/** @type {HTMLDialogElement | null} */
+let current = null;
+
+export function closeDialog() {
+  current?.close();
+  current?.remove();
+}
+
+/** @type {(title: string, ...content: HTMLElement[]) => HTMLDialogElement} */
+export function openDialog(title, ...content) {
+  closeDialog();
+  const onclose = () => {
+    dialog.remove();
+    // The button that opened it may be gone.
+    if (document.activeElement === document.body) byId("admin-title")?.focus({ preventScroll: true });
+  };
+  // A scanner ends a code with Enter, and a key that is held down repeats. Neither means "save".
+  const onkeydown = (/** @type {KeyboardEvent & {target: Element}} */ event) => {
+    if (event.key === "Enter" && (event.repeat || event.target.matches("[data-scanned]"))) event.preventDefault();
+  };
+  const dialog = h("dialog", { id: "admin-dialog", class: "admin", "aria-labelledby": "admin-dialog-title", onclose, onkeydown },
+    h("h2", { id: "admin-dialog-title" }, title), content);
+  document.body.append(dialog);
+  dialog.showModal();
+  current = dialog;
+  return dialog;
+}
+
+/**
+ * Opens a form that makes one write.
+ * @param {object} form
+ * @param {string} form.title
+ * @param {string} [form.intro]
+ * @param {import("./fields.js").Field[]} [form.fields]
+ * @param {string} form.submit the label of its main button
+ * @param {string} [form.dismiss] the label of the other one
+ * @param {boolean} [form.isDestructive]
+ * @param {() => Write | null} form.write `null` if there is nothing to do. May throw `Invalid`
+ * @param {(problem: Problem) => string | undefined | Promise<string | undefined>} [form.explain] a better message for a refusal
+ * @param {(answer: any) => void} [form.onDone]
+ */
+export function openForm({ title, intro, fields = [], submit, dismiss = "Cancel", isDestructive, write, explain, onDone }) {
+  const inputs = h("fieldset", { class: "fields", hidden: fields.length === 0 }, fields.map(({ element }) => element));
+  const alert = h("p", { class: "refusal", role: "alert" });
+  const main = h("button", { type: "submit", class: isDestructive ? "primary danger" : "primary" }, submit);
+  const other = button(dismiss, closeDialog);
+  /** @type {Write | null} The fields are locked while a write is open, so that a retry is the same request. */
+  let open = null;
+  let isSending = false;
+
+  const draw = () => {
+    inputs.disabled = open !== null;
+    setAttr(main, "aria-disabled", isSending && "true");
+    setText(main, isSending ? "Saving…" : open ? "Try again" : submit);
+    setText(other, open ? "Close" : dismiss);
+  };
+  const onsubmit = async (/** @type {Event} */ event) => {
+    event.preventDefault();
+    if (isSending) return;
+    setText(alert, "");
+    try {
+      open = open ?? write();
+      if (!open) return dialog.close();
+      isSending = true;
+      main.focus();
+      draw();
+      const answer = await send(open);
+      if (dialog.open) onDone?.(answer);
+      dialog.close();
+    } catch (error) {
+      if (!(error instanceof Invalid || error instanceof Problem || error instanceof Unconfirmed)) throw error;
+      if (error instanceof Problem) open = null;
+      setText(alert, (error instanceof Problem && (await explain?.(error))) || error.message);
+      if (!dialog.open) toast(`${title}: ${error.message}`);
+    } finally {
+      isSending = false;
+      draw();
+    }
+  };
+  const dialog = openDialog(title, h("form", { novalidate: true, onsubmit },
+    intro && h("p", { id: "admin-dialog-intro" }, intro), inputs, h("div", { class: "dialog-foot" }, alert, actions(other, main))));
+  setAttr(dialog, "aria-describedby", intro && "admin-dialog-intro");
+  if (isDestructive) other.focus();
+  else inputs.querySelector("input")?.select();
+}

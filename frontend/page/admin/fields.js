@@ -1,0 +1,137 @@
+//! Labelled form fields that parse and validate what is typed.
+
+import { count, h, setAttr, setText } from "../dom.js";
+import { currency, money } from "../settings.js";
+import { ZONE, dateTime, decimal, localTime, parseAmount } from "./format.js";
+import { button } from "./widgets.js";
+
+/**
+ * @typedef {object} Field
+ * @property {string} name
+ * @property {string} label
+ * @property {HTMLElement} element
+ * @property {() => any} read the value for the API, `null` if empty. Throws `Invalid`
+ * @property {() => boolean} isChanged
+ * @property {(value: any) => string} describe a value for a message
+ */
+
+/** Input that cannot be sent. Without a message, the field itself says why. */
+export class Invalid extends Error {}
+
+/** @type {(message: string) => never} */
+export function invalid(message) {
+  throw new Invalid(message);
+}
+
+/**
+ * @param {string} name
+ * @param {string} label
+ * @param {{hint?: string} & Record<string, unknown>} attributes of the input
+ * @param {(text: string, input: HTMLInputElement) => unknown} parse
+ * @param {(value: any) => string} [describe]
+ * @returns {Field}
+ */
+function field(name, label, { hint = "", ...attributes }, parse, describe = (value) => `“${value}”`) {
+  const id = `field-${name}`;
+  const note = h("p", { id: `${id}-note`, class: "hint" }, hint);
+  const mark = (/** @type {string} */ error) => {
+    setText(note, error || hint);
+    setAttr(input, "aria-invalid", error ? "true" : false);
+  };
+  const input = h("input", { id, name, autocomplete: "off", "aria-describedby": note.id, oninput: () => mark(""), ...attributes });
+  const initial = input.value;
+  const read = () => {
+    try {
+      return parse(input.value.trim(), input);
+    } catch (error) {
+      if (!(error instanceof Invalid)) throw error;
+      mark(error.message);
+      input.focus();
+      throw new Invalid();
+    }
+  };
+  const isChanged = () => input.value !== initial || input.checked !== input.defaultChecked || input.validity.badInput;
+  const element = h("div", { class: "field", "data-field": name }, h("label", { for: id }, label), input, note);
+  return { name, label, element, read, isChanged, describe };
+}
+
+/** @type {(name: string, label: string, value?: string, attributes?: Record<string, any>) => Field} */
+export const textField = (name, label, value, attributes = {}) => field(name, label, { value, ...attributes },
+  (text) => text || (attributes.required ? invalid(`Enter a ${label.toLowerCase()}.`) : null));
+
+/** @type {(example: string) => Field} */
+export const reasonField = (example) =>
+  textField("reason", "Reason", "", { maxlength: 255, hint: `Optional, such as “${example}”. It stays in the history, so leave out customers’ names.` });
+
+/** @type {(name: string, label: string, checked: boolean, hint?: string) => Field} */
+export const checkField = (name, label, checked, hint) =>
+  field(name, label, { type: "checkbox", checked, hint }, (_, input) => input.checked, (value) => (value ? "on" : "off"));
+
+/** @type {(name: string, label: string, options: {value?: number, min?: number, max?: number, required?: boolean, hint?: string}) => Field} */
+export const unitsField = (name, label, { min = 0, max = Infinity, ...attributes }) =>
+  field(name, label, { inputmode: "numeric", ...attributes }, (text) => {
+    if (!text && !attributes.required) return null;
+    const units = parseAmount(text, 0);
+    if (units !== null && units >= min && units <= max) return units;
+    return invalid(`Enter a whole number ${max === Infinity ? `of ${min} or more` : `from ${min} to ${count(max)}`}.`);
+  }, count);
+
+/** @type {(cost?: number) => Field} */
+export function priceField(cost) {
+  const { code, decimals } = currency();
+  const symbol = money(0).replace(/[\d.\s]/g, "");
+  const value = cost === undefined ? "" : decimal(cost, decimals);
+  const help = code ? `Enter a price such as ${decimal(1250 * 10 ** Math.max(decimals - 2, 0), decimals)}.` : "Enter a whole number: the shop has no currency.";
+  return field("cost", code ? `Price (${code})` : "Price", { value, inputmode: "decimal", required: true }, (text) => {
+    const typed = text.toUpperCase();
+    // Canadians type "$" for "CA$".
+    const sign = [code, symbol, symbol.replace(/[A-Z]/g, "")].find((one) => typed.startsWith(one) || typed.endsWith(one));
+    return parseAmount(typed.replace(sign ?? "", ""), decimals) ?? invalid(help);
+  }, money);
+}
+
+/** @type {(name: string, label: string, time: string | undefined, hint: string) => Field} */
+export function futureTimeField(name, label, time, hint) {
+  const attributes = { type: "datetime-local", value: time && localTime(new Date(time)), max: "9999-12-31T00:00", hint: `Time zone: ${ZONE}. ${hint}` };
+  return field(name, label, attributes, (text, input) => {
+    if (input.validity.badInput) invalid("Enter both a date and a time.");
+    if (!text) return null;
+    const chosen = new Date(text);
+    return chosen.getTime() > Date.now() ? chosen.toISOString() : invalid("Choose a time in the future.");
+  }, dateTime);
+}
+
+/** @type {(name: string, label: string, addLabel: string, pairs?: Record<string, string>) => Field} Rows of names and values. */
+export function pairsField(name, label, addLabel, pairs = {}) {
+  /** @type {Set<() => string[]>} */
+  const rows = new Set();
+  const addRow = (key = "", value = "") => {
+    const keyInput = h("input", { value: key, placeholder: "Name", "aria-label": "Name" });
+    const valueInput = h("textarea", { rows: 1, placeholder: "Value", "aria-label": "Value" }, value);
+    // Controls normalise line breaks, which must not count as an edit.
+    const shown = [keyInput.value, valueInput.value];
+    const readRow = () => [keyInput.value === shown[0] ? key : keyInput.value.trim(), valueInput.value === shown[1] ? value : valueInput.value];
+    const row = h("div", { class: "pair" }, keyInput, valueInput, button("Remove", () => {
+      rows.delete(readRow);
+      row.remove();
+      add.focus();
+    }));
+    rows.add(readRow);
+    add.before(row);
+    return keyInput;
+  };
+  const add = button(addLabel, () => addRow().focus());
+  const element = h("fieldset", { class: "pairs", "data-field": name }, h("legend", {}, label), add);
+  Object.entries(pairs).forEach(([key, value]) => addRow(key, value));
+  const entries = () => [...rows].map((readRow) => readRow()).filter(([key, value]) => key || value);
+  const read = () => {
+    const keys = entries().map(([key]) => key);
+    if (keys.includes("") || new Set(keys).size < keys.length) invalid(`${label} need a different name in each row.`);
+    return keys.length ? Object.fromEntries(entries()) : null;
+  };
+  const isChanged = () => JSON.stringify(entries()) !== JSON.stringify(Object.entries(pairs));
+  return { name, label, element, read, isChanged, describe: (value) => `“${Object.entries(value).map((pair) => pair.join(": ")).join(", ")}”` };
+}
+
+/** @type {(fields: Field[]) => Record<string, any>} The values that are not empty, by name. */
+export const valuesOf = (fields) => Object.fromEntries(fields.map(({ name, read }) => [name, read()]).filter(([, value]) => value !== null));

@@ -1,0 +1,55 @@
+//! An item's entries in the journal, newest first.
+
+import { count, h } from "../dom.js";
+import { money } from "../settings.js";
+import { dateTime, signed } from "./format.js";
+import { Filters, pagedList } from "./lists.js";
+import { getRows } from "./requests.js";
+import { card, link, muted, table } from "./widgets.js";
+
+/** @typedef {import("./types.js").Entry} Entry */
+/** @typedef {import("./types.js").Movement} Movement */
+
+const ROWS = 20;
+const KINDS = [["", "Everything"], ["order", "Orders"], ["return,cancel", "Returns"], ["opening,added,adjustment,count", "Stock changes"], ["price", "Prices"]];
+
+/** @type {Record<string, (line: Movement) => string>} */
+const EVENTS = {
+  opening: () => "Opening balance",
+  added: () => "Item added",
+  order: ({ quantity }) => `Sold ${count(quantity)}`,
+  return: ({ quantity, on_hand_change }) => `Returned ${count(quantity)}${on_hand_change ? "" : ", not restocked"}`,
+  cancel: () => "Order cancelled",
+  adjustment: ({ quantity, on_hand_change }) => `${on_hand_change > 0 ? "Received" : "Adjusted by"} ${count(quantity)}`,
+  count: ({ quantity }) => `Counted ${count(quantity)}`,
+  price: ({ unit_cost, previous_unit_cost = 0 }) => `Price from ${money(previous_unit_cost)} to ${money(unit_cost)}`,
+  withdrawn: () => "Item withdrawn",
+};
+
+/** @type {(entry: Entry, number: number) => Movement} An order has other items too, and may have this one twice. */
+const movementOf = (entry, number) => entry.lines.filter((line) => line.item_number === number)
+  .reduce((a, b) => ({ ...a, quantity: a.quantity + b.quantity, on_hand_change: a.on_hand_change + b.on_hand_change }));
+
+/** @type {(page: import("./types.js").Page, number: number) => HTMLElement} */
+export function historyCard(page, number) {
+  const event = (/** @type {Entry} */ entry) => {
+    const text = EVENTS[entry.kind]?.(movementOf(entry, number)) ?? entry.kind;
+    const details = [dateTime(entry.time), entry.by, entry.reason].filter(Boolean).join(" · ");
+    return [entry.order ? link(text, `orders/${entry.order}`) : text, h("div", { class: "on-phone muted" }, details)];
+  };
+  /** @type {import("./widgets.js").Column<Entry>[]} */
+  const columns = [
+    ["Time", (entry) => muted(dateTime(entry.time)), "extra"],
+    ["Event", event, "text"],
+    ["Reason", (entry) => entry.reason ?? muted("–"), "text extra"],
+    ["By", (entry) => entry.by ?? muted("–"), "extra"],
+    ["Change", (entry) => signed(movementOf(entry, number).on_hand_change), "number"],
+  ];
+  const list = pagedList(page, {
+    load: (signal) => getRows("journal", { item: number, kind: page.query.kind, order: "newest", after: page.query.after, limit: ROWS }, signal),
+    draw: (entries) => table("History", columns, entries, (entry) => entry.cursor),
+    empty: () => "Nothing has been recorded.",
+    noun: "event",
+  });
+  return card("History", h("div", { class: "filters inline" }, new Filters(page, list).select("kind", "Show", KINDS)), list.element);
+}

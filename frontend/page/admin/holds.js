@@ -1,0 +1,66 @@
+//! Live holds and waiting customers.
+
+import { count, h } from "../dom.js";
+import { money } from "../settings.js";
+import { may } from "./access.js";
+import { openForm } from "./dialogs.js";
+import { duration } from "./format.js";
+import { itemFilter } from "./item-search.js";
+import { Filters, PAGE_SIZE, pagedList } from "./lists.js";
+import { contents, customerOf } from "./purchases.js";
+import { getRows } from "./requests.js";
+import { button, itemLink, muted, table, titleBar } from "./widgets.js";
+
+/** @typedef {import("./types.js").Hold} Hold */
+/** @typedef {import("./widgets.js").Column<Hold>} Column */
+
+/** @type {(hold: Hold) => HTMLElement} */
+function releaseButton(hold) {
+  const who = hold.customer ? `“${hold.customer}”` : "The customer";
+  const { done, ...form } = hold.state === "waiting"
+    ? { title: "Remove from the waiting list?", intro: `${who} loses their place for ${contents(hold)}.`, submit: "Remove", done: "Removed the place" }
+    : { title: "Release this hold?", intro: `${who} loses ${contents(hold)}, and may be paying right now.`, submit: "Release", done: "Released the hold" };
+  const write = () => ({ method: "DELETE", path: `/v1/holds/${hold.id}`, done: `${done} for ${contents(hold)}.` });
+  return button(form.submit, () => openForm({ ...form, isDestructive: true, write }));
+}
+
+/** @type {(areWaiting: boolean) => Column[]} */
+function columns(areWaiting) {
+  /** @type {Column[]} */
+  const shown = [
+    ["Customer", (hold) => [customerOf(hold), h("div", { class: "on-phone muted" }, contents(hold))], "text"],
+    ["Items", ({ lines }) => lines.map((line) => h("div", {}, `${count(line.quantity)} × `, itemLink(line))), "text extra"],
+    ["Total", ({ total }) => money(total), "number extra"],
+    areWaiting
+      ? ["Position", ({ position }) => (position ? count(position) : muted("Not drawn")), "number"]
+      : ["Time left", (hold) => duration(hold.seconds_left), "number timer"],
+  ];
+  return may("buy") ? [...shown, ["Action", releaseButton, "number"]] : shown;
+}
+
+/** @param {import("./types.js").Page} page */
+export function holdsPage(page) {
+  const { query } = page;
+  const areWaiting = () => query.state === "waiting";
+  const list = pagedList(page, {
+    load: async (signal) => {
+      const item = await itemFilter(query.item, signal);
+      return getRows("holds", { customer: query.q, item, state: areWaiting() && "waiting", after: query.after, limit: PAGE_SIZE }, signal);
+    },
+    draw: (holds) => table("Holds", columns(areWaiting()), holds, (hold) => hold.id),
+    empty: () => {
+      if (query.q || query.item) return "Nothing matches these filters.";
+      return areWaiting() ? "Nobody is waiting." : "No live holds. A hold keeps units for a customer who is about to pay.";
+    },
+    noun: "result",
+  });
+  const filters = new Filters(page, list);
+  return [
+    filters.search("Search by customer"),
+    titleBar(page.title("Holds")),
+    h("div", { class: "card" },
+      h("div", { class: "filters" },
+        filters.input("item", "Item", { placeholder: "SKU or #number" }), filters.select("state", "Show", [["", "Live holds"], ["waiting", "Waiting list"]])),
+      list.element),
+  ];
+}

@@ -1,0 +1,112 @@
+//! Adds, edits and withdraws items.
+
+import { many } from "../dom.js";
+import { openForm } from "./dialogs.js";
+import { checkField, futureTimeField, pairsField, priceField, textField, unitsField, valuesOf } from "./fields.js";
+import { get } from "./requests.js";
+import { address } from "./widgets.js";
+
+/** @typedef {import("./types.js").Item} Item */
+/** @typedef {import("./fields.js").Field} Field */
+
+/** @type {(number: number | string, signal?: AbortSignal) => Promise<Item>} The latest state of an item, with its stock. */
+export async function getItem(number, signal = undefined) {
+  const path = `/v1/items/${number}`;
+  const [item, stock] = await Promise.all([get(path, { read: "linearizable" }, signal), get(`${path}/stock`, {}, signal)]);
+  return { tracked: true, on_sale: true, ...item, ...stock, quantity: stock.available };
+}
+
+/** @type {(item: Partial<Item>, ...more: Field[]) => Field[]} */
+const itemFields = (item, ...more) => [
+  textField("title", "Title", item.title, { required: true }),
+  priceField(item.cost),
+  textField("topic", "Topic", item.topic ?? "Other", { required: true }),
+  textField("sku", "SKU", item.sku, { "data-scanned": true }),
+  textField("barcode", "Barcode", item.barcode, { "data-scanned": true }),
+  ...more,
+  checkField("on_sale", "On sale", item.on_sale !== false, "Listed in the shop."),
+  checkField("tracked", "Track stock", item.tracked !== false, "If off, it never runs out."),
+  textField("product", "Product", item.product, { hint: "A handle that the variants of one product share." }),
+  pairsField("options", "Options", "Add option", item.options),
+  pairsField("attributes", "Attributes", "Add attribute", item.attributes),
+];
+
+export function addItem() {
+  const fields = itemFields({}, unitsField("quantity", "Units on hand", { value: 0, required: true }));
+  openForm({
+    title: "Add item",
+    fields,
+    submit: "Add item",
+    write: () => {
+      const body = valuesOf(fields);
+      return { method: "POST", path: "/v1/items", body, done: `Added “${body.title}”.` };
+    },
+    onDone: (item) => location.assign(address(`items/${item.item_number}`)),
+  });
+}
+
+/** @type {(before: Record<string, string>, after: Record<string, string>) => object} The store merges attributes by name. */
+function attributeChanges(before, after) {
+  const [old, next] = [before, after].map((pairs) => new Map(Object.entries(pairs)));
+  const names = [...old.keys(), ...next.keys()].filter((name) => old.get(name) !== next.get(name));
+  return Object.fromEntries(names.map((name) => [name, next.get(name) ?? null]));
+}
+
+/**
+ * Sends only the fields that were edited, each on the condition that nobody else has changed it. `If-Match` would fail
+ * after every sale.
+ * @param {Item} item
+ * @param {{title: string, intro?: string, fields: Field[]}} form
+ */
+function openEditor(item, form) {
+  /** @type {Record<string, any>} The values that the user has been shown. */
+  const seen = { ...item };
+  const edited = () => form.fields.filter((field) => field.isChanged());
+  openForm({
+    ...form,
+    submit: "Save",
+    write: () => {
+      if (edited().length === 0) return null;
+      const body = Object.fromEntries(edited().map(({ name, read }) => [name, read()]));
+      if ("attributes" in body) body.attributes = attributeChanges(item.attributes ?? {}, body.attributes ?? {});
+      body.if_unchanged = Object.fromEntries(edited().map(({ name }) => [name, seen[name] ?? null]));
+      return { method: "PATCH", path: `/v1/items/${item.item_number}`, body, done: `Saved “${body.title ?? item.title}”.` };
+    },
+    explain: async ({ code }) => {
+      if (code !== "edit-conflict") return undefined;
+      /** @type {Record<string, any>} */
+      const now = await getItem(item.item_number).catch(() => seen);
+      const conflicts = edited().filter(({ name }) => JSON.stringify(now[name]) !== JSON.stringify(seen[name]));
+      for (const { name } of conflicts) seen[name] = now[name];
+      const values = conflicts.map(({ name, label, describe }) => `${label} is now ${now[name] === undefined ? "empty" : describe(now[name])}. `);
+      return `Not saved: this item changed while you were editing. ${values.join("")}Save again to replace that, or cancel to keep it.`;
+    },
+  });
+}
+
+/** @param {Item} item */
+export const editItem = (item) => openEditor(item, { title: "Edit item", fields: itemFields(item) });
+
+/** @param {Item} item */
+export const editSale = (item) => openEditor(item, {
+  title: "Limited sale",
+  intro: "Nothing is sold before the opening. Customers who join before it are put in random order, so being fast does not help.",
+  fields: [
+    futureTimeField("opens_at", "Opening time", item.opens_at, item.opens_at ? "Clearing it opens the sale now." : "Leave it empty to keep selling."),
+    unitsField("per_customer", "Limit per customer", { value: item.per_customer, min: 1, hint: "Leave it empty for no limit." }),
+    ...(item.on_sale ? [] : [checkField("on_sale", "On sale", false, "Customers can join only while the item is on sale.")]),
+  ],
+});
+
+/** @param {Item} item */
+export function withdrawItem(item) {
+  const endHolds = checkField("end_holds", `Release its holds (${many(item.held, "unit")})`, false, "Otherwise they can still be bought.");
+  openForm({
+    title: "Withdraw this item?",
+    intro: `“${item.title}” leaves the shop for good, and its waiting list ends. Its orders and history stay. To hide it for a while, edit it and turn off “On sale”.`,
+    fields: item.held ? [endHolds] : [],
+    submit: "Withdraw",
+    isDestructive: true,
+    write: () => ({ method: "DELETE", path: `/v1/items/${item.item_number}${endHolds.read() ? "?end_holds=true" : ""}`, done: `Withdrew “${item.title}”.` }),
+  });
+}

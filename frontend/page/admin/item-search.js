@@ -1,0 +1,58 @@
+//! Finds items by title, SKU, barcode or number.
+
+import { may } from "./access.js";
+import { PAGE_SIZE } from "./lists.js";
+import { Problem, getRows } from "./requests.js";
+import { address } from "./widgets.js";
+
+/** @typedef {import("./types.js").Item} Item */
+/** @typedef {import("./types.js").Query} Query */
+
+/** An item is low at this many available units. */
+export const LOW_STOCK = 5;
+
+/** @type {(query: Query, signal?: AbortSignal) => Promise<{rows: Item[], next: string | null}>} */
+const getItems = (query, signal) => getRows("items", { stock: true, on_sale: may("read") && "any", ...query, limit: PAGE_SIZE }, signal);
+
+/** @type {(items: Item[]) => Item[]} */
+const distinct = (items) => [...new Map(items.map((item) => [item.item_number, item])).values()];
+
+/** @type {(text: string) => string | undefined} The digits of "#12". */
+const numberIn = (text) => /^#([1-9]\d{0,15})$/.exec(text)?.[1];
+
+/** @type {(code: string, filter?: Query, signal?: AbortSignal) => Promise<Item[]>} Exact matches of a SKU, a barcode or "#12". */
+async function byCode(code, filter = {}, signal = undefined) {
+  const numbers = numberIn(code);
+  const queries = [{ sku: code }, { barcode: code }, ...(numbers ? [{ numbers }] : [])];
+  const found = await Promise.all(queries.map((query) => getItems({ ...filter, ...query }, signal)));
+  return distinct(found.flatMap(({ rows }) => rows));
+}
+
+/** @type {(text: string | undefined, filter: Query, signal: AbortSignal) => ReturnType<typeof getItems>} Exact matches come first. */
+export async function findItems(text, filter, signal) {
+  const [exact, titles] = await Promise.all([text && !filter.after ? byCode(text, filter, signal) : [], getItems({ ...filter, q: text }, signal)]);
+  return { rows: distinct([...exact, ...titles.rows]), next: titles.next };
+}
+
+/**
+ * The number for an `item` filter. "#12" needs no lookup, so it works for withdrawn items too.
+ * @param {string | undefined} code
+ * @param {AbortSignal} signal
+ * @returns {Promise<string | number | undefined>}
+ */
+export async function itemFilter(code, signal) {
+  if (!code) return undefined;
+  if (numberIn(code)) return numberIn(code);
+  const items = await byCode(code, {}, signal);
+  if (items.length === 1 || items[0]?.sku === code) return items[0].item_number;
+  if (items.length === 0 && numberIn(`#${code}`)) return code;
+  const detail = items.length ? `several items have the barcode “${code}”. Enter a SKU instead` : `no item has the SKU or barcode “${code}”`;
+  throw new Problem({ status: 404, data: { detail } });
+}
+
+/** @type {(filters: import("./lists.js").Filters) => HTMLElement} Enter opens the item whose code was typed or scanned. */
+export const itemSearch = (filters) => filters.search("Search by title, SKU or barcode", async (text) => {
+  const items = await byCode(text);
+  if (items.length === 1) return address(`items/${items[0].item_number}`);
+  return filters.page.path === "items" ? null : address("items", { q: text });
+});

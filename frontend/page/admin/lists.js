@@ -1,0 +1,139 @@
+//! Search, filters and paging. Their state is in the address, so that Back, reloading and bookmarks keep it.
+
+import { h, many } from "../dom.js";
+import { Panel } from "./live.js";
+import { Problem } from "./requests.js";
+import { actions, address, blank, button, toast } from "./widgets.js";
+
+/** @typedef {import("./types.js").Page} Page */
+
+export const PAGE_SIZE = 50;
+const TYPING_PAUSE_MS = 250;
+
+/**
+ * @param {Page} page
+ * @param {Record<string, string>} changes
+ * @param {string[]} [trail] the cursors of the earlier pages
+ */
+function setQuery(page, changes, trail = []) {
+  if (page.signal.aborted) return;
+  Object.assign(page.query, changes);
+  history.replaceState({ trail }, "", address(page.path, page.query));
+}
+
+/** Controls that set the page's query and reload its panels. */
+export class Filters {
+  #timer = 0;
+  /** @type {Record<string, string>} */
+  #typed = {};
+
+  /**
+   * @param {Page} page
+   * @param {Panel[]} panels
+   */
+  constructor(page, ...panels) {
+    this.page = page;
+    this.panels = panels;
+  }
+
+  /** Applies what was typed, without waiting for a pause. */
+  apply() {
+    clearTimeout(this.#timer);
+    if (Object.keys(this.#typed).length === 0) return;
+    setQuery(this.page, { ...this.#typed, after: "" });
+    this.#typed = {};
+    this.panels.forEach((panel) => panel.reload());
+  }
+
+  /** @type {(name: string, control: HTMLInputElement) => HTMLInputElement} */
+  #bind(name, control) {
+    control.name = name;
+    control.value = this.page.query[name] ?? "";
+    const update = () => {
+      if (control.value.trim() === (this.#typed[name] ?? this.page.query[name] ?? "")) return;
+      this.#typed[name] = control.value.trim();
+      clearTimeout(this.#timer);
+      this.#timer = window.setTimeout(() => this.apply(), control.matches("select") ? 0 : TYPING_PAUSE_MS);
+    };
+    control.addEventListener("input", update);
+    control.addEventListener("change", update);
+    control.addEventListener("blur", () => this.apply());
+    return control;
+  }
+
+  /** @type {(name: string, label: string, attributes: object) => HTMLElement} */
+  input(name, label, attributes) {
+    return h("label", {}, label, this.#bind(name, h("input", { autocomplete: "off", ...attributes })));
+  }
+
+  /** @type {(name: string, label: string, choices: string[][]) => HTMLElement} `choices`: values and their labels */
+  select(name, label, choices) {
+    return h("label", {}, label, this.#bind(name, h("select", {}, choices.map(([value, text]) => h("option", { value }, text)))));
+  }
+
+  /**
+   * The page's search field. It filters the panels, if there are any.
+   * @param {string} label
+   * @param {(text: string) => Promise<string | null>} [locate] the address that Enter leads to
+   * @returns {HTMLElement}
+   */
+  search(label, locate) {
+    const input = h("input", {
+      id: "admin-search", type: "search", placeholder: label, "aria-label": label, "aria-keyshortcuts": "/",
+      autocomplete: "off", autocapitalize: "off", spellcheck: "false", maxlength: 255,
+    });
+    if (this.panels.length) this.#bind("q", input);
+    const onsubmit = async (/** @type {Event} */ event) => {
+      event.preventDefault();
+      this.apply();
+      // The next scan then replaces this one.
+      input.select();
+      const text = input.value.trim();
+      try {
+        const target = text && (await locate?.(text));
+        if (target && !this.page.signal.aborted && input.value.trim() === text) location.hash = target;
+      } catch (error) {
+        if (!(error instanceof Problem)) throw error;
+        toast(error.message);
+      }
+    };
+    return h("form", { role: "search", onsubmit }, input);
+  }
+}
+
+/**
+ * A live list with Previous and Next.
+ * @template T
+ * @param {Page} page
+ * @param {object} list
+ * @param {(signal: AbortSignal) => Promise<{rows: T[], next: string | null}>} list.load reads from `page.query.after`
+ * @param {(rows: T[]) => HTMLElement} list.draw
+ * @param {() => string} list.empty
+ * @param {string} list.noun
+ * @returns {Panel}
+ */
+export function pagedList(page, { load, draw, empty, noun }) {
+  let next = "";
+  const turn = (/** @type {boolean} */ isForward) => {
+    if (panel.element.hasAttribute("aria-busy")) return;
+    const trail = history.state?.trail ?? [];
+    if (isForward) setQuery(page, { after: next }, [...trail, page.query.after ?? ""]);
+    else setQuery(page, { after: trail.at(-1) ?? "" }, trail.slice(0, -1));
+    panel.reload();
+    panel.element.focus({ preventScroll: true });
+    panel.element.parentElement?.scrollIntoView();
+  };
+  const panel = new Panel(page, async (signal) => {
+    const found = await load(signal);
+    const { after } = page.query;
+    next = found.next ?? "";
+    const summary = `${many(found.rows.length, noun)}${after || next ? " on this page" : ""}`;
+    return [
+      found.rows.length ? draw(found.rows) : blank(after ? "There are no more." : empty()),
+      h("div", { class: found.rows.length || after ? "pager" : "unseen", "data-key": "pager" },
+        h("p", { class: "muted", role: "status" }, summary),
+        actions(after && button(history.state?.trail?.length ? "Previous" : "First page", () => turn(false)), next && button("Next", () => turn(true)))),
+    ];
+  });
+  return panel;
+}

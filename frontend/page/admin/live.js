@@ -1,0 +1,135 @@
+//! Panels that stay current without disturbing focus or selection.
+//!
+//! They poll. No single stream has all that they show (buying a hold changes no item, and making one writes no journal
+//! entry), and polling costs the same during a rush as on a quiet day.
+
+import { h, setAttr, setText } from "../dom.js";
+import { Problem } from "./requests.js";
+
+/** @typedef {import("./types.js").Child} Child */
+
+const INTERVAL_MS = 2000;
+/** A panel rests this many times as long as its last read took, so that slow searches do not keep the store busy. */
+const BACKOFF = 4;
+const MAX_INTERVAL_MS = 30_000;
+
+/** @type {Set<Panel>} */
+const panels = new Set();
+
+export const refreshPanels = () => panels.forEach((panel) => panel.refresh());
+document.addEventListener("visibilitychange", () => document.hidden || refreshPanels());
+
+/** @type {(node: Node) => string} */
+const identity = (node) => `${node.nodeName} ${node instanceof Element ? node.getAttribute("data-key") : ""}`;
+
+/**
+ * Makes the children of `parent` look like `children`, reusing nodes with the same tag and `data-key`. A reused node keeps
+ * its first listeners, so these must not capture data that changes.
+ * @param {Element} parent
+ * @param {Child[]} children
+ */
+export function patch(parent, children) {
+  const unused = [...parent.childNodes];
+  const nodes = children.flatMap((child) => {
+    if (!child) return [];
+    const next = typeof child === "string" ? new Text(child) : child;
+    const index = unused.findIndex((node) => identity(node) === identity(next));
+    if (index < 0) return [next];
+    const [node] = unused.splice(index, 1);
+    if (node.isEqualNode(next)) return [node];
+    if (node instanceof Element && next instanceof Element) {
+      for (const name of [...node.getAttributeNames(), ...next.getAttributeNames()]) setAttr(node, name, next.getAttribute(name));
+      patch(node, [...next.childNodes]);
+    } else node.nodeValue = next.nodeValue;
+    return [node];
+  });
+  unused.forEach((node) => node.remove());
+  nodes.forEach((node, index) => {
+    if (parent.childNodes[index] !== node) parent.insertBefore(node, parent.childNodes[index] ?? null);
+  });
+}
+
+export class Panel {
+  #notice = h("p", { class: "notice", role: "status" });
+  #body = h("div", { class: "panel-body" }, h("p", { class: "blank" }, "Loading…"));
+  /** @type {HTMLElement} */
+  element = h("div", { class: "panel", tabindex: -1 }, this.#notice, this.#body);
+  #reading = new AbortController();
+  #timer = 0;
+
+  /**
+   * @param {import("./types.js").Page} page
+   * @param {(signal: AbortSignal) => Promise<Child[]>} render reads the data and returns the content
+   * @param {number} [intervalMs]
+   */
+  constructor(page, render, intervalMs = INTERVAL_MS) {
+    this.page = page;
+    this.render = render;
+    this.intervalMs = intervalMs;
+    panels.add(this);
+    page.signal.addEventListener("abort", () => {
+      panels.delete(this);
+      this.#stop();
+    });
+    this.reload();
+  }
+
+  /** Reads for a new query: the content is dimmed meanwhile, and dropped if the read fails. */
+  reload() {
+    setAttr(this.element, "aria-busy", "true");
+    this.refresh();
+  }
+
+  /** Reads the same query again. */
+  refresh() {
+    this.#stop();
+    if (this.page.signal.aborted) return;
+    this.#reading = new AbortController();
+    this.#read(this.#reading.signal).catch(reportError);
+  }
+
+  #stop() {
+    clearTimeout(this.#timer);
+    this.#reading.abort();
+  }
+
+  /** @param {AbortSignal} signal */
+  async #read(signal) {
+    const start = performance.now();
+    let pause = INTERVAL_MS;
+    try {
+      const content = await this.render(signal);
+      if (signal.aborted) return;
+      this.#show(content);
+      pause = Math.min(Math.max(this.intervalMs, BACKOFF * (performance.now() - start)), MAX_INTERVAL_MS);
+    } catch (error) {
+      if (signal.aborted) return;
+      if (!(error instanceof Problem)) throw error;
+      this.#fail(error);
+    }
+    setAttr(this.element, "aria-busy", false);
+    this.#timer = window.setTimeout(() => document.hidden || this.refresh(), pause);
+  }
+
+  /** @param {Child[]} content */
+  #show(content) {
+    const focused = document.activeElement;
+    patch(this.#body, content);
+    // A node that moves or goes loses the focus.
+    if (focused instanceof HTMLElement && focused !== document.activeElement) {
+      (focused.isConnected ? focused : this.element).focus({ preventScroll: true });
+    }
+    setText(this.#notice, "");
+    this.page.onState("live");
+  }
+
+  /** @param {Problem} problem */
+  #fail({ code, message, isTransient }) {
+    if (this.element.hasAttribute("aria-busy")) this.#body.replaceChildren();
+    const isCut = isTransient && code !== "index-not-ready";
+    const stale = this.#body.hasChildNodes() ? " What you see may be out of date." : "";
+    setText(this.#notice, `${message}${stale}${isCut ? " Trying again." : ""}`);
+    this.page.onState(isCut ? "cut" : "live");
+    if (code === "token-needed" || code === "not-permitted") this.page.onRefused();
+  }
+}

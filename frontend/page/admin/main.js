@@ -1,0 +1,158 @@
+//! The Admin view: its frame, and the page for each address.
+
+import { byId, h, setAttr, setText } from "../dom.js";
+import { loadSettings, onSettings, refreshSettings } from "../settings.js";
+import { onToken } from "../token.js";
+import { account, loadAccess, locked, may } from "./access.js";
+import { closeDialog } from "./dialogs.js";
+import { holdsPage } from "./holds.js";
+import { itemPage } from "./item.js";
+import { itemsPage } from "./items.js";
+import { refreshPanels } from "./live.js";
+import { orderPage } from "./order.js";
+import { ordersPage } from "./orders.js";
+import { overviewPage } from "./overview.js";
+import { Problem } from "./requests.js";
+import { blank, link, toast, toasts } from "./widgets.js";
+import { unconfirmedNotices } from "./writes.js";
+
+/** @typedef {import("./types.js").Page} Page */
+/** @typedef {(page: Page, id: string) => import("./types.js").Child[]} Render */
+
+/** @type {{path: string, name: string, rights: string[], list: Render, detail?: Render}[]} One of the rights is enough. */
+const SECTIONS = [
+  { path: "", name: "Overview", rights: ["browse"], list: overviewPage },
+  { path: "items", name: "Items", rights: ["browse"], list: itemsPage, detail: itemPage },
+  { path: "orders", name: "Orders", rights: ["read", "buy"], list: ordersPage, detail: orderPage },
+  { path: "holds", name: "Holds", rights: ["read"], list: holdsPage },
+];
+const RETRY_MS = 2000;
+
+const stylesLoaded = new Promise((resolve) => {
+  document.head.append(h("link", { rel: "stylesheet", href: "/page/admin/admin.css", onload: resolve, onerror: resolve }));
+});
+
+export class Admin {
+  #sidebar = h("div", { class: "sidebar" });
+  #content = h("div", { class: "stack" });
+  #visit = new AbortController();
+  #address = "";
+  #hasAccess = false;
+
+  /**
+   * @param {HTMLElement} root
+   * @param {(state: string) => void} onState
+   * @param {(title: string) => void} onTitle
+   */
+  constructor(root, onState, onTitle) {
+    this.onState = onState;
+    this.onTitle = onTitle;
+    root.className = "admin";
+    root.append(this.#sidebar, h("div", {}, unconfirmedNotices, this.#content), toasts);
+    onToken(() => this.#restart());
+    onSettings(refreshPanels);
+  }
+
+  /** Shows the page of the current address. */
+  open() {
+    closeDialog();
+    if (this.#hasAccess) this.#route();
+    else this.#connect().catch(reportError);
+  }
+
+  close() {
+    closeDialog();
+    this.#visit.abort();
+    this.#hasAccess = false;
+    this.#content.replaceChildren();
+  }
+
+  /** An open form stays, so that a token that expires costs no typing. */
+  #restart() {
+    if (!this.#visit.signal.aborted) this.#connect().catch(reportError);
+  }
+
+  #newVisit() {
+    this.#visit.abort();
+    this.#visit = new AbortController();
+    // The skip link replaces the hash without leaving the page.
+    if (location.hash.startsWith("#admin")) this.#address = location.hash.replace(/^#admin\/?/, "");
+    return this.#visit.signal;
+  }
+
+  /** Reads the rights and the currency, which every page depends on. */
+  async #connect() {
+    const signal = this.#newVisit();
+    const status = h("p", { class: "card blank", role: "status" }, "Loading…");
+    this.#hasAccess = false;
+    await stylesLoaded;
+    toast("");
+    this.#sidebar.replaceChildren();
+    this.#content.replaceChildren(h("h1", {}, "Admin"), status);
+    while (!signal.aborted) {
+      try {
+        await loadAccess(signal);
+        if (may("browse")) await loadSettings();
+        break;
+      } catch (error) {
+        if (signal.aborted) return;
+        const problem = error instanceof Problem ? error : new Problem(null);
+        setText(status, `${problem.message}${problem.isTransient ? " Trying again." : ""}`);
+        this.onState(problem.isTransient ? "cut" : "live");
+        await new Promise((resolve) => setTimeout(resolve, RETRY_MS));
+      }
+    }
+    if (signal.aborted) return;
+    this.#hasAccess = true;
+    this.onState("live");
+    this.#route();
+  }
+
+  #route() {
+    const signal = this.#newVisit();
+    const [path, ...query] = this.#address.split("?");
+    const [first, id] = path.split("/");
+    const section = SECTIONS.find((one) => one.path === first);
+    const render = id ? section?.detail : section?.list;
+    const heading = h("h1", { id: "admin-title", tabindex: -1 });
+    /** @type {Page} */
+    const page = {
+      path,
+      query: Object.fromEntries(new URLSearchParams(query.join("?"))),
+      signal,
+      title: (title) => {
+        setText(heading, title);
+        this.onTitle(title);
+        return heading;
+      },
+      onState: (state) => {
+        this.onState(state);
+        if (may("browse")) refreshSettings();
+      },
+      onRefused: () => setTimeout(() => signal.aborted || this.#restart(), RETRY_MS / 2),
+    };
+    // A scanner types wherever the focus is.
+    const focusSearch = document.activeElement?.id === "admin-search" || (path === "items" && !matchMedia("(pointer: coarse)").matches);
+    let content;
+    if (!section || !render) content = [page.title("Page not found"), blank("The admin has no page at this address.")];
+    else if (section.rights.some(may)) content = render(page, id);
+    else content = [page.title(section.name), locked(section.rights[0], "this page")];
+    this.#content.replaceChildren(...content.filter(Boolean));
+    this.#drawSidebar(first);
+    const search = byId("admin-search");
+    if (focusSearch && search instanceof HTMLInputElement) {
+      search.focus();
+      search.select();
+    } else heading.focus({ preventScroll: true });
+  }
+
+  /** @param {string} current */
+  #drawSidebar(current) {
+    const links = SECTIONS.filter(({ rights }) => rights.some(may)).map(({ path, name }) => {
+      const element = link(name, path);
+      setAttr(element, "aria-current", path === current && "page");
+      return element;
+    });
+    this.#sidebar.replaceChildren(h("nav", { "aria-label": "Admin" }, links), account());
+  }
+}

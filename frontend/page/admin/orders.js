@@ -1,0 +1,65 @@
+//! The list of orders.
+
+import { h } from "../dom.js";
+import { money } from "../settings.js";
+import { locked, may } from "./access.js";
+import { downloadOrders } from "./csv.js";
+import { ZONE, dateTime } from "./format.js";
+import { itemFilter } from "./item-search.js";
+import { Filters, PAGE_SIZE, pagedList } from "./lists.js";
+import { ORDER_STATES, contents, customerOf, orderStatus, shortId } from "./purchases.js";
+import { get, getRows, unlessMissing } from "./requests.js";
+import { address, button, link, muted, table, titleBar } from "./widgets.js";
+
+/** @type {import("./widgets.js").Column<import("./types.js").Order>[]} */
+const COLUMNS = [
+  ["Order", ({ id, time }) => [link(h("code", {}, shortId(id)), `orders/${id}`), h("div", { class: "on-phone muted" }, dateTime(time))]],
+  ["Time", ({ time }) => muted(dateTime(time)), "extra"],
+  ["Customer", (order) => [customerOf(order), h("div", { class: "on-phone" }, orderStatus(order))], "text"],
+  ["Items", contents, "text extra"],
+  ["Status", orderStatus, "extra"],
+  ["Total", ({ total }) => money(total), "number"],
+];
+
+/** @type {(filters: Filters) => HTMLElement} Enter opens the order with that id or idempotency key, unless a customer has that name. */
+export const orderSearch = (filters) => filters.search(may("read") ? "Search by customer or order id" : "Open an order by its id", async (text) => {
+  const path = `orders/${encodeURIComponent(text)}`;
+  if (!may("read")) return address(path);
+  // Ids work even while the index of customers does not.
+  const byCustomer = await getRows("orders", { customer: text, limit: 1 }).catch(() => null);
+  const order = !byCustomer?.rows.length && /^[!-~]+$/.test(text) && (await get(`/v1/${path}`).catch(unlessMissing));
+  if (order) return address(`orders/${order.id}`);
+  return filters.page.path === "orders" ? null : address("orders", { q: text });
+});
+
+/** @param {import("./types.js").Page} page */
+export function ordersPage(page) {
+  if (!may("read")) return [orderSearch(new Filters(page)), titleBar(page.title("Orders")), locked("read", "all orders")];
+  const { query } = page;
+  const selection = async (/** @type {AbortSignal} */ signal) => {
+    const { q, item, state, from, to } = query;
+    return { customer: q, item: await itemFilter(item, signal), state, from, to, zone: (from || to) && ZONE, order: "newest" };
+  };
+  const list = pagedList(page, {
+    load: async (signal) => getRows("orders", { ...(await selection(signal)), after: query.after, limit: PAGE_SIZE }, signal),
+    draw: (orders) => table("Orders", COLUMNS, orders, (order) => order.id),
+    empty: () => {
+      if (query.q) return "No orders match. A customer must match exactly. For an order, enter its whole id and press Enter.";
+      return Object.values(query).some(Boolean) ? "No orders match these filters." : "No orders yet.";
+    },
+    noun: "order",
+  });
+  const filters = new Filters(page, list);
+  const date = { type: "date", max: "9999-12-31" };
+  return [
+    orderSearch(filters),
+    titleBar(page.title("Orders"), button("Download CSV", () => downloadOrders(selection))),
+    h("div", { class: "card" },
+      h("div", { class: "filters" },
+        filters.input("item", "Item", { placeholder: "SKU or #number" }),
+        filters.select("state", "Status", [["", "Any"], ...Object.entries(ORDER_STATES).map(([state, { label }]) => [state, label])]),
+        filters.input("from", "From", date),
+        filters.input("to", "To", date)),
+      list.element),
+  ];
+}

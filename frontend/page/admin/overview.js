@@ -1,0 +1,80 @@
+//! The overview: sales by day, best sellers, and what is low or sold out.
+
+import { count, h } from "../dom.js";
+import { money } from "../settings.js";
+import { locked, may } from "./access.js";
+import { salesChart } from "./chart.js";
+import { ZONE, balance, dayName, daysAgo } from "./format.js";
+import { LOW_STOCK, itemSearch } from "./item-search.js";
+import { Filters } from "./lists.js";
+import { Panel } from "./live.js";
+import { get, getRows } from "./requests.js";
+import { badge, blank, card, itemLink, link, stats, table, titleBar } from "./widgets.js";
+
+/** @typedef {import("./types.js").Page} Page */
+
+const PERIODS = [["1", "Today"], ["7", "Last 7 days"], ["", "Last 30 days"], ["90", "Last 90 days"]];
+const ROWS = 8;
+const INTERVAL_MS = 5000;
+
+/** @param {Page} page */
+function period({ query }) {
+  const days = Number(PERIODS.find(([value]) => value === query.days)?.[0]) || 30;
+  return { from: daysAgo(days - 1), to: daysAgo(0), zone: ZONE };
+}
+
+/** @type {import("./widgets.js").Column<import("./types.js").DaySales>[]} */
+const DAY_COLUMNS = [
+  ["Day", ({ day }) => link(dayName(day), "orders", { from: day, to: day })],
+  ["Net units", ({ net }) => count(net.units), "number extra"],
+  ["Sold", ({ sold }) => money(sold.amount), "number"],
+  ["Returned", ({ returned }) => money(returned.amount), "number"],
+  ["Net", ({ net }) => balance(net.amount), "number"],
+];
+
+/** @type {(page: Page) => Panel} */
+const salesByDay = (page) => new Panel(page, async (signal) => {
+  const { rows, total } = await get("/v1/sales", { ...period(page), by: "day" }, signal);
+  const totals = stats(["Net sales", balance(total.net.amount)], ["Sold", money(total.sold.amount)],
+    ["Returned", money(total.returned.amount)], ["Net units", count(total.net.units)]);
+  if (!total.sold.units && !total.returned.units) return [totals, blank("No sales in this period.")];
+  return [totals, page.query.as === "table" ? table("Sales by day", DAY_COLUMNS, rows.reverse(), ({ day }) => day) : salesChart(rows)];
+}, INTERVAL_MS);
+
+/** @type {(page: Page) => Panel} */
+const bestSellers = (page) => new Panel(page, async (signal) => {
+  /** @type {{rows: import("./types.js").ItemSales[]}} */
+  const { rows } = await get("/v1/sales", { ...period(page), by: "item", limit: ROWS }, signal);
+  const sellers = rows.filter(({ net }) => net.units > 0);
+  if (!sellers.length) return [blank("No sales in this period.")];
+  return [table("Best sellers", [
+    ["Item", itemLink, "text"],
+    ["Units", ({ net }) => count(net.units), "number"],
+    ["Net sales", ({ net }) => balance(net.amount), "number"],
+  ], sellers, (row) => row.item_number)];
+}, INTERVAL_MS);
+
+/** @type {(page: Page) => Panel} */
+const lowStock = (page) => new Panel(page, async (signal) => {
+  // Lists come by number, so sold-out items need a query of their own to come first.
+  const lists = await Promise.all([0, LOW_STOCK].map((most) => getRows("items", { max_quantity: most, stock: true, limit: ROWS }, signal)));
+  /** @type {import("./types.js").Item[]} */
+  const items = [...lists[0].rows, ...lists[1].rows.filter((item) => item.quantity > 0)].sort((a, b) => a.quantity - b.quantity);
+  if (!items.length) return [blank(`No item on sale is down to ${LOW_STOCK} units.`)];
+  return [table("Low or sold out", [
+    ["Item", itemLink, "text"],
+    ["Available", ({ quantity, held }) => (quantity ? badge(`${quantity} left`, "warn") : held ? badge("All held", "warn") : badge("Sold out", "bad")), "number"],
+  ], items.slice(0, ROWS), (item) => item.item_number)];
+}, INTERVAL_MS);
+
+/** @param {Page} page */
+export function overviewPage(page) {
+  const top = [itemSearch(new Filters(page)), titleBar(page.title("Overview"))];
+  const low = card("Low or sold out", link("View all", "items", { show: "low" }), lowStock(page).element);
+  if (!may("read")) return [...top, locked("read", "sales"), low];
+  const [days, best] = [salesByDay(page), bestSellers(page)];
+  const filters = new Filters(page, days, best);
+  const controls = h("div", { class: "filters inline" },
+    filters.select("days", "Period", PERIODS), filters.select("as", "View", [["", "Chart"], ["table", "Table"]]));
+  return [...top, card("Sales by day", controls, days.element), h("div", { class: "columns" }, card("Best sellers", null, best.element), low)];
+}

@@ -1,0 +1,104 @@
+//! Reads from the store, and explains its refusals.
+
+import { ask } from "../api.js";
+
+/** @typedef {import("./types.js").Query} Query */
+
+/** Behind a load balancer, another front end may lack a write for a moment. */
+const READ_OWN_WRITE_MS = 5000;
+let lastWrite = { revision: 0, at: 0 };
+
+/** @type {Record<string, (facts: any) => string>} */
+const MESSAGES = {
+  "upgrade-required": () => "This needs a finished upgrade (level 6). Ask whoever runs the store to run “catalogctl upgrade finish”.",
+  "index-not-ready": ({ percent }) => `The store is indexing earlier orders: ${percent ?? 0}% done. This will appear when it has finished.`,
+  "token-needed": () => "Sign in to do this.",
+  "not-permitted": ({ right }) => `Your token lacks the right “${right}”. Sign in with another one.`,
+  "sku-taken": ({ item_number }) => `Item #${item_number} already has this SKU. Choose another, or remove it there first.`,
+  "below-zero": ({ left }) => `That is more than the ${left} available. To correct the stock, count it.`,
+  "already-bought": () => "The customer has bought this hold in the meantime. It is now under Orders.",
+  "sale-running": () => "Customers are already waiting in line. An opening time can be set once the waiting list is empty.",
+};
+
+/** A failed request, with a message for the user. */
+export class Problem extends Error {
+  /** @param {{status: number, data: any} | null} answer `null` if there was none */
+  constructor(answer) {
+    super();
+    this.status = answer?.status ?? 0;
+    this.facts = answer?.data ?? {};
+    this.code = String(this.facts.type ?? "").replace("/problems/", "");
+    this.isTransient = [0, 408, 429].includes(this.status) || this.status >= 500;
+    this.message = MESSAGES[this.code]?.(this.facts) ?? this.#describe();
+  }
+
+  #describe() {
+    if (this.status === 0) return "The store cannot be reached.";
+    if (this.isTransient) return this.status === 429 ? "The store is too busy." : "The store cannot answer at the moment.";
+    const detail = this.facts.detail || `the store answered ${this.status}`;
+    return `${detail[0].toUpperCase()}${detail.slice(1)}.`;
+  }
+}
+
+/** @type {(path: string, query: Query) => string} */
+export function withQuery(path, query) {
+  const pairs = Object.entries(query).filter(([, value]) => value || value === 0);
+  return pairs.length ? `${path}?${new URLSearchParams(pairs.map(([name, value]) => [name, String(value)]))}` : path;
+}
+
+/** @param {number} revision of a write that the next reads must show */
+export function readFrom(revision) {
+  lastWrite = { revision, at: performance.now() };
+}
+
+/** @type {(path: string, query?: Query, signal?: AbortSignal) => Promise<any>} Throws a `Problem` unless the status is 200. */
+export async function get(path, query = {}, signal = undefined) {
+  const minRevision = performance.now() - lastWrite.at < READ_OWN_WRITE_MS ? lastWrite.revision : 0;
+  const answer = await ask(withQuery(path, query), { signal, minRevision, isOptional: true }).catch(() => null);
+  if (signal?.aborted) throw signal.reason;
+  if (answer?.status !== 200) throw new Problem(answer);
+  return answer.data;
+}
+
+/** @type {(error: unknown) => null} For `catch`: turns a 404 into `null`. */
+export function unlessMissing(error) {
+  if (error instanceof Problem && error.status === 404) return null;
+  throw error;
+}
+
+/**
+ * Reads up to `limit` rows. The store bounds each scan, so a filtered page may be short or empty and still go on.
+ * @param {"items" | "orders" | "holds" | "journal"} list
+ * @param {Query & {limit: number}} query
+ * @param {AbortSignal} [signal]
+ * @returns {Promise<{rows: any[], next: string | null}>}
+ */
+export async function getRows(list, query, signal) {
+  const rows = [];
+  for (let { after } = query; ;) {
+    /** @type {any} */
+    const page = await get(`/v1/${list}`, { ...query, after, limit: query.limit - rows.length }, signal);
+    rows.push(...page[list === "journal" ? "entries" : list]);
+    const next = page.more === false ? null : page.next;
+    if (!next || rows.length >= query.limit) return { rows, next };
+    after = next;
+  }
+}
+
+/**
+ * Repeats `attempt` after transient problems, with growing pauses.
+ * @template T
+ * @param {number} retries
+ * @param {() => Promise<T>} attempt
+ * @returns {Promise<T>}
+ */
+export async function retrying(retries, attempt) {
+  for (let failures = 0; ; failures += 1) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof Problem && error.isTransient) || failures === retries) throw error;
+      await new Promise((resolve) => setTimeout(resolve, 250 * 2 ** failures));
+    }
+  }
+}

@@ -1,0 +1,46 @@
+//! An item's limited sale: its opening, its limit, and how far its waiting list has come.
+
+import { count, h } from "../dom.js";
+import { may } from "./access.js";
+import { openForm } from "./dialogs.js";
+import { dateTime, duration } from "./format.js";
+import { editSale } from "./item-forms.js";
+import { actions, badge, button, card, facts, link, stats } from "./widgets.js";
+
+/** @typedef {import("./types.js").Item} Item */
+/** @typedef {import("./types.js").WaitingList} WaitingList */
+
+/** @param {Item} item */
+const openNow = (item) => openForm({
+  title: "Open the sale now?",
+  intro: `Customers who wait for “${item.title}” are put in random order, and the first get their turn at once. This cannot be undone.`,
+  submit: "Open now",
+  write: () => ({ method: "POST", path: `/v1/items/${item.item_number}/open`, done: `Opened the sale of “${item.title}”.` }),
+});
+
+/** @type {(item: Item, list: WaitingList) => HTMLElement} */
+function status(item, { state, opens_at }) {
+  if (!item.on_sale) return badge("Not on sale: nobody can join", "warn");
+  if (state === "drawing") return badge("Drawing places", "info");
+  if (state === "open") return item.tracked && item.on_hand === 0 ? badge("Sold out", "bad") : badge("Open", "good");
+  const seconds = Math.ceil((Date.parse(opens_at ?? "") - Date.now()) / 1000);
+  return badge(seconds > 0 ? `Opens in ${duration(seconds)}` : "About to open", "info");
+}
+
+/** @type {(latest: () => Item, list: WaitingList) => HTMLElement} */
+export function saleCard(latest, list) {
+  const item = latest();
+  const buttons = may("edit") && actions(
+    button("Set up", () => editSale(latest())),
+    list.state === "scheduled" && button("Open now", () => openNow(latest()), "primary"));
+  if (!list.opens_at && !list.opened_at && !list.joined && !item.per_customer) {
+    return card("Limited sale", buttons, h("p", { class: "muted" }, "For a rush: an opening time with a fair draw, and a limit per customer."));
+  }
+  return card("Limited sale", buttons,
+    stats(["Joined", count(list.joined)], ["Waiting", count(list.waiting)], ["Got a turn", count(list.served)], ["Missed out", count(list.sold_out)]),
+    facts(
+      ["Status", status(item, list)],
+      list.opens_at ? ["Opens", dateTime(list.opens_at)] : ["Opened", list.opened_at && dateTime(list.opened_at)],
+      ["Limit per customer", item.per_customer ? count(item.per_customer) : "None"],
+      ["Waiting list", may("read") && list.waiting > 0 && link("View customers", "holds", { item: `#${item.item_number}`, state: "waiting" })]));
+}

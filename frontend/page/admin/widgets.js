@@ -1,0 +1,81 @@
+//! The elements that the admin's pages are made of.
+
+import { h, setText, singleClick } from "../dom.js";
+import { withQuery } from "./requests.js";
+
+/** @typedef {import("./types.js").Child} Child */
+
+const TOAST_MS = 6000;
+
+/** @type {(path: string, query?: import("./types.js").Query) => string} */
+export const address = (path, query = {}) => withQuery(path ? `#admin/${path}` : "#admin", query);
+
+/** @type {(text: Child, path: string, query?: import("./types.js").Query) => HTMLElement} */
+export const link = (text, path, query) => h("a", { href: address(path, query) }, text);
+
+/** @type {(item: {item_number: number, title?: string}) => HTMLElement} */
+export const itemLink = ({ item_number, title }) => link(title?.trim() || `Item #${item_number}`, `items/${item_number}`);
+
+/** @type {(label: string, onClick: () => unknown, style?: string) => HTMLElement} */
+export const button = (label, onClick, style) =>
+  h("button", { type: "button", class: style, "data-key": label, onclick: singleClick(() => onClick()) }, label);
+
+/** @type {(...buttons: Child[]) => HTMLElement} */
+export const actions = (...buttons) => h("div", { class: "actions" }, buttons);
+
+/** @type {(text: string, tone?: string) => HTMLElement} `tone`: good, warn, bad or info */
+export const badge = (text, tone) => h("span", { class: "badge", "data-tone": tone }, text);
+
+/** @type {(text: string) => HTMLElement} */
+export const muted = (text) => h("span", { class: "muted" }, text);
+
+/** @type {(text: string) => HTMLElement} An empty state. */
+export const blank = (text) => h("p", { class: "blank" }, text);
+
+/** @type {(...children: Child[]) => HTMLElement} A heading with its actions. */
+export const titleBar = (...children) => h("div", { class: "title-bar" }, children);
+
+/** @type {(title: string, action: Child, ...content: Child[]) => HTMLElement} */
+export const card = (title, action, ...content) =>
+  h("section", { class: "card", "data-key": title }, titleBar(h("h2", {}, title), action), content);
+
+/** @type {(style: string, pairs: Child[][]) => HTMLElement} */
+const definitions = (style, pairs) => h("dl", { class: style },
+  pairs.filter(([, value]) => value).map(([name, value]) => h("div", { "data-key": name }, h("dt", {}, name), h("dd", {}, value))));
+
+/** @type {(...pairs: Child[][]) => HTMLElement} Names and values, one a line. Empty values are left out. */
+export const facts = (...pairs) => definitions("facts", pairs);
+
+/** @type {(...pairs: Child[][]) => HTMLElement} Large figures side by side. */
+export const stats = (...pairs) => definitions("stats", pairs);
+
+/**
+ * @template T
+ * @typedef {[heading: string, cell: (row: T) => Child | Child[], style?: string]} Column
+ * Styles: `number` aligns right, `text` may wrap, `extra` is left out on phones.
+ */
+
+/**
+ * @template T
+ * @param {string} label
+ * @param {Column<T>[]} columns
+ * @param {T[]} rows
+ * @param {(row: T, index: number) => string | number} key
+ * @returns {HTMLElement}
+ */
+export function table(label, columns, rows, key) {
+  return h("div", { class: "table", role: "group", "aria-label": label, tabindex: 0 }, h("table", {},
+    h("thead", {}, h("tr", {}, columns.map(([heading, , style]) => h("th", { scope: "col", class: style }, heading)))),
+    h("tbody", {}, rows.map((row, index) =>
+      h("tr", { "data-key": key(row, index) }, columns.map(([, cell, style]) => h("td", { class: style }, cell(row))))))));
+}
+
+export const toasts = h("p", { class: "toast", role: "status" });
+let toastTimer = 0;
+
+/** @param {string} text a short confirmation */
+export function toast(text) {
+  clearTimeout(toastTimer);
+  setText(toasts, text);
+  toastTimer = window.setTimeout(() => setText(toasts, ""), TOAST_MS);
+}

@@ -1,0 +1,104 @@
+//! Sends writes so that each takes effect once. A write keeps its idempotency key until the store has given a final
+//! answer, also across a reload.
+
+import { TokenNeeded, newKey, tryOnce } from "../api.js";
+import { h } from "../dom.js";
+import { tokenForClick } from "../token.js";
+import { patch, refreshPanels } from "./live.js";
+import { Problem, readFrom, retrying } from "./requests.js";
+import { button, toast } from "./widgets.js";
+
+/** @typedef {{method: string, path: string, body?: object, done: string}} Write `done` tells the user its effect. */
+/** @typedef {{write: Write, key: string, at: number}} Pending */
+
+const STORAGE_KEY = "admin-writes";
+/** The store remembers keys for 24 hours. A later retry could take effect twice. */
+const RETRY_WITHIN_MS = 23 * 3_600_000;
+const RETRIES = 3;
+/** These refusals say nothing about earlier attempts. */
+const NOT_FINAL = ["token-needed", "not-permitted", "upgrade-required"];
+
+/** @type {Pending[]} */
+let pending = [];
+try {
+  pending = JSON.parse(sessionStorage.getItem(STORAGE_KEY) ?? "[]");
+} catch {
+  // Without storage, keys last until the page is reloaded.
+}
+
+/** The store may or may not have applied a write. */
+export class Unconfirmed extends Error {}
+
+/** Lists the unconfirmed writes. */
+export const unconfirmedNotices = h("div", { class: "unconfirmed", role: "status" });
+draw();
+
+/** @param {Pending[]} writes */
+function save(writes) {
+  pending = writes;
+  try {
+    sessionStorage.setItem(STORAGE_KEY, JSON.stringify(pending));
+  } catch {
+    // As above.
+  }
+}
+
+/** @param {string} [key] all if missing */
+export function forgetUnconfirmed(key) {
+  save(pending.filter((other) => key && other.key !== key));
+  draw();
+}
+
+function draw() {
+  patch(unconfirmedNotices, pending.map(({ write, key }) => h("div", { class: "notice", "data-key": key },
+    h("p", {}, h("b", {}, "Not confirmed: "), write.done),
+    button("Try again", () => send(write).catch((error) => toast(error.message))),
+    button("Dismiss", () => forgetUnconfirmed(key)))));
+}
+
+/** @type {(entry: Pending) => Promise<any>} */
+async function attempt({ write: { method, path, body }, key }) {
+  for (;;) {
+    const answer = await tryOnce(path, { method, body, key }).catch((error) => (error instanceof TokenNeeded ? error : null));
+    if (answer instanceof TokenNeeded) {
+      if (await tokenForClick(answer)) continue;
+      throw new Problem({ status: answer.problem.status, data: answer.problem });
+    }
+    if (!answer || answer.status >= 300) throw new Problem(answer);
+    readFrom(answer.revision ?? 0);
+    return answer.data;
+  }
+}
+
+/**
+ * Sends a write, under its earlier key if it is unconfirmed. Throws `Unconfirmed`, or a `Problem` if it was refused.
+ * @param {Write} write
+ * @returns {Promise<any>} the store's answer
+ */
+export async function send(write) {
+  const earlier = pending.find((other) => JSON.stringify(other.write) === JSON.stringify(write));
+  const entry = earlier ?? { write, key: newKey(), at: Date.now() };
+  if (Date.now() - entry.at > RETRY_WITHIN_MS) {
+    throw new Unconfirmed("This change is too old to repeat safely. Check whether it took effect, then dismiss its notice.");
+  }
+  if (!earlier) save([...pending, entry]);
+  let attempts = earlier ? 1 : 0;
+  try {
+    const data = await retrying(RETRIES, () => {
+      attempts += 1;
+      return attempt(entry);
+    });
+    forgetUnconfirmed(entry.key);
+    toast(write.done);
+    return data;
+  } catch (error) {
+    if (error instanceof Problem && (error.isTransient || (attempts > 1 && NOT_FINAL.includes(error.code)))) {
+      draw();
+      throw new Unconfirmed(`${error.message} The change may have been saved. Try again: it will not count twice.`);
+    }
+    forgetUnconfirmed(entry.key);
+    throw error;
+  } finally {
+    refreshPanels();
+  }
+}
