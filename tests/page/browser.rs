@@ -284,6 +284,16 @@ impl Browser {
         self.own("Emulation.setEmulatedMedia", json!({"features": features})).await;
     }
 
+    /// Saves downloads in this folder.
+    pub async fn download_into(&self, folder: &Path) {
+        self.own("Browser.setDownloadBehavior", json!({"behavior": "allow", "downloadPath": folder})).await;
+    }
+
+    /// Sets the time zone, by its IANA name.
+    pub async fn set_zone(&self, zone: &str) {
+        self.own("Emulation.setTimezoneOverride", json!({"timezoneId": zone})).await;
+    }
+
     /// Saves a picture of the screen or the whole page in `run/page`.
     pub async fn picture(&self, name: &str, whole: bool) {
         let shot = self.own("Page.captureScreenshot", json!({"captureBeyondViewport": whole})).await;

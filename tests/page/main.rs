@@ -3,6 +3,7 @@
 //! Without Chromium and its driver these tests are skipped with a message; `.ci/setup/browser` installs them. Pictures of both
 //! views are saved in `run/page`.
 
+mod admin;
 mod browser;
 mod buying;
 mod cluster;

@@ -1,0 +1,95 @@
+//! What the admin offers with each token, and what it says when the store cannot serve it.
+
+use cluster_config::Right;
+use serde_json::json;
+use server_kit::security::token_file;
+use tests::{Options, TestCluster};
+
+use super::{Admin, ENTER, HISTORY, VIEW, basket};
+use crate::{browser::browser, rules, shop};
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn it_offers_what_the_token_permits_and_signs_out() {
+    let Some(browser) = browser("admin-tokens").await else { return };
+    let (cluster, [auditor, stockroom]) =
+        TestCluster::start_after("admin-tokens", Options::single().secure(), |cluster| {
+            let file = &cluster.cluster.layout.roles.as_ref().unwrap().tokens;
+            [("auditor", Right::Read), ("stockroom", Right::Edit)]
+                .map(|(name, right)| token_file::add(file, name, &[right], None, None).unwrap())
+        })
+        .await;
+    let admin = Admin::new(browser, cluster);
+    let enter = async |token: &str| admin.type_into("#token input", &format!("{token}{ENTER}")).await;
+    let offers = async || {
+        admin.value("[...document.querySelectorAll('.sidebar a, .panel button')].map((one) => one.textContent)").await
+    };
+    let order = admin.create("/v1/orders", basket("lovelace", 1, 1)).await;
+
+    admin.visit("", "To see sales, you need a token").await;
+    rules::are_kept(&admin, "the admin without a token").await;
+    admin.picture("admin-signed-out.png", false).await;
+    admin.visit("items/1", "Available 99").await;
+    assert_eq!(offers().await, json!(["Overview", "Items"]));
+    admin.choose("Sign in").await;
+    enter("wrong").await;
+    admin.sees("#token[open]", "does not know that token").await;
+    enter(&stockroom).await;
+    admin.choose("Receive").await;
+    admin.fill("add_quantity", "5").await;
+    admin.save().await;
+    assert_eq!(offers().await, json!(["Overview", "Items", "Receive", "Count", "Set up", "Edit", "Withdraw"]));
+
+    admin.choose("Sign out").await;
+    admin.choose("Sign in").await;
+    enter(&auditor).await;
+    admin.sees(HISTORY, "Received 5 – stockroom").await;
+    admin.visit(&format!("orders/{order}"), "lovelace").await;
+    admin.sees(VIEW, "Signed in as auditor").await;
+    admin.picture("admin-signed-in.png", false).await;
+    assert_eq!(offers().await, json!(["Overview", "Items", "Orders", "Holds"]));
+    admin.choose("Sign out").await;
+    admin.sees(VIEW, "you need a token").await;
+    let left =
+        admin.value("document.body.textContent + JSON.stringify([sessionStorage, localStorage])").await.to_string();
+    assert!(!left.contains("lovelace") && !left.contains(&auditor), "{left}");
+    admin.has_no_errors().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn it_says_what_it_waits_for_and_recovers_by_itself() {
+    let Some(browser) = browser("admin-waits").await else { return };
+    let (cluster, ()) =
+        TestCluster::start_after("admin-waits", Options::single(), |cluster| cluster.set_earlier("catalog-1", true))
+            .await;
+    let admin = Admin::new(browser, cluster);
+    shop::open(&admin, &admin.cluster).await;
+    let is_loaded = "performance.getEntriesByType('resource').some(({name}) => name.includes('/admin/'))";
+    assert_eq!(admin.value(is_loaded).await, false, "customers download the admin");
+    admin.click("[data-to=admin]").await;
+    admin.sees(VIEW, "catalogctl upgrade finish").await;
+    assert_eq!(admin.value(is_loaded).await, true);
+    admin.picture("admin-level-5.png", false).await;
+
+    // A small store fills its indexes too fast to be seen at it.
+    let filling = "window.realFetch = fetch;
+        window.fetch = async (url, options) => url.startsWith('/v1/sales')
+          ? Response.json({type: '/problems/index-not-ready', percent: 40}, {status: 503}) : realFetch(url, options);";
+    admin.script(filling).await;
+    admin.cluster.set_earlier("catalog-1", false);
+    admin.cluster.stop("catalog-1").await;
+    admin.cluster.restart("catalog-1").await;
+    admin.cluster.raise_level().await.unwrap();
+    admin.sees(VIEW, "indexing earlier orders: 40% done").await;
+    admin.script("window.fetch = realFetch").await;
+    admin.sees(VIEW, "No sales in this period.").await;
+
+    admin.visit("items/1", "Opening balance").await;
+    admin.cluster.kill("frontend-1").await;
+    admin.sees(VIEW, "cannot be reached. What you see may be out of date.").await;
+    admin.cluster.restart("frontend-1").await;
+    admin.until("!document.querySelector('.panel .notice:not(:empty)')").await;
+    admin.click("[data-to=shop]").await;
+    admin.cluster.ctl(&["buy", "1"]).await;
+    admin.until_text(".row[data-number='1']", "99 in stock").await;
+    admin.has_no_errors().await;
+}
