@@ -91,5 +91,5 @@ export function openForm({ title, intro, fields = [], submit, dismiss = "Cancel"
     intro && h("p", { id: "admin-dialog-intro" }, intro), inputs, h("div", { class: "dialog-foot" }, alert, actions(other, main))));
   setAttr(dialog, "aria-describedby", intro && "admin-dialog-intro");
   if (isDestructive) other.focus();
-  else inputs.querySelector("input")?.select();
+  else inputs.querySelector("[inputmode=numeric]:focus")?.select();
 }

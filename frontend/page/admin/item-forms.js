@@ -45,11 +45,12 @@ export function addItem() {
   });
 }
 
+/** @type {(values: Record<string, unknown>, names: string[]) => object} Absent values become `null`. */
+const pick = (values, names) => Object.fromEntries(names.map((name) => [name, Object.hasOwn(values, name) ? values[name] ?? null : null]));
+
 /** @type {(before: Record<string, string>, after: Record<string, string>) => object} The store merges attributes by name. */
 function attributeChanges(before, after) {
-  const [old, next] = [before, after].map((pairs) => new Map(Object.entries(pairs)));
-  const names = [...old.keys(), ...next.keys()].filter((name) => old.get(name) !== next.get(name));
-  return Object.fromEntries(names.map((name) => [name, next.get(name) ?? null]));
+  return pick(after, Object.keys({ ...before, ...after }).filter((name) => before[name] !== after[name]));
 }
 
 /**
@@ -68,8 +69,11 @@ function openEditor(item, form) {
     write: () => {
       if (edited().length === 0) return null;
       const body = Object.fromEntries(edited().map(({ name, read }) => [name, read()]));
-      if ("attributes" in body) body.attributes = attributeChanges(item.attributes ?? {}, body.attributes ?? {});
-      body.if_unchanged = Object.fromEntries(edited().map(({ name }) => [name, seen[name] ?? null]));
+      body.if_unchanged = pick(seen, Object.keys(body));
+      if ("attributes" in body) {
+        body.attributes = attributeChanges(item.attributes ?? {}, body.attributes ?? {});
+        body.if_unchanged.attributes = pick(seen.attributes ?? {}, Object.keys(body.attributes));
+      }
       return { method: "PATCH", path: `/v1/items/${item.item_number}`, body, done: `Saved “${body.title ?? item.title}”.` };
     },
     explain: async ({ code }) => {

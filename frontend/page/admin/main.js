@@ -32,6 +32,19 @@ const stylesLoaded = new Promise((resolve) => {
   document.head.append(h("link", { rel: "stylesheet", href: "/page/admin/admin.css", onload: resolve, onerror: resolve }));
 });
 
+/**
+ * Sends typing outside of fields to the search. Otherwise a scanner's Enter would press the focused button, such as
+ * Receive of the item before.
+ * @param {KeyboardEvent} event
+ */
+function typeToSearch({ key, ctrlKey, metaKey, altKey, target }) {
+  const isInField = target instanceof Element && target.closest("input, select, textarea, dialog");
+  if (!/^[^\s/]$/u.test(key) || ctrlKey || metaKey || altKey || isInField) return;
+  const search = /** @type {HTMLInputElement | null} */ (byId("admin-search"));
+  search?.focus();
+  search?.select();
+}
+
 export class Admin {
   #sidebar = h("div", { class: "sidebar" });
   #content = h("div", { class: "stack" });
@@ -51,6 +64,7 @@ export class Admin {
     root.append(this.#sidebar, h("div", {}, unconfirmedNotices, this.#content), toasts);
     onToken(() => this.#restart());
     onSettings(refreshPanels);
+    addEventListener("keydown", typeToSearch);
   }
 
   /** Shows the page of the current address. */
@@ -131,19 +145,13 @@ export class Admin {
       },
       onRefused: () => setTimeout(() => signal.aborted || this.#restart(), RETRY_MS / 2),
     };
-    // A scanner types wherever the focus is.
-    const focusSearch = document.activeElement?.id === "admin-search" || (path === "items" && !matchMedia("(pointer: coarse)").matches);
     let content;
     if (!section || !render) content = [page.title("Page not found"), blank("The admin has no page at this address.")];
     else if (section.rights.some(may)) content = render(page, id);
     else content = [page.title(section.name), locked(section.rights[0], "this page")];
     this.#content.replaceChildren(...content.filter(Boolean));
     this.#drawSidebar(first);
-    const search = byId("admin-search");
-    if (focusSearch && search instanceof HTMLInputElement) {
-      search.focus();
-      search.select();
-    } else heading.focus({ preventScroll: true });
+    heading.focus({ preventScroll: true });
   }
 
   /** @param {string} current */

@@ -15,8 +15,8 @@ import { address, button, link, muted, table, titleBar } from "./widgets.js";
 const COLUMNS = [
   ["Order", ({ id, time }) => [link(h("code", {}, shortId(id)), `orders/${id}`), h("div", { class: "on-phone muted" }, dateTime(time))]],
   ["Time", ({ time }) => muted(dateTime(time)), "extra"],
-  ["Customer", (order) => [customerOf(order), h("div", { class: "on-phone" }, orderStatus(order))], "text"],
-  ["Items", contents, "text extra"],
+  ["Customer", (order) => [customerOf(order), h("div", { class: "on-phone" }, orderStatus(order))], "clip"],
+  ["Items", contents, "clip extra"],
   ["Status", orderStatus, "extra"],
   ["Total", ({ total }) => money(total), "number"],
 ];

@@ -9,13 +9,16 @@ import { LOW_STOCK, itemSearch } from "./item-search.js";
 import { Filters } from "./lists.js";
 import { Panel } from "./live.js";
 import { get, getRows } from "./requests.js";
-import { badge, blank, card, itemLink, link, stats, table, titleBar } from "./widgets.js";
+import { badge, blank, card, itemLink, link, muted, stats, table, titleBar } from "./widgets.js";
 
 /** @typedef {import("./types.js").Page} Page */
 
 const PERIODS = [["1", "Today"], ["7", "Last 7 days"], ["", "Last 30 days"], ["90", "Last 90 days"]];
 const ROWS = 8;
 const INTERVAL_MS = 5000;
+
+/** @param {{item_number: number, title?: string, sku?: string}} item variants often share their title */
+const withSku = (item) => [itemLink(item), item.sku && muted(` ${item.sku}`)];
 
 /** @param {Page} page */
 function period({ query }) {
@@ -48,7 +51,7 @@ const bestSellers = (page) => new Panel(page, async (signal) => {
   const sellers = rows.filter(({ net }) => net.units > 0);
   if (!sellers.length) return [blank("No sales in this period.")];
   return [table("Best sellers", [
-    ["Item", itemLink, "text"],
+    ["Item", withSku, "text"],
     ["Units", ({ net }) => count(net.units), "number"],
     ["Net sales", ({ net }) => balance(net.amount), "number"],
   ], sellers, (row) => row.item_number)];
@@ -62,7 +65,7 @@ const lowStock = (page) => new Panel(page, async (signal) => {
   const items = [...lists[0].rows, ...lists[1].rows.filter((item) => item.quantity > 0)].sort((a, b) => a.quantity - b.quantity);
   if (!items.length) return [blank(`No item on sale is down to ${LOW_STOCK} units.`)];
   return [table("Low or sold out", [
-    ["Item", itemLink, "text"],
+    ["Item", withSku, "text"],
     ["Available", ({ quantity, held }) => (quantity ? badge(`${quantity} left`, "warn") : held ? badge("All held", "warn") : badge("Sold out", "bad")), "number"],
   ], items.slice(0, ROWS), (item) => item.item_number)];
 }, INTERVAL_MS);

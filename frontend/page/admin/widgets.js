@@ -52,7 +52,7 @@ export const stats = (...pairs) => definitions("stats", pairs);
 /**
  * @template T
  * @typedef {[heading: string, cell: (row: T) => Child | Child[], style?: string]} Column
- * Styles: `number` aligns right, `text` may wrap, `extra` is left out on phones.
+ * Styles: `number` aligns right, `text` may wrap, `clip` is cut to one line, `extra` is left out on phones.
  */
 
 /**

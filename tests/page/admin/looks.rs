@@ -78,4 +78,7 @@ async fn the_keyboard_alone_receives_stock(admin: &Admin) {
     admin.sees(VIEW, "Received 7 a/b").await;
     admin.sees(VIEW, "On hand 12").await;
     admin.until(&is_on_button).await;
+    // The next scan opens its item, and does not press the button.
+    keys(format!("#2{ENTER}")).await;
+    admin.sees("#admin-title", "RPCs for Dummies").await;
 }
