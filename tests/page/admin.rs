@@ -103,6 +103,8 @@ impl Admin {
     async fn choose(&self, label: &str) {
         let css = button(label);
         self.until(&format!("document.querySelector({css:?})")).await;
+        // WebDriver does not scroll to what is under the sticky header.
+        self.script(&format!("document.querySelector({css:?}).scrollIntoView({{block: 'nearest'}})")).await;
         self.click(&css).await;
     }
 

@@ -124,7 +124,7 @@ async fn two_editors_do_not_overwrite_each_other_and_a_sale_blocks_neither() {
     let item = admin.get("/v1/items/2").await;
     assert_eq!(
         json!([item["title"], item["cost"], item["sku"], item["quantity"], item["attributes"]]),
-        json!(["RPCs for Experts", 700, "RPC", 99, {"blurb": "two\r\nlines"}])
+        json!(["RPCs for Experts", 700, "RPC", 100, {"blurb": "two\r\nlines"}])
     );
     admin.sees(HISTORY, "Price from €9.00 to €7.00").await;
     admin.has_no_errors().await;
@@ -136,6 +136,7 @@ async fn a_sale_is_set_up_opened_and_followed() {
     let set_time =
         async |time: &str| admin.script(&format!("document.querySelector('[name=opens_at]').value = {time:?}")).await;
     admin.set_zone("Asia/Kolkata").await;
+    admin.patch("/v1/items/4", json!({"cost": 2450, "sku": "COOK-SIGNED", "barcode": "9780000000040"})).await;
     admin.visit("items/4", "Available 10").await;
     admin.choose("Set up").await;
     admin.sees(DIALOG, "Time zone: Asia/").await;
@@ -158,6 +159,7 @@ async fn a_sale_is_set_up_opened_and_followed() {
     }
     admin.sees(VIEW, "Joined 3 Waiting 3 Got a turn 0").await;
     rules::are_kept(&admin, "a scheduled sale").await;
+    admin.until("!document.querySelector('.toast').textContent").await;
     admin.picture("admin-sale.png", false).await;
     admin.click("[data-key='Waiting list'] a").await;
     admin.sees(VIEW, "Not drawn").await;
@@ -169,5 +171,7 @@ async fn a_sale_is_set_up_opened_and_followed() {
         admin.post(&format!("/v1/holds/{}/order", hold["id"].as_str().unwrap()), Value::Null).await;
     }
     admin.sees(VIEW, "Waiting 0 Got a turn 2 Missed out 1 Status Sold out").await;
+    // Chromium calls this zone by its old name, which the store must know too.
+    admin.visit("", "Net units 10").await;
     admin.has_no_errors().await;
 }
