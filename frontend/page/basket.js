@@ -7,6 +7,7 @@ import { Notices } from "./notices.js";
 import { Purchase } from "./purchase.js";
 import { customerId, SavedState } from "./saved.js";
 import { goods, money } from "./settings.js";
+import { Waiting } from "./waiting.js";
 
 const MOST_LINES = 100;
 
@@ -25,11 +26,13 @@ export class Basket {
 
   constructor(catalogue) {
     this.catalogue = catalogue;
-    this.#lines = new Lines(catalogue, this.#saved, (number, quantity) => this.#set(number, quantity));
+    this.waiting = new Waiting(this.#saved, () => this.#notify(), (number, end) => this.#placeEnded(number, end));
+    this.#lines = new Lines(catalogue, this.#saved, this.waiting, (number, quantity) => this.#set(number, quantity));
     this.#notices = new Notices((number) => this.#lines.titleOf(number), {
       take: (number, quantity) => this.#settle(() => this.#set(number, quantity)),
       accept: (prices) => this.#settle(() => prices.forEach(({ item_number, cost }) => this.#lines.accept(item_number, cost))),
       introduce: (name) => this.#settle(() => { this.#saved.customer = customerId(name); }),
+      wait: (number) => catalogue.items.has(number) && this.waiting.open(catalogue.items.get(number)),
     });
     this.total = h("b", {});
     this.buy = h("button", { type: "button", class: "primary", onclick: singleClick(() => this.#start(this.buy, false)) }, "Buy");
@@ -43,7 +46,7 @@ export class Basket {
     catalogue.listen(({ structure, numbers }) => {
       if (structure || numbers?.some((number) => this.#saved.lines.has(number))) this.#draw();
     });
-    this.#holdBox = new HoldBox(this.#saved, this.#draw, (end) => this.#ended(end), (lines) => this.#purchase.replaceHold(lines));
+    this.#holdBox = new HoldBox(byId("held"), this.#saved, this.#draw, (end) => this.#ended(end), (lines) => this.#purchase.replaceHold(lines));
     this.#purchase = new Purchase(this.#saved, this.#draw, (end) => this.#ended(end));
     this.#draw();
   }
@@ -63,6 +66,7 @@ export class Basket {
   /** The store has no leader, so the time of holds stands still. */
   pauseHold() {
     this.#holdBox.pause();
+    this.waiting.pause();
   }
 
   #set(number, quantity) {
@@ -134,6 +138,17 @@ export class Basket {
     if (hadFocus) (place ?? this.#holdBox).focus({ preventScroll: true });
   }
 
+  /** The customer has joined an item's waiting list, was refused, has left it, or has paid. */
+  #placeEnded(number, end) {
+    const hadFocus = byId("places").contains(document.activeElement);
+    // The place stands for the basket's line, which would keep the other lines from being bought.
+    if (end.hold) this.#set(number, 0);
+    this.#drawnState = "";
+    const notice = this.#notices.tell({ ...end, isPlace: true, problem: end.problem && { item_number: number, ...end.problem } });
+    this.#notify();
+    if (hadFocus) notice?.focus();
+  }
+
   /** Shows the state of the order under way, and buttons to act on it. */
   #drawOrder() {
     const { order } = this.#saved;
@@ -181,11 +196,12 @@ export class Basket {
     const { wish, isDelayed } = this.#purchase;
     const sum = (all) => all.reduce((books, { quantity }) => books + quantity, 0);
     const books = sum([...lines.values()]);
-    this.#drawBadge(books + sum(hold?.lines ?? []), wish === "ask" || (wish !== null && isDelayed) || this.#holdBox.isInDoubt);
+    this.#drawBadge(books + sum(hold?.lines ?? []) + this.waiting.size, wish === "ask" || (wish !== null && isDelayed) || this.#holdBox.isInDoubt || this.waiting.isInDoubt);
     setAttr(byId("refused"), "data-doubt", wish !== null);
     this.#holdBox.draw();
+    this.waiting.draw();
     this.#drawOrder();
-    this.empty.hidden = books > 0 || hold !== null;
+    this.empty.hidden = books > 0 || hold !== null || this.waiting.size > 0;
     if (document.activeElement !== this.name) this.name.value = customer;
     // A name that was removed leaves its field until the next order: the buttons below must not move before a click ends.
     if (customer) this.customer.hidden = false;

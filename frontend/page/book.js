@@ -25,7 +25,7 @@ export class Book {
     this.details = h("details", { class: "attributes" }, h("summary", {}, "Details"), this.attributes);
     this.source = h("p", { class: "source", role: "status" });
     const ask = (text, path, note) => h("button", { type: "button", class: "quiet", title: note, onclick: () => this.#ask(path) }, text);
-    this.add = h("button", { type: "button", class: "primary", onclick: () => { this.basket.add(this.#number, 1); this.dialog.close(); } }, "Add to basket");
+    this.add = h("button", { type: "button", class: "primary", onclick: () => this.#add() }, "Add to basket");
     this.dialog.append(
       h("button", { type: "button", class: "close", "aria-label": "Close", onclick: () => this.dialog.close() }, "×"),
       this.title,
@@ -41,6 +41,13 @@ export class Book {
       if (structure || numbers?.includes(this.#number)) this.#draw();
       if (numbers?.includes(this.#number)) this.#readStock();
     });
+  }
+
+  #add() {
+    const item = this.catalogue.items.get(this.#number);
+    this.dialog.close();
+    if (item && this.basket.waiting.actionFor(item)) this.basket.waiting.open(item);
+    else this.basket.add(this.#number, 1);
   }
 
   show(number) {
@@ -100,6 +107,8 @@ export class Book {
       fact("Last change", `revision ${count(item.revision)}`));
     this.details.hidden = !item.attributes;
     this.attributes.replaceChildren(...Object.entries(item.attributes ?? {}).map(([name, value]) => fact(name, value)));
-    this.add.disabled = available(item) <= this.basket.quantityOf(item.item_number);
+    const wait = this.basket.waiting.actionFor(item);
+    setText(this.add, wait || "Add to basket");
+    this.add.disabled = !wait && available(item) <= this.basket.quantityOf(item.item_number);
   }
 }

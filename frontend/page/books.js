@@ -3,6 +3,7 @@
 import { FRESH_MS } from "./catalogue.js";
 import { byId, count, eachFrame, h, many, setAttr, setText, topicName } from "./dom.js";
 import { goods, money } from "./settings.js";
+import { countdown } from "./store-clock.js";
 import { Topics } from "./topics.js";
 import { available, byProduct, fullTitle, productTitle, variantName } from "./variants.js";
 
@@ -10,6 +11,14 @@ import { available, byProduct, fullTitle, productTitle, variantName } from "./va
 const SPARE = 6;
 const LOW = 5;
 const ASK_AFTER_MS = 200;
+/** What a row says of an item that cannot be added, and in which colour. */
+const UNAVAILABLE = {
+  scheduled: ["Not open yet", "soon"],
+  held: ["All in other baskets", "low"],
+  mine: ["On hold for you", "soon"],
+  "sold-out": ["Sold out", "none"],
+  unknown: ["None available", "low"],
+};
 
 export class Books {
   #rows = new Map();
@@ -161,7 +170,9 @@ export class Books {
 
   /** Uses `aria-disabled`, because a disabled button would lose the focus. */
   #add(button, number) {
-    if (!button.hasAttribute("aria-disabled")) this.basket.add(number, 1);
+    const item = this.catalogue.items.get(number);
+    if (item && button.hasAttribute("data-wait")) this.basket.waiting.open(item);
+    else if (!button.hasAttribute("aria-disabled")) this.basket.add(number, 1);
   }
 
   /** Updates the options in place, because replacing them would close an open menu. */
@@ -171,7 +182,8 @@ export class Books {
     if (choice.hidden) return;
     variants.forEach((variant, index) => {
       setAttr(choice.options[index], "value", variant.item_number);
-      setText(choice.options[index], variantName(variant) + (available(variant) ? "" : " (sold out)"));
+      const [why] = UNAVAILABLE[this.basket.waiting.availabilityOf(variant)] ?? [];
+      setText(choice.options[index], variantName(variant) + (why ? ` (${why.toLowerCase()})` : ""));
     });
     if (Number(choice.value) !== item.item_number) choice.value = item.item_number;
     setAttr(choice, "aria-label", `${Object.keys(item.options ?? {}).join(" / ") || "Variant"} of ${productTitle(item)}`);
@@ -185,13 +197,17 @@ export class Books {
     setText(row.title, variants.length > 1 ? productTitle(item) : fullTitle(item));
     setText(row.topic, topicName(item.topic));
     setText(row.cost, money(item.cost));
-    setText(row.stock, left === 0 ? "Sold out" : left <= LOW ? `Only ${left} left` : left === Infinity ? "Available" : `${count(left)} in stock`);
-    setAttr(row.stock, "data-level", left === 0 ? "none" : left <= LOW ? "low" : "good");
+    const [why, level] = UNAVAILABLE[this.basket.waiting.availabilityOf(item)] ?? [];
+    const stock = left <= LOW ? `Only ${left} left` : left === Infinity ? "Available" : `${count(left)} in stock`;
+    setText(row.stock, item.opens_at ? countdown(item.opens_at) : (why ?? stock));
+    setAttr(row.stock, "data-level", level ?? (left <= LOW ? "low" : "good"));
     const inBasket = this.basket.quantityOf(item.item_number);
-    setText(row.add, inBasket > 0 ? `In basket: ${count(inBasket)}` : "Add");
-    setAttr(row.add, "aria-label", `${inBasket > 0 ? `In basket: ${inBasket}. Add another` : "Add"}: ${fullTitle(item)}`);
+    const wait = this.basket.waiting.actionFor(item);
+    setText(row.add, wait || (inBasket > 0 ? `In basket: ${count(inBasket)}` : "Add"));
+    setAttr(row.add, "data-wait", Boolean(wait));
+    setAttr(row.add, "aria-label", `${wait || (inBasket > 0 ? `In basket: ${inBasket}. Add another` : "Add")}: ${fullTitle(item)}`);
     setAttr(row.add, "data-in", inBasket > 0);
-    setAttr(row.add, "aria-disabled", left <= inBasket && "true");
+    setAttr(row.add, "aria-disabled", !wait && left <= inBasket && "true");
     this.#flash(row, item);
   }
 

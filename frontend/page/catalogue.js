@@ -252,7 +252,7 @@ export class Catalogue {
       const known = this.items.get(number);
       if (known ? known.readAt >= revision : !this.#isWanted(number)) continue;
       const isStock = known && known.quantity !== quantity && ["title", "topic", "cost"].every((name) => known[name] === event[name]);
-      this.#refresher.add(event, !isStock);
+      this.#refresher.add(event, !isStock, Boolean(known?.opens_at) || (known?.quantity === 0 && known.tracked !== false));
       if (!isStock) continue;
       Object.assign(known, { changed: difference(known, event), quantity, revision });
       numbers.push(number);

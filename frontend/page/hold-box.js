@@ -1,7 +1,7 @@
 //! Shows the units on hold with the time that is left, and buttons to buy them, extend the hold or let it go.
 
-import { byId, count, h, setAttr, setText, singleClick } from "./dom.js";
-import { Hold } from "./hold.js";
+import { count, h, setAttr, setText, singleClick } from "./dom.js";
+import { Hold, isPlace } from "./hold.js";
 import { money, noun, onSettings } from "./settings.js";
 import { lineTitle } from "./variants.js";
 
@@ -27,19 +27,20 @@ export class HoldBox {
 
   /**
    * `onChange()` is called when something must be drawn, `onEnd(end)` when the hold has ended otherwise than by time,
-   * `onKeep(lines)` when the customer wants only these lines.
+   * `onKeep(lines)` when the customer wants only these lines. Without `onKeep` it shows a turn in a waiting list.
    */
-  constructor(saved, onChange, onEnd, onKeep) {
+  constructor(box, saved, onChange, onEnd, onKeep) {
     Object.assign(this, { saved, onKeep });
     const act = (kind, wish) => h("button", { type: "button", class: kind, onclick: singleClick((event) => this.#want(event.currentTarget, wish)) });
-    this.title = h("h3", { id: "held-title", tabindex: "-1" });
+    this.title = h("h3", { tabindex: "-1" });
     this.left = h("b", { class: "left", role: "timer", "aria-label": "Time left" });
     this.lines = h("ul", { class: "order-lines" });
     this.note = h("p", { role: "status" });
     this.buy = act("primary", "buy");
     this.extend = act("quiet", "extend");
     this.release = act("quiet", "release");
-    this.box = byId("held");
+    this.box = box;
+    box.classList.add("hold-box");
     this.parts = [
       h("div", { class: "order-head" }, this.title, this.left), this.lines, this.note,
       h("div", { class: "actions" }, this.buy, this.extend, this.release)];
@@ -49,6 +50,10 @@ export class HoldBox {
       this.draw();
     });
     this.#tick();
+  }
+
+  get hold() {
+    return this.#hold;
   }
 
   /** Whether the hold may or may not have been bought. */
@@ -116,19 +121,20 @@ export class HoldBox {
     if (this.#hold.isPaused) return PAUSED;
     const { secondsLeft } = this.#hold;
     if (secondsLeft === 0) return over();
-    return secondsLeft < SOON_S ? "Less than a minute is left. You can extend it." : "";
+    return secondsLeft < SOON_S ? `Less than a minute is left.${this.saved.hold.isClaimed ? "" : " You can extend it."}` : "";
   }
 
   draw() {
     const { hold } = this.saved;
-    if (!hold) return this.box.replaceChildren();
+    if (!hold || isPlace(hold)) return this.box.replaceChildren();
+    const isTurn = !this.onKeep;
     if (!this.box.firstChild) this.box.append(...this.parts);
     if (this.#shown !== hold.id) {
       this.#shown = hold.id;
-      const canShrink = hold.lines.length > 1 || hold.lines[0].quantity > 1;
+      const canShrink = !isTurn && (hold.lines.length > 1 || hold.lines[0].quantity > 1);
       this.lines.replaceChildren(...hold.lines.map((line) => this.#line(line, canShrink)));
     }
-    setText(this.title, hold.isOver ? "The time is over" : "On hold for you");
+    setText(this.title, hold.isOver ? "The time is over" : isTurn ? "Your turn" : "On hold for you");
     this.left.hidden = hold.isOver;
     setAttr(this.box, "data-over", hold.isOver);
     this.#drawTime();
@@ -143,8 +149,9 @@ export class HoldBox {
     };
     draw(this.buy, "buy", `Pay ${money(hold.total)}`, "Paying");
     draw(this.extend, "extend", "Extend to 10 minutes", "Extending");
-    draw(this.release, "release", hold.isOver ? "Back to the basket" : "Let go", "Letting go");
+    draw(this.release, "release", hold.isOver && !isTurn ? "Back to the basket" : "Let go", "Letting go");
     if (hold.isOver && document.activeElement === this.extend) this.buy.focus({ preventScroll: true });
-    this.extend.hidden = hold.isOver;
+    if (hold.isClaimed && document.activeElement === this.extend) this.title.focus({ preventScroll: true });
+    this.extend.hidden = hold.isOver || Boolean(hold.isClaimed);
   }
 }

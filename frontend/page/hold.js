@@ -8,6 +8,8 @@ import { ownOrders } from "./saved.js";
 import { isRecent, Sender, settled } from "./sending.js";
 
 export const HOLD_SECONDS = 600;
+/** How long a hold from a waiting list lasts unless it is extended. A hidden tab's timers may run only once a minute. */
+export const CLAIM_SECONDS = 120;
 /** The store tells whole seconds. If the page knows the end as exactly, it keeps it, so that the time does not jump. */
 const SAME_MS = 2000;
 
@@ -19,9 +21,12 @@ const REQUESTS = {
 };
 
 /** What is saved of a hold, from the store's answer. */
-export function heldState({ id, lines, total, seconds_left }) {
-  return { id, lines, total, until: Date.now() + seconds_left * 1000, isOver: seconds_left === 0, wish: null };
+export function heldState({ id, lines, total, seconds_left, state, ticket, position }) {
+  return { id, lines, total, state, ticket, position, until: Date.now() + seconds_left * 1000, isOver: seconds_left === 0, wish: null };
 }
+
+/** Whether it is a place in a waiting list that has not become a hold. Older servers send no state. */
+export const isPlace = ({ state = "held" }) => state !== "held" && state !== "ended";
 
 export class Hold {
   #sender;
@@ -71,6 +76,14 @@ export class Hold {
   look() {
     this.#isUnsure = true;
     this.#sender.run().catch(reportError);
+  }
+
+  /** A customer who waits is probably in another tab when the turn comes. */
+  lookEvenIfHidden() {
+    if (this.wish) return;
+    this.#sender.isMine = true;
+    this.look();
+    this.#sender.wake();
   }
 
   /** Reacts to the saved state, which any tab may have changed. */
@@ -138,6 +151,8 @@ export class Hold {
       this.#isUnsure = false;
       const now = heldState(data);
       if (!wish && Math.abs(now.until - hold.until) < SAME_MS) now.until = hold.until;
+      // A hold from a waiting list can be extended once.
+      if (wish === "extend" && now.ticket) now.isClaimed = true;
       this.#change(now);
     } else if (wish === "extend") {
       // It has just ended, in one way or another.

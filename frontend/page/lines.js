@@ -8,8 +8,8 @@ export class Lines {
   #rows = new Map();
 
   /** `set(number, quantity)` is called when the customer changes a line. */
-  constructor(catalogue, saved, set) {
-    Object.assign(this, { catalogue, saved, set });
+  constructor(catalogue, saved, waiting, set) {
+    Object.assign(this, { catalogue, saved, waiting, set });
     this.list = h("ul", { class: "lines", "aria-label": "Contents of the basket" });
   }
 
@@ -88,7 +88,7 @@ export class Lines {
     row.lowest = Math.min(row.lowest, item?.cost ?? Infinity);
     const known = Math.min(row.lowest, cost ?? Infinity);
     row.shown = item ? { item_number: number, quantity, max_unit_cost: known } : null;
-    const none = item ? "None left" : "No longer sold: remove it to buy the rest";
+    const none = item ? (this.waiting.availabilityOf(item) === "held" ? "All in other baskets" : "None left") : "No longer sold: remove it to buy the rest";
     setText(row.title, title);
     setAttr(row.less, "aria-label", `One less of ${title}`);
     setAttr(row.more, "aria-label", `One more of ${title}`);
@@ -97,7 +97,7 @@ export class Lines {
     setText(row.cost, item ? money(item.cost * quantity) : "");
     setText(row.dearer, item?.cost > known ? `${money(item.cost)} each now, not ${money(known)}` : "");
     setAttr(row.element, "data-short", quantity > left || wasShort);
-    setText(row.note, quantity > left ? (left === 0 ? none : `Only ${count(left)} left`) : "");
+    setText(row.note, item?.opens_at ? "Its sale has not opened yet" : quantity > left ? (left === 0 ? none : `Only ${count(left)} left`) : "");
     return item ? item.cost * quantity : NaN;
   }
 }

@@ -9,7 +9,7 @@ const back = () => ` The ${noun()}s are back in your basket.`;
 export class Notices {
   /**
    * `titleOf(number)` is the title of an item. `basket` does what the customer chooses: `take(number, quantity)`,
-   * `accept(prices)`, `introduce(name)`.
+   * `accept(prices)`, `introduce(name)`, `wait(number)`.
    */
   constructor(titleOf, basket) {
     Object.assign(this, { titleOf, basket });
@@ -24,29 +24,46 @@ export class Notices {
   tell(end) {
     this.clear();
     if (end.hold) return null;
-    const isReleased = end.isReleased && !end.problem;
+    const isReleased = (end.isReleased || end.isPlace) && !end.problem && !end.order;
     const stands = end.order && !["cancelled", "returned"].includes(stateOf(end.order));
     const place = byId(stands || isReleased ? "bought" : "refused");
     if (end.order) place.append(...thanks(end));
-    else if (isReleased) place.append(h("p", {}, `Nothing is on hold any more.${back()}`));
+    else if (isReleased) place.append(h("p", {}, end.isPlace ? "You have left the waiting list." : `Nothing is on hold any more.${back()}`));
     else place.append(...this.#refusal(end));
     return place;
   }
 
-  #refusal({ problem, isHold, isTakenBack, isReleased, isChange, isAddition }) {
-    const nothing = isChange || isAddition ? "The hold was not changed" : isHold ? "Nothing is on hold" : "Nothing was bought";
-    const say = (why) => h("p", {}, `${nothing}${why && `: ${why}`}.${isReleased ? back() : ""}`);
+  #refusal({ problem, isHold, isTakenBack, isReleased, isChange, isAddition, isPlace }) {
+    const nothing = isChange || isAddition ? "The hold was not changed" : isHold ? (isPlace ? "You have not joined" : "Nothing is on hold") : "Nothing was bought";
+    const say = (why) => h("p", {}, `${nothing}${why && `: ${why}`}.${isReleased && !isPlace ? back() : ""}`);
     if (!problem) return [say(isTakenBack ? "the order had been placed already, and all of it was taken back" : "")];
-    const { item_number, left, wanted, limit, has } = problem;
+    const { item_number, left, wanted, limit, has, held, waiting } = problem;
     const title = `“${this.titleOf(item_number)}”`;
     // These buttons change the basket, which does not have the held units.
-    const act = (text, work) => isChange ? "" : h("button", { type: "button", class: "quiet", onclick: work }, text);
+    const act = (text, work) => isChange || isPlace ? "" : h("button", { type: "button", class: "quiet", onclick: work }, text);
+    const wait = (text) => h("button", { type: "button", class: "quiet wait", onclick: () => this.basket.wait(item_number) }, text);
     switch (problem.type) {
+      case "/problems/not-open":
+        return [say(`the sale of ${title} has not opened yet`), wait("Join the draw"), act("Take it out", () => this.basket.take(item_number, 0))];
+      case "/problems/already-waiting":
+        return [say(`somebody with your name is waiting for ${title} already. If that is you, use the browser in which you joined`)];
+      case "/problems/too-many-places":
+        return [say("the waiting lists are full. Try again later")];
       case "/problems/out-of-stock":
+        if (isPlace && isHold) return [say(held > 0 || left > 0 || waiting > 0 ? `fewer than ${count(wanted)} of ${title} are unsold. Ask for fewer` : `${title} is sold out`)];
+        if (isChange && waiting > 0) return [say(`others are waiting for ${title}. You can pay for the hold as it is, and buy the rest separately`)];
+        if (!isChange && (waiting > 0 || left + held >= wanted)) {
+          const free = waiting > 0 ? 0 : left;
+          return [
+            say(waiting > 0 ? `others are waiting for ${title}` : `${free > 0 ? `all but ${count(free)}` : "all"} of ${title} are in other baskets, and may come back`),
+            act(free > 0 ? `Take ${count(free)}` : "Take it out", () => this.basket.take(item_number, free)),
+            wait("Join the waiting list")];
+        }
         return [
-          say(`of ${title} you want ${count(wanted)}, and ${left === 0 ? "none is left" : `only ${count(left)} left`}`),
+          say(`of ${title} you want ${count(wanted)}, and ${left === 0 ? (held > 0 ? `the last ${held === 1 ? "one is" : `${count(held)} are`} on hold` : "none is left") : `only ${count(left)} left`}`),
           act(left > 0 ? `Take ${count(left)}` : "Take it out", () => this.basket.take(item_number, left))];
       case "/problems/price-changed": {
+        if (isPlace) return [say(`${title} costs ${money(problem.cost)} now`), wait("Join at the new price")];
         const { prices } = problem;
         const line = ({ item_number, cost, known }) => h("li", {}, `“${this.titleOf(item_number)}” costs ${money(cost)} now, not ${money(known)}`);
         return [
@@ -61,10 +78,12 @@ export class Notices {
       case "/problems/customer-needed":
         return [say(`each customer can have only some of ${title}, so the shop must know who you are`), this.#nameForm()];
       case "/problems/no-such-hold":
+        if (isPlace) return [say(`the shop no longer has your place for ${title}`)];
         return [say(problem.cancelled ? "the hold was cancelled" : problem.released ? "the shop has released the hold" : "the shop no longer has the hold")];
       case "/problems/cancelled":
         return [say("it was cancelled")];
       case "/problems/upgrade-required":
+        if (isPlace) return [say("the shop is being upgraded, and has no waiting lists yet. Try again later")];
         return [say("the shop is being upgraded. You can pay for the hold as it is, or let it go and hold something else")];
       case "/problems/too-many-holds":
         return [say(`too many ${noun()}s are on hold at the moment. You can buy them, or try again later`)];

@@ -1,7 +1,7 @@
 //! Buys the basket or puts it on hold: sends one order with the same key until the store says what happened to it.
 
 import { newKey, tryOnce } from "./api.js";
-import { heldState, HOLD_SECONDS } from "./hold.js";
+import { CLAIM_SECONDS, heldState, HOLD_SECONDS } from "./hold.js";
 import { ownOrders } from "./saved.js";
 import { isRecent, Sender, settled } from "./sending.js";
 
@@ -36,6 +36,11 @@ export class Purchase {
   start(lines, isHold) {
     if (isHold && this.saved.hold) this.replaceHold(this.saved.hold.lines, lines);
     else this.#begin({ lines, isHold });
+  }
+
+  /** Asks for a hold of one line, or else for a place in its item's waiting list. */
+  join(line) {
+    this.#begin({ lines: [line], isHold: true, wait: true });
   }
 
   /** Changes the hold to `kept` of its lines plus `fromBasket`, in one step, so that nobody else gets its units meanwhile. */
@@ -81,7 +86,9 @@ export class Purchase {
     if (!this.#isWanted(order)) this.#stopSending(order);
   }
 
-  #isWanted({ lines, fromBasket = lines, isSure, at }) {
+  #isWanted({ lines, fromBasket = lines, isSure, at, wait }) {
+    // Joining buys nothing, and a place that was cancelled could not be had again.
+    if (wait) return true;
     return isRecent(at) && (isSure || fromBasket.every(({ item_number, quantity }) => this.saved.quantityOf(item_number) >= quantity));
   }
 
@@ -156,6 +163,7 @@ export class Purchase {
       this.saved.save();
     }
     const body = isHold ? { lines, customer, replaces, seconds: HOLD_SECONDS } : { lines, customer };
+    if (order.wait) Object.assign(body, { wait: true, claim_seconds: CLAIM_SECONDS });
     const answer = await settled(tryOnce(isHold ? "/v1/holds" : "/v1/orders", { method: "POST", key, body }));
     if (!answer) return false;
     const { status, data, source } = answer;

@@ -8,6 +8,8 @@ import { ask } from "./api.js";
 const BATCH = 200;
 /** A change of stock alone is nearly always a sale. Reading at once would cost a request from each visitor for each sale. */
 const LAZY_MS = 5000;
+/** Each change of a waiting list is an event of its item. In a rush, every visitor would read it without a pause. */
+const RUSH_MS = 1000;
 const SOON_MS = 50;
 const RETRY_MS = 1000;
 
@@ -27,10 +29,11 @@ export class Refresher {
   /**
    * @param {Change} change
    * @param {boolean} isUrgent
+   * @param {boolean} [mayHaveList]
    */
-  add(change, isUrgent) {
+  add(change, isUrgent, mayHaveList) {
     this.#pending.set(change.item_number, change);
-    this.#schedule(isUrgent ? SOON_MS : LAZY_MS);
+    this.#schedule(mayHaveList ? RUSH_MS : isUrgent ? SOON_MS : LAZY_MS);
   }
 
   /** @param {number} delay */

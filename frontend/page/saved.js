@@ -66,15 +66,18 @@ export class SavedState {
   /** The name by which the shop knows the customer. Only items with a limit for each customer need it. */
   customer = "";
   #listeners = new Set();
+  #name;
 
-  constructor() {
+  /** `name`: the key in the storage. Each place in a waiting list has its own. */
+  constructor(name = NAME) {
+    this.#name = name;
     this.load();
     if (!this.key) {
       this.key = newKey();
       this.save();
     }
     addEventListener("storage", (event) => {
-      if (event.key !== NAME && event.key !== null) return;
+      if (event.key !== name && event.key !== null) return;
       this.load();
       this.#listeners.forEach((listener) => listener());
     });
@@ -87,6 +90,11 @@ export class SavedState {
 
   quantityOf(number) {
     return this.lines.get(number)?.quantity ?? 0;
+  }
+
+  /** How many units of an item are on hold. */
+  heldOf(number) {
+    return this.hold?.isOver ? 0 : (this.hold?.lines.find((line) => line.item_number === number)?.quantity ?? 0);
   }
 
   /** Sets how many units of an item are in the basket. `cost` is ignored if the item is there already. */
@@ -108,7 +116,7 @@ export class SavedState {
   /** Loads what any tab has saved last. Ignores data that cannot be read. */
   load() {
     try {
-      const stored = JSON.parse(localStorage.getItem(NAME));
+      const stored = JSON.parse(localStorage.getItem(this.#name));
       if (!stored) return;
       const lines = (stored.lines ?? []).filter(([number, quantity]) => isCount(number) && isCount(quantity));
       // Earlier versions of the page saved an order without an outcome as `pending`, and no costs.
@@ -128,7 +136,7 @@ export class SavedState {
     const { key, order, hold, end, customer } = this;
     const lines = [...this.lines].map(([number, { quantity, cost }]) => [number, quantity, cost]);
     try {
-      localStorage.setItem(NAME, JSON.stringify({ lines, key, order, hold, end, customer }));
+      localStorage.setItem(this.#name, JSON.stringify({ lines, key, order, hold, end, customer }));
     } catch {
       // As above.
     }

@@ -26,7 +26,7 @@ export async function settled(asking) {
     const answer = await asking;
     const { status, data } = answer;
     // This refusal is remembered under its key, unlike those of a busy server.
-    if (data?.type === "/problems/too-many-holds") return answer;
+    if (["/problems/too-many-holds", "/problems/too-many-places"].includes(data?.type)) return answer;
     return status >= 500 || status === 429 || status === 408 ? null : answer;
   } catch (error) {
     if (error instanceof TokenNeeded) throw error;

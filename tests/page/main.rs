@@ -22,3 +22,4 @@ mod rules;
 mod shop;
 mod token;
 mod variants;
+mod waiting;

@@ -19,7 +19,7 @@ async fn buy(browser: &Browser) {
     browser.click("#basket-body button.primary").await;
 }
 
-async fn enter(browser: &Browser, token: &str) {
+pub async fn enter(browser: &Browser, token: &str) {
     browser.until(ASKS).await;
     browser.type_into("#token input", token).await;
     browser.click("#token button.primary").await;

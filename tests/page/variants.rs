@@ -50,6 +50,7 @@ async fn a_real_shop_sells_variants_for_money() {
 
     open(&browser, &cluster).await;
     assert_eq!(browser.value("document.title").await, NAME);
+    browser.until_text(".row option", "sold out").await;
     let choices =
         browser.value("[...document.querySelectorAll('option')].map((one) => [one.text, one.selected])").await;
     assert_eq!(choices, json!([["Blue / S (sold out)", false], ["Blue / M", true], ["Blue / L", false]]));

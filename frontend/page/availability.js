@@ -1,0 +1,67 @@
+//! Tells "sold out" from "all in other baskets". An item's `quantity` is 0 in both cases, so its stock must be read.
+
+import { ask } from "./api.js";
+import { available } from "./variants.js";
+
+/**
+ * @typedef {import("./variants.js").Item & {cost: number, revision: number, opens_at?: string}} Item
+ * @typedef {"available" | "scheduled" | "held" | "mine" | "sold-out" | "unknown"} State
+ */
+
+/** Buying a hold sends no event, so held units are counted again this often while their item is shown. */
+const RECOUNT_MS = 3000;
+
+export class Availability {
+  /** @type {Map<number, {unsold: number | null, revision: number, at: number}>} `unsold` is null if the read failed. */
+  #counts = new Map();
+  /** @type {Map<number, number>} The items to read, each with its revision. */
+  #pending = new Map();
+  #isReading = false;
+  #ownUnits;
+  #onChange;
+
+  /**
+   * @param {(number: number) => number} ownUnits how many units of an item this browser holds
+   * @param {() => void} onChange
+   */
+  constructor(ownUnits, onChange) {
+    this.#ownUnits = ownUnits;
+    this.#onChange = onChange;
+  }
+
+  /**
+   * What is known now. Starts a read if that is out of date.
+   * @param {Item} item
+   * @returns {State}
+   */
+  of(item) {
+    const number = item.item_number;
+    if (item.opens_at) return "scheduled";
+    if (available(item) > 0) {
+      this.#counts.delete(number);
+      return "available";
+    }
+    const known = this.#counts.get(number);
+    if (known?.unsold === 0 && known.revision === item.revision) return "sold-out";
+    if (!known || known.unsold === 0 || performance.now() - known.at > RECOUNT_MS) {
+      this.#pending.set(number, item.revision);
+      if (!this.#isReading) this.#readAll().catch(reportError);
+    }
+    if (!known?.unsold) return "unknown";
+    return known.unsold > this.#ownUnits(number) ? "held" : "mine";
+  }
+
+  /** One at a time, because a browser has six connections. The newest first, because the others may have scrolled away. */
+  async #readAll() {
+    this.#isReading = true;
+    while (this.#pending.size > 0) {
+      const [number, revision] = [...this.#pending][this.#pending.size - 1];
+      const answer = await ask(`/v1/items/${number}/stock`).catch(() => null);
+      const unsold = answer?.status === 200 ? answer.data.available + answer.data.held : null;
+      this.#counts.set(number, { unsold, revision, at: performance.now() });
+      this.#pending.delete(number);
+      this.#onChange();
+    }
+    this.#isReading = false;
+  }
+}
