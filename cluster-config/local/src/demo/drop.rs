@@ -1,53 +1,44 @@
-//! `make drop`: many customers want few units, half of their payments fail, and the leader is killed on the way. In the end all
-//! units are sold, none twice, and everybody else knows why they have none.
+//! `make drop`: many customers join the waiting list of few units, half of their payments fail, and the leader is killed on the
+//! way. Their own answers must show that all units were sold, in order, and that "sold out" was true.
 
+mod checks;
 mod client;
 mod customer;
 
-use std::{
-    collections::{BTreeMap, VecDeque},
-    sync::{
-        Arc, Mutex,
-        atomic::{AtomicU64, Ordering::Relaxed},
-    },
-    time::{Duration, Instant},
-};
+use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::{Context, ensure};
+use futures::{StreamExt, TryStreamExt, stream};
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::json;
-use server_kit::table::table;
-use tokio::{task::JoinSet, time::sleep};
+use server_kit::{say, table::table, text::grouped};
+use tokio::time::sleep;
 
 use self::{
+    checks::{Fate, History},
     client::Client,
-    customer::{Customer, Fate},
+    customer::{PRICE, Place, Sale},
 };
 use super::{Demo, Target, bring_up, crash, ms};
-use crate::{commands::restart::wait_until_caught_up, probe};
+use crate::{commands::restart::wait_until_caught_up, deadline::Deadline, probe};
 
-/// Customers who are served at the same time.
-const AT_ONCE: usize = 100;
+/// Requests in flight. Waiting needs no connection, so all customers share about as many.
+const IN_FLIGHT: usize = 100;
+/// One in so many customers joins after the opening.
+const LATE: u64 = 10;
 /// The leader is killed once this part of the units is sold.
 const KILL_AFTER: u64 = 4;
-/// Pause between two looks at what is sold.
-const POLL: Duration = Duration::from_millis(20);
+/// The sale is opened by hand long before, because joining takes as long as the machine needs.
+const OPENS_IN: Duration = Duration::from_secs(86_400);
+const LEADER_TIMEOUT: Duration = Duration::from_secs(30);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
 
 /// How many customers want how many units.
 #[derive(Debug, Clone, Copy)]
 pub struct Drop {
     pub customers: u64,
     pub units: u64,
-}
-
-/// What all customers share.
-struct Sale {
-    address: String,
-    item_number: u64,
-    waiting: Mutex<VecDeque<Customer>>,
-    fates: Mutex<Vec<(u64, Fate)>>,
-    sold: AtomicU64,
 }
 
 /// Runs the story on a cluster of its own.
@@ -59,130 +50,140 @@ pub(super) async fn run(demo: &mut Demo, target: &Target<'_>, drop: Drop) -> any
         customers / 2
     );
     bring_up(demo, target).await?;
-    let address = demo.shop.address().to_owned();
-    let shop = Client::new(&address)?;
-    demo.log.title(&format!("{units} units go on sale, one for each customer"));
-    let item = json!({"title": "A signed first edition", "topic": "Drop", "cost": 40, "quantity": units});
-    let item: Made = shop.send(Method::POST, "/v1/items", None, Some(item)).await?.read()?;
-    let item_number = item.item_number;
-    let limit = json!({"per_customer": 1});
-    shop.send(Method::PATCH, &format!("/v1/items/{item_number}"), None, Some(limit)).await?.read::<Made>()?;
+    let shop = Client::new(demo.shop.address())?;
+    demo.log.title(&format!("A sale of {} units is announced, one for each customer", grouped(units)));
+    let sale = Sale::new(Client::new(demo.shop.address())?, announce(&shop, units).await?);
+    let mut places = fill_list(demo, &shop, &sale, customers).await?;
 
-    demo.log.title(&format!("{customers} customers come at once; half of the payments fail"));
+    demo.log.title("Customers pay when the list calls their ticket; half of the payments fail");
+    // This spares polling for tickets that are far off. It cannot affect who gets a unit, because nobody asks for one again.
+    places.sort_by_key(|place| place.ticket);
     let began = Instant::now();
-    let waiting = Mutex::new((1..=customers).map(Customer::new).collect());
-    let sale = Arc::new(Sale { address, item_number, waiting, fates: Mutex::default(), sold: AtomicU64::new(0) });
-    let mut serving = JoinSet::new();
-    for _ in 0..AT_ONCE {
-        serving.spawn(serve(sale.clone()));
-    }
-    while sale.sold.load(Relaxed) < units / KILL_AFTER && !serving.is_empty() {
-        serving.try_join_next().transpose()?.transpose()?;
-        sleep(POLL).await;
-    }
-    let leader = kill_leader(demo).await?;
-    demo.log.say(&format!("{leader}, the leader, is killed after {} units are sold", sale.sold.load(Relaxed)));
-    let pause = longest_pause(&sale, units, &mut serving).await?;
-    demo.log.say(&format!("the longest time without a sale because of that is {}", ms(pause)));
-    while let Some(served) = serving.join_next().await {
-        served??;
-    }
-    demo.log.say(&format!("everybody has left after {:.1} s", began.elapsed().as_secs_f64()));
+    let (histories, leader) =
+        tokio::try_join!(for_all(places, |place| sale.finish(place)), kill_leader(demo, &sale, units / KILL_AFTER))?;
+    demo.log.say(&format!("the slowest request since then took {}", ms(sale.client.take_slowest())));
+    demo.log.say(&format!("everybody has an answer after {:.1} s", began.elapsed().as_secs_f64()));
+    demo.log.say(&format!(
+        "{} customers sent {} requests over {} connections, at most {IN_FLIGHT} at a time",
+        grouped(customers),
+        grouped(sale.client.requests()),
+        sale.client.connections()
+    ));
 
-    demo.log.title(&format!("{leader} is restarted, and all is counted"));
+    demo.log.title("The customers compare their answers");
+    demo.log.say(&fates(&histories));
+    checks::all_sold(&histories, units)?;
+    demo.log.say(&format!("exactly {} units are sold", grouped(units)));
+    checks::nobody_overtaken(&histories)?;
+    demo.log.say("nobody was overtaken, and everybody kept their ticket through the crash");
+    checks::sold_out_was_true(&histories, sale.first_sold_out())?;
+    demo.log.say("nobody was told \"sold out\" before the last unit was paid for");
+
+    demo.log.title(&format!("{leader} is restarted, and the ledger is compared with those answers"));
     demo.start(&leader)?;
     wait_until_caught_up(&demo.cluster, &leader).await?;
-    count(demo, &sale, drop, &shop).await?;
+    checks::ledger_agrees(&histories, &ledger(&shop).await?)?;
+    let path = format!("/v1/items/{}/stock", sale.item_number);
+    let Stock { available, held } = shop.send(Method::GET, &path, None, None).await?.read()?;
+    ensure!((available, held) == (0, 0), "{available} units are still in stock and {held} held");
+    demo.log.say("the ledger has one unit for each who paid; none is in stock or held");
     crash::agree(demo).await.map(|_| ())
 }
 
-/// Waits until all is sold. Returns the longest time in which nothing was, up to half of it: later, units are held for customers who
-/// cannot pay, and nobody can buy them.
-async fn longest_pause(sale: &Sale, units: u64, serving: &mut JoinSet<anyhow::Result<()>>) -> anyhow::Result<Duration> {
-    let (mut sold, mut since, mut longest) = (0, Instant::now(), Duration::ZERO);
-    while sold < units && !serving.is_empty() {
-        serving.try_join_next().transpose()?.transpose()?;
-        if sold <= units / 2 {
-            longest = longest.max(since.elapsed());
+/// Adds the item and returns its number.
+async fn announce(shop: &Client, units: u64) -> anyhow::Result<u64> {
+    let opens_at = humantime::format_rfc3339_seconds(SystemTime::now() + OPENS_IN).to_string();
+    let item = json!({
+        "title": "A signed first edition", "topic": "Drop", "cost": PRICE, "quantity": units, "opens_at": opens_at,
+    });
+    let Made { item_number } = shop.send(Method::POST, "/v1/items", None, Some(item)).await?.read()?;
+    let limit = json!({"per_customer": 1});
+    shop.send(Method::PATCH, &format!("/v1/items/{item_number}"), None, Some(limit)).await?.success()?;
+    Ok(item_number)
+}
+
+/// Has everybody join once, before or after the opening, and learn their ticket.
+async fn fill_list(demo: &mut Demo, shop: &Client, sale: &Sale, customers: u64) -> anyhow::Result<Vec<Place>> {
+    let early = customers - customers / LATE;
+    let began = Instant::now();
+    for_all((1..=early).collect(), |number| sale.join_early(number)).await?;
+    let seconds = began.elapsed().as_secs_f64();
+    demo.log.say(&format!("{} customers join before the opening, once each, in {seconds:.1} s", grouped(early)));
+
+    demo.log.title("The sale opens with a draw");
+    let began = Instant::now();
+    shop.send(Method::POST, &format!("/v1/items/{}/open", sale.item_number), None, None).await?.success()?;
+    let late = for_all((early + 1..=customers).collect(), |number| sale.join_late(number)).await?;
+    sale.until_drawn().await?;
+    let (more, took) = (grouped(customers - early), ms(began.elapsed()));
+    demo.log.say(&format!("after {took} the draw is complete, and {more} more customers have joined behind it"));
+    let mut places = for_all((1..=early).collect(), |number| sale.read_ticket(number)).await?;
+    let first = places.iter().min_by_key(|place| place.ticket).context("nobody is in the draw")?;
+    demo.log.say(&format!("everybody has read their ticket; the first went to customer {}", grouped(first.customer)));
+    places.extend(late);
+    Ok(places)
+}
+
+/// Runs one step of each customer, [`IN_FLIGHT`] at a time, and shows progress.
+async fn for_all<C, T, F>(customers: Vec<C>, step: impl FnMut(C) -> F) -> anyhow::Result<Vec<T>>
+where
+    F: Future<Output = anyhow::Result<T>>,
+{
+    let total = grouped(customers.len() as u64);
+    let mut steps = stream::iter(customers).map(step).buffer_unordered(IN_FLIGHT);
+    let (mut done, mut shown) = (Vec::new(), Instant::now());
+    while let Some(result) = steps.try_next().await? {
+        done.push(result);
+        if shown.elapsed() > PROGRESS_INTERVAL {
+            say!("  {} of {total} customers", grouped(done.len() as u64));
+            shown = Instant::now();
         }
-        let now = sale.sold.load(Relaxed);
-        if now != sold {
-            (sold, since) = (now, Instant::now());
-        }
+    }
+    Ok(done)
+}
+
+/// Kills the leader once `sold` units are sold, or sooner if the list ends. Returns its name.
+async fn kill_leader(demo: &mut Demo, sale: &Sale, sold: u64) -> anyhow::Result<String> {
+    while sale.sold() < sold && !sale.is_over() {
         sleep(Duration::from_millis(1)).await;
     }
-    Ok(longest)
-}
-
-async fn kill_leader(demo: &Demo) -> anyhow::Result<String> {
-    let statuses = probe::statuses(&demo.cluster).await;
-    let (leader, _) = probe::leader(&statuses).context("there is no leader")?;
-    demo.kill(leader)?;
-    Ok(leader.to_owned())
-}
-
-/// Serves one customer after another until nobody waits.
-async fn serve(sale: Arc<Sale>) -> anyhow::Result<()> {
-    let client = Client::new(&sale.address)?;
+    let deadline = Deadline::within(LEADER_TIMEOUT);
     loop {
-        let next = sale.waiting.lock().expect("nobody panics").pop_front();
-        let Some(mut customer) = next else { return Ok(()) };
-        match customer.shop(&client, sale.item_number).await? {
-            Some(fate) => {
-                sale.sold.fetch_add(u64::from(fate == Fate::Bought), Relaxed);
-                sale.fates.lock().expect("nobody panics").push((customer.number, fate));
-            }
-            // Units are still held by others, and may come back.
-            None => sale.waiting.lock().expect("nobody panics").push_back(customer),
+        // A busy leader may miss one probe.
+        if let Some((leader, _)) = probe::leader(&probe::statuses(&demo.cluster).await) {
+            sale.client.take_slowest();
+            demo.kill(leader)?;
+            demo.log.say(&format!("{leader}, the leader, is killed after {} units are sold", grouped(sale.sold())));
+            return Ok(leader.to_owned());
         }
+        ensure!(!deadline.is_over(), "there is no leader");
     }
 }
 
-/// Compares what customers were told with the ledger.
-async fn count(demo: &mut Demo, sale: &Sale, drop: Drop, shop: &Client) -> anyhow::Result<()> {
-    let fates = std::mem::take(&mut *sale.fates.lock().expect("nobody panics"));
-    let mut by_fate: BTreeMap<Fate, u64> = BTreeMap::new();
-    for (_, fate) in &fates {
-        *by_fate.entry(*fate).or_default() += 1;
-    }
-    let rows = by_fate.iter().map(|(fate, count)| [count.to_string(), fate.to_string()]).collect::<Vec<_>>();
-    demo.log.say(&table(["CUSTOMERS", "WHAT BECAME OF THEM"], &rows));
+fn fates(histories: &[History]) -> String {
+    let row = |text: &str, is: fn(Fate) -> bool| {
+        [grouped(histories.iter().filter(|history| is(history.fate)).count() as u64), text.to_owned()]
+    };
+    let rows = [
+        row("paid and have one", |fate| matches!(fate, Fate::Bought { .. })),
+        row("had their turn and could not pay", |fate| matches!(fate, Fate::NotPaid { .. })),
+        row("were told that it is sold out", |fate| matches!(fate, Fate::SoldOut { .. })),
+    ];
+    table(["CUSTOMERS", "WHAT BECAME OF THEM"], &rows)
+}
 
-    let mut buyers = BTreeMap::new();
-    let mut after = String::new();
+/// The customer and the units of each order.
+async fn ledger(shop: &Client) -> anyhow::Result<Vec<(String, u64)>> {
+    let (mut orders, mut after) = (Vec::new(), String::new());
     loop {
-        let page: Orders =
-            shop.send(Method::GET, &format!("/v1/orders?limit=1000{after}"), None, None).await?.read()?;
-        for order in page.orders.iter().filter(|order| order.lines[0].item_number == sale.item_number) {
-            let customer = order.customer.clone().context("an order names nobody")?;
-            *buyers.entry(customer).or_insert(0) += order.lines[0].quantity;
+        let path = format!("/v1/orders?read=linearizable&limit=1000{after}");
+        let page: Orders = shop.send(Method::GET, &path, None, None).await?.read()?;
+        for Order { customer, lines } in page.orders {
+            orders.push((customer, lines.iter().map(|line| line.quantity).sum()));
         }
-        let Some(next) = page.next else { break };
+        let Some(next) = page.next else { return Ok(orders) };
         after = format!("&after={next}");
     }
-    let path = format!("/v1/items/{}/stock", sale.item_number);
-    let stock: Stock = shop.send(Method::GET, &path, None, None).await?.read()?;
-    let sold: u64 = buyers.values().sum();
-    let Stock { available, held } = stock;
-    demo.log.say(&format!(
-        "the ledger has {sold} units, of {} customers; {available} are in stock and {held} held",
-        buyers.len()
-    ));
-    ensure!(
-        fates.len() as u64 == drop.customers,
-        "{} customers were never told anything",
-        drop.customers - fates.len() as u64
-    );
-    ensure!(sold == drop.units && (available, held) == (0, 0), "exactly {} units must be sold", drop.units);
-    ensure!(buyers.values().all(|units| *units == 1), "somebody has two");
-    for (number, fate) in &fates {
-        let has_order = buyers.contains_key(&Customer::new(*number).name());
-        ensure!(
-            has_order == (*fate == Fate::Bought),
-            "customer {number} was told {fate}, and the ledger says otherwise"
-        );
-    }
-    Ok(())
 }
 
 #[derive(Deserialize)]
@@ -198,13 +199,12 @@ struct Orders {
 
 #[derive(Deserialize)]
 struct Order {
-    customer: Option<String>,
+    customer: String,
     lines: Vec<Line>,
 }
 
 #[derive(Deserialize)]
 struct Line {
-    item_number: u64,
     quantity: u64,
 }
 

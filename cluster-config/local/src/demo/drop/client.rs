@@ -1,9 +1,15 @@
 //! The drop's requests to `/v1`. They are retried when no response comes: all of them are safe to repeat.
 
-use std::time::{Duration, Instant};
+use std::{
+    cell::{Cell, RefCell},
+    collections::HashSet,
+    net::SocketAddr,
+    time::{Duration, Instant},
+};
 
-use anyhow::bail;
+use anyhow::{Context, ensure};
 use catalog_client::CommandId;
+use hyper_util::client::legacy::connect::HttpInfo;
 use reqwest::{Method, RequestBuilder, StatusCode};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -19,12 +25,16 @@ const PAUSE: Duration = Duration::from_millis(50);
 pub(super) struct Client {
     address: String,
     http: reqwest::Client,
+    connections: RefCell<HashSet<SocketAddr>>,
+    requests: Cell<u64>,
+    slowest: Cell<Duration>,
 }
 
 /// What a request was answered.
 #[derive(Debug)]
 pub(super) struct Answer {
     status: StatusCode,
+    revision: Option<u64>,
     body: Vec<u8>,
 }
 
@@ -34,10 +44,19 @@ impl Answer {
     /// # Errors
     /// The refusal, or a body of another form.
     pub fn read<T: DeserializeOwned>(&self) -> anyhow::Result<T> {
-        if !self.status.is_success() {
-            bail!("the shop answered {}: {}", self.status, String::from_utf8_lossy(&self.body));
-        }
+        self.success()?;
         Ok(serde_json::from_slice(&self.body)?)
+    }
+
+    /// Turns a refusal into an error.
+    pub fn success(&self) -> anyhow::Result<()> {
+        ensure!(self.status.is_success(), "the shop answered {}: {}", self.status, String::from_utf8_lossy(&self.body));
+        Ok(())
+    }
+
+    /// The revision at which the answer was true.
+    pub fn revision(&self) -> anyhow::Result<u64> {
+        self.revision.context("an answer has no X-Revision")
     }
 
     /// Whether it is a refusal with this code.
@@ -52,7 +71,8 @@ impl Client {
     pub fn new(address: &str) -> reqwest::Result<Self> {
         // The drop's cluster is local and has no TLS, so it needs neither a proxy nor the system's authorities.
         let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).timeout(ATTEMPT).build()?;
-        Ok(Self { address: address.to_owned(), http })
+        let (connections, requests, slowest) = Default::default();
+        Ok(Self { address: address.to_owned(), http, connections, requests, slowest })
     }
 
     /// Sends a request until it is answered by something else than "try again".
@@ -78,7 +98,9 @@ impl Client {
             if let Some(body) = &body {
                 request = request.json(body);
             }
-            match attempt(request).await {
+            let outcome = self.attempt(request).await;
+            self.slowest.set(self.slowest.get().max(began.elapsed()));
+            match outcome {
                 Ok(answer) if !matches!(answer.status.as_u16(), 408 | 429 | 503) => return Ok(answer),
                 Ok(answer) if began.elapsed() > PATIENCE => return Ok(answer),
                 Err(error) if began.elapsed() > PATIENCE => return Err(error),
@@ -86,9 +108,27 @@ impl Client {
             }
         }
     }
-}
 
-async fn attempt(request: RequestBuilder) -> anyhow::Result<Answer> {
-    let response = request.send().await?;
-    Ok(Answer { status: response.status(), body: response.bytes().await?.into() })
+    async fn attempt(&self, request: RequestBuilder) -> anyhow::Result<Answer> {
+        self.requests.set(self.requests() + 1);
+        let response = request.send().await?;
+        self.connections.borrow_mut().extend(response.extensions().get::<HttpInfo>().map(HttpInfo::local_addr));
+        let revision = response.headers().get("x-revision").and_then(|value| value.to_str().ok()?.parse().ok());
+        Ok(Answer { status: response.status(), revision, body: response.bytes().await?.into() })
+    }
+
+    /// The requests so far, with retries.
+    pub fn requests(&self) -> u64 {
+        self.requests.get()
+    }
+
+    /// The TCP connections that have carried a response.
+    pub fn connections(&self) -> usize {
+        self.connections.borrow().len()
+    }
+
+    /// The time of the slowest request, with its retries, since the last call.
+    pub fn take_slowest(&self) -> Duration {
+        self.slowest.take()
+    }
 }

@@ -1,94 +1,188 @@
-//! One customer of a drop: holds a unit, pays, and buys it.
+//! What each customer of a drop does: joins once, watches the list, and pays when called. It uses the public HTTP API alone.
 
-use std::{fmt, time::Duration};
+use std::{cell::Cell, time::Duration};
 
+use anyhow::{Context, bail, ensure};
 use reqwest::Method;
 use serde::Deserialize;
 use serde_json::json;
 use tokio::time::sleep;
 
-use super::{Stock, client::Client};
+use super::{
+    checks::{Fate, History},
+    client::{Answer, Client},
+};
+use crate::deadline::Deadline;
 
-/// How long a unit is held for a customer who pays.
-const HOLD_SECONDS: u32 = 5;
-/// One in so many customers whose payment fails just leaves. Their units come back when the hold is over.
+pub(super) const PRICE: u64 = 40;
+/// No turn may lapse while up to a million customers read their tickets over the same few connections.
+const CLAIM_SECONDS: u32 = 3_600;
+const PAYMENT_SECONDS: u32 = 600;
+/// One in so many customers, all of whom fail to pay, leaves without releasing the hold.
 const LEAVES_SILENTLY: u64 = 10;
-/// The pause of a customer who finds all units held by others.
-const WAIT: Duration = Duration::from_millis(5);
+/// Their holds are short, because everybody else waits for them to expire.
+const ABANDONED_SECONDS: u32 = 1;
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const LIST_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// What became of a customer.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Fate {
-    Bought,
-    NotPaid,
-    SoldOut,
+/// What a customer knows after the draw.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Place {
+    pub customer: u64,
+    pub is_early: bool,
+    pub ticket: u64,
 }
 
-impl fmt::Display for Fate {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match self {
-            Self::Bought => "paid and have one",
-            Self::NotPaid => "could not pay",
-            Self::SoldOut => "were told that it is sold out",
-        })
-    }
+/// The customers of one item.
+pub(super) struct Sale {
+    pub client: Client,
+    pub item_number: u64,
+    /// The highest `called` that anybody has read.
+    called: Cell<u64>,
+    first_sold_out: Cell<Option<u64>>,
+    is_over: Cell<bool>,
+    sold: Cell<u64>,
 }
 
-#[derive(Debug)]
-pub(super) struct Customer {
-    pub number: u64,
-    /// How often this customer has asked for a unit.
-    attempts: u32,
-}
-
-#[derive(Deserialize)]
+#[derive(Debug, Deserialize)]
 struct Hold {
     id: String,
+    state: String,
+    ticket: Option<u64>,
+    revision: u64,
 }
 
-#[derive(Deserialize)]
-struct Bought {
+#[derive(PartialEq, Deserialize)]
+struct Order {
     id: String,
+    revision: u64,
 }
 
-impl Customer {
-    pub fn new(number: u64) -> Self {
-        Self { number, attempts: 0 }
+#[derive(Debug, Deserialize)]
+struct List {
+    state: String,
+    waiting: u64,
+    called: u64,
+    sold_out: u64,
+}
+
+/// It is also the idempotency key, by which the place, the hold and the order are addressed.
+pub(super) fn name(customer: u64) -> String {
+    format!("customer-{customer}")
+}
+
+impl Sale {
+    pub fn new(client: Client, item_number: u64) -> Self {
+        let (called, first_sold_out, is_over, sold) = Default::default();
+        Self { client, item_number, called, first_sold_out, is_over, sold }
     }
 
-    pub fn name(&self) -> String {
-        format!("customer-{}", self.number)
+    pub fn sold(&self) -> u64 {
+        self.sold.get()
     }
 
-    /// Tries to buy one unit. `None` if all that are left are held by others.
-    pub async fn shop(&mut self, client: &Client, item_number: u64) -> anyhow::Result<Option<Fate>> {
-        self.attempts += 1;
-        let key = format!("drop/{}/{}", self.name(), self.attempts);
-        let lines = json!([{"item_number": item_number, "quantity": 1, "max_unit_cost": 40}]);
-        let body = json!({"lines": lines, "seconds": HOLD_SECONDS, "customer": self.name()});
-        let answer = client.send(Method::POST, "/v1/holds", Some(&key), Some(body)).await?;
-        if answer.is_refused_as("out-of-stock") {
-            let stock = client.send(Method::GET, &format!("/v1/items/{item_number}/stock"), None, None).await?;
-            let Stock { available, held } = stock.read()?;
-            if available + held == 0 {
-                return Ok(Some(Fate::SoldOut));
-            }
-            sleep(WAIT).await;
-            return Ok(None);
+    /// Whether the list was seen empty.
+    pub fn is_over(&self) -> bool {
+        self.is_over.get()
+    }
+
+    /// The lowest revision at which the list was seen to count a place as sold out.
+    pub fn first_sold_out(&self) -> Option<u64> {
+        self.first_sold_out.get()
+    }
+
+    pub async fn join_early(&self, customer: u64) -> anyhow::Result<()> {
+        let place = self.join(customer).await?;
+        ensure!(place.state == "waiting" && place.ticket.is_none(), "before the opening, somebody got {place:?}");
+        Ok(())
+    }
+
+    pub async fn join_late(&self, customer: u64) -> anyhow::Result<Place> {
+        Ok(Place { customer, is_early: false, ticket: self.join(customer).await?.ticket()? })
+    }
+
+    pub async fn until_drawn(&self) -> anyhow::Result<()> {
+        self.watch(|list| list.state == "open").await.context("the draw does not end")
+    }
+
+    pub async fn read_ticket(&self, customer: u64) -> anyhow::Result<Place> {
+        Ok(Place { customer, is_early: true, ticket: self.read(customer).await?.read::<Hold>()?.ticket()? })
+    }
+
+    /// Waits until the ticket is called, and pays if that brings a hold.
+    pub async fn finish(&self, place: Place) -> anyhow::Result<History> {
+        let Place { customer, ticket, .. } = place;
+        if ticket > self.called.get() {
+            self.watch(|list| ticket <= list.called).await.with_context(|| format!("ticket {ticket} is not called"))?;
         }
-        let Hold { id } = answer.read()?;
-        let path = format!("/v1/holds/{id}");
-        if self.number.is_multiple_of(2) {
-            if !self.number.is_multiple_of(LEAVES_SILENTLY) {
-                client.send(Method::DELETE, &path, None, None).await?;
+        let answer = self.read(customer).await?;
+        let hold: Hold = answer.read()?;
+        let fate = match hold.state.as_str() {
+            "held" => self.pay(customer, &hold).await?,
+            "sold-out" => Fate::SoldOut { told: answer.revision()? },
+            _ => bail!("customer {customer} was called, and found {hold:?}"),
+        };
+        Ok(History { place, last_ticket: hold.ticket()?, fate })
+    }
+
+    async fn join(&self, customer: u64) -> anyhow::Result<Hold> {
+        let name = name(customer);
+        let body = json!({
+            "lines": [{"item_number": self.item_number, "quantity": 1, "max_unit_cost": PRICE}],
+            "customer": name, "wait": true, "seconds": CLAIM_SECONDS, "claim_seconds": CLAIM_SECONDS,
+        });
+        self.client.send(Method::POST, "/v1/holds", Some(&name), Some(body)).await?.read()
+    }
+
+    async fn read(&self, customer: u64) -> anyhow::Result<Answer> {
+        self.client.send(Method::GET, &format!("/v1/holds/{}?read=linearizable", name(customer)), None, None).await
+    }
+
+    async fn watch(&self, is_reached: impl Fn(&List) -> bool) -> anyhow::Result<()> {
+        let (path, deadline) = (format!("/v1/items/{}/waiting-list", self.item_number), Deadline::within(LIST_TIMEOUT));
+        loop {
+            let answer = self.client.send(Method::GET, &path, None, None).await?;
+            let list: List = answer.read()?;
+            self.called.set(self.called.get().max(list.called));
+            self.is_over.set(self.is_over() || list.waiting == 0);
+            if list.sold_out > 0 {
+                self.first_sold_out.set(Some(answer.revision()?.min(self.first_sold_out().unwrap_or(u64::MAX))));
             }
-            return Ok(Some(Fate::NotPaid));
+            if is_reached(&list) {
+                return Ok(());
+            }
+            ensure!(!deadline.is_over(), "after {} s the list is {list:?}", LIST_TIMEOUT.as_secs());
+            sleep(POLL_INTERVAL).await;
         }
+    }
+
+    async fn pay(&self, customer: u64, hold: &Hold) -> anyhow::Result<Fate> {
+        let (path, served) = (format!("/v1/holds/{}", hold.id), hold.revision);
+        let claim = |seconds: u32| self.client.send(Method::PATCH, &path, None, Some(json!({"seconds": seconds})));
+        if customer.is_multiple_of(LEAVES_SILENTLY) {
+            let answer = claim(ABANDONED_SECONDS).await?;
+            // A retry may find the hold expired already.
+            if !answer.is_refused_as("no-such-hold") {
+                answer.success()?;
+            }
+            return Ok(Fate::NotPaid { served });
+        }
+        claim(PAYMENT_SECONDS).await?.success()?;
+        if customer.is_multiple_of(2) {
+            self.client.send(Method::DELETE, &path, None, None).await?.success()?;
+            return Ok(Fate::NotPaid { served });
+        }
+        let buy = async || self.client.send(Method::POST, &format!("{path}/order"), None, None).await?.read::<Order>();
+        let order = buy().await?;
+        self.sold.set(self.sold() + 1);
         // The payment provider tells the shop twice.
-        for _ in 0..2 {
-            let order: Bought = client.send(Method::POST, &format!("{path}/order"), None, None).await?.read()?;
-            anyhow::ensure!(order.id == id, "the hold {id} became the order {}", order.id);
-        }
-        Ok(Some(Fate::Bought))
+        ensure!(order.id == hold.id && buy().await? == order, "the hold {} did not become one order", hold.id);
+        Ok(Fate::Bought { served, paid: order.revision })
+    }
+}
+
+impl Hold {
+    fn ticket(&self) -> anyhow::Result<u64> {
+        self.ticket.with_context(|| format!("a place has no ticket after the opening: {self:?}"))
     }
 }

@@ -1,0 +1,172 @@
+//! Judges a drop by what its customers were told. Events are ordered by the revisions in those answers, never by a clock.
+
+use std::collections::BTreeSet;
+
+use anyhow::{bail, ensure};
+
+use super::customer::{Place, name};
+
+/// All that one customer was told.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct History {
+    /// From before the leader was killed.
+    pub place: Place,
+    /// The ticket in the answer that told the fate.
+    pub last_ticket: u64,
+    pub fate: Fate,
+}
+
+/// What became of a customer, and at which revisions. `served` is when the place became a hold.
+#[derive(Debug, Clone, Copy)]
+pub(super) enum Fate {
+    Bought { served: u64, paid: u64 },
+    NotPaid { served: u64 },
+    SoldOut { told: u64 },
+}
+
+impl History {
+    fn served(&self) -> Option<u64> {
+        match self.fate {
+            Fate::Bought { served, .. } | Fate::NotPaid { served } => Some(served),
+            Fate::SoldOut { .. } => None,
+        }
+    }
+
+    fn paid(&self) -> Option<u64> {
+        if let Fate::Bought { paid, .. } = self.fate { Some(paid) } else { None }
+    }
+}
+
+pub(super) fn all_sold(histories: &[History], units: u64) -> anyhow::Result<()> {
+    let sold = histories.iter().filter_map(History::paid).count() as u64;
+    ensure!(sold == units, "{sold} units were sold, not {units}");
+    Ok(())
+}
+
+/// Tickets are fixed and unique, the draw comes before latecomers, and holds were given in ticket order without a gap.
+pub(super) fn nobody_overtaken(histories: &[History]) -> anyhow::Result<()> {
+    for History { place: Place { customer, ticket, .. }, last_ticket, .. } in histories {
+        ensure!(ticket == last_ticket, "customer {customer} had ticket {ticket}, and then {last_ticket}");
+    }
+    let mut by_ticket: Vec<&History> = histories.iter().collect();
+    by_ticket.sort_by_key(|history| history.place.ticket);
+    for (ahead, behind) in by_ticket.iter().zip(by_ticket.iter().skip(1)) {
+        let (first, second) = (ahead.place.customer, behind.place.customer);
+        ensure!(ahead.place.ticket != behind.place.ticket, "customers {first} and {second} have the same ticket");
+        ensure!(
+            ahead.place.is_early || !behind.place.is_early,
+            "customer {first} joined after the opening, and is ahead of customer {second} from the draw"
+        );
+        ensure!(
+            ahead.served().unwrap_or(u64::MAX) <= behind.served().unwrap_or(u64::MAX),
+            "customer {second} overtook customer {first}: {behind:?}, {ahead:?}"
+        );
+    }
+    Ok(())
+}
+
+/// Until the last payment, a unit was available or held. `listed` is when the list first counted anybody as sold out, which may
+/// be long before that customer asks.
+pub(super) fn sold_out_was_true(histories: &[History], listed: Option<u64>) -> anyhow::Result<()> {
+    let last = histories.iter().filter_map(History::paid).max().unwrap_or(0);
+    for History { place: Place { customer, .. }, fate, .. } in histories {
+        if let Fate::SoldOut { told } = *fate {
+            ensure!(told >= last, "customer {customer} heard \"sold out\" at revision {told}, before a sale at {last}");
+        }
+    }
+    if let Some(told) = listed {
+        ensure!(told >= last, "the list said \"sold out\" at revision {told}, before a sale at {last}");
+    }
+    Ok(())
+}
+
+/// `orders` has the customer and the units of each order.
+pub(super) fn ledger_agrees(histories: &[History], orders: &[(String, u64)]) -> anyhow::Result<()> {
+    let buyers = histories.iter().filter(|history| history.paid().is_some());
+    let mut buyers: BTreeSet<String> = buyers.map(|history| name(history.place.customer)).collect();
+    for (customer, units) in orders {
+        ensure!(*units == 1 && buyers.remove(customer), "the ledger has more for {customer} than they paid for");
+    }
+    match buyers.first() {
+        Some(customer) => bail!("{customer} paid, and is not in the ledger"),
+        None => Ok(()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Two units. The customer at each index has that number, and the draw has reversed the first four.
+    fn fair() -> Vec<History> {
+        let fates = [
+            (4, Fate::SoldOut { told: 30 }),
+            (3, Fate::Bought { served: 20, paid: 25 }),
+            (2, Fate::NotPaid { served: 10 }),
+            (1, Fate::Bought { served: 10, paid: 30 }),
+            (5, Fate::SoldOut { told: 31 }),
+        ];
+        let history = |(customer, (ticket, fate))| History {
+            place: Place { customer, is_early: customer < 4, ticket },
+            last_ticket: ticket,
+            fate,
+        };
+        (0..).zip(fates).map(history).collect()
+    }
+
+    fn judge(histories: &[History]) -> anyhow::Result<()> {
+        all_sold(histories, 2)?;
+        nobody_overtaken(histories)?;
+        sold_out_was_true(histories, Some(30))
+    }
+
+    #[track_caller]
+    fn assert_rejected(reason: &str, spoil: impl FnOnce(&mut [History])) {
+        let mut histories = fair();
+        spoil(&mut histories);
+        let error = judge(&histories).unwrap_err().to_string();
+        assert!(error.contains(reason), "{error}");
+    }
+
+    #[test]
+    fn a_fair_sale_passes() {
+        judge(&fair()).unwrap();
+    }
+
+    #[test]
+    fn underselling_and_overselling_are_rejected() {
+        assert_rejected("1 units were sold", |all| all[1].fate = Fate::NotPaid { served: 20 });
+        assert_rejected("3 units were sold", |all| all[2].fate = Fate::Bought { served: 10, paid: 11 });
+    }
+
+    #[test]
+    fn being_served_late_or_skipped_is_rejected() {
+        assert_rejected("1 overtook customer 2", |all| all[2].fate = Fate::NotPaid { served: 21 });
+        assert_rejected("4 overtook customer 0", |all| all[4].fate = Fate::NotPaid { served: 22 });
+    }
+
+    #[test]
+    fn wrong_tickets_are_rejected() {
+        assert_rejected("had ticket 4, and then 6", |all| all[0].last_ticket = 6);
+        assert_rejected("the same ticket", |all| (all[4].place.ticket, all[4].last_ticket) = (4, 4));
+        assert_rejected("2 joined after the opening", |all| all[2].place.is_early = false);
+    }
+
+    #[test]
+    fn sold_out_while_a_unit_is_held_is_rejected() {
+        assert_rejected("customer 4 heard", |all| all[4].fate = Fate::SoldOut { told: 29 });
+        assert!(sold_out_was_true(&fair(), Some(29)).is_err());
+    }
+
+    #[test]
+    fn the_ledger_must_have_one_unit_for_each_buyer_and_no_more() {
+        let agrees = |orders: &[(u64, u64)]| {
+            let orders: Vec<_> = orders.iter().map(|&(customer, units)| (name(customer), units)).collect();
+            ledger_agrees(&fair(), &orders).is_ok()
+        };
+        assert!(agrees(&[(3, 1), (1, 1)]));
+        for wrong in [&[(1, 1)][..], &[(1, 1), (2, 1)], &[(1, 1), (3, 2)], &[(1, 1), (3, 1), (3, 1)]] {
+            assert!(!agrees(wrong), "{wrong:?}");
+        }
+    }
+}
