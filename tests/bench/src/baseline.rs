@@ -14,6 +14,7 @@ use crate::{
     settings::Settings,
     store::Store,
     system::{ITEMS, Kind},
+    turns::alternate,
 };
 
 /// Compares with the programs in `folder`, whose name labels them.
@@ -25,14 +26,8 @@ pub async fn run(settings: &Settings, folder: &Path, driver: &Driver, report: &m
         Store::start_programs("baseline", ITEMS, Options::new(), Some(programs)).await?.0,
     ];
     for work in [Work::Lookup, Work::Item, Work::Buy, Work::Order, Work::Batch] {
-        let (cell, mut samples) = (Cell::new(Kind::Ours, work, 64), [Vec::new(), Vec::new()]);
-        for turn in 0..=(settings.rounds * settings.seconds) as usize {
-            for side in [turn % 2, 1 - turn % 2] {
-                samples[side].push(ours(&stores[side], driver, cell, 1).await?);
-            }
-        }
-        // The first turn warms up.
-        let [current, baseline] = samples.map(|samples| samples.into_iter().skip(1));
+        let cell = Cell::new(Kind::Ours, work, 64);
+        let [current, baseline] = alternate(settings, async |side| ours(&stores[side], driver, cell, 1).await).await?;
         report
             .add(Figure::new("baseline", cell.to_string(), cell.at(), "/s", current).beside(&*name, baseline, None))?;
     }

@@ -16,6 +16,7 @@ mod import;
 mod ledger;
 mod machine;
 mod measure;
+mod office;
 mod outages;
 mod page;
 mod process;
@@ -31,6 +32,8 @@ mod setup;
 mod shop;
 mod store;
 mod system;
+mod turns;
+mod waiting;
 mod watchers;
 
 use std::{process::ExitCode, sync::Arc};
@@ -82,6 +85,11 @@ async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, repo
     report.attempt_group(&["import", "readers"], async |report| imported_store(settings, driver, report).await).await;
     report.attempt("items", async |report| growth::items(settings, driver, report).await).await;
     report.attempt("skus", async |report| profiles::rates(settings, driver, report).await).await;
+    report.attempt("join", async |report| waiting::join(settings, report).await).await;
+    report.attempt("waiting", async |report| waiting::long_list(settings, driver, report).await).await;
+    report.attempt("draw", async |report| waiting::draw(settings, report).await).await;
+    report.attempt("journal", async |report| office::journal(settings, report).await).await;
+    report.attempt("queries", async |report| office::queries(settings, driver, report).await).await;
     report.attempt("item-memory", async |report| profiles::memory(settings, report).await).await;
     report.attempt("watchers", async |report| watchers::run(settings, report).await).await;
     let shared = ["orders", "behind", "snapshots", "backup"];

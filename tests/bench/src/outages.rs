@@ -28,6 +28,8 @@ use crate::{
     system::{Kind, etcd},
 };
 
+/// The target for the median pause of buys when the leader is killed.
+pub const FAILOVER_TARGET_MS: f64 = 150.0;
 /// What all buy and look up meanwhile.
 const ITEM: u64 = 139_999;
 /// Clients that buy.
@@ -190,7 +192,7 @@ async fn trials(
     let all = |time: fn(&Outage) -> f64| outages.iter().map(time).collect::<Vec<f64>>();
     let worst = all(|one| one.buys).into_iter().fold(0.0, f64::max);
     let (what, median, most) = match way {
-        Way::LeaderKilled => ("until buys go on", Some(150.0), 705.0),
+        Way::LeaderKilled => ("until buys go on", Some(FAILOVER_TARGET_MS), 705.0),
         _ => ("longest pause of buys", None, 100.0),
     };
     add(what, all(|one| one.buys), "ms", median)?;

@@ -15,6 +15,7 @@ use crate::{
     report::Report,
     settings::Settings,
     store::Store,
+    turns::alternate,
 };
 
 const CONNECTIONS: u32 = 64;
@@ -39,15 +40,8 @@ pub async fn rates(settings: &Settings, driver: &Driver, report: &mut Report) ->
         ("cached lookup by SKU", "by number", [any("/v1/items?sku=SHIRT-BLUE-{item}"), any("/v1/items/{item}")], 0.8),
         ("buy with a SKU and 4 KiB of attributes", "a bare item", [Ask::get("/buy/2"), Ask::get("/buy/1")], 0.9),
     ] {
-        let mut samples = [Vec::new(), Vec::new()];
-        // Short turns in alternating order, so that a slow moment hits both. The first turn warms up.
-        for turn in 0..=(settings.rounds * settings.seconds) as usize {
-            for side in [turn % 2, 1 - turn % 2] {
-                let sample = driver.ask(&address, &asks[side], CONNECTIONS, 1).await?;
-                samples[side].extend((turn > 0).then_some(sample));
-            }
-        }
-        let [ours, theirs] = samples;
+        let [ours, theirs] =
+            alternate(settings, async |side| driver.ask(&address, &asks[side], CONNECTIONS, 1).await).await?;
         let figure = Figure::new("skus", what, format!("{CONNECTIONS} connections"), "/s", ours);
         report.add(figure.beside(other, theirs, Some(Bound::AtLeast(least))))?;
     }
@@ -86,7 +80,8 @@ async fn describe(store: &Store, items: RangeInclusive<u64>, bytes: usize) -> an
     Ok(())
 }
 
-async fn bytes_after_restart(store: &Store) -> anyhow::Result<f64> {
+/// The memory of a follower that has just been restarted.
+pub async fn bytes_after_restart(store: &Store) -> anyhow::Result<f64> {
     store.cluster.try_equal_hashes().await?;
     let follower = store.follower().await?;
     // After a kill it would apply the end of its log again, and keep those changes for watchers.

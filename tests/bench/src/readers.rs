@@ -25,7 +25,7 @@ use crate::{
 };
 
 /// So many buy, and as many read.
-const CLIENTS: u32 = 16;
+pub const CLIENTS: u32 = 16;
 const PATHS: [&str; 3] = ["/v1/items?q=a+b+c+d+e", "/v1/orders?limit=1000", LIST];
 /// It has no `Content-Length` in a large store, and may take longer than a round.
 const LIST: &str = "/list";
@@ -59,7 +59,7 @@ pub async fn run(settings: &Settings, driver: &Driver, store: &Store, report: &m
 }
 
 /// Requests `path` until it is dropped, and counts the bytes. A refusal is an error: so few readers must be served.
-async fn read(address: &str, path: &str, bytes: &Cell<usize>) -> anyhow::Result<Infallible> {
+pub async fn read(address: &str, path: &str, bytes: &Cell<usize>) -> anyhow::Result<Infallible> {
     let head = format!("GET {path} HTTP/1.1\r\nhost: {address}\r\n");
     if path != LIST {
         let (mut connection, request) = (Connection::open(address).await?, head + "\r\n");

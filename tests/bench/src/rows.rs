@@ -9,7 +9,7 @@ use crate::{
 };
 
 /// All rows with the groups that they belong to, in the order in which they are told.
-pub static ROWS: [(&str, &[&str]); 33] = [
+pub static ROWS: [(&str, &[&str]); 38] = [
     ("item", &["peers", "shop"]),
     ("topic", &["peers", "shop"]),
     ("search", &["peers", "shop"]),
@@ -17,6 +17,11 @@ pub static ROWS: [(&str, &[&str]); 33] = [
     ("checkout", &["peers", "shop"]),
     ("batch", &["peers", "shop"]),
     ("skus", &["peers", "shop"]),
+    ("join", &["peers", "shop"]),
+    ("waiting", &["peers", "shop"]),
+    ("draw", &["peers", "shop"]),
+    ("journal", &["peers", "shop"]),
+    ("queries", &["peers", "shop"]),
     ("lookup", &["peers", "questions"]),
     ("tls", &["peers"]),
     ("miss", &["peers", "questions"]),

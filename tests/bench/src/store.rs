@@ -12,6 +12,7 @@ use std::{
 use ::tests::{Client, Options, Request, TestCluster, cluster::STOP_PATIENCE, watcher::direct_client};
 use anyhow::{Context, anyhow, ensure};
 use catalog_client::{client::CatalogClient, protocol::Status};
+use serde_json::Value;
 use tokio::time::sleep;
 
 use crate::machine;
@@ -34,6 +35,7 @@ pub struct Store {
     pub cluster: TestCluster,
     /// How many items it began with.
     pub items: u64,
+    http: Client,
 }
 
 /// How a replica came back, from the start of its process on.
@@ -74,7 +76,7 @@ impl Store {
             // It is given up earlier than a million items take on a slow machine; servers that have ended are started again.
             ensure!(began.elapsed() < patience, "{name} with {items} items does not serve: {error:#}");
         }
-        Ok((Self { cluster, items }, began.elapsed()))
+        Ok((Self { cluster, items, http: Client::new() }, began.elapsed()))
     }
 
     /// Stops all servers at once; their data stays.
@@ -115,6 +117,22 @@ impl Store {
     /// Some follower.
     pub async fn follower(&self) -> anyhow::Result<String> {
         self.cluster.followers().await.pop().context("no follower runs")
+    }
+
+    /// The front end's answer to a GET, which must succeed.
+    pub async fn get(&self, path: &str) -> anyhow::Result<Value> {
+        self.send(Request::get(self.cluster.front() + path)).await
+    }
+
+    /// The front end's answer to a POST, which must succeed.
+    pub async fn post(&self, path: &str, body: &str) -> anyhow::Result<Value> {
+        self.send(Request::post(self.cluster.front() + path, body.to_owned())).await
+    }
+
+    async fn send(&self, request: Request) -> anyhow::Result<Value> {
+        let answer = self.http.try_send(request).await?;
+        ensure!(answer.status < 300, "{}: {}", answer.status, answer.text());
+        Ok(answer.json())
     }
 
     /// What is left of an item, as of now.
