@@ -48,7 +48,7 @@ export class Availability {
       if (!this.#isReading) this.#readAll().catch(reportError);
     }
     if (!known?.unsold) return "unknown";
-    return known.unsold > this.#ownUnits(number) ? "held" : "mine";
+    return this.#ownUnits(number) > 0 ? "mine" : "held";
   }
 
   /** One at a time, because a browser has six connections. The newest first, because the others may have scrolled away. */

@@ -79,6 +79,7 @@ async fn a_place_survives_reloads_and_is_paid_beside_a_hold() {
     open(&browser, &cluster).await;
     browser.until_text(TURN, "Your turn").await;
     browser.until_text("#turn", "It is your turn to buy “Cooking").await;
+    browser.until_text(ROW, "On hold for you").await;
     rules::are_kept(&browser, "a turn").await;
     browser.picture("turn-light-desktop.png", false).await;
     browser.click(&format!("{TURN} .quiet")).await;
