@@ -8,6 +8,10 @@ use std::{
 
 use ::tests::{Options, cluster::binaries, load::connection::Connection};
 use anyhow::{bail, ensure};
+use catalog_client::{
+    protocol::ReadAt,
+    v2::{Data, ReadScope, SALES_STEP_MS, SalesQuery},
+};
 use futures::{StreamExt, TryStreamExt, future::try_join_all, stream};
 use serde_json::{Value, json};
 use server_kit::text::grouped;
@@ -40,6 +44,8 @@ const QUERIES: [(&str, &str); 3] = [
 ];
 /// A busy replica indexes once in this time.
 const ORDER_TURN_SECONDS: u32 = 2;
+/// A quiet replica indexes its last orders within this time. Until then each query scans them.
+const TAIL_DELAY: Duration = Duration::from_secs(5);
 const QUERY_TURN: Duration = Duration::from_millis(200);
 const INDEX_TIMEOUT: Duration = Duration::from_secs(300);
 
@@ -75,7 +81,8 @@ pub async fn journal(settings: &Settings, report: &mut Report) -> anyhow::Result
     let figure = Figure::new("journal", "keyed orders with journal and indexes", &at, "/s", ours);
     report.add(figure.beside("without, at level 5", theirs.clone(), Some(Bound::AtLeast(0.85))))?;
     let after_warm_up = indexed.into_iter().skip(1);
-    let figure = Figure::new("journal", "the same, until all replicas have indexed them", at, "/s", after_warm_up);
+    let figure =
+        Figure::new("journal", "the same, until all replicas have caught up indexing", at, "/s", after_warm_up);
     report.add(figure.beside("without, at level 5", theirs, None))
 }
 
@@ -84,6 +91,7 @@ pub async fn queries(settings: &Settings, driver: &Driver, report: &mut Report) 
     let orders = ORDERS.min(settings.orders);
     let stores = [filled("queries", orders, report).await?, filled("few-queries", orders / 10, report).await?];
     let [many, few] = [orders, orders / 10].map(|count| format!("{} orders", grouped(count)));
+    sleep(TAIL_DELAY).await;
     for (what, path) in QUERIES {
         let [large, small] = alternate(settings, async |side| mean_time(&stores[side].front(), path).await).await?;
         report.add(Figure::new("queries", what, &many, "ms", large).beside(&few, small, Some(Bound::AtMost(2.0))))?;
@@ -119,27 +127,21 @@ async fn filled(name: &str, orders: u64, report: &Report) -> anyhow::Result<Stor
     Ok(store)
 }
 
-/// Queries each replica, which makes it index all that is committed. Returns how long that took.
+/// Queries each replica, which makes it index all but a short tail. Returns how long that took.
 async fn until_indexed(store: &Store) -> anyhow::Result<Duration> {
     let began = Instant::now();
-    let query = async |node: String| {
-        let address = store.address(&node);
-        let mut connection = Connection::open(&address).await?;
-        let request = format!("GET /v1/sales?read=linearizable HTTP/1.1\r\nhost: {address}\r\n\r\n");
-        loop {
-            let response = connection.ask(request.as_bytes()).await?;
-            if response.status == 200 {
-                return Ok(());
-            }
-            ensure!(
-                response.status == 503 && began.elapsed() < INDEX_TIMEOUT,
-                "{node}: {}",
-                String::from_utf8_lossy(response.body)
-            );
-            sleep(Duration::from_millis(10)).await;
+    let (catalog, deadline) = (store.catalog(), (began + INDEX_TIMEOUT).into());
+    let scope = ReadScope::Sales(SalesQuery::new(vec![0, SALES_STEP_MS]));
+    let query = async |id| {
+        // A replica waits for its indexer before it says this, so the loop needs no pause.
+        while let Data::IndexNotReady { percent } =
+            catalog.read_v2(Some(id), &scope, ReadAt::Linearizable, deadline).await?.data
+        {
+            ensure!(began.elapsed() < INDEX_TIMEOUT, "replica {id} has indexed only {percent} %");
         }
+        Ok(())
     };
-    try_join_all(store.cluster.catalogs().into_iter().map(&query)).await?;
+    try_join_all(store.cluster.cluster.layout.catalogs.iter().map(|replica| query(replica.id))).await?;
     Ok(began.elapsed())
 }
 
