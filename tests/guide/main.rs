@@ -11,6 +11,7 @@ mod checkout;
 mod checkout_histories;
 mod examples;
 mod import;
+mod journal;
 mod links;
 mod matching;
 mod mock_server;
