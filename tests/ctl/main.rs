@@ -7,6 +7,7 @@ mod empty_store;
 mod erasure;
 mod imports;
 mod installed;
+mod journal;
 mod operating;
 mod selling;
 mod shop;

@@ -1,6 +1,7 @@
 //! TLS, tokens and the audit log, from outside, on clusters of real processes.
 
 mod audit;
+mod authors;
 mod certificates;
 mod changing;
 mod commands;

@@ -14,7 +14,7 @@ const NEEDS: [(&str, &str, &str); 10] = [
     ("", "GET HEAD", "/ /page/app.js /livez /readyz /openapi.json"),
     ("browse read", "GET HEAD POST", "/list /search/x /lookup/1 /lookup /get_quantity/1 /get_name/1"),
     ("browse read", "GET HEAD", "/v1/items /v1/items/1 /v1/items/1/stock /v1/watch"),
-    ("read", "GET HEAD", "/v1/orders /v1/holds"),
+    ("read", "GET HEAD", "/v1/orders /v1/holds /v1/journal /v1/sales"),
     ("read buy", "GET HEAD", "/v1/orders/k /v1/holds/k"),
     ("buy", "GET HEAD POST", "/buy/1 /buy/ /buy /buy/%31"),
     (

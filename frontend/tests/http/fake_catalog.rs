@@ -37,6 +37,8 @@ use tokio::{
 pub struct CatalogState {
     pub store: MemoryStore,
     pub revision: Revision,
+    /// The time of new log entries.
+    pub time_ms: u64,
     events: Vec<Event>,
     /// While this is true, reads wait. They are answered from the state at which they arrived.
     pub hold_reads: bool,
@@ -63,6 +65,7 @@ impl FakeCatalog {
         let mut state = CatalogState {
             store: MemoryStore::new(),
             revision: 0,
+            time_ms: 0,
             events: Vec::new(),
             hold_reads: false,
             stream: true,
@@ -245,7 +248,7 @@ impl CatalogState {
 
     /// Applies one log entry. At time 0, its commands are numbered from 0.
     fn apply(&mut self, commands: Vec<Command>) -> Vec<Answer> {
-        let applied = self.store.submit(0, commands);
+        let applied = self.store.submit(self.time_ms, commands);
         self.revision = self.store.catalogue().applied();
         self.events.extend(applied.event.map(|event| decode::<Event>(&event.encoded).unwrap()));
         applied.answers

@@ -48,7 +48,7 @@ async fn the_described_methods_and_arguments_are_accepted() {
         }
         assert_eq!(allowed, methods, "{path}");
         // Other paths ignore arguments.
-        if path.starts_with("/v1/") && *path != "/v1/cluster" {
+        if path.starts_with("/v1/") && !["/v1/cluster", "/v1/access"].contains(&path.as_str()) {
             let foreign = described.frontend.request(method.clone(), &format!("{place}?foreign=1"));
             let reply = described.frontend.send(foreign).await;
             let known = reply.body.split_once("known are: ").map(|(_, rest)| rest.split('"').next().unwrap());
@@ -75,6 +75,9 @@ async fn the_described_headers_are_read() {
             [("If-Match", "x"), ("Idempotency-Key", "a b"), ("X-Min-Revision", "x"), ("Last-Event-ID", "x")]
         {
             let mut request = described.frontend.request(method.clone(), &described.example(path)).header(name, wrong);
+            if path == "/v1/journal" {
+                request = request.header("accept", "text/event-stream");
+            }
             if let Some(body) = operation.get("requestBody") {
                 let example = &body["content"]["application/json"]["example"];
                 request = request.header("content-type", "application/json").body(example.to_string());
@@ -163,6 +166,9 @@ async fn answers_have_the_described_form() {
         ("/v1/items/{n}/waiting-list", "/v1/items/1/waiting-list"),
         ("/v1/cluster", "/v1/cluster"),
         ("/v1/shop", "/v1/shop"),
+        ("/v1/journal", "/v1/journal"),
+        ("/v1/sales", "/v1/sales"),
+        ("/v1/access", "/v1/access"),
         ("/livez", "/livez"),
         ("/readyz", "/readyz"),
         ("/metrics", "/metrics"),

@@ -28,6 +28,8 @@ async fn every_answer_says_whether_it_may_be_cached() {
         "/v1/items/1",
         "/v1/items/99",
         "/v1/orders",
+        "/v1/journal",
+        "/v1/sales",
         "/v1/cluster",
         "/openapi.json",
         "/",
@@ -44,6 +46,7 @@ async fn every_answer_says_whether_it_may_be_cached() {
         "/update_c/1/5",
         "/update_q/1/1",
         "/invalidate/1",
+        "/v1/access",
         "/livez",
         "/readyz",
         "/metrics",
@@ -76,9 +79,12 @@ async fn a_streamed_list_may_not_be_cached_either() {
 #[tokio::test]
 async fn streams_tell_nginx_not_to_buffer_them() {
     let frontend = TestFrontend::open().await;
-    for (path, accept) in
-        [("/v1/watch", "*/*"), ("/v1/watch", "text/event-stream"), ("/v1/cluster", "text/event-stream")]
-    {
+    for (path, accept) in [
+        ("/v1/watch", "*/*"),
+        ("/v1/watch", "text/event-stream"),
+        ("/v1/cluster", "text/event-stream"),
+        ("/v1/journal", "text/event-stream"),
+    ] {
         let stream = frontend.request(Method::GET, path).header("accept", accept).send().await.unwrap();
         let header = |name: &str| stream.headers()[name].to_str().unwrap();
         let headers = [header("x-accel-buffering"), header("cache-control"), header("content-type")];
@@ -87,7 +93,7 @@ async fn streams_tell_nginx_not_to_buffer_them() {
 }
 
 /// Sends a request like an `EventSource`.
-async fn event_source(frontend: &TestFrontend, path: &str) -> Response {
+pub async fn event_source(frontend: &TestFrontend, path: &str) -> Response {
     let request = frontend.request(Method::GET, path).header("accept", "text/event-stream").timeout(PATIENCE * 2);
     let response = timeout(PATIENCE, request.send()).await.expect("an answer at once").unwrap();
     assert_eq!(response.status(), 200, "an EventSource gives up for ever on {}", response.status());
@@ -95,7 +101,7 @@ async fn event_source(frontend: &TestFrontend, path: &str) -> Response {
 }
 
 /// Reads a stream until `end` is in it.
-async fn until(stream: &mut Response, end: &str) -> String {
+pub async fn until(stream: &mut Response, end: &str) -> String {
     let mut text = String::new();
     while !text.contains(end) {
         let chunk = timeout(PATIENCE, stream.chunk()).await.expect("the stream is silent").unwrap();

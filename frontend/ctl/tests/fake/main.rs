@@ -8,6 +8,7 @@ mod fake_store;
 mod imports;
 mod order_states;
 mod prices;
+mod reports;
 mod requests;
 mod selling;
 mod skus;

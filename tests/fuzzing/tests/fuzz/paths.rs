@@ -1,10 +1,13 @@
 //! Paths, arguments and headers of HTTP requests.
 
-use catalog_client::Version;
+use catalog_client::{Version, v2::Cursor};
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
 use http_api::{
     compat::{Operation, methods_of, parse_get},
     items::{ItemPage, parse_if_match, parse_number, parse_page, tags_match},
+    journal,
+    page::parse_order_search,
+    sales::SalesRequest,
 };
 use order_client::json::{self, Key};
 use proptest::{collection::vec, prelude::*, sample::Index};
@@ -84,5 +87,32 @@ fn arguments_and_headers() {
                 assert_eq!(Key::of_header(Some(key.text.as_bytes())), Ok(key));
             }
         });
+    });
+}
+
+#[test]
+fn periods_and_cursors() {
+    let times = ["2026-03-29", "0000-01-01", "9999-12-30", "2026-10-25T02:30:00+01:00", "-009999-01-02T01:59:59Z"];
+    let zones = ["UTC", "Pacific/Kiritimati", "America/St_Johns"];
+    fuzz("periods and cursors", (any::<[Index; 4]>(), spoilings()), |([from, to, zone, spoilt], spoilings)| {
+        let query = [
+            ("from", *from.get(&times)),
+            ("to", *to.get(&times)),
+            ("zone", *zone.get(&zones)),
+            ("kind", "order,price"),
+        ];
+        let spoiled = |text: &str| String::from_utf8_lossy(&spoil(text.into(), &spoilings)).into_owned();
+        let mut query = query.map(|(name, value)| (name, value.to_owned()));
+        let (_, value) = spoilt.get_mut(&mut query);
+        *value = spoiled(value);
+        let parameter = |name: &str| query.iter().find(|(known, _)| *known == name).map(|(_, value)| value.as_str());
+        let _ = (parse_order_search(parameter), journal::parse_query(parameter));
+        if let Ok(request) = SalesRequest::parse(parameter, Default::default()) {
+            let bounds = request.query.bounds_ms;
+            assert!((2..=1001).contains(&bounds.len()) && bounds.is_sorted_by(|one, next| one < next), "{bounds:?}");
+        }
+        if let Ok(cursor) = spoiled("18446744073709551615-4-2").parse::<Cursor>() {
+            assert_eq!(cursor.to_string().parse(), Ok(cursor));
+        }
     });
 }
