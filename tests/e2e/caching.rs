@@ -1,4 +1,4 @@
-//! B1, B3, B4, B5: distribution of reads over the replicas, the cache, and its invalidation.
+//! Distribution of reads over the replicas, the cache, and its invalidation.
 
 use std::collections::BTreeMap;
 
@@ -12,9 +12,9 @@ fn is_miss(answer: &Answer) -> bool {
     ["fwd=uri-miss", "fwd=stale"].contains(&answer.cache())
 }
 
-/// B1: cache misses go to the replicas in turn. Each answer names its replica.
+/// Cache misses go to the replicas in turn. Each answer names its replica.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b1_misses_are_spread_round_robin_over_the_replicas() {
+async fn misses_are_spread_round_robin_over_the_replicas() {
     let cluster = TestCluster::start("b1", Options::new().set("cache", false)).await;
     let shop = Shop::new(&cluster);
     eventually("the front end sees every replica", || async {
@@ -36,10 +36,10 @@ async fn b1_misses_are_spread_round_robin_over_the_replicas() {
     assert!(served.values().all(|count| (7..=13).contains(count)), "not round robin: {served:?}");
 }
 
-/// B3: the first lookup goes to a replica, the next ones are served from the cache. Lookup and quantity have separate
+/// The first lookup goes to a replica, the next ones are served from the cache. Lookup and quantity have separate
 /// entries.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b3_the_second_lookup_is_served_from_the_cache() {
+async fn the_second_lookup_is_served_from_the_cache() {
     let cluster = Shared::get().await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(5, 9).await;
@@ -54,9 +54,9 @@ async fn b3_the_second_lookup_is_served_from_the_cache() {
     shop.withdraw(&item).await;
 }
 
-/// B3: lists and searches are cached until an item of their topic changes.
+/// Lists and searches are cached until an item of their topic changes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b3_searches_are_cached_until_their_topic_changes() {
+async fn searches_are_cached_until_their_topic_changes() {
     let cluster = Shared::get().await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(5, 9).await;
@@ -73,9 +73,9 @@ async fn b3_searches_are_cached_until_their_topic_changes() {
     shop.withdraw(&item).await;
 }
 
-/// B4: a buy or an update removes the item's entries at once. The next lookup goes to a replica and is current.
+/// A buy or an update removes the item's entries at once. The next lookup goes to a replica and is current.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b4_a_write_invalidates_the_item() {
+async fn a_write_invalidates_the_item() {
     let cluster = Shared::get().await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(5, 9).await;
@@ -95,9 +95,9 @@ async fn b4_a_write_invalidates_the_item() {
     shop.withdraw(&item).await;
 }
 
-/// B4: all front ends get the invalidation when the write commits.
+/// All front ends get the invalidation when the write commits.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b4_a_write_invalidates_at_every_front_end() {
+async fn a_write_invalidates_at_every_front_end() {
     let cluster = TestCluster::start("b4", Options::new().frontends(2)).await;
     let shop = Shop::new(&cluster);
     let elsewhere = cluster.url("frontend-2") + "/lookup/1";
@@ -118,9 +118,9 @@ async fn b4_a_write_invalidates_at_every_front_end() {
     }
 }
 
-/// B5: a write invalidates only its own item.
+/// A write invalidates only its own item.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b5_a_write_keeps_the_entries_of_other_items() {
+async fn a_write_keeps_the_entries_of_other_items() {
     let cluster = Shared::get().await;
     let shop = Shop::new(&cluster);
     let (written, left_alone) = (shop.own_item(5, 9).await, shop.own_item(6, 9).await);

@@ -1,5 +1,4 @@
-//! Flaws of the original store that this one must not have: F1 to F7 and F10. F8 is in `overload.rs`, F9 in
-//! `tests/hosts`.
+//! Flaws that this store must not have. The original store, an earlier program with the same HTTP surface, had them.
 
 use std::{
     sync::atomic::{AtomicUsize, Ordering},
@@ -12,9 +11,9 @@ use tests::{Client, Options, Shared, TestCluster, eventually};
 
 use crate::shop::{BOUGHT, Shop, UNAVAILABLE};
 
-/// F1: a restarted replica has the cost that was set while it was down.
+/// A restarted replica has the cost that was set while it was down.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn f1_a_restarted_replica_is_not_stale() {
+async fn a_restarted_replica_is_not_stale() {
     let cluster = TestCluster::start("f1", Options::new()).await;
     let shop = Shop::new(&cluster);
     for victim in ["catalog-1", "catalog-2", "catalog-3"] {
@@ -27,9 +26,9 @@ async fn f1_a_restarted_replica_is_not_stale() {
     }
 }
 
-/// F2: a restarted server has an empty cache.
+/// A restarted server has an empty cache.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn f2_the_cache_does_not_outlive_a_restart() {
+async fn the_cache_does_not_outlive_a_restart() {
     let cluster = TestCluster::start("f2", Options::new()).await;
     let shop = Shop::new(&cluster);
     shop.warm("/lookup/1").await;
@@ -41,10 +40,10 @@ async fn f2_the_cache_does_not_outlive_a_restart() {
     assert_eq!(first.json()["cost"], 77, "the first answer after a restart is fresh");
 }
 
-/// F3: a late cache fill must not bring back an old value. Reads wait at a paused replica while the other replicas
+/// A late cache fill must not bring back an old value. Reads wait at a paused replica while the other replicas
 /// commit writes of the same items. Then the replica continues and answers with the old state.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn f3_a_late_fill_never_brings_an_old_value_back() {
+async fn a_late_fill_never_brings_an_old_value_back() {
     let cluster = TestCluster::start("f3", Options::new()).await;
     let shop = Shop::new(&cluster);
     let mut forced = 0;
@@ -100,9 +99,9 @@ async fn race_fills_with_writes(shop: &Shop<'_>, items: &[u64]) -> (usize, usize
     (late, costs.iter().filter(|cost| **cost == Some(1)).count())
 }
 
-/// F4: 32 customers buy ten units of item 4. Exactly ten buys succeed, the ledger has ten orders, and replicas agree.
+/// 32 customers buy ten units of item 4. Exactly ten buys succeed, the ledger has ten orders, and replicas agree.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn f4_nothing_is_oversold() {
+async fn nothing_is_oversold() {
     let cluster = TestCluster::start("f4", Options::new()).await;
     let shop = Shop::new(&cluster);
     let front = cluster.front() + "/buy/4";
@@ -130,9 +129,9 @@ async fn f4_nothing_is_oversold() {
     }
 }
 
-/// F5: concurrent writes through all servers have one order. Replicas are equal afterwards, and no update is lost.
+/// Concurrent writes through all servers have one order. Replicas are equal afterwards, and no update is lost.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn f5_replicas_do_not_diverge() {
+async fn replicas_do_not_diverge() {
     let cluster = TestCluster::start("f5", Options::new()).await;
     let shop = Shop::new(&cluster);
     let nodes = ["frontend-1", "catalog-1", "catalog-2", "catalog-3", "order-1", "order-2"];
@@ -159,9 +158,9 @@ async fn f5_replicas_do_not_diverge() {
     }
 }
 
-/// F6: buys and updates continue without catalog 1.
+/// Buys and updates continue without catalog 1.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn f6_catalog_1_is_no_single_point_of_failure() {
+async fn catalog_1_is_no_single_point_of_failure() {
     let cluster = TestCluster::start("f6", Options::new()).await;
     let shop = Shop::new(&cluster);
     cluster.kill("catalog-1").await;
@@ -173,9 +172,9 @@ async fn f6_catalog_1_is_no_single_point_of_failure() {
     }
 }
 
-/// F7: a restart of all catalogs keeps items and orders.
+/// A restart of all catalogs keeps items and orders.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn f7_a_plain_restart_keeps_the_table() {
+async fn a_plain_restart_keeps_the_table() {
     let cluster = TestCluster::start("f7", Options::new()).await;
     let shop = Shop::new(&cluster);
     shop.get("/update_c/1/33").await.expect(200);
@@ -195,10 +194,10 @@ async fn f7_a_plain_restart_keeps_the_table() {
     assert_eq!(shop.ledger("frontend-1").await.len(), 1);
 }
 
-/// F10: a buy that is repeated with its key buys once, through any server. Orders have ids and are listed, and input is
+/// A buy that is repeated with its key buys once, through any server. Orders have ids and are listed, and input is
 /// checked.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn f10_a_retry_does_not_buy_twice() {
+async fn a_retry_does_not_buy_twice() {
     let cluster = Shared::get().await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(4, 10).await;

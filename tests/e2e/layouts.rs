@@ -1,4 +1,4 @@
-//! B13: the same programs run each layout with `-c N -i N`, and a layout with one replica works like one with three.
+//! The same programs run each layout with `-c N -i N`, and a layout with one replica works like one with three.
 
 use std::process::{Command, Output};
 
@@ -17,9 +17,9 @@ fn run(cluster: &TestCluster, binary: &str, arguments: &[&str]) -> Output {
     command.output().expect("the program can be run")
 }
 
-/// B13: a server that cannot start prints one sentence and exits with an error code.
+/// A server that cannot start prints one sentence and exits with an error code.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b13_layouts_and_instances_are_chosen_by_number() {
+async fn layouts_and_instances_are_chosen_by_number() {
     let cluster = TestCluster::prepare("b13", &Options::single()).await;
     let layout = cluster.cluster.selector.as_str();
     for binary in ["catalog-raft", "order", "frontend"] {
@@ -35,9 +35,9 @@ async fn b13_layouts_and_instances_are_chosen_by_number() {
     cluster.start_all().await.expect("the layout of one replica");
 }
 
-/// B13: one replica is a Raft group of one voter. It sells, and keeps its orders when it is killed.
+/// One replica is a Raft group of one voter. It sells, and keeps its orders when it is killed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b13_one_replica_works_the_same_way() {
+async fn one_replica_works_the_same_way() {
     let cluster = TestCluster::start("single", Options::single()).await;
     let shop = Shop::new(&cluster);
     let status = cluster.status("catalog-1").await;

@@ -1,4 +1,4 @@
-//! B20: the servers' logs.
+//! The servers' logs.
 
 use tests::{Options, Shared, TestCluster, eventually};
 
@@ -15,9 +15,9 @@ fn is_log_line(line: &str) -> bool {
     is_time && ["ERROR", "WARN", "INFO", "DEBUG", "TRACE"].contains(&level) && words.next().is_some()
 }
 
-/// B20: each server has its own log with time, level, thread and message. A sale names the book and the request.
+/// Each server has its own log with time, level, thread and message. A sale names the book and the request.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b20_a_sale_is_logged_with_its_request() {
+async fn a_sale_is_logged_with_its_request() {
     let cluster = Shared::get().await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 5).await;
@@ -39,9 +39,9 @@ async fn b20_a_sale_is_logged_with_its_request() {
     shop.withdraw(&item).await;
 }
 
-/// B20: requests are logged only if the layout says so.
+/// Requests are logged only if the layout says so.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b20_requests_are_logged_only_when_asked_for() {
+async fn requests_are_logged_only_when_asked_for() {
     let path = "/lookup/123123123";
     let lines = |cluster: &TestCluster| cluster.log("frontend-1").lines().filter(|line| line.contains(path)).count();
     let cluster = TestCluster::start("requests", Options::single().set("log_requests", true)).await;

@@ -1,6 +1,4 @@
-//! End-to-end tests. `b1_` to `b22_` are the store's behaviours. `f1_` to `f10_` are flaws of the original store, an
-//! earlier program with the same HTTP surface, that this one must not have. Others test the compatible surface byte by
-//! byte, `/v1`, and disks.
+//! End-to-end tests: the store's behaviour, the compatible surface byte by byte, `/v1`, and disks.
 //!
 //! The tests use real processes, disks and ports. They wait for conditions, never for time to pass.
 

@@ -1,4 +1,4 @@
-//! B21 and F8: more load than the servers can handle, and no replica that answers. Requests are refused quickly;
+//! More load than the servers can handle, and no replica that answers. Requests are refused quickly;
 //! nothing hangs, spins or crashes.
 
 use std::time::{Duration, Instant};
@@ -29,10 +29,10 @@ fn is_refusal(answer: &Answer) {
     assert!(body["error"].is_string() || body["detail"].is_string(), "{answer:?}");
 }
 
-/// B21: with a queue of 4 orders and paused catalogs, further orders are refused at once. Afterwards the stock lacks
+/// With a queue of 4 orders and paused catalogs, further orders are refused at once. Afterwards the stock lacks
 /// exactly the orders in the ledger, and no refused client has one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b21_overload_is_refused_cleanly() {
+async fn overload_is_refused_cleanly() {
     let options = Options::new().set("queue", 4).set("deadline_ms", 3_000);
     let cluster = TestCluster::start("b21", options).await;
     let shop = Shop::new(&cluster);
@@ -75,9 +75,9 @@ async fn b21_overload_is_refused_cleanly() {
     assert_eq!(shop.stock(1).await, 100 - shop.units_ordered(1).await);
 }
 
-/// B21: hundreds of concurrent customers all get an answer, and no server ends.
+/// Hundreds of concurrent customers all get an answer, and no server ends.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b21_hundreds_of_customers_at_once() {
+async fn hundreds_of_customers_at_once() {
     let cluster = TestCluster::start("crowd", Options::new().set("queue", 16)).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 100_000).await;
@@ -93,9 +93,9 @@ async fn b21_hundreds_of_customers_at_once() {
     assert_eq!(now, pids, "every server is still the same process");
 }
 
-/// F8: without a live replica, front ends and order servers answer 503 within the deadline and do not spin.
+/// Without a live replica, front ends and order servers answer 503 within the deadline and do not spin.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn f8_without_replicas_answers_are_503_and_nothing_spins() {
+async fn without_replicas_answers_are_503_and_nothing_spins() {
     let cluster = TestCluster::start("f8", Options::new().set("deadline_ms", 2_000)).await;
     let shop = Shop::new(&cluster);
     cluster.kill_at_once(&cluster.catalogs());

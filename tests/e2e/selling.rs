@@ -1,4 +1,4 @@
-//! B2, B6, B7, B14 to B17, B22: buys and their effects, and the requests of the original store's client.
+//! Buys and their effects, and the requests of the original store's client.
 
 use futures::future::join_all;
 use serde_json::json;
@@ -6,9 +6,9 @@ use tests::{Options, Request, Shared, TestCluster, eventually};
 
 use crate::shop::{BOUGHT, Shop, UNAVAILABLE, client_flow};
 
-/// B2: buys are spread over the order servers.
+/// Buys are spread over the order servers.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b2_buys_are_spread_over_the_order_servers() {
+async fn buys_are_spread_over_the_order_servers() {
     let cluster = Shared::get().await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 100).await;
@@ -28,9 +28,9 @@ async fn b2_buys_are_spread_over_the_order_servers() {
     shop.withdraw(&item).await;
 }
 
-/// B6: each write reaches all replicas and their logs on disk.
+/// Each write reaches all replicas and their logs on disk.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b6_every_write_reaches_every_replica() {
+async fn every_write_reaches_every_replica() {
     let cluster = Shared::get().await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 10).await;
@@ -52,9 +52,9 @@ async fn b6_every_write_reaches_every_replica() {
     shop.withdraw(&item).await;
 }
 
-/// B7: a buy checks and reduces the stock in one step.
+/// A buy checks and reduces the stock in one step.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b7_a_buy_of_an_item_out_of_stock_is_refused() {
+async fn a_buy_of_an_item_out_of_stock_is_refused() {
     let cluster = Shared::get().await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 2).await;
@@ -68,9 +68,9 @@ async fn b7_a_buy_of_an_item_out_of_stock_is_refused() {
     assert_eq!(shop.buy(item.number).await.expect(200).text(), UNAVAILABLE, "a withdrawn item");
 }
 
-/// B14: GET and POST at each server.
+/// GET and POST at each server.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b14_get_and_post_on_every_server() {
+async fn get_and_post_on_every_server() {
     let cluster = Shared::get().await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(3, 50).await;
@@ -100,32 +100,32 @@ async fn b14_get_and_post_on_every_server() {
     shop.withdraw(&item).await;
 }
 
-/// B15, B16 and B17, one after the other, as the original client sends them.
+/// A new cost, a restock and a sell-out, as the original client sends them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b15_b16_b17_the_flow_of_the_originals_client() {
+async fn the_flow_of_the_originals_client() {
     let cluster = TestCluster::start("b15", Options::new()).await;
     let shop = Shop::new(&cluster);
     let before = shop.get("/list").await.expect(200).json();
     assert_eq!((&before[0]["cost"], &before[0]["quantity"]), (&json!(50), &json!(100)));
     client_flow(&shop, 100).await;
-    cluster.say("B15: cost 50 to 10, quantity 100 to 99");
+    cluster.say("cost 50 to 10, quantity 100 to 99");
 
     assert_eq!(shop.get("/get_quantity/4").await.expect(200).json(), json!({"quantity": 10}));
     shop.get("/update_q/4/20").await.expect(200);
     assert_eq!(shop.buy(4).await.text(), BOUGHT);
     assert_eq!(shop.get("/get_quantity/4").await.expect(200).json(), json!({"quantity": 29}));
-    cluster.say("B16: 10 and 20 less 1 are 29");
+    cluster.say("10 and 20 less 1 are 29");
 
     shop.get("/update_q/3/-100").await.expect(200);
     assert_eq!(shop.get("/get_quantity/3").await.expect(200).json(), json!({"quantity": 0}));
     assert_eq!(shop.buy(3).await.expect(200).text(), UNAVAILABLE);
-    cluster.say("B17: sold out is said");
+    cluster.say("sold out is said");
     cluster.wait_equal_hashes().await;
 }
 
-/// B22: all orders are kept, and front ends and order servers can list them.
+/// All orders are kept, and front ends and order servers can list them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b22_all_orders_can_be_listed() {
+async fn all_orders_can_be_listed() {
     let cluster = TestCluster::start("b22", Options::new()).await;
     let shop = Shop::new(&cluster);
     assert_eq!(shop.ledger("frontend-1").await, Vec::<serde_json::Value>::new());

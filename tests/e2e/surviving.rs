@@ -1,4 +1,4 @@
-//! B8 to B12 and B18: servers that start, end and return.
+//! Servers that start, end and return.
 
 use std::time::Instant;
 
@@ -9,9 +9,9 @@ use tests::{
     shop::{BOUGHT, Customers, Shop, client_flow, some_buys},
 };
 
-/// B8: servers can start in any order.
+/// Servers can start in any order.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b8_servers_may_come_up_in_any_order() {
+async fn servers_may_come_up_in_any_order() {
     let cluster = TestCluster::prepare("b8", &Options::new()).await;
     let shop = Shop::new(&cluster);
     for node in ["frontend-1", "order-2"] {
@@ -57,9 +57,9 @@ async fn no_server_is_ready_before_the_first_items() {
     join_all(looks).await;
 }
 
-/// B8: the front end's view of the servers is current and readable, and changes of it are logged.
+/// The front end's view of the servers is current and readable, and changes of it are logged.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b8_the_front_end_keeps_a_live_view_of_all_servers() {
+async fn the_front_end_keeps_a_live_view_of_all_servers() {
     let cluster = TestCluster::start("b8-view", Options::new()).await;
     let shop = Shop::new(&cluster);
     let active = |node: &'static str| {
@@ -94,9 +94,9 @@ async fn b8_the_front_end_keeps_a_live_view_of_all_servers() {
     }
 }
 
-/// B9: a killed follower, leader or order server goes unnoticed. All requests succeed, and nothing is bought twice.
+/// A killed follower, leader or order server goes unnoticed. All requests succeed, and nothing is bought twice.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b9_killed_servers_are_masked() {
+async fn killed_servers_are_masked() {
     let cluster = TestCluster::start("b9", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 1_000_000).await;
@@ -117,10 +117,10 @@ async fn b9_killed_servers_are_masked() {
     cluster.wait_equal_hashes().await;
 }
 
-/// B10, B11, B12: a replica gets what was written while it was down, serves it, and is used again without a command.
+/// A replica gets what was written while it was down, serves it, and is used again without a command.
 /// The same holds for an order server.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b10_b11_b12_a_restarted_replica_catches_up_and_serves_again() {
+async fn a_restarted_replica_catches_up_and_serves_again() {
     let cluster = TestCluster::start("b10", Options::new().set("cache", false)).await;
     let shop = Shop::new(&cluster);
     cluster.kill("catalog-2").await;
@@ -151,9 +151,9 @@ async fn b10_b11_b12_a_restarted_replica_catches_up_and_serves_again() {
     .await;
 }
 
-/// B18: buy, kill catalog 2, write, restart it, wait until it has caught up, buy again.
+/// Buy, kill catalog 2, write, restart it, wait until it has caught up, buy again.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b18_the_scenario_of_the_original_store() {
+async fn the_scenario_of_the_original_store() {
     let cluster = TestCluster::start("b18", Options::new()).await;
     let shop = Shop::new(&cluster);
     client_flow(&shop, 100).await;

@@ -1,4 +1,4 @@
-//! The containers of compose.yaml: B8 to B12, a leader without its peer network, a container that is created again, and
+//! The containers of compose.yaml: failover, a leader without its peer network, a container that is created again, and
 //! a restart of all.
 
 use std::time::Duration;
@@ -30,9 +30,9 @@ async fn counts_as(shop: &Shop<'_>, node: &str, active: bool) {
     .await;
 }
 
-/// B8 and B9: containers can start in any order, and a killed one of each kind goes unnoticed.
+/// Containers can start in any order, and a killed one of each kind goes unnoticed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b8_b9_containers_start_in_any_order_and_killed_ones_go_unnoticed() {
+async fn containers_start_in_any_order_and_killed_ones_go_unnoticed() {
     let _turn = turn().await;
     let Some(project) = Project::new("masked").await else { return };
     project.compose.up(&["frontend-1", "order-2"]).expect("the engine starts them");
@@ -67,10 +67,10 @@ async fn b8_b9_containers_start_in_any_order_and_killed_ones_go_unnoticed() {
     project.seen().await.wait_equal_hashes().await;
 }
 
-/// B10 to B12: a container gets what was written while it was down, serves it, and is used again. The same holds after
+/// A container gets what was written while it was down, serves it, and is used again. The same holds after
 /// it was removed and created again with its volume, and after all containers were stopped and started.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn b10_b11_b12_restarted_containers_have_everything() {
+async fn restarted_containers_have_everything() {
     let _turn = turn().await;
     let Some(project) = Project::new("back").await else { return };
     let mut cluster = project.up().await;
