@@ -7,6 +7,7 @@ mod disk;
 mod full_disk;
 mod hostile;
 mod network;
+mod office;
 mod overload;
 mod restore;
 mod seeded;

@@ -6,6 +6,7 @@ use std::{fmt::Display, time::Duration};
 use crate::history::{Final, History, Read, Revision};
 
 pub mod all_or_none;
+pub mod books;
 pub mod conservation;
 pub mod freshness;
 pub mod linearizable;
@@ -22,6 +23,7 @@ pub mod session;
 pub mod skus;
 #[cfg(test)]
 mod testing;
+pub mod waiting;
 pub mod watch;
 
 /// A broken promise.
@@ -37,6 +39,13 @@ pub struct Violation {
 
 /// The result of a check.
 pub type CheckResult = Result<(), Violation>;
+
+/// For each of some properties, how much its check has looked at, or the violation.
+pub type Findings = Vec<(&'static str, Result<u64, Violation>)>;
+
+pub(crate) fn finding(property: &'static str, result: anyhow::Result<usize>) -> (&'static str, Result<u64, Violation>) {
+    (property, result.map(|count| count as u64).or_else(|error| broken(property, format_args!("{error:#}"))))
+}
 
 /// A property.
 type Check = fn(&History, &Final) -> CheckResult;

@@ -4,8 +4,10 @@ use std::{collections::BTreeMap, time::Duration};
 
 use uuid::Uuid;
 
+pub mod books;
 pub mod selling;
 pub mod skus;
+pub mod waiting;
 
 use selling::{Selling, Sold};
 
@@ -165,6 +167,8 @@ pub struct History {
     pub sku_writes: Vec<skus::SkuWrite>,
     /// Their reads.
     pub sku_reads: Vec<skus::SkuRead>,
+    /// What the back office saw. It is set once, at the end of a trial.
+    pub office: books::OfficeHistory,
 }
 
 /// Most unexpected answers that a client keeps. The first ones explain the rest.

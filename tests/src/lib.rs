@@ -17,6 +17,7 @@ pub mod metrics;
 pub mod mutant;
 pub mod net;
 pub mod observe;
+pub mod office;
 pub mod operator;
 pub mod options;
 pub mod program;

@@ -18,6 +18,7 @@ use crate::{
     cluster::TestCluster,
     history::{
         Final, Item, LedgerOrder, Replica,
+        books::is_office_item,
         selling::{Priced, Sale, Sold, is_held},
         skus::is_variant,
     },
@@ -180,6 +181,10 @@ impl Ledgers {
     }
 
     fn add(&mut self, sale: Sale) {
+        if sale.lines.iter().any(|line| is_office_item(line.item)) {
+            // The office reads and checks its own orders.
+            return;
+        }
         if sale.lines.iter().any(|line| is_variant(line.item)) {
             self.sku_sales.push(sale);
         } else if sale.lines.iter().any(|line| is_held(line.item)) {
@@ -223,7 +228,7 @@ pub async fn replica(
     let data = read(ReadScope::Holds { after: None, limit: PAGE }).await?;
     let Data::Holds { holds, .. } = data else { bail!("{} answered another view", node.name) };
     let mut stock = BTreeMap::new();
-    for item in books.keys().copied().filter(|item| is_held(*item) && !is_variant(*item)) {
+    for item in books.keys().copied().filter(|item| is_held(*item) && !is_variant(*item) && !is_office_item(*item)) {
         if let Data::Stock(Some(units)) = read(ReadScope::Stock(item)).await? {
             stock.insert(item, (units.available, units.held));
         }

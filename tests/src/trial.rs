@@ -20,6 +20,7 @@ use crate::{
         selling::{ClockStep, is_held},
     },
     observe,
+    office::Office,
     watcher::Watchers,
     workload::{Plan, Workload, selling::Selling},
 };
@@ -40,6 +41,8 @@ pub const HELD: [(Item, u64); 6] = [(101, 1_000_000), (102, 100_000), (103, 120)
 pub struct Trial {
     /// The cluster.
     pub cluster: TestCluster,
+    /// The back office, if [`Trial::start_office`] was called.
+    pub office: Option<Office>,
     load: Workload,
     watchers: Watchers,
     before: BTreeMap<Item, (i64, u64)>,
@@ -135,7 +138,13 @@ impl Trial {
         };
         let load = Workload::start(plan);
         let watchers = Watchers::start(layout, seed, load.began());
-        Ok(Self { load, watchers, before, unserved: Vec::new(), clocks: Vec::new(), cluster })
+        Ok(Self { load, watchers, before, unserved: Vec::new(), clocks: Vec::new(), office: None, cluster })
+    }
+
+    /// Adds a consumer of the journal, limited sales, and up to `erasures` erasures. The trial must have customers who hold, and
+    /// the group must have level 6 when it is judged.
+    pub fn start_office(&mut self, seed: u64, erasures: u32) {
+        self.office = Some(Office::start(&self.cluster.cluster.layout, seed, erasures, self.load.began()));
     }
 
     /// Time since the start of the load.
@@ -190,9 +199,14 @@ impl Trial {
     ///
     /// # Errors
     /// When the cluster cannot be read.
-    pub async fn judge(self) -> anyhow::Result<(TestCluster, History, Report)> {
+    pub async fn judge(mut self) -> anyhow::Result<(TestCluster, History, Report)> {
+        let unexpected = match &mut self.office {
+            Some(office) => office.stop().await,
+            None => Vec::new(),
+        };
         let worked = self.load.now();
         let mut history = self.load.finish().await;
+        history.unexpected.extend(unexpected);
         let last = history.writes.iter().filter_map(|write| match write.outcome {
             Outcome::Ok(revision) => Some(revision),
             _ => None,
@@ -202,7 +216,17 @@ impl Trial {
         history.merge(self.watchers.finish(last.max().unwrap_or(0)).await);
         history.unserved.extend(self.unserved);
         history.selling.clocks = self.clocks;
-        let report = judge(&self.cluster, &self.before, &history, worked).await?;
+        let mut report = judge(&self.cluster, &self.before, &history, worked).await?;
+        if let Some(office) = self.office {
+            let findings;
+            (history.office, findings) = office.judge(&self.cluster).await;
+            for (name, result) in findings {
+                match result {
+                    Ok(count) => _ = report.selling_checked.insert(name, count),
+                    Err(violation) => report.violations.push(violation),
+                }
+            }
+        }
         if !report.violations.is_empty() {
             let file = self.cluster.cluster.run_dir.join("history.txt");
             if let Err(error) = std::fs::write(&file, format!("{history:#?}")) {

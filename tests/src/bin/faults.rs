@@ -67,7 +67,7 @@ async fn main() -> anyhow::Result<ExitCode> {
     let looked = summary.episodes.iter().all(|one| one.report.operations > 0 && one.report.reads_checked > 0);
     let unseen = summary.selling_checked().into_iter().find(|(_, count)| *count == 0);
     if let Some((name, _)) = unseen {
-        say!("faults: {name} found nothing to look at in holds and returns; run it for longer");
+        say!("faults: {name} found nothing to look at; run it for longer");
     }
     let looked = looked && unseen.is_none();
     Ok(if summary.violations() == 0 && looked { ExitCode::SUCCESS } else { ExitCode::FAILURE })

@@ -10,7 +10,8 @@ use super::Plan;
 use crate::{
     checks::Violation,
     cluster::TestCluster,
-    history::{History, Outcome},
+    history::{History, Outcome, books::OfficeHistory},
+    office::restore::RestoreProbe,
     shop::Shop,
     trial::Trial,
 };
@@ -20,8 +21,8 @@ const PAUSE: Duration = Duration::from_secs(3);
 /// One of so many episodes ends with a restore.
 const RESTORES: u64 = 4;
 
-/// How long a backup and the restore from it may take.
-const RESTORED_WITHIN: Duration = Duration::from_secs(60);
+/// How long a backup, the restore from it and the comparison may take.
+const RESTORED_WITHIN: Duration = Duration::from_secs(180);
 
 /// A backup that was complete.
 #[derive(Debug, Clone, Copy)]
@@ -57,7 +58,9 @@ pub fn missing(history: &History, made: &[Made]) -> Vec<Violation> {
             Outcome::Ok(revision) => Some(revision),
             _ => None,
         });
-        let last = last.max().filter(|last| *last > made.revision)?;
+        let places = history.office.sales.iter().flat_map(|sale| &sale.places);
+        let joins = places.filter(|place| place.acknowledged < made.asked).map(|place| place.first.revision);
+        let last = last.chain(joins).max().filter(|last| *last > made.revision)?;
         let what =
             format!("a backup up to {} lacks revision {last}, acknowledged before it was asked for", made.revision);
         Some(Violation { property: "backup", what })
@@ -65,24 +68,26 @@ pub fn missing(history: &History, made: &[Made]) -> Vec<Violation> {
     made.iter().filter_map(lacks).collect()
 }
 
-/// In some episodes, has a new group begin with a backup, and compares all orders and items.
-pub async fn restore(cluster: &TestCluster, plan: &Plan) -> Option<Violation> {
+/// In some episodes, has a new group begin with a backup, and compares orders, items, places and the journal.
+pub async fn restore(cluster: &TestCluster, plan: &Plan, office: OfficeHistory) -> Option<Violation> {
     // A small disk is mounted at the replica's folder, which cannot be moved then.
     if plan.small_disks || !plan.seed.is_multiple_of(RESTORES) {
         return None;
     }
-    let restored = timeout(RESTORED_WITHIN, try_restore(cluster)).await;
+    let restored = timeout(RESTORED_WITHIN, try_restore(cluster, office)).await;
     let what = restored.unwrap_or_else(|_| Err(anyhow!("not within {RESTORED_WITHIN:?}"))).err()?;
     Some(Violation { property: "restore", what: format!("{what:#}") })
 }
 
-async fn try_restore(cluster: &TestCluster) -> anyhow::Result<()> {
+async fn try_restore(cluster: &TestCluster, office: OfficeHistory) -> anyhow::Result<()> {
     let shop = Shop::new(cluster);
     let all =
         async || (shop.ledger("frontend-1").await, shop.get("/v1/items?limit=1000&read=linearizable").await.json());
     let file = cluster.cluster.run_dir.join("last.backup").display().to_string();
+    let mut probe = RestoreProbe::before_backup(cluster, office).await?;
     let (orders, items) = all().await;
     cluster.ctl(&["backup", &file]).await;
+    probe.after_backup().await?;
     for node in cluster.catalogs() {
         cluster.kill(&node).await;
         fs::rename(cluster.data(&node), cluster.data(&format!("{node}-before")))?;
@@ -93,5 +98,5 @@ async fn try_restore(cluster: &TestCluster) -> anyhow::Result<()> {
     let (orders_now, items_now) = all().await;
     ensure!(orders_now == orders, "{} orders became {}", orders.len(), orders_now.len());
     ensure!(items_now["items"] == items["items"], "{items} became {items_now}");
-    Ok(())
+    probe.after_restore(cluster).await
 }

@@ -101,6 +101,7 @@ async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> E
             Ok(trial) => trial,
             Err(error) => return Episode::unjudged(format_args!("{error:#}")),
         };
+    trial.start_office(plan.seed, plan.erasures);
     let mut made = Vec::new();
     let exchanging = certificates::keep_exchanging(&trial.cluster, || !secure || trial.now() > plan.lasts);
     let (FaultInjector { log, violations: exits, counts, clocks, .. }, exchanged) = tokio::select! {
@@ -122,7 +123,7 @@ async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> E
         Ok((cluster, history, mut report)) => {
             report.violations.extend(backups::missing(&history, &made));
             if report.violations.is_empty() {
-                report.violations.extend(backups::restore(&cluster, &plan).await);
+                report.violations.extend(backups::restore(&cluster, &plan, history.office).await);
             }
             cluster.set_keep_folder(!exits.is_empty() || !report.violations.is_empty());
             // A mounted disk in the folder would keep it from being removed.

@@ -80,6 +80,8 @@ pub struct Plan {
     pub small_disks: bool,
     /// Whether the catalogs run two releases, drawn anew at each start, until an upgrade is finished after the faults.
     pub mixed: bool,
+    /// How many customers are erased at most. Each erasure purges the logs, so half of the episodes have none.
+    pub erasures: u32,
     /// The faults, ordered by start.
     pub faults: Vec<Planned>,
     /// Total duration.
@@ -123,7 +125,8 @@ impl Plan {
         faults.sort_by_key(|planned| planned.start);
         let snapshots = snapshots || faults.iter().any(|planned| planned.fault.kind == Kind::SnapshotDeath);
         let mixed = rng.random_ratio(1, 3);
-        Self { seed, catalogs, clients, snapshots, small_disks, mixed, faults, lasts }
+        let erasures = if rng.random() { 3 } else { 0 };
+        Self { seed, catalogs, clients, snapshots, small_disks, mixed, erasures, faults, lasts }
     }
 
     /// The cluster to start.

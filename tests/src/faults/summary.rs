@@ -65,7 +65,7 @@ impl Summary {
         row("holds", self.sum(|one| one.report.holds).to_string());
         row("hashes of replicas compared", self.sum(|one| one.report.hashes_compared).to_string());
         for (name, count) in self.selling_checked() {
-            row(&format!("held or returned, looked at by {name}"), count.to_string());
+            row(&format!("looked at by {name}"), count.to_string());
         }
         row("violations", self.violations().to_string());
         if self.violations() == 0 && episodes > 0 && operations > 0 {
