@@ -15,7 +15,7 @@ fn is_miss(answer: &Answer) -> bool {
 /// Cache misses go to the replicas in turn. Each answer names its replica.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn misses_are_spread_round_robin_over_the_replicas() {
-    let cluster = TestCluster::start("b1", Options::new().set("cache", false)).await;
+    let cluster = TestCluster::start("round-robin", Options::new().set("cache", false)).await;
     let shop = Shop::new(&cluster);
     eventually("the front end sees every replica", || async {
         let view = shop.get("/v1/cluster").await.expect(200).json();
@@ -98,7 +98,7 @@ async fn a_write_invalidates_the_item() {
 /// All front ends get the invalidation when the write commits.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_write_invalidates_at_every_front_end() {
-    let cluster = TestCluster::start("b4", Options::new().frontends(2)).await;
+    let cluster = TestCluster::start("invalidation", Options::new().frontends(2)).await;
     let shop = Shop::new(&cluster);
     let elsewhere = cluster.url("frontend-2") + "/lookup/1";
     for left in [99, 98, 97] {

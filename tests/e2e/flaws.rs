@@ -14,7 +14,7 @@ use crate::shop::{BOUGHT, Shop, UNAVAILABLE};
 /// A restarted replica has the cost that was set while it was down.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restarted_replica_is_not_stale() {
-    let cluster = TestCluster::start("f1", Options::new()).await;
+    let cluster = TestCluster::start("not-stale", Options::new()).await;
     let shop = Shop::new(&cluster);
     for victim in ["catalog-1", "catalog-2", "catalog-3"] {
         let cost: u64 = 60 + victim.bytes().last().map_or(0, u64::from);
@@ -29,7 +29,7 @@ async fn a_restarted_replica_is_not_stale() {
 /// A restarted server has an empty cache.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_cache_does_not_outlive_a_restart() {
-    let cluster = TestCluster::start("f2", Options::new()).await;
+    let cluster = TestCluster::start("cache-restart", Options::new()).await;
     let shop = Shop::new(&cluster);
     shop.warm("/lookup/1").await;
     cluster.kill("frontend-1").await;
@@ -44,7 +44,7 @@ async fn the_cache_does_not_outlive_a_restart() {
 /// commit writes of the same items. Then the replica continues and answers with the old state.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_late_fill_never_brings_an_old_value_back() {
-    let cluster = TestCluster::start("f3", Options::new()).await;
+    let cluster = TestCluster::start("late-fill", Options::new()).await;
     let shop = Shop::new(&cluster);
     let mut forced = 0;
     for round in 1..=12 {
@@ -102,7 +102,7 @@ async fn race_fills_with_writes(shop: &Shop<'_>, items: &[u64]) -> (usize, usize
 /// 32 customers buy ten units of item 4. Exactly ten buys succeed, the ledger has ten orders, and replicas agree.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nothing_is_oversold() {
-    let cluster = TestCluster::start("f4", Options::new()).await;
+    let cluster = TestCluster::start("no-oversell", Options::new()).await;
     let shop = Shop::new(&cluster);
     let front = cluster.front() + "/buy/4";
     let customers = join_all((0..32).map(|_| async {
@@ -132,7 +132,7 @@ async fn nothing_is_oversold() {
 /// Concurrent writes through all servers have one order. Replicas are equal afterwards, and no update is lost.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn replicas_do_not_diverge() {
-    let cluster = TestCluster::start("f5", Options::new()).await;
+    let cluster = TestCluster::start("no-divergence", Options::new()).await;
     let shop = Shop::new(&cluster);
     let nodes = ["frontend-1", "catalog-1", "catalog-2", "catalog-3", "order-1", "order-2"];
     let writers = join_all(nodes.iter().flat_map(|node| [(node, 0), (node, 1)]).map(|(node, n)| {
@@ -161,7 +161,7 @@ async fn replicas_do_not_diverge() {
 /// Buys and updates continue without catalog 1.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn catalog_1_is_no_single_point_of_failure() {
-    let cluster = TestCluster::start("f6", Options::new()).await;
+    let cluster = TestCluster::start("without-first", Options::new()).await;
     let shop = Shop::new(&cluster);
     cluster.kill("catalog-1").await;
     for item in [1, 2, 5] {
@@ -175,7 +175,7 @@ async fn catalog_1_is_no_single_point_of_failure() {
 /// A restart of all catalogs keeps items and orders.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_plain_restart_keeps_the_table() {
-    let cluster = TestCluster::start("f7", Options::new()).await;
+    let cluster = TestCluster::start("plain-restart", Options::new()).await;
     let shop = Shop::new(&cluster);
     shop.get("/update_c/1/33").await.expect(200);
     assert_eq!(shop.buy(1).await.text(), BOUGHT);

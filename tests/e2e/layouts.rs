@@ -20,7 +20,7 @@ fn run(cluster: &TestCluster, binary: &str, arguments: &[&str]) -> Output {
 /// A server that cannot start prints one sentence and exits with an error code.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn layouts_and_instances_are_chosen_by_number() {
-    let cluster = TestCluster::prepare("b13", &Options::single()).await;
+    let cluster = TestCluster::prepare("by-number", &Options::single()).await;
     let layout = cluster.cluster.selector.as_str();
     for binary in ["catalog-raft", "order", "frontend"] {
         for arguments in [["-c", "9", "-i", "1"], ["-c", layout, "-i", "7"], ["-c", "/nowhere.toml", "-i", "1"]] {

@@ -34,7 +34,7 @@ fn is_refusal(answer: &Answer) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn overload_is_refused_cleanly() {
     let options = Options::new().set("queue", 4).set("deadline_ms", 3_000);
-    let cluster = TestCluster::start("b21", options).await;
+    let cluster = TestCluster::start("full-queue", options).await;
     let shop = Shop::new(&cluster);
     assert_eq!(shop.buy(1).await.text(), BOUGHT);
     for node in cluster.catalogs() {
@@ -96,7 +96,7 @@ async fn hundreds_of_customers_at_once() {
 /// Without a live replica, front ends and order servers answer 503 within the deadline and do not spin.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_replicas_answers_are_503_and_nothing_spins() {
-    let cluster = TestCluster::start("f8", Options::new().set("deadline_ms", 2_000)).await;
+    let cluster = TestCluster::start("no-replicas", Options::new().set("deadline_ms", 2_000)).await;
     let shop = Shop::new(&cluster);
     cluster.kill_at_once(&cluster.catalogs());
     let edges = ["frontend-1", "order-1"];

@@ -103,7 +103,7 @@ async fn get_and_post_on_every_server() {
 /// A new cost, a restock and a sell-out, as the original client sends them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_flow_of_the_originals_client() {
-    let cluster = TestCluster::start("b15", Options::new()).await;
+    let cluster = TestCluster::start("client-flow", Options::new()).await;
     let shop = Shop::new(&cluster);
     let before = shop.get("/list").await.expect(200).json();
     assert_eq!((&before[0]["cost"], &before[0]["quantity"]), (&json!(50), &json!(100)));
@@ -126,7 +126,7 @@ async fn the_flow_of_the_originals_client() {
 /// All orders are kept, and front ends and order servers can list them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn all_orders_can_be_listed() {
-    let cluster = TestCluster::start("b22", Options::new()).await;
+    let cluster = TestCluster::start("order-list", Options::new()).await;
     let shop = Shop::new(&cluster);
     assert_eq!(shop.ledger("frontend-1").await, Vec::<serde_json::Value>::new());
     let buys = join_all((0..12).map(|n| shop.buy([1, 2, 5][n % 3]))).await;

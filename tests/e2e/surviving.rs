@@ -12,7 +12,7 @@ use tests::{
 /// Servers can start in any order.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn servers_may_come_up_in_any_order() {
-    let cluster = TestCluster::prepare("b8", &Options::new()).await;
+    let cluster = TestCluster::prepare("any-order", &Options::new()).await;
     let shop = Shop::new(&cluster);
     for node in ["frontend-1", "order-2"] {
         cluster.launch(node);
@@ -60,7 +60,7 @@ async fn no_server_is_ready_before_the_first_items() {
 /// The front end's view of the servers is current and readable, and changes of it are logged.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_front_end_keeps_a_live_view_of_all_servers() {
-    let cluster = TestCluster::start("b8-view", Options::new()).await;
+    let cluster = TestCluster::start("live-view", Options::new()).await;
     let shop = Shop::new(&cluster);
     let active = |node: &'static str| {
         let shop = &shop;
@@ -97,7 +97,7 @@ async fn the_front_end_keeps_a_live_view_of_all_servers() {
 /// A killed follower, leader or order server goes unnoticed. All requests succeed, and nothing is bought twice.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn killed_servers_are_masked() {
-    let cluster = TestCluster::start("b9", Options::new()).await;
+    let cluster = TestCluster::start("masked", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 1_000_000).await;
     let scenario = async {
@@ -121,7 +121,7 @@ async fn killed_servers_are_masked() {
 /// The same holds for an order server.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restarted_replica_catches_up_and_serves_again() {
-    let cluster = TestCluster::start("b10", Options::new().set("cache", false)).await;
+    let cluster = TestCluster::start("catch-up", Options::new().set("cache", false)).await;
     let shop = Shop::new(&cluster);
     cluster.kill("catalog-2").await;
     shop.get("/update_c/1/10").await.expect(200);
@@ -154,7 +154,7 @@ async fn a_restarted_replica_catches_up_and_serves_again() {
 /// Buy, kill catalog 2, write, restart it, wait until it has caught up, buy again.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_scenario_of_the_original_store() {
-    let cluster = TestCluster::start("b18", Options::new()).await;
+    let cluster = TestCluster::start("scenario", Options::new()).await;
     let shop = Shop::new(&cluster);
     client_flow(&shop, 100).await;
     cluster.kill("catalog-2").await;

@@ -137,7 +137,7 @@ impl<'a> Shop<'a> {
     }
 }
 
-/// The requests of the original store's client (B15). Item 1 has `stock` units before.
+/// The requests of the original store's client. Item 1 has `stock` units before.
 ///
 /// # Panics
 /// When an answer differs.
