@@ -1,4 +1,4 @@
-//! A consumer of the journal. It reads pages and streams from any server, and keeps crashing: it drops its connection and what
+//! A consumer of the journal. It reads pages and streams from any front end, and keeps crashing: it drops its connection and what
 //! it has not processed, and remembers only its cursor.
 
 use std::time::Duration;
