@@ -119,7 +119,7 @@ impl Caller {
     /// The URL of `path` at a random server that has it.
     pub fn url(&mut self, path: &str) -> String {
         let Shared { servers, fronts, .. } = &*self.shared;
-        let is_everywhere = ["/v1/orders", "/v1/holds"].iter().any(|start| path.starts_with(start));
+        let is_everywhere = path == "/v1/orders" || path.starts_with("/v1/holds");
         let count = if is_everywhere { servers.len() } else { *fronts };
         format!("http://{}{path}", servers[self.rng.random_range(0..count)])
     }

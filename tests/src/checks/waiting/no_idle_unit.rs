@@ -7,8 +7,8 @@ use anyhow::ensure;
 
 use super::Facts;
 
-/// For how many log entries units may stay free. Those that begin a term serve no list.
-const IDLE_ENTRIES: u64 = 20;
+/// For how many log entries units may stay free.
+const IDLE_ENTRIES: u64 = 10;
 
 /// Counts the stocks that were read while a known head waited.
 pub(super) fn check(facts: &Facts<'_>) -> anyhow::Result<usize> {
