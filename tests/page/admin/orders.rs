@@ -64,7 +64,7 @@ async fn orders_are_found_returned_cancelled_and_downloaded() {
     admin.visit("orders?to=2020-01-01", "No orders match").await;
 
     admin.visit("", "Net sales €510.12 Sold €512.12 Returned €2.00").await;
-    admin.sees("[data-key='Best sellers'] tbody tr", "RPCs for Dummies 1,000 €510.00").await;
+    admin.sees("[data-key='Best sellers'] tbody tr", "RPCs for Dummies RPC 1,000 €510.00").await;
 
     admin.visit("holds", "No live holds").await;
     admin.create("/v1/holds", basket("cy", 1, 9)).await;
