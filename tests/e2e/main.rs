@@ -5,6 +5,7 @@
 mod anew;
 mod backup;
 mod between;
+mod books;
 mod caching;
 mod crash;
 mod disk;

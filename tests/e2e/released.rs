@@ -10,7 +10,10 @@ use std::{
 use serde_json::json;
 use tests::{Options, TestCluster, cluster::binaries};
 
-use crate::shop::{BOUGHT, Shop};
+use crate::{
+    books::full_scan::{assert_books_agree, sell_beyond_the_tail},
+    shop::{BOUGHT, Shop},
+};
 
 mod previous;
 
@@ -75,4 +78,6 @@ async fn the_orders_items_and_keys_of_45ca76a_are_sold_from_again() {
     assert_eq!(shop.buy(1).await.text(), BOUGHT);
     let made = cluster.backup(&folder.join("next.backup"), "catalog-2").await;
     assert_eq!(made["orders"], 658);
+    sell_beyond_the_tail(&shop).await;
+    assert_books_agree(&shop).await;
 }

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use tests::{Options, Request, TestCluster, shop::Shop};
 
 use super::sha256;
+use crate::books::full_scan::{assert_books_agree, sell_beyond_the_tail};
 
 const FILES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/e2e/released/8f07379");
 /// Set in the environment of a test that runs in a network namespace of its own.
@@ -53,6 +54,9 @@ async fn the_folders_give_the_same_responses_before_and_after_the_level_rises() 
     cluster.start_all().await.expect("it serves again");
     assert_recorded_responses(&cluster, 6).await;
     assert_old_holds_count(&cluster).await;
+    let shop = Shop::new(&cluster);
+    sell_beyond_the_tail(&shop).await;
+    assert_books_agree(&shop).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
