@@ -130,12 +130,13 @@ async fn a_countdown_ends_without_an_answer_of_the_store() {
     hold(&browser, &[1]).await;
     browser
         .script(
-            "const now = Date.now;
+            "window.holdEnd = () => JSON.parse(localStorage.basket).hold.until;
              window.fetch = () => new Promise(() => {});
-             Date.now = () => now() + 590_000;",
+             Date.now = () => holdEnd() - 10_000;",
         )
         .await;
     browser.until_text("#held", "Less than a minute is left").await;
+    browser.script("Date.now = holdEnd").await;
     browser.until_text("#held .left", "0:00").await;
     browser.until_text("#held", "Others may buy these books now").await;
 }
