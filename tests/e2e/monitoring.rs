@@ -163,10 +163,11 @@ fn each_alert_has_a_test_and_a_remedy_in_the_guide() {
     assert!(!rules.is_empty());
     for rule in rules {
         let name = rule.lines().next().expect("a name");
-        let anchor =
-            rule.split_once("/operations/monitoring.md#").and_then(|(_, rest)| rest.lines().next()).expect("a link");
+        let target = rule.split_once("/doc/catalog-store/").and_then(|(_, rest)| rest.lines().next()).expect("a link");
+        let link =
+            target.strip_prefix("operations/monitoring.md").map_or_else(|| format!("../{target}"), str::to_owned);
         assert!(cases.contains(&format!("alertname=\"{name}\"")), "{name} has no test");
         // The guide's own tests check that its links lead to headings.
-        assert!(GUIDE.contains(&format!("[`{name}`](#{anchor})")), "the guide does not link {name} to #{anchor}");
+        assert!(GUIDE.contains(&format!("[`{name}`]({link})")), "the guide does not link {name} to {link}");
     }
 }
