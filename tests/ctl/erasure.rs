@@ -3,6 +3,7 @@
 use std::{
     fs,
     path::{Path, PathBuf},
+    time::Duration,
 };
 
 use serde_json::{Value, json};
@@ -11,9 +12,13 @@ use tests::{
     client::{Answer, Client, Request},
     eventually,
     metrics::Figures,
+    try_eventually,
 };
 
 use crate::ctl;
+
+/// RocksDB flushes at the lowest priority, so a scrub is slow beside other tests.
+const SCRUB_TIMEOUT: Duration = Duration::from_secs(300);
 
 // No four bytes of these occur anywhere else, so LZ4 leaves the first copy in each block as it is.
 const CUSTOMER: &str = "Zq7xKw9vJb3Y";
@@ -66,13 +71,14 @@ async fn erase(cluster: &TestCluster, customer: &str) -> Value {
 
 async fn wait_scrubbed(cluster: &TestCluster, nodes: &[String], erased: &Value) {
     for node in nodes {
-        eventually("the replica has scrubbed its files", || async {
+        try_eventually("the replica has scrubbed its files", SCRUB_TIMEOUT, || async {
             let metrics = Figures::parse(&Client::new().get(format!("{}/metrics", cluster.url(node))).await.text())?;
             anyhow::ensure!(metrics.get("catalog_scrubbed_index") >= erased["revision"].as_f64().unwrap(), "{node}");
             assert_eq!(metrics.get("catalog_erasure_pending"), 0.0);
             Ok(())
         })
-        .await;
+        .await
+        .unwrap();
     }
 }
 
