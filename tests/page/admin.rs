@@ -78,7 +78,12 @@ impl Admin {
     async fn visit(&self, address: &str, text: &str) {
         self.script("document.querySelector('#admin-title')?.remove()").await;
         self.go(&format!("{}/#admin/{address}", self.cluster.front())).await;
-        self.until("document.querySelector('#admin-title') && !document.querySelector('.panel[aria-busy]')").await;
+        let is_loaded = "document.querySelector('#admin-title') && !document.querySelector('.panel[aria-busy]')";
+        eventually(&format!("#admin/{address} is loaded"), || async {
+            let shown = self.value(&format!("{is_loaded} || document.body.innerText")).await;
+            if shown == true { Ok(()) } else { Err(shown.to_string()) }
+        })
+        .await;
         self.sees(VIEW, text).await;
     }
 

@@ -28,7 +28,7 @@ function releaseButton(hold) {
 function columns(areWaiting) {
   /** @type {Column[]} */
   const shown = [
-    ["Customer", (hold) => [customerOf(hold), h("div", { class: "on-phone muted" }, contents(hold))], "text who"],
+    ["Customer", (hold) => [customerOf(hold), h("div", { class: "on-phone muted" }, contents(hold))], "clip"],
     ["Items", ({ lines }) => lines.map((line) => h("div", {}, `${count(line.quantity)} × `, itemLink(line))), "text extra"],
     ["Total", ({ total }) => money(total), "number extra"],
     areWaiting

@@ -96,18 +96,17 @@ export class Panel {
   /** @param {AbortSignal} signal */
   async #read(signal) {
     const start = performance.now();
-    let pause = INTERVAL_MS;
     try {
       const content = await this.render(signal);
       if (signal.aborted) return;
       this.#show(content);
-      pause = Math.min(Math.max(this.intervalMs, BACKOFF * (performance.now() - start)), MAX_INTERVAL_MS);
     } catch (error) {
       if (signal.aborted) return;
       if (!(error instanceof Problem)) throw error;
       this.#fail(error);
     }
     setAttr(this.element, "aria-busy", false);
+    const pause = Math.min(Math.max(this.intervalMs, BACKOFF * (performance.now() - start)), MAX_INTERVAL_MS);
     this.#timer = window.setTimeout(() => document.hidden || this.refresh(), pause);
   }
 

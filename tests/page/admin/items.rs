@@ -149,7 +149,8 @@ async fn a_sale_is_set_up_opened_and_followed() {
     let opens_at = admin.get("/v1/items/4").await["opens_at"].to_string();
     assert!(opens_at.contains("2099-01-01T04:30"), "{opens_at}");
     admin.choose("Set up").await;
-    set_time("2099-01-02T10:00").await;
+    let soon = admin.value("new Date(Date.now() + 2 * 86_400_000).toISOString().slice(0, 11) + '10:00'").await;
+    set_time(soon.as_str().unwrap()).await;
     admin.save().await;
 
     for customer in ["ada", "bob", "cy"] {
