@@ -16,7 +16,8 @@ use tokio::{
 };
 
 use super::{
-    ANYBODY, Cut, ProxiedPort, Rules, owner,
+    ANYBODY, Cut, ProxiedPort, Rules,
+    owner::Owners,
     pump::{Direction, pump},
 };
 
@@ -33,13 +34,15 @@ pub(super) async fn serve(
     carried: Arc<AtomicU64>,
 ) {
     let mut connections = tokio::task::JoinSet::new();
+    let owners = Arc::new(Owners::default());
     loop {
         match listener.accept().await {
             Ok((stream, _)) => {
                 let (target, rules, carried) = (target.clone(), rules.clone(), carried.clone());
+                let owners = owners.clone();
                 connections.spawn(async move {
                     // After any error both ends see a closed connection.
-                    let _ = carry(stream, &target, rules, &carried).await;
+                    let _ = carry(stream, &target, &owners, rules, &carried).await;
                 });
             }
             Err(_) => sleep(ACCEPT_PAUSE).await,
@@ -51,6 +54,7 @@ pub(super) async fn serve(
 async fn carry(
     mut client: TcpStream,
     target: &ProxiedPort,
+    owners: &Owners,
     mut rules: watch::Receiver<Rules>,
     carried: &AtomicU64,
 ) -> io::Result<()> {
@@ -58,7 +62,7 @@ async fn carry(
     let mut first = BytesMut::new();
     let sender = match (target.has_handshake, &target.encrypted) {
         (true, Some(cluster)) => {
-            owner::of(cluster, client.peer_addr()?, client.local_addr()?).unwrap_or_else(|| ANYBODY.to_owned())
+            owners.of(cluster, (client.peer_addr()?, client.local_addr()?)).await.unwrap_or_else(|| ANYBODY.to_owned())
         }
         (true, None) => sender(&mut client, &mut first).await?,
         (false, _) => ANYBODY.to_owned(),
