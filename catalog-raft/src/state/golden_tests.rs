@@ -82,8 +82,8 @@ fn batches_keep_their_bytes() {
     let commands = Commands::new(1_700_000_000_000, vec![command.into()]);
     for (level, idle_ms, bytes) in [
         (Level::Five, 0, "05fd0068e5cf8b01000001fbcdab0009020700"),
-        (Level::Six, 0, "06fd0068e5cf8b01000001fbcdab00090207000000"),
-        (Level::Six, 9, "06fd0068e5cf8b01000001fbcdab00090207000001010109"),
+        (Level::Six, 0, "06fd0068e5cf8b01000001fbcdab0009020700000000"),
+        (Level::Six, 9, "06fd0068e5cf8b01000001fbcdab0009020700000001010109"),
     ] {
         let commands = Commands { idle_ms, ..commands.clone() };
         let batch = Batch::encode(level, &commands);
