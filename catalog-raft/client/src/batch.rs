@@ -128,11 +128,20 @@ where
     F: Fn(Vec<T>, Instant) -> Fut + Send + Sync + 'static,
     Fut: Future<Output = Result<Vec<R>, E>> + Send + 'static,
 {
-    let slots = Arc::new(Semaphore::new(queue.limits.in_flight.max(1)));
+    let other_slots = queue.limits.in_flight.saturating_sub(1);
+    let slots = Arc::new(Semaphore::new(other_slots + 1));
     let mut delay = Delay::new();
     loop {
         // Wait for a slot before taking items: the other order would make batches of one.
         let slot = slots.clone().acquire_owned().await.expect("the semaphore is never closed");
+        if queue.limits.gather && slots.available_permits() < other_slots {
+            tokio::select! {
+                biased;
+                _ = slots.acquire_many(u32::try_from(other_slots).unwrap_or(u32::MAX)) => {}
+                () = queue.until_weight(queue.limits.batch) => {}
+            }
+            queue.notify_at_once();
+        }
         delay.wait(&queue).await;
         let batch = loop {
             if let Some(batch) = queue.take_batch() {

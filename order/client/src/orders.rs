@@ -18,13 +18,14 @@ use crate::{
     servers::{Servers, Trouble},
 };
 
-/// Batches under way at once. A second one would halve each, and a batch costs every replica a sync and some wake-ups
-/// whatever its size.
-const IN_FLIGHT: usize = 1;
+/// Batches under way at once. The second leaves only when it is full, since a batch costs every replica a sync and some
+/// wake-ups whatever its size.
+const IN_FLIGHT: usize = 2;
 /// A batch costs the servers together about as much as so many orders, whatever is in it.
 const FEW: usize = 32;
-/// The most orders of one request that share a place in the queue, a timer and a wake-up.
-const GROUP: usize = 128;
+/// The most orders of one request that share a place in the queue, a timer and a wake-up. They stay in order, which two
+/// batches need not.
+const GROUP: usize = MAX_BATCH;
 
 type Results = Vec<Result<crate::v2::Placed, NotPlaced>>;
 

@@ -20,8 +20,8 @@ pub struct Limits {
     pub batch: usize,
     /// The maximum number of batches in flight; 0 counts as 1.
     pub in_flight: usize,
-    /// Whether a batch waits briefly for clients that have just received their results, so that they join it. Use it
-    /// with one batch in flight.
+    /// Whether a batch waits briefly for clients that have just received their results, so that they join it. While
+    /// one is in flight, another leaves only if it is full.
     pub gather: bool,
     /// While the process is short of CPU time, a batch lighter than this waits for more items until [`APART`] after the
     /// previous batch left. 0 turns this off.
@@ -140,15 +140,22 @@ impl<T, R, E> Queue<T, R, E> {
 
     /// Waits until the queue has the given weight or shuts. Returns false if that does not happen before `until`.
     pub async fn wait_for_weight(&self, weight: usize, until: Instant) -> bool {
-        self.lock().notify_at = weight.min(self.limits.batch);
-        let enough = async {
-            while !self.lock().is_enough() {
-                self.work.notified().await;
-            }
-        };
-        let is_enough = timeout_at(until, enough).await.is_ok();
-        self.lock().notify_at = 0;
+        let is_enough = timeout_at(until, self.until_weight(weight)).await.is_ok();
+        self.notify_at_once();
         is_enough
+    }
+
+    /// The same without a deadline. [`Queue::notify_at_once`] must follow.
+    pub async fn until_weight(&self, weight: usize) {
+        self.lock().notify_at = weight.min(self.limits.batch);
+        while !self.lock().is_enough() {
+            self.work.notified().await;
+        }
+    }
+
+    /// Has the first item notify the task again.
+    pub fn notify_at_once(&self) {
+        self.lock().notify_at = 0;
     }
 
     pub fn shut(&self) {

@@ -270,3 +270,18 @@ async fn clients_that_do_not_return_delay_a_batch_only_briefly() {
         client.await.unwrap().unwrap();
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn only_a_full_batch_joins_one_in_flight_while_gathering() {
+    let (batcher, mut calls) = controlled(Limits { gather: true, in_flight: 2, batch: 2, ..LIMITS });
+    let mut in_flight = Vec::new();
+    for (item, expected) in [(1, Some(vec![1])), (2, None), (3, Some(vec![2, 3])), (4, None)] {
+        spawn_run(&batcher, item);
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        let call = calls.try_recv().ok();
+        assert_eq!(call.as_ref().map(|(items, ..)| items.clone()), expected);
+        in_flight.extend(call);
+    }
+    in_flight.into_iter().for_each(|(items, _, reply)| reply.send(Ok(items)).unwrap());
+    assert_eq!(calls.recv().await.unwrap().0, [4]);
+}
