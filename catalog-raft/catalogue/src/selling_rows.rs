@@ -19,7 +19,16 @@ const ROW_BYTES: usize = 160;
 
 /// The rows that the entry has changed so far, by table and key.
 #[derive(Debug, Default)]
-pub(super) struct SellingRows(BTreeMap<(Table, Vec<u8>), RowChange>);
+pub(super) struct SellingRows(BTreeMap<(Table, PaddedKey), RowChange>);
+
+/// All keys of a table have one length, so padding keeps their order, and saves an allocation for each row.
+type PaddedKey = [u8; 24];
+
+fn padded(key: &[u8]) -> PaddedKey {
+    let mut padded = PaddedKey::default();
+    padded[..key.len()].copy_from_slice(key);
+    padded
+}
 
 #[derive(Debug)]
 struct RowChange {
@@ -31,8 +40,7 @@ struct RowChange {
 impl SellingRows {
     /// A row as the commands before have left it.
     pub fn read<T: DeserializeOwned>(&self, table: Table, key: &[u8], ledger: &dyn Ledger) -> io::Result<Option<T>> {
-        let changed = if self.0.is_empty() { None } else { self.0.get(&(table, key.to_vec())) };
-        match changed {
+        match self.0.get(&(table, padded(key))) {
             Some(change) => change.now.value().map(read_value).transpose(),
             None => ledger.selling(table, key)?.as_deref().map(read_value).transpose(),
         }
@@ -42,7 +50,7 @@ impl SellingRows {
     pub fn change<T: Serialize>(&mut self, table: Table, key: &[u8], before: Option<&T>, now: Option<&T>) {
         let put = |value| RowWrite::put(table, key, value, ROW_BYTES);
         let now = now.map_or_else(|| RowWrite::delete(table, key), put);
-        match self.0.entry((table, key.to_vec())) {
+        match self.0.entry((table, padded(key))) {
             Entry::Occupied(change) => change.into_mut().now = now,
             Entry::Vacant(change) => _ = change.insert(RowChange { before: before.map(|row| put(row).hash()), now }),
         }

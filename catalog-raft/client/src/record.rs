@@ -63,6 +63,9 @@ impl Fields {
                 Err(_) => 0,
             },
         };
+        if count == 0 {
+            return Ok(Self::default());
+        }
         let fields = Self((0..count).map(|_| Self::required(input)).collect::<Result<_, _>>()?);
         if !fields.0.is_sorted_by(|(a, _), (b, _)| a < b) {
             return Err(Error::custom("a record has a field twice, or out of order"));

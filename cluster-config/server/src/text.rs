@@ -9,6 +9,10 @@ pub fn shown(text: &str) -> Cow<'_, str> {
 
 /// Text that may have several lines.
 pub fn shown_lines(text: &str) -> Cow<'_, str> {
+    // Sales are logged many lines at a time. Without an early exit, this loop is vectorized.
+    if text.bytes().fold(true, |is_plain, byte| is_plain & matches!(byte, b' '..=b'~' | b'\n')) {
+        return Cow::Borrowed(text);
+    }
     written_out(text, |c| (is_active(c) && c != '\n').then(|| c.escape_default().to_string()))
 }
 

@@ -81,7 +81,10 @@ pub(crate) async fn deliver(
     let sizes = &servers.deliveries.sizes;
     parts.iter().for_each(|part| sizes.observe(part.len() as u64));
     let delivered = parts.into_iter().map(|part| Delivery::new(servers.clone(), part, deadline).run());
-    join_all(delivered).await.into_iter().flatten().collect()
+    let mut parts = join_all(delivered).await.into_iter();
+    let mut results = parts.next().unwrap_or_default();
+    results.extend(parts.flatten());
+    results
 }
 
 struct Delivery {

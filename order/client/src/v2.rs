@@ -79,6 +79,9 @@ pub fn parts_by_lines<T>(items: Vec<T>, command: impl Fn(&T) -> &Command) -> Vec
 }
 
 pub(crate) fn split<T>(items: Vec<T>, lines_of: impl Fn(&T) -> usize) -> Vec<Vec<T>> {
+    if !items.is_empty() && items.iter().map(&lines_of).sum::<usize>() <= MAX_BATCH_LINES {
+        return vec![items];
+    }
     let (mut parts, mut lines) = (Vec::new(), usize::MAX);
     for item in items {
         let more = lines_of(&item);

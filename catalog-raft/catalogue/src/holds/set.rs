@@ -88,9 +88,8 @@ impl Holds {
         found.into_iter().rev().map(|(_, id)| id).collect()
     }
 
-    /// Adds a hold or replaces the one with this id.
+    /// Adds a hold whose id is not in it.
     pub fn put(&mut self, id: OrderId, hold: StoredHold) {
-        self.remove(id);
         if hold.has_ended {
             self.ended.insert((hold.grace_ends_ms(), id));
             self.ended_by_id.insert(id, Box::new(hold));
