@@ -79,7 +79,7 @@ mod tests {
     fn refusals_are_counted_by_their_codes() {
         let (item_number, left) = (1, 0);
         let outcomes = [
-            (Outcome::OutOfStock { item_number, wanted: 1, left }, "out-of-stock"),
+            (Outcome::OutOfStock { item_number, wanted: 1, left, held: 0, waiting: 0 }, "out-of-stock"),
             (Outcome::NoSuchItem { item_number }, "no-such-item"),
             (Outcome::PriceChanged { item_number, cost: 2, max_unit_cost: 1 }, "price-changed"),
             (Outcome::CustomerNeeded { item_number }, "customer-needed"),

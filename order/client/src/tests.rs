@@ -354,7 +354,8 @@ async fn a_new_command_goes_to_a_new_server_or_is_refused_alone() {
     use catalog_client::v2::{Action, Cancellation, Command, Outcome};
     let mut cancellation = Cancellation::new(CommandId(1));
     cancellation.unless_bought = true;
-    let new = Command { action: Action::Cancel(cancellation), ..order(0).into() };
+    let mut new = Command::from(order(0));
+    new.action = Action::Cancel(cancellation);
     let served = |item_number| Outcome::NoSuchItem { item_number };
     for (second, expected) in [(Mode::Legacy, Outcome::UpgradeRequired { level: 6 }), (Mode::Answer, served(0))] {
         let ((_, one), (_, two)) = (Fake::start("order-1", Mode::Legacy).await, Fake::start("order-2", second).await);
