@@ -11,7 +11,7 @@ use crate::{
     commands,
     context::Context,
     draft::Draft,
-    holds,
+    erasure, holds,
     idempotency::body::Body,
     idempotency::dedup::Window,
     idempotency::repeats,
@@ -125,6 +125,12 @@ impl Catalogue {
         if level >= Level::Six && (time_ms > 0 || !commands.is_empty()) {
             draft.version.n = level.first_n(time_ms) + commands.len() as u32;
             self.take_steps(&mut draft, ledger)?;
+        }
+        if self.selling.erased_at > 0 {
+            let mut context = Context { view: &mut self.view, selling: &mut self.selling, draft: &mut draft, ledger };
+            for (command, answer) in commands.iter().zip(&answers) {
+                erasure::note_retry(&mut context, command, &answer.outcome)?;
+            }
         }
         if level >= Level::Three && !commands.is_empty() {
             let horizon = self.window.horizon();

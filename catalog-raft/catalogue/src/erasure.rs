@@ -4,7 +4,7 @@ use std::io;
 
 use catalog_client::{
     Buyer, OrderId,
-    v2::{Erasure, MAX_ERASED_IDS, Outcome},
+    v2::{Action, Command, Erasure, MAX_ERASED_IDS, Outcome},
 };
 
 use crate::{
@@ -24,6 +24,22 @@ pub(crate) fn erase(context: &mut Context<'_>, erasure: &Erasure) -> Result<Outc
     }
     context.selling.erased_at = context.draft.version.revision;
     Ok(Outcome::Erased { orders, holds })
+}
+
+/// Has replicas rewrite their files again if a retry has brought an erased name back into the log.
+pub(crate) fn note_retry(context: &mut Context<'_>, command: &Command, outcome: &Outcome) -> io::Result<()> {
+    let is_erased = match (&command.action, outcome) {
+        (Action::Buy(_), Outcome::Placed(order)) => order.erased,
+        (Action::Hold(new), Outcome::Held(hold)) => hold.buyer != new.purchase.buyer,
+        (Action::Hold(_), Outcome::AlreadyBought) => {
+            context.order_of_hold(command.id)?.is_some_and(|order| order.erased)
+        }
+        _ => false,
+    };
+    if is_erased {
+        context.selling.erased_at = context.draft.version.revision;
+    }
+    Ok(())
 }
 
 fn erase_place(context: &mut Context<'_>, id: OrderId) -> bool {

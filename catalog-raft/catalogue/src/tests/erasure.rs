@@ -50,6 +50,7 @@ fn a_retry_of_an_erased_order_gets_it_within_the_window_and_after() {
     shop.ok(Action::Erase(Erasure::new(vec![order])));
     for _ in 0..10 {
         assert!(matches!(shop.send(order, Action::Buy(purchase.clone())), Outcome::Placed(order) if order.erased));
+        assert_eq!(shop.replica.store.meta.erased_at, shop.replica.store.applied, "the name is in the log again");
         assert_eq!(shop.send(order, buy(&[(1, 1)])), Outcome::KeyReused);
     }
     assert_eq!((shop.stock(1), shop.stock(2), has_name(&shop)), ((8, 0), (7, 0), false));
