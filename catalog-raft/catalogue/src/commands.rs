@@ -2,7 +2,9 @@
 
 use std::{io, sync::Arc};
 
-use catalog_client::v2::{Action, Cancellation, Command, ItemPatch, MAX_REASON, Outcome, Return, StockCount};
+use catalog_client::v2::{
+    Action, Cancellation, Command, ItemPatch, MAX_IDENTIFIER, MAX_REASON, Outcome, Return, StockCount,
+};
 
 use crate::{
     context::{Context, Stop},
@@ -20,7 +22,9 @@ pub(super) fn execute(context: &mut Context<'_>, command: &Command, body: &Body)
     if reason.is_some_and(|reason| !(1..=MAX_REASON).contains(&reason.chars().count())) {
         return Ok(Outcome::Invalid);
     }
-    (context.draft.by, context.draft.reason) = (command.by.clone(), reason.cloned());
+    // No token has a longer name, and pages of the journal must fit into a frame.
+    context.draft.by = command.by.clone().filter(|by| by.len() <= MAX_IDENTIFIER);
+    context.draft.reason = reason.cloned();
     match decide(context, command, body) {
         Ok(outcome) | Err(Stop::Refused(outcome)) => Ok(outcome),
         Err(Stop::Disk(error)) => Err(error),
