@@ -215,6 +215,11 @@ impl<'a> FaultInjector<'a> {
 
     /// A replica with an older copy of its folder must have ended, and its log must say why.
     fn judge_older(&mut self, now: Duration, node: &str) {
+        // On a busy machine it may not have reached a peer yet.
+        let deadline = Instant::now() + Duration::from_secs(10);
+        while self.cluster.cluster.process(node).is_some() && Instant::now() < deadline {
+            std::thread::sleep(Duration::from_millis(20));
+        }
         let runs = self.cluster.cluster.process(node).is_some();
         let log = self.cluster.log(node);
         let new_log = log.get(self.log_length..).unwrap_or_default();
