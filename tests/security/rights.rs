@@ -13,7 +13,7 @@ const RIGHTS: [&str; 5] = ["browse", "read", "buy", "edit", "operate"];
 const NEEDS: [(&str, &str, &str); 10] = [
     ("", "GET HEAD", "/ /page/app.js /livez /readyz /openapi.json"),
     ("browse read", "GET HEAD POST", "/list /search/x /lookup/1 /lookup /get_quantity/1 /get_name/1"),
-    ("browse read", "GET HEAD", "/v1/items /v1/items/1 /v1/items/1/stock /v1/watch"),
+    ("browse read", "GET HEAD", "/v1/items /v1/items/1 /v1/items/1/stock /v1/items/1/waiting-list /v1/watch"),
     ("read", "GET HEAD", "/v1/orders /v1/holds /v1/journal /v1/sales"),
     ("read buy", "GET HEAD", "/v1/orders/k /v1/holds/k"),
     ("buy", "GET HEAD POST", "/buy/1 /buy/ /buy /buy/%31"),
@@ -23,7 +23,11 @@ const NEEDS: [(&str, &str, &str); 10] = [
         "/v1/orders /v1/orders:batch /v1/orders/k/returns /v1/orders/k/cancel /v1/holds /v1/holds/k /v1/holds/k/order",
     ),
     ("edit", "GET HEAD POST", "/update_c/1/9 /update_q/1/1 /update_c /update_q/"),
-    ("edit", "POST PATCH PUT DELETE", "/v1/items /v1/items:batch /v1/items/7 /v1/items/7/stock /v1/stock:batch"),
+    (
+        "edit",
+        "POST PATCH PUT DELETE",
+        "/v1/items /v1/items:batch /v1/items/7 /v1/items/7/stock /v1/items/7/open /v1/stock:batch",
+    ),
     ("operate", "GET HEAD", "/metrics /v1/cluster /v1/status /invalidate/1"),
 ];
 
