@@ -14,6 +14,18 @@ use super::{Reads, parts::unavailable};
 
 /// How long a read waits for the indexer. After a second its client would ask the next replica.
 const INDEX_WAIT: Duration = Duration::from_millis(500);
+/// From this percentage on, the indexer only lags behind a burst of writes, and is worth waiting for.
+const ALMOST_INDEXED: u8 = 98;
+
+/// When a read first found the index behind. Its time in the queue of expensive reads before that does not count.
+#[derive(Default)]
+struct IndexWait(Option<Instant>);
+
+impl IndexWait {
+    fn until(&mut self, now: Instant, percent: u8, deadline: Instant) -> Instant {
+        if percent >= ALMOST_INDEXED { deadline } else { deadline.min(*self.0.get_or_insert(now) + INDEX_WAIT) }
+    }
+}
 
 impl Reads {
     pub(super) async fn read_books(&self, scope: &ReadScope, deadline: Instant) -> Result<(Revision, Data), Refusal> {
@@ -32,14 +44,29 @@ impl Reads {
             }
             _ => {}
         }
-        let (at_least, until) = (self.state.written_revision().map_err(unavailable)?, Instant::now() + INDEX_WAIT);
+        let (at_least, mut wait) = (self.state.written_revision().map_err(unavailable)?, IndexWait::default());
         loop {
             let (state, scope, items) = (self.state.clone(), scope.clone(), items.clone());
             let read = self.bulk.run(deadline, move || state.read_books(&scope, at_least, items.as_ref()));
             let (revision, data) = read.await?.map_err(unavailable)?;
-            if !matches!(data, Data::IndexNotReady { .. }) || timeout_at(until, self.indexer.hurry()).await.is_err() {
+            let Data::IndexNotReady { percent } = data else { return Ok((revision, data)) };
+            if timeout_at(wait.until(Instant::now(), percent, deadline), self.indexer.hurry()).await.is_err() {
                 return Ok((revision, data));
             }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_read_waits_from_its_first_attempt_on_and_longer_for_the_last_orders() {
+        let (arrived, mut wait) = (Instant::now(), IndexWait::default());
+        let at = |ms| arrived + Duration::from_millis(ms);
+        for (now, percent, until) in [(700, 40, 1_200), (900, 60, 1_200), (1_100, 99, 5_000)] {
+            assert_eq!(wait.until(at(now), percent, at(5_000)), at(until));
         }
     }
 }
