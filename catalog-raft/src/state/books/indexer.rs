@@ -8,7 +8,7 @@ use std::{
 use catalog_client::Revision;
 use catalogue::{
     books::{IndexBatch, is_erased},
-    rows::RowWrite,
+    rows::{RowWrite, Table},
 };
 use server_kit::bulk::CommitRate;
 use tokio::{
@@ -19,7 +19,7 @@ use tokio::{
 use super::{DiskTables, or_fatal};
 use crate::{
     disk::db::batch_of,
-    state::{NOT_POISONED, State, put_row},
+    state::{NOT_POISONED, State, column_family, put_row},
     threads,
 };
 
@@ -29,6 +29,8 @@ const PAUSE: Duration = Duration::from_secs(2);
 const SHORT_TAIL_ROUNDS: u32 = 15;
 /// The most customer rows in one write, for which the log has to wait.
 const ROWS_PER_WRITE: usize = 1024;
+/// How many rows of sales may stay in the write buffer once the indexer rests.
+const MAX_BUFFERED_SUMS: u64 = 10_000;
 
 /// A handle of the indexer's task, which ends with the state. Cheap to clone.
 #[derive(Debug, Clone, Default)]
@@ -86,7 +88,26 @@ impl State {
         }
         let compute = || or_fatal(tables.books().next_batch());
         let batch = if is_urgent { compute() } else { threads::at_low_priority(compute) };
-        self.write_index(&tables, &batch?)
+        let reached = batch.and_then(|batch| self.write_index(&tables, &batch));
+        drop(tables);
+        if takes_short_tail && !is_urgent {
+            self.flush_sums();
+        }
+        reached
+    }
+
+    /// Each batch rewrites the same sums, and a query steps over all their old versions until a flush drops them.
+    fn flush_sums(&self) {
+        let (db, sales) = (self.db.raw(), self.db.cf(column_family(Table::Sales)));
+        let buffered = db.property_int_value_cf(sales, "rocksdb.num-entries-active-mem-table");
+        let mut options = rocksdb::FlushOptions::default();
+        options.set_wait(false);
+        if buffered.is_ok_and(|rows| rows > Some(MAX_BUFFERED_SUMS))
+            && !self.db.space().is_low()
+            && let Err(error) = db.flush_cf_opt(sales, &options)
+        {
+            tracing::warn!("the index of sales could not be flushed: {error}");
+        }
     }
 
     /// Writes a batch that was computed from `source`. `None` if a snapshot has replaced that, or the disk is almost full.
