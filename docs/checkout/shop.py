@@ -40,7 +40,8 @@ def checkout(request: Json) -> Response:
     """The customer presses "Buy". Without a response, the page sends the same again, with the same key."""
     wanted: Json = {name: request[name] for name in ("lines", "customer", "replaces") if name in request}
     status, hold = store("POST", "/holds", {**wanted, "seconds": HOLD_SECONDS}, given(request["key"]))
-    if hold.get("type") == "/problems/out-of-stock" and (hold["waiting"] or hold["left"] + hold["held"] >= hold["wanted"]):
+    is_short = hold.get("type") == "/problems/out-of-stock"
+    if is_short and (hold["waiting"] or hold["left"] + hold["held"] >= hold["wanted"]):
         return 409, {**hold, "type": "/problems/in-other-baskets", "title": "In other baskets"}  # They may come back.
     if status != 201:
         return status, hold  # Sold out, another price, a limit: the page tells the customer.
