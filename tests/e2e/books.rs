@@ -98,6 +98,8 @@ async fn a_restore_keeps_the_journal_of_the_backup_and_refuses_later_cursors() {
     cluster.backup(&backup, "catalog-1").await;
     let dropped = adjust().await;
 
+    // A front end that has not noticed the restore yet would have its first write refused as expired.
+    cluster.kill("frontend-1").await;
     cluster.kill("catalog-1").await;
     std::fs::remove_dir_all(cluster.data("catalog-1")).expect("its folder");
     start_from(&backup.display().to_string()).await;

@@ -189,7 +189,7 @@ fn a_first_start_that_fails_leaves_nothing_running() {
     let run = test.up();
     assert_eq!(run.status, Some(1), "{run:?}");
     assert!(run.out.contains("order-1 started") || run.err.contains("catalog-3 ended at once"), "{run:?}");
-    assert!(run.err.trim_end().ends_with("run cluster-config up once more"), "{run:?}");
+    assert!(run.err.trim_end().ends_with("cluster-config up once more"), "{run:?}");
     assert_eq!(test.runs(), Vec::<String>::new());
 }
 

@@ -152,7 +152,7 @@ async fn the_described_bodies_are_accepted() {
         }
         bodies += 1;
     }
-    assert_eq!(bodies, 12);
+    assert_eq!(bodies, 13);
 }
 
 #[tokio::test]
