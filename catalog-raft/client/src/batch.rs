@@ -135,10 +135,14 @@ where
         // Wait for a slot before taking items: the other order would make batches of one.
         let slot = slots.clone().acquire_owned().await.expect("the semaphore is never closed");
         if queue.limits.gather && slots.available_permits() < other_slots {
+            let is_full = async {
+                queue.until_weight(queue.limits.batch).await;
+                !queue.lock().closed
+            };
             tokio::select! {
                 biased;
                 _ = slots.acquire_many(u32::try_from(other_slots).unwrap_or(u32::MAX)) => {}
-                () = queue.until_weight(queue.limits.batch) => {}
+                true = is_full => {}
             }
             queue.notify_at_once();
         }
