@@ -2,9 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use catalog_client::v2::{
-    Action, Cancellation, Command, ItemPatch, MAX_IDENTIFIER, MAX_REASON, Outcome, Return, StockCount,
-};
+use catalog_client::v2::{Action, Cancellation, Command, ItemPatch, MAX_REASON, Outcome, Return, StockCount};
 
 use crate::{
     context::{Context, Stop},
@@ -23,7 +21,7 @@ pub(super) fn execute(context: &mut Context<'_>, command: &Command, body: &Body)
         return Ok(Outcome::Invalid);
     }
     // No token has a longer name, and pages of the journal must fit into a frame.
-    context.draft.by = command.by.clone().filter(|by| by.len() <= MAX_IDENTIFIER);
+    context.draft.by = command.by.clone().filter(|by| by.chars().count() <= MAX_REASON);
     context.draft.reason = reason.cloned();
     match decide(context, command, body) {
         Ok(outcome) | Err(Stop::Refused(outcome)) => Ok(outcome),
