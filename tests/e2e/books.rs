@@ -93,7 +93,7 @@ async fn a_restore_keeps_the_journal_of_the_backup_and_refuses_later_cursors() {
     sell_beyond_the_tail(shop).await;
     assert_books_agree(shop).await;
     let kept = journal(shop, "").await;
-    assert_eq!(kept[0]["kind"], "opening");
+    assert_eq!(journal(shop, "&item=1").await[0]["kind"], "opening");
     let backup = cluster.data("level-6.backup");
     cluster.backup(&backup, "catalog-1").await;
     let dropped = adjust().await;
