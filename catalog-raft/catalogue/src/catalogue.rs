@@ -3,18 +3,15 @@
 use std::{hint::black_box, io, sync::Arc};
 
 use catalog_client::{
-    KeyOrigin, Order, Revision, Version,
-    v2::{Action, Answer, Command, Outcome},
+    Order, Revision, Version,
+    v2::{Action, Answer, Command},
 };
 
 use crate::{
-    commands,
     context::Context,
     draft::Draft,
     erasure, holds,
-    idempotency::body::Body,
     idempotency::dedup::Window,
-    idempotency::repeats,
     items::events::{EncodedEvent, EventEncoder},
     items::index_builder::IndexBuilder,
     items::view::View,
@@ -22,7 +19,7 @@ use crate::{
     ledger::Ledger,
     level::Level,
     limits::Limits,
-    rows::{self, DedupRecord, Hashes, JournalStart, Lasting, Meta, Remembered, RowWrite},
+    rows::{self, Hashes, JournalStart, Lasting, Meta, RowWrite},
     selling::Selling,
     waiting::{WaitingCounts, advance::advance},
 };
@@ -229,112 +226,6 @@ impl Catalogue {
         let mut context = Context { view: &mut self.view, selling: &mut self.selling, draft, ledger };
         context.sweep_openings(self.limits.steps);
         advance(&mut context, self.limits.steps)
-    }
-
-    /// Answers one command: with its first answer if it was executed before, with a refusal, or by executing it.
-    fn answer(&mut self, draft: &mut Draft, command: &Command, ledger: &dyn Ledger) -> io::Result<Answer> {
-        let version = draft.version;
-        let body = Body::of(&command.action);
-        let (view, selling) = (&mut self.view, &mut self.selling);
-        let mut context = Context { view, selling, draft, ledger };
-        if let Some(outcome) = repeats::of_hold_or_void(&context, command, &body) {
-            return Ok(Answer { version, outcome });
-        }
-        if let Some((first, record)) = self.window.get(command.id) {
-            if !repeats::is_copy(&context, command, &body, record)? {
-                return Ok(Answer { version, outcome: Outcome::KeyReused });
-            }
-            return repeats::answer(&context, command, *first, &record.outcome);
-        }
-        let expired = command.issued_at < self.window.horizon();
-        // An order with an id that a front end made within the window cannot be older than the window, so the ledger need not be
-        // read for it.
-        if expired || command.origin == KeyOrigin::Client {
-            if let Some(answer) = repeats::of_ledger(&context, command, &body)? {
-                return Ok(answer);
-            }
-            if context.draft.level >= Level::Three
-                && let Some((first, of, outcome)) = self.lasting.first_answer(command.id, ledger)?
-            {
-                if of != body.fingerprint() {
-                    return Ok(Answer { version, outcome: Outcome::KeyReused });
-                }
-                return repeats::answer(&context, command, first, &outcome);
-            }
-        }
-        if expired {
-            return Ok(Answer { version, outcome: Outcome::Expired });
-        }
-        // A correct front end knows only committed revisions. A command from a later one could be executed twice: once its
-        // record is forgotten, the command would still not be expired.
-        if command.issued_at > version.revision {
-            return Ok(Answer { version, outcome: Outcome::Invalid });
-        }
-        let outcome = commands::execute(&mut context, command, &body)?;
-        self.remember(draft, command, &body, &outcome);
-        Ok(Answer { version, outcome })
-    }
-
-    #[deny(clippy::wildcard_enum_match_arm)]
-    fn remember(&mut self, draft: &mut Draft, command: &Command, body: &Body, outcome: &Outcome) {
-        let outcome = match outcome {
-            // The order has the hold's id, under which it is found.
-            Outcome::Placed(_) if matches!(command.action, Action::BuyHold { .. }) => return,
-            // There may be room when the client tries again.
-            Outcome::TooManyHolds | Outcome::TooManyPlaces => return,
-            Outcome::Placed(_) => Remembered::Placed,
-            Outcome::Held(_) => Remembered::Held,
-            Outcome::Returned(_) => Remembered::Returned,
-            Outcome::Added(_)
-            | Outcome::Changed(_)
-            | Outcome::Withdrawn { .. }
-            | Outcome::Loaded(_)
-            | Outcome::NumberTaken { .. }
-            | Outcome::NoSuchItem { .. }
-            | Outcome::BelowZero { .. }
-            | Outcome::OutOfStock { .. }
-            | Outcome::ChangedSince { .. }
-            | Outcome::TooLarge
-            | Outcome::Invalid
-            | Outcome::KeyReused
-            | Outcome::Expired
-            | Outcome::Imported { .. }
-            | Outcome::RowsTaken { .. }
-            | Outcome::Released
-            | Outcome::NoSuchHold(_)
-            | Outcome::AlreadyBought
-            | Outcome::PriceChanged { .. }
-            | Outcome::NoSuchOrder
-            | Outcome::NotBought { .. }
-            | Outcome::Voided
-            | Outcome::Cancelled
-            | Outcome::CustomerNeeded { .. }
-            | Outcome::LimitReached { .. }
-            | Outcome::UpgradeRequired { .. }
-            | Outcome::Counted { .. }
-            | Outcome::BelowHeld { .. }
-            | Outcome::StockChanged { .. }
-            | Outcome::NoSuchSku { .. }
-            | Outcome::NotOnSale { .. }
-            | Outcome::RowRefused { .. }
-            | Outcome::ShopChanged(_)
-            | Outcome::EditConflict { .. }
-            | Outcome::Erased { .. }
-            | Outcome::Opened(_)
-            | Outcome::NotOpen { .. }
-            | Outcome::AlreadyWaiting { .. }
-            | Outcome::SaleRunning { .. }
-            | Outcome::OrderStands { .. } => outcome.into(),
-            _ => outcome.into(),
-        };
-        let record = DedupRecord { id: command.id, fingerprint: body.fingerprint(), outcome };
-        if record.outcome != Remembered::Placed {
-            let lasts = draft.level >= Level::Three && command.origin == KeyOrigin::Client;
-            let records = if lasts { &mut draft.lasting } else { &mut draft.others };
-            records.push((draft.version.n, record.clone()));
-        }
-        let new = self.window.remember(draft.version, record);
-        debug_assert!(new, "a remembered command is not executed");
     }
 
     /// Ends the entry: makes its event and its rows, updates the hashes, and forgets what the horizon has passed.

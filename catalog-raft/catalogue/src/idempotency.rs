@@ -1,5 +1,6 @@
 //! Makes a repeated command take effect once.
 
+mod answer;
 pub(crate) mod body;
 pub(crate) mod dedup;
 pub(crate) mod lasting;
