@@ -25,11 +25,22 @@ use crate::{
 
 /// An export with more bytes is collected in a temporary file.
 const IN_MEMORY: usize = 32 << 20;
+/// How many scheduled sales the warning names.
+const OPENINGS_SHOWN: usize = 20;
 
 #[derive(Debug, Serialize)]
 struct Summary {
     rows: u64,
     revision: u64,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    scheduled: Vec<Opening>,
+}
+
+/// An opening time, which item files have no column for.
+#[derive(Debug, Serialize)]
+struct Opening {
+    item_number: u64,
+    opens_at: String,
 }
 
 /// `export`.
@@ -51,6 +62,7 @@ pub async fn export(tools: &mut Tools, file: Option<&Path>, for_spreadsheet: boo
         }
         tools.out.flush()?;
         note(format_args!("{} items, from revision {} on", summary.rows, summary.revision));
+        warn_of_openings(&summary.scheduled);
         return Ok(());
     };
     let name = path.display();
@@ -70,11 +82,27 @@ pub async fn export(tools: &mut Tools, file: Option<&Path>, for_spreadsheet: boo
     if replaces {
         note(format_args!("the earlier {name} was replaced"));
     }
+    warn_of_openings(&summary.scheduled);
     if tools.out.is_json() {
         return tools.out.json(&summary);
     }
-    let Summary { rows, revision } = summary;
+    let Summary { rows, revision, .. } = summary;
     tools.out.line(format_args!("{name}: {rows} items, from revision {revision} on"))
+}
+
+fn warn_of_openings(scheduled: &[Opening]) {
+    if scheduled.is_empty() {
+        return;
+    }
+    note(
+        "warning: an export has no opening times, so another store would sell these items at once. After the import, run:",
+    );
+    for Opening { item_number, opens_at } in scheduled.iter().take(OPENINGS_SHOWN) {
+        note(format_args!("  catalogctl change {item_number} --opens-at {opens_at}"));
+    }
+    if scheduled.len() > OPENINGS_SHOWN {
+        note(format_args!("  and {} more: catalogctl -o json export FILE lists all", scheduled.len() - OPENINGS_SHOWN));
+    }
 }
 
 fn not_collected(error: io::Error) -> Failure {
@@ -86,14 +114,18 @@ fn not_collected(error: io::Error) -> Failure {
 /// Reads all items. The last one may decide which columns there are, so the pages wait in a spool, one on each line.
 async fn collect(store: &Store, reader: For) -> Result<(SpooledTempFile, Summary), Failure> {
     let (mut pages, mut columns, mut rows) = (SpooledTempFile::new(IN_MEMORY), ExportColumns::default(), 0);
+    let mut scheduled = Vec::new();
     let keep = |items: Vec<Item>| {
         let line = serde_json::to_string(&items).expect("a struct of text and numbers is always JSON");
         rows += items.len() as u64;
-        items.into_iter().for_each(|item| columns.include(&stored(item)));
+        for item in items {
+            scheduled.extend(item.opens_at.clone().map(|opens_at| Opening { item_number: item.item_number, opens_at }));
+            columns.include(&stored(item));
+        }
         writeln!(pages, "{line}").map_err(not_collected)
     };
     let revision = each_page(store, 0, keep).await?;
-    Ok((csv(pages, columns, reader).map_err(not_collected)?, Summary { rows, revision }))
+    Ok((csv(pages, columns, reader).map_err(not_collected)?, Summary { rows, revision, scheduled }))
 }
 
 fn csv(mut pages: SpooledTempFile, columns: ExportColumns, reader: For) -> io::Result<SpooledTempFile> {

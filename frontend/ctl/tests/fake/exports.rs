@@ -35,6 +35,29 @@ fn an_export_under_holds_restores_all_units_and_the_limit() {
 }
 
 #[test]
+fn an_export_prints_the_commands_that_restore_opening_times() {
+    let (store, empty) = (FakeStore::open(22), FakeStore::open(0));
+    assert!(!run(&store, "export").expect(0).err.contains("warning"));
+    run(&store, "change 2 --opens-at 2999-12-01T18:00Z").expect(0);
+    let exported = run(&store, "export").expect(0);
+    ctl_with_input(&empty, &["import", "-"], &exported.out).expect(0);
+    for command in exported.err.lines().filter_map(|line| line.trim().strip_prefix("catalogctl ")) {
+        run(&empty, command).expect(0);
+    }
+    run(&empty, "buy 1").expect(0);
+    run(&empty, "buy 2").expect(1).says("2999-12-0");
+
+    for n in 1..=22 {
+        run(&store, &format!("change {n} --opens-at 2999-12-01T18:00Z")).expect(0);
+    }
+    let folder = tempfile::tempdir().expect("a folder");
+    let file = folder.path().join("items.csv");
+    let exported = ctl(&store, &["export", file.to_str().expect("UTF-8"), "-o", "json"]).expect(0);
+    assert!(exported.err.contains("and 2 more"), "{}", exported.err);
+    assert_eq!(exported.out.matches("2999-12-01T18:00").count(), 22);
+}
+
+#[test]
 fn old_servers_export_limits_and_do_not_drop_them_on_import() {
     let (store, empty) = (FakeStore::before_upgrade(2), FakeStore::before_upgrade(0));
     store.state().has_old_front_end = true;
