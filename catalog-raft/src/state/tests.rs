@@ -307,14 +307,13 @@ async fn a_page_of_long_orders_ends_early() {
     assert!(pages > 1);
 }
 
-/// Prints the disk space that a key remembered for a day takes: `cargo test -p catalog-raft --lib bytes_of_a_key -- --ignored --nocapture`.
+/// Operators size their disks by these figures in docs/limits.md. `--nocapture` shows the exact ones.
 #[tokio::test]
-#[ignore = "it measures"]
-async fn bytes_of_a_key() {
+async fn a_remembered_key_takes_the_documented_disk_space() {
     const ENTRIES: u64 = 200;
     const EACH: u64 = 1_000;
     let refused = || Action::PlaceOrder { lines: vec![Line { item_number: 7, quantity: 1 << 50 }] };
-    for (what, is_change) in [("a change of stock", true), ("a refused order", false)] {
+    for (what, is_change, documented) in [("a change of stock", true, 129.0), ("a refused order", false, 75.0)] {
         let dir = tempfile::tempdir().unwrap();
         let mut machine = open(dir.path());
         let title = "Distributed Systems for Dummies".into();
@@ -338,6 +337,6 @@ async fn bytes_of_a_key() {
         let (records, ids) = (bytes_of(Table::Lasting.spec().name), bytes_of(Table::LastingIds.spec().name));
         let of_a_key = |bytes: u64| bytes as f64 / (ENTRIES * EACH) as f64;
         println!("{what}: {:.1} bytes a key, and {:.1} to find it", of_a_key(records), of_a_key(ids));
-        assert!(of_a_key(records + ids) < 200.0, "the bound of the keys would take more than 20 GB");
+        assert!(of_a_key(records + ids) < documented * 1.05, "{what} takes more than {documented} bytes");
     }
 }
