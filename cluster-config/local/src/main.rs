@@ -20,7 +20,7 @@ mod programs;
 #[derive(Debug, Parser)]
 #[command(name = "cluster-config", version)]
 struct Cli {
-    /// The layout: a number N for cluster-config/config_N.toml, or a path. Default: the layout that runs here, or 4.
+    /// The layout: the number of an included one (1 to 4), or a path. Default: the layout that runs here, or 4.
     #[arg(short = 'c', long = "config", global = true)]
     config: Option<String>,
     /// Folder of data, logs, pid files and installed programs.

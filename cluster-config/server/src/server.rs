@@ -43,7 +43,7 @@ const LOG_WRITE_BYTES: usize = 64 << 10;
 #[derive(Debug, Clone, clap::Parser)]
 #[command(version)]
 pub struct Args {
-    /// The layout: a number N for cluster-config/config_N.toml, or a path.
+    /// The layout: the number of an included one (1 to 4), or a path.
     #[arg(short = 'c', long = "config", default_value = "4", env = "CATALOG_STORE_CONFIG")]
     pub config: String,
     /// Which instance of its kind this is, from 1.

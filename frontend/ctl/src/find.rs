@@ -24,7 +24,7 @@ const GRACE: Duration = Duration::from_secs(1);
 /// The arguments that name a cluster.
 #[derive(Debug, Clone, Args)]
 pub struct ClusterOptions {
-    /// Layout: a number N for cluster-config/config_N.toml, or a path [default: --address, else the environment variables
+    /// Layout: the number of an included one (1 to 4), or a path [default: --address, else the environment variables
     /// CATALOG_STORE_ADDRESS and CATALOG_STORE_CONFIG, else the cluster that runs on this machine, else 4]
     #[arg(short = 'c', long = "config", global = true, value_name = "N|PATH")]
     pub config: Option<String>,
