@@ -2,7 +2,13 @@
 
 use std::time::Duration;
 
-use tests::faults::{Episode, Summary, disks};
+use tests::{
+    faults::{
+        Episode, Kind, Plan, Summary, disks,
+        plan::{Fault, Planned, Victim},
+    },
+    net::Cut,
+};
 
 /// Environment variable with the seed of the first episode.
 const SEED: &str = "FAULTS_SEED";
@@ -30,4 +36,24 @@ async fn faults_drawn_from_a_seed_break_no_promise() {
         summary.episodes.push(episode);
     }
     println!("{}\n{}", summary.table(), summary.line());
+}
+
+/// Such a copy equals the folder, so the group is right to accept it.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_copy_of_a_replica_that_has_not_run_since_raises_no_alarm() {
+    let planned = |kind, start, end| {
+        let fault = Fault { kind, victim: Victim::Nth(0), how: Cut::Silent, severity: 0.5 };
+        Planned { start, end, fault }
+    };
+    let copied = Duration::from_secs(2);
+    let put_back = copied + Kind::OldFolder.takes_effect_after();
+    let faults = vec![
+        planned(Kind::KillOne, copied / 2, put_back - Duration::from_millis(1)),
+        planned(Kind::OldFolder, copied, copied + Kind::OldFolder.shortest()),
+    ];
+    let lasts = Duration::from_secs(8);
+    let plan = Plan { catalogs: 3, mixed: false, faults, ..Plan::draw(1, lasts, false) };
+    let episode = Episode::run_plan(plan, false).await;
+    assert_eq!(episode.report.violations, []);
+    assert_eq!(episode.faults.get(Kind::KillOne.name()), Some(&1));
 }

@@ -42,9 +42,13 @@ pub struct Episode {
 impl Episode {
     /// Runs the plan of `seed` with `lasts` of load. `secure`: with TLS and tokens.
     pub async fn run(seed: u64, lasts: Duration, secure: bool) -> Self {
+        Self::run_plan(Plan::draw(seed, lasts, disks::skipped().is_none()), secure).await
+    }
+
+    /// Runs a given plan.
+    pub async fn run_plan(plan: Plan, secure: bool) -> Self {
         let began = Instant::now();
-        let plan = Plan::draw(seed, lasts, disks::skipped().is_none());
-        let catalogs = plan.catalogs;
+        let (seed, catalogs) = (plan.seed, plan.catalogs);
         let folder = Arc::new(Mutex::new(None));
         let running = tokio::spawn(run(plan, secure, folder.clone()));
         let mut episode = running.await.unwrap_or_else(Self::unjudged);
@@ -162,7 +166,7 @@ async fn inject<'a>(trial: &'a Trial, disks: &'a Disks, plan: &Plan) -> FaultInj
         let now = trial.now();
         match step {
             Step::Begin => injector.begin(now, id, &plan.faults[id]).await,
-            Step::TakeEffect => injector.take_effect(now, id, &plan.faults[id]),
+            Step::TakeEffect => injector.take_effect(now, id, &plan.faults[id]).await,
             Step::End => injector.end(now, id, &plan.faults[id]),
         }
     }

@@ -7,6 +7,7 @@ use std::{
     time::Duration,
 };
 
+use futures::future::try_join_all;
 use tokio::time::Instant;
 
 mod apply;
@@ -124,21 +125,16 @@ impl<'a> FaultInjector<'a> {
     }
 
     /// A fault takes effect: servers lose power, or start with an old disk, or are told to die during a snapshot.
-    pub fn take_effect(&mut self, now: Duration, id: usize, planned: &Planned) {
-        let is_alone = self.active.len() == 1;
+    pub async fn take_effect(&mut self, now: Duration, id: usize, planned: &Planned) {
+        let has_copy = self.active.get(&id).is_some_and(|effect| !effect.copied.is_empty());
+        let uses_copy = has_copy && self.can_notice_older_folder(planned).await;
         let Some(effect) = self.active.get_mut(&id) else { return };
-        // The end of the episode may shorten the fault, but the refusal takes time.
-        let has_time = planned.end - planned.start >= planned.fault.kind.shortest();
-        if is_alone && has_time {
-            // All other replicas must be reachable to notice that the folder is older. Otherwise orders would really be
-            // lost.
+        if uses_copy {
             effect.older = effect.copied.clone();
             let older = effect.older.clone();
-            if !older.is_empty() {
-                self.log_length = self.cluster.log(&older[0]).len();
-                *self.counts.entry(planned.fault.kind.name()).or_default() += 1;
-                return self.apply(now, &older, DiskAction::UseCopy);
-            }
+            self.log_length = self.cluster.log(&older[0]).len();
+            *self.counts.entry(planned.fault.kind.name()).or_default() += 1;
+            return self.apply(now, &older, DiskAction::UseCopy);
         }
         effect.take_effect();
         let (powerless, dying_in_snapshot) = (effect.powerless.clone(), effect.dying_in_snapshot.clone());
@@ -191,6 +187,17 @@ impl<'a> FaultInjector<'a> {
 
     fn layer(&self) -> &Disk {
         self.disks.layer().expect("a plan has no faults that its disks cannot have")
+    }
+
+    /// Whether the group must refuse a replica that starts with its copied folder now.
+    ///
+    /// The others must be reachable, or orders would really be lost. And the replica must have run since the copy was made:
+    /// if another fault kept it down, the copy is not older. A replica is ready only once the others have seen its start.
+    async fn can_notice_older_folder(&self, planned: &Planned) -> bool {
+        // The end of the episode may shorten the fault, but the refusal takes time.
+        let has_time = planned.end - planned.start >= planned.fault.kind.shortest();
+        let ready = self.servers.catalogs.iter().map(|node| self.cluster.ready(node));
+        self.active.len() == 1 && has_time && try_join_all(ready).await.is_ok()
     }
 
     /// Whether a replica that was told to die during a snapshot has done so, or will in a moment.
