@@ -92,8 +92,9 @@ fn compact(db: &Db, family: &str) -> io::Result<()> {
     }
     let mut options = CompactOptions::default();
     options.set_exclusive_manual_compaction(false);
-    // By default a file may move to the last level unchanged.
-    options.set_bottommost_level_compaction(BottommostLevelCompaction::ForceOptimized);
+    // By default a file may move to the last level unchanged. `ForceOptimized` would not write a file twice, but it stops at
+    // the first new file between old ones.
+    options.set_bottommost_level_compaction(BottommostLevelCompaction::Force);
     db.raw().compact_range_cf_opt(db.cf(family), None::<&[u8]>, None::<&[u8]>, &options);
     // RocksDB's C interface drops the status of a compaction.
     if live_files(db)?.iter().any(|file| before.iter().any(|old| old.name == file.name)) {
@@ -171,5 +172,20 @@ mod tests {
                 drop(reader);
             });
         }
+    }
+
+    #[test]
+    fn a_rewrite_covers_the_files_on_both_sides_of_a_changed_one() {
+        let dir = tempfile::tempdir().unwrap();
+        let db = Db::open(dir.path()).unwrap();
+        let extras = db.cf(Table::OrderExtras.spec().name);
+        for (key, value) in [("a", "other"), ("m", NAME), ("z", "other")] {
+            db.raw().put_cf(extras, key, value).unwrap();
+            db.raw().compact_range_cf(extras, Some(key), Some(key));
+        }
+        assert_eq!(live_files(&db).unwrap().iter().filter(|file| file.level > 0).count(), 3);
+        db.raw().put_cf(extras, "m", "erased").unwrap();
+        rewrite(&db).unwrap();
+        assert!(!is_in_tables(&db));
     }
 }
