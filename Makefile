@@ -216,7 +216,7 @@ dist: tools ## a tarball and a Debian package in run/dist: programs, systemd uni
 # Runs the rows of $(1), unless ONLY names others. What is measured is built as it ships. Data lies where it outlives a reboot:
 # where temporary files are kept in memory, syncing costs nothing.
 define measure
-	@.ci/build/programs $(BUILT)-dist --profile dist
+	@.ci/build/programs $(BUILT)-dist --bench --profile dist
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)-dist' TMPDIR="$${TMPDIR:-/var/tmp}" PATH="$$PATH:$(CARGO_TARGET_DIR)/peers/release" \
 		CATALOG_STORE_RELEASED_BIN="$$(.ci/build/released)" \
 		$(BUILT)-dist/bench --only '$(or $(ONLY),$(1))' $(if $(ROUNDS),--rounds '$(ROUNDS)') \
