@@ -102,16 +102,26 @@ fn overlap(a: IpAddr, b: IpAddr) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use std::net::{TcpListener, TcpStream};
+    use std::net::TcpListener;
+
+    use tokio::net::{TcpSocket, TcpStream};
 
     use super::*;
 
-    #[test]
-    fn who_listens_is_told_from_who_is_connected() {
+    /// Connects from a port that no other socket has. Without the bind, the kernel may give the same local port to connections of
+    /// other tests, as long as their destinations differ.
+    async fn connect_from_own_port(to: SocketAddr) -> std::io::Result<TcpStream> {
+        let socket = if to.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+        socket.bind(SocketAddr::new(to.ip(), 0))?;
+        socket.connect(to).await
+    }
+
+    #[tokio::test]
+    async fn who_listens_is_told_from_who_is_connected() {
         for host in ["127.0.0.1", "::1"] {
             let Ok(listener) = TcpListener::bind((host, 0)) else { continue };
             let at = listener.local_addr().expect("an address");
-            let stream = TcpStream::connect(at).expect("a connection");
+            let stream = connect_from_own_port(at).await.expect("a connection");
             let near = stream.local_addr().expect("an address");
             let holder = Holder::of(at);
             assert!(
