@@ -1,11 +1,12 @@
 //! What happens at the limits of a server, over real sockets.
 
 use std::{
+    cell::RefCell,
     convert::Infallible,
     future::pending,
     io,
     path::Path,
-    sync::{Arc, Mutex},
+    sync::{Arc, Once},
 };
 
 use cluster_config::Layout;
@@ -33,6 +34,7 @@ where
         + Sync
         + 'static,
 {
+    capture_log();
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
     let address = listener.local_addr().expect("an address").to_string();
     let layout = "[[catalog]]\nid = 1\nclient = \"127.0.0.1:1\"\npeer = \"127.0.0.1:2\"";
@@ -58,12 +60,23 @@ fn get(path: &str, headers: &str) -> String {
     format!("GET {path} HTTP/1.1\r\nhost: x\r\nconnection: close\r\n{headers}\r\n")
 }
 
-#[derive(Clone, Default)]
-struct Log(Arc<Mutex<Vec<u8>>>);
+thread_local! {
+    /// What this test has logged: its server runs on its own thread.
+    static LOGGED: RefCell<Vec<u8>> = RefCell::default();
+}
+
+/// The subscriber is global because `tracing` caches for all threads whether a call site is enabled. A test without a subscriber
+/// that got there first would disable it for the others.
+fn capture_log() {
+    static INSTALLED: Once = Once::new();
+    INSTALLED.call_once(|| tracing_subscriber::fmt().with_ansi(false).with_writer(|| Log).init());
+}
+
+struct Log;
 
 impl io::Write for Log {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        io::Write::write(&mut *self.0.lock().expect("nobody panics"), bytes)
+        LOGGED.with_borrow_mut(|logged| io::Write::write(logged, bytes))
     }
 
     fn flush(&mut self) -> io::Result<()> {
@@ -73,10 +86,6 @@ impl io::Write for Log {
 
 #[tokio::test]
 async fn beyond_the_limit_of_connections_clients_are_told_at_once_and_the_log_once() {
-    let log = Log::default();
-    let writer = log.clone();
-    let subscriber = tracing_subscriber::fmt().with_ansi(false).with_writer(move || writer.clone()).finish();
-    let _logging = tracing::subscriber::set_default(subscriber);
     let address = server(2).await;
     let mut held = Vec::new();
     for _ in 0..2 {
@@ -95,7 +104,7 @@ async fn beyond_the_limit_of_connections_clients_are_told_at_once_and_the_log_on
     let body = "x".repeat(50_000);
     let post = format!("POST /buy/ HTTP/1.1\r\nhost: x\r\ncontent-length: {}\r\n\r\n{body}", body.len());
     assert!(ask(&address, &post).await.starts_with("HTTP/1.1 503 "), "with a body, too");
-    let lines = String::from_utf8(log.0.lock().expect("nobody panics").clone()).expect("text");
+    let lines = String::from_utf8(LOGGED.take()).expect("text");
     assert_eq!(lines.matches("all connections are in use").count(), 1, "{lines}");
     drop(held);
     let served = async {
