@@ -1,12 +1,12 @@
 //! Proxies and caches between clients and servers, and repeated requests.
 
 use std::{
-    net::TcpListener,
     path::Path,
     process::{Child, Command, Stdio},
     time::Duration,
 };
 
+use local_cluster::launch::free_addresses;
 use serde_json::json;
 use tests::{Request, Shared, eventually};
 use tokio::time::timeout;
@@ -26,11 +26,11 @@ impl Nginx {
     /// `None` if nginx is not installed.
     async fn before(server: &str) -> Option<Self> {
         let folder = tempfile::tempdir().expect("a folder");
-        let port = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr()).expect("a free port").port();
+        let address = free_addresses(1).expect("a free port").remove(0);
         let layout = format!(
             "worker_processes 1; daemon off; pid nginx.pid; error_log nginx.log; events {{}}\n\
              http {{ access_log off; client_body_temp_path body; proxy_temp_path proxy; fastcgi_temp_path fastcgi; uwsgi_temp_path uwsgi; \
-             scgi_temp_path scgi; server {{ listen 127.0.0.1:{port}; location / {{ proxy_pass {server}; }} }} }}\n"
+             scgi_temp_path scgi; server {{ listen {address}; location / {{ proxy_pass {server}; }} }} }}\n"
         );
         std::fs::write(folder.path().join("nginx.conf"), layout).expect("a file");
         let program = ["/usr/sbin/nginx", "/usr/local/sbin/nginx", "/usr/bin/nginx"]
@@ -39,7 +39,7 @@ impl Nginx {
         let mut command = Command::new(program);
         command.arg("-p").arg(folder.path()).args(["-c", "nginx.conf", "-e", "nginx.log"]);
         let process = command.stdin(Stdio::null()).stderr(Stdio::null()).spawn().expect("nginx starts");
-        let nginx = Self { process, url: format!("http://127.0.0.1:{port}"), _folder: folder };
+        let nginx = Self { process, url: format!("http://{address}"), _folder: folder };
         let client = tests::Client::new();
         eventually("nginx serves", || async {
             client.try_send(Request::get(format!("{}/livez", nginx.url))).await.map_err(|error| format!("{error:#}"))

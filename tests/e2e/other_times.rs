@@ -1,8 +1,9 @@
 //! A replica that starts with an older folder, another replica's folder or another address is refused, and says what to
 //! do.
 
-use std::{fs, net::TcpListener};
+use std::fs;
 
+use local_cluster::launch::free_addresses;
 use tests::{Options, TestCluster, disk::damage::copy, eventually};
 
 use crate::shop::Shop;
@@ -66,7 +67,7 @@ async fn an_address_changed_only_in_the_layout_is_refused() {
     let cluster = TestCluster::start("moved", Options::new()).await;
     cluster.stop("catalog-2").await;
     let before = cluster.cluster.layout.catalogs[1].peer.clone();
-    let free = TcpListener::bind("127.0.0.1:0").and_then(|free| free.local_addr()).expect("a free port").to_string();
+    let free = free_addresses(1).expect("a free port").remove(0);
     let layout = fs::read_to_string(&cluster.cluster.selector).expect("the layout");
     fs::write(&cluster.cluster.selector, layout.replace(&before, &free)).expect("the layout");
     cluster.launch("catalog-2");

@@ -18,7 +18,10 @@ use axum::{
     routing::{get, post},
 };
 use catalog_client::{Action, Command, CommandId, KeyOrigin, Line, MAX_LINES, Outcome, Version, frame};
-use tokio::{net::TcpListener, time::Instant};
+use tokio::{
+    net::{TcpListener, TcpSocket},
+    time::Instant,
+};
 
 use super::*;
 
@@ -138,16 +141,19 @@ fn live(orders: &Orders) -> Vec<bool> {
     orders.servers().into_iter().map(|(_, live)| live).collect()
 }
 
-/// An address where nobody listens, until the caller does.
-async fn free_address() -> SocketAddr {
-    TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap()
+/// A server that refuses connections. The socket keeps other tests from taking its port.
+fn dead(name: &str) -> (TcpSocket, Server) {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.bind(SocketAddr::from(([127, 0, 0, 1], 0))).unwrap();
+    let server = Server { name: name.to_owned(), address: socket.local_addr().unwrap().to_string() };
+    (socket, server)
 }
 
 #[tokio::test]
 async fn a_server_that_waits_is_told_from_one_that_is_gone() {
     let (_waits, waiting) = Fake::start("order-1", Mode::Refuse).await;
     let (_ready, ready) = Fake::start("order-2", Mode::Answer).await;
-    let gone = Server { name: "order-3".to_owned(), address: free_address().await.to_string() };
+    let (_reserved, gone) = dead("order-3");
     let orders = client(&[&waiting, &ready, &gone]);
     let seen = || -> Vec<_> {
         orders.health().into_iter().map(|(_, trouble)| trouble.map(|trouble| (trouble.answers, trouble.why))).collect()
@@ -193,8 +199,7 @@ async fn buys_at_once_share_batches_and_each_gets_its_own_answer() {
 #[tokio::test]
 async fn a_dead_server_is_masked_and_returns_to_the_rotation() {
     let (one, server_1) = Fake::start("order-1", Mode::Answer).await;
-    let address = free_address().await;
-    let server_2 = Server { name: "order-2".to_owned(), address: address.to_string() };
+    let (socket, server_2) = dead("order-2");
     let orders = client(&[&server_1, &server_2]);
     for n in 1..=10 {
         assert!(orders.place(order(n), within(10_000)).await.is_ok());
@@ -202,7 +207,7 @@ async fn a_dead_server_is_masked_and_returns_to_the_rotation() {
     assert_eq!(one.batches().len(), 10);
     until("the dead one is seen", || live(&orders) == [true, false]).await;
 
-    let two = Fake::serve(TcpListener::bind(address).await.unwrap(), Mode::Answer);
+    let two = Fake::serve(socket.listen(1024).unwrap(), Mode::Answer);
     until("it is back", || live(&orders) == [true, true]).await;
     for n in 1..=10 {
         assert!(orders.place(order(n), within(10_000)).await.is_ok());
@@ -255,7 +260,7 @@ async fn what_may_have_been_placed_is_unknown_and_what_was_not_is_unavailable() 
     for server in [&fails, &hangs, &unknown] {
         assert_eq!(client(&[server]).place(order(1), within(400)).await, Err(NotPlaced::Unknown));
     }
-    let nobody = Server { name: "order-9".to_owned(), address: free_address().await.to_string() };
+    let (_reserved, nobody) = dead("order-9");
     let (_, refuses) = Fake::start("order-2", Mode::Refuse).await;
     for servers in [&[][..], &[&nobody], &[&refuses], &[&nobody, &refuses]] {
         let result = client(servers).place(order(1), within(400)).await;

@@ -80,9 +80,12 @@ async fn until(mut condition: impl FnMut() -> bool) {
     }
 }
 
-/// An address where nobody listens.
-async fn nowhere() -> std::net::SocketAddr {
-    tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap()
+/// An address where nobody listens. The socket keeps other tests from taking its port.
+fn nowhere() -> (tokio::net::TcpSocket, std::net::SocketAddr) {
+    let socket = tokio::net::TcpSocket::new_v4().unwrap();
+    socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let address = socket.local_addr().unwrap();
+    (socket, address)
 }
 
 #[tokio::test]
@@ -156,7 +159,8 @@ async fn overload_is_reported_at_once_unless_an_attempt_is_in_doubt() {
 
 #[tokio::test]
 async fn unreachable_leaders_mean_refused_and_silent_ones_unknown() {
-    let catalog = CatalogClient::new(options_at([(1, nowhere().await), (2, nowhere().await)]));
+    let [(_one, first), (_two, second)] = [nowhere(), nowhere()];
+    let catalog = CatalogClient::new(options_at([(1, first), (2, second)]));
     let began = Instant::now();
     let error = catalog.submit(vec![order()], within(0.3)).await.unwrap_err();
     assert!(matches!(&error, Error::Refused(Refusal::Unavailable(why)) if why.contains("catalog-")), "{error:?}");
