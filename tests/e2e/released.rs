@@ -15,6 +15,7 @@ use crate::{
     shop::{BOUGHT, Shop},
 };
 
+mod clients;
 mod previous;
 
 /// The folders of three replicas, as 45ca76a left them.
@@ -27,14 +28,9 @@ const ORDERS: &str = "d94fa24d8af56df7d5cd56510c37c7796370d5f1b290640b1f0c3ff123
 #[tokio::test]
 async fn a_program_of_an_earlier_release_buys_imports_and_watches() {
     let cluster = TestCluster::start("released-program", Options::new()).await;
-    let layout = &cluster.cluster.layout;
-    let mut program = Command::new(binaries().expect("make test builds it").join("client_program"));
-    program.arg(&layout.cluster).arg(&layout.orders[0].address);
-    program.args(layout.catalogs.iter().map(|replica| &replica.peer));
-    let output = tokio::task::spawn_blocking(move || program.output()).await.expect("no panic").expect("it starts");
-    let (said, complained) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success(), "{said}{complained}");
-    assert_eq!(said, "bought 2, 2 left fewer, made item of 7\n", "{complained}");
+    let program = binaries().expect("make test builds it").join("client_program");
+    let printed = clients::run(&program, &cluster.cluster.layout).await;
+    assert_eq!(printed.as_deref(), Ok("bought 2, 2 left fewer, made item of 7\n"));
 }
 
 /// SHA-256, as `sha256sum` prints it.

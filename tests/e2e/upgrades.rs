@@ -1,7 +1,10 @@
 //! Upgrades, one server at a time. Programs built for tests can pretend to be of an earlier release.
 
 use serde_json::Value;
-use tests::{Options, TestCluster, eventually};
+use tests::{
+    Options, TestCluster, eventually,
+    release::{FORMAT, NEWEST},
+};
 
 use crate::shop::{Customers, Shop, some_buys};
 
@@ -46,7 +49,7 @@ async fn replicas_are_upgraded_one_at_a_time_and_can_go_back_until_the_level_ris
         upgrade("catalog-1", false).await;
         eventually("all are known to run the new version", || async {
             let said = cluster.ctl(&["upgrade"]).await;
-            anyhow::ensure!(said.contains("rises from level 5 to 6 in"), "{said}");
+            anyhow::ensure!(said.contains(&format!("rises from level 5 to {NEWEST} in")), "{said}");
             Ok(())
         })
         .await;
@@ -58,19 +61,22 @@ async fn replicas_are_upgraded_one_at_a_time_and_can_go_back_until_the_level_ris
         wait_for_level(&cluster, &shop, 5).await;
         eventually("the upgrade is finished", || async {
             let (succeeded, said) = cluster.runs("catalogctl", &["upgrade", "finish"]).await;
-            anyhow::ensure!(succeeded && said.contains("at level 6: no upgrade is under way"), "{said}");
+            anyhow::ensure!(
+                succeeded && said.contains(&format!("at level {NEWEST}: no upgrade is under way")),
+                "{said}"
+            );
             Ok(())
         })
         .await;
-        wait_for_level(&cluster, &shop, 6).await;
+        wait_for_level(&cluster, &shop, NEWEST.into()).await;
         some_buys(&shop, item.number).await;
     };
     let (bought, _) = Customers::buy_during(&shop, item.number, 2, scenario).await;
     assert_eq!(shop.stock(item.number).await, 1_000_000 - bought);
     cluster.wait_equal_hashes().await;
     for node in cluster.catalogs() {
-        let way_back = cluster.data(&node).join("before-level-6.backup");
-        cluster.ctl(&["backup", "--check", way_back.to_str().expect("a path that is text")]).await;
+        let rollback = cluster.data(&node).join(format!("before-level-{NEWEST}.backup"));
+        cluster.ctl(&["backup", "--check", rollback.to_str().expect("a path that is text")]).await;
     }
 
     cluster.set_earlier("catalog-2", true);
@@ -82,7 +88,7 @@ async fn replicas_are_upgraded_one_at_a_time_and_can_go_back_until_the_level_ris
     })
     .await;
     let log = cluster.log("catalog-2");
-    assert!(log.contains("holds format 7") && log.contains("version that wrote it"), "{log}");
+    assert!(log.contains(&format!("holds format {FORMAT}")) && log.contains("version that wrote it"), "{log}");
 }
 
 /// Nobody can go back to an earlier release, so there is nothing to wait for.
@@ -90,6 +96,6 @@ async fn replicas_are_upgraded_one_at_a_time_and_can_go_back_until_the_level_ris
 async fn a_new_group_is_at_the_newest_level_at_once() {
     let cluster = TestCluster::start("newest-level", Options::new()).await;
     for node in cluster.catalogs() {
-        assert_eq!(level(&Shop::new(&cluster), &node).await, 6, "{node} serves at an earlier level");
+        assert_eq!(level(&Shop::new(&cluster), &node).await, NEWEST, "{node} serves at an earlier level");
     }
 }

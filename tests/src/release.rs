@@ -11,19 +11,21 @@ use crate::{cluster::TestCluster, eventually::try_eventually, watcher::direct_cl
 
 /// The environment variable with the newest level that a program is to know.
 const NEWEST_LEVEL: &str = "CATALOG_TEST_NEWEST_LEVEL";
-/// The newest level of the earlier release.
+/// The newest level of the release that they pretend to be. It lacks commands that the load sends.
 pub const EARLIER_LEVEL: u8 = 5;
 /// The newest level of this release.
 pub const NEWEST: u8 = 6;
+/// Its storage format.
+pub const FORMAT: u32 = 7;
 /// How long an upgrade may take to finish once all replicas run this release.
 const FINISHED_WITHIN: Duration = Duration::from_secs(10);
 
-/// The folder with the real programs of the previous release. Without it the test is reported as skipped.
+/// The folder with the real programs of an earlier release. Without it the test is reported as skipped.
 pub fn released_binaries() -> Option<PathBuf> {
     let folder = std::env::var_os("CATALOG_STORE_RELEASED_BIN").filter(|folder| !folder.is_empty());
     if folder.is_none() {
         crate::skip(
-            "CATALOG_STORE_RELEASED_BIN does not name the programs of the previous release; make test builds them",
+            "CATALOG_STORE_RELEASED_BIN does not name the programs of an earlier release; make test-full builds them",
         );
     }
     folder.map(PathBuf::from)

@@ -1,4 +1,4 @@
-//! Clients that were generated from the released OpenAPI document keep working: all that it has is still described.
+//! Clients that were generated from a released OpenAPI document keep working: all that it has is still described.
 
 use serde_json::{Value, json};
 
@@ -7,8 +7,8 @@ use crate::{
     schema::Document,
 };
 
-/// `/openapi.json` of `8f07379`.
-const RELEASED: &str = include_str!("released-openapi.json");
+/// `/openapi.json` of `8f07379` and of 1.0.0.
+const RELEASED: [&str; 2] = [include_str!("released/8f07379.json"), include_str!("released/819eff5.json")];
 
 /// One line for each operation, parameter, status, header, model, member, type and enum value of a document.
 fn facts(document: &Document) -> Vec<String> {
@@ -95,15 +95,18 @@ fn elements(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
 }
 
-fn missing_in(document: &Document) -> Vec<String> {
+fn missing_in(document: &Document, released: &str) -> Vec<String> {
     let current: std::collections::HashSet<_> = facts(document).into_iter().collect();
-    facts(&Document(value(RELEASED))).into_iter().filter(|fact| !current.contains(fact)).collect()
+    facts(&Document(value(released))).into_iter().filter(|fact| !current.contains(fact)).collect()
 }
 
 #[tokio::test]
-async fn everything_in_the_released_document_is_still_there() {
-    let missing = missing_in(&Described::open("").await.document);
-    assert!(missing.is_empty(), "{}", missing.join("\n"));
+async fn everything_in_the_released_documents_is_still_there() {
+    let document = Described::open("").await.document;
+    for released in RELEASED {
+        let missing = missing_in(&document, released);
+        assert!(missing.is_empty(), "{}", missing.join("\n"));
+    }
 }
 
 #[test]
@@ -115,9 +118,11 @@ fn a_removal_is_noticed() {
         "/components/schemas/OrderLine/properties/unit_cost",
         "/components/schemas/ReplicaStatus/properties/role/enum/0",
     ] {
-        let mut document = value(RELEASED);
-        document.pointer_mut(pointer).unwrap().take();
-        assert!(!missing_in(&Document(document)).is_empty(), "{pointer}");
+        for released in RELEASED {
+            let mut document = value(released);
+            document.pointer_mut(pointer).expect(pointer).take();
+            assert!(!missing_in(&Document(document), released).is_empty(), "{pointer}");
+        }
     }
 }
 

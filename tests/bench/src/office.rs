@@ -52,7 +52,7 @@ const INDEX_TIMEOUT: Duration = Duration::from_secs(300);
 /// Keyed orders beside those of the same programs at level 5, which has neither journal nor indexes.
 pub async fn journal(settings: &Settings, report: &mut Report) -> anyhow::Result<()> {
     let Some(released) = std::env::var_os("CATALOG_STORE_RELEASED_BIN").filter(|folder| !folder.is_empty()) else {
-        bail!("set CATALOG_STORE_RELEASED_BIN to the folder that .ci/build/released prints");
+        bail!("set CATALOG_STORE_RELEASED_BIN to the folder that `.ci/build/released 8f07379` prints");
     };
     // Optimised programs cannot pretend to be older, but a group keeps the level of its founders through an upgrade.
     let (without, _) = Store::start_programs("no-journal", FEW, Options::new(), Some(released.into())).await?;

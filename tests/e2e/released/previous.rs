@@ -1,15 +1,34 @@
-//! The data folders and the backup that release 8f07379 wrote still give the responses recorded then.
+//! The data folders and the backup that each release wrote still give the responses recorded then.
 
 use std::{collections::BTreeMap, fs, process::Command};
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tests::{Options, Request, TestCluster, shop::Shop};
+use tests::{Options, Request, TestCluster, release::NEWEST, shop::Shop};
 
 use super::sha256;
 use crate::books::full_scan::{assert_books_agree, sell_beyond_the_tail};
 
-const FILES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/e2e/released/8f07379");
+/// A release whose files lie beside this one.
+#[derive(Clone, Copy)]
+struct Release {
+    commit: &'static str,
+    level: u8,
+}
+
+const BEFORE_1_0: Release = Release { commit: "8f07379", level: 5 };
+const V1_0_0: Release = Release { commit: "819eff5", level: 6 };
+
+impl Release {
+    fn file(self, name: &str) -> String {
+        format!("{}/e2e/released/{}/{name}", env!("CARGO_MANIFEST_DIR"), self.commit)
+    }
+
+    fn expected(self) -> Expected {
+        serde_json::from_slice(&fs::read(self.file("expected.json")).expect("a file")).expect("valid JSON")
+    }
+}
+
 /// Set in the environment of a test that runs in a network namespace of its own.
 const ISOLATED: &str = "TESTS_OWN_NETWORK";
 
@@ -33,7 +52,26 @@ struct Exchange {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_folders_give_the_same_responses_before_and_after_the_level_rises() {
+async fn the_folders_of_8f07379_give_the_same_responses_before_and_after_the_level_rises() {
+    open_folders(BEFORE_1_0).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_folders_of_1_0_0_give_the_same_responses_before_and_after_the_level_rises() {
+    open_folders(V1_0_0).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_backup_of_8f07379_gives_the_same_responses() {
+    restore_backup(BEFORE_1_0).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_backup_of_1_0_0_gives_the_same_responses() {
+    restore_backup(V1_0_0).await;
+}
+
+async fn open_folders(release: Release) {
     // The folders belong to the fixed ports of layout 4, which `make up` may be using.
     if std::env::var_os(ISOLATED).is_none() {
         return rerun_in_own_network();
@@ -41,36 +79,35 @@ async fn the_folders_give_the_same_responses_before_and_after_the_level_rises() 
     let mut cluster = TestCluster::prepare("released-folders", &Options::new()).await;
     fs::write(&cluster.cluster.selector, include_str!("../../../cluster-config/config_4.toml")).expect("a layout");
     cluster.reload_layout();
-    let archive = format!("{FILES}/run.tar.xz");
+    let archive = release.file("run.tar.xz");
     let unpacked =
         Command::new("tar").args(["--no-same-owner", "-xJf", &archive, "-C"]).arg(&cluster.cluster.run_dir).status();
     assert!(unpacked.expect("tar").success(), "tar and xz are needed");
     cluster.start_all().await.expect("it serves");
-    assert_recorded_responses(&cluster, 5).await;
+    assert_recorded_responses(&cluster, release, release.level).await;
 
     cluster.raise_level().await.expect("all replicas run this release");
-    assert_recorded_responses(&cluster, 6).await;
+    assert_recorded_responses(&cluster, release, NEWEST).await;
     cluster.kill_at_once(&cluster.cluster.nodes());
     cluster.start_all().await.expect("it serves again");
-    assert_recorded_responses(&cluster, 6).await;
+    assert_recorded_responses(&cluster, release, NEWEST).await;
     assert_old_holds_count(&cluster).await;
     let shop = Shop::new(&cluster);
     sell_beyond_the_tail(&shop).await;
     assert_books_agree(&shop).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_backup_gives_the_same_responses() {
+async fn restore_backup(release: Release) {
     let cluster = TestCluster::prepare("released-backup", &Options::new()).await;
-    let (restored, output) = cluster.restore(&format!("{FILES}/store.backup")).await;
+    let (restored, output) = cluster.restore(&release.file("store.backup")).await;
     assert!(restored, "{output}");
     cluster.start_all().await.expect("it serves");
-    assert_recorded_responses(&cluster, 6).await;
+    assert_recorded_responses(&cluster, release, NEWEST).await;
     assert_old_holds_count(&cluster).await;
 }
 
-async fn assert_recorded_responses(cluster: &TestCluster, level: u8) {
-    let expected: Expected = serde_json::from_str(include_str!("8f07379/expected.json")).expect("valid JSON");
+async fn assert_recorded_responses(cluster: &TestCluster, release: Release, level: u8) {
+    let expected = release.expected();
     let shop = Shop::new(cluster);
     for Exchange { method, path, body, key, status, has } in expected.answers {
         let mut request = Request::new(method.parse().expect("a method"), cluster.front() + &path);
@@ -97,7 +134,11 @@ async fn assert_recorded_responses(cluster: &TestCluster, level: u8) {
     assert_eq!(sha256(ids.join("\n").as_bytes()), expected.order_ids_sha256);
     let export = format!("{}/export.csv", cluster.cluster.run_dir.display());
     cluster.ctl(&["export", &export]).await;
-    assert_eq!(released_columns(&export), released_columns(&format!("{FILES}/items.csv")));
+    let released = rows(&release.file("items.csv"));
+    let mut exported = rows(&export);
+    // Later releases may add columns at the end.
+    exported.iter_mut().for_each(|row| row.truncate(released[0].len()));
+    assert_eq!(exported, released);
     cluster.wait_equal_hashes().await;
     assert_eq!(shop.get_at("catalog-1", "/v1/status").await.json()["level"], level);
 }
@@ -113,10 +154,10 @@ async fn assert_old_holds_count(cluster: &TestCluster) {
     cluster.wait_equal_hashes().await;
 }
 
-/// The first five columns of an export, with the header.
-fn released_columns(file: &str) -> Vec<Vec<String>> {
+/// The rows of an export, with the header.
+fn rows(file: &str) -> Vec<Vec<String>> {
     let rows = csv::ReaderBuilder::new().has_headers(false).from_path(file).expect("an export").into_records();
-    rows.map(|row| row.expect("valid CSV").iter().take(5).map(str::to_owned).collect()).collect()
+    rows.map(|row| row.expect("valid CSV").iter().map(str::to_owned).collect()).collect()
 }
 
 /// Runs the current test in another process, which has a loopback interface of its own.

@@ -1,4 +1,6 @@
-//! A rolling upgrade from the real programs of the previous release, under load and with all checks.
+//! A rolling upgrade from the real programs of an earlier release, under load and with all checks.
+//!
+//! `make test-full` runs these with 1.0.0, and `make test-upgrade` with any release.
 
 use std::{
     path::{Path, PathBuf},
@@ -12,7 +14,7 @@ use tests::{
     Answer, Client, Options, Request, TestCluster,
     cluster::binaries,
     eventually,
-    release::{EARLIER_LEVEL, NEWEST, released_binaries},
+    release::{FORMAT, NEWEST, released_binaries},
     shop::Shop,
     trial::{HELD, ITEMS, Trial, items_csv},
     watcher::direct_client,
@@ -20,16 +22,21 @@ use tests::{
 };
 use tokio::time::Instant;
 
-use super::wait_for_level;
+use super::{level, wait_for_level};
 
-const SELLING: Selling = Selling { customers: 4, rate: 100, seconds: 2, new_commands: false, sku_clients: 0 };
+/// The level from which a store counts stock and replaces holds.
+const COUNTS_SINCE: u64 = 6;
 /// How many log entries each combination of programs must commit.
 const ENTRIES_PER_STEP: u64 = 60;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn servers_are_upgraded_under_load_and_can_go_back_until_the_level_rises() {
-    let Some((cluster, old, new)) = start_old("upgrade-real", Options::new().frontends(2)).await else { return };
-    let mut trial = Trial::begin_with(cluster, 1, 2, true, Some(SELLING)).await.expect("a cluster that serves");
+    let Some((cluster, old, new, old_level)) = start_old("upgrade-real", Options::new().frontends(2)).await else {
+        return;
+    };
+    let counts = old_level >= COUNTS_SINCE;
+    let selling = Selling { customers: 4, rate: 100, seconds: 2, new_commands: counts, sku_clients: 0 };
+    let mut trial = Trial::begin_with(cluster, 1, 2, true, Some(selling)).await.expect("a cluster that serves");
     let cluster = &trial.cluster;
     let steps = [
         ("frontend-1", &new),
@@ -51,7 +58,9 @@ async fn servers_are_upgraded_under_load_and_can_go_back_until_the_level_rises()
         for leader in [1, 3] {
             make_leader(cluster, leader).await;
             wait_for_progress(cluster).await;
-            assert_new_commands_are_refused(cluster).await;
+            if !counts {
+                assert_new_commands_are_refused(cluster).await;
+            }
         }
         if node == "catalog-2" {
             let (succeeded, why) = cluster.runs("catalogctl", &["upgrade", "finish"]).await;
@@ -60,7 +69,7 @@ async fn servers_are_upgraded_under_load_and_can_go_back_until_the_level_rises()
     }
     let snapshots = cluster.log("catalog-1").matches("installing the snapshot").count();
     assert!(snapshots >= 3, "catalog-1 must catch up from a snapshot after each of its restarts");
-    wait_for_level(cluster, &Shop::new(cluster), EARLIER_LEVEL.into()).await;
+    wait_for_level(cluster, &Shop::new(cluster), old_level).await;
     finish(cluster).await;
     // order-2 and frontend-2 still run the old programs.
     wait_for_progress(cluster).await;
@@ -69,7 +78,7 @@ async fn servers_are_upgraded_under_load_and_can_go_back_until_the_level_rises()
     assert_eq!(report.violations, []);
     assert!(report.holds > 0 && report.reads_checked > 0, "nothing was done: {report:?}");
 
-    // The refusals were not remembered under their keys, and the old front end's cache learns of the count.
+    // Refusals were not remembered under their keys, and the old front end's cache learns of the count.
     let shop = Shop::new(&cluster);
     shop.get_at("frontend-2", "/lookup/101").await.expect(200);
     send(&count(&cluster)).await.expect(200);
@@ -88,7 +97,7 @@ async fn servers_are_upgraded_under_load_and_can_go_back_until_the_level_rises()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn after_the_level_has_risen_the_old_program_refuses_the_data_and_restores_the_rollback_backup() {
-    let Some((cluster, old, new)) = start_old("upgrade-too-late", Options::single()).await else { return };
+    let Some((cluster, old, new, _)) = start_old("upgrade-too-late", Options::single()).await else { return };
     let shop = Shop::new(&cluster);
     cluster.stop("catalog-1").await;
     start_from(&cluster, "catalog-1", &new).await;
@@ -103,7 +112,10 @@ async fn after_the_level_has_risen_the_old_program_refuses_the_data_and_restores
     cluster.cluster.install(&old.join("catalog-raft")).expect("a copy");
     cluster.launch("catalog-1");
     let refusal = cluster.wait_serving(&["catalog-1"]).await.expect_err("it cannot read the data").to_string();
-    assert!(refusal.contains("holds format 7") && refusal.contains("version that wrote it"), "{refusal}");
+    assert!(
+        refusal.contains(&format!("holds format {FORMAT}")) && refusal.contains("version that wrote it"),
+        "{refusal}"
+    );
     start_from(&cluster, "catalog-1", &new).await;
     assert_eq!(shop.ledger("frontend-1").await.len(), 2, "the attempt has lost nothing");
 
@@ -117,14 +129,16 @@ async fn after_the_level_has_risen_the_old_program_refuses_the_data_and_restores
     Shop::new(&cluster).get("/v1/orders/before").await.expect(200);
 }
 
-/// Starts a cluster of the previous release. Returns it with the folders of the old and the new programs.
-async fn start_old(name: &str, options: Options) -> Option<(TestCluster, PathBuf, PathBuf)> {
+/// Starts a cluster of the earlier release. Returns it with the folders of the old and the new programs, and its level.
+async fn start_old(name: &str, options: Options) -> Option<(TestCluster, PathBuf, PathBuf, u64)> {
     let old = released_binaries()?;
     let options = options.items_csv(items_csv(&[&ITEMS[..], &HELD].concat())).raft("log_kept_entries", 20);
     let install = |cluster: &TestCluster| cluster.cluster.install_binaries(&old).expect("copies");
     let (cluster, ()) = TestCluster::start_after(name, options, install).await;
-    wait_for_level(&cluster, &Shop::new(&cluster), EARLIER_LEVEL.into()).await;
-    Some((cluster, old, binaries().expect("built programs")))
+    let old_level = level(&Shop::new(&cluster), "catalog-1").await.as_u64().expect("a level");
+    assert!(old_level < NEWEST.into(), "{} is not an earlier release", old.display());
+    wait_for_level(&cluster, &Shop::new(&cluster), old_level).await;
+    Some((cluster, old, binaries().expect("built programs"), old_level))
 }
 
 /// Starts a stopped node with its program from the folder `programs`. Running nodes keep theirs.
