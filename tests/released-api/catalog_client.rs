@@ -20,9 +20,11 @@ const _: () = { fn f(a0: &catalog_client::Action) -> bool { catalog_client::Acti
 const _: () = { fn f(a0: &catalog_client::Action) -> usize { catalog_client::Action::line_count(a0) } };
 const _: () = { fn f(v: catalog_client::Action) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::Action) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: catalog_client::v2::Action) -> impl From<catalog_client::Action> { v } };
 const _: () = { fn f(v: &catalog_client::Answer) { match v { catalog_client::Answer { version: a0, outcome: a1 } => { let v = (a0, a1); let _: (&catalog_client::Version, &catalog_client::Outcome) = v; } } } };
 const _: () = { fn f(v: catalog_client::Answer) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::Answer) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: catalog_client::v2::Answer) -> impl From<catalog_client::Answer> { v } };
 const _: () = { fn f(v: &catalog_client::Buyer) { match v { catalog_client::Buyer { customer: a0, note: a1 } => { let v = (a0, a1); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(v: catalog_client::Buyer) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::Buyer) -> impl serde::de::Deserialize<'de> { v } };
@@ -35,6 +37,7 @@ const _: () = { fn f<'de>(v: catalog_client::Change) -> impl serde::de::Deserial
 const _: () = { fn f(v: &catalog_client::Command) { match v { catalog_client::Command { id: a0, origin: a1, born: a2, action: a3 } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::CommandId, &catalog_client::KeyOrigin, &catalog_client::Revision, &catalog_client::Action) = v; } } } };
 const _: () = { fn f(v: catalog_client::Command) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::Command) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: catalog_client::v2::Command) -> impl From<catalog_client::Command> { v } };
 const _: () = { fn f(v: &catalog_client::CommandId) { match v { catalog_client::CommandId { 0: a0 } => { let v = (a0,); let _: (&u128,) = v; } } } };
 const _: () = { fn f() -> catalog_client::CommandId { catalog_client::CommandId::new() } };
 const _: () = { fn f(a0: &str) -> Result<catalog_client::CommandId, catalog_client::InvalidKey> { catalog_client::CommandId::from_key(a0) } };
@@ -53,6 +56,7 @@ const _: () = { fn f<'de>(v: catalog_client::Existing) -> impl serde::de::Deseri
 const _: () = { fn f(v: &catalog_client::FullOrder) { match v { catalog_client::FullOrder { order: a0, buyer: a1, returned: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::Order, &catalog_client::Buyer, &Vec<catalog_client::Line>) = v; } } } };
 const _: () = { fn f(v: catalog_client::FullOrder) -> impl Clone + Eq + From<catalog_client::Order> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::FullOrder) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: catalog_client::v2::OrderDetails) -> impl From<catalog_client::FullOrder> { v } };
 const _: () = { fn f(v: &catalog_client::GuardedLine) { match v { catalog_client::GuardedLine { item_number: a0, quantity: a1, max_unit_cost: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::ItemNumber, &u64, &Option<u64>) = v; } } } };
 const _: () = { fn f(v: catalog_client::GuardedLine) -> impl Clone + Copy + Eq + From<catalog_client::Line> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::GuardedLine) -> impl serde::de::Deserialize<'de> { v } };
@@ -89,6 +93,7 @@ const _: () = { const C: usize = catalog_client::MAX_TOPIC; };
 const _: () = { fn f(v: &catalog_client::NewItem) { match v { catalog_client::NewItem { item_number: a0, title: a1, topic: a2, cost: a3, quantity: a4 } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::ItemNumber, &std::sync::Arc<str>, &std::sync::Arc<str>, &u64, &u64) = v; } } } };
 const _: () = { fn f(v: catalog_client::NewItem) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::NewItem) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: catalog_client::v2::NewItem) -> impl From<catalog_client::NewItem> { v } };
 const _: () = { fn f(v: catalog_client::NodeId) -> u64 { v } };
 const _: () = { fn f(v: &catalog_client::Order) { match v { catalog_client::Order { id: a0, version: a1, time_ms: a2, lines: a3 } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::OrderId, &catalog_client::Version, &u64, &Vec<catalog_client::OrderLine>) = v; } } } };
 const _: () = { fn f(a0: &catalog_client::Order) -> u64 { catalog_client::Order::total(a0) } };
@@ -133,9 +138,11 @@ const _: () = { fn f(v: &catalog_client::Outcome) { match v {
 const _: () = { fn f(a0: &catalog_client::Outcome) -> bool { catalog_client::Outcome::took_effect(a0) } };
 const _: () = { fn f(v: catalog_client::Outcome) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::Outcome) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: catalog_client::v2::Outcome) -> impl From<catalog_client::Outcome> { v } };
 const _: () = { fn f(v: &catalog_client::Purchase) { match v { catalog_client::Purchase { lines: a0, buyer: a1 } => { let v = (a0, a1); let _: (&Vec<catalog_client::GuardedLine>, &catalog_client::Buyer) = v; } } } };
 const _: () = { fn f(v: catalog_client::Purchase) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::Purchase) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: catalog_client::v2::Purchase) -> impl From<catalog_client::Purchase> { v } };
 const _: () = { fn f(v: catalog_client::Revision) -> u64 { v } };
 const _: () = { fn f(v: &catalog_client::Stock) { match v { catalog_client::Stock { available: a0, held: a1, per_customer: a2 } => { let v = (a0, a1, a2); let _: (&u64, &u64, &Option<u64>) = v; } } } };
 const _: () = { fn f(v: catalog_client::Stock) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -186,6 +193,7 @@ const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: tokio
 const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: u64, a2: catalog_client::protocol::MemberChange, a3: tokio::time::Instant) -> Result<Result<catalog_client::protocol::Members, String>, catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::change_members(a0, a1, a2, a3)).await } };
 const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: catalog_client::NodeId, a2: tokio::time::Instant) -> Result<catalog_client::protocol::SnapshotAsked, catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::snapshot(a0, a1, a2)).await } };
 const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: Option<catalog_client::NodeId>, a2: tokio::time::Instant) -> Result<Result<catalog_client::NodeId, String>, catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::transfer_leader(a0, a1, a2)).await } };
+const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: catalog_client::NodeId, a2: tokio::time::Instant) -> Option<u8> { crate::send(catalog_client::client::CatalogClient::newest_level_of(a0, a1, a2)).await } };
 const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: catalog_client::protocol::UpgradeStep, a2: tokio::time::Instant) -> Result<Result<catalog_client::protocol::Upgrade, String>, catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::upgrade(a0, a1, a2)).await } };
 const _: () = { fn f(a0: catalog_client::client::Options) -> catalog_client::client::CatalogClient { catalog_client::client::CatalogClient::new(a0) } };
 const _: () = { fn f(a0: catalog_client::client::Options, a1: catalog_client::net::Transport) -> catalog_client::client::CatalogClient { catalog_client::client::CatalogClient::with_transport(a0, a1) } };
@@ -203,7 +211,9 @@ const _: () = { fn f(a0: &catalog_client::client::CatalogClient) -> u64 { catalo
 const _: () = { fn f(a0: &catalog_client::client::CatalogClient) -> tokio::sync::watch::Receiver<u64> { catalog_client::client::CatalogClient::groups(a0) } };
 const _: () = { fn f(a0: &catalog_client::client::CatalogClient) { let _: &catalog_client::deliveries::Deliveries = catalog_client::client::CatalogClient::deliveries(a0); } };
 const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: Vec<catalog_client::Command>, a2: tokio::time::Instant) -> Result<catalog_client::client::Submitted, catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::submit(a0, a1, a2)).await } };
+const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: Vec<catalog_client::v2::Command>, a2: tokio::time::Instant) -> Result<catalog_client::v2::Submitted, catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::submit_v2(a0, a1, a2)).await } };
 const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: Option<catalog_client::NodeId>, a2: &catalog_client::protocol::ReadScope, a3: catalog_client::protocol::ReadAt, a4: tokio::time::Instant) -> Result<catalog_client::client::ReadAnswer, catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::read(a0, a1, a2, a3, a4)).await } };
+const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: Option<catalog_client::NodeId>, a2: &catalog_client::v2::ReadScope, a3: catalog_client::protocol::ReadAt, a4: tokio::time::Instant) -> Result<catalog_client::v2::ReadAnswer, catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::read_v2(a0, a1, a2, a3, a4)).await } };
 const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: Option<catalog_client::NodeId>, a2: &catalog_client::protocol::ReadScope, a3: catalog_client::protocol::ReadAt, a4: tokio::time::Instant) -> Result<(catalog_client::client::ReadAnswer, tokio::sync::mpsc::Receiver<Result<catalog_client::protocol::Data, catalog_client::client::Error>>), catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::read_parts(a0, a1, a2, a3, a4)).await } };
 const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: tokio::time::Instant) -> Result<catalog_client::Revision, catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::read_index(a0, a1)).await } };
 const _: () = { async fn f(a0: &catalog_client::client::CatalogClient, a1: catalog_client::NodeId, a2: tokio::time::Instant) -> Result<catalog_client::protocol::Status, catalog_client::client::Error> { crate::send(catalog_client::client::CatalogClient::status(a0, a1, a2)).await } };
@@ -283,6 +293,7 @@ const _: () = { fn f<T: serde::ser::Serialize>(a0: &mut Vec<u8>, a1: &T) -> () {
 const _: () = { fn f<T: serde::ser::Serialize>(a0: &T, a1: usize) -> Vec<u8> { catalog_client::frame::encode_with_room(a0, a1) } };
 const _: () = { fn f(a0: &mut bytes::BytesMut, a1: u8, a2: &[u8]) -> () { catalog_client::frame::put_frame(a0, a1, a2) } };
 const _: () = { fn f(a0: &mut bytes::BytesMut) -> std::io::Result<Option<catalog_client::frame::Frame>> { catalog_client::frame::take_frame(a0) } };
+const _: () = { async fn f(a0: &mut catalog_client::net::OwnedWriteHalf, a1: &catalog_client::frame::Hello, a2: catalog_client::NodeId, a3: u128, a4: u8) -> std::io::Result<()> { crate::send(catalog_client::frame::welcome(a0, a1, a2, a3, a4)).await } };
 const _: () = { async fn f<W: tokio::io::AsyncWrite + Unpin>(a0: &mut W, a1: u8, a2: &[u8]) -> std::io::Result<()> { catalog_client::frame::write_frame(a0, a1, a2).await } };
 const _: () = { fn f(v: &catalog_client::histogram::Histogram) { match v { catalog_client::histogram::Histogram { .. } => { let v = (); let _: () = v; } } } };
 const _: () = { const fn f() -> catalog_client::histogram::Histogram { catalog_client::histogram::Histogram::times() } };
@@ -347,6 +358,7 @@ const _: () = { fn f(v: &catalog_client::protocol::Data) { match v {
     catalog_client::protocol::Data::Stock { 0: a0 } => { let v = (a0,); let _: (&Option<catalog_client::Stock>,) = v; } } } };
 const _: () = { fn f(v: catalog_client::protocol::Data) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::protocol::Data) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: catalog_client::v2::Data) -> impl From<catalog_client::protocol::Data> { v } };
 const _: () = { fn f<T>(v: &catalog_client::protocol::Envelope<T>) { match v { catalog_client::protocol::Envelope { id: a0, body: a1 } => { let v = (a0, a1); let _: (&u64, &T) = v; } } } };
 const _: () = { fn f<T>(v: catalog_client::protocol::Envelope<T>) -> impl Send where T: Send { v } };
 const _: () = { fn f<T>(v: catalog_client::protocol::Envelope<T>) -> impl Sync where T: Sync { v } };
@@ -399,6 +411,7 @@ const _: () = { fn f(v: &catalog_client::protocol::ReadScope) { match v {
     catalog_client::protocol::ReadScope::Stock { 0: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; } } } };
 const _: () = { fn f(v: catalog_client::protocol::ReadScope) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::protocol::ReadScope) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: catalog_client::v2::ReadScope) -> impl From<catalog_client::protocol::ReadScope> { v } };
 const _: () = { fn f(v: &catalog_client::protocol::Refusal) { match v {
     catalog_client::protocol::Refusal::NotLeader { leader: a0 } => { let v = (a0,); let _: (&Option<catalog_client::NodeId>,) = v; }
     catalog_client::protocol::Refusal::Overloaded => {}
@@ -422,6 +435,7 @@ const _: () = { fn f(v: &catalog_client::protocol::Request) { match v {
     catalog_client::protocol::Request::Upgrade { 0: a0 } => { let v = (a0,); let _: (&catalog_client::protocol::UpgradeStep,) = v; } } } };
 const _: () = { fn f(v: catalog_client::protocol::Request) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::protocol::Request) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: catalog_client::v2::Request) -> impl From<catalog_client::protocol::Request> { v } };
 const _: () = { fn f(v: &catalog_client::protocol::Response) { match v {
     catalog_client::protocol::Response::Submitted { leader: a0, answers: a1 } => { let v = (a0, a1); let _: (&catalog_client::NodeId, &Vec<catalog_client::Answer>) = v; }
     catalog_client::protocol::Response::Read { revision: a0, data: a1, last: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::Revision, &catalog_client::protocol::Data, &bool) = v; }
@@ -437,6 +451,7 @@ const _: () = { fn f(v: &catalog_client::protocol::Response) { match v {
     catalog_client::protocol::Response::NotUpgraded { 0: a0 } => { let v = (a0,); let _: (&String,) = v; } } } };
 const _: () = { fn f(v: catalog_client::protocol::Response) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::protocol::Response) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: catalog_client::v2::Response) -> impl From<catalog_client::protocol::Response> { v } };
 const _: () = { fn f(v: &catalog_client::protocol::Rise) { match v {
     catalog_client::protocol::Rise::Done => {}
     catalog_client::protocol::Rise::Waits { 0: a0 } => { let v = (a0,); let _: (&Vec<String>,) = v; }
@@ -473,6 +488,435 @@ const _: () = { fn f(v: &catalog_client::protocol::WatchFrom) { match v { catalo
 const _: () = { fn f(v: catalog_client::protocol::WatchFrom) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::protocol::WatchFrom) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(a0: catalog_client::Revision, a1: catalog_client::Revision, a2: &[impl AsRef<[u8]>]) -> Vec<u8> { catalog_client::protocol::events_frame(a0, a1, a2) } };
+const _: () = { use catalog_client::record; };
+const _: () = { fn f(v: &catalog_client::record::Kind) { match v {
+    catalog_client::record::Kind::Request => {}
+    catalog_client::record::Kind::Response => {}
+    catalog_client::record::Kind::Row => {} } } };
+const _: () = { fn f(v: catalog_client::record::Kind) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + std::fmt::Debug { v } };
+const _: () = { fn f(v: &catalog_client::v2::Absence) { match v {
+    catalog_client::v2::Absence::Unknown => {}
+    catalog_client::v2::Absence::Released => {}
+    catalog_client::v2::Absence::Cancelled => {}
+    catalog_client::v2::Absence::Bought => {}
+    catalog_client::v2::Absence::Ended => {}
+    catalog_client::v2::Absence::Waiting => {}
+    catalog_client::v2::Absence::NotServed => {}
+    _ => {} } } };
+const _: () = { fn f(v: catalog_client::v2::Absence) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Absence) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Action) { match v {
+    catalog_client::v2::Action::AddItem { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::NewItem,) = v; }
+    catalog_client::v2::Action::ChangeItem { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ItemPatch,) = v; }
+    catalog_client::v2::Action::WithdrawItem { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Withdrawal,) = v; }
+    catalog_client::v2::Action::LoadItems { items: a0 } => { let v = (a0,); let _: (&Vec<catalog_client::v2::NewItem>,) = v; }
+    catalog_client::v2::Action::ImportItems { items: a0, existing: a1 } => { let v = (a0, a1); let _: (&Vec<catalog_client::v2::NewItem>, &catalog_client::Existing) = v; }
+    catalog_client::v2::Action::Buy { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Purchase,) = v; }
+    catalog_client::v2::Action::Hold { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::NewHold,) = v; }
+    catalog_client::v2::Action::BuyHold { hold: a0 } => { let v = (a0,); let _: (&catalog_client::OrderId,) = v; }
+    catalog_client::v2::Action::ExtendHold { hold: a0, seconds: a1 } => { let v = (a0, a1); let _: (&catalog_client::OrderId, &u32) = v; }
+    catalog_client::v2::Action::ReleaseHold { hold: a0 } => { let v = (a0,); let _: (&catalog_client::OrderId,) = v; }
+    catalog_client::v2::Action::Return { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Return,) = v; }
+    catalog_client::v2::Action::Cancel { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Cancellation,) = v; }
+    catalog_client::v2::Action::CountStock { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::StockCount,) = v; }
+    catalog_client::v2::Action::ChangeShop { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ShopPatch,) = v; }
+    catalog_client::v2::Action::Erase { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Erasure,) = v; }
+    catalog_client::v2::Action::Open { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Opening,) = v; }
+    _ => {} } } };
+const _: () = { fn f(a0: &catalog_client::v2::Action) -> u8 { catalog_client::v2::Action::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Action) -> usize { catalog_client::v2::Action::weight(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Action) -> bool { catalog_client::v2::Action::is_order(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Action) -> bool { catalog_client::v2::Action::takes_units(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Action) -> usize { catalog_client::v2::Action::line_count(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Action) -> usize { catalog_client::v2::Action::answered_lines(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Action) -> Option<catalog_client::Action> { catalog_client::v2::Action::to_legacy(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Action) -> impl Clone + Eq + From<catalog_client::Action> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Action) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Answer) { match v { catalog_client::v2::Answer { version: a0, outcome: a1 } => { let v = (a0, a1); let _: (&catalog_client::Version, &catalog_client::v2::Outcome) = v; } } } };
+const _: () = { fn f(a0: catalog_client::v2::Answer, a1: catalog_client::v2::legacy::OrderForm) -> catalog_client::Answer { catalog_client::v2::Answer::into_legacy(a0, a1) } };
+const _: () = { fn f(v: catalog_client::v2::Answer) -> impl Clone + Eq + From<catalog_client::Answer> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Answer) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Cancellation) { match v { catalog_client::v2::Cancellation { order: a0, unless_bought: a1, reason: a2, .. } => { let v = (a0, a1, a2); let _: (&catalog_client::OrderId, &bool, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::OrderId) -> catalog_client::v2::Cancellation { catalog_client::v2::Cancellation::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Cancellation) -> u8 { catalog_client::v2::Cancellation::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Cancellation) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Cancellation) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Command) { match v { catalog_client::v2::Command { id: a0, origin: a1, issued_at: a2, action: a3, by: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::CommandId, &catalog_client::KeyOrigin, &catalog_client::Revision, &catalog_client::v2::Action, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::CommandId, a1: catalog_client::KeyOrigin, a2: catalog_client::Revision, a3: catalog_client::v2::Action) -> catalog_client::v2::Command { catalog_client::v2::Command::new(a0, a1, a2, a3) } };
+const _: () = { fn f(a0: &catalog_client::v2::Command) -> u8 { catalog_client::v2::Command::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Command) -> Option<catalog_client::Command> { catalog_client::v2::Command::to_legacy(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Command) -> impl Clone + Eq + From<catalog_client::Command> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Command) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::CountRow) { match v { catalog_client::v2::CountRow { item_number: a0, on_hand: a1, if_on_hand: a2, sku: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::ItemNumber, &u64, &Option<u64>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64) -> catalog_client::v2::CountRow { catalog_client::v2::CountRow::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::CountRow) -> u8 { catalog_client::v2::CountRow::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::CountRow) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::CountRow) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Cursor) { match v { catalog_client::v2::Cursor { version: a0, step: a1 } => { let v = (a0, a1); let _: (&catalog_client::Version, &u32) = v; } } } };
+const _: () = { const C: catalog_client::v2::Cursor = catalog_client::v2::Cursor::START; };
+const _: () = { fn f(v: catalog_client::v2::Cursor) -> impl Clone + Copy + Eq + Ord + PartialEq + PartialOrd + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::fmt::Display + std::hash::Hash + std::str::FromStr { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Cursor) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { const C: u32 = catalog_client::v2::DEFAULT_CLAIM_SECONDS; };
+const _: () = { fn f(v: &catalog_client::v2::Data) { match v {
+    catalog_client::v2::Data::Item { 0: a0 } => { let v = (a0,); let _: (&Option<catalog_client::v2::ItemDetails>,) = v; }
+    catalog_client::v2::Data::Items { items: a0, more: a1 } => { let v = (a0, a1); let _: (&Vec<catalog_client::v2::ItemDetails>, &bool) = v; }
+    catalog_client::v2::Data::Order { 0: a0 } => { let v = (a0,); let _: (&Result<catalog_client::v2::OrderDetails, catalog_client::v2::Absence>,) = v; }
+    catalog_client::v2::Data::Orders { orders: a0, more: a1, resume: a2 } => { let v = (a0, a1, a2); let _: (&Vec<catalog_client::v2::OrderDetails>, &bool, &Option<catalog_client::Version>) = v; }
+    catalog_client::v2::Data::Hold { 0: a0 } => { let v = (a0,); let _: (&Result<Box<catalog_client::v2::HoldDetails>, catalog_client::v2::Absence>,) = v; }
+    catalog_client::v2::Data::Holds { holds: a0, more: a1, resume: a2 } => { let v = (a0, a1, a2); let _: (&Vec<catalog_client::v2::HoldDetails>, &bool, &Option<catalog_client::OrderId>) = v; }
+    catalog_client::v2::Data::Stock { 0: a0 } => { let v = (a0,); let _: (&Option<catalog_client::Stock>,) = v; }
+    catalog_client::v2::Data::Shop { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Shop,) = v; }
+    catalog_client::v2::Data::Journal { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::JournalPage,) = v; }
+    catalog_client::v2::Data::Sales { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Sales,) = v; }
+    catalog_client::v2::Data::WaitingList { 0: a0 } => { let v = (a0,); let _: (&Option<Box<catalog_client::v2::WaitingList>>,) = v; }
+    catalog_client::v2::Data::CursorGone { resume_after: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Cursor,) = v; }
+    catalog_client::v2::Data::IndexNotReady { percent: a0 } => { let v = (a0,); let _: (&u8,) = v; }
+    catalog_client::v2::Data::UpgradeRequired => {}
+    _ => {} } } };
+const _: () = { fn f(a0: catalog_client::v2::Data, a1: catalog_client::v2::legacy::OrderForm) -> catalog_client::protocol::Data { catalog_client::v2::Data::into_legacy(a0, a1) } };
+const _: () = { fn f(v: catalog_client::v2::Data) -> impl Clone + Eq + From<catalog_client::protocol::Data> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Data) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::EntryKind) { match v {
+    catalog_client::v2::EntryKind::Opening => {}
+    catalog_client::v2::EntryKind::Added => {}
+    catalog_client::v2::EntryKind::Order => {}
+    catalog_client::v2::EntryKind::Return => {}
+    catalog_client::v2::EntryKind::Cancel => {}
+    catalog_client::v2::EntryKind::Adjustment => {}
+    catalog_client::v2::EntryKind::Count => {}
+    catalog_client::v2::EntryKind::Price => {}
+    catalog_client::v2::EntryKind::Withdrawn => {}
+    _ => {} } } };
+const _: () = { const C: &[catalog_client::v2::EntryKind] = catalog_client::v2::EntryKind::ALL; };
+const _: () = { fn f(a0: catalog_client::v2::EntryKind) { let _: &'static str = catalog_client::v2::EntryKind::name(a0); } };
+const _: () = { fn f(v: catalog_client::v2::EntryKind) -> impl Clone + Copy + Eq + Ord + PartialEq + PartialOrd + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::EntryKind) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Erasure) { match v { catalog_client::v2::Erasure { ids: a0, .. } => { let v = (a0,); let _: (&Vec<catalog_client::OrderId>,) = v; } } } };
+const _: () = { fn f(a0: Vec<catalog_client::OrderId>) -> catalog_client::v2::Erasure { catalog_client::v2::Erasure::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Erasure) -> u8 { catalog_client::v2::Erasure::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Erasure) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Erasure) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { const C: u8 = catalog_client::v2::FIRST_LEVEL; };
+const _: () = { fn f(v: &catalog_client::v2::HoldDetails) { match v { catalog_client::v2::HoldDetails { hold: a0, skus: a1, place: a2, ticket: a3, position: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::Hold, &catalog_client::v2::LineSkus, &Option<catalog_client::v2::HoldState>, &Option<u64>, &Option<u64>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::Hold) -> catalog_client::v2::HoldDetails { catalog_client::v2::HoldDetails::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::HoldDetails) -> u8 { catalog_client::v2::HoldDetails::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::HoldDetails) -> catalog_client::v2::HoldState { catalog_client::v2::HoldDetails::state(a0) } };
+const _: () = { fn f(v: catalog_client::v2::HoldDetails) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::ops::Deref { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::HoldDetails) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::HoldFilter) { match v {
+    catalog_client::v2::HoldFilter::Held => {}
+    catalog_client::v2::HoldFilter::Waiting => {}
+    catalog_client::v2::HoldFilter::Any => {} } } };
+const _: () = { fn f(v: catalog_client::v2::HoldFilter) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::HoldFilter) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::HoldQuery) { match v { catalog_client::v2::HoldQuery { after: a0, limit: a1, customer: a2, item: a3, state: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Option<catalog_client::OrderId>, &u32, &Option<String>, &Option<catalog_client::ItemNumber>, &catalog_client::v2::HoldFilter) = v; } } } };
+const _: () = { fn f(a0: Option<catalog_client::OrderId>, a1: u32) -> catalog_client::v2::HoldQuery { catalog_client::v2::HoldQuery::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::HoldQuery) -> u8 { catalog_client::v2::HoldQuery::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::HoldQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::HoldQuery) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::HoldState) { match v {
+    catalog_client::v2::HoldState::Held => {}
+    catalog_client::v2::HoldState::Ended => {}
+    catalog_client::v2::HoldState::Waiting => {}
+    catalog_client::v2::HoldState::SoldOut => {}
+    catalog_client::v2::HoldState::TimedOut => {}
+    catalog_client::v2::HoldState::Withdrawn => {}
+    _ => {} } } };
+const _: () = { fn f(a0: catalog_client::v2::HoldState) { let _: &'static str = catalog_client::v2::HoldState::name(a0); } };
+const _: () = { fn f(v: catalog_client::v2::HoldState) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::HoldState) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::InvalidCursor) { match v { catalog_client::v2::InvalidCursor => {} } } };
+const _: () = { fn f(v: catalog_client::v2::InvalidCursor) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + std::error::Error + std::fmt::Debug + std::fmt::Display { v } };
+const _: () = { fn f(v: &catalog_client::v2::ItemDetails) { match v { catalog_client::v2::ItemDetails { item: a0, stock: a1, profile: a2, .. } => { let v = (a0, a1, a2); let _: (&catalog_client::Item, &Option<catalog_client::Stock>, &Option<std::sync::Arc<catalog_client::v2::Profile>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::Item) -> catalog_client::v2::ItemDetails { catalog_client::v2::ItemDetails::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::ItemDetails) -> u8 { catalog_client::v2::ItemDetails::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ItemDetails) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ItemDetails) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ItemPatch) { match v { catalog_client::v2::ItemPatch { item_number: a0, title: a1, topic: a2, cost: a3, add_quantity: a4, if_match: a5, per_customer: a6, profile: a7, reason: a8, if_unchanged: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&catalog_client::ItemNumber, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<u64>, &Option<i64>, &Option<catalog_client::Version>, &Option<Option<u64>>, &Option<Box<catalog_client::v2::ProfilePatch>>, &Option<std::sync::Arc<str>>, &Option<Box<catalog_client::v2::ItemValues>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::ItemNumber) -> catalog_client::v2::ItemPatch { catalog_client::v2::ItemPatch::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::ItemPatch) -> u8 { catalog_client::v2::ItemPatch::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ItemPatch) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ItemPatch) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ItemQuery) { match v { catalog_client::v2::ItemQuery { topic: a0, words: a1, after: a2, limit: a3, with_stock: a4, sku: a5, barcode: a6, product: a7, numbers: a8, on_sale: a9, without_profiles: a10, max_quantity: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&Option<String>, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<u32>, &bool, &Option<String>, &Option<String>, &Option<String>, &Option<Vec<catalog_client::ItemNumber>>, &catalog_client::v2::SaleFilter, &bool, &Option<u64>) = v; } } } };
+const _: () = { fn f(a0: Option<String>, a1: Option<String>, a2: Option<catalog_client::ItemNumber>, a3: Option<u32>) -> catalog_client::v2::ItemQuery { catalog_client::v2::ItemQuery::new(a0, a1, a2, a3) } };
+const _: () = { fn f(a0: &catalog_client::v2::ItemQuery) -> u8 { catalog_client::v2::ItemQuery::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ItemQuery) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ItemQuery) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ItemSales) { match v { catalog_client::v2::ItemSales { item_number: a0, totals: a1, title: a2, sku: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::ItemNumber, &catalog_client::v2::Totals, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::ItemNumber, a1: catalog_client::v2::Totals) -> catalog_client::v2::ItemSales { catalog_client::v2::ItemSales::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::ItemSales) -> u8 { catalog_client::v2::ItemSales::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ItemSales) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ItemSales) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ItemValues) { match v { catalog_client::v2::ItemValues { title: a0, topic: a1, cost: a2, per_customer: a3, profile: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<u64>, &Option<Option<u64>>, &Option<Box<catalog_client::v2::ProfilePatch>>) = v; } } } };
+const _: () = { fn f() -> catalog_client::v2::ItemValues { catalog_client::v2::ItemValues::new() } };
+const _: () = { fn f(a0: &catalog_client::v2::ItemValues) -> u8 { catalog_client::v2::ItemValues::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ItemValues) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ItemValues) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::JournalEntry) { match v { catalog_client::v2::JournalEntry { cursor: a0, time_ms: a1, kind: a2, lines: a3, order: a4, by: a5, reason: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&catalog_client::v2::Cursor, &u64, &catalog_client::v2::EntryKind, &Vec<catalog_client::v2::JournalLine>, &Option<catalog_client::OrderId>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::v2::Cursor, a1: u64, a2: catalog_client::v2::EntryKind, a3: Vec<catalog_client::v2::JournalLine>) -> catalog_client::v2::JournalEntry { catalog_client::v2::JournalEntry::new(a0, a1, a2, a3) } };
+const _: () = { fn f(a0: &catalog_client::v2::JournalEntry) -> u8 { catalog_client::v2::JournalEntry::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::JournalEntry) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::JournalEntry) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::JournalLine) { match v { catalog_client::v2::JournalLine { item_number: a0, quantity: a1, on_hand_change: a2, unit_cost: a3, sku: a4, previous_unit_cost: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&catalog_client::ItemNumber, &u64, &i64, &u64, &Option<std::sync::Arc<str>>, &Option<u64>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64, a2: i64, a3: u64) -> catalog_client::v2::JournalLine { catalog_client::v2::JournalLine::new(a0, a1, a2, a3) } };
+const _: () = { fn f(a0: &catalog_client::v2::JournalLine) -> u8 { catalog_client::v2::JournalLine::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::JournalLine) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::JournalLine) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::JournalPage) { match v { catalog_client::v2::JournalPage { entries: a0, next: a1, more: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<catalog_client::v2::JournalEntry>, &catalog_client::v2::Cursor, &bool) = v; } } } };
+const _: () = { fn f(a0: Vec<catalog_client::v2::JournalEntry>, a1: catalog_client::v2::Cursor, a2: bool) -> catalog_client::v2::JournalPage { catalog_client::v2::JournalPage::new(a0, a1, a2) } };
+const _: () = { fn f(a0: &catalog_client::v2::JournalPage) -> u8 { catalog_client::v2::JournalPage::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::JournalPage) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::JournalPage) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::JournalQuery) { match v { catalog_client::v2::JournalQuery { after: a0, limit: a1, newest_first: a2, item: a3, kinds: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Option<catalog_client::v2::Cursor>, &u32, &bool, &Option<catalog_client::ItemNumber>, &Vec<catalog_client::v2::EntryKind>) = v; } } } };
+const _: () = { fn f(a0: Option<catalog_client::v2::Cursor>, a1: u32, a2: bool) -> catalog_client::v2::JournalQuery { catalog_client::v2::JournalQuery::new(a0, a1, a2) } };
+const _: () = { fn f(a0: &catalog_client::v2::JournalQuery) -> u8 { catalog_client::v2::JournalQuery::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::JournalQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::JournalQuery) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: catalog_client::v2::LineSkus) -> Vec<(catalog_client::ItemNumber, std::sync::Arc<str>)> { v } };
+const _: () = { const C: usize = catalog_client::v2::MAX_ATTRIBUTE_BYTES; };
+const _: () = { const C: usize = catalog_client::v2::MAX_COUNT_ROWS; };
+const _: () = { const C: usize = catalog_client::v2::MAX_ERASED_IDS; };
+const _: () = { const C: u32 = catalog_client::v2::MAX_GRACE_SECONDS; };
+const _: () = { const C: usize = catalog_client::v2::MAX_IDENTIFIER; };
+const _: () = { const C: usize = catalog_client::v2::MAX_NAMED_TEXTS; };
+const _: () = { const C: usize = catalog_client::v2::MAX_OPTION_BYTES; };
+const _: () = { const C: u64 = catalog_client::v2::MAX_PLACES; };
+const _: () = { const C: usize = catalog_client::v2::MAX_REASON; };
+const _: () = { const C: u32 = catalog_client::v2::MAX_WAIT_SECONDS; };
+const _: () = { fn f(v: catalog_client::v2::NamedTexts) -> Vec<(std::sync::Arc<str>, std::sync::Arc<str>)> { v } };
+const _: () = { fn f(v: &catalog_client::v2::NewHold) { match v { catalog_client::v2::NewHold { purchase: a0, seconds: a1, replaces: a2, grace_seconds: a3, wait: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::v2::Purchase, &u32, &Option<catalog_client::OrderId>, &Option<u32>, &Option<catalog_client::v2::Wait>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::v2::Purchase, a1: u32) -> catalog_client::v2::NewHold { catalog_client::v2::NewHold::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::NewHold) -> u8 { catalog_client::v2::NewHold::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::NewHold) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::NewHold) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::NewItem) { match v { catalog_client::v2::NewItem { item_number: a0, title: a1, topic: a2, cost: a3, quantity: a4, per_customer: a5, profile: a6, keep_title: a7, keep_topic: a8, keep_cost: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&Option<catalog_client::ItemNumber>, &std::sync::Arc<str>, &std::sync::Arc<str>, &u64, &u64, &Option<Option<u64>>, &Option<Box<catalog_client::v2::ProfilePatch>>, &bool, &bool, &bool) = v; } } } };
+const _: () = { fn f(a0: Option<catalog_client::ItemNumber>, a1: std::sync::Arc<str>, a2: std::sync::Arc<str>, a3: u64, a4: u64) -> catalog_client::v2::NewItem { catalog_client::v2::NewItem::new(a0, a1, a2, a3, a4) } };
+const _: () = { fn f(a0: &catalog_client::v2::NewItem) -> u8 { catalog_client::v2::NewItem::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::NewItem) -> impl Clone + Eq + From<catalog_client::NewItem> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::NewItem) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Opening) { match v { catalog_client::v2::Opening { item_number: a0, seed: a1, if_due: a2, .. } => { let v = (a0, a1, a2); let _: (&catalog_client::ItemNumber, &u64, &bool) = v; } } } };
+const _: () = { fn f(a0: catalog_client::ItemNumber) -> catalog_client::v2::Opening { catalog_client::v2::Opening::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Opening) -> u8 { catalog_client::v2::Opening::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Opening) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Opening) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::OrderDetails) { match v { catalog_client::v2::OrderDetails { order: a0, buyer: a1, returned: a2, cancelled: a3, skus: a4, erased: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&std::sync::Arc<catalog_client::Order>, &catalog_client::Buyer, &Vec<catalog_client::Line>, &bool, &catalog_client::v2::LineSkus, &bool) = v; } } } };
+const _: () = { fn f(a0: catalog_client::v2::OrderDetails) -> catalog_client::FullOrder { catalog_client::v2::OrderDetails::into_legacy(a0) } };
+const _: () = { fn f(a0: std::sync::Arc<catalog_client::Order>, a1: catalog_client::Buyer, a2: Vec<catalog_client::Line>) -> catalog_client::v2::OrderDetails { catalog_client::v2::OrderDetails::new(a0, a1, a2) } };
+const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> u8 { catalog_client::v2::OrderDetails::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> catalog_client::v2::OrderState { catalog_client::v2::OrderDetails::state(a0) } };
+const _: () = { fn f(v: catalog_client::v2::OrderDetails) -> impl Clone + Eq + From<catalog_client::FullOrder> + From<std::sync::Arc<catalog_client::Order>> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::OrderDetails) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::OrderQuery) { match v { catalog_client::v2::OrderQuery { after: a0, limit: a1, newest_first: a2, customer: a3, item: a4, state: a5, from_ms: a6, to_ms: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&Option<catalog_client::Version>, &u32, &bool, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<catalog_client::v2::OrderState>, &Option<u64>, &Option<u64>) = v; } } } };
+const _: () = { fn f(a0: Option<catalog_client::Version>, a1: u32, a2: bool) -> catalog_client::v2::OrderQuery { catalog_client::v2::OrderQuery::new(a0, a1, a2) } };
+const _: () = { fn f(a0: &catalog_client::v2::OrderQuery) -> u8 { catalog_client::v2::OrderQuery::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::OrderQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::OrderQuery) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::OrderState) { match v {
+    catalog_client::v2::OrderState::Placed => {}
+    catalog_client::v2::OrderState::PartlyReturned => {}
+    catalog_client::v2::OrderState::Returned => {}
+    catalog_client::v2::OrderState::Cancelled => {} } } };
+const _: () = { fn f(v: catalog_client::v2::OrderState) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::OrderState) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Outcome) { match v {
+    catalog_client::v2::Outcome::Added { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ItemDetails,) = v; }
+    catalog_client::v2::Outcome::Changed { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ItemDetails,) = v; }
+    catalog_client::v2::Outcome::Withdrawn { live_holds: a0, ended_holds: a1 } => { let v = (a0, a1); let _: (&u64, &u64) = v; }
+    catalog_client::v2::Outcome::Placed { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::OrderDetails,) = v; }
+    catalog_client::v2::Outcome::Loaded { 0: a0 } => { let v = (a0,); let _: (&u64,) = v; }
+    catalog_client::v2::Outcome::NumberTaken { item_number: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
+    catalog_client::v2::Outcome::NoSuchItem { item_number: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
+    catalog_client::v2::Outcome::BelowZero { item_number: a0, left: a1 } => { let v = (a0, a1); let _: (&catalog_client::ItemNumber, &u64) = v; }
+    catalog_client::v2::Outcome::OutOfStock { item_number: a0, wanted: a1, left: a2, held: a3, waiting: a4 } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::ItemNumber, &u64, &u64, &u64, &u64) = v; }
+    catalog_client::v2::Outcome::ChangedSince { version: a0 } => { let v = (a0,); let _: (&catalog_client::Version,) = v; }
+    catalog_client::v2::Outcome::TooLarge => {}
+    catalog_client::v2::Outcome::Invalid => {}
+    catalog_client::v2::Outcome::KeyReused => {}
+    catalog_client::v2::Outcome::Expired => {}
+    catalog_client::v2::Outcome::Imported { added: a0, updated: a1, kept: a2 } => { let v = (a0, a1, a2); let _: (&u64, &u64, &u64) = v; }
+    catalog_client::v2::Outcome::RowsTaken { count: a0, rows: a1 } => { let v = (a0, a1); let _: (&u64, &Vec<catalog_client::TakenRow>) = v; }
+    catalog_client::v2::Outcome::Held { 0: a0 } => { let v = (a0,); let _: (&std::sync::Arc<catalog_client::v2::HoldDetails>,) = v; }
+    catalog_client::v2::Outcome::Released => {}
+    catalog_client::v2::Outcome::NoSuchHold { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Absence,) = v; }
+    catalog_client::v2::Outcome::AlreadyBought => {}
+    catalog_client::v2::Outcome::TooManyHolds => {}
+    catalog_client::v2::Outcome::PriceChanged { item_number: a0, cost: a1, max_unit_cost: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::ItemNumber, &u64, &u64) = v; }
+    catalog_client::v2::Outcome::Returned { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::OrderDetails,) = v; }
+    catalog_client::v2::Outcome::NoSuchOrder => {}
+    catalog_client::v2::Outcome::NotBought { item_number: a0, left: a1 } => { let v = (a0, a1); let _: (&catalog_client::ItemNumber, &u64) = v; }
+    catalog_client::v2::Outcome::Voided => {}
+    catalog_client::v2::Outcome::Cancelled => {}
+    catalog_client::v2::Outcome::CustomerNeeded { item_number: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
+    catalog_client::v2::Outcome::LimitReached { item_number: a0, limit: a1, has: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::ItemNumber, &u64, &u64) = v; }
+    catalog_client::v2::Outcome::UpgradeRequired { level: a0 } => { let v = (a0,); let _: (&u8,) = v; }
+    catalog_client::v2::Outcome::Counted { counted: a0, changed: a1, ended_holds: a2, stock: a3 } => { let v = (a0, a1, a2, a3); let _: (&u64, &u64, &u64, &catalog_client::Stock) = v; }
+    catalog_client::v2::Outcome::BelowHeld { item_number: a0, on_hand: a1, held: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::ItemNumber, &u64, &u64) = v; }
+    catalog_client::v2::Outcome::StockChanged { item_number: a0, on_hand: a1 } => { let v = (a0, a1); let _: (&catalog_client::ItemNumber, &u64) = v; }
+    catalog_client::v2::Outcome::OrderStands { order: a0 } => { let v = (a0,); let _: (&catalog_client::OrderId,) = v; }
+    catalog_client::v2::Outcome::NoSuchSku { sku: a0 } => { let v = (a0,); let _: (&std::sync::Arc<str>,) = v; }
+    catalog_client::v2::Outcome::NotOnSale { item_number: a0, wanted: a1 } => { let v = (a0, a1); let _: (&catalog_client::ItemNumber, &u64) = v; }
+    catalog_client::v2::Outcome::RowRefused { index: a0, fault: a1 } => { let v = (a0, a1); let _: (&u32, &catalog_client::v2::RowFault) = v; }
+    catalog_client::v2::Outcome::ShopChanged { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Shop,) = v; }
+    catalog_client::v2::Outcome::EditConflict { item_number: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
+    catalog_client::v2::Outcome::Erased { orders: a0, holds: a1 } => { let v = (a0, a1); let _: (&u64, &u64) = v; }
+    catalog_client::v2::Outcome::Opened { 0: a0 } => { let v = (a0,); let _: (&Box<catalog_client::v2::WaitingList>,) = v; }
+    catalog_client::v2::Outcome::NotOpen { item_number: a0, wanted: a1, opens_at_ms: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::ItemNumber, &u64, &u64) = v; }
+    catalog_client::v2::Outcome::AlreadyWaiting { item_number: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
+    catalog_client::v2::Outcome::TooManyPlaces => {}
+    catalog_client::v2::Outcome::SaleRunning { item_number: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
+    _ => {} } } };
+const _: () = { fn f(a0: catalog_client::v2::Outcome, a1: catalog_client::v2::legacy::OrderForm) -> catalog_client::Outcome { catalog_client::v2::Outcome::into_legacy(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::Outcome) -> Option<catalog_client::Outcome> { catalog_client::v2::Outcome::to_legacy(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Outcome) -> bool { catalog_client::v2::Outcome::took_effect(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Outcome) -> impl Clone + Eq + From<catalog_client::Outcome> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Outcome) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Profile) { match v { catalog_client::v2::Profile { sku: a0, barcode: a1, product: a2, options: a3, source_id: a4, attributes: a5, untracked: a6, off_sale: a7, opens_at_ms: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &bool, &bool, &Option<u64>) = v; } } } };
+const _: () = { fn f() -> catalog_client::v2::Profile { catalog_client::v2::Profile::new() } };
+const _: () = { fn f(a0: &catalog_client::v2::Profile) -> u8 { catalog_client::v2::Profile::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Profile, a1: &catalog_client::v2::ProfilePatch) -> catalog_client::v2::Profile { catalog_client::v2::Profile::patched(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::Profile) -> bool { catalog_client::v2::Profile::is_well_formed(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Profile) -> bool { catalog_client::v2::Profile::attributes_fit(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Profile) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Profile) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ProfilePatch) { match v { catalog_client::v2::ProfilePatch { sku: a0, barcode: a1, product: a2, options: a3, source_id: a4, attributes: a5, tracked: a6, on_sale: a7, clear_attributes: a8, opens_at_ms: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<catalog_client::v2::NamedTexts>, &Option<Option<std::sync::Arc<str>>>, &Vec<(std::sync::Arc<str>, Option<std::sync::Arc<str>>)>, &Option<bool>, &Option<bool>, &bool, &Option<Option<u64>>) = v; } } } };
+const _: () = { fn f() -> catalog_client::v2::ProfilePatch { catalog_client::v2::ProfilePatch::new() } };
+const _: () = { fn f(a0: &catalog_client::v2::ProfilePatch) -> u8 { catalog_client::v2::ProfilePatch::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ProfilePatch) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ProfilePatch) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Purchase) { match v { catalog_client::v2::Purchase { lines: a0, buyer: a1, sku_lines: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<catalog_client::GuardedLine>, &catalog_client::Buyer, &Vec<catalog_client::v2::SkuLine>) = v; } } } };
+const _: () = { fn f(a0: Vec<catalog_client::GuardedLine>, a1: catalog_client::Buyer) -> catalog_client::v2::Purchase { catalog_client::v2::Purchase::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::Purchase) -> u8 { catalog_client::v2::Purchase::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Purchase) -> impl Clone + Eq + From<catalog_client::Purchase> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Purchase) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { const C: u8 = catalog_client::v2::REQUEST; };
+const _: () = { const C: u8 = catalog_client::v2::RESPONSE; };
+const _: () = { fn f(v: &catalog_client::v2::ReadAnswer) { match v { catalog_client::v2::ReadAnswer { revision: a0, replica: a1, data: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::Revision, &catalog_client::NodeId, &catalog_client::v2::Data) = v; } } } };
+const _: () = { fn f(v: catalog_client::v2::ReadAnswer) -> impl Clone + Eq + PartialEq + Send + Sync + std::fmt::Debug { v } };
+const _: () = { fn f(v: &catalog_client::v2::ReadScope) { match v {
+    catalog_client::v2::ReadScope::Item { 0: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
+    catalog_client::v2::ReadScope::Items { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ItemQuery,) = v; }
+    catalog_client::v2::ReadScope::Order { 0: a0 } => { let v = (a0,); let _: (&catalog_client::OrderId,) = v; }
+    catalog_client::v2::ReadScope::Orders { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::OrderQuery,) = v; }
+    catalog_client::v2::ReadScope::Hold { 0: a0 } => { let v = (a0,); let _: (&catalog_client::OrderId,) = v; }
+    catalog_client::v2::ReadScope::Holds { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::HoldQuery,) = v; }
+    catalog_client::v2::ReadScope::Stock { 0: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
+    catalog_client::v2::ReadScope::Shop => {}
+    catalog_client::v2::ReadScope::Journal { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::JournalQuery,) = v; }
+    catalog_client::v2::ReadScope::Sales { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::SalesQuery,) = v; }
+    catalog_client::v2::ReadScope::WaitingList { 0: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
+    _ => {} } } };
+const _: () = { fn f(v: catalog_client::v2::ReadScope) -> impl Clone + Eq + From<catalog_client::protocol::ReadScope> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ReadScope) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Request) { match v {
+    catalog_client::v2::Request::Submit { commands: a0, wait_ms: a1 } => { let v = (a0, a1); let _: (&Vec<catalog_client::v2::Command>, &u32) = v; }
+    catalog_client::v2::Request::Read { scope: a0, at: a1, wait_ms: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::v2::ReadScope, &catalog_client::protocol::ReadAt, &u32) = v; }
+    catalog_client::v2::Request::Control { 0: a0 } => { let v = (a0,); let _: (&catalog_client::protocol::Request,) = v; } } } };
+const _: () = { fn f(v: catalog_client::v2::Request) -> impl Clone + Eq + From<catalog_client::protocol::Request> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Request) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Response) { match v {
+    catalog_client::v2::Response::Submitted { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Submitted,) = v; }
+    catalog_client::v2::Response::Read { revision: a0, data: a1, last: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::Revision, &catalog_client::v2::Data, &bool) = v; }
+    catalog_client::v2::Response::Refused { 0: a0 } => { let v = (a0,); let _: (&catalog_client::protocol::Refusal,) = v; }
+    catalog_client::v2::Response::Control { 0: a0 } => { let v = (a0,); let _: (&catalog_client::protocol::Response,) = v; } } } };
+const _: () = { fn f(v: catalog_client::v2::Response) -> impl Clone + Eq + From<catalog_client::protocol::Response> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Response) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Return) { match v { catalog_client::v2::Return { order: a0, lines: a1, restock: a2, sku_lines: a3, reason: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &bool, &Vec<catalog_client::v2::SkuLine>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::OrderId, a1: Vec<catalog_client::Line>, a2: bool) -> catalog_client::v2::Return { catalog_client::v2::Return::new(a0, a1, a2) } };
+const _: () = { fn f(a0: &catalog_client::v2::Return) -> u8 { catalog_client::v2::Return::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Return) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Return) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::RowFault) { match v {
+    catalog_client::v2::RowFault::SkuTaken { 0: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
+    catalog_client::v2::RowFault::SourceIdTaken { 0: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
+    catalog_client::v2::RowFault::Repeats { 0: a0 } => { let v = (a0,); let _: (&u32,) = v; }
+    catalog_client::v2::RowFault::UnknownKey => {}
+    catalog_client::v2::RowFault::AttributesTooLong => {}
+    _ => {} } } };
+const _: () = { fn f(v: catalog_client::v2::RowFault) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::RowFault) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { const C: u64 = catalog_client::v2::SALES_STEP_MS; };
+const _: () = { fn f(v: &catalog_client::v2::SaleFilter) { match v {
+    catalog_client::v2::SaleFilter::OnSale => {}
+    catalog_client::v2::SaleFilter::OffSale => {}
+    catalog_client::v2::SaleFilter::Any => {} } } };
+const _: () = { fn f(v: catalog_client::v2::SaleFilter) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::SaleFilter) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::SaleState) { match v {
+    catalog_client::v2::SaleState::Open => {}
+    catalog_client::v2::SaleState::Scheduled => {}
+    catalog_client::v2::SaleState::Drawing => {} } } };
+const _: () = { fn f(v: catalog_client::v2::SaleState) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::SaleState) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Sales) { match v { catalog_client::v2::Sales { periods: a0, items: a1, more: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<catalog_client::v2::Totals>, &Vec<catalog_client::v2::ItemSales>, &bool) = v; } } } };
+const _: () = { fn f(a0: Vec<catalog_client::v2::Totals>, a1: Vec<catalog_client::v2::ItemSales>, a2: bool) -> catalog_client::v2::Sales { catalog_client::v2::Sales::new(a0, a1, a2) } };
+const _: () = { fn f(a0: &catalog_client::v2::Sales) -> u8 { catalog_client::v2::Sales::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Sales) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Sales) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::SalesQuery) { match v { catalog_client::v2::SalesQuery { bounds_ms: a0, item_limit: a1, item_offset: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<u64>, &u32, &u32) = v; } } } };
+const _: () = { fn f(a0: Vec<u64>) -> catalog_client::v2::SalesQuery { catalog_client::v2::SalesQuery::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::SalesQuery) -> u8 { catalog_client::v2::SalesQuery::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::SalesQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::SalesQuery) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Shop) { match v { catalog_client::v2::Shop { name: a0, currency: a1, .. } => { let v = (a0, a1); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f() -> catalog_client::v2::Shop { catalog_client::v2::Shop::new() } };
+const _: () = { fn f(a0: &catalog_client::v2::Shop) -> u8 { catalog_client::v2::Shop::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Shop) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Shop) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ShopPatch) { match v { catalog_client::v2::ShopPatch { name: a0, currency: a1, .. } => { let v = (a0, a1); let _: (&Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>) = v; } } } };
+const _: () = { fn f() -> catalog_client::v2::ShopPatch { catalog_client::v2::ShopPatch::new() } };
+const _: () = { fn f(a0: &catalog_client::v2::ShopPatch) -> u8 { catalog_client::v2::ShopPatch::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ShopPatch) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ShopPatch) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::SkuLine) { match v { catalog_client::v2::SkuLine { sku: a0, quantity: a1, max_unit_cost: a2, .. } => { let v = (a0, a1, a2); let _: (&std::sync::Arc<str>, &u64, &Option<u64>) = v; } } } };
+const _: () = { fn f(a0: std::sync::Arc<str>, a1: u64, a2: Option<u64>) -> catalog_client::v2::SkuLine { catalog_client::v2::SkuLine::new(a0, a1, a2) } };
+const _: () = { fn f(a0: &catalog_client::v2::SkuLine) -> u8 { catalog_client::v2::SkuLine::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::SkuLine) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::SkuLine) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::StockCount) { match v { catalog_client::v2::StockCount { rows: a0, end_holds: a1, reason: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<catalog_client::v2::CountRow>, &bool, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: Vec<catalog_client::v2::CountRow>) -> catalog_client::v2::StockCount { catalog_client::v2::StockCount::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::StockCount) -> u8 { catalog_client::v2::StockCount::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::StockCount) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::StockCount) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Submitted) { match v { catalog_client::v2::Submitted { leader: a0, answers: a1 } => { let v = (a0, a1); let _: (&catalog_client::NodeId, &Vec<catalog_client::v2::Answer>) = v; } } } };
+const _: () = { fn f(v: catalog_client::v2::Submitted) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Submitted) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Sum) { match v { catalog_client::v2::Sum { units: a0, amount: a1 } => { let v = (a0, a1); let _: (&u128, &u128) = v; } } } };
+const _: () = { fn f(v: catalog_client::v2::Sum) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Sum) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Totals) { match v { catalog_client::v2::Totals { sold: a0, returned: a1 } => { let v = (a0, a1); let _: (&catalog_client::v2::Sum, &catalog_client::v2::Sum) = v; } } } };
+const _: () = { fn f(v: catalog_client::v2::Totals) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::ops::AddAssign { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Totals) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Wait) { match v { catalog_client::v2::Wait { claim_seconds: a0, wait_seconds: a1, .. } => { let v = (a0, a1); let _: (&u32, &Option<u32>) = v; } } } };
+const _: () = { fn f(a0: u32, a1: Option<u32>) -> catalog_client::v2::Wait { catalog_client::v2::Wait::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::Wait) -> u8 { catalog_client::v2::Wait::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Wait) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Wait) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::WaitingList) { match v { catalog_client::v2::WaitingList { item_number: a0, state: a1, opens_at_ms: a2, opened_at_ms: a3, waiting: a4, called: a5, max_quantity: a6, joined: a7, served: a8, sold_out: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&catalog_client::ItemNumber, &catalog_client::v2::SaleState, &Option<u64>, &Option<u64>, &u64, &u64, &u64, &u64, &u64, &u64) = v; } } } };
+const _: () = { fn f(a0: catalog_client::ItemNumber) -> catalog_client::v2::WaitingList { catalog_client::v2::WaitingList::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::WaitingList) -> u8 { catalog_client::v2::WaitingList::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::WaitingList) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::WaitingList) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Withdrawal) { match v { catalog_client::v2::Withdrawal { item_number: a0, if_match: a1, end_holds: a2, .. } => { let v = (a0, a1, a2); let _: (&catalog_client::ItemNumber, &Option<catalog_client::Version>, &bool) = v; } } } };
+const _: () = { fn f(a0: catalog_client::ItemNumber, a1: Option<catalog_client::Version>) -> catalog_client::v2::Withdrawal { catalog_client::v2::Withdrawal::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::Withdrawal) -> u8 { catalog_client::v2::Withdrawal::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Withdrawal) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Withdrawal) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::legacy::Downgrade) { match v { catalog_client::v2::legacy::Downgrade { .. } => { let v = (); let _: () = v; } } } };
+const _: () = { fn f(a0: &mut Vec<catalog_client::v2::Command>, a1: u8) -> catalog_client::v2::legacy::Downgrade { catalog_client::v2::legacy::Downgrade::to_level(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::legacy::Downgrade, a1: Vec<catalog_client::v2::Answer>, a2: catalog_client::Revision) -> Vec<catalog_client::v2::Answer> { catalog_client::v2::legacy::Downgrade::complete(a0, a1, a2) } };
+const _: () = { fn f(v: catalog_client::v2::legacy::Downgrade) -> impl Default + Send + Sync + std::fmt::Debug { v } };
+const _: () = { fn f(v: &catalog_client::v2::legacy::OrderForm) { match v {
+    catalog_client::v2::legacy::OrderForm::Plain => {}
+    catalog_client::v2::legacy::OrderForm::Full => {} } } };
+const _: () = { fn f(a0: &catalog_client::Action) -> catalog_client::v2::legacy::OrderForm { catalog_client::v2::legacy::OrderForm::of_action(a0) } };
+const _: () = { fn f(a0: &catalog_client::protocol::ReadScope) -> catalog_client::v2::legacy::OrderForm { catalog_client::v2::legacy::OrderForm::of_scope(a0) } };
+const _: () = { fn f(v: catalog_client::v2::legacy::OrderForm) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + std::fmt::Debug { v } };
+const _: () = { fn f(v: &catalog_client::v2::legacy::ResponseForm) { match v { catalog_client::v2::legacy::ResponseForm { .. } => { let v = (); let _: () = v; } } } };
+const _: () = { fn f(a0: &catalog_client::protocol::Request) -> catalog_client::v2::legacy::ResponseForm { catalog_client::v2::legacy::ResponseForm::of(a0) } };
+const _: () = { fn f(a0: &[catalog_client::Command]) -> catalog_client::v2::legacy::ResponseForm { catalog_client::v2::legacy::ResponseForm::of_commands(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::legacy::ResponseForm, a1: Vec<catalog_client::v2::Answer>) -> Vec<catalog_client::Answer> { catalog_client::v2::legacy::ResponseForm::answers(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::legacy::ResponseForm, a1: catalog_client::v2::Response) -> catalog_client::protocol::Response { catalog_client::v2::legacy::ResponseForm::response(a0, a1) } };
+const _: () = { fn f(v: catalog_client::v2::legacy::ResponseForm) -> impl Clone + Default + Send + Sync + std::fmt::Debug { v } };
 const _: () = { fn f(v: &catalog_client::watch::Update) { match v {
     catalog_client::watch::Update::Connected { replica: a0 } => { let v = (a0,); let _: (&catalog_client::NodeId,) = v; }
     catalog_client::watch::Update::Events { prev: a0, upto: a1, events: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::Revision, &catalog_client::Revision, &Vec<catalog_client::Event>) = v; }

@@ -191,6 +191,8 @@ class Crate:
                 arms += "\n    _ => {}" * ("non_exhaustive" in item["attrs"])
             yield f"{self.signature(f'v: &{self.self_type}', '', inner['generics'])} {{ match v {{ {arms} }} }}"
             yield from self.implementations(path, inner["impls"])
+        elif kind == "macro":
+            yield f"use {path};"
         else:
             raise NotImplementedError(f"{path} is a {kind}")
 

@@ -14,3 +14,16 @@ mod order_client;
 fn send<T: Send>(future: T) -> T {
     future
 }
+
+// The generated code only names the macro.
+::catalog_client::record! {
+    /// A program's own record.
+    #[derive(Default)]
+    struct Own: Request { id: u64, }
+    optional { flag: bool = (tag 1, level 6), }
+}
+
+#[test]
+fn a_record_of_a_program_keeps_its_bytes() {
+    assert_eq!(::catalog_client::frame::encode(&Own { flag: true, ..Own::new(9) }), [9, 1, 1, 1, 1]);
+}

@@ -19,7 +19,9 @@ const _: () = { fn f(v: &order_client::Orders) { match v { order_client::Orders 
 const _: () = { fn f(a0: String, a1: Vec<order_client::Server>, a2: usize) -> order_client::Orders { order_client::Orders::new(a0, a1, a2) } };
 const _: () = { fn f(a0: String, a1: Vec<order_client::Server>, a2: usize, a3: catalog_client::net::Transport) -> order_client::Orders { order_client::Orders::with_transport(a0, a1, a2, a3) } };
 const _: () = { async fn f(a0: &order_client::Orders, a1: catalog_client::Command, a2: tokio::time::Instant) -> Result<order_client::Placed, order_client::NotPlaced> { crate::send(order_client::Orders::place(a0, a1, a2)).await } };
+const _: () = { async fn f(a0: &order_client::Orders, a1: catalog_client::v2::Command, a2: tokio::time::Instant) -> Result<order_client::v2::Placed, order_client::NotPlaced> { crate::send(order_client::Orders::place_v2(a0, a1, a2)).await } };
 const _: () = { async fn f(a0: &order_client::Orders, a1: Vec<catalog_client::Command>, a2: tokio::time::Instant) -> Vec<Result<order_client::Placed, order_client::NotPlaced>> { crate::send(order_client::Orders::place_all(a0, a1, a2)).await } };
+const _: () = { async fn f(a0: &order_client::Orders, a1: Vec<catalog_client::v2::Command>, a2: tokio::time::Instant) -> Vec<Result<order_client::v2::Placed, order_client::NotPlaced>> { crate::send(order_client::Orders::place_all_v2(a0, a1, a2)).await } };
 const _: () = { fn f(a0: &order_client::Orders) -> Vec<(order_client::Server, bool)> { order_client::Orders::servers(a0) } };
 const _: () = { fn f(a0: &order_client::Orders) -> Vec<(order_client::Server, Option<order_client::Trouble>)> { order_client::Orders::health(a0) } };
 const _: () = { fn f(a0: &order_client::Orders) { let _: &catalog_client::deliveries::Deliveries = order_client::Orders::deliveries(a0); } };
@@ -37,6 +39,7 @@ const _: () = { fn f<C>(v: order_client::PlaceBatch<C>) -> impl serde::ser::Seri
 const _: () = { fn f<'de, C>(v: order_client::PlaceBatch<C>) -> impl serde::de::Deserialize<'de> where C: serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &order_client::Placed) { match v { order_client::Placed { leader: a0, answer: a1 } => { let v = (a0, a1); let _: (&catalog_client::NodeId, &catalog_client::Answer) = v; } } } };
 const _: () = { fn f(v: order_client::Placed) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f(v: order_client::v2::Placed) -> impl From<order_client::Placed> { v } };
 const _: () = { fn f<'de>(v: order_client::Placed) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &order_client::Server) { match v { order_client::Server { name: a0, address: a1 } => { let v = (a0, a1); let _: (&String, &String) = v; } } } };
 const _: () = { fn f(v: order_client::Server) -> impl Clone + Eq + PartialEq + Send + Sync + std::fmt::Debug { v } };
@@ -55,9 +58,11 @@ const _: () = { fn f(v: order_client::json::PageOf) -> impl Clone + Copy + Eq + 
 const _: () = { fn f(v: &order_client::json::Problem) { match v { order_client::json::Problem { status: a0, code: a1, detail: a2, members: a3 } => { let v = (a0, a1, a2, a3); let _: (&u16, &&'static str, &String, &serde_json::Map<String, serde_json::Value>) = v; } } } };
 const _: () = { fn f(a0: u16, a1: &'static str, a2: impl Into<String>) -> order_client::json::Problem { order_client::json::Problem::new(a0, a1, a2) } };
 const _: () = { fn f(a0: order_client::json::Problem, a1: &str, a2: impl Into<serde_json::Value>) -> order_client::json::Problem { order_client::json::Problem::with(a0, a1, a2) } };
+const _: () = { fn f(a0: order_client::json::Problem, a1: usize) -> order_client::json::Problem { order_client::json::Problem::of_order(a0, a1) } };
 const _: () = { fn f(a0: &order_client::json::Problem) -> bytes::Bytes { order_client::json::Problem::body(a0) } };
 const _: () = { fn f(a0: &order_client::json::Problem) -> serde_json::Value { order_client::json::Problem::value(a0) } };
 const _: () = { fn f(v: order_client::json::Problem) -> impl Clone + PartialEq + Send + Sync + std::error::Error + std::fmt::Debug + std::fmt::Display { v } };
+const _: () = { fn f(v: http_api::response::Refused) -> impl From<order_client::json::Problem> { v } };
 const _: () = { const C: [&str; 14] = order_client::json::REFUSALS; };
 const _: () = { const C: &str = order_client::json::RETRY_AFTER; };
 const _: () = { fn f(v: &order_client::json::Success) { match v { order_client::json::Success { status: a0, body: a1, location: a2 } => { let v = (a0, a1, a2); let _: (&u16, &Vec<u8>, &Option<String>) = v; } } } };
@@ -97,3 +102,14 @@ const _: () = { fn f(a0: catalog_client::OrderId, a1: Option<&str>, a2: &[u8]) -
 const _: () = { fn f(a0: &catalog_client::Outcome) -> Result<order_client::json::Success, order_client::json::Problem> { order_client::json::returns::returned(a0) } };
 const _: () = { fn f(a0: usize) -> order_client::json::Problem { order_client::json::too_large(a0) } };
 const _: () = { fn f<T>(a0: Vec<T>, a1: impl std::ops::Fn(&T) -> &catalog_client::Command) -> Vec<Vec<T>> { order_client::parts_by_lines(a0, a1) } };
+const _: () = { fn f(v: &order_client::v2::Batch) { match v { order_client::v2::Batch { commands: a0, wait_ms: a1, encoding: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<catalog_client::v2::Command>, &u32, &order_client::v2::Encoding) = v; } } } };
+const _: () = { fn f(a0: &order_client::PlaceBatch<&catalog_client::v2::Command>) -> Vec<u8> { order_client::v2::Batch::encode(a0) } };
+const _: () = { fn f(a0: &[u8]) -> std::io::Result<order_client::v2::Batch> { order_client::v2::Batch::decode(a0) } };
+const _: () = { fn f(v: order_client::v2::Batch) -> impl Send + Sync + std::fmt::Debug { v } };
+const _: () = { fn f(v: &order_client::v2::Encoding) { match v { order_client::v2::Encoding { .. } => { let v = (); let _: () = v; } } } };
+const _: () = { fn f(a0: &order_client::v2::Encoding, a1: Vec<Result<order_client::v2::Placed, order_client::NotPlaced>>) -> Vec<u8> { order_client::v2::Encoding::encode(a0, a1) } };
+const _: () = { fn f(v: order_client::v2::Encoding) -> impl Send + Sync + std::fmt::Debug { v } };
+const _: () = { fn f(v: &order_client::v2::Placed) { match v { order_client::v2::Placed { leader: a0, answer: a1 } => { let v = (a0, a1); let _: (&catalog_client::NodeId, &catalog_client::v2::Answer) = v; } } } };
+const _: () = { fn f(v: order_client::v2::Placed) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: order_client::v2::Placed) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f<T>(a0: Vec<T>, a1: impl std::ops::Fn(&T) -> &catalog_client::v2::Command) -> Vec<Vec<T>> { order_client::v2::parts_by_lines(a0, a1) } };
