@@ -240,7 +240,7 @@ questions: tools ## measures what caching gains and costs, and what a crash does
 # Built as what ships by default; PROFILE=dev is a quick look at what tests run.
 microbench: tools ## what parts cost alone: apply, codecs, log store, cache [PROFILE=dev ONLY=apply]
 	@$(CARGO) bench --locked --profile '$(or $(PROFILE),dist)' \
-		-p catalog-raft -p catalog-client -p frontend --bench catalog --bench frame --bench cache -- '$(ONLY)'
+		-p catalog-raft -p catalog-model -p frontend --bench catalog --bench frame --bench cache -- '$(ONLY)'
 
 faults: harness ## faults at random, overlapping, under load, all checks [MINUTES=10 SEED=... EPISODES=... SECONDS=25 SECURE=yes]
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' $(BUILT)/faults --minutes '$(or $(MINUTES),10)' --seconds '$(or $(SECONDS),25)' \

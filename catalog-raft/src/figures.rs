@@ -3,7 +3,7 @@
 mod stages;
 mod waiting;
 
-use catalog_client::protocol::Refusal;
+use catalog_model::protocol::Refusal;
 use server_kit::metrics::{Counter, Histogram, Level};
 
 pub use stages::{Micros, Point, Stages};

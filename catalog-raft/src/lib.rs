@@ -6,7 +6,7 @@
 pub mod disk;
 pub mod figures;
 #[cfg(test)]
-#[path = "../client/src/golden/keep.rs"]
+#[path = "../model/src/golden.rs"]
 mod golden;
 pub mod group;
 pub mod log;

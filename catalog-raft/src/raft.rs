@@ -5,8 +5,9 @@ mod known_level;
 use std::fmt;
 
 use bytes::Bytes;
-use catalog_client::{
-    NodeId, frame,
+use catalog_model::{
+    NodeId,
+    encoding::{decode, encode_onto},
     protocol::Member,
     record,
     v2::{Answer, Command},
@@ -72,10 +73,10 @@ impl Batch {
         let mut bytes = Vec::with_capacity(commands.commands.len() * COMMAND_BYTES + COMMAND_BYTES);
         bytes.push(level as u8);
         if level >= Level::Six {
-            frame::encode_onto(&mut bytes, commands);
+            encode_onto(&mut bytes, commands);
         } else {
             let legacy: Option<Vec<_>> = commands.commands.iter().map(Command::to_legacy).collect();
-            frame::encode_onto(&mut bytes, &(commands.time_ms, legacy.expect("the proposer has checked their levels")));
+            encode_onto(&mut bytes, &(commands.time_ms, legacy.expect("the proposer has checked their levels")));
         }
         Self(bytes.into())
     }
@@ -95,9 +96,9 @@ impl Batch {
             ))
         })?;
         if level >= Level::Six {
-            return Ok((level, frame::decode(rest)?));
+            return Ok((level, decode(rest)?));
         }
-        let (time_ms, legacy): (u64, Vec<catalog_client::Command>) = frame::decode(rest)?;
+        let (time_ms, legacy): (u64, Vec<catalog_model::Command>) = decode(rest)?;
         Ok((level, Commands::new(time_ms, legacy.into_iter().map(Into::into).collect())))
     }
 }

@@ -11,7 +11,7 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use catalog_client::net::Transport;
+use catalog_net::Transport;
 use catalogue::Level;
 use cluster_config::{CatalogNode, Layout};
 use rustix::{

@@ -12,9 +12,9 @@ mod sheet;
 use std::time::Duration;
 
 use anyhow::{Context, bail};
-use catalog_client::{
+use catalog_model::{
     CommandId, KeyOrigin,
-    frame::encode,
+    encoding::encode,
     v2::{Action, Command, NewItem, Outcome, ShopPatch},
 };
 use catalogue::View;
@@ -188,7 +188,7 @@ async fn propose(proposals: &Proposals, action: Action) -> anyhow::Result<bool> 
 
 #[cfg(test)]
 mod tests {
-    use catalog_client::v2::{ProfilePatch, Withdrawal};
+    use catalog_model::v2::{ProfilePatch, Withdrawal};
 
     use super::*;
 
@@ -223,7 +223,7 @@ mod tests {
     fn only_an_interrupted_load_is_continued() {
         struct NoOrders;
         impl catalogue::Ledger for NoOrders {
-            fn order(&self, _: CommandId) -> std::io::Result<Option<std::sync::Arc<catalog_client::Order>>> {
+            fn order(&self, _: CommandId) -> std::io::Result<Option<std::sync::Arc<catalog_model::Order>>> {
                 Ok(None)
             }
 

@@ -33,7 +33,7 @@ use std::{
     },
 };
 
-use catalog_client::Revision;
+use catalog_model::Revision;
 use catalogue::{
     Catalogue, Lasting, Level, Restore,
     rows::{RowWrite, Table},
@@ -205,7 +205,7 @@ impl State {
     }
 
     /// At most `limit` items whose sale should have opened by `time_ms`.
-    pub fn due_to_open(&self, time_ms: u64, limit: usize) -> Vec<catalog_client::ItemNumber> {
+    pub fn due_to_open(&self, time_ms: u64, limit: usize) -> Vec<catalog_model::ItemNumber> {
         self.read_lock().due_to_open(time_ms).take(limit).collect()
     }
 

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::{Change, Event, Item, Version};
+use catalog_model::{Change, Event, Item, Version};
 use criterion::{Criterion, criterion_group, criterion_main};
 use frontend::cache::entries::{Bounds, Cache, CacheKey};
 

@@ -19,7 +19,7 @@ export const FRESH_MS = 2500;
 /** Combining diacritical marks, and variation selectors. */
 const ACCENTS = /[\u0300-\u036f\u1ab0-\u1aff\u1dc0-\u1dff\u20d0-\u20ff\ufe00-\ufe0f\ufe20-\ufe2f]/g;
 
-/** Splits a text into words without accents and case, as the servers do in catalog-raft/client/src/words.rs. */
+/** Splits a text into words without accents and case, as the servers do in catalog-raft/model/src/words.rs. */
 function words(text) {
   const plain = text.normalize("NFKD").replace(ACCENTS, "").toUpperCase().toLowerCase().replaceAll("ς", "σ");
   return plain.normalize("NFC").split(/[^\p{Alphabetic}\p{N}\p{M}]+/u).filter(Boolean);

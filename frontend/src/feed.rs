@@ -11,7 +11,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use catalog_client::{Event, Revision};
+use catalog_model::{Event, Revision};
 use http_api::items;
 use tokio::sync::watch;
 
@@ -192,7 +192,7 @@ pub fn message(event: &str, id: impl Display, data: &[u8]) -> Bytes {
 
 #[cfg(test)]
 mod tests {
-    use catalog_client::{Change, Version};
+    use catalog_model::{Change, Version};
 
     use super::*;
 

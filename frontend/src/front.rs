@@ -5,12 +5,10 @@ use std::{
     time::Duration,
 };
 
-use catalog_client::{
-    NodeId,
-    client::{CatalogClient, ReplicaAddress},
-};
+use catalog_model::NodeId;
+use catalog_net::client::{CatalogClient, ReplicaAddress};
 use cluster_config::Layout;
-use order_client::{Orders, Server};
+use order_link::{Orders, Server};
 use server_kit::{
     http::Gate,
     metrics::Level,

@@ -12,7 +12,7 @@ use std::{
     time::Duration,
 };
 
-use order_client::Trouble;
+use order_link::Trouble;
 use tokio::{
     sync::watch,
     time::{Instant, MissedTickBehavior, interval},

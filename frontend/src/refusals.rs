@@ -1,6 +1,6 @@
 //! Counts refused requests by reason.
 
-use order_client::json::REFUSALS;
+use order_link::REFUSALS;
 use server_kit::metrics::Counter;
 
 /// The codes that are counted besides those of orders and holds. All others count as the last.

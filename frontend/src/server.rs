@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use catalog_client::net::TcpListener;
+use catalog_net::TcpListener;
 use futures::{
     FutureExt,
     future::{Either, Map},

@@ -6,18 +6,20 @@ use std::{
     sync::Arc,
 };
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, Revision,
-    batch::{Batcher, Limits, NoResult},
-    client::{self, CatalogClient},
     protocol::Refusal,
     v2::{Action, Command},
+};
+use catalog_net::{
+    batch::{Batcher, Limits, NoResult},
+    client::{self, CatalogClient},
 };
 use http_api::{
     backend::{Author, Decided, NotPlaced, Placed},
     key::Key,
 };
-use order_client::Orders;
+use order_link::Orders;
 use server_kit::security::audit;
 use tokio::time::Instant;
 

@@ -27,7 +27,7 @@ use http_api::{
     response::{Handled, IDEMPOTENCY_KEY, Refused, Surface},
     routes::{self, Server},
 };
-use order_client::BATCH_PATH;
+use order_link::BATCH_PATH;
 use server_kit::{
     metrics::{CONTENT_TYPE, Level},
     security::Security,
@@ -82,7 +82,8 @@ fn alive() -> Response {
 
 fn ready(shop: &Shop) -> Response {
     let refuse = |why: &'static str| {
-        (StatusCode::SERVICE_UNAVAILABLE, [(header::RETRY_AFTER, order_client::json::RETRY_AFTER)], why).into_response()
+        (StatusCode::SERVICE_UNAVAILABLE, [(header::RETRY_AFTER, http_api::response::RETRY_SECONDS)], why)
+            .into_response()
     };
     if shop.is_draining() {
         refuse("shutting down\n")

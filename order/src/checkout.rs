@@ -7,15 +7,17 @@ use std::{
     time::Duration,
 };
 
-use catalog_client::{
+use catalog_model::{
     MAX_TITLE, Order, Revision,
-    batch::{Batcher, Limits, NoResult},
-    client::{CatalogClient, Error},
     protocol::{MAX_SUBMIT, Refusal},
     v2::{Command, Outcome},
 };
+use catalog_net::{
+    batch::{Batcher, Limits, NoResult},
+    client::{CatalogClient, Error},
+};
 use futures::future::join_all;
-use order_client::{
+use order_link::{
     NotPlaced,
     v2::{Placed, parts_by_lines},
 };
@@ -118,7 +120,7 @@ impl Checkout {
         results.pop().unwrap_or(Err(NotPlaced::Unknown))
     }
 
-    /// Places at most [`order_client::MAX_BATCH`] orders, in a batch with others that wait. Returns one result for each.
+    /// Places at most [`order_link::MAX_BATCH`] orders, in a batch with others that wait. Returns one result for each.
     pub(crate) async fn place_all(&self, commands: Vec<Command>, deadline: Instant) -> Vec<Result<Placed, NotPlaced>> {
         let count = commands.len();
         if count == 0 {

@@ -1,8 +1,8 @@
 //! Counts commands about orders and holds by what became of them.
 
-use catalog_client::v2::Outcome;
+use catalog_model::v2::Outcome;
 use http_api::{refusals::not_settled, selling};
-use order_client::{NotPlaced, json::REFUSALS, v2::Placed};
+use order_link::{NotPlaced, REFUSALS, v2::Placed};
 use server_kit::metrics::Counter;
 
 /// What took effect, and the refusals that only this server counts. All others count as the last.
@@ -68,7 +68,7 @@ impl Results {
 
 #[cfg(test)]
 mod tests {
-    use catalog_client::{
+    use catalog_model::{
         Version,
         v2::{Absence, Answer},
     };

@@ -2,10 +2,10 @@
 
 use std::{future::Future, sync::Arc, time::Duration};
 
-use catalog_client::net::TcpListener;
+use catalog_net::TcpListener;
 use cluster_config::Layout;
 use hyper_util::service::TowerToHyperService;
-use order_client::BATCH_PATH;
+use order_link::BATCH_PATH;
 use server_kit::{
     http,
     security::{Security, transport::catalog_client},

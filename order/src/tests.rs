@@ -5,9 +5,12 @@ mod selling;
 
 use std::{path::Path, time::Duration};
 
-use catalog_client::{Action, Command, CommandId, KeyOrigin, Line, Outcome, frame};
+use catalog_model::{
+    Action, Command, CommandId, KeyOrigin, Line, Outcome,
+    encoding::{decode, encode},
+};
 use cluster_config::Layout;
-use order_client::{BATCH_CONTENT_TYPE, BATCH_PATH, BatchAnswer, NotPlaced, Orders, PlaceBatch, Server};
+use order_link::{BATCH_CONTENT_TYPE, BATCH_PATH, BatchAnswer, NotPlaced, Orders, PlaceBatch, Server};
 use reqwest::{Client, Method, RequestBuilder, Response, StatusCode};
 use serde_json::{Value, json};
 use tokio::{net::TcpListener, sync::oneshot, task::JoinHandle, time::Instant};
@@ -242,10 +245,10 @@ async fn refusals_of_orders_are_problems() {
 async fn a_batch_of_a_front_end_keeps_its_ids_and_births() {
     let shop = Running::start(20_000, 5000).await;
     let commands: Vec<Command> = (0..1000).map(|n| order(1 + n % 2)).collect();
-    let body = frame::encode(&PlaceBatch { commands: commands.clone(), wait_ms: 20_000 });
+    let body = encode(&PlaceBatch { commands: commands.clone(), wait_ms: 20_000 });
     let response = shop.request(Method::POST, BATCH_PATH).body(body).send().await.unwrap();
     assert_eq!(header(&response, "content-type"), BATCH_CONTENT_TYPE);
-    let answer: BatchAnswer = frame::decode(&response.bytes().await.unwrap()).unwrap();
+    let answer: BatchAnswer = decode(&response.bytes().await.unwrap()).unwrap();
     let placed = |item: u64| {
         let answers = answer.answers.iter().skip(item as usize - 1).step_by(2);
         answers.filter(|answer| matches!(&answer.as_ref().unwrap().answer.outcome, Outcome::Placed(_))).count()
@@ -260,7 +263,7 @@ async fn a_batch_of_a_front_end_keeps_its_ids_and_births() {
     let long = vec![Line { item_number: 1, quantity: 1 }; 101];
     let long = Command { action: Action::Return { order: CommandId(1), lines: long, restock: true }, ..order(1) };
     for bad in [vec![change], vec![empty], vec![long], vec![order(1); 1025]] {
-        let body = frame::encode(&PlaceBatch { commands: bad, wait_ms: 1000 });
+        let body = encode(&PlaceBatch { commands: bad, wait_ms: 1000 });
         let response = shop.request(Method::POST, BATCH_PATH).body(body).send().await.unwrap();
         assert_eq!(problem(response).await.0, 400);
     }
@@ -361,13 +364,13 @@ async fn a_full_queue_refuses_at_once() {
     }
     assert_eq!((refused + others, refused >= 14), (20, true), "{refused} refused");
     // At most two are under way and one waits, however many orders it has: the others are refused whole.
-    let body = frame::encode(&PlaceBatch { commands: vec![order(1); 100], wait_ms: 2000 });
+    let body = encode(&PlaceBatch { commands: vec![order(1); 100], wait_ms: 2000 });
     let batches: Vec<_> =
         (0..10).map(|_| tokio::spawn(shop.request(Method::POST, BATCH_PATH).body(body.clone()).send())).collect();
     let mut refused = 0;
     for batch in batches {
         let bytes = batch.await.unwrap().unwrap().bytes().await.unwrap();
-        let answers = frame::decode::<BatchAnswer>(&bytes).unwrap().answers;
+        let answers = decode::<BatchAnswer>(&bytes).unwrap().answers;
         let overloaded = answers.iter().filter(|answer| **answer == Err(NotPlaced::Overloaded)).count();
         assert!(answers.len() == 100 && matches!(overloaded, 0 | 100), "{overloaded} of {}", answers.len());
         refused += overloaded / 100;

@@ -2,7 +2,7 @@
 
 use std::{fs, path::Path, process::Stdio};
 
-use catalog_client::client::{BackupPart, BackupStream};
+use catalog_net::client::{BackupPart, BackupStream};
 use rustix::process::{Pid, Signal, kill_process};
 use server_kit::security::transport::catalog_client;
 use tests::{Options, TestCluster, cluster::binaries, eventually, secure::operator};

@@ -4,7 +4,7 @@ pub mod full_scan;
 
 use std::time::Duration;
 
-use catalog_client::{
+use catalog_model::{
     protocol::ReadAt,
     v2::{Data, JournalQuery, OrderQuery, ReadScope, SALES_STEP_MS, SalesQuery},
 };

@@ -3,12 +3,14 @@
 use std::{io::ErrorKind, time::Duration};
 
 use bytes::BytesMut;
-use catalog_client::{
-    frame::{HANDSHAKE, Hello, MAGIC, MAX_PAYLOAD, Purpose, VERSION, connect, decode, encode, put_frame, write_frame},
+use catalog_model::{
+    encoding::{decode, encode},
+    frame::{MAX_PAYLOAD, put_frame},
     protocol::{Envelope, REQUEST, Refusal, Request, Response},
 };
+use catalog_net::frame::{HANDSHAKE, Hello, MAGIC, Purpose, VERSION, connect, write_frame};
 use cluster_config::Layout;
-use order_client::BATCH_PATH;
+use order_link::BATCH_PATH;
 use tests::{Client, Shared, eventually};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use catalog_client::watch::{Update, Watch};
+use catalog_net::watch::{Update, Watch};
 use serde_json::{Value, json};
 use tests::{Answer, Options, Request, Shared, TestCluster, eventually};
 use tokio::{

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use catalog_client::client::{CatalogClient, Error};
+use catalog_net::client::{CatalogClient, Error};
 use rustix::process::Signal;
 use tests::{Operator, Options, TestCluster, eventually, watcher::direct_client};
 

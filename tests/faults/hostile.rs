@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use bytes::BytesMut;
-use catalog_client::frame::{HANDSHAKE, Hello, MAGIC, Purpose, encode, put_frame};
+use catalog_model::{encoding::encode, frame::put_frame};
+use catalog_net::frame::{HANDSHAKE, Hello, MAGIC, Purpose};
 use futures::future::join_all;
 use rand::{Rng, SeedableRng, rngs::StdRng};
 use tests::{Client, Options, TestCluster, eventually, try_eventually};

@@ -163,6 +163,9 @@ class Crate:
             if block["blanket_impl"] or block["is_negative"] or trait and IGNORED_TRAITS.fullmatch(trait["path"]):
                 continue
             self.self_type = self.type(block["for"])
+            if self.self_type.startswith("http_api::"):
+                # A conversion into an internal type, which programs cannot name.
+                continue
             if trait:
                 signature = self.signature(f"v: {self.self_type}", " -> impl {}", block["generics"])
                 traits.setdefault(signature, []).append(self.path(trait))

@@ -62,7 +62,6 @@ const _: () = { fn f(a0: order_client::json::Problem, a1: usize) -> order_client
 const _: () = { fn f(a0: &order_client::json::Problem) -> bytes::Bytes { order_client::json::Problem::body(a0) } };
 const _: () = { fn f(a0: &order_client::json::Problem) -> serde_json::Value { order_client::json::Problem::value(a0) } };
 const _: () = { fn f(v: order_client::json::Problem) -> impl Clone + PartialEq + Send + Sync + std::error::Error + std::fmt::Debug + std::fmt::Display { v } };
-const _: () = { fn f(v: http_api::response::Refused) -> impl From<order_client::json::Problem> { v } };
 const _: () = { const C: [&str; 14] = order_client::json::REFUSALS; };
 const _: () = { const C: &str = order_client::json::RETRY_AFTER; };
 const _: () = { fn f(v: &order_client::json::Success) { match v { order_client::json::Success { status: a0, body: a1, location: a2 } => { let v = (a0, a1, a2); let _: (&u16, &Vec<u8>, &Option<String>) = v; } } } };

@@ -2,7 +2,7 @@
 
 use std::{fs, time::Duration};
 
-use catalog_client::{Action, Command, CommandId, KeyOrigin, frame};
+use catalog_model::{Action, Command, CommandId, KeyOrigin, encoding::encode};
 use serde_json::{Value, json};
 use tests::{Options, TestCluster, eventually};
 
@@ -101,7 +101,7 @@ async fn a_cancellation_in_a_binary_batch_has_its_line() {
     let cluster = TestCluster::start("audit-batch", Options::single().secure()).await;
     let (http, till) = (client(&cluster), token(&cluster, "till", &["--can", "buy"]).await);
     let order = CommandId(7);
-    let buy = Action::PlaceOrder { lines: vec![catalog_client::Line { item_number: 1, quantity: 1 }] };
+    let buy = Action::PlaceOrder { lines: vec![catalog_model::Line { item_number: 1, quantity: 1 }] };
     let commands = [(order, buy), (CommandId(8), Action::Cancel { order })].map(|(id, action)| Command {
         id,
         origin: KeyOrigin::Client,
@@ -111,7 +111,7 @@ async fn a_cancellation_in_a_binary_batch_has_its_line() {
     // The first batch has only a sale.
     for commands in [&commands[..1], &commands] {
         let (url, wait_ms) = (cluster.url("order-1") + "/v1/orders:batch", 5000_u32);
-        assert_eq!(status(http.post(url).bearer_auth(&till).body(frame::encode(&(commands, wait_ms)))).await, 200);
+        assert_eq!(status(http.post(url).bearer_auth(&till).body(encode(&(commands, wait_ms)))).await, 200);
     }
     let found = line(&cluster, "order-1.audit", json!({"who": "till"})).await;
     let entry = &found["change"]["batch"][0];

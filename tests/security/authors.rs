@@ -1,10 +1,10 @@
 //! The journal names the token of each write, and `/v1/access` tells a client its own.
 
-use catalog_client::{
+use catalog_model::{
     Buyer, CommandId, GuardedLine, KeyOrigin,
     v2::{Action, Command, Purchase},
 };
-use order_client::{BATCH_PATH, PlaceBatch, v2::Batch};
+use order_link::{BATCH_PATH, PlaceBatch, v2::Batch};
 use reqwest::RequestBuilder;
 use serde_json::{Value, json};
 use tests::{Options, TestCluster};

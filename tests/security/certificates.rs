@@ -5,15 +5,18 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use catalog_client::{
+use catalog_model::{
     Action, Command, CommandId, KeyOrigin, Line,
-    frame::{Connected, Hello, MAGIC, Purpose, connect_over, decode, encode, write_frame},
-    net::{Port, TcpListener, Transport},
+    encoding::{decode, encode},
     protocol::{Envelope, MemberChange, REQUEST, Refusal, Request, Response, UpgradeStep},
+};
+use catalog_net::{
+    Port, TcpListener, Transport,
+    frame::{Connected, Hello, MAGIC, Purpose, connect_over, write_frame},
 };
 use cluster_authority::{Authority, Signer};
 use cluster_tls::{Credentials, Pems, role_name};
-use order_client::{NotPlaced, Orders, Server};
+use order_link::{NotPlaced, Orders, Server};
 use server_kit::security::{inspect, transport};
 use tests::{Options, PATIENCE, TestCluster, eventually};
 use tokio::{io::AsyncReadExt, time::timeout};

@@ -2,7 +2,7 @@
 
 use std::{convert::Infallible, fs, future::pending, time::Duration};
 
-use catalog_client::net::Stream;
+use catalog_net::Stream;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use server_kit::{http, metrics::Level, security::Security};

@@ -3,11 +3,11 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use anyhow::{Context, bail, ensure};
-use catalog_client::{
+use catalog_model::{
     FullOrder, OrderLine,
-    client::{CatalogClient, Options, ReplicaAddress},
     protocol::{Data, ReadAt, ReadScope},
 };
+use catalog_net::client::{CatalogClient, Options, ReplicaAddress};
 use cluster_config::{CatalogNode, Layout};
 use serde::Deserialize;
 use tokio::time::Instant;

@@ -4,7 +4,7 @@
 use std::path::PathBuf;
 
 use anyhow::{Context, ensure};
-use catalog_client::protocol::{Rise, UpgradeStep};
+use catalog_model::protocol::{Rise, UpgradeStep};
 use tokio::time::{Duration, Instant};
 
 use crate::{cluster::TestCluster, eventually::try_eventually, watcher::direct_client};

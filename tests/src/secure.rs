@@ -8,7 +8,7 @@ use std::{
     time::Duration,
 };
 
-use catalog_client::net::{Stream, TcpStream, Transport};
+use catalog_net::{Stream, TcpStream, Transport};
 use cluster_config::Layout;
 use rustls::{
     ClientConfig, RootCertStore,

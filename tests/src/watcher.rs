@@ -11,8 +11,8 @@ use std::{
 
 use anyhow::{Context, bail};
 use bytes::Bytes;
-use catalog_client::{
-    Change, Event, NodeId, Revision,
+use catalog_model::{Change, Event, NodeId, Revision};
+use catalog_net::{
     client::{CatalogClient, Options, ReplicaAddress},
     watch::{Update, Watch},
 };

@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use catalog_client::{Action, Command, CommandId, KeyOrigin, NewItem, Order, OrderId, Revision};
+use catalog_model::{Action, Command, CommandId, KeyOrigin, NewItem, Order, OrderId, Revision};
 use catalogue::{Catalogue, LastingRow, Ledger, Level};
 use criterion::{BatchSize, Criterion, Throughput};
 

@@ -8,7 +8,7 @@ mod codec;
 mod log_store;
 mod search;
 
-use catalog_client::{Action, Command, CommandId, KeyOrigin, Line, Revision, v2};
+use catalog_model::{Action, Command, CommandId, KeyOrigin, Line, Revision, v2};
 use criterion::{criterion_group, criterion_main};
 
 /// Buys of one unit each, of random items below `items`, under new ids.

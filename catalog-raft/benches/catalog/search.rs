@@ -1,6 +1,6 @@
 //! Searches of a large catalogue, with the index and by scanning all titles.
 
-use catalog_client::{Action, Command, CommandId, Item, KeyOrigin, NewItem, words};
+use catalog_model::{Action, Command, CommandId, Item, KeyOrigin, NewItem, words};
 use catalogue::{Catalogue, Level};
 use criterion::Criterion;
 use rand::{Rng, SeedableRng, rngs::StdRng};

@@ -14,7 +14,7 @@ mod scan;
 
 use std::{cell::Cell, io};
 
-use catalog_client::{
+use catalog_model::{
     Revision,
     v2::{Data, ReadScope},
 };

@@ -2,7 +2,7 @@
 
 use std::{hint::black_box, io, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     Order, Revision, Version,
     v2::{Action, Answer, Command},
 };

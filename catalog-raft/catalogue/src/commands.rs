@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use catalog_client::v2::{Action, Cancellation, Command, ItemPatch, MAX_REASON, Outcome, Return, StockCount};
+use catalog_model::v2::{Action, Cancellation, Command, ItemPatch, MAX_REASON, Outcome, Return, StockCount};
 
 use crate::{
     context::{Context, Stop},

@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     Order, OrderId,
     v2::{OrderDetails, Outcome},
 };

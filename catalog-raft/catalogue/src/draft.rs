@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use catalog_client::{Item, ItemNumber, Order, Revision, Version};
+use catalog_model::{Item, ItemNumber, Order, Revision, Version};
 
 use crate::{
     level::Level,

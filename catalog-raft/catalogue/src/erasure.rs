@@ -2,7 +2,7 @@
 
 use std::io;
 
-use catalog_client::{
+use catalog_model::{
     Buyer, OrderId,
     v2::{Action, Command, Erasure, MAX_ERASED_IDS, Outcome},
 };

@@ -3,7 +3,7 @@
 //! An item that is older than the journal gets one opening entry: before its first change, or when a sweep over all items reaches
 //! it. No mark is stored for it. An item has its opening if the sweep has passed it, or if its version is from the journal's time.
 
-use catalog_client::{
+use catalog_model::{
     Item, ItemNumber, OrderId,
     v2::{EntryKind, JournalLine},
 };

@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use catalog_client::{CommandId, Order, OrderId, Revision};
+use catalog_model::{CommandId, Order, OrderId, Revision};
 
 use crate::rows::Table;
 

@@ -23,7 +23,7 @@ pub enum Level {
     Four = 4,
     /// The group has an id, which tells its replicas from those of before a restore.
     Five = 5,
-    /// Entries have [`catalog_client::v2`] commands, and rows may have optional fields. Cancelled orders and released holds are
+    /// Entries have [`catalog_model::v2`] commands, and rows may have optional fields. Cancelled orders and released holds are
     /// marked, ended holds are kept for three days, live holds count towards a new limit, and the store's time runs while it is idle.
     Six = 6,
 }

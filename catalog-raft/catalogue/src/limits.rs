@@ -1,6 +1,6 @@
 //! The bounds of what is remembered of commands.
 
-use catalog_client::{MAX_HOLDS, v2::MAX_PLACES};
+use catalog_model::{MAX_HOLDS, v2::MAX_PLACES};
 
 /// How many revisions the dedup window covers. At the greatest rate measured, about 3,500 entries a second, this is 14 s,
 /// well beyond the 5 s for which a front end retries.

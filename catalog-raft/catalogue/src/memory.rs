@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, io, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     CommandId, Order, OrderId, Revision,
     v2::{Command, Data, ReadScope, legacy::Downgrade},
 };

@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, Order, OrderId, Stock,
     v2::{Absence, HoldDetails, ItemDetails, OrderDetails, Shop, WaitingList},
 };

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, io};
 
-use catalog_client::{ItemNumber, Order, Revision, Version};
+use catalog_model::{ItemNumber, Order, Revision, Version};
 
 use crate::{
     catalogue::Catalogue,

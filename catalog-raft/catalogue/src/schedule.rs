@@ -1,6 +1,6 @@
 //! What the catalogue does without a command, and so when its leader must propose an entry although nobody writes.
 
-use catalog_client::ItemNumber;
+use catalog_model::ItemNumber;
 
 use crate::catalogue::Catalogue;
 

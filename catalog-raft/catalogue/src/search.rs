@@ -19,7 +19,7 @@ use std::{
     sync::Arc,
 };
 
-use catalog_client::{Item, ItemNumber, MAX_QUERY, words};
+use catalog_model::{Item, ItemNumber, MAX_QUERY, words};
 use imbl::OrdMap;
 use intersection::{Union, intersection};
 use postings::{Page, Postings, WIDTH, merged, packed, page_of};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, OrderId, Revision,
     v2::{Absence, HoldDetails, Shop},
 };

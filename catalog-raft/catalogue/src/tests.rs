@@ -26,9 +26,10 @@ mod writeback;
 
 use std::{collections::BTreeMap, io, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     Action, Answer, Command, CommandId, Event, ItemNumber, KeyOrigin, Line, NewItem, Order, OrderId, Outcome, Revision,
-    Version, frame,
+    Version,
+    encoding::decode,
     v2::{self, legacy::ResponseForm},
 };
 
@@ -183,7 +184,7 @@ fn converted(commands: &[Command]) -> Vec<v2::Command> {
 
 /// The event for watchers.
 fn event(applied: &Applied) -> Option<Event> {
-    applied.event.as_ref().map(|event| frame::decode(&event.encoded).expect("an event decodes"))
+    applied.event.as_ref().map(|event| decode(&event.encoded).expect("an event decodes"))
 }
 
 /// When the entry at `index` is proposed.
@@ -272,7 +273,7 @@ impl Replica {
         self.store.write(&self.catalogue, &applied);
         assert_eq!(self.store.hashes(), self.catalogue.meta().hashes, "incremental hashes after entry {index}");
         assert_eq!(applied.answers.len(), commands.len());
-        let decoded: Option<Event> = applied.event.as_ref().map(|event| frame::decode(&event.encoded).unwrap());
+        let decoded: Option<Event> = applied.event.as_ref().map(|event| decode(&event.encoded).unwrap());
         assert_eq!(decoded.as_ref().map(EncodedEvent::from), applied.event, "the event has the usual encoding");
         applied
     }

@@ -1,6 +1,7 @@
-//! Pins the encoding of all messages and stored types. Each variant of an enum has a line; add new variants at the end.
+//! Pins the encoding of the frozen messages and stored types. Each variant of an enum has a line.
 
-pub(crate) mod keep;
+#[path = "../../model/src/golden.rs"]
+mod keep;
 
 use std::sync::Arc;
 

@@ -1,27 +1,103 @@
-//! The contract between the catalog and its clients: commands, outcomes, reads, changes, the frames that carry them,
-//! and a client that speaks it.
+//! The Rust client of the catalog: commands, outcomes, reads and changes, and a [client](client::CatalogClient) that follows the
+//! leader. New programs use the types in [`v2`].
 //!
-//! Addresses are given to the client. This crate uses neither openraft nor RocksDB.
+//! Every item here works in all later releases. The crates that it re-exports from are internal.
 
-pub mod batch;
-pub mod client;
-pub mod deliveries;
-pub mod frame;
 #[cfg(test)]
 mod golden;
-pub mod histogram;
-pub mod net;
-pub mod protocol;
-pub mod record;
-mod types;
-pub mod v2;
-pub mod watch;
-mod words;
 
-pub use types::{
+pub use catalog_model::{
     Action, Answer, Buyer, Change, Command, CommandId, Event, Existing, FullOrder, GuardedLine, Hold, InvalidKey, Item,
     ItemNumber, KeyOrigin, Line, MAX_BUYER_TEXT, MAX_HOLD_SECONDS, MAX_HOLDS, MAX_IMPORT, MAX_LINES, MAX_NAMED_ROWS,
-    MAX_NUMBER, MAX_TITLE, MAX_TOPIC, NewItem, NodeId, Order, OrderId, OrderLine, Outcome, Purchase, Revision, Stock,
-    TakenRow, Version,
+    MAX_NUMBER, MAX_QUERY, MAX_QUERY_WORDS, MAX_TITLE, MAX_TOPIC, NewItem, NodeId, Order, OrderId, OrderLine, Outcome,
+    Purchase, Revision, Stock, TakenRow, Version, check_query, record, words,
 };
-pub use words::{MAX_QUERY, MAX_QUERY_WORDS, check_query, words};
+
+/// Turns single requests into batches.
+pub mod batch {
+    pub use catalog_net::batch::{APART, Batcher, Limits, NoResult};
+}
+
+/// The client of the replicas.
+pub mod client {
+    pub use catalog_net::client::{
+        BackupPart, BackupStream, CatalogClient, Error, MAX_REPLICAS, Options, ReadAnswer, ReplicaAddress, Submitted,
+        incarnation_of, members_of,
+    };
+
+    /// The old name of [`CatalogClient`].
+    #[deprecated(note = "renamed to CatalogClient")]
+    pub type Catalog = CatalogClient;
+    /// The old name of [`ReplicaAddress`].
+    #[deprecated(note = "renamed to ReplicaAddress")]
+    pub type Peer = ReplicaAddress;
+}
+
+/// Counters for the batches that a client sends.
+pub mod deliveries {
+    pub use catalog_net::deliveries::Deliveries;
+}
+
+/// Frames on a replica's peer port, and the handshake that opens a connection.
+pub mod frame {
+    pub use catalog_model::{
+        encoding::{decode, decode_first, encode, encode_onto, encode_with_room},
+        frame::{Frame, MAX_PAYLOAD, put_frame, take_frame},
+    };
+    pub use catalog_net::frame::{
+        Connected, FrameReader, HANDSHAKE, HELLO_TIMEOUT, Hello, MAGIC, MAX_CHUNK, MAX_HANDSHAKE, MAX_REQUEST, Purpose,
+        RAFT_VERSION, ReplicaProgram, VERSION, Welcome, accept, answer_hello, connect, connect_over, welcome,
+        write_frame,
+    };
+}
+
+/// Histograms of times and sizes.
+pub mod histogram {
+    pub use catalog_net::histogram::Histogram;
+}
+
+/// Sockets, with or without TLS.
+pub mod net {
+    pub use catalog_net::{
+        OwnedReadHalf, OwnedWriteHalf, Port, Stream, TcpListener, TcpStream, Transport, connect, is_certificate_error,
+        is_refusal_by_peer, miss_soon, send,
+    };
+}
+
+/// Messages on connections for clients and watchers.
+pub mod protocol {
+    pub use catalog_model::protocol::{
+        BACKUP, BACKUP_BYTES, BACKUP_STEP, BackupStep, CHUNK, DIFFERS, Data, Envelope, LEADER, MAX_SUBMIT, Member,
+        MemberChange, Members, Progress, REQUEST, RESPONSE, ReadAt, ReadScope, Refusal, Release, Request, Response,
+        Rise, SnapshotAsked, Status, Upgrade, UpgradeStep, WATCH, WATCH_FROM, WATCH_IDLE_MS, WatchFrame, WatchFrom,
+        events_frame,
+    };
+
+    /// The old name of [`ReadScope`].
+    #[deprecated(note = "renamed to ReadScope")]
+    pub type View = ReadScope;
+}
+
+/// Commands, outcomes and reads in forms that can grow. Build a struct with `new`, then set its optional fields.
+pub mod v2 {
+    pub use catalog_model::v2::{
+        Absence, Action, Answer, Cancellation, Command, CountRow, Cursor, DEFAULT_CLAIM_SECONDS, Data, EntryKind,
+        Erasure, FIRST_LEVEL, HoldDetails, HoldFilter, HoldQuery, HoldState, InvalidCursor, ItemDetails, ItemPatch,
+        ItemQuery, ItemSales, ItemValues, JournalEntry, JournalLine, JournalPage, JournalQuery, LineSkus,
+        MAX_ATTRIBUTE_BYTES, MAX_COUNT_ROWS, MAX_ERASED_IDS, MAX_GRACE_SECONDS, MAX_IDENTIFIER, MAX_NAMED_TEXTS,
+        MAX_OPTION_BYTES, MAX_PLACES, MAX_REASON, MAX_WAIT_SECONDS, NamedTexts, NewHold, NewItem, Opening,
+        OrderDetails, OrderQuery, OrderState, Outcome, Profile, ProfilePatch, Purchase, REQUEST, RESPONSE, ReadAnswer,
+        ReadScope, Request, Response, Return, RowFault, SALES_STEP_MS, SaleFilter, SaleState, Sales, SalesQuery, Shop,
+        ShopPatch, SkuLine, StockCount, Submitted, Sum, Totals, Wait, WaitingList, Withdrawal,
+    };
+
+    /// Conversions from and to the types in the crate's root.
+    pub mod legacy {
+        pub use catalog_model::v2::legacy::{Downgrade, OrderForm, ResponseForm};
+    }
+}
+
+/// Changes of items, as they are committed.
+pub mod watch {
+    pub use catalog_net::watch::{Update, Watch};
+}

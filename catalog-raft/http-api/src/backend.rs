@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::http::HeaderValue;
 use bytes::Bytes;
-use catalog_client::{
+use catalog_model::{
     NodeId, Revision,
     protocol::Refusal,
     v2::{Action, Answer, Command, Data, ReadScope},

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::v2::MAX_IDENTIFIER;
+use catalog_model::v2::MAX_IDENTIFIER;
 use serde::{Deserialize, de::DeserializeOwned};
 
 use crate::{

@@ -11,7 +11,7 @@ mod serve;
 mod tests;
 
 use bytes::Bytes;
-use catalog_client::{Action, Item, ItemNumber, Line, Outcome};
+use catalog_model::{Action, Item, ItemNumber, Line, Outcome};
 
 pub(crate) use self::parse::route_of;
 pub use self::parse::{methods_of, parse_get, parse_post, path_writes};

@@ -11,7 +11,7 @@ mod query;
 mod tests;
 
 use bytes::Bytes;
-use catalog_client::{Event, Item, Revision, v2::ItemDetails};
+use catalog_model::{Event, Item, Revision, v2::ItemDetails};
 
 pub use conditions::Conditions;
 pub use count::{parse_count, parse_counts};

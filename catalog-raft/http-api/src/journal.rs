@@ -1,6 +1,6 @@
 //! Parses the query of `GET /v1/journal`, and reads its pages. Responses and streams share this.
 
-use catalog_client::v2::{Cursor, Data, EntryKind, JournalPage, JournalQuery, ReadScope};
+use catalog_model::v2::{Cursor, Data, EntryKind, JournalPage, JournalQuery, ReadScope};
 use tokio::time::Instant;
 
 use crate::{

@@ -1,6 +1,6 @@
 //! The keys of commands, in headers and in paths.
 
-use catalog_client::{CommandId, InvalidKey, KeyOrigin};
+use catalog_model::{CommandId, InvalidKey, KeyOrigin};
 
 use crate::{
     items::bad_request,

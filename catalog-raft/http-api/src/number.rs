@@ -2,7 +2,7 @@
 //!
 //! They are read from their digits. A float would round `9007199254740993.0` and `1.00000000000000001` to whole numbers.
 
-use catalog_client::MAX_NUMBER;
+use catalog_model::MAX_NUMBER;
 use serde::{Deserialize, Deserializer, Serialize, de::Error};
 use serde_json::{Number, value::RawValue};
 

@@ -1,6 +1,6 @@
 //! Parses the parameters of paged lists. Each function returns 400 for an invalid value.
 
-use catalog_client::{
+use catalog_model::{
     MAX_BUYER_TEXT, OrderId, Version,
     v2::{HoldQuery, OrderQuery, OrderState},
 };

@@ -1,6 +1,6 @@
 //! The problems for commands that were refused or have no answer, and for reads that found nothing.
 
-use catalog_client::{
+use catalog_model::{
     MAX_HOLDS, MAX_NUMBER,
     v2::{Absence, MAX_PLACES, Outcome},
 };

@@ -12,7 +12,7 @@ use axum::{
     },
 };
 use bytes::Bytes;
-use catalog_client::{CommandId, ItemNumber, Revision};
+use catalog_model::{CommandId, ItemNumber, Revision};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use tokio::time::{Instant, timeout_at};
 use utoipa::openapi::path::ParameterIn;

@@ -9,7 +9,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use bytes::Bytes;
-use catalog_client::{Revision, protocol::Refusal};
+use catalog_model::{Revision, protocol::Refusal};
 
 use crate::{
     compat::{BadRequest, error_body},

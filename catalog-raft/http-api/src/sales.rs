@@ -1,6 +1,6 @@
 //! Turns the query of `GET /v1/sales` into bounds for a replica, and its sums into a report.
 
-use catalog_client::{
+use catalog_model::{
     Revision,
     protocol::CHUNK,
     v2::{ItemSales, SALES_STEP_MS, Sales, SalesQuery, Totals},

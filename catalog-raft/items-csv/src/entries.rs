@@ -6,7 +6,7 @@ mod variants;
 
 use std::{collections::HashMap, sync::Arc};
 
-use catalog_client::v2::{MAX_OPTION_BYTES, Profile, ProfilePatch};
+use catalog_model::v2::{MAX_OPTION_BYTES, Profile, ProfilePatch};
 use money::Currency;
 
 use self::numbers::Separators;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::v2::{NamedTexts, Profile};
+use catalog_model::v2::{NamedTexts, Profile};
 
 use crate::{
     COLUMNS, For,

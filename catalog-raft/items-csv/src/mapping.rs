@@ -4,7 +4,7 @@ mod locations;
 
 use std::collections::BTreeMap;
 
-use catalog_client::v2::MAX_NAMED_TEXTS;
+use catalog_model::v2::MAX_NAMED_TEXTS;
 
 use crate::{
     ColumnChoice, Options,

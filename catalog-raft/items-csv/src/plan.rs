@@ -2,7 +2,7 @@
 
 mod keys;
 
-use catalog_client::{
+use catalog_model::{
     Existing,
     v2::{MAX_NAMED_TEXTS, NewItem, Profile, ProfilePatch},
 };

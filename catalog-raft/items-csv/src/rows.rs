@@ -2,7 +2,7 @@
 
 use std::io::Read;
 
-use catalog_client::{MAX_NUMBER, MAX_TITLE, MAX_TOPIC};
+use catalog_model::{MAX_NUMBER, MAX_TITLE, MAX_TOPIC};
 use serde::{Deserialize, Serialize};
 
 use crate::{

@@ -1,6 +1,6 @@
 //! Parses the numbers and texts of a row, as people and spreadsheets write them.
 
-use catalog_client::MAX_NUMBER;
+use catalog_model::MAX_NUMBER;
 use encoding_rs::WINDOWS_1252;
 
 use crate::remarks::{Remark, shown};

@@ -6,7 +6,7 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-use catalog_client::{NodeId, Revision};
+use catalog_model::{NodeId, Revision};
 
 use crate::{Header, Reader};
 

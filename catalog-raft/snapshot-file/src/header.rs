@@ -2,7 +2,7 @@
 
 use std::io;
 
-use catalog_client::frame::{decode, encode};
+use catalog_model::encoding::{decode, encode};
 use catalogue::rows::{Meta, Meta4, Meta5, MetaBefore};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 

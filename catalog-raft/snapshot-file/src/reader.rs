@@ -3,7 +3,10 @@
 use std::io::{self, Read};
 
 use bytes::{Buf, Bytes, BytesMut};
-use catalog_client::frame::{Frame, decode, take_frame};
+use catalog_model::{
+    encoding::decode,
+    frame::{Frame, take_frame},
+};
 use catalogue::rows::{Hashes, Table};
 
 use crate::{HEADER, OLDEST_FORMAT, ROWS, TRAILER};

@@ -7,9 +7,9 @@ use std::{
 };
 
 use bytes::Bytes;
-use catalog_client::{
+use catalog_model::{
     NodeId,
-    frame::{decode, encode},
+    encoding::{decode, encode},
 };
 use openraft::{EntryPayload, entry::RaftEntry};
 use serde::{Deserialize, Serialize};

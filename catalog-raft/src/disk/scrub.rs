@@ -10,7 +10,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use catalog_client::Revision;
+use catalog_model::Revision;
 use catalogue::rows::Table;
 use rocksdb::{BottommostLevelCompaction, CompactOptions, LiveFile, WriteBatch};
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use catalog_client::{
+use catalog_model::{
     CommandId, KeyOrigin,
     v2::{Action, Command, Opening},
 };

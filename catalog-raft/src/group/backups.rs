@@ -2,11 +2,14 @@
 
 use std::{io, sync::Arc, time::Duration};
 
-use catalog_client::{
+use catalog_model::{
     Revision,
-    frame::{FrameReader, MAX_CHUNK, encode, write_frame},
-    net::{OwnedReadHalf, OwnedWriteHalf},
+    encoding::encode,
     protocol::{BACKUP, BACKUP_BYTES, BACKUP_STEP, BackupStep},
+};
+use catalog_net::{
+    OwnedReadHalf, OwnedWriteHalf,
+    frame::{FrameReader, MAX_CHUNK, write_frame},
 };
 use server_kit::bulk::CommitRate;
 use tokio::{

@@ -3,10 +3,13 @@
 
 use std::{collections::BTreeMap, io, sync::Arc, time::Duration};
 
-use catalog_client::{
+use catalog_model::{
     NodeId,
-    frame::{Connected, FrameReader, Purpose, ReplicaProgram, decode, encode, write_frame},
-    net::{OwnedReadHalf, OwnedWriteHalf},
+    encoding::{decode, encode},
+};
+use catalog_net::{
+    OwnedReadHalf, OwnedWriteHalf,
+    frame::{Connected, FrameReader, Purpose, ReplicaProgram, write_frame},
 };
 use cluster_config::Layout;
 use http_api::hint::{NODE, TOOL};

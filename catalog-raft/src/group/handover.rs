@@ -3,7 +3,7 @@
 use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use anyhow::bail;
-use catalog_client::NodeId;
+use catalog_model::NodeId;
 use openraft::{ServerState, async_runtime::watch::WatchReceiver, network::RaftNetworkFactory};
 use tokio::time::{sleep, timeout};
 

@@ -15,10 +15,11 @@ use std::{
     time::Duration,
 };
 
-use catalog_client::{
+use catalog_model::{
     NodeId,
-    frame::{ReplicaProgram, decode_first, encode, encode_onto},
+    encoding::{decode_first, encode, encode_onto},
 };
+use catalog_net::frame::ReplicaProgram;
 use catalogue::Level;
 use cluster_config::CatalogNode;
 use futures::future::join_all;

@@ -13,7 +13,7 @@ use std::{
     time::Duration,
 };
 
-use catalog_client::NodeId;
+use catalog_model::NodeId;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::{
     sync::watch,

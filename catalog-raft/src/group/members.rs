@@ -6,11 +6,11 @@ use std::{
     time::{Duration, Instant},
 };
 
-use catalog_client::{
+use catalog_model::{
     NodeId,
-    client::{CatalogClient, members_of},
     protocol::{MemberChange, Members, Progress, Refusal, Response},
 };
+use catalog_net::client::{CatalogClient, members_of};
 use futures::future::join_all;
 use http_api::hint::TOOL;
 use openraft::{

@@ -3,7 +3,7 @@
 
 use std::{io, sync::Mutex, time::Duration};
 
-use catalog_client::Revision;
+use catalog_model::Revision;
 use serde::{Deserialize, Serialize};
 
 use super::proposals::now_ms;

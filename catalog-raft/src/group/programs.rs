@@ -6,7 +6,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use catalog_client::{NodeId, frame::ReplicaProgram};
+use catalog_model::NodeId;
+use catalog_net::frame::ReplicaProgram;
 use catalogue::Level;
 use http_api::hint::{NODE, TOOL};
 

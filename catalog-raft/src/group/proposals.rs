@@ -10,12 +10,12 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use catalog_client::{
+use catalog_model::{
     NodeId,
-    batch::{Batcher, Limits, NoResult},
     protocol::{MAX_SUBMIT, Refusal},
     v2::{Action, Answer, Command, legacy::Downgrade},
 };
+use catalog_net::batch::{Batcher, Limits, NoResult};
 use catalogue::{LONGEST_STEP_MS, Level};
 use openraft::error::{ClientWriteError, ForwardReason, RaftError};
 use tokio::time::Instant;

@@ -12,12 +12,12 @@ use std::{
     time::Duration,
 };
 
-use catalog_client::{
+use catalog_model::{
     NodeId, Revision,
-    client::CatalogClient,
     protocol::{self, DIFFERS, ReadAt, Refusal, Status},
     v2::ReadScope,
 };
+use catalog_net::client::CatalogClient;
 use openraft::{
     LinearizerOption, ServerState,
     async_runtime::watch::WatchReceiver,
@@ -282,8 +282,8 @@ impl Reads {
                 self.set_loaded();
                 Ok(revision)
             }
-            Err(catalog_client::client::Error::Refused(refusal)) => Err(refusal),
-            Err(catalog_client::client::Error::Unknown) => {
+            Err(catalog_net::client::Error::Refused(refusal)) => Err(refusal),
+            Err(catalog_net::client::Error::Unknown) => {
                 Err(Refusal::Unavailable("no leader answered in time".to_owned()))
             }
         }

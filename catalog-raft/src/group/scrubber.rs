@@ -6,7 +6,7 @@
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
 use anyhow::{Context, anyhow};
-use catalog_client::Revision;
+use catalog_model::Revision;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::snapshots::Snapshots;

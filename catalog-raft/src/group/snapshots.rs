@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use catalog_client::{
+use catalog_model::{
     Revision,
     protocol::{Refusal, SnapshotAsked},
 };

@@ -3,10 +3,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use catalog_client::{
-    frame::ReplicaProgram,
-    protocol::{Refusal, Release, Response, Rise, Upgrade, UpgradeStep},
-};
+use catalog_model::protocol::{Refusal, Release, Response, Rise, Upgrade, UpgradeStep};
+use catalog_net::frame::ReplicaProgram;
 use catalogue::Level;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::sleep;

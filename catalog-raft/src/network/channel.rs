@@ -12,11 +12,8 @@ use std::{
     time::Duration,
 };
 
-use catalog_client::{
-    NodeId,
-    frame::{Connected, Frame, Purpose},
-    net,
-};
+use catalog_model::{NodeId, frame::Frame};
+use catalog_net::frame::{Connected, Purpose};
 use tokio::{task::JoinSet, time::timeout};
 
 use super::identity::Identity;
@@ -166,7 +163,7 @@ impl OpenConnection {
     /// Sends a request, in a frame. If this is cancelled, the connection is not used again.
     pub async fn send(&mut self, request: &[u8]) -> io::Result<()> {
         self.is_broken = true;
-        net::send(&mut self.connected.writer, request).await?;
+        catalog_net::send(&mut self.connected.writer, request).await?;
         self.is_broken = false;
         self.unanswered += 1;
         Ok(())

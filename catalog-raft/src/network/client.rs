@@ -5,10 +5,12 @@ mod appends;
 use std::{io, sync::Arc, time::Duration};
 
 use bytes::BytesMut;
-use catalog_client::{
+use catalog_model::{
     NodeId,
-    frame::{self, Frame, MAX_CHUNK, Purpose, decode, encode, put_frame},
+    encoding::{decode, encode},
+    frame::{Frame, put_frame},
 };
+use catalog_net::frame::{self, MAX_CHUNK, Purpose};
 use futures::{FutureExt, Stream, StreamExt, future::BoxFuture, stream, stream::BoxStream};
 use openraft::{
     error::{RPCError, ReplicationClosed, StreamingError, Unreachable},

@@ -17,10 +17,12 @@ use std::{
 };
 
 use bytes::BytesMut;
-use catalog_client::{
+use catalog_model::{
     NodeId,
-    frame::{Purpose, decode, encode, put_frame},
+    encoding::{decode, encode},
+    frame::put_frame,
 };
+use catalog_net::frame::Purpose;
 use futures::future::join_all;
 use openraft::{async_runtime::watch::WatchReceiver, raft::TransferLeaderRequest};
 use serde::{Serialize, de::DeserializeOwned};

@@ -2,10 +2,10 @@
 
 use std::{io, sync::OnceLock, time::Duration};
 
-use catalog_client::{
-    NodeId,
+use catalog_model::NodeId;
+use catalog_net::{
+    Transport,
     frame::{self, Connected, Hello, Purpose, ReplicaProgram},
-    net::Transport,
 };
 
 use crate::raft::newest_level;

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use bytes::BytesMut;
-use catalog_client::frame::{encode, put_frame};
+use catalog_model::{encoding::encode, frame::put_frame};
 use tokio::time::Instant;
 
 use super::wire::{AppendAnswer, kind};
@@ -73,7 +73,7 @@ mod tests {
 
     /// The number of answers in `bytes`.
     fn count(mut bytes: BytesMut) -> usize {
-        std::iter::from_fn(|| catalog_client::frame::take_frame(&mut bytes).unwrap()).count()
+        std::iter::from_fn(|| catalog_model::frame::take_frame(&mut bytes).unwrap()).count()
     }
 
     #[test]

@@ -2,9 +2,14 @@
 
 use std::{io, path::Path, pin::pin, sync::Arc, time::Duration};
 
-use catalog_client::{
-    frame::{Frame, FrameReader, Purpose, decode, encode, write_frame},
-    net::{OwnedReadHalf, OwnedWriteHalf, send},
+use catalog_model::{
+    encoding::{decode, encode},
+    frame::Frame,
+};
+use catalog_net::{
+    OwnedReadHalf, OwnedWriteHalf,
+    frame::{FrameReader, Purpose, write_frame},
+    send,
 };
 use futures::{StreamExt, stream};
 use openraft::raft::TransferLeaderError;

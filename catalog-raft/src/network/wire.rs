@@ -1,6 +1,6 @@
 //! The messages between replicas. They are types of our own, append-only, under the version of the frames.
 
-use catalog_client::frame::{decode, encode};
+use catalog_model::encoding::{decode, encode};
 use openraft::raft::{
     AppendEntriesRequest, StreamAppendError, StreamAppendResult, TransferLeaderRequest, VoteRequest, VoteResponse,
 };

@@ -8,7 +8,7 @@ use std::{
 };
 
 use anyhow::{Context, anyhow, bail, ensure};
-use catalog_client::{ItemNumber, v2::NewItem};
+use catalog_model::{ItemNumber, v2::NewItem};
 use cluster_config::Layout;
 use csv_core::ReadFieldResult;
 use items_csv::{Currency, Faults, Found, Row, Rows, TOLD};

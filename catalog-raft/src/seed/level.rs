@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use catalog_client::{NodeId, protocol::Refusal};
+use catalog_model::{NodeId, protocol::Refusal};
 use catalogue::Level;
 use futures::future::join_all;
 use openraft::async_runtime::watch::WatchReceiver;

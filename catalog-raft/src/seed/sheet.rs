@@ -2,7 +2,7 @@
 
 use std::{collections::HashSet, io::Read};
 
-use catalog_client::{Existing, MAX_NUMBER, v2::NewItem};
+use catalog_model::{Existing, MAX_NUMBER, v2::NewItem};
 use items_csv::{Currency, Faults, Options, Plan, Pricing, Sheet, Unreadable};
 
 /// Sorted by number. Every replica gets the same numbers from the same file.

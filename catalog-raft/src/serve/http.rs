@@ -21,11 +21,12 @@ use axum::{
     middleware::map_response,
     response::{IntoResponse, Response},
 };
-use catalog_client::{Revision, net::TcpListener, protocol::Status};
-use http_api::hint::TOOL;
+use catalog_model::{Revision, protocol::Status};
+use catalog_net::TcpListener;
 use http_api::{
     backend::Backend,
     compat as wire,
+    hint::TOOL,
     response::{IDEMPOTENCY_KEY, MIN_REVISION, REVISION, SERVED_BY},
     routes::{self, Server},
 };

@@ -7,9 +7,9 @@ mod watchers;
 
 use std::{io, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
-use catalog_client::{
+use catalog_net::{
+    Port, Stream, TcpListener, TcpStream,
     frame::{self, HELLO_TIMEOUT, Hello, Purpose, Welcome},
-    net::{Port, Stream, TcpListener, TcpStream},
 };
 use cluster_tls::Holder;
 use openraft::async_runtime::watch::WatchReceiver;

@@ -2,9 +2,9 @@
 
 use std::io;
 
-use catalog_client::{
+use catalog_model::{
     Revision,
-    frame::{decode, encode},
+    encoding::{decode, encode},
 };
 use catalogue::{
     Level,

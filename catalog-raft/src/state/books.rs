@@ -6,7 +6,7 @@ mod tests;
 
 use std::{io, sync::atomic::Ordering::SeqCst};
 
-use catalog_client::{
+use catalog_model::{
     Revision,
     v2::{Data, ReadScope},
 };

@@ -168,7 +168,7 @@ mod tests {
     /// Puts orders, which need no valid values here.
     fn put(db: &Db, revisions: std::ops::Range<u64>) {
         for revision in revisions {
-            let key = version_key(catalog_client::Version { revision, n: 0 });
+            let key = version_key(catalog_model::Version { revision, n: 0 });
             db.raw().put_cf(db.cf(column_family(Table::Orders)), key, [0]).unwrap();
         }
     }

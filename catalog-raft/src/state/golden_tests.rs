@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, fs};
 
-use catalog_client::{Action, Command, CommandId, KeyOrigin};
+use catalog_model::{Action, Command, CommandId, KeyOrigin};
 use catalogue::{
     Lasting, Level,
     rows::{Clock, Hashes, Meta, Table},

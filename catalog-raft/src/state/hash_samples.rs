@@ -5,7 +5,7 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
-use catalog_client::Revision;
+use catalog_model::Revision;
 
 /// Revisions between two samples.
 const INTERVAL: u64 = 1_024;

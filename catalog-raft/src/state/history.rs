@@ -9,7 +9,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use catalog_client::{Revision, frame::MAX_PAYLOAD};
+use catalog_model::{Revision, frame::MAX_PAYLOAD};
 use tokio::sync::watch;
 
 use catalogue::EncodedEvent;
@@ -137,9 +137,9 @@ impl History {
 mod tests {
     use std::sync::Arc;
 
-    use catalog_client::{
+    use catalog_model::{
         Change, Event, Item, Version,
-        frame::decode,
+        encoding::decode,
         protocol::{WatchFrame, events_frame},
     };
 

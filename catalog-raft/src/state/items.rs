@@ -2,7 +2,7 @@
 
 use std::{io, thread};
 
-use catalog_client::ItemNumber;
+use catalog_model::ItemNumber;
 use catalogue::rows::Table;
 use catalogue::{ItemRange, rows::item_key};
 use rocksdb::{Range, ReadOptions};

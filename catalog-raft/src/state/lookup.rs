@@ -6,7 +6,7 @@ use std::{
     sync::Arc,
 };
 
-use catalog_client::{CommandId, Order, OrderId, Revision};
+use catalog_model::{CommandId, Order, OrderId, Revision};
 use catalogue::{
     self, LastingRow, Ledger,
     rows::{
@@ -112,7 +112,7 @@ fn lost(what: &str, id: CommandId, place: impl std::fmt::Display) -> io::Error {
 
 #[cfg(test)]
 mod tests {
-    use catalog_client::{Action, Command, KeyOrigin};
+    use catalog_model::{Action, Command, KeyOrigin};
     use catalogue::{Catalogue, Level};
 
     use super::*;

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, OrderId, Revision, Stock,
     v2::{Absence, Data, HoldDetails, HoldQuery, ItemDetails, OrderDetails, Shop},
 };

@@ -2,7 +2,7 @@
 
 use std::{path::Path, process::Command as Program};
 
-use catalog_client::{Action, Command, CommandId, KeyOrigin, Line, MAX_NUMBER};
+use catalog_model::{Action, Command, CommandId, KeyOrigin, Line, MAX_NUMBER};
 use catalogue::Level;
 use futures::stream;
 use openraft::{EntryPayload, entry::RaftEntry, storage::RaftStateMachine};

@@ -13,7 +13,7 @@ use std::{
     time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use catalog_client::{NodeId, Revision};
+use catalog_model::{NodeId, Revision};
 use catalogue::{Level, rows::Meta};
 use rocksdb::WriteBatch;
 use serde::{Deserialize, Serialize};

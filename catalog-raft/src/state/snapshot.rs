@@ -16,7 +16,7 @@ use std::{
 };
 
 use bytes::{BufMut, BytesMut};
-use catalog_client::frame::{encode, put_frame};
+use catalog_model::{encoding::encode, frame::put_frame};
 use catalogue::rows::{Table, row_hash};
 use snapshot_file::{HEADER, ROWS, TRAILER};
 

@@ -2,7 +2,7 @@
 
 use std::{fs::File, path::Path, time::Duration};
 
-use catalog_client::{
+use catalog_model::{
     Action, Command, CommandId, KeyOrigin, Line, NewItem, Version,
     v2::{Data, OrderDetails, OrderQuery, ReadScope},
 };
@@ -294,8 +294,8 @@ async fn a_page_of_long_orders_ends_early() {
     let (mut after, mut seen, mut pages) = (None, 0, 0);
     loop {
         let (orders, more) = order_page(&machine.state(), after);
-        let bytes = catalog_client::frame::encode(&orders).len();
-        assert!(bytes < catalog_client::frame::MAX_PAYLOAD / 4, "{bytes} bytes in one page");
+        let bytes = catalog_model::encoding::encode(&orders).len();
+        assert!(bytes < catalog_model::frame::MAX_PAYLOAD / 4, "{bytes} bytes in one page");
         seen += orders.len();
         pages += 1;
         after = orders.last().map(|details| details.order.version);

@@ -12,7 +12,7 @@ mod security;
 
 use std::{fmt::Write, path::PathBuf, sync::LazyLock};
 
-use catalog_client::{MAX_LINES, MAX_NUMBER, MAX_TITLE};
+use catalog_model::{MAX_LINES, MAX_NUMBER, MAX_TITLE};
 use clap::{Parser, Subcommand, value_parser};
 use clap_complete::Shell;
 

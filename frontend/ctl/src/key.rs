@@ -1,6 +1,6 @@
 //! Idempotency keys of writes.
 
-use catalog_client::CommandId;
+use catalog_model::CommandId;
 use server_kit::text::shell_word;
 use uuid::Uuid;
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use catalog_client::{
+use catalog_model::{
     NodeId,
     protocol::Refusal,
     v2::{Action, ReadAnswer, ReadScope},

@@ -5,14 +5,15 @@ mod schema;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use catalog_client::{Revision, client::ReplicaAddress, protocol::Status};
+use catalog_model::{Revision, protocol::Status};
+use catalog_net::client::ReplicaAddress;
 use futures::stream;
 use http_api::request::Call;
 use hyper::{
     StatusCode,
     header::{CACHE_CONTROL, HeaderValue, VARY},
 };
-use order_client::Trouble;
+use order_link::Trouble;
 use serde::Serialize;
 use tokio::sync::watch;
 use utoipa::ToSchema;
@@ -164,7 +165,7 @@ fn message(front: &Front, cursor: &mut Cursor) -> Bytes {
 
 /// The document. For a server that does not answer, its last status is left out.
 fn view(front: &Front) -> ClusterView<'_> {
-    let order = |(server, trouble): (order_client::Server, Option<Trouble>)| OrderView {
+    let order = |(server, trouble): (order_link::Server, Option<Trouble>)| OrderView {
         node: server.name,
         address: server.address,
         active: answers(&trouble),

@@ -1,7 +1,8 @@
 //! The compatible surface: the paths that existing clients of the store use.
 
 use bytes::Bytes;
-use catalog_client::{client, protocol::Data};
+use catalog_model::protocol::Data;
+use catalog_net::client;
 use futures::{Stream, stream};
 use http_api::{
     compat::{ListWriter, Operation, operation_of, write},

@@ -59,7 +59,7 @@ pub(super) async fn ready(front: &Front, deadline: Instant) -> Reply {
         Some(why) => {
             let body = to_vec(&NotReady { status: "not ready", why });
             let mut reply = reply::json(StatusCode::SERVICE_UNAVAILABLE, body);
-            reply::put(&mut reply, RETRY_AFTER, order_client::json::RETRY_AFTER);
+            reply::put(&mut reply, RETRY_AFTER, http_api::response::RETRY_SECONDS);
             reply
         }
     }

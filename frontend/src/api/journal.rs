@@ -6,7 +6,7 @@
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use catalog_client::{
+use catalog_model::{
     Revision,
     v2::{JournalEntry, JournalQuery},
 };

@@ -9,10 +9,8 @@ mod event_source;
 use std::{collections::VecDeque, sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use catalog_client::{
-    Event, Revision,
-    watch::{Update, Watch},
-};
+use catalog_model::{Event, Revision};
+use catalog_net::watch::{Update, Watch};
 use futures::{Stream, stream};
 use http_api::{
     items,

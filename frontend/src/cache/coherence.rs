@@ -30,7 +30,7 @@
 
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 
-use catalog_client::Revision;
+use catalog_model::Revision;
 
 /// Microseconds since the start of the front end.
 pub type Micros = u64;

@@ -22,7 +22,7 @@
 
 use std::{hash::BuildHasher, num::NonZeroUsize, sync::Arc};
 
-use catalog_client::{Change, Event, ItemNumber, Revision, v2::ItemQuery};
+use catalog_model::{Change, Event, ItemNumber, Revision, v2::ItemQuery};
 use foldhash::fast::FixedState;
 use lru::LruCache;
 

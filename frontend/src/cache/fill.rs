@@ -5,12 +5,14 @@ mod uncached;
 
 use std::{sync::Arc, time::Duration};
 
-use catalog_client::{
+use catalog_model::{
     Revision,
-    batch::{Batcher, Limits, NoResult},
-    client::{self, CatalogClient, ReadAnswer},
     protocol::{Data, ReadAt, Refusal},
     v2::{self, ReadScope},
+};
+use catalog_net::{
+    batch::{Batcher, Limits, NoResult},
+    client::{self, CatalogClient, ReadAnswer},
 };
 use http_api::backend::ReadOptions;
 use hyper::header::HeaderValue;

@@ -2,8 +2,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use catalog_client::{
-    Revision,
+use catalog_model::Revision;
+use catalog_net::{
     client::CatalogClient,
     watch::{Update, Watch},
 };

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, OrderLine,
     v2::{Action, NewHold, Outcome},
 };
@@ -159,7 +159,7 @@ pub fn items_in(action: &Action) -> Vec<ItemNumber> {
 
 #[cfg(test)]
 mod tests {
-    use catalog_client::{Action, Buyer, CommandId, FullOrder, Line, Order, Outcome, Version};
+    use catalog_model::{Action, Buyer, CommandId, FullOrder, Line, Order, Outcome, Version};
 
     use super::*;
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use catalog_client::{
+use catalog_model::{
     Item, ItemNumber, Revision, protocol,
     v2::{Data, ItemDetails, ItemQuery, ReadScope},
 };

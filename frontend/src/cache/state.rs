@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use catalog_client::{Event, ItemNumber, Revision};
+use catalog_model::{Event, ItemNumber, Revision};
 use server_kit::{metrics::Counter, server};
 use tokio::{
     sync::watch,

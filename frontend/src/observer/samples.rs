@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use catalog_client::protocol::Status;
+use catalog_model::protocol::Status;
 use serde::Serialize;
 use server_kit::metrics::Histogram;
 use tokio::time::Instant;

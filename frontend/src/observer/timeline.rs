@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog_client::{Revision, protocol::Status};
+use catalog_model::{Revision, protocol::Status};
 use serde::Serialize;
 
 /// The servers at one moment.

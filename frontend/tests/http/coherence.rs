@@ -1,6 +1,6 @@
 //! Which answers come from the cache, and which never may.
 
-use catalog_client::Action;
+use catalog_model::Action;
 
 use crate::test_frontend::{TestFrontend, book};
 
@@ -139,7 +139,7 @@ async fn no_older_answer_follows_a_refusal() {
     let frontend = TestFrontend::open_with("freshness_ms = 60000", vec![book(1, "x", 1)]).await;
     assert_eq!(frontend.get("/get_quantity/1").await.body, r#"{"quantity": 1}"#);
     frontend.catalog.with(|state| state.stream = false);
-    let sell = Action::PlaceOrder { lines: vec![catalog_client::Line { item_number: 1, quantity: 1 }] };
+    let sell = Action::PlaceOrder { lines: vec![catalog_model::Line { item_number: 1, quantity: 1 }] };
     frontend.catalog.write(sell);
     assert_eq!(frontend.get("/buy/1").await.body, r#""Item is unavailable.""#);
     assert_eq!(frontend.get("/get_quantity/1").await.body, r#"{"quantity": 0}"#);

@@ -8,21 +8,24 @@ use std::{
 };
 
 use bytes::Bytes;
-use catalog_client::{
+use catalog_model::{
     Event, Item, Revision,
-    frame::{FrameReader, Purpose, accept, decode, encode, welcome, write_frame},
-    net::{OwnedReadHalf, OwnedWriteHalf},
+    encoding::{decode, encode},
     protocol::{self, CHUNK, Envelope, ReadAt, Refusal, Status, WATCH, WatchFrame, WatchFrom},
     v2::{
         self, Action, Answer, Command, Data, ItemDetails, NewItem, ReadScope, Request, Response, Submitted,
         legacy::ResponseForm,
     },
 };
+use catalog_net::{
+    OwnedReadHalf, OwnedWriteHalf,
+    frame::{FrameReader, Purpose, accept, welcome, write_frame},
+};
 use catalogue::{Level, MemoryStore};
 use http_body_util::{BodyExt, Full};
 use hyper::{server::conn::http1, service::service_fn};
 use hyper_util::rt::TokioIo;
-use order_client::{
+use order_link::{
     BATCH_PATH,
     v2::{Batch, Placed},
 };
@@ -227,7 +230,7 @@ impl FakeCatalog {
 
 /// A command with a new id.
 fn command(action: Action) -> Command {
-    Command::new(Default::default(), catalog_client::KeyOrigin::Made, 0, action)
+    Command::new(Default::default(), catalog_model::KeyOrigin::Made, 0, action)
 }
 
 async fn bind() -> TcpListener {

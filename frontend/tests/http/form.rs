@@ -90,7 +90,7 @@ async fn a_list_that_is_too_long_for_the_cache_is_streamed() {
     }
     let body = frontend.get("/search/x").await.body;
     assert_eq!(body.as_bytes(), http_api::compat::search_body(&items));
-    frontend.catalog.write(catalog_client::Action::WithdrawItem { item_number: 7, if_match: None });
+    frontend.catalog.write(catalog_model::Action::WithdrawItem { item_number: 7, if_match: None });
     frontend.caught_up().await;
     frontend.get("/list").await;
     assert!(frontend.get("/list").await.is_hit(), "10,000 are cached");

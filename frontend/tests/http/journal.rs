@@ -72,7 +72,7 @@ async fn a_stream_waits_for_a_permit_and_for_a_quorum() {
 
     frontend.catalog.with(|state| (state.stream, state.quorum) = (false, false));
     until(&mut stream, ": waiting").await;
-    frontend.catalog.write(catalog_client::Action::WithdrawItem { item_number: 1, if_match: None });
+    frontend.catalog.write(catalog_model::Action::WithdrawItem { item_number: 1, if_match: None });
     frontend.catalog.with(|state| (state.stream, state.quorum) = (true, true));
     assert_eq!(until(&mut stream, "\"withdrawn\"").await.matches("event: entry").count(), 1);
     drop(stream);

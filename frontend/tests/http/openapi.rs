@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use catalog_client::Action;
+use catalog_model::Action;
 use frontend::front::MAX_LOOKERS;
 use reqwest::Method;
 use serde_json::{Map, Value, json};

@@ -1,6 +1,6 @@
 //! Pages of items in the cache, and the bounds on expensive reads.
 
-use catalog_client::Action;
+use catalog_model::Action;
 use futures::FutureExt;
 use serde_json::Value;
 use tokio::time::{Duration, Instant};

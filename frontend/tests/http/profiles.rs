@@ -1,6 +1,6 @@
 //! Identifiers, attributes and switches of items, and the shop's settings. Each response must match the OpenAPI document.
 
-use catalog_client::v2::Data;
+use catalog_model::v2::Data;
 use catalogue::Level;
 use frontend::cache::{entries::CacheKey, response::view_of};
 use serde_json::{Value, json};

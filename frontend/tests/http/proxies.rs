@@ -122,7 +122,7 @@ async fn an_event_source_waits_for_a_quorum_instead_of_being_refused() {
     frontend.catalog.with(|state| (state.stream, state.quorum) = (true, true));
     let begun = until(&mut stream, "\n\n").await;
     assert!(begun.contains("event: bookmark\n"), "{begun}");
-    frontend.catalog.write(catalog_client::Action::WithdrawItem { item_number: 1, if_match: None });
+    frontend.catalog.write(catalog_model::Action::WithdrawItem { item_number: 1, if_match: None });
     until(&mut stream, "\"withdrawn\"").await;
 }
 

@@ -1,6 +1,6 @@
 //! Lines that name a SKU, and lookups by SKU in the cache.
 
-use catalog_client::v2::{Action, ItemPatch, ProfilePatch};
+use catalog_model::v2::{Action, ItemPatch, ProfilePatch};
 use serde_json::{Value, json};
 
 use crate::{

@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use catalog_client::Action;
+use catalog_model::Action;
 use reqwest::Method;
 use tokio::time::{Instant, sleep};
 

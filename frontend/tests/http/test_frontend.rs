@@ -2,7 +2,7 @@
 
 use std::{path::Path, sync::Arc, time::Duration};
 
-use catalog_client::{Item, Version};
+use catalog_model::{Item, Version};
 use cluster_config::Layout;
 use frontend::{front::Front, server};
 use reqwest::{Method, RequestBuilder, Response};

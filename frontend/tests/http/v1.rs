@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use catalog_client::Action;
+use catalog_model::Action;
 use reqwest::Method;
 use serde_json::{Value, json};
 

@@ -1,6 +1,6 @@
 //! Waiting lists on the real rules, and their progress in the cache. Each response must match the OpenAPI document.
 
-use catalog_client::{CommandId, v2::Action};
+use catalog_model::{CommandId, v2::Action};
 use reqwest::Method;
 use serde_json::{Value, json};
 

@@ -22,6 +22,7 @@ pub use http_api::{
     problem::Problem,
     refusals::{no_such_order, not_placed, not_settled},
 };
+pub use order_link::REFUSALS;
 
 pub use self::{
     bodies::{Success, bad_request},
@@ -33,21 +34,3 @@ pub use self::{
 
 /// How many seconds a client should wait after a 429 or 503: the value of `Retry-After`.
 pub const RETRY_AFTER: &str = http_api::response::RETRY_SECONDS;
-
-/// The codes of refusals that all servers count.
-pub const REFUSALS: [&str; 14] = [
-    "overloaded",
-    "unavailable",
-    "outcome-unknown",
-    "out-of-stock",
-    "no-such-item",
-    "price-changed",
-    "customer-needed",
-    "limit-reached",
-    "no-such-hold",
-    "already-bought",
-    "too-many-holds",
-    "no-such-order",
-    "not-bought",
-    "cancelled",
-];

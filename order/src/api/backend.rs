@@ -2,12 +2,12 @@
 
 use std::{future::ready, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     NodeId,
-    client::Error,
     protocol::{ReadAt, Refusal},
     v2::{Action, ReadAnswer, ReadScope},
 };
+use catalog_net::client::Error;
 use http_api::{
     backend::{Author, Backend, BoxFuture, Decided, LocalEndpoint, NotPlaced, Origin, Read, ReadOptions},
     key::Key,

@@ -8,19 +8,19 @@ use axum::{
     http::{HeaderValue, header},
     response::Response,
 };
-use catalog_client::{MAX_LINES, v2::Command};
+use catalog_model::{MAX_LINES, v2::Command};
 use http_api::{
     backend::Author,
     request::Call,
     response::{Handled, Refused},
 };
-use order_client::{BATCH_CONTENT_TYPE, MAX_BATCH, MAX_BATCH_BODY, v2::Batch};
+use order_link::{BATCH_CONTENT_TYPE, MAX_BATCH, MAX_BATCH_BODY, v2::Batch};
 use server_kit::security::audit;
 use tokio::time::Instant;
 
 use super::Shop;
 
-/// `POST` [`order_client::BATCH_PATH`]
+/// `POST` [`order_link::BATCH_PATH`]
 pub(super) async fn place(State(shop): State<Arc<Shop>>, author: Option<Extension<Author>>, mut call: Call) -> Handled {
     let body = call.body_within(MAX_BATCH_BODY).await?;
     let mut batch = Batch::decode(&body).map_err(|error| bad(error.to_string()))?;

@@ -5,15 +5,16 @@ use std::{
     time::Duration,
 };
 
-use catalog_client::{
+use catalog_model::{
     Command, CommandId, KeyOrigin,
-    frame::{Welcome, accept, answer_hello, decode, encode, write_frame},
+    encoding::{decode, encode},
     protocol::{Envelope, RESPONSE, Refusal, Request, Response, Status},
     v2::{
         self, Action, NewItem,
         legacy::{OrderForm, ResponseForm},
     },
 };
+use catalog_net::frame::{Welcome, accept, answer_hello, write_frame};
 use catalogue::MemoryStore;
 use tokio::net::{TcpListener, TcpStream};
 

@@ -7,9 +7,8 @@ use std::{
 };
 
 use anyhow::{bail, ensure};
-use catalog_client::{
-    Action, Command, CommandId, KeyOrigin, Line, MAX_LINES, OrderId, Outcome, Revision, client::CatalogClient,
-};
+use catalog_model::{Action, Command, CommandId, KeyOrigin, Line, MAX_LINES, OrderId, Outcome, Revision};
+use catalog_net::client::CatalogClient;
 use futures::{StreamExt, stream};
 
 /// Orders in one batch.

@@ -8,7 +8,7 @@ use std::{
 
 use ::tests::{Options, cluster::binaries, load::connection::Connection};
 use anyhow::{bail, ensure};
-use catalog_client::{
+use catalog_model::{
     protocol::ReadAt,
     v2::{Data, ReadScope, SALES_STEP_MS, SalesQuery},
 };

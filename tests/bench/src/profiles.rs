@@ -4,7 +4,7 @@ use std::{ops::RangeInclusive, time::Duration};
 
 use ::tests::{Client, Options, Request, try_eventually};
 use anyhow::ensure;
-use catalog_client::{MAX_IMPORT, v2::MAX_ATTRIBUTE_BYTES};
+use catalog_model::{MAX_IMPORT, v2::MAX_ATTRIBUTE_BYTES};
 use serde_json::{Value, json};
 use server_kit::text::grouped;
 

@@ -11,7 +11,8 @@ use std::{
 
 use ::tests::{Client, Options, Request, TestCluster, cluster::STOP_PATIENCE, watcher::direct_client};
 use anyhow::{Context, anyhow, ensure};
-use catalog_client::{client::CatalogClient, protocol::Status};
+use catalog_model::protocol::Status;
+use catalog_net::client::CatalogClient;
 use serde_json::Value;
 use tokio::time::sleep;
 

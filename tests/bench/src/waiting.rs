@@ -13,7 +13,7 @@ use ::tests::{
     },
 };
 use anyhow::{Context, ensure};
-use catalog_client::MAX_HOLDS;
+use catalog_model::MAX_HOLDS;
 use futures::future::try_join_all;
 use serde_json::{Value, json};
 use server_kit::text::grouped;

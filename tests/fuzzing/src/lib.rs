@@ -14,7 +14,7 @@ use std::{
     time::Instant,
 };
 
-use catalog_client::frame::{decode, encode};
+use catalog_model::encoding::{decode, encode};
 use proptest::{
     strategy::Strategy,
     test_runner::{Config, TestRunner},

@@ -92,7 +92,7 @@ fn apply(bytes: &mut Vec<u8>, spoiling: &Spoiling) {
         Spoiling::Set(at, byte) => bytes[at.index(end)] = *byte,
         Spoiling::Number(at, number) => {
             let at = at.index(end);
-            let written = catalog_client::frame::encode(number);
+            let written = catalog_model::encoding::encode(number);
             bytes.splice(at..=at, written);
         }
         Spoiling::Word(at, number, low_first) => {

@@ -13,7 +13,8 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use catalog_client::{Revision, net::TcpStream};
+use catalog_model::Revision;
+use catalog_net::TcpStream;
 use cluster_config::Layout;
 use futures::{StreamExt, future::join_all};
 use http_body_util::{BodyStream, Empty};

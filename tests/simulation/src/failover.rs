@@ -16,7 +16,8 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use catalog_client::{NodeId, client::CatalogClient};
+use catalog_model::NodeId;
+use catalog_net::client::CatalogClient;
 use cluster_config::Layout;
 use rand::seq::SliceRandom;
 use tests::{checks::Violation, disk::Layer};

@@ -14,11 +14,11 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use catalog_client::{
+use catalog_model::{
     Action, Command, CommandId, KeyOrigin, Line, NodeId,
-    client::{CatalogClient, Options, ReplicaAddress},
     protocol::{Data, ReadAt, ReadScope},
 };
+use catalog_net::client::{CatalogClient, Options, ReplicaAddress};
 use cluster_config::Layout;
 use tests::{checks::Violation, disk::Layer};
 use tokio::time::{Instant, sleep};

@@ -1,7 +1,7 @@
 //! The promises of a fair sale. The order of commands within one log entry is unknown, so a check objects only to what no such
 //! order explains.
 
-use catalog_client::v2::{EntryKind, JournalEntry};
+use catalog_model::v2::{EntryKind, JournalEntry};
 use uuid::Uuid;
 
 use super::{Findings, finding};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context, ensure};
-use catalog_client::protocol::Status;
+use catalog_model::protocol::Status;
 
 use super::{STATE_PATIENCE, TestCluster};
 use crate::{

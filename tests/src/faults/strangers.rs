@@ -10,7 +10,8 @@ use std::{
 };
 
 use bytes::BytesMut;
-use catalog_client::frame::{HANDSHAKE, Hello, MAGIC, Purpose, encode, put_frame};
+use catalog_model::{encoding::encode, frame::put_frame};
+use catalog_net::frame::{HANDSHAKE, Hello, MAGIC, Purpose};
 use rand::{Rng, RngCore, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog_client::{
+use catalog_model::{
     OrderId,
     v2::{JournalEntry, OrderDetails, OrderQuery, Sales},
 };

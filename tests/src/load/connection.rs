@@ -3,7 +3,7 @@
 
 use std::{io, ops::Range};
 
-use catalog_client::net::{Stream, TcpStream, send};
+use catalog_net::{Stream, TcpStream, send};
 use tokio::io::AsyncReadExt;
 
 use crate::secure::SecurePort;

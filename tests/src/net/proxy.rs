@@ -7,7 +7,8 @@ use std::{
 };
 
 use bytes::BytesMut;
-use catalog_client::frame::{Hello, Purpose, decode_first, take_frame};
+use catalog_model::{encoding::decode_first, frame::take_frame};
+use catalog_net::frame::{Hello, Purpose};
 use tokio::{
     io::AsyncReadExt,
     net::{TcpListener, TcpStream},

@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use anyhow::{bail, ensure};
-use catalog_client::{
+use catalog_model::{
     NodeId,
-    client::CatalogClient,
     protocol::ReadAt,
     v2::{
         Data, JournalEntry, JournalQuery, OrderDetails, OrderQuery, OrderState, ReadScope, SALES_STEP_MS, SalesQuery,
     },
 };
+use catalog_net::client::CatalogClient;
 use futures::future::try_join_all;
 use tokio::time::Instant;
 

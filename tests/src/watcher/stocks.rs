@@ -8,11 +8,11 @@ use std::{
     time::Duration,
 };
 
-use catalog_client::{
+use catalog_model::{
     NodeId,
-    client::CatalogClient,
     protocol::{Data, ReadAt, ReadScope},
 };
+use catalog_net::client::CatalogClient;
 use tokio::time::{Instant, sleep};
 
 use crate::{

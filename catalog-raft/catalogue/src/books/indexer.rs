@@ -6,7 +6,7 @@ use std::{
     sync::Arc,
 };
 
-use catalog_client::{Revision, Version, v2::EntryKind};
+use catalog_model::{Revision, Version, v2::EntryKind};
 use serde::{Deserialize, Serialize};
 
 use super::{

@@ -1,6 +1,6 @@
 //! Pages of the journal: the stored entries, merged with the orders of the ledger.
 
-use catalog_client::{
+use catalog_model::{
     Order, OrderLine, Revision, Version,
     protocol::CHUNK,
     v2::{Cursor, Data, EntryKind, JournalEntry, JournalLine, JournalPage, JournalQuery},

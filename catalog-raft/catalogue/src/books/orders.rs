@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeSet, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, Order, Version,
     protocol::CHUNK,
     v2::{Data, EntryKind, LineSkus, OrderDetails, OrderQuery, OrderState, SALES_STEP_MS},

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, ops::Range};
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, Version,
     v2::{SALES_STEP_MS, Totals},
 };

@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, Version,
     v2::{EntryKind, OrderState},
 };

@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, Order,
     protocol::CHUNK,
     v2::{Data, EntryKind, ItemSales, OrderQuery, SALES_STEP_MS, Sales, SalesQuery, Sum, Totals},

@@ -2,7 +2,7 @@
 
 use std::{iter, ops::Range};
 
-use catalog_client::{Order, Revision, Version};
+use catalog_model::{Order, Revision, Version};
 use serde::de::DeserializeOwned;
 
 use super::Books;

@@ -1,6 +1,6 @@
 //! Pages of holds and places.
 
-use catalog_client::{
+use catalog_model::{
     Buyer, OrderLine,
     protocol::CHUNK,
     v2::{Data, HoldFilter, HoldQuery, HoldState},

@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     Buyer, MAX_HOLD_SECONDS, MAX_NUMBER, OrderId, OrderLine,
     v2::{Absence, HoldState, MAX_GRACE_SECONDS, NewHold, Outcome},
 };

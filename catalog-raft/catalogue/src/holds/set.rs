@@ -5,7 +5,7 @@ use std::{
     ops::Bound::{Excluded, Unbounded},
 };
 
-use catalog_client::{
+use catalog_model::{
     Hold, ItemNumber, OrderId,
     v2::{HoldDetails, MAX_GRACE_SECONDS},
 };

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use catalog_client::{
+use catalog_model::{
     KeyOrigin,
     v2::{Action, Answer, Command, Outcome},
 };

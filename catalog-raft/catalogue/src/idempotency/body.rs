@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     Buyer, GuardedLine, Line, Order, OrderLine,
     v2::{Action, SkuLine},
 };

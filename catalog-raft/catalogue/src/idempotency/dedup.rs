@@ -17,7 +17,7 @@ mod positions;
 
 use std::{collections::VecDeque, hash::BuildHasher};
 
-use catalog_client::{CommandId, Revision, Version};
+use catalog_model::{CommandId, Revision, Version};
 use foldhash::fast::RandomState;
 
 use self::positions::Positions;

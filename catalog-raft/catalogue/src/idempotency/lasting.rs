@@ -13,7 +13,7 @@
 
 use std::io;
 
-use catalog_client::{CommandId, Revision, Version};
+use catalog_model::{CommandId, Revision, Version};
 
 use crate::{
     draft::Draft,

@@ -4,7 +4,7 @@
 
 use std::{io, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     Buyer, Order, Version,
     v2::{Action, Answer, Cancellation, Command, Outcome, Return},
 };

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog_client::{
+use catalog_model::{
     MAX_NUMBER, OrderLine,
     v2::{CountRow, EntryKind, MAX_COUNT_ROWS, Outcome, RowFault, StockCount},
 };

@@ -6,9 +6,9 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use catalog_client::{
+use catalog_model::{
     Change, Event, ItemNumber, Revision,
-    frame::{encode_onto, encode_with_room},
+    encoding::{encode_onto, encode_with_room},
 };
 
 use crate::{

@@ -5,7 +5,7 @@ use std::{
     sync::Arc,
 };
 
-use catalog_client::{
+use catalog_model::{
     Existing, Item, ItemNumber, MAX_IMPORT, MAX_NAMED_ROWS, MAX_NUMBER, TakenRow,
     v2::{NewItem, Outcome, RowFault},
 };

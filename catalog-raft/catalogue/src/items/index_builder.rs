@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use catalog_client::ItemNumber;
+use catalog_model::ItemNumber;
 use imbl::Vector;
 
 use crate::{items::index_state::IndexState, items::view::View, search::Index};

@@ -3,7 +3,7 @@
 //! After a restart the catalogue serves before its index is ready: for ten million items, building the index takes longer than
 //! the rest of the start.
 
-use catalog_client::{Item, ItemNumber};
+use catalog_model::{Item, ItemNumber};
 use imbl::Vector;
 
 use crate::search::Index;

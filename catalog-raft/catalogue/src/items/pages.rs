@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::ItemNumber;
+use catalog_model::ItemNumber;
 use imbl::OrdMap;
 
 /// The numbers of a page, and the pages of a block.

@@ -5,7 +5,7 @@ use std::{
     sync::Arc,
 };
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, OrderLine,
     v2::{EntryKind, LineSkus, MAX_IDENTIFIER, Outcome, Profile, ProfilePatch, RowFault, Shop, ShopPatch},
 };

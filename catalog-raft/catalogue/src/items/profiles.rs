@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::{ItemNumber, v2::Profile};
+use catalog_model::{ItemNumber, v2::Profile};
 use imbl::{OrdMap, OrdSet};
 
 /// A field of a [`Profile`] by which items are found.

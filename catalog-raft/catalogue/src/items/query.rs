@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use catalog_client::{
+use catalog_model::{
     Item, ItemNumber,
     v2::{ItemDetails, ItemQuery, SaleFilter},
     words,

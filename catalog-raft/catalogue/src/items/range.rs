@@ -2,7 +2,7 @@
 
 use std::{collections::HashSet, io, sync::Arc};
 
-use catalog_client::ItemNumber;
+use catalog_model::ItemNumber;
 use foldhash::fast::RandomState;
 
 use crate::{

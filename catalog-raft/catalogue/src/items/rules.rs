@@ -4,7 +4,7 @@
 
 use std::io;
 
-use catalog_client::{
+use catalog_model::{
     Item, ItemNumber, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, Version,
     v2::{EntryKind, ItemPatch, ItemValues, NewItem, Outcome, Profile, Withdrawal},
 };

@@ -1,6 +1,6 @@
 //! The one place where the stock of an item changes.
 
-use catalog_client::{ItemNumber, OrderLine, Stock, v2::Outcome};
+use catalog_model::{ItemNumber, OrderLine, Stock, v2::Outcome};
 
 use crate::{context::Context, items::view::View, level::Level, selling::Selling};
 

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use catalog_client::{Item, ItemNumber, MAX_NUMBER, Revision};
+use catalog_model::{Item, ItemNumber, MAX_NUMBER, Revision};
 
 use crate::{
     items::index_state::IndexState, items::pages::Pages, items::profiles::Profiles, rows::Row, search::set_of,
@@ -75,7 +75,7 @@ impl View {
     /// Lists items in order of their numbers, and returns whether there are more.
     ///
     /// The items are those with a number above `after`, of `topic`, whose title has, for each of `words`, a word that begins
-    /// with it (see [`catalog_client::words()`]). To read a long list page by page, pass the last number of each page as
+    /// with it (see [`catalog_model::words()`]). To read a long list page by page, pass the last number of each page as
     /// `after`. Even if the catalogue changes between pages, no item comes twice, and none is left out that matched all the
     /// time.
     ///

@@ -13,7 +13,7 @@
 
 use std::collections::VecDeque;
 
-use catalog_client::{ItemNumber, Revision};
+use catalog_model::{ItemNumber, Revision};
 
 /// The items whose rows lack sales, by the first revision that the row lacks.
 #[derive(Debug, Default)]

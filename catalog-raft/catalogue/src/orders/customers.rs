@@ -5,7 +5,7 @@
 
 use std::{collections::BTreeSet, io};
 
-use catalog_client::{ItemNumber, Line, OrderLine, Version, v2::Outcome};
+use catalog_model::{ItemNumber, Line, OrderLine, Version, v2::Outcome};
 
 use crate::{
     context::{Context, Stop},

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, Line, MAX_NUMBER, Order, OrderId,
     v2::{Cancellation, EntryKind, JournalLine, Outcome, Return},
 };

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::{
+use catalog_model::{
     Buyer, GuardedLine, ItemNumber, Line, MAX_BUYER_TEXT, MAX_LINES, MAX_NUMBER, Order, OrderId, OrderLine,
     v2::{OrderDetails, Outcome, Purchase},
 };

@@ -2,21 +2,21 @@
 
 use std::io;
 
-use catalog_client::frame;
+use catalog_model::encoding;
 use serde::{Serialize, de::DeserializeOwned};
 
 /// The first byte of every value. It never changes: rows are not migrated, and their hashes include it. A row grows by
-/// optional fields instead, see [`mod@catalog_client::record`].
+/// optional fields instead, see [`mod@catalog_model::record`].
 pub const FORMAT: u8 = 2;
 
 pub(crate) fn encode_onto<T: Serialize>(bytes: &mut Vec<u8>, value: &T) {
     bytes.push(FORMAT);
-    frame::encode_onto(bytes, value);
+    encoding::encode_onto(bytes, value);
 }
 
 pub(crate) fn decode<T: DeserializeOwned>(value: &[u8]) -> io::Result<T> {
     match value.split_first() {
-        Some((&FORMAT, rest)) => frame::decode(rest),
+        Some((&FORMAT, rest)) => encoding::decode(rest),
         Some((format, _)) => Err(invalid(format!("a row has format {format}, but this program reads format {FORMAT}"))),
         None => Err(invalid("a row is empty".to_owned())),
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, OrderId, Revision, record,
     v2::{EntryKind, JournalLine},
 };

@@ -2,7 +2,7 @@
 
 use std::io;
 
-use catalog_client::{CommandId, ItemNumber, Revision, Version};
+use catalog_model::{CommandId, ItemNumber, Revision, Version};
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::encoding::invalid;

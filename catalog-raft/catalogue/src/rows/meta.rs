@@ -2,7 +2,7 @@
 
 use std::io;
 
-use catalog_client::{Revision, record};
+use catalog_model::{Revision, record};
 use serde::{Deserialize, Serialize};
 
 use crate::level::Level;

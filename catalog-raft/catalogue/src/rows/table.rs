@@ -84,13 +84,13 @@ macro_rules! tables {
 tables! {
     /// Item number → [`Row`](super::Row).
     Items = 1 { name: "items", key_length: 8, hash: Some(Items), access: InMemory, load: All, since: One }
-    /// Item number → [`Profile`](catalog_client::v2::Profile), for the live items that have one. A replayed sale needs it.
+    /// Item number → [`Profile`](catalog_model::v2::Profile), for the live items that have one. A replayed sale needs it.
     Profiles = 11 { name: "profiles", key_length: 8, hash: Some(Selling), access: InMemory, load: All, since: Six }
-    /// The empty key → [`Shop`](catalog_client::v2::Shop).
+    /// The empty key → [`Shop`](catalog_model::v2::Shop).
     Shop = 12 { name: "shop", key_length: 0, hash: Some(Selling), access: InMemory, load: All, since: Six }
     /// Version of an order → [`OrderExtras`](super::OrderExtras), for the orders that have any.
     OrderExtras = 8 { name: "order_extras", key_length: 12, hash: Some(Selling), access: Lookup, load: FromHorizon, since: Four }
-    /// Version of the first order → [`Order`](catalog_client::Order)s of one entry, in order. They share a row, because a database's
+    /// Version of the first order → [`Order`](catalog_model::Order)s of one entry, in order. They share a row, because a database's
     /// cost is per row. Loading them replays their sales, so they come after the items and their extras.
     Orders = 2 { name: "orders", key_length: 12, hash: Some(Orders), access: Seek, load: FromHorizon, since: One }
     /// Order id → version.

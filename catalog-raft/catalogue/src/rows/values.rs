@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     Buyer, CommandId, Item, ItemNumber, Line, Order, OrderLine, Outcome, Revision, Version, record, v2,
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::{Buyer, OrderLine, Version, record, v2::HoldState};
+use catalog_model::{Buyer, OrderLine, Version, record, v2::HoldState};
 use serde::{Deserialize, Serialize};
 
 record! {

@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use catalog_client::{CommandId, ItemNumber, Order, Revision};
+use catalog_model::{CommandId, ItemNumber, Order, Revision};
 use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_128;
 

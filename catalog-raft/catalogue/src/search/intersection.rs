@@ -7,7 +7,7 @@ use std::{
     collections::{BinaryHeap, binary_heap::PeekMut},
 };
 
-use catalog_client::ItemNumber;
+use catalog_model::ItemNumber;
 
 use super::postings::{Cursor, Page, Postings, WIDTH, numbers};
 

@@ -9,7 +9,7 @@
 
 use std::{slice, sync::Arc};
 
-use catalog_client::ItemNumber;
+use catalog_model::ItemNumber;
 use imbl::{OrdMap, ordmap::RangedIter, shared_ptr::DefaultSharedPtr};
 
 /// The numbers of a page.

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog_client::{Item, ItemNumber, words};
+use catalog_model::{Item, ItemNumber, words};
 use proptest::{collection::vec, option, prelude::*, sample::Index as Pick};
 
 use super::{
@@ -85,7 +85,7 @@ fn scan(model: &Model, query: &Query) -> (Vec<Item>, bool) {
 }
 
 fn item(item_number: ItemNumber, title: &str, topic: &str) -> Item {
-    let version = catalog_client::Version { revision: 1, n: 0 };
+    let version = catalog_model::Version { revision: 1, n: 0 };
     Item { item_number, title: title.into(), topic: topic.into(), cost: 1, quantity: 1, version }
 }
 

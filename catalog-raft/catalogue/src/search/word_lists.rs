@@ -3,7 +3,7 @@
 
 use std::{collections::HashMap, sync::Arc};
 
-use catalog_client::{Item, words};
+use catalog_model::{Item, words};
 use foldhash::fast::RandomState;
 
 use super::postings::{Page, merged, page_of};

@@ -4,7 +4,7 @@ mod history;
 
 use std::{cmp::Reverse, collections::BTreeMap};
 
-use catalog_client::{
+use catalog_model::{
     Version,
     v2::{
         Cursor, Data, EntryKind, JournalEntry, JournalQuery, OrderDetails, OrderQuery, OrderState, ReadScope,

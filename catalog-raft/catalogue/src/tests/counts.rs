@@ -1,6 +1,6 @@
 //! The stock count, and limits and withdrawals that meet live holds.
 
-use catalog_client::{
+use catalog_model::{
     Existing, MAX_NUMBER,
     v2::{Absence, Action, CountRow, NewItem, Outcome, RowFault, StockCount, Withdrawal},
 };

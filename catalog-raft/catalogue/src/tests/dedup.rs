@@ -1,6 +1,6 @@
 //! A command takes effect once, even if it is repeated or delayed, or its id is reused.
 
-use catalog_client::{Command, KeyOrigin, Outcome};
+use catalog_model::{Command, KeyOrigin, Outcome};
 
 use super::{Limits, Replica, add, change, client, command, nth_version, order, withdraw};
 

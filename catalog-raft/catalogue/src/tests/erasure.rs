@@ -1,6 +1,6 @@
 //! The erasure of a customer.
 
-use catalog_client::{
+use catalog_model::{
     CommandId,
     v2::{Action, Data, Erasure, HoldFilter, HoldQuery, Outcome, Return, SkuLine, Wait},
 };

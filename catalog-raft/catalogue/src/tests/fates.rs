@@ -1,6 +1,6 @@
 //! The store says what became of an order or a hold.
 
-use catalog_client::{
+use catalog_model::{
     CommandId, Line, OrderId,
     v2::{Absence, Action, Cancellation, MAX_GRACE_SECONDS, OrderState, Outcome, Return},
 };

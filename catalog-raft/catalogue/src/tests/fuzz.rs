@@ -3,7 +3,7 @@
 use fuzzing::{claimed_by, frugal, fuzz, fuzz_values, made, spoil, spoilings};
 use proptest::{collection::vec, prelude::*};
 
-use catalog_client::{Order, Revision, Version};
+use catalog_model::{Order, Revision, Version};
 use serde::{Serialize, de::DeserializeOwned};
 
 use super::{

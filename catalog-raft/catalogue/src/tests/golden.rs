@@ -3,9 +3,9 @@
 
 use std::sync::Arc;
 
-use catalog_client::{
+use catalog_model::{
     Action, Buyer, CommandId, Existing, Item, Line, NewItem, Order, OrderLine, Outcome, TakenRow, Version,
-    frame::{decode, encode},
+    encoding::{decode, encode},
     v2,
 };
 

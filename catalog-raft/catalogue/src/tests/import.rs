@@ -1,6 +1,6 @@
 //! Imports take all rows or none, and keep or update existing items.
 
-use catalog_client::{
+use catalog_model::{
     Action, Change, Command, CommandId, Existing, KeyOrigin, MAX_IMPORT, MAX_NAMED_ROWS, MAX_NUMBER, MAX_TITLE,
     MAX_TOPIC, NewItem, Outcome, TakenRow,
 };
@@ -23,7 +23,7 @@ fn imported(added: u64, updated: u64, kept: u64) -> Outcome {
 /// Number, title, topic, cost and stock of all items.
 fn items(replica: &Replica) -> Vec<(u64, String, String, u64, u64)> {
     let (items, _) = replica.catalogue.items().items(None, None, None, usize::MAX).unwrap();
-    let fields = |item: catalog_client::Item| {
+    let fields = |item: catalog_model::Item| {
         (item.item_number, item.title.to_string(), item.topic.to_string(), item.cost, item.quantity)
     };
     items.into_iter().map(fields).collect()

@@ -1,6 +1,6 @@
 //! What commands write to the journal, and edits that must not overwrite each other.
 
-use catalog_client::{
+use catalog_model::{
     Line,
     v2::{
         Action, Cancellation,

@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc};
 
-use catalog_client::{Command, CommandId, Order, OrderId, Outcome, Revision};
+use catalog_model::{Command, CommandId, Order, OrderId, Outcome, Revision};
 
 use super::{
     Catalogue, LastingRow, Ledger, Level, Limits, Replica, add, change, client, command, order, rows::Table, time_ms,

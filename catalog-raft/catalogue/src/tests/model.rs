@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog_client::{
+use catalog_model::{
     Action, Answer, Command, CommandId, Existing, Item, KeyOrigin, Line, MAX_NUMBER, NewItem, Order, OrderLine,
     Outcome, Revision, TakenRow, Version,
 };

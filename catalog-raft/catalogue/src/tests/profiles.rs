@@ -1,6 +1,6 @@
 //! SKUs, untracked items, items that are not on sale, imports by key, and the shop's settings.
 
-use catalog_client::{
+use catalog_model::{
     Buyer, Existing,
     v2::{
         Action, CountRow, ItemPatch, ItemQuery, NewItem, Outcome, ProfilePatch, Purchase, Return, RowFault, SaleFilter,

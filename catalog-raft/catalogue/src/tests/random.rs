@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog_client::{
+use catalog_model::{
     Action, Change, Command, CommandId, Existing, Item, KeyOrigin, Line, MAX_NUMBER, NewItem, Outcome, Revision,
     Version,
 };

@@ -1,6 +1,6 @@
 //! A catalogue is never restored from damaged, missing or misplaced rows.
 
-use catalog_client::Item;
+use catalog_model::Item;
 
 use super::{Catalogue, Level, Replica, add, change, client, command, order, rows::Table, withdraw};
 

@@ -1,6 +1,6 @@
 //! The rules of each command, the events, and the reads.
 
-use catalog_client::{Action, Change, Command, Item, MAX_LINES, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, NewItem, Outcome};
+use catalog_model::{Action, Change, Command, Item, MAX_LINES, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, NewItem, Outcome};
 
 use super::{Level, Replica, add, change, command, event, nth_version, order, withdraw};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::{Action, Buyer, CommandId, GuardedLine, Line, OrderLine, Outcome, Purchase, Version};
+use catalog_model::{Action, Buyer, CommandId, GuardedLine, Line, OrderLine, Outcome, Purchase, Version};
 
 use super::{
     super::{holds::set::Holds, rows::StoredHold},
@@ -47,7 +47,7 @@ impl Shop {
     fn send(&mut self, id: u128, action: Action) -> Outcome {
         self.now_ms += 1_000;
         let born = self.replica.catalogue.applied();
-        let sent = client(catalog_client::Command { born, ..command(id, action) });
+        let sent = client(catalog_model::Command { born, ..command(id, action) });
         self.replica.entry_at(self.now_ms, &[sent]).answers.remove(0).outcome
     }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog_client::{Action, Command, CommandId, KeyOrigin, Line, Outcome};
+use catalog_model::{Action, Command, CommandId, KeyOrigin, Line, Outcome};
 use proptest::{collection::vec, option, prelude::*};
 
 use super::{

@@ -1,6 +1,6 @@
 //! A store for tests of the rules of level 6. It restarts from its rows after every entry.
 
-use catalog_client::{
+use catalog_model::{
     CommandId, KeyOrigin, OrderId,
     v2::{
         Absence, Action, Command, CountRow, HoldDetails, ItemPatch, NewHold, Opening, Outcome, ProfilePatch,

@@ -1,6 +1,6 @@
 //! Random histories of counts, replaced holds and limits, checked against the shelf and against what the customer has.
 
-use catalog_client::{
+use catalog_model::{
     CommandId, OrderLine,
     v2::{Action, Outcome},
 };

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog_client::{
+use catalog_model::{
     CommandId, KeyOrigin,
     v2::{
         Absence, Action, Cancellation, Command, Data, HoldFilter, HoldQuery,

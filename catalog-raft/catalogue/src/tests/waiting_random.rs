@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog_client::{
+use catalog_model::{
     CommandId, KeyOrigin,
     v2::{
         Action, Cancellation, Command, EntryKind, Erasure, HoldDetails, HoldState, Return, SaleState, Wait, Withdrawal,

@@ -1,6 +1,6 @@
 //! When the rows of sold items are written, and that no sale is lost before.
 
-use catalog_client::ItemNumber;
+use catalog_model::ItemNumber;
 
 use super::{Applied, Limits, Replica, change, order, rows, rows::Table, withdraw};
 
@@ -19,10 +19,10 @@ fn sell(replica: &mut Replica, item_number: ItemNumber) -> Vec<(ItemNumber, Opti
     step(replica, order(&[(item_number, 1)]))
 }
 
-fn step(replica: &mut Replica, action: catalog_client::Action) -> Vec<(ItemNumber, Option<u64>)> {
+fn step(replica: &mut Replica, action: catalog_model::Action) -> Vec<(ItemNumber, Option<u64>)> {
     let born = replica.catalogue.applied();
     let id = u128::from(replica.next()) << 64;
-    let applied = replica.entry(&[catalog_client::Command { born, ..super::command(id, action) }]);
+    let applied = replica.entry(&[catalog_model::Command { born, ..super::command(id, action) }]);
     assert!(applied.answers[0].outcome.took_effect());
     // The state can be restored after each entry.
     let restored = replica.store.restore(replica.limits).unwrap();

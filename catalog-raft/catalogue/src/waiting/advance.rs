@@ -2,7 +2,7 @@
 
 use std::{collections::VecDeque, io};
 
-use catalog_client::{ItemNumber, MAX_NUMBER, OrderId, v2::HoldState};
+use catalog_model::{ItemNumber, MAX_NUMBER, OrderId, v2::HoldState};
 use xxhash_rust::xxh3::xxh3_128_with_seed;
 
 use crate::{

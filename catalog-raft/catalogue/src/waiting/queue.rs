@@ -1,6 +1,6 @@
 //! The places of one list in order. Unlike a `BTreeMap`, it finds the position of a place and the place at a position.
 
-use catalog_client::OrderId;
+use catalog_model::OrderId;
 
 use crate::rows::Turn;
 
@@ -73,7 +73,7 @@ impl Queue {
 
 #[cfg(test)]
 mod tests {
-    use catalog_client::CommandId;
+    use catalog_model::CommandId;
 
     use super::*;
 

@@ -1,6 +1,6 @@
 //! The commands of waiting lists: join, leave and open.
 
-use catalog_client::{
+use catalog_model::{
     Buyer, ItemNumber, MAX_HOLD_SECONDS, OrderId,
     v2::{HoldState, MAX_GRACE_SECONDS, MAX_WAIT_SECONDS, NewHold, Opening, Outcome, Profile, Wait},
 };

@@ -6,7 +6,7 @@ use std::{
     sync::Arc,
 };
 
-use catalog_client::{
+use catalog_model::{
     Hold, ItemNumber, OrderId,
     v2::{Absence, HoldDetails, HoldState, SaleState, WaitingList},
 };

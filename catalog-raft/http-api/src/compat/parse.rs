@@ -2,7 +2,7 @@
 
 use std::{borrow::Cow, str::FromStr};
 
-use catalog_client::{ItemNumber, MAX_NUMBER, MAX_TOPIC};
+use catalog_model::{ItemNumber, MAX_NUMBER, MAX_TOPIC};
 use serde::{
     Deserialize, Deserializer,
     de::{self, DeserializeOwned},

@@ -4,7 +4,7 @@ use axum::{
     http::{Method, StatusCode},
     response::Response,
 };
-use catalog_client::v2::legacy::OrderForm;
+use catalog_model::v2::legacy::OrderForm;
 
 use super::{Operation, command_action, methods_of, parse_get, parse_post, write_body};
 use crate::{

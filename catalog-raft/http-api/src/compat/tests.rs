@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::{MAX_NUMBER, Order, Version};
+use catalog_model::{MAX_NUMBER, Order, Version};
 use proptest::prelude::*;
 
 use super::*;
@@ -32,7 +32,7 @@ fn changed() -> Outcome {
 }
 
 fn placed() -> Outcome {
-    let id = catalog_client::CommandId(1);
+    let id = catalog_model::CommandId(1);
     Outcome::Placed(Arc::new(Order { id, version: Version { revision: 1, n: 0 }, time_ms: 0, lines: vec![] }))
 }
 

@@ -1,7 +1,7 @@
 //! The conditions `If-Match` and `If-None-Match` (RFC 9110 section 13). A change is bound to one version of the item,
 //! so that all conditions still hold when it is applied.
 
-use catalog_client::Version;
+use catalog_model::Version;
 
 use super::parse::{bad_request, parse_if_match};
 use crate::problem::Problem;

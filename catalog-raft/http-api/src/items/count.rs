@@ -1,6 +1,6 @@
 //! Validates stock counts.
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber,
     v2::{Action, CountRow, MAX_COUNT_ROWS, MAX_REASON, StockCount},
 };

@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, MAX_IMPORT, MAX_NAMED_ROWS, TakenRow,
     v2::{Action, MAX_ATTRIBUTE_BYTES, MAX_NAMED_TEXTS, NewItem, ProfilePatch, RowFault},
 };

@@ -1,6 +1,6 @@
 //! Parses and checks requests of `/v1/items`.
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, Version,
     v2::{Action, ItemPatch, ItemValues, MAX_REASON, NewItem},
 };

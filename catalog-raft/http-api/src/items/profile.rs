@@ -1,6 +1,6 @@
 //! Validates the identifiers, options and attributes in a request.
 
-use catalog_client::v2::{MAX_ATTRIBUTE_BYTES, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, Profile, ProfilePatch};
+use catalog_model::v2::{MAX_ATTRIBUTE_BYTES, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, Profile, ProfilePatch};
 
 use super::parse::invalid;
 use crate::{body::check_identifier, problem::Problem};

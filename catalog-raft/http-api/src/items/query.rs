@@ -1,6 +1,6 @@
 //! Validates the query of `GET /v1/items`.
 
-use catalog_client::{
+use catalog_model::{
     ItemNumber, MAX_NUMBER, MAX_TOPIC, check_query,
     v2::{ItemQuery, SaleFilter},
 };

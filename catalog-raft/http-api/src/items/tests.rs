@@ -1,6 +1,6 @@
 //! The exact bodies of items, and malformed requests.
 
-use catalog_client::{
+use catalog_model::{
     Change, MAX_NUMBER, MAX_QUERY, MAX_QUERY_WORDS, Stock, Version,
     v2::{Action, ItemPatch, ItemQuery, NewItem, Outcome},
     words,

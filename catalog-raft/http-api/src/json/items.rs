@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     Existing,
     v2::{ItemDetails, Profile, ProfilePatch},
 };
@@ -287,8 +287,8 @@ impl Item {
     }
 }
 
-impl From<&catalog_client::Item> for Item {
-    fn from(item: &catalog_client::Item) -> Self {
+impl From<&catalog_model::Item> for Item {
+    fn from(item: &catalog_model::Item) -> Self {
         Self {
             item_number: item.item_number,
             title: (*item.title).to_owned(),

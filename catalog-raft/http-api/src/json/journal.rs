@@ -1,6 +1,6 @@
 //! Documents of `/v1/journal`.
 
-use catalog_client::v2;
+use catalog_model::v2;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

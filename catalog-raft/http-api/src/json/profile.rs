@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use catalog_client::v2::NamedTexts;
+use catalog_model::v2::NamedTexts;
 use serde::{
     Deserialize, Deserializer, Serialize, Serializer,
     de::{MapAccess, Visitor},

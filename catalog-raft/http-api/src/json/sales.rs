@@ -1,6 +1,6 @@
 //! Documents of `/v1/sales`.
 
-use catalog_client::v2::{Sum, Totals};
+use catalog_model::v2::{Sum, Totals};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

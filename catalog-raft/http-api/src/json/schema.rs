@@ -1,6 +1,6 @@
 //! Named schemas of numbers and texts, for `#[schema(value_type = …)]`.
 
-use catalog_client::{
+use catalog_model::{
     MAX_BUYER_TEXT, MAX_NUMBER, MAX_TITLE, MAX_TOPIC,
     v2::{MAX_IDENTIFIER, MAX_NAMED_TEXTS, MAX_REASON},
 };

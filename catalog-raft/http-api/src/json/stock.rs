@@ -34,8 +34,8 @@ pub struct Stock {
 
 impl Stock {
     /// The document for `stock` at `revision`.
-    pub fn new(stock: catalog_client::Stock, revision: u64) -> Self {
-        let catalog_client::Stock { available, held, per_customer } = stock;
+    pub fn new(stock: catalog_model::Stock, revision: u64) -> Self {
+        let catalog_model::Stock { available, held, per_customer } = stock;
         Self { available, held, on_hand: Some(available + held), per_customer, ended_holds: None, revision }
     }
 }

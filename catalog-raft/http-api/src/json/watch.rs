@@ -105,15 +105,15 @@ pub enum WithdrawnTag {
     Withdrawn,
 }
 
-impl From<&catalog_client::Change> for Change {
-    fn from(change: &catalog_client::Change) -> Self {
+impl From<&catalog_model::Change> for Change {
+    fn from(change: &catalog_model::Change) -> Self {
         match change {
-            catalog_client::Change::Put { item, .. } => {
+            catalog_model::Change::Put { item, .. } => {
                 let super::Item { item_number, title, topic, cost, quantity, revision, .. } = item.into();
                 let n = item.version.n;
                 Self::Put(ItemPut { r#type: PutTag::Put, item_number, title, topic, cost, quantity, revision, n })
             }
-            catalog_client::Change::Withdrawn { item_number, topic, version } => Self::Withdrawn(ItemWithdrawn {
+            catalog_model::Change::Withdrawn { item_number, topic, version } => Self::Withdrawn(ItemWithdrawn {
                 r#type: WithdrawnTag::Withdrawn,
                 item_number: *item_number,
                 topic: (**topic).to_owned(),

@@ -1,6 +1,6 @@
 //! The parameters of routes, for `params(…)`. A route accepts exactly the query parameters that it declares.
 
-use catalog_client::{MAX_NUMBER, MAX_TOPIC};
+use catalog_model::{MAX_NUMBER, MAX_TOPIC};
 use serde_json::json;
 use utoipa::{
     IntoParams,

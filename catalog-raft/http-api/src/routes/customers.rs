@@ -1,6 +1,6 @@
 //! `/v1/customers:erase`: finds a customer's holds and orders, and erases them by id.
 
-use catalog_client::{
+use catalog_model::{
     MAX_BUYER_TEXT, OrderId,
     v2::{Action, Data, Erasure, HoldFilter, HoldQuery, MAX_ERASED_IDS, OrderQuery, Outcome, ReadScope},
 };

@@ -1,7 +1,7 @@
 //! `/v1/holds`: keeps units for a customer who is about to pay.
 
 use axum::{http::StatusCode, response::IntoResponse};
-use catalog_client::v2::{Absence, Action, Data, HoldFilter, HoldQuery, Outcome, ReadScope};
+use catalog_model::v2::{Absence, Action, Data, HoldFilter, HoldQuery, Outcome, ReadScope};
 use utoipa_axum::routes;
 
 use super::{

@@ -6,7 +6,7 @@ use axum::{
     http::{StatusCode, header::ETAG},
     response::Response,
 };
-use catalog_client::v2::{Action, Data, ItemDetails, Outcome, ReadScope, Withdrawal};
+use catalog_model::v2::{Action, Data, ItemDetails, Outcome, ReadScope, Withdrawal};
 use utoipa_axum::routes;
 
 use super::{

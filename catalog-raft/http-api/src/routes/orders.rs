@@ -1,7 +1,7 @@
 //! `/v1/orders`: places, reads, returns and cancels orders.
 
 use axum::http::header::RETRY_AFTER;
-use catalog_client::{
+use catalog_model::{
     KeyOrigin,
     v2::{Answer, Data, ReadScope},
 };

@@ -1,7 +1,7 @@
 //! `/v1/journal` and `/v1/sales`.
 
 use axum::http::{Method, header::VARY};
-use catalog_client::v2::{Data, ReadScope};
+use catalog_model::v2::{Data, ReadScope};
 use jiff::Timestamp;
 use utoipa_axum::routes;
 

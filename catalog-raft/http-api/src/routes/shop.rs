@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::v2::{Action, Data, Outcome, ReadScope, ShopPatch};
+use catalog_model::v2::{Action, Data, Outcome, ReadScope, ShopPatch};
 use money::Currency;
 use utoipa_axum::routes;
 

@@ -1,6 +1,6 @@
 //! Reads and counts the stock of items.
 
-use catalog_client::v2::{Data, Outcome, ReadScope};
+use catalog_model::v2::{Data, Outcome, ReadScope};
 use utoipa_axum::routes;
 
 use super::{Access, FRONTEND, Route, submit::ok};

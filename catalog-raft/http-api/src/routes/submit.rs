@@ -8,7 +8,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use bytes::Bytes;
-use catalog_client::v2::{Action, Answer, ReadScope};
+use catalog_model::v2::{Action, Answer, ReadScope};
 use serde::Serialize;
 
 use crate::{
@@ -99,7 +99,7 @@ impl Call {
         &self,
         origin: Origin,
         rows: usize,
-        page: impl FnOnce(catalog_client::Revision) -> T + Send + 'static,
+        page: impl FnOnce(catalog_model::Revision) -> T + Send + 'static,
     ) -> Handled {
         let revision = origin.revision;
         let body =

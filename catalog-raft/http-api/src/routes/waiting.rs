@@ -4,7 +4,7 @@ use axum::{
     http::{StatusCode, header::ETAG},
     response::Response,
 };
-use catalog_client::v2::{self, Action, Data, Opening, Outcome, ReadScope};
+use catalog_model::v2::{self, Action, Data, Opening, Outcome, ReadScope};
 use utoipa_axum::routes;
 
 use super::{Access, FRONTEND, FRONTEND_AND_REPLICA, Route, submit::ok};

@@ -1,6 +1,6 @@
 //! Converts orders, holds and the outcomes of commands about them to documents.
 
-use catalog_client::{
+use catalog_model::{
     Line, MAX_NUMBER, OrderId, OrderLine, Revision,
     v2::{HoldDetails, HoldState, LineSkus, OrderDetails, OrderState, Outcome},
 };

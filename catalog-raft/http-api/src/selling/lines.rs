@@ -1,6 +1,6 @@
 //! Lines of orders, holds and returns as clients send them, and who buys.
 
-use catalog_client::{
+use catalog_model::{
     Buyer, GuardedLine, MAX_BUYER_TEXT, MAX_LINES, MAX_NUMBER,
     v2::{Purchase, SkuLine},
 };

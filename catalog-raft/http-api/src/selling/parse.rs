@@ -4,7 +4,7 @@
 
 use std::ops::RangeInclusive;
 
-use catalog_client::{
+use catalog_model::{
     GuardedLine, Line, MAX_HOLD_SECONDS, OrderId,
     v2::{
         Action, Cancellation, DEFAULT_CLAIM_SECONDS, MAX_GRACE_SECONDS, MAX_REASON, MAX_WAIT_SECONDS, NewHold, Return,

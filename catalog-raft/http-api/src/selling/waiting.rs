@@ -1,6 +1,6 @@
 //! Converts waiting lists to documents.
 
-use catalog_client::v2::{SaleState, WaitingList};
+use catalog_model::v2::{SaleState, WaitingList};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{json, time::rfc3339};

@@ -1,6 +1,6 @@
 //! Reads prices and quantities. A whole column decides what its points and commas mean.
 
-use catalog_client::MAX_NUMBER;
+use catalog_model::MAX_NUMBER;
 use money::{Currency, Decimal, PriceError, split_price};
 
 use super::{Pricing, Reader, Variant};

@@ -2,7 +2,7 @@
 
 use std::{fmt, sync::Arc};
 
-use catalog_client::{
+use catalog_model::{
     MAX_TITLE, MAX_TOPIC,
     v2::{MAX_IDENTIFIER, NamedTexts},
 };

@@ -2,7 +2,7 @@
 
 use std::{collections::HashMap, sync::Arc};
 
-use catalog_client::{Existing, v2::ProfilePatch};
+use catalog_model::{Existing, v2::ProfilePatch};
 
 use super::{Plan, Step, unchanged};
 use crate::{Entry, Faults, StoredItem, remarks::shown};

@@ -5,7 +5,7 @@ mod properties;
 mod updates;
 mod workbooks;
 
-use catalog_client::{
+use catalog_model::{
     CommandId, Existing, KeyOrigin,
     v2::{Action, Command, ItemPatch},
 };

@@ -1,6 +1,6 @@
 //! What holds for all prices, catalogues and orders of rows, and for damaged files.
 
-use catalog_client::v2::Profile;
+use catalog_model::v2::Profile;
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
 use items_csv::{ExportColumns, For, Options, Sheet, StoredItem};
 use money::Decimal;

@@ -1,6 +1,6 @@
 //! Damaged files are refused with a safe message or give valid rows, and take little memory.
 
-use catalog_client::{MAX_NUMBER, MAX_TITLE, MAX_TOPIC};
+use catalog_model::{MAX_NUMBER, MAX_TITLE, MAX_TOPIC};
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
 use proptest::prelude::*;
 

@@ -2,10 +2,8 @@
 
 use std::{io, time::Duration};
 
-use catalog_client::{
-    NodeId,
-    frame::{Connected, Purpose, decode_first, write_frame},
-};
+use catalog_model::{NodeId, encoding::decode_first};
+use catalog_net::frame::{Connected, Purpose, write_frame};
 use tokio::time::timeout;
 
 use super::reports::ReportAnswer;

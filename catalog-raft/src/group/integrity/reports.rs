@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog_client::{NodeId, Revision};
+use catalog_model::{NodeId, Revision};
 use http_api::hint::{NODE, TOOL};
 use serde::{Deserialize, Serialize};
 

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use catalog_client::{
+use catalog_model::{
     NodeId,
     protocol::{Member, MemberChange, Members},
 };

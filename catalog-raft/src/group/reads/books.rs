@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use catalog_client::{
+use catalog_model::{
     Revision,
     protocol::Refusal,
     v2::{Data, JournalQuery, ReadScope},

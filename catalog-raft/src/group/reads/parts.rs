@@ -1,6 +1,6 @@
 //! Reads a view of the state, part by part, so that a long list never lies in memory as a whole.
 
-use catalog_client::{
+use catalog_model::{
     Revision, check_query,
     protocol::{self, CHUNK, Refusal},
     v2::{Data, ItemQuery, ReadScope, legacy::OrderForm},

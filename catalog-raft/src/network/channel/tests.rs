@@ -6,7 +6,8 @@ use std::sync::{
 };
 
 use bytes::BytesMut;
-use catalog_client::frame::{Welcome, accept, answer_hello, put_frame, write_frame};
+use catalog_model::frame::put_frame;
+use catalog_net::frame::{Welcome, accept, answer_hello, write_frame};
 use tokio::{net::TcpListener, sync::Semaphore, time::sleep};
 
 use super::*;

@@ -3,7 +3,10 @@
 use std::{io, time::Duration};
 
 use bytes::BytesMut;
-use catalog_client::frame::{Frame, decode, put_frame};
+use catalog_model::{
+    encoding::decode,
+    frame::{Frame, put_frame},
+};
 use futures::{Stream, StreamExt};
 use openraft::raft::{AppendEntriesRequest, StreamAppendResult};
 use tokio::time::{Instant, timeout, timeout_at};

@@ -1,6 +1,6 @@
 //! Damaged CSV files are either refused with a message, or give valid items.
 
-use catalog_client::{MAX_NUMBER, MAX_TITLE, MAX_TOPIC};
+use catalog_model::{MAX_NUMBER, MAX_TITLE, MAX_TOPIC};
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
 use items_csv::{For, write_header, write_row};
 use proptest::{collection::btree_map, collection::vec, prelude::*};

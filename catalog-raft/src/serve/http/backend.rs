@@ -4,7 +4,7 @@ use std::{future::ready, sync::Arc};
 
 use axum::{Json, response::IntoResponse};
 use bytes::Bytes;
-use catalog_client::{
+use catalog_model::{
     NodeId,
     protocol::{ReadAt, Refusal},
     v2::{Action, ReadScope},

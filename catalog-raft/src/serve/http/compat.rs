@@ -8,12 +8,12 @@ use axum::{
     http::{HeaderMap, HeaderValue, Method, StatusCode, header},
     response::Response,
 };
-use catalog_client::{
+use catalog_model::{
     CommandId, Item, KeyOrigin, Revision,
-    client::Error,
     protocol::{Data, ReadAt, ReadScope, Refusal},
     v2::{Command, legacy::OrderForm},
 };
+use catalog_net::client::Error;
 use http_api::{
     backend::Author,
     compat::{self, BadRequest, ListWriter, Operation, command_action},
@@ -90,7 +90,7 @@ impl Api {
         &self,
         headers: &HeaderMap,
         operation: &Operation,
-        action: catalog_client::Action,
+        action: catalog_model::Action,
         Author(by): Author,
     ) -> (Response, Option<String>) {
         if headers.get_all(IDEMPOTENCY_KEY).iter().count() > 1 {
@@ -104,7 +104,7 @@ impl Api {
             Some(value) => {
                 match value.to_str().map_err(|_| ()).and_then(|t| Ok((CommandId::from_key(t).map_err(|_| ())?, t))) {
                     Ok((id, text)) => (id, KeyOrigin::Client, text.to_owned()),
-                    Err(()) => return (error(StatusCode::BAD_REQUEST, &catalog_client::InvalidKey.to_string()), None),
+                    Err(()) => return (error(StatusCode::BAD_REQUEST, &catalog_model::InvalidKey.to_string()), None),
                 }
             }
         };

@@ -1,6 +1,6 @@
 //! The audit lines of requests at the peer port.
 
-use catalog_client::{
+use catalog_model::{
     Revision,
     protocol::{MemberChange, Refusal, Request, Response, UpgradeStep},
     v2,

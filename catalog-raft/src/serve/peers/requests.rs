@@ -3,12 +3,13 @@
 use std::{io, sync::Arc, time::Duration};
 
 use bytes::BytesMut;
-use catalog_client::{
-    frame::{FrameReader, MAX_PAYLOAD, decode, decode_first, encode, put_frame},
-    net::{OwnedReadHalf, OwnedWriteHalf, send},
+use catalog_model::{
+    encoding::{decode, decode_first, encode},
+    frame::{MAX_PAYLOAD, put_frame},
     protocol::{self, Envelope, Refusal},
     v2::{self, Request, Response, Submitted, legacy::ResponseForm},
 };
+use catalog_net::{OwnedReadHalf, OwnedWriteHalf, frame::FrameReader, send};
 use cluster_tls::Holder;
 use server_kit::security::audit::Actor;
 use tokio::{

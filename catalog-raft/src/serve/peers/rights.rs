@@ -3,11 +3,11 @@
 //! A replica may do all that an operator may: whoever speaks Raft can read and write everything anyway. A retired one may only
 //! ask for status and members, from which it learns to stop.
 
-use catalog_client::{
-    frame::{Hello, Purpose},
+use catalog_model::{
     protocol::Request as Control,
     v2::{Action, Command, Request},
 };
+use catalog_net::frame::{Hello, Purpose};
 use cluster_tls::Holder;
 
 use super::Peers;

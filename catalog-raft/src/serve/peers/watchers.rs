@@ -2,10 +2,13 @@
 
 use std::{io, time::Duration};
 
-use catalog_client::{
-    frame::{FrameReader, decode, encode, write_frame},
-    net::{OwnedReadHalf, OwnedWriteHalf},
+use catalog_model::{
+    encoding::{decode, encode},
     protocol::{WATCH, WATCH_FROM, WATCH_IDLE_MS, WatchFrame, WatchFrom, events_frame},
+};
+use catalog_net::{
+    OwnedReadHalf, OwnedWriteHalf,
+    frame::{FrameReader, write_frame},
 };
 use tokio::time::timeout;
 

@@ -5,7 +5,7 @@ use std::{
     time::Duration,
 };
 
-use catalog_client::Revision;
+use catalog_model::Revision;
 use catalogue::{
     books::{IndexBatch, is_erased},
     rows::{RowWrite, Table},

@@ -1,6 +1,6 @@
 //! The indexer beside erasures, installations and restarts.
 
-use catalog_client::{
+use catalog_model::{
     Buyer, CommandId, GuardedLine, KeyOrigin,
     v2::{Action, Command, Erasure, NewItem, OrderQuery, Purchase, SALES_STEP_MS, SalesQuery},
 };

@@ -85,7 +85,7 @@ fn files_of_older_formats_are_read_and_verified() {
     for format in [2, 3] {
         let mut bytes = BytesMut::from(&fs::read(write(folder.path()).path()).unwrap()[..]);
         let (mut older, mut lost) = (BytesMut::new(), BytesMut::new());
-        while let Some(frame) = catalog_client::frame::take_frame(&mut bytes).unwrap() {
+        while let Some(frame) = catalog_model::frame::take_frame(&mut bytes).unwrap() {
             let payload = match frame.kind {
                 HEADER => header_before(format, &rows),
                 TRAILER if format == 2 => encode(&(rows.len() as u64)),

@@ -8,11 +8,11 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use catalog_client::{
+use catalog_model::{
     NodeId,
-    client::{CatalogClient, Error, incarnation_of},
     protocol::{Member, MemberChange, Members},
 };
+use catalog_net::client::{CatalogClient, Error, incarnation_of};
 use cluster_authority::Authority;
 use cluster_config::{CatalogNode, layout};
 use http_api::hint::{NODE, TOOL};

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, bail, ensure};
-use catalog_client::{NodeId, protocol::Members};
+use catalog_model::{NodeId, protocol::Members};
 use cluster_config::{
     CatalogNode,
     layout::{edit, is_loopback},

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use catalog_client::protocol::DIFFERS;
-use http_api::hint::TOOL;
+use catalog_model::protocol::DIFFERS;
 use http_api::{
     agreement::{self, ReplicaState},
+    hint::TOOL,
     outage,
 };
 use local_cluster::launch::{Cluster, State, supervised_in};

@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use catalog_client::{MAX_BUYER_TEXT, MAX_HOLD_SECONDS, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, v2::MAX_GRACE_SECONDS};
+use catalog_model::{MAX_BUYER_TEXT, MAX_HOLD_SECONDS, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, v2::MAX_GRACE_SECONDS};
 use clap::{Args, builder::RangedU64ValueParser, value_parser};
 use serde::{Deserialize, Serialize};
 

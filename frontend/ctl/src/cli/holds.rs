@@ -1,6 +1,6 @@
 //! Arguments about waiting lists, and of `holds`.
 
-use catalog_client::{MAX_HOLD_SECONDS, v2::MAX_WAIT_SECONDS};
+use catalog_model::{MAX_HOLD_SECONDS, v2::MAX_WAIT_SECONDS};
 use clap::{Args, value_parser};
 
 use super::{ItemRef, arguments::buyer_text};

@@ -2,7 +2,7 @@
 
 use std::{str::FromStr, sync::Arc};
 
-use catalog_client::v2::{MAX_IDENTIFIER, ProfilePatch};
+use catalog_model::v2::{MAX_IDENTIFIER, ProfilePatch};
 use clap::{Args, ValueEnum};
 use money::{Currency, UnknownCurrency};
 

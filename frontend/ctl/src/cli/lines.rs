@@ -5,7 +5,7 @@
 
 use std::str::FromStr;
 
-use catalog_client::{MAX_NUMBER, v2::MAX_IDENTIFIER};
+use catalog_model::{MAX_NUMBER, v2::MAX_IDENTIFIER};
 use http_api::json::Integer;
 
 use crate::failure::Failure;

@@ -1,6 +1,6 @@
 //! Arguments of `orders`, `journal` and `sales`.
 
-use catalog_client::v2::Cursor;
+use catalog_model::v2::Cursor;
 use clap::{Args, builder::PossibleValuesParser, value_parser};
 use http_api::{
     journal::kind_names,

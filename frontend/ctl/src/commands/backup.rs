@@ -14,11 +14,8 @@ use std::{
     time::{Duration, SystemTime},
 };
 
-use catalog_client::{
-    Revision,
-    client::{CatalogClient, ReplicaAddress},
-    protocol::LEADER,
-};
+use catalog_model::{Revision, protocol::LEADER};
+use catalog_net::client::{CatalogClient, ReplicaAddress};
 use rustix::process::nice;
 use serde::Serialize;
 use server_kit::text::grouped;

@@ -4,7 +4,7 @@ mod show;
 
 use std::{io, time::Duration};
 
-use catalog_client::net::Transport;
+use catalog_net::Transport;
 use cluster_authority::{Authority, Exchange, Host};
 use cluster_config::Layout;
 use serde_json::json;

@@ -2,10 +2,8 @@
 
 use std::time::Duration;
 
-use catalog_client::{
-    NodeId,
-    client::{CatalogClient, Error},
-};
+use catalog_model::NodeId;
+use catalog_net::client::{CatalogClient, Error};
 use futures::future::join_all;
 use serde::Serialize;
 use server_kit::security::transport;

@@ -1,6 +1,6 @@
 //! `return` and `cancel`.
 
-use catalog_client::CommandId;
+use catalog_model::CommandId;
 use http_api::json::{Cancellation, Cancelled, NewReturn, ReturnLine};
 
 use super::{Tools, body, orders};

@@ -6,11 +6,11 @@ use std::{
     time::Duration,
 };
 
-use catalog_client::protocol::DIFFERS;
+use catalog_model::protocol::DIFFERS;
 use futures::future::join_all;
-use http_api::hint::TOOL;
 use http_api::{
     agreement::{self, ReplicaState},
+    hint::TOOL,
     outage,
 };
 use reqwest::Client;

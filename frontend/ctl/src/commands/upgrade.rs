@@ -2,10 +2,8 @@
 
 use std::time::Duration;
 
-use catalog_client::{
-    client::Error,
-    protocol::{Release, Rise, Upgrade, UpgradeStep},
-};
+use catalog_model::protocol::{Release, Rise, Upgrade, UpgradeStep};
+use catalog_net::client::Error;
 use serde::Serialize;
 use server_kit::table::table;
 use tokio::time::Instant;

@@ -127,9 +127,9 @@ impl File {
     fn plan<'a>(self, source: &Source, args: &Import, items: &'a [StoredItem]) -> Result<Plan<'a>, Failure> {
         let ((existing, stock), name, rows) = (self.shape.modes(args), &source.name, self.entries.entries.len());
         let existing = match existing {
-            Existing::Refuse => catalog_client::Existing::Refuse,
-            Existing::Keep => catalog_client::Existing::Keep,
-            Existing::Update => catalog_client::Existing::Update,
+            Existing::Refuse => catalog_model::Existing::Refuse,
+            Existing::Keep => catalog_model::Existing::Keep,
+            Existing::Update => catalog_model::Existing::Update,
         };
         let plan =
             Plan::new(self.entries, items, existing, stock == Stock::Set).map_err(|faults| source.wrong(&faults))?;

@@ -1,6 +1,6 @@
 //! Prints what an import would add, change and count.
 
-use catalog_client::v2::{NewItem, Profile};
+use catalog_model::v2::{NewItem, Profile};
 use items_csv::{Count, Plan, StoredItem};
 use money::Currency;
 use serde_json::json;

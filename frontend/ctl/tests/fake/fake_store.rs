@@ -14,7 +14,7 @@ use axum::{
     http::{Response, StatusCode},
     middleware::{Next, from_fn_with_state},
 };
-use catalog_client::{
+use catalog_model::{
     Buyer, CommandId, GuardedLine, Item, KeyOrigin, NodeId,
     protocol::Refusal,
     v2::{Action, Answer, Command, Data, ItemPatch, ItemQuery, NewItem, OrderQuery, Purchase, ReadScope, Withdrawal},

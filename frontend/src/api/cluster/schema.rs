@@ -1,6 +1,6 @@
 //! Schemas of the parts of `/v1/cluster` that cannot be derived. The tests check real messages against them.
 
-use catalog_client::protocol::{DIFFERS, LEADER};
+use catalog_model::protocol::{DIFFERS, LEADER};
 use http_api::json::schema::one_of;
 use utoipa::{
     ToSchema,

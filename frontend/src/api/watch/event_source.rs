@@ -5,7 +5,7 @@
 use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
-use catalog_client::Revision;
+use catalog_model::Revision;
 use futures::{Stream, stream};
 use tokio::time::{Instant, timeout_at};
 

@@ -7,7 +7,7 @@
 
 use std::{collections::BTreeMap, ops::RangeInclusive};
 
-use catalog_client::{
+use catalog_model::{
     Action, Answer, Change, Event, Item, ItemNumber, Line, Order, OrderLine, Outcome, Revision, Version,
     v2::{self, ItemQuery},
 };

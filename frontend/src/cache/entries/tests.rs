@@ -1,6 +1,6 @@
 //! Tests of the cache's entries: which fills are accepted, and what changes and answers invalidate.
 
-use catalog_client::{Item, Version};
+use catalog_model::{Item, Version};
 
 use super::*;
 

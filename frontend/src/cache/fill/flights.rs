@@ -6,7 +6,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use catalog_client::{Revision, protocol::Refusal};
+use catalog_model::{Revision, protocol::Refusal};
 use tokio::{
     sync::watch,
     time::{Instant, timeout_at},

@@ -1,6 +1,6 @@
 //! Reads that always go to a replica: orders, holds, stock.
 
-use catalog_client::{
+use catalog_model::{
     protocol::Refusal,
     v2::{ReadAnswer, ReadScope},
 };

@@ -3,7 +3,7 @@
 //!
 //! Must not know any HTTP library, nor how orders are placed.
 
-use catalog_client::{Action, Line, Revision};
+use catalog_model::{Action, Line, Revision};
 pub use http_api::{body::MAX_BATCH_BODY as MAX_ORDERS_BODY, selling::MAX_ORDERS};
 use http_api::{json::to_vec, selling};
 

@@ -1,6 +1,6 @@
 //! What the wrappers have in common.
 
-use catalog_client::{Action, v2};
+use catalog_model::{Action, v2};
 use http_api::json::to_vec;
 use serde::Serialize;
 

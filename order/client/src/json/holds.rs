@@ -1,6 +1,6 @@
 //! The bodies of holds: `/v1/holds`, in and out.
 
-use catalog_client::{
+use catalog_model::{
     Action, Hold, OrderId, Outcome, Revision,
     protocol::ReadScope,
     v2::{Absence, HoldDetails},

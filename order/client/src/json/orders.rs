@@ -1,6 +1,6 @@
 //! The bodies of orders.
 
-use catalog_client::{Action, FullOrder, Line, Order, Outcome, Revision, v2::OrderDetails};
+use catalog_model::{Action, FullOrder, Line, Order, Outcome, Revision, v2::OrderDetails};
 use http_api::{
     json::{self, to_vec},
     selling,

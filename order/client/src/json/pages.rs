@@ -1,6 +1,6 @@
 //! Which part of a list of orders is asked for.
 
-use catalog_client::{Version, protocol::ReadScope};
+use catalog_model::{Version, protocol::ReadScope};
 
 use http_api::page::{is_newest_first, parse_order_query};
 

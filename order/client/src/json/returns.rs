@@ -1,6 +1,6 @@
 //! The bodies of returns and cancellations: `/v1/orders/{id}/returns` and `/v1/orders/{id}/cancel`, in and out.
 
-use catalog_client::{Action, OrderId, Outcome};
+use catalog_model::{Action, OrderId, Outcome};
 use http_api::selling;
 
 use super::{Problem, Success, bodies::frozen, orders::without_state};

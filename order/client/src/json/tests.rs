@@ -1,6 +1,6 @@
 //! The bodies of orders, to the byte, and what is refused.
 
-use catalog_client::{
+use catalog_model::{
     Action, Buyer, CommandId, FullOrder, GuardedLine, InvalidKey, KeyOrigin, Line, MAX_NUMBER, Order, OrderLine,
     Outcome, Purchase, Version, protocol::ReadScope,
 };

@@ -1,6 +1,6 @@
 //! HTTP request bodies of both surfaces, as front ends, order servers and catalogs read them.
 
-use catalog_client::{
+use catalog_model::{
     Buyer, CommandId, Existing, GuardedLine, Line, MAX_BUYER_TEXT, MAX_HOLD_SECONDS, MAX_LINES, MAX_NUMBER, MAX_TITLE,
     MAX_TOPIC,
     v2::{

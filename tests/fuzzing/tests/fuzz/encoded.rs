@@ -1,12 +1,12 @@
 //! All types that are sent in bincode: handshakes, requests, answers, batches of orders, changes.
 
-use catalog_client::{
-    frame::{Hello, Welcome},
+use catalog_model::{
     protocol::{Envelope, Request, Response, WatchFrame, WatchFrom},
     v2,
 };
+use catalog_net::frame::{Hello, Welcome};
 use fuzzing::fuzz_encoded;
-use order_client::{BatchAnswer, PlaceBatch};
+use order_link::{BatchAnswer, PlaceBatch};
 
 #[test]
 fn hellos() {

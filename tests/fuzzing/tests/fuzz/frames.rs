@@ -1,7 +1,8 @@
 //! Frames, as each connection to a peer port reads them.
 
 use bytes::BytesMut;
-use catalog_client::frame::{Frame, FrameReader, put_frame};
+use catalog_model::frame::{Frame, put_frame};
+use catalog_net::frame::FrameReader;
 use futures::executor::block_on;
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
 use proptest::{collection::vec, prelude::*, sample::Index};

@@ -1,6 +1,6 @@
 //! Paths, arguments and headers of HTTP requests.
 
-use catalog_client::{Version, v2::Cursor};
+use catalog_model::{Version, v2::Cursor};
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
 use http_api::{
     compat::{Operation, methods_of, parse_get},
@@ -59,7 +59,7 @@ fn arguments_and_headers() {
         any::<u64>().prop_map(|number| number.to_string()),
         (any::<u64>(), any::<u32>()).prop_map(|(revision, n)| format!("\"{}\"", Version { revision, n })),
         (any::<u64>(), any::<u32>()).prop_map(|(revision, n)| Version { revision, n }.to_string()),
-        any::<u128>().prop_map(|id| catalog_client::CommandId(id).to_string()),
+        any::<u128>().prop_map(|id| catalog_model::CommandId(id).to_string()),
         Just("*".to_owned()),
         Just("W/\"1.2\", \"3.4\"".to_owned()),
     ];

@@ -1,7 +1,7 @@
 //! An erased order has neither customer nor note, and every retry gets that order, otherwise unchanged.
 
 use anyhow::{Context, ensure};
-use catalog_client::Buyer;
+use catalog_model::Buyer;
 
 use crate::history::books::{Books, OfficeHistory};
 

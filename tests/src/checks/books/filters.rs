@@ -1,7 +1,7 @@
 //! A filter finds the orders that a full scan finds, in the same order.
 
 use anyhow::Context;
-use catalog_client::v2::{OrderDetails, OrderQuery};
+use catalog_model::v2::{OrderDetails, OrderQuery};
 
 use super::same;
 use crate::history::books::{Books, OfficeHistory};

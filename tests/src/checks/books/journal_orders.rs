@@ -4,7 +4,7 @@
 use std::collections::HashSet;
 
 use anyhow::{Context, ensure};
-use catalog_client::v2::EntryKind;
+use catalog_model::v2::EntryKind;
 
 use super::same;
 use crate::history::books::{Books, OfficeHistory};

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::ensure;
-use catalog_client::v2::EntryKind;
+use catalog_model::v2::EntryKind;
 
 use crate::history::books::{Books, OfficeHistory};
 

@@ -7,7 +7,7 @@ use std::{
 };
 
 use anyhow::Context;
-use catalog_client::v2::{EntryKind, Sum, Totals};
+use catalog_model::v2::{EntryKind, Sum, Totals};
 
 use super::same;
 use crate::history::books::{Books, OfficeHistory};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog_client::{
+use catalog_model::{
     Buyer, CommandId, Line, Order, OrderLine, Version,
     v2::{Cursor, EntryKind, ItemSales, JournalEntry, JournalLine, OrderDetails, OrderQuery, Sales, Sum, Totals},
 };

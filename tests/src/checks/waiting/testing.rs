@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use catalog_client::v2::{EntryKind, JournalEntry};
+use catalog_model::v2::{EntryKind, JournalEntry};
 use jiff::Timestamp;
 use uuid::Uuid;
 

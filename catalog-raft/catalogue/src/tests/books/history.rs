@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, ops::Range};
 
-use catalog_client::{
+use catalog_model::{
     CommandId, ItemNumber, KeyOrigin, Line, OrderId,
     v2::{
         Action, Cancellation, Command, Cursor, Data, EntryKind, Erasure, ItemPatch, NewItem, OrderDetails, Outcome,

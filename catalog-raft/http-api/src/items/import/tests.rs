@@ -1,6 +1,6 @@
 //! The exact bodies of imports, and how wrong rows are listed.
 
-use catalog_client::{
+use catalog_model::{
     Existing, MAX_NUMBER, MAX_TITLE,
     v2::{NewItem, Outcome},
 };

@@ -4,7 +4,7 @@ use axum::{
     http::header::ETAG,
     response::{IntoResponse, Response},
 };
-use catalog_client::{
+use catalog_model::{
     CommandId, Version,
     v2::{Action, Answer, Outcome},
 };

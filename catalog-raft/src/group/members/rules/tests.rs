@@ -1,6 +1,6 @@
 //! Which changes of members and handovers the rules accept.
 
-use catalog_client::protocol::Progress;
+use catalog_model::protocol::Progress;
 
 use super::*;
 

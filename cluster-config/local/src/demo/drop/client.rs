@@ -8,7 +8,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use catalog_client::CommandId;
+use catalog_model::CommandId;
 use hyper_util::client::legacy::connect::HttpInfo;
 use reqwest::{Method, RequestBuilder, StatusCode};
 use serde::de::DeserializeOwned;

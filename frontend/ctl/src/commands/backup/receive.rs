@@ -6,7 +6,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use catalog_client::client::{BackupPart, BackupStream, CatalogClient, ReplicaAddress};
+use catalog_net::client::{BackupPart, BackupStream, CatalogClient, ReplicaAddress};
 use snapshot_file::Contents;
 use tempfile::NamedTempFile;
 use tokio::{sync::mpsc, task::spawn_blocking};

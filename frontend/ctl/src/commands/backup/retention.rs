@@ -4,7 +4,7 @@
 
 use std::{collections::BTreeSet, fs, io, path::Path, time::SystemTime};
 
-use catalog_client::Revision;
+use catalog_model::Revision;
 
 use crate::{cli::Backup, output::note};
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::{Answer, CommandId, KeyOrigin, Order, OrderLine, Outcome, Version};
+use catalog_model::{Answer, CommandId, KeyOrigin, Order, OrderLine, Outcome, Version};
 use serde_json::{Value, json};
 
 use super::*;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::{Buyer, CommandId, GuardedLine, OrderLine, Purchase, Version};
+use catalog_model::{Buyer, CommandId, GuardedLine, OrderLine, Purchase, Version};
 use serde_json::{Value, json};
 
 use super::*;

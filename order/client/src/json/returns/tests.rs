@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_client::{Buyer, CommandId, FullOrder, Line, Order, OrderLine, Version};
+use catalog_model::{Buyer, CommandId, FullOrder, Line, Order, OrderLine, Version};
 use serde_json::{Value, json};
 
 use super::*;

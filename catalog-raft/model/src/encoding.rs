@@ -1,0 +1,108 @@
+//! Encodes and decodes payloads.
+
+use std::io;
+
+use serde::{Serialize, de::DeserializeOwned};
+
+use crate::frame::{MAX_PAYLOAD, invalid};
+
+/// The smallest limit on the decoded size of a value, in bytes.
+const MAX_CLAIM: usize = 1 << 20;
+/// How many decoded bytes one encoded byte can stand for: a small `u128` takes one byte.
+const BYTES_PER_BYTE: usize = 16;
+
+/// The initial capacity for an encoded value, in bytes. Growing copies what is there.
+const ENCODED: usize = 1024;
+
+/// Encodes a value as bincode.
+pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
+    encode_with_room(value, ENCODED)
+}
+
+/// Encodes a value as bincode into a buffer with the given initial capacity, in bytes.
+pub fn encode_with_room<T: Serialize>(value: &T, room: usize) -> Vec<u8> {
+    let mut bytes = Vec::with_capacity(room);
+    encode_onto(&mut bytes, value);
+    bytes
+}
+
+/// Appends a value, encoded as bincode.
+pub fn encode_onto<T: Serialize>(bytes: &mut Vec<u8>, value: &T) {
+    bincode::serde::encode_into_std_write(value, bytes, bincode::config::standard())
+        .expect("message types can always be encoded, and writing to a Vec does not fail");
+}
+
+/// Decodes one value from all of `bytes`. Refuses strings and byte strings that claim to be longer than the value can
+/// be, before it allocates memory for them.
+///
+/// # Errors
+/// `InvalidData` if `bytes` is not exactly one value.
+pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
+    match decode_first(bytes)? {
+        (value, []) => Ok(value),
+        (_, rest) => Err(invalid(format!("{} bytes after a value of {}", rest.len(), bytes.len() - rest.len()))),
+    }
+}
+
+/// Decodes the first value of `bytes` and returns the rest: another value, or fields that a later version has added. Is as
+/// careful as [`decode`].
+///
+/// # Errors
+/// `InvalidData` if `bytes` does not begin with one.
+pub fn decode_first<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<(T, &[u8])> {
+    // bincode allocates what a string claims as its length, up to a limit on decoded bytes. The limit must be a
+    // constant, so this takes the smallest of a few that fits every valid value of this length.
+    let most = bytes.len().saturating_mul(BYTES_PER_BYTE);
+    if most <= MAX_CLAIM {
+        decode_within::<T, MAX_CLAIM>(bytes)
+    } else if most <= 8 * MAX_CLAIM {
+        decode_within::<T, { 8 * MAX_CLAIM }>(bytes)
+    } else if most <= 64 * MAX_CLAIM {
+        decode_within::<T, { 64 * MAX_CLAIM }>(bytes)
+    } else {
+        decode_within::<T, { MAX_PAYLOAD * BYTES_PER_BYTE }>(bytes)
+    }
+}
+
+fn decode_within<T: DeserializeOwned, const LIMIT: usize>(bytes: &[u8]) -> io::Result<(T, &[u8])> {
+    let config = bincode::config::standard().with_limit::<LIMIT>();
+    match bincode::serde::decode_from_slice(bytes, config) {
+        Ok((value, read)) => Ok((value, &bytes[read..])),
+        Err(e) => Err(invalid(e.to_string())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use bytes::Bytes;
+
+    use super::*;
+
+    #[test]
+    fn a_short_value_cannot_claim_more_than_a_mebibyte() {
+        let claim = |length: usize, rest: usize| {
+            let mut bytes = encode(&length);
+            bytes.resize(bytes.len() + rest, b'x');
+            let string = decode::<String>(&bytes).unwrap_err().to_string();
+            let vec = decode::<Bytes>(&bytes).unwrap_err().to_string();
+            assert_eq!(string, vec);
+            string
+        };
+        let too_much = "LimitExceeded";
+        assert!(claim(MAX_CLAIM, 3).contains(too_much));
+        assert!(claim(usize::MAX, 3).contains(too_much));
+        assert!(claim(MAX_PAYLOAD * BYTES_PER_BYTE, MAX_PAYLOAD / 2).contains(too_much));
+        assert!(!claim(1000, 3).contains(too_much));
+    }
+
+    /// One encoded byte can stand for sixteen decoded ones, so the limit must allow that at every length.
+    #[test]
+    fn valid_values_of_any_length_can_be_decoded() {
+        for count in [0, 1, 65_530, 65_540, 524_280, 524_290, 4_194_300, 4_194_310] {
+            let small = vec![1_u128; count];
+            assert!(decode::<Vec<u128>>(&encode(&small)).unwrap() == small, "{count} small numbers");
+        }
+        let text = "x".repeat(MAX_PAYLOAD - 5);
+        assert!(decode::<String>(&encode(&text)).unwrap() == text, "a text as long as a frame");
+    }
+}

@@ -1,0 +1,21 @@
+//! What the servers of the store say to each other: commands, outcomes, reads and changes, and their encoding. It does no I/O.
+//!
+//! This crate is internal. Programs use catalog-client, which re-exports the released part of it.
+
+pub mod encoding;
+pub mod frame;
+#[cfg(test)]
+mod golden;
+pub mod protocol;
+pub mod record;
+mod types;
+pub mod v2;
+mod words;
+
+pub use types::{
+    Action, Answer, Buyer, Change, Command, CommandId, Event, Existing, FullOrder, GuardedLine, Hold, InvalidKey, Item,
+    ItemNumber, KeyOrigin, Line, MAX_BUYER_TEXT, MAX_HOLD_SECONDS, MAX_HOLDS, MAX_IMPORT, MAX_LINES, MAX_NAMED_ROWS,
+    MAX_NUMBER, MAX_TITLE, MAX_TOPIC, NewItem, NodeId, Order, OrderId, OrderLine, Outcome, Purchase, Revision, Stock,
+    TakenRow, Version,
+};
+pub use words::{MAX_QUERY, MAX_QUERY_WORDS, check_query, words};

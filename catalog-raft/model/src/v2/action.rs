@@ -1,0 +1,198 @@
+//! Commands: what clients ask the catalog to change.
+
+use std::sync::Arc;
+
+use serde::{Deserialize, Serialize};
+
+use super::{
+    profile::{ProfilePatch, ShopPatch},
+    records::{Cancellation, CountRow, Erasure, ItemPatch, NewHold, NewItem, Purchase, Return, StockCount, Withdrawal},
+    waiting::Opening,
+};
+use crate::{CommandId, Existing, KeyOrigin, MAX_LINES, OrderId, Revision, record};
+
+record! {
+    /// A change of the catalog. All retries send it unchanged.
+    #[non_exhaustive]
+    pub struct Command: Request {
+        /// Identifies the command: one with the id of an earlier command gets that one's outcome.
+        id: CommandId,
+        /// Who chose the id.
+        origin: KeyOrigin,
+        /// The revision at which the id was made, see [`crate::Command::born`].
+        issued_at: Revision,
+        /// What to do.
+        action: Action,
+    }
+    optional {
+        /// The name of the client's token, for the journal. It decides nothing: a retry may have another, and below level 6 it is
+        /// dropped.
+        by: Option<Arc<str>> = (tag 1, level 1),
+    }
+}
+
+/// What a command does. Each takes effect completely or not at all.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub enum Action {
+    /// Adds an item.
+    AddItem(NewItem),
+    /// Changes an item.
+    ChangeItem(ItemPatch),
+    /// Withdraws an item. Its number is never reused.
+    WithdrawItem(Withdrawal),
+    /// Loads the first items of a new store. Does nothing unless all numbers are above every number ever used.
+    LoadItems {
+        /// The rows, with distinct numbers.
+        items: Vec<NewItem>,
+    },
+    /// Adds or updates many items.
+    ImportItems {
+        /// 1 to [`MAX_IMPORT`](crate::MAX_IMPORT) rows, with distinct numbers.
+        items: Vec<NewItem>,
+        /// What to do with rows whose number already has an item.
+        existing: Existing,
+    },
+    /// Places an order, which has the id of the command.
+    Buy(Purchase),
+    /// Takes units out of stock for a while. The hold has the id of the command, and so has the order that it may become.
+    Hold(NewHold),
+    /// Makes an order of a hold, at the hold's prices. If the hold has ended, the units are taken from stock again.
+    BuyHold {
+        /// The hold.
+        hold: OrderId,
+    },
+    /// Moves the end of a hold.
+    ExtendHold {
+        /// The hold.
+        hold: OrderId,
+        /// How long from now: 1 to [`MAX_HOLD_SECONDS`](crate::MAX_HOLD_SECONDS).
+        seconds: u32,
+    },
+    /// Ends a hold for good.
+    ReleaseHold {
+        /// The hold.
+        hold: OrderId,
+    },
+    /// Takes back units of an order.
+    Return(Return),
+    /// Takes back all of an order. If there is none with this id, there never will be.
+    Cancel(Cancellation),
+    /// Sets the units on hand.
+    CountStock(StockCount),
+    /// Changes the settings of the shop.
+    ChangeShop(ShopPatch),
+    /// Removes customer and note from orders, holds and places.
+    Erase(Erasure),
+    /// Opens the sale of an item, and draws the order of its early places.
+    Open(Opening),
+}
+
+impl Action {
+    /// The lowest level at which a group may log this action. Replicas of earlier levels could not decode it.
+    pub fn min_level(&self) -> u8 {
+        let of_row = |row: &NewItem| row.min_level().max(if row.item_number.is_some() { 1 } else { 6 });
+        match self {
+            Self::AddItem(item) => item.min_level().max(1),
+            Self::ChangeItem(patch) => patch.min_level().max(1),
+            Self::WithdrawItem(withdrawal) => withdrawal.min_level().max(1),
+            Self::LoadItems { items } | Self::ImportItems { items, .. } => items.iter().map(of_row).fold(1, u8::max),
+            Self::Buy(purchase) => purchase.min_level().max(if purchase.is_plain() { 1 } else { 4 }),
+            Self::Hold(hold) => hold.min_level().max(hold.purchase.min_level()).max(4),
+            Self::BuyHold { .. } | Self::ExtendHold { .. } | Self::ReleaseHold { .. } => 4,
+            Self::Return(units) => units.min_level().max(4),
+            Self::Cancel(cancellation) => cancellation.min_level().max(4),
+            Self::ChangeShop(patch) => patch.min_level().max(6),
+            Self::Erase(erasure) => erasure.min_level().max(6),
+            Self::Open(opening) => opening.min_level().max(6),
+            Self::CountStock(count) => {
+                count.rows.iter().map(CountRow::min_level).fold(count.min_level().max(6), u8::max)
+            }
+        }
+    }
+
+    /// How much it counts towards the size of a batch: once for each row, so that this bounds the batch's bytes too.
+    pub fn weight(&self) -> usize {
+        match self.shape() {
+            Shape::Edit { rows } => rows.max(1),
+            Shape::Purchase { .. } | Shape::FollowUp { .. } => 1,
+        }
+    }
+
+    /// Whether it goes through the order servers, as all that customers do.
+    pub fn is_order(&self) -> bool {
+        !matches!(self.shape(), Shape::Edit { .. })
+    }
+
+    /// Whether it takes units under the id of its command.
+    pub fn takes_units(&self) -> bool {
+        matches!(self.shape(), Shape::Purchase { .. })
+    }
+
+    /// The number of order lines that it names.
+    pub fn line_count(&self) -> usize {
+        match self.shape() {
+            Shape::Purchase { lines } | Shape::FollowUp { lines, .. } => lines,
+            Shape::Edit { .. } => 0,
+        }
+    }
+
+    /// An upper bound on the order lines in its outcome, at least 1.
+    pub fn answered_lines(&self) -> usize {
+        match self.shape() {
+            Shape::Purchase { lines } => lines.max(1),
+            Shape::FollowUp { returns_lines: true, .. } => MAX_LINES,
+            Shape::FollowUp { returns_lines: false, .. } | Shape::Edit { .. } => 1,
+        }
+    }
+
+    fn shape(&self) -> Shape {
+        match self {
+            Self::AddItem(item) => Shape::Edit { rows: row_weight(item.profile.as_deref()) },
+            Self::ChangeItem(ItemPatch { profile, if_unchanged, .. }) => {
+                let condition = if_unchanged.as_ref().map_or(0, |seen| row_weight(seen.profile.as_deref()));
+                Shape::Edit { rows: row_weight(profile.as_deref()) + condition }
+            }
+            Self::WithdrawItem(_) | Self::ChangeShop(_) | Self::Open(_) => Shape::Edit { rows: 1 },
+            Self::Erase(erasure) => Shape::Edit { rows: erasure.ids.len() },
+            Self::LoadItems { items } | Self::ImportItems { items, .. } => {
+                Shape::Edit { rows: items.iter().map(|row| row_weight(row.profile.as_deref())).sum() }
+            }
+            Self::CountStock(count) => Shape::Edit { rows: count.rows.len() },
+            Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) => {
+                Shape::Purchase { lines: purchase.lines.len() + purchase.sku_lines.len() }
+            }
+            Self::BuyHold { .. } | Self::ExtendHold { .. } | Self::Cancel(_) => {
+                Shape::FollowUp { lines: 0, returns_lines: true }
+            }
+            Self::ReleaseHold { .. } => Shape::FollowUp { lines: 0, returns_lines: false },
+            Self::Return(units) => {
+                Shape::FollowUp { lines: units.lines.len() + units.sku_lines.len(), returns_lines: true }
+            }
+        }
+    }
+}
+
+/// A row counts once for about each kibibyte that it can have.
+fn row_weight(profile: Option<&ProfilePatch>) -> usize {
+    let Some(profile) = profile else { return 1 };
+    let bytes = profile.attributes.iter().map(|(name, value)| name.len() + value.as_deref().map_or(0, str::len));
+    2 + bytes.sum::<usize>() / 1024
+}
+
+/// What routing and batching need to know of an action.
+enum Shape {
+    /// Changes items.
+    Edit { rows: usize },
+    /// Makes an order or a hold.
+    Purchase { lines: usize },
+    /// Refers to an existing order or hold.
+    FollowUp { lines: usize, returns_lines: bool },
+}
+
+impl Purchase {
+    /// Whether it has nothing but items and quantities.
+    pub(super) fn is_plain(&self) -> bool {
+        self.buyer == crate::Buyer::default() && self.lines.iter().all(|line| line.max_unit_cost.is_none())
+    }
+}

@@ -1,0 +1,142 @@
+//! Conversions of requests and responses, for connections with an earlier release at one end.
+
+use super::outcomes::OrderForm;
+use crate::{
+    NodeId, Revision, Version, protocol as old,
+    v2::{Answer, Command, FIRST_LEVEL, Outcome, ReadScope, Request, Response, Submitted},
+};
+
+impl From<old::Request> for Request {
+    fn from(request: old::Request) -> Self {
+        match request {
+            old::Request::Submit { commands, wait_ms } => {
+                Self::Submit { commands: commands.into_iter().map(Into::into).collect(), wait_ms }
+            }
+            old::Request::Read { view, at, wait_ms } => Self::Read { scope: view.into(), at, wait_ms },
+            control => Self::Control(control),
+        }
+    }
+}
+
+impl From<old::Response> for Response {
+    fn from(response: old::Response) -> Self {
+        match response {
+            old::Response::Submitted { leader, answers } => {
+                Self::Submitted(Submitted { leader, answers: answers.into_iter().map(Into::into).collect() })
+            }
+            old::Response::Read { revision, data, last } => Self::Read { revision, data: data.into(), last },
+            old::Response::Refused(refusal) => Self::Refused(refusal),
+            control => Self::Control(control),
+        }
+    }
+}
+
+/// What must be kept of a frozen request to respond to it in the frozen types.
+#[derive(Debug, Clone, Default)]
+pub struct ResponseForm(Vec<OrderForm>);
+
+impl ResponseForm {
+    /// For the response to `request`.
+    pub fn of(request: &old::Request) -> Self {
+        match request {
+            old::Request::Submit { commands, .. } => Self::of_commands(commands),
+            old::Request::Read { view, .. } => Self(vec![OrderForm::of_scope(view)]),
+            _ => Self::default(),
+        }
+    }
+
+    /// For the answers to `commands`.
+    pub fn of_commands(commands: &[crate::Command]) -> Self {
+        Self(commands.iter().map(|command| OrderForm::of_action(&command.action)).collect())
+    }
+
+    /// Converts the answers to the commands.
+    pub fn answers(&self, answers: Vec<Answer>) -> Vec<crate::Answer> {
+        answers.into_iter().zip(&self.0).map(|(answer, form)| answer.into_legacy(*form)).collect()
+    }
+
+    /// Converts the response.
+    pub fn response(&self, response: Response) -> old::Response {
+        match response {
+            Response::Submitted(Submitted { leader, answers }) => {
+                old::Response::Submitted { leader, answers: self.answers(answers) }
+            }
+            Response::Read { revision, data, last } => {
+                let form = self.0.first().copied().unwrap_or(OrderForm::Full);
+                old::Response::Read { revision, data: data.into_legacy(form), last }
+            }
+            Response::Refused(refusal) => old::Response::Refused(refusal),
+            Response::Control(response) => response,
+        }
+    }
+}
+
+/// The commands of a batch that were held back because they need a higher level, so that the others go through.
+#[derive(Debug, Default)]
+pub struct Downgrade {
+    /// The position and the required level of each.
+    held_back: Vec<(usize, u8)>,
+    /// The scope of a read that was put in frozen terms.
+    scope: Option<Box<ReadScope>>,
+}
+
+impl Downgrade {
+    /// Removes the commands that need more than `level`.
+    pub fn to_level(commands: &mut Vec<Command>, level: u8) -> Self {
+        let levels = commands.iter().map(|command| command.action.min_level()).enumerate();
+        let held_back = levels.filter(|(_, needed)| *needed > level).collect();
+        commands.retain(|command| command.action.min_level() <= level);
+        Self { held_back, scope: None }
+    }
+
+    /// Adds [`Outcome::UpgradeRequired`] for each removed command to the answers of the others. `revision` must be committed.
+    pub fn complete(&self, mut answers: Vec<Answer>, revision: Revision) -> Vec<Answer> {
+        for &(at, level) in &self.held_back {
+            let refusal = Answer { version: Version { revision, n: 0 }, outcome: Outcome::UpgradeRequired { level } };
+            answers.insert(at.min(answers.len()), refusal);
+        }
+        answers
+    }
+
+    /// The request for a replica that knows only the frozen types.
+    #[doc(hidden)]
+    pub fn request(request: Request) -> (old::Request, Self) {
+        match request {
+            Request::Submit { mut commands, wait_ms } => {
+                let downgrade = Self::to_level(&mut commands, FIRST_LEVEL - 1);
+                let commands: Vec<_> = commands.iter().filter_map(Command::to_legacy).collect();
+                // Only a replica that leads proves that the group's level is too low, so it is asked even without commands.
+                let request = if commands.is_empty() {
+                    old::Request::ReadIndex { wait_ms }
+                } else {
+                    old::Request::Submit { commands, wait_ms }
+                };
+                (request, downgrade)
+            }
+            Request::Read { scope, at, wait_ms } => (
+                old::Request::Read { view: scope.clone().into_legacy(), at, wait_ms },
+                Self { scope: Some(Box::new(scope)), ..Self::default() },
+            ),
+            Request::Control(request) => (request, Self::default()),
+        }
+    }
+
+    /// The response to the original request, given that of `replica` to [`Downgrade::request`].
+    #[doc(hidden)]
+    pub fn response(&self, replica: NodeId, response: Response) -> Response {
+        if let Some(scope) = &self.scope
+            && let Response::Read { revision, data, last } = response
+        {
+            return Response::Read { revision, data: scope.narrow(data), last };
+        }
+        let (revision, answers) = match response {
+            _ if self.held_back.is_empty() => return response,
+            Response::Submitted(Submitted { answers, .. }) => {
+                (answers.last().map_or(0, |last| last.version.revision), answers)
+            }
+            Response::Control(old::Response::ReadIndex(revision)) => (revision, Vec::new()),
+            other => return other,
+        };
+        Response::Submitted(Submitted { leader: replica, answers: self.complete(answers, revision) })
+    }
+}

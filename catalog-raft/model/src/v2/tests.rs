@@ -1,0 +1,255 @@
+//! Pins the bytes of what level 6 logs, stores and sends.
+
+use std::sync::Arc;
+
+use super::*;
+use crate::{
+    Buyer, CommandId, Existing, Hold, Item, Line, Order, Stock, Version,
+    golden::{keeps, variants_keep},
+};
+
+const ID: CommandId = CommandId(9);
+const VERSION: Version = Version { revision: 3, n: 4 };
+const CURSOR: Cursor = Cursor { version: VERSION, step: 2 };
+const STOCK: Stock = Stock { available: 2, held: 3, per_customer: None };
+
+fn item() -> ItemDetails {
+    ItemDetails::new(Item {
+        item_number: 7,
+        title: "a".into(),
+        topic: "b".into(),
+        cost: 1,
+        quantity: 2,
+        version: VERSION,
+    })
+}
+
+fn cancelled() -> OrderDetails {
+    OrderDetails { cancelled: true, ..Arc::new(Order { id: ID, version: VERSION, time_ms: 5, lines: vec![] }).into() }
+}
+
+#[test]
+fn actions_keep_their_bytes_and_their_levels() {
+    let row = NewItem { per_customer: Some(Some(5)), ..NewItem::new(Some(7), "a".into(), "b".into(), 1, 2) };
+    let patch = ItemPatch {
+        title: Some("a".into()),
+        topic: Some("b".into()),
+        cost: Some(1),
+        add_quantity: Some(-1),
+        if_match: Some(VERSION),
+        per_customer: Some(None),
+        ..ItemPatch::new(7)
+    };
+    let purchase = Purchase::new(vec![Line { item_number: 7, quantity: 2 }.into()], Buyer::default());
+    let hold =
+        NewHold { purchase: purchase.clone(), seconds: 5, replaces: Some(ID), grace_seconds: Some(0), wait: None };
+    let rows = vec![CountRow { item_number: 7, on_hand: 5, if_on_hand: Some(4), sku: None }];
+    let count = StockCount { rows, end_holds: true, reason: Some("a".into()) };
+    let actions = [
+        (Action::AddItem(row.clone()), "000107016101620102010103010105"),
+        (Action::ChangeItem(patch), "010706010301016102030101620302010104020101050301030406020100"),
+        (Action::WithdrawItem(Withdrawal { item_number: 7, if_match: None, end_holds: true }), "02070001010101"),
+        (Action::LoadItems { items: vec![] }, "0300"),
+        (Action::ImportItems { items: vec![row], existing: Existing::Update }, "0401010701610162010201010301010502"),
+        (Action::Buy(purchase), "0501070200000000"),
+        (Action::Hold(hold), "060107020000000005020102010902020100"),
+        (Action::BuyHold { hold: ID }, "0709"),
+        (Action::ExtendHold { hold: ID, seconds: 5 }, "080905"),
+        (Action::ReleaseHold { hold: ID }, "0909"),
+        (Action::Return(Return::new(ID, vec![], true)), "0a09000100"),
+        (Action::Cancel(Cancellation { order: ID, unless_bought: true, reason: None }), "0b0901010101"),
+        (Action::CountStock(count), "0c0107050101020104020101010203010161"),
+        (
+            Action::ChangeShop(ShopPatch { name: Some(None), currency: Some(Some("a".into())) }),
+            "0d0201020100020401010161",
+        ),
+        (Action::Erase(Erasure::new(vec![ID])), "0e010900"),
+        (Action::Open(Opening { item_number: 7, seed: 5, if_due: true }), "0f0702010105020101"),
+    ];
+    variants_keep(&actions);
+    assert_eq!(
+        actions.each_ref().map(|(action, _)| action.min_level()),
+        [6, 4, 6, 1, 6, 1, 6, 4, 4, 4, 4, 6, 6, 6, 6, 6]
+    );
+    for (action, _) in actions {
+        let back = action.to_legacy().map(Action::from);
+        assert_eq!(back, (action.min_level() < FIRST_LEVEL).then_some(action));
+    }
+}
+
+#[test]
+fn outcomes_keep_their_bytes() {
+    let hold = Hold { id: ID, version: VERSION, time_ms: 5, lines: vec![], buyer: Buyer::default(), left_ms: 6 };
+    let item_number = 7;
+    variants_keep(&[
+        (Outcome::Added(item()), "0007016101620102030400"),
+        (Outcome::Changed(item()), "0107016101620102030400"),
+        (Outcome::Withdrawn { live_holds: 1, ended_holds: 2 }, "020102"),
+        (Outcome::Placed(cancelled()), "03090304050000000001010101"),
+        (Outcome::Loaded(1), "0401"),
+        (Outcome::NumberTaken { item_number }, "0507"),
+        (Outcome::NoSuchItem { item_number }, "0607"),
+        (Outcome::BelowZero { item_number, left: 1 }, "070701"),
+        (Outcome::OutOfStock { item_number, wanted: 2, left: 1, held: 3, waiting: 4 }, "080702010304"),
+        (Outcome::ChangedSince { version: VERSION }, "090304"),
+        (Outcome::TooLarge, "0a"),
+        (Outcome::Invalid, "0b"),
+        (Outcome::KeyReused, "0c"),
+        (Outcome::Expired, "0d"),
+        (Outcome::Imported { added: 1, updated: 2, kept: 3 }, "0e010203"),
+        (Outcome::RowsTaken { count: 1, rows: vec![] }, "0f0100"),
+        (
+            Outcome::Held(Arc::new(HoldDetails { skus: vec![(7, "a".into())], ..HoldDetails::new(hold) })),
+            "10090304050000000601010401070161",
+        ),
+        (Outcome::Released, "11"),
+        (Outcome::NoSuchHold(Absence::Released), "1201"),
+        (Outcome::AlreadyBought, "13"),
+        (Outcome::TooManyHolds, "14"),
+        (Outcome::PriceChanged { item_number, cost: 2, max_unit_cost: 1 }, "15070201"),
+        (Outcome::Returned(cancelled()), "16090304050000000001010101"),
+        (Outcome::NoSuchOrder, "17"),
+        (Outcome::NotBought { item_number, left: 1 }, "180701"),
+        (Outcome::Voided, "19"),
+        (Outcome::Cancelled, "1a"),
+        (Outcome::CustomerNeeded { item_number }, "1b07"),
+        (Outcome::LimitReached { item_number, limit: 2, has: 1 }, "1c070201"),
+        (Outcome::UpgradeRequired { level: 6 }, "1d06"),
+        (Outcome::Counted { counted: 3, changed: 2, ended_holds: 1, stock: STOCK }, "1e030201020300"),
+        (Outcome::BelowHeld { item_number, on_hand: 1, held: 2 }, "1f070102"),
+        (Outcome::StockChanged { item_number, on_hand: 1 }, "200701"),
+        (Outcome::OrderStands { order: ID }, "2109"),
+        (Outcome::NoSuchSku { sku: "a".into() }, "220161"),
+        (Outcome::NotOnSale { item_number, wanted: 2 }, "230702"),
+        (Outcome::RowRefused { index: 1, fault: RowFault::UnknownKey }, "240103"),
+        (Outcome::ShopChanged(Shop { name: Some("a".into()), currency: Some("b".into()) }), "250201030101610203010162"),
+        (Outcome::EditConflict { item_number }, "2607"),
+        (Outcome::Erased { orders: 1, holds: 2 }, "270102"),
+        (
+            Outcome::Opened(Box::new(WaitingList { state: SaleState::Drawing, called: 3, ..WaitingList::new(7) })),
+            "280702010102050103",
+        ),
+        (Outcome::NotOpen { item_number, wanted: 2, opens_at_ms: 5 }, "29070205"),
+        (Outcome::AlreadyWaiting { item_number }, "2a07"),
+        (Outcome::TooManyPlaces, "2b"),
+        (Outcome::SaleRunning { item_number }, "2c07"),
+    ]);
+    variants_keep(&[
+        (Absence::Unknown, "00"),
+        (Absence::Released, "01"),
+        (Absence::Cancelled, "02"),
+        (Absence::Bought, "03"),
+        (Absence::Ended, "04"),
+        (Absence::Waiting, "05"),
+        (Absence::NotServed, "06"),
+    ]);
+}
+
+#[test]
+fn reads_keep_their_bytes() {
+    variants_keep(&[
+        (ReadScope::Item(7), "0007"),
+        (
+            ReadScope::Items(ItemQuery { with_stock: true, ..ItemQuery::new(Some("a".into()), None, Some(1), None) }),
+            "010101610001010001010101",
+        ),
+        (ReadScope::Order(ID), "0209"),
+        (ReadScope::Orders(OrderQuery::new(Some(VERSION), 5, true)), "03010304050100"),
+        (ReadScope::Hold(ID), "0409"),
+        (ReadScope::Holds(HoldQuery::new(Some(ID), 5)), "0501090500"),
+        (ReadScope::Stock(7), "0607"),
+        (ReadScope::Shop, "07"),
+        (ReadScope::Journal(JournalQuery::new(Some(CURSOR), 5, true)), "0801030402050100"),
+        (ReadScope::Sales(SalesQuery::new(vec![0, 5])), "0902000500"),
+        (ReadScope::WaitingList(7), "0a07"),
+    ]);
+    variants_keep(&[
+        (Data::Item(None), "0000"),
+        (Data::Items { items: vec![], more: true }, "010001"),
+        (Data::Order(Err(Absence::Cancelled)), "020102"),
+        (Data::Orders { orders: vec![], more: true, resume: None }, "03000100"),
+        (Data::Hold(Err(Absence::Bought)), "040103"),
+        (Data::Holds { holds: vec![], more: true, resume: Some(ID) }, "0500010109"),
+        (Data::Stock(Some(STOCK)), "0601020300"),
+        (Data::Shop(Shop::default()), "0700"),
+        (Data::Journal(JournalPage::new(vec![], CURSOR, true)), "08000304020100"),
+        (Data::Sales(Sales::new(vec![Totals::default()], vec![], true)), "090100000000000100"),
+        (Data::WaitingList(None), "0a00"),
+        (Data::CursorGone { resume_after: CURSOR }, "0b030402"),
+        (Data::IndexNotReady { percent: 5 }, "0c05"),
+        (Data::UpgradeRequired, "0d"),
+    ]);
+    keeps(&ItemDetails { stock: Some(STOCK), ..item() }, "07016101620102030401010401020300");
+}
+
+#[test]
+fn messages_keep_their_bytes() {
+    use crate::protocol::{self, ReadAt, Refusal};
+    variants_keep(&[
+        (Request::Submit { commands: vec![], wait_ms: 5 }, "000005"),
+        (Request::Read { scope: ReadScope::Item(7), at: ReadAt::Linearizable, wait_ms: 5 }, "0100070205"),
+        (Request::Control(protocol::Request::Status), "0203"),
+    ]);
+    let answers = vec![Answer { version: VERSION, outcome: Outcome::Voided }];
+    variants_keep(&[
+        (Response::Submitted(Submitted { leader: 2, answers }), "000201030419"),
+        (Response::Read { revision: 3, data: Data::Item(None), last: true }, "0103000001"),
+        (Response::Refused(Refusal::Overloaded), "0201"),
+        (Response::Control(protocol::Response::ReadIndex(3)), "030203"),
+    ]);
+    assert_eq!((REQUEST, RESPONSE), (40, 41));
+}
+
+#[test]
+fn profiles_keep_their_bytes() {
+    let text = |text: &str| Some(Some(text.into()));
+    let patch = ProfilePatch {
+        sku: text("a"),
+        barcode: text("b"),
+        product: text("c"),
+        options: Some(vec![("d".into(), "e".into())]),
+        source_id: text("f"),
+        attributes: vec![("g".into(), Some("h".into()))],
+        tracked: Some(false),
+        on_sale: Some(false),
+        clear_attributes: true,
+        opens_at_ms: None,
+    };
+    keeps(
+        &patch,
+        "09010401010161020401010162030401010163040601010164016505040101016606060101670101680702010008020100090101",
+    );
+    keeps(
+        &Profile::new().patched(&patch),
+        "0801030101610203010162030301016304050101640165050301016606050101670168070101080101",
+    );
+    let purchase =
+        Purchase { sku_lines: vec![SkuLine::new("a".into(), 2, None)], ..Purchase::new(vec![], Buyer::default()) };
+    keeps(&purchase, "000000010106010161020000");
+    variants_keep(&[
+        (RowFault::SkuTaken(7), "0007"),
+        (RowFault::SourceIdTaken(7), "0107"),
+        (RowFault::Repeats(1), "0201"),
+        (RowFault::UnknownKey, "03"),
+        (RowFault::AttributesTooLong, "04"),
+    ]);
+}
+
+#[test]
+fn the_journal_and_waiting_lists_keep_their_bytes() {
+    let tags = ["00", "01", "02", "03", "04", "05", "06", "07", "08"];
+    variants_keep(&EntryKind::ALL.iter().copied().zip(tags).collect::<Vec<_>>());
+    use HoldState::*;
+    variants_keep(&[Held, Ended, Waiting, SoldOut, TimedOut, Withdrawn].into_iter().zip(tags).collect::<Vec<_>>());
+    let line = JournalLine { sku: Some("a".into()), previous_unit_cost: Some(4), ..JournalLine::new(7, 2, -2, 5) };
+    keeps(&line, "0702030502010301016102020104");
+    keeps(&Wait::new(5, Some(6)), "05010600");
+}
+
+#[test]
+fn a_cursor_is_read_from_its_own_text() {
+    assert_eq!(CURSOR.to_string().parse(), Ok(CURSOR));
+    for text in ["", "3", "3-4", "3-4-", "3-4-2-1", "-3-4-2", "3-4294967296-2", "3.4.2"] {
+        assert_eq!(text.parse::<Cursor>(), Err(InvalidCursor), "{text}");
+    }
+}

@@ -1,0 +1,363 @@
+//! A client for the catalog's replicas. It keeps one multiplexed connection to each, follows the leader, and retries
+//! commands under the same ids until their deadline.
+
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
+
+use tokio::{
+    sync::{Notify, mpsc, watch},
+    time::{Instant, sleep_until},
+};
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::{
+    Transport,
+    deliveries::Deliveries,
+    frame::{Hello, Purpose},
+};
+
+mod backup;
+mod connection;
+#[cfg(test)]
+pub(crate) mod fake;
+pub(crate) mod group;
+mod health;
+mod leader;
+mod link;
+mod links;
+mod members;
+mod newest;
+mod operate;
+mod options;
+mod reads;
+#[cfg(test)]
+mod tests;
+
+pub use backup::{BackupPart, BackupStream};
+use catalog_model::{
+    Answer, Command, NodeId, Revision,
+    protocol::{Data, MAX_SUBMIT, ReadAt, ReadScope, Refusal, Request, Response, Status},
+    v2::{
+        self,
+        legacy::{OrderForm, ResponseForm},
+    },
+};
+use leader::Leadership;
+use link::ReplicaLink;
+pub(crate) use link::pause;
+use links::ReplicaLinks;
+pub use members::{incarnation_of, members_of};
+use newest::NewestRevision;
+pub use options::{MAX_REPLICAS, Options, ReplicaAddress};
+
+/// The range of the random pause between two attempts, in milliseconds.
+const TRY_PAUSE_MS: std::ops::RangeInclusive<u64> = 3..=20;
+
+/// The result of [`CatalogClient::submit`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Submitted {
+    /// The leader that committed the commands.
+    pub leader: NodeId,
+    /// One answer for each command, in order.
+    pub answers: Vec<Answer>,
+}
+
+/// The result of [`CatalogClient::read`].
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ReadAnswer {
+    /// The revision of the data.
+    pub revision: Revision,
+    /// The replica that served it.
+    pub replica: NodeId,
+    /// The data.
+    pub data: Data,
+}
+
+/// Why there is no answer.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum Error {
+    /// This call has no effect, now or later. An earlier call with the same ids may have had one.
+    #[error("{0}")]
+    Refused(Refusal),
+    /// The commands may have reached a leader, but there was no answer by the deadline.
+    #[error("outcome unknown: no answer by the deadline")]
+    Unknown,
+}
+
+/// A client for the whole catalog. Cheap to clone. It connects on first use and reconnects when a connection is lost.
+///
+/// Until the last clone is dropped, a background task asks each replica for its status. That detects replicas that are
+/// back, and changes of the group's members.
+#[derive(Debug, Clone)]
+pub struct CatalogClient(Arc<Inner>);
+
+#[derive(Debug)]
+struct Inner {
+    shared: Arc<Shared>,
+    /// Ends the background tasks with the last clone.
+    _health: AbortOnDropHandle<()>,
+}
+
+/// State shared by all clones and the background tasks.
+#[derive(Debug)]
+struct Shared {
+    options: Options,
+    transport: Transport,
+    links: ReplicaLinks,
+    turns: AtomicUsize,
+    leadership: watch::Sender<Leadership>,
+    newest: NewestRevision,
+    /// Notified to check all replicas now, because a request needs to know the leader.
+    check_now: Notify,
+    deliveries: Deliveries,
+}
+
+impl CatalogClient {
+    /// Creates a client. Call this within a tokio runtime.
+    ///
+    /// # Panics
+    /// If `options` has no replica or more than [`MAX_REPLICAS`].
+    pub fn new(options: Options) -> Self {
+        Self::with_transport(options, Transport::default())
+    }
+
+    /// The same for a cluster that may have TLS.
+    ///
+    /// # Panics
+    /// As [`CatalogClient::new`].
+    pub fn with_transport(options: Options, transport: Transport) -> Self {
+        assert!((1..=MAX_REPLICAS).contains(&options.replicas.len()), "1 to {MAX_REPLICAS} replicas");
+        let shared = Arc::new(Shared {
+            links: ReplicaLinks::new(&options, transport.clone()),
+            turns: AtomicUsize::new(rand::random_range(0..MAX_REPLICAS)),
+            leadership: watch::Sender::new(Leadership::default()),
+            newest: NewestRevision::default(),
+            check_now: Notify::new(),
+            deliveries: Deliveries::default(),
+            options,
+            transport,
+        });
+        let health = health::start(&shared);
+        Self(Arc::new(Inner { shared, _health: health }))
+    }
+
+    /// The options that the client was created with.
+    pub fn options(&self) -> &Options {
+        &self.0.shared.options
+    }
+
+    /// How it connects.
+    pub fn transport(&self) -> &Transport {
+        &self.0.shared.transport
+    }
+
+    /// The voters of the group as far as known, at first the replicas of the layout.
+    pub fn replicas(&self) -> impl Iterator<Item = &ReplicaAddress> {
+        let links = &self.0.shared.links;
+        links.in_turn(0).map(|index| &links.at(index).replica)
+    }
+
+    /// `host:port` where the replica serves its clients. Known only for replicas that are not in the layout.
+    pub fn client_address_of(&self, id: NodeId) -> Option<&str> {
+        self.link(id)?.client_address()
+    }
+
+    /// The name of a replica; empty if it is unknown.
+    pub fn name_of(&self, id: NodeId) -> &str {
+        self.link(id).map_or("", |link| &link.replica.name)
+    }
+
+    /// Whether the last exchange with this replica succeeded. False for unknown replicas and those not tried yet.
+    pub fn is_live(&self, id: NodeId) -> bool {
+        self.link(id).is_some_and(|link| link.is_live())
+    }
+
+    /// Why the last exchange with this replica failed. `None` while it is live or if it is unknown.
+    pub fn why_down(&self, id: NodeId) -> Option<Arc<str>> {
+        self.link(id)?.why_down()
+    }
+
+    /// The leader, as far as known.
+    pub fn leader(&self) -> Option<NodeId> {
+        self.0.shared.leader()
+    }
+
+    /// The last status that this replica sent, however old. While the replica is live, it is about half a second old at
+    /// most.
+    pub fn last_status(&self, id: NodeId) -> Option<Status> {
+        self.link(id)?.last_status()
+    }
+
+    /// The age of [`CatalogClient::last_status`].
+    pub fn status_age(&self, id: NodeId) -> Option<Duration> {
+        self.link(id)?.status_age()
+    }
+
+    /// Counts how often the catalog was replaced by a new Raft group since the client was created. Revisions of
+    /// different groups are not comparable, so compare this before and after a read to know whether they match.
+    pub fn group(&self) -> u64 {
+        self.0.shared.links.group.count()
+    }
+
+    /// As [`CatalogClient::group`], to wait for a new group. The channel closes with the last clone.
+    pub fn groups(&self) -> watch::Receiver<u64> {
+        self.0.shared.links.group.subscribe()
+    }
+
+    /// Whether this disk can belong to the current group.
+    pub(crate) fn may_be_in_group(&self, id: NodeId, incarnation: u128) -> bool {
+        self.0.shared.links.group.may_be_in_group(id, incarnation)
+    }
+
+    /// Counters for [`CatalogClient::submit`].
+    pub fn deliveries(&self) -> &Deliveries {
+        &self.0.shared.deliveries
+    }
+
+    /// Commits 1 to [`MAX_SUBMIT`] commands, in order. It finds the leader, follows redirects, and retries under the
+    /// same ids through elections and lost answers until `deadline`.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] only if no attempt can have taken effect; otherwise [`Error::Unknown`].
+    pub async fn submit(&self, commands: Vec<Command>, deadline: Instant) -> Result<Submitted, Error> {
+        let form = ResponseForm::of_commands(&commands);
+        let submitted = self.submit_v2(commands.into_iter().map(Into::into).collect(), deadline).await?;
+        Ok(Submitted { leader: submitted.leader, answers: form.answers(submitted.answers) })
+    }
+
+    /// As [`CatalogClient::submit`], for [`v2`] commands. One that the group's level does not permit yet gets
+    /// [`v2::Outcome::UpgradeRequired`], and the others go through.
+    ///
+    /// # Errors
+    /// As [`CatalogClient::submit`].
+    pub async fn submit_v2(&self, commands: Vec<v2::Command>, deadline: Instant) -> Result<v2::Submitted, Error> {
+        let count = commands.len();
+        if !(1..=MAX_SUBMIT).contains(&count) {
+            return Err(Error::Refused(Refusal::Invalid(format!(
+                "a request has 1 to {MAX_SUBMIT} commands, not {count}"
+            ))));
+        }
+        self.deliveries().sizes.observe(count as u64);
+        let group = self.group();
+        let mut request = v2::Request::Submit { commands, wait_ms: 0 };
+        match leader::ask(&self.0.shared, &mut request, deadline).await? {
+            v2::Response::Submitted(submitted) if submitted.answers.len() == count => {
+                let newest = submitted.answers.iter().map(|answer| answer.version.revision).max();
+                self.0.shared.newest.learn(group, newest.unwrap_or(0));
+                Ok(submitted)
+            }
+            // The leader has the commands, but its answer makes no sense.
+            _ => Err(Error::Unknown),
+        }
+    }
+
+    /// Reads data. With a `replica`, asks only that one, once. Otherwise it takes live replicas in turn and tries the
+    /// next one after a failure, until `deadline`. Lists that arrive in parts are joined.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] with the reason.
+    pub async fn read(
+        &self,
+        replica: Option<NodeId>,
+        view: &ReadScope,
+        at: ReadAt,
+        deadline: Instant,
+    ) -> Result<ReadAnswer, Error> {
+        let v2::ReadAnswer { revision, replica, data } =
+            self.read_v2(replica, &view.clone().into(), at, deadline).await?;
+        Ok(ReadAnswer { revision, replica, data: data.into_legacy(OrderForm::of_scope(view)) })
+    }
+
+    /// As [`CatalogClient::read`], for a [`v2`] scope.
+    ///
+    /// # Errors
+    /// As [`CatalogClient::read`].
+    pub async fn read_v2(
+        &self,
+        replica: Option<NodeId>,
+        scope: &v2::ReadScope,
+        at: ReadAt,
+        deadline: Instant,
+    ) -> Result<v2::ReadAnswer, Error> {
+        reads::read(&self.0.shared, replica, scope, at, deadline).await
+    }
+
+    /// As [`CatalogClient::read`], for long lists. It returns when the first part has arrived; the others follow on the
+    /// channel, which closes after the last part or after an `Err`. `deadline` applies to the first part.
+    ///
+    /// The list has its own connection, so a slow reader does not delay other requests.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] if no replica sent a first part.
+    pub async fn read_parts(
+        &self,
+        replica: Option<NodeId>,
+        view: &ReadScope,
+        at: ReadAt,
+        deadline: Instant,
+    ) -> Result<(ReadAnswer, mpsc::Receiver<Result<Data, Error>>), Error> {
+        reads::read_parts(&self.0.shared, replica, view, at, deadline).await
+    }
+
+    /// A revision that includes every write acknowledged before the call.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] if no leader with a majority answered by `deadline`.
+    pub async fn read_index(&self, deadline: Instant) -> Result<Revision, Error> {
+        match leader::control(&self.0.shared, Request::ReadIndex { wait_ms: 0 }, deadline).await {
+            Ok(Response::ReadIndex(revision)) => Ok(revision),
+            // This request changes nothing, so it cannot leave a write in doubt.
+            Ok(_) | Err(Error::Unknown) => {
+                Err(Error::Refused(Refusal::Unavailable("no leader with a majority answered in time".to_owned())))
+            }
+            Err(refused) => Err(refused),
+        }
+    }
+
+    /// The status of one replica.
+    ///
+    /// # Errors
+    /// [`Error::Refused`] if it does not answer by `deadline`.
+    pub async fn status(&self, replica: NodeId, deadline: Instant) -> Result<Status, Error> {
+        let link = self.link(replica).ok_or_else(|| Error::Refused(reads::no_such_replica(replica)))?;
+        health::status(link, deadline)
+            .await
+            .map_err(|why| Error::Refused(Refusal::Unavailable(format!("{}: {why}", link.replica.name))))
+    }
+
+    /// The handshake for a connection to `receiver`.
+    pub(crate) fn hello(&self, receiver: NodeId, purpose: Purpose) -> Hello {
+        self.options().hello(receiver, purpose)
+    }
+
+    fn link(&self, id: NodeId) -> Option<&Arc<ReplicaLink>> {
+        let links = &self.0.shared.links;
+        links.index_of(id).map(|index| links.at(index))
+    }
+}
+
+impl Shared {
+    fn index_of(&self, id: NodeId) -> Option<usize> {
+        self.links.index_of(id)
+    }
+
+    /// A new turn number, for [`ReplicaLinks::in_turn`].
+    fn next_turn(&self) -> usize {
+        self.turns.fetch_add(1, Ordering::Relaxed)
+    }
+}
+
+async fn pause_between_tries(deadline: Instant) {
+    let pause = Duration::from_millis(rand::random_range(TRY_PAUSE_MS));
+    sleep_until(deadline.min(Instant::now() + pause)).await;
+}
+
+/// Milliseconds until `deadline`.
+fn millis_until(deadline: Instant) -> u32 {
+    u32::try_from(deadline.saturating_duration_since(Instant::now()).as_millis()).unwrap_or(u32::MAX)
+}

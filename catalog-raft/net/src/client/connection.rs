@@ -1,0 +1,323 @@
+//! An open connection to a replica. Many requests share it; each is matched to its answer by id.
+//!
+//! Requests that arrive together are sent with one write.
+
+use std::{
+    collections::HashMap,
+    convert::Infallible,
+    io, mem,
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
+};
+
+use bytes::BytesMut;
+use catalog_model::{
+    NodeId, Revision,
+    encoding::{decode, decode_first, encode},
+    frame::{MAX_PAYLOAD, put_frame},
+    protocol::{self, Envelope, Refusal},
+    v2::{self, Data, Request, Response, legacy::Downgrade},
+};
+use tokio::{
+    sync::{Notify, oneshot},
+    time::Instant,
+};
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::{
+    OwnedReadHalf, OwnedWriteHalf,
+    frame::{Connected, FrameReader, MAX_REQUEST},
+    send,
+};
+
+/// The maximum number of bytes waiting to be written. Further requests fail.
+const MAX_OUTBOX: usize = 2 * MAX_PAYLOAD;
+/// A write buffer larger than this is freed after use.
+const KEPT_OUTBOX: usize = 1 << 20;
+/// The maximum number of parts that are joined. Longer lists must be read part by part.
+const MAX_PARTS: u32 = 10_000;
+
+/// Why a request was not sent.
+#[derive(Debug, thiserror::Error)]
+pub(super) enum NotSent {
+    #[error("the connection was lost")]
+    Ended,
+    #[error("too many requests are waiting to be sent")]
+    Full,
+    #[error("the request has {0} bytes, more than {MAX_REQUEST}")]
+    TooLong(usize),
+}
+
+/// A connection. It closes when the last reference to it is dropped.
+#[derive(Debug)]
+pub(super) struct Connection {
+    calls: Arc<Calls>,
+    replica: NodeId,
+    /// The newest level that the replica knows; `None` if it understands only the frozen types.
+    pub(super) newest_level: Option<u8>,
+    _task: AbortOnDropHandle<()>,
+}
+
+#[derive(Debug)]
+struct Calls {
+    state: Mutex<State>,
+    /// Notified when the outbox gets its first bytes.
+    ready: Notify,
+    /// Notified to close the connection.
+    closing: Notify,
+    began: Instant,
+    /// When the last frame arrived, in milliseconds after `began`.
+    received_ms: AtomicU64,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    next_id: u64,
+    waiting: HashMap<u64, Waiting>,
+    outbox: BytesMut,
+    ended: bool,
+}
+
+#[derive(Debug)]
+struct Waiting {
+    reply: oneshot::Sender<Response>,
+    /// The parts of the answer so far.
+    so_far: Option<(Revision, Data)>,
+    parts: u32,
+}
+
+impl Connection {
+    /// Starts using an established connection. When it ends, `on_end` gets the reason, unless the connection was
+    /// dropped.
+    pub(super) fn start(
+        connected: Connected,
+        newest_level: Option<u8>,
+        on_end: impl FnOnce(&str) + Send + 'static,
+    ) -> Self {
+        let calls = Arc::new(Calls {
+            state: Mutex::default(),
+            ready: Notify::new(),
+            closing: Notify::new(),
+            began: Instant::now(),
+            received_ms: AtomicU64::new(0),
+        });
+        let replica = connected.id;
+        let task = tokio::spawn(run(calls.clone(), connected, on_end));
+        Self { calls, replica, newest_level, _task: AbortOnDropHandle::new(task) }
+    }
+
+    /// Queues a request. The replica may receive it at any time from now on.
+    pub(super) fn send(&self, request: &Request) -> Result<OpenRequest, NotSent> {
+        let (reply, answer) = oneshot::channel();
+        let id = {
+            let mut state = self.calls.lock();
+            state.next_id += 1;
+            state.next_id
+        };
+        let (kind, payload, downgrade) = if self.newest_level.is_some() {
+            (v2::REQUEST, encode(&Envelope { id, body: request }), Downgrade::default())
+        } else {
+            let (body, downgrade) = Downgrade::request(request.clone());
+            (protocol::REQUEST, encode(&Envelope { id, body }), downgrade)
+        };
+        if payload.len() > MAX_REQUEST {
+            return Err(NotSent::TooLong(payload.len()));
+        }
+        let mut state = self.calls.lock();
+        if state.ended {
+            return Err(NotSent::Ended);
+        }
+        if state.outbox.len() + payload.len() > MAX_OUTBOX {
+            return Err(NotSent::Full);
+        }
+        let was_empty = state.outbox.is_empty();
+        put_frame(&mut state.outbox, kind, &payload);
+        state.waiting.insert(id, Waiting { reply, so_far: None, parts: 0 });
+        drop(state);
+        if was_empty {
+            self.calls.ready.notify_one();
+        }
+        Ok(OpenRequest { calls: self.calls.clone(), id, answer, replica: self.replica, downgrade })
+    }
+
+    /// How long nothing has arrived from the replica.
+    pub(super) fn silence(&self) -> Duration {
+        let received = Duration::from_millis(self.calls.received_ms.load(Ordering::Relaxed));
+        self.calls.began.elapsed().saturating_sub(received)
+    }
+
+    /// Closes the connection. Open requests end without an answer.
+    pub(super) fn close(&self) {
+        self.calls.closing.notify_one();
+    }
+}
+
+/// An open request. Dropping it discards the answer.
+#[derive(Debug)]
+pub(super) struct OpenRequest {
+    calls: Arc<Calls>,
+    id: u64,
+    answer: oneshot::Receiver<Response>,
+    replica: NodeId,
+    downgrade: Downgrade,
+}
+
+impl OpenRequest {
+    /// The complete answer; `None` if the connection was lost. Cancel-safe.
+    pub(super) async fn answer(&mut self) -> Option<Response> {
+        let response = (&mut self.answer).await.ok()?;
+        Some(self.downgrade.response(self.replica, response))
+    }
+
+    /// How many parts of the answer have arrived.
+    pub(super) fn parts(&self) -> u32 {
+        self.calls.lock().waiting.get(&self.id).map_or(0, |waiting| waiting.parts)
+    }
+}
+
+impl Drop for OpenRequest {
+    fn drop(&mut self) {
+        self.calls.lock().waiting.remove(&self.id);
+    }
+}
+
+impl Calls {
+    fn lock(&self) -> MutexGuard<'_, State> {
+        // No code panics in the middle of a change, so the state is consistent.
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn dispatch(&self, Envelope { id, body }: Envelope<Response>) -> io::Result<()> {
+        let mut state = self.lock();
+        let Response::Read { revision, data, last } = body else {
+            if let Some(waiting) = state.waiting.remove(&id) {
+                let _gone = waiting.reply.send(body);
+            }
+            return Ok(());
+        };
+        // The caller has gone away.
+        let Some(waiting) = state.waiting.get_mut(&id) else { return Ok(()) };
+        waiting.parts += 1;
+        match &mut waiting.so_far {
+            None => waiting.so_far = Some((revision, data)),
+            Some((first, so_far)) if *first == revision && waiting.parts <= MAX_PARTS => append(so_far, data)?,
+            Some(_) => return Err(invalid("the list has parts of different revisions, or too many parts")),
+        }
+        if last
+            && let Some(waiting) = state.waiting.remove(&id)
+            && let Some((revision, data)) = waiting.so_far
+        {
+            let _gone = waiting.reply.send(Response::Read { revision, data, last });
+        }
+        Ok(())
+    }
+
+    fn end(&self) {
+        let mut state = self.lock();
+        state.ended = true;
+        state.outbox = BytesMut::new();
+        // Dropping the senders ends the open requests.
+        let waiting = mem::take(&mut state.waiting);
+        drop(state);
+        drop(waiting);
+    }
+}
+
+/// Appends the next part of a list.
+fn append(so_far: &mut Data, next: Data) -> io::Result<()> {
+    match (so_far, next) {
+        (Data::Items { items, more }, Data::Items { items: next, more: next_more }) => {
+            items.extend(next);
+            *more = next_more;
+        }
+        (
+            Data::Orders { orders, more, resume },
+            Data::Orders { orders: next, more: next_more, resume: next_resume },
+        ) => {
+            orders.extend(next);
+            (*more, *resume) = (next_more, next_resume);
+        }
+        (Data::Holds { holds, more, resume }, Data::Holds { holds: next, more: next_more, resume: next_resume }) => {
+            holds.extend(next);
+            (*more, *resume) = (next_more, next_resume);
+        }
+        _ => return Err(invalid("the list has parts of different types")),
+    }
+    Ok(())
+}
+
+async fn run(calls: Arc<Calls>, connected: Connected, on_end: impl FnOnce(&str)) {
+    let Err(why) = tokio::select! {
+        ended = read(&calls, connected.reader) => ended,
+        ended = write(&calls, connected.writer) => ended,
+        () = calls.closing.notified() => Err(io::Error::new(io::ErrorKind::TimedOut, "it does not answer")),
+    };
+    calls.end();
+    on_end(&why.to_string());
+}
+
+async fn read(calls: &Calls, mut reader: FrameReader<OwnedReadHalf>) -> io::Result<Infallible> {
+    loop {
+        let Some(frame) = reader.next().await? else {
+            return Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the connection was closed"));
+        };
+        let received = calls.began.elapsed().as_millis();
+        calls.received_ms.store(u64::try_from(received).unwrap_or(u64::MAX), Ordering::Relaxed);
+        let (id, body) = decode_first(&frame.payload)?;
+        let body = match frame.kind {
+            v2::RESPONSE => decode(body),
+            protocol::RESPONSE => decode::<protocol::Response>(body).map(Response::from),
+            _ => return Err(invalid("expected a response frame")),
+        };
+        // A later version may answer what this one does not know. That says nothing about other requests.
+        let body = body.unwrap_or(Response::Refused(Refusal::Unknown));
+        calls.dispatch(Envelope { id, body })?;
+    }
+}
+
+async fn write(calls: &Calls, mut writer: OwnedWriteHalf) -> io::Result<Infallible> {
+    let mut batch = BytesMut::new();
+    loop {
+        mem::swap(&mut batch, &mut calls.lock().outbox);
+        if batch.is_empty() {
+            calls.ready.notified().await;
+            // On a multi-threaded runtime, a notified task runs next. Yielding lets other ready tasks add their
+            // requests first.
+            tokio::task::yield_now().await;
+            continue;
+        }
+        send(&mut writer, &batch).await?;
+        if batch.capacity() > KEPT_OUTBOX {
+            batch = BytesMut::new();
+        } else {
+            batch.clear();
+        }
+    }
+}
+
+fn invalid(message: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, message)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_parts_of_every_list_are_joined() {
+        let lists = [
+            |more| Data::Items { items: Vec::new(), more },
+            |more| Data::Orders { orders: Vec::new(), more, resume: None },
+            |more| Data::Holds { holds: Vec::new(), more, resume: None },
+        ];
+        for (at, list) in lists.iter().enumerate() {
+            let mut so_far = list(false);
+            append(&mut so_far, list(true)).unwrap();
+            assert_eq!(so_far, list(true), "the last part says whether there is more");
+            assert!(append(&mut so_far, lists[(at + 1) % lists.len()](true)).is_err());
+        }
+    }
+}

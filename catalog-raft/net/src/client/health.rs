@@ -1,0 +1,126 @@
+//! Asks each replica for its status in the background, to learn which are live, who leads and who belongs to the group.
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use catalog_model::{
+    protocol::{DIFFERS, Request, Response, Status},
+    v2::legacy::ResponseForm,
+};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio_util::task::AbortOnDropHandle;
+
+use super::{Shared, link::ReplicaLink, links::bit, members::members_of, newest::lost_entries};
+
+/// The time between two checks of a replica.
+const INTERVAL: Duration = Duration::from_millis(250);
+/// The time between two checks while a request waits for a leader.
+const FAST_INTERVAL: Duration = Duration::from_millis(50);
+/// How long connecting may take, and then the answer.
+const PATIENCE: Duration = Duration::from_millis(500);
+/// The pause after a replica did not send the members of the group.
+const MEMBERS_PAUSE: Duration = Duration::from_secs(2);
+/// A connection that is silent for so long is closed.
+const SILENCE: Duration = Duration::from_secs(3);
+
+/// Starts one task for each replica. Dropping the handle ends them all.
+pub(super) fn start(shared: &Arc<Shared>) -> AbortOnDropHandle<()> {
+    AbortOnDropHandle::new(tokio::spawn(run_checks(shared.clone())))
+}
+
+async fn run_checks(shared: Arc<Shared>) {
+    let mut tasks: BTreeMap<usize, AbortOnDropHandle<()>> = BTreeMap::new();
+    loop {
+        let voters = shared.links.voters();
+        tasks.retain(|index, _| voters & bit(*index) != 0);
+        for index in shared.links.in_turn(0) {
+            let start = || AbortOnDropHandle::new(tokio::spawn(check_repeatedly(shared.clone(), index)));
+            tasks.entry(index).or_insert_with(start);
+        }
+        shared.links.changed().await;
+    }
+}
+
+async fn check_repeatedly(shared: Arc<Shared>, index: usize) {
+    let link = shared.links.at(index);
+    let is_in_layout = shared.options.replicas.iter().any(|replica| replica.id == link.replica.id);
+    let mut ask_members = Instant::now();
+    loop {
+        let newest = shared.newest.of(shared.links.group.count());
+        match check(link).await {
+            Ok(status) => {
+                let lost_entries = lost_entries(&status, newest);
+                link.set_lost_entries(lost_entries.is_some());
+                let differs =
+                    (status.role == DIFFERS).then(|| "its state differs from that of the other replicas".to_owned());
+                let fault = lost_entries.or(differs);
+                if let Some(fault) = &fault {
+                    link.set_down(fault);
+                } else {
+                    shared.learn_leader(&status);
+                    shared.newest.learn(shared.links.group.count(), status.applied);
+                    link.set_live();
+                }
+                let others_vote = shared.links.voters_differ(&status.voters);
+                link.set_last_status(status);
+                let is_new = !is_in_layout && link.client_address().is_none();
+                if fault.is_none() && (others_vote || is_new) && Instant::now() >= ask_members {
+                    ask_members = Instant::now() + update_members(&shared, link).await;
+                }
+            }
+            Err(why) => {
+                link.set_down(&why);
+                if let Some(connection) = link.opened().filter(|connection| connection.silence() > SILENCE) {
+                    connection.close();
+                }
+            }
+        }
+        sleep(FAST_INTERVAL).await;
+        let woken = timeout(INTERVAL - FAST_INTERVAL, shared.check_now.notified());
+        // Woken early or not, the next check starts now.
+        drop(woken.await);
+    }
+}
+
+/// Asks a replica for the members of the group. Returns the pause before the next such request.
+async fn update_members(shared: &Shared, link: &ReplicaLink) -> Duration {
+    match members_of(&shared.options, &shared.transport, &link.replica).await {
+        Ok(members) => {
+            link.set_client_address(&members.client);
+            shared.update_voters(&members);
+            Duration::ZERO
+        }
+        Err(error) => {
+            tracing::info!("{} did not send the members of the group: {error}", link.replica.name);
+            MEMBERS_PAUSE
+        }
+    }
+}
+
+/// As [`status`]. Connecting has its own timeout, so that a replica which has just started has the full time to answer.
+async fn check(link: &Arc<ReplicaLink>) -> Result<Status, String> {
+    match timeout(PATIENCE, link.open()).await {
+        Ok(Ok(_)) => status(link, Instant::now() + PATIENCE).await,
+        Ok(Err(why)) => Err(why.to_string()),
+        Err(_) => Err("it does not answer".to_owned()),
+    }
+}
+
+/// The status of a replica, or why there is none.
+pub(super) async fn status(link: &Arc<ReplicaLink>, deadline: Instant) -> Result<Status, String> {
+    match ask(link, &Request::Status, deadline).await? {
+        Response::Status(status) => Ok(*status),
+        Response::Refused(refusal) => Err(refusal.to_string()),
+        _ => Err("it sent an unexpected answer".to_owned()),
+    }
+}
+
+/// Sends a request once. Returns the answer, or why there is none.
+pub(super) async fn ask(link: &Arc<ReplicaLink>, request: &Request, deadline: Instant) -> Result<Response, String> {
+    let answer = timeout_at(deadline, async {
+        let connection = link.open().await.map_err(|why| why.to_string())?;
+        let mut pending = connection.send(&request.clone().into()).map_err(|why| why.to_string())?;
+        let response = pending.answer().await.ok_or_else(|| "the connection was lost".to_owned())?;
+        Ok(ResponseForm::of(request).response(response))
+    });
+    answer.await.unwrap_or_else(|_| Err("it does not answer".to_owned()))
+}

@@ -1,0 +1,307 @@
+//! Brings a request to the leader: follows redirects, pauses between attempts, and leaves a replica that does not
+//! answer once another one leads.
+
+use std::{pin::pin, time::Duration};
+
+use catalog_model::{
+    NodeId,
+    protocol::{self, Refusal, Status},
+    v2::{Request, Response, legacy::ResponseForm},
+};
+use tokio::time::{Instant, sleep_until, timeout_at};
+
+use super::{Error, Shared, connection::NotSent, millis_until, pause_between_tries};
+
+/// How long an attempt may spend on connecting before it tries another replica.
+const CONNECT_PATIENCE: Duration = Duration::from_millis(300);
+/// If a request has no answer after this time, all replicas are asked who leads.
+const SLOW_ANSWER: Duration = Duration::from_millis(300);
+/// The pause between two such checks.
+const PROBE_PAUSE: Duration = Duration::from_millis(50);
+/// How many redirects in a row are followed without a pause.
+const MAX_REDIRECTS: u32 = 3;
+
+/// The leader, as far as known.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub(super) struct Leadership {
+    /// The group that the term belongs to.
+    group: u64,
+    /// The highest term that a replica has reported.
+    term: u64,
+    /// The leader of that term.
+    elected: Option<NodeId>,
+    /// Where to send requests: the elected leader, or a replica that an answer has named since.
+    leader: Option<NodeId>,
+}
+
+impl Shared {
+    pub(super) fn leader(&self) -> Option<NodeId> {
+        self.leadership.borrow().leader
+    }
+
+    /// Records the leader that an answer named. Such answers have no term.
+    pub(super) fn set_leader(&self, leader: Option<NodeId>) {
+        self.leadership.send_if_modified(|known| {
+            let changed = known.leader != leader;
+            known.leader = leader;
+            changed
+        });
+    }
+
+    /// Records the leader that a status names. Ignores older terms.
+    pub(super) fn learn_leader(&self, status: &Status) {
+        let group = self.links.group.count();
+        self.leadership.send_if_modified(|known| {
+            let before = *known;
+            if (group, status.term) > (known.group, known.term) {
+                *known = Leadership { group, term: status.term, elected: status.leader, leader: status.leader };
+            } else if status.term == known.term && status.leader.is_some() && status.leader != known.elected {
+                known.elected = status.leader;
+                known.leader = status.leader;
+            }
+            *known != before
+        });
+    }
+}
+
+/// As [`ask`], for a request that neither submits nor reads.
+pub(super) async fn control(
+    shared: &Shared,
+    request: protocol::Request,
+    deadline: Instant,
+) -> Result<protocol::Response, Error> {
+    Ok(ResponseForm::default().response(ask(shared, &mut Request::Control(request), deadline).await?))
+}
+
+/// Sends `request` to the leader, and retries until `deadline`. The returned response is never a refusal.
+///
+/// # Errors
+/// [`Error::Refused`] only if no attempt can have taken effect; otherwise [`Error::Unknown`].
+pub(super) async fn ask(shared: &Shared, request: &mut Request, deadline: Instant) -> Result<Response, Error> {
+    let mut search = LeaderSearch::new(shared, deadline);
+    while Instant::now() < deadline {
+        set_wait(request, millis_until(deadline));
+        let started = Instant::now();
+        let tried = search.attempt(request).await;
+        if let Request::Submit { .. } = request {
+            let answered = matches!(tried, Attempt::Answered(Response::Submitted(_)));
+            shared.deliveries.tried(started.elapsed(), answered);
+        }
+        match search.next_step(tried) {
+            Next::Done(result) => return result,
+            Next::Now(target) => search.target = target,
+            Next::AfterPause(target) => {
+                pause_between_tries(deadline).await;
+                search.resume(target);
+            }
+        }
+    }
+    Err(search.out_of_time())
+}
+
+fn set_wait(request: &mut Request, wait: u32) {
+    match request {
+        Request::Submit { wait_ms, .. }
+        | Request::Read { wait_ms, .. }
+        | Request::Control(protocol::Request::ReadIndex { wait_ms }) => {
+            *wait_ms = wait;
+        }
+        Request::Control(_) => {}
+    }
+}
+
+struct LeaderSearch<'a> {
+    shared: &'a Shared,
+    deadline: Instant,
+    /// The index of the replica to try.
+    target: usize,
+    /// Whether an attempt without an answer may have reached a leader.
+    maybe_reached: bool,
+    redirects: u32,
+    /// How many replicas in a row could not be reached.
+    unreached_in_a_row: usize,
+    /// The last replica that could not be reached.
+    last_unreached: Option<usize>,
+    why: String,
+}
+
+/// The result of one attempt.
+enum Attempt {
+    Answered(Response),
+    NotReached(String),
+    TooLong(NotSent),
+    /// The request was sent, then the connection broke.
+    Lost,
+    /// Another replica leads now.
+    Superseded {
+        leader: usize,
+        was_sent: bool,
+    },
+    OutOfTime,
+}
+
+enum Next {
+    Done(Result<Response, Error>),
+    Now(usize),
+    AfterPause(usize),
+}
+
+impl<'a> LeaderSearch<'a> {
+    fn new(shared: &'a Shared, deadline: Instant) -> Self {
+        let leader = shared.leader().and_then(|id| shared.index_of(id));
+        Self {
+            shared,
+            deadline,
+            target: leader.unwrap_or_else(|| shared.links.at_turn(shared.next_turn())),
+            maybe_reached: false,
+            redirects: 0,
+            unreached_in_a_row: 0,
+            last_unreached: None,
+            why: "no leader was found".to_owned(),
+        }
+    }
+
+    async fn attempt(&self, request: &Request) -> Attempt {
+        let link = self.shared.links.at(self.target);
+        if link.has_lost_entries() {
+            return Attempt::NotReached("it leads, but has lost committed entries".to_owned());
+        }
+        let mut superseded = pin!(self.superseded());
+        let patience = self.deadline.min(Instant::now() + CONNECT_PATIENCE);
+        let opened = tokio::select! {
+            biased;
+            opened = timeout_at(patience, link.open()) => opened,
+            leader = &mut superseded => return Attempt::Superseded { leader, was_sent: false },
+        };
+        let connection = match opened {
+            Ok(Ok(connection)) => connection,
+            Ok(Err(why)) => return Attempt::NotReached(why.to_string()),
+            Err(_) => return Attempt::NotReached("it does not answer".to_owned()),
+        };
+        let mut pending = match connection.send(request) {
+            Ok(pending) => pending,
+            Err(error @ NotSent::TooLong(_)) => return Attempt::TooLong(error),
+            Err(error) => return Attempt::NotReached(error.to_string()),
+        };
+        tokio::select! {
+            biased;
+            answer = pending.answer() => answer.map_or(Attempt::Lost, Attempt::Answered),
+            leader = &mut superseded => Attempt::Superseded { leader, was_sent: true },
+            () = sleep_until(self.deadline) => Attempt::OutOfTime,
+        }
+    }
+
+    /// Returns when another replica leads. A newly elected leader counts at once, because the target's machine may be
+    /// gone while its connection still looks open. A leader that was known before counts only after the target has been
+    /// silent for long. If that was outdated, the request returns to the target under the same ids.
+    async fn superseded(&self) -> usize {
+        let mut leadership = self.shared.leadership.subscribe();
+        let before = *leadership.borrow_and_update();
+        let mut look_at = Instant::now() + SLOW_ANSWER;
+        let mut is_asked = false;
+        loop {
+            let is_late = timeout_at(look_at, leadership.changed()).await.is_err();
+            let known = *leadership.borrow_and_update();
+            let is_new = (known.term, known.elected) != (before.term, before.elected);
+            match known.elected.and_then(|id| self.shared.index_of(id)) {
+                Some(leader) if leader != self.target && (is_new || is_asked) => return leader,
+                _ => {}
+            }
+            if is_late {
+                self.shared.check_now.notify_waiters();
+                (is_asked, look_at) = (true, Instant::now() + PROBE_PAUSE);
+            }
+        }
+    }
+
+    fn next_step(&mut self, tried: Attempt) -> Next {
+        if !matches!(tried, Attempt::NotReached(_)) {
+            self.unreached_in_a_row = 0;
+            self.last_unreached = self.last_unreached.filter(|last_unreached| *last_unreached != self.target);
+        }
+        match tried {
+            Attempt::Answered(Response::Refused(refusal)) => self.handle_refusal(refusal),
+            Attempt::Answered(response) => {
+                self.shared.set_leader(Some(self.shared.links.at(self.target).replica.id));
+                Next::Done(Ok(response))
+            }
+            Attempt::NotReached(why) => {
+                self.why = format!("{}: {why}", self.shared.links.at(self.target).replica.name);
+                self.last_unreached = Some(self.target);
+                self.unreached_in_a_row += 1;
+                let none_reached = self.unreached_in_a_row.is_multiple_of(self.shared.links.count());
+                if none_reached { Next::AfterPause(self.next_replica()) } else { Next::Now(self.next_replica()) }
+            }
+            Attempt::TooLong(error) => Next::Done(Err(self.fail(Refusal::Invalid(error.to_string())))),
+            Attempt::Lost => {
+                self.maybe_reached = true;
+                Next::AfterPause(self.target)
+            }
+            Attempt::Superseded { leader, was_sent } => {
+                self.maybe_reached |= was_sent;
+                Next::Now(leader)
+            }
+            Attempt::OutOfTime => {
+                self.maybe_reached = true;
+                Next::Done(Err(Error::Unknown))
+            }
+        }
+    }
+
+    fn handle_refusal(&mut self, refusal: Refusal) -> Next {
+        match refusal {
+            Refusal::NotLeader { leader } => self.handle_redirect(leader),
+            Refusal::Unavailable(why) => {
+                self.why = why;
+                Next::AfterPause(self.next_replica())
+            }
+            Refusal::Overloaded if self.maybe_reached => Next::AfterPause(self.target),
+            Refusal::Unknown => {
+                self.maybe_reached = true;
+                Next::AfterPause(self.target)
+            }
+            refusal @ (Refusal::Overloaded | Refusal::Invalid(_)) => Next::Done(Err(self.fail(refusal))),
+        }
+    }
+
+    fn handle_redirect(&mut self, leader: Option<NodeId>) -> Next {
+        let named = leader.and_then(|id| self.shared.index_of(id));
+        if leader.is_some() && named.is_none() {
+            // The leader has joined recently, so ask for the members now.
+            self.shared.check_now.notify_waiters();
+        }
+        // The answer is outdated if it names the target itself, or a replica that could not be reached a moment ago.
+        let Some(named) = named.filter(|named| *named != self.target && Some(*named) != self.last_unreached) else {
+            if self.shared.leader() == Some(self.shared.links.at(self.target).replica.id) {
+                self.shared.set_leader(None);
+            }
+            return Next::AfterPause(self.next_replica());
+        };
+        self.shared.set_leader(leader);
+        self.redirects += 1;
+        if self.redirects.is_multiple_of(MAX_REDIRECTS + 1) { Next::AfterPause(named) } else { Next::Now(named) }
+    }
+
+    /// The replica to try after the target.
+    fn next_replica(&self) -> usize {
+        self.shared.links.next_after(self.target)
+    }
+
+    /// Continues after a pause, with the leader if one has become known.
+    fn resume(&mut self, target: usize) {
+        let leader = self.shared.leader().and_then(|id| self.shared.index_of(id));
+        self.target = match leader {
+            Some(leader) if leader != self.target && Some(leader) != self.last_unreached => leader,
+            _ => target,
+        };
+    }
+
+    fn fail(&self, refusal: Refusal) -> Error {
+        if self.maybe_reached { Error::Unknown } else { Error::Refused(refusal) }
+    }
+
+    fn out_of_time(self) -> Error {
+        let why = Refusal::Unavailable(self.why.clone());
+        self.fail(why)
+    }
+}

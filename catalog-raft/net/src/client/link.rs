@@ -1,0 +1,253 @@
+//! The client's link to one replica: its connection, which is opened on demand, and whether the replica is live.
+
+use std::{
+    io,
+    sync::{
+        Arc, Mutex, OnceLock, PoisonError,
+        atomic::{AtomicBool, AtomicU8, Ordering},
+    },
+    time::Duration,
+};
+
+use catalog_model::{protocol::Status, v2};
+use tokio::{sync::watch, time::Instant};
+
+use super::{connection::Connection, group::Group, options::ReplicaAddress};
+use crate::{
+    Transport,
+    frame::{Connected, Hello, ReplicaProgram, connect_for_level},
+};
+
+/// How long connecting may take, including the handshake.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+/// The pause after the first failed attempt to connect. It doubles with each further failure.
+const FIRST_PAUSE: Duration = Duration::from_millis(10);
+/// A replica that has been silent for so long is used only if no other one is responsive. Status checks come more often
+/// than this.
+const RESPONSIVE_WITHIN: Duration = Duration::from_millis(400);
+/// The longest pause between two attempts, before jitter.
+const LONGEST_PAUSE: Duration = Duration::from_millis(500);
+
+/// The replica could not be reached, so it has not received the request.
+#[derive(Debug, Clone, thiserror::Error)]
+#[error("{0}")]
+pub(super) struct NotReached(pub(super) Arc<str>);
+
+#[derive(Debug)]
+pub(super) struct ReplicaLink {
+    pub(super) replica: ReplicaAddress,
+    hello: Hello,
+    transport: Transport,
+    group: Arc<Group>,
+    state: watch::Sender<State>,
+    liveness: AtomicU8,
+    /// Why the last exchange failed. Only valid while the replica is not live.
+    why_down: Mutex<Arc<str>>,
+    /// Whether the log has a certificate error since the replica was last live.
+    has_logged_certificate: AtomicBool,
+    /// The last status, and when it arrived.
+    last_status: Mutex<Option<(Instant, Status)>>,
+    client_address: OnceLock<String>,
+    /// Whether the replica leads, but has lost committed entries.
+    has_lost_entries: AtomicBool,
+}
+
+#[derive(Debug)]
+enum State {
+    /// Not connected. Requests before `until` fail at once with the reason.
+    Down {
+        until: Instant,
+        failures: u32,
+        why: Arc<str>,
+    },
+    Connecting {
+        failures: u32,
+    },
+    Up(Arc<Connection>),
+}
+
+const NEVER_TRIED: u8 = 0;
+const LIVE: u8 = 1;
+const DOWN: u8 = 2;
+
+impl ReplicaLink {
+    pub(super) fn new(replica: ReplicaAddress, hello: Hello, transport: Transport, group: Arc<Group>) -> Self {
+        let state = State::Down { until: Instant::now(), failures: 0, why: "never tried".into() };
+        let version = env!("CARGO_PKG_VERSION").to_owned();
+        let program = ReplicaProgram { version, newest_level: v2::FIRST_LEVEL, since_ms: 0, group: 0 };
+        let hello = Hello { program: Some(program), ..hello };
+        Self {
+            replica,
+            hello,
+            transport,
+            group,
+            state: watch::Sender::new(state),
+            liveness: AtomicU8::new(NEVER_TRIED),
+            why_down: Mutex::new("not checked yet".into()),
+            has_logged_certificate: AtomicBool::new(false),
+            last_status: Mutex::new(None),
+            client_address: OnceLock::new(),
+            has_lost_entries: AtomicBool::new(false),
+        }
+    }
+
+    /// The connection, opened if needed. Fails at once during the pause after a failed attempt.
+    pub(super) async fn open(self: &Arc<Self>) -> Result<Arc<Connection>, NotReached> {
+        if let Some(immediate_result) = self.state.borrow().immediate_result() {
+            return immediate_result;
+        }
+        let mut state = self.state.subscribe();
+        self.start_connecting();
+        let ended = state.wait_for(|state| !matches!(state, State::Connecting { .. })).await;
+        match ended.as_deref() {
+            Ok(State::Up(connection)) => Ok(connection.clone()),
+            Ok(State::Down { why, .. }) => Err(NotReached(why.clone())),
+            // This cannot happen: the sender lives as long as `self`, and the attempt has ended.
+            Ok(State::Connecting { .. }) | Err(_) => Err(NotReached("not connected".into())),
+        }
+    }
+
+    /// The connection, if there is one.
+    pub(super) fn opened(&self) -> Option<Arc<Connection>> {
+        match &*self.state.borrow() {
+            State::Up(connection) => Some(connection.clone()),
+            _ => None,
+        }
+    }
+
+    /// Whether it is connected and has sent something recently.
+    pub(super) fn is_responsive(&self) -> bool {
+        matches!(&*self.state.borrow(), State::Up(connection) if connection.silence() < RESPONSIVE_WITHIN)
+    }
+
+    pub(super) fn is_live(&self) -> bool {
+        self.liveness.load(Ordering::Relaxed) == LIVE
+    }
+
+    pub(super) fn set_live(&self) {
+        if self.liveness.swap(LIVE, Ordering::Relaxed) != LIVE {
+            self.has_logged_certificate.store(false, Ordering::Relaxed);
+            tracing::info!("{} is up", self.replica.name);
+        }
+    }
+
+    /// Whether the replica leads, but has lost committed entries. It must not get commands then.
+    pub(super) fn has_lost_entries(&self) -> bool {
+        self.has_lost_entries.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn set_lost_entries(&self, has_lost_entries: bool) {
+        self.has_lost_entries.store(has_lost_entries, Ordering::Relaxed);
+    }
+
+    /// Why the last exchange failed; `None` while it is live.
+    pub(super) fn why_down(&self) -> Option<Arc<str>> {
+        (!self.is_live()).then(|| self.why_down.lock().unwrap_or_else(PoisonError::into_inner).clone())
+    }
+
+    pub(super) fn set_down(&self, why: &str) {
+        *self.why_down.lock().unwrap_or_else(PoisonError::into_inner) = why.into();
+        // An earlier timeout must not hide an error that only an operator can mend.
+        let is_news = why.contains("certificate") && !self.has_logged_certificate.swap(true, Ordering::Relaxed);
+        if self.liveness.swap(DOWN, Ordering::Relaxed) != DOWN || is_news {
+            tracing::info!("{} is down: {why}", self.replica.name);
+        }
+    }
+
+    pub(super) fn last_status(&self) -> Option<Status> {
+        Some(self.last_status.lock().unwrap_or_else(PoisonError::into_inner).as_ref()?.1.clone())
+    }
+
+    /// The age of the last status.
+    pub(super) fn status_age(&self) -> Option<Duration> {
+        Some(self.last_status.lock().unwrap_or_else(PoisonError::into_inner).as_ref()?.0.elapsed())
+    }
+
+    pub(super) fn set_last_status(&self, status: Status) {
+        *self.last_status.lock().unwrap_or_else(PoisonError::into_inner) = Some((Instant::now(), status));
+    }
+
+    /// `host:port` where it serves its clients, if it has said so.
+    pub(super) fn client_address(&self) -> Option<&str> {
+        self.client_address.get().map(String::as_str)
+    }
+
+    pub(super) fn set_client_address(&self, address: &str) {
+        // A replica never changes this address while it runs.
+        let _known = self.client_address.set(address.to_owned());
+    }
+
+    /// Closes the connection, because the replica has left the group.
+    pub(super) fn retire(&self) {
+        self.set_failed("it has left the group");
+    }
+
+    /// Connects in a task, so that the attempt continues if the caller goes away.
+    fn start_connecting(self: &Arc<Self>) {
+        let started = self.state.send_if_modified(|state| match state {
+            State::Down { failures, .. } => {
+                *state = State::Connecting { failures: *failures };
+                true
+            }
+            _ => false,
+        });
+        if started {
+            let link = self.clone();
+            tokio::spawn(async move {
+                let attempt =
+                    match connect_for_level(&link.transport, &link.replica.address, &link.hello, CONNECT_TIMEOUT).await
+                    {
+                        Ok((connected, level)) => link.group.admit(connected).await.map(|connected| (connected, level)),
+                        Err(error) => Err(error),
+                    };
+                link.set_connected(attempt);
+            });
+        }
+    }
+
+    fn set_connected(self: &Arc<Self>, attempt: io::Result<(Connected, Option<u8>)>) {
+        match attempt {
+            Ok((connected, level)) => {
+                let link = Arc::downgrade(self);
+                let on_end = move |why: &str| {
+                    if let Some(link) = link.upgrade() {
+                        link.set_failed(why);
+                    }
+                };
+                // Starts the connection under the lock, so that its end cannot be recorded before its start.
+                self.state
+                    .send_modify(|state| *state = State::Up(Arc::new(Connection::start(connected, level, on_end))));
+                self.set_live();
+            }
+            Err(error) => self.set_failed(&error.to_string()),
+        }
+    }
+
+    fn set_failed(&self, why: &str) {
+        self.set_down(why);
+        self.state.send_modify(|state| {
+            let failures = match state {
+                State::Connecting { failures } | State::Down { failures, .. } => *failures + 1,
+                State::Up(_) => 1,
+            };
+            *state = State::Down { until: Instant::now() + pause(failures), failures, why: why.into() };
+        });
+    }
+}
+
+impl State {
+    /// The result, unless the caller must wait for a connection.
+    fn immediate_result(&self) -> Option<Result<Arc<Connection>, NotReached>> {
+        match self {
+            Self::Up(connection) => Some(Ok(connection.clone())),
+            Self::Down { until, why, .. } if Instant::now() < *until => Some(Err(NotReached(why.clone()))),
+            Self::Down { .. } | Self::Connecting { .. } => None,
+        }
+    }
+}
+
+/// The pause after this many failures in a row: exponential, with jitter of up to half of it.
+pub(crate) fn pause(failures: u32) -> Duration {
+    let pause = FIRST_PAUSE.saturating_mul(1 << failures.saturating_sub(1).min(10)).min(LONGEST_PAUSE);
+    pause + pause.mul_f64(rand::random_range(0.0..0.5))
+}

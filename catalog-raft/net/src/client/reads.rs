@@ -1,0 +1,258 @@
+//! Sends reads to live replicas in turn, and to the next one after a failure.
+
+use std::{io, sync::Arc, time::Duration};
+
+use catalog_model::{
+    NodeId, Revision,
+    encoding::{decode, encode},
+    protocol::{Data, Envelope, REQUEST, RESPONSE, ReadAt, ReadScope, Refusal, Request, Response},
+    v2,
+};
+use tokio::{
+    sync::mpsc,
+    time::{Instant, timeout, timeout_at},
+};
+
+use super::{Error, ReadAnswer, Shared, link::ReplicaLink, links::bit, millis_until, pause_between_tries};
+use crate::frame::{Connected, Purpose, connect_over, write_frame};
+
+/// How long one replica may take before the next one is asked. For long lists, how long the next part may take.
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
+/// The maximum number of pauses between two rounds. There is one after the first round, and one more after each further
+/// round: all replicas may be busy starting.
+const MAX_PAUSES: u32 = 8;
+/// How much later than its time limit an answer may arrive.
+const GRACE: Duration = Duration::from_millis(50);
+/// The maximum number of list parts that wait for their reader.
+const PART_BUFFER: usize = 4;
+/// How long the reader of a long list may take for one part.
+const READER_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a replica may take to send the next part of a list.
+const PART_TIMEOUT: Duration = Duration::from_secs(5);
+
+pub(super) async fn read(
+    shared: &Shared,
+    replica: Option<NodeId>,
+    scope: &v2::ReadScope,
+    at: ReadAt,
+    deadline: Instant,
+) -> Result<v2::ReadAnswer, Error> {
+    let mut attempts = ReadAttempts::new(shared, replica, deadline)?;
+    while let Some(link) = attempts.next().await {
+        match read_from(link, scope, at, attempts.until(), deadline).await {
+            Ok((revision, data)) => return Ok(v2::ReadAnswer { revision, replica: link.replica.id, data }),
+            Err(refusal) => attempts.failed(refusal)?,
+        }
+    }
+    Err(attempts.out_of_time())
+}
+
+pub(super) async fn read_parts(
+    shared: &Shared,
+    replica: Option<NodeId>,
+    view: &ReadScope,
+    at: ReadAt,
+    deadline: Instant,
+) -> Result<(ReadAnswer, mpsc::Receiver<Result<Data, Error>>), Error> {
+    let mut attempts = ReadAttempts::new(shared, replica, deadline)?;
+    while let Some(link) = attempts.next().await {
+        let until = attempts.until();
+        let first = timeout_at(until + GRACE, PartStream::open(shared, link, view, at, until)).await;
+        match first.unwrap_or_else(|_| Err(no_answer(link))) {
+            Ok((stream, data, last)) => {
+                let answer = ReadAnswer { revision: stream.revision, replica: link.replica.id, data };
+                let (parts, receiver) = mpsc::channel(PART_BUFFER);
+                if !last {
+                    tokio::spawn(stream.forward(parts));
+                }
+                return Ok((answer, receiver));
+            }
+            Err(refusal) => attempts.failed(refusal)?,
+        }
+    }
+    Err(attempts.out_of_time())
+}
+
+/// Chooses the next replica to ask. A named replica is asked once. Otherwise all live voters are asked in turn, then
+/// the others, then all again after a pause.
+struct ReadAttempts<'a> {
+    shared: &'a Shared,
+    named: Option<usize>,
+    deadline: Instant,
+    /// The turn of this read.
+    turn: usize,
+    /// Bit mask of the replicas asked in this round.
+    asked: u64,
+    rounds: u32,
+    done: bool,
+    why: Refusal,
+}
+
+impl<'a> ReadAttempts<'a> {
+    fn new(shared: &'a Shared, replica: Option<NodeId>, deadline: Instant) -> Result<Self, Error> {
+        let named = match replica {
+            None => None,
+            Some(id) => Some(shared.index_of(id).ok_or_else(|| Error::Refused(no_such_replica(id)))?),
+        };
+        Ok(Self {
+            shared,
+            named,
+            deadline,
+            turn: if named.is_none() { shared.next_turn() } else { 0 },
+            asked: 0,
+            rounds: 0,
+            done: false,
+            why: Refusal::Unavailable("no replica was asked in time".to_owned()),
+        })
+    }
+
+    async fn next(&mut self) -> Option<&'a Arc<ReplicaLink>> {
+        let links = &self.shared.links;
+        loop {
+            if self.done || Instant::now() >= self.deadline {
+                return None;
+            }
+            if let Some(named) = self.named {
+                self.done = true;
+                return Some(links.at(named));
+            }
+            let mut left = links.in_turn(self.turn).filter(|index| self.asked & bit(*index) == 0);
+            let mut live = left.clone().filter(|index| links.at(*index).is_live());
+            let responsive = live.clone().find(|index| links.at(*index).is_responsive());
+            if let Some(index) = responsive.or_else(|| live.next()).or_else(|| left.next()) {
+                self.asked |= bit(index);
+                return Some(links.at(index));
+            }
+            self.rounds = MAX_PAUSES.min(self.rounds + 1);
+            for _ in 0..self.rounds {
+                pause_between_tries(self.deadline).await;
+            }
+            self.asked = 0;
+        }
+    }
+
+    /// When the current attempt must end.
+    fn until(&self) -> Instant {
+        if self.named.is_some() { self.deadline } else { self.deadline.min(Instant::now() + ATTEMPT_TIMEOUT) }
+    }
+
+    /// Records why an attempt failed. An invalid request is not retried.
+    fn failed(&mut self, refusal: Refusal) -> Result<(), Error> {
+        if matches!(refusal, Refusal::Invalid(_)) {
+            return Err(Error::Refused(refusal));
+        }
+        // The last attempt usually just runs out of time, which says less.
+        if self.why != Refusal::Overloaded {
+            self.why = refusal;
+        }
+        Ok(())
+    }
+
+    fn out_of_time(self) -> Error {
+        Error::Refused(self.why)
+    }
+}
+
+async fn read_from(
+    link: &Arc<ReplicaLink>,
+    scope: &v2::ReadScope,
+    at: ReadAt,
+    until: Instant,
+    deadline: Instant,
+) -> Result<(Revision, v2::Data), Refusal> {
+    let connection = timeout_at(until, link.open())
+        .await
+        .map_err(|_| no_answer(link))?
+        .map_err(|why| unavailable(link, &why.to_string()))?;
+    let request = v2::Request::Read { scope: scope.clone(), at, wait_ms: millis_until(until) };
+    let mut pending = connection.send(&request).map_err(|why| unavailable(link, &why.to_string()))?;
+    let mut until = deadline.min(until + GRACE);
+    let mut parts = 0;
+    loop {
+        match timeout_at(until, pending.answer()).await {
+            Ok(Some(v2::Response::Read { revision, data, .. })) => return Ok((revision, data)),
+            Ok(Some(v2::Response::Refused(refusal))) => return Err(refusal),
+            Ok(Some(_)) => return Err(unavailable(link, "it sent an unexpected answer")),
+            Ok(None) => return Err(unavailable(link, "the connection was lost")),
+            Err(_) => {
+                // Keep waiting while parts of a long list arrive.
+                let so_far = pending.parts();
+                if so_far == parts || until >= deadline {
+                    return Err(no_answer(link));
+                }
+                parts = so_far;
+                until = deadline.min(Instant::now() + ATTEMPT_TIMEOUT);
+            }
+        }
+    }
+}
+
+/// A list that arrives in parts over its own connection, so that a slow reader does not delay other requests.
+struct PartStream {
+    connected: Connected,
+    revision: Revision,
+}
+
+impl PartStream {
+    async fn open(
+        shared: &Shared,
+        link: &ReplicaLink,
+        view: &ReadScope,
+        at: ReadAt,
+        until: Instant,
+    ) -> Result<(Self, Data, bool), Refusal> {
+        let fail = |error: io::Error| unavailable(link, &error.to_string());
+        let hello = shared.options.hello(link.replica.id, Purpose::Client);
+        let mut connected =
+            connect_over(&shared.transport, &link.replica.address, &hello, ATTEMPT_TIMEOUT).await.map_err(fail)?;
+        let body = Request::Read { view: view.clone(), at, wait_ms: millis_until(until) };
+        write_frame(&mut connected.writer, REQUEST, &encode(&Envelope { id: 1, body })).await.map_err(fail)?;
+        let (revision, data, last) = part(&mut connected).await?;
+        Ok((Self { connected, revision }, data, last))
+    }
+
+    async fn forward(mut self, parts: mpsc::Sender<Result<Data, Error>>) {
+        loop {
+            let next = timeout(PART_TIMEOUT, part(&mut self.connected)).await;
+            let next =
+                next.unwrap_or_else(|_| Err(Refusal::Unavailable("the next part did not arrive in time".to_owned())));
+            let (item, ended) = match next {
+                Ok((revision, data, last)) if revision == self.revision => (Ok(data), last),
+                Ok(_) => (Err(Refusal::Unavailable("the parts have different revisions".to_owned())), true),
+                Err(refusal) => (Err(refusal), true),
+            };
+            // Stop if the reader is gone, or so slow that it holds up the replica.
+            if parts.send_timeout(item.map_err(Error::Refused), READER_TIMEOUT).await.is_err() || ended {
+                return;
+            }
+        }
+    }
+}
+
+async fn part(connected: &mut Connected) -> Result<(Revision, Data, bool), Refusal> {
+    let broken = |why: String| Refusal::Unavailable(format!("replica {}: {why}", connected.id));
+    let frame = match connected.reader.next().await {
+        Ok(Some(frame)) if frame.kind == RESPONSE => frame,
+        Ok(Some(_)) => return Err(broken("expected a response frame".to_owned())),
+        Ok(None) => return Err(broken("the connection was closed".to_owned())),
+        Err(error) => return Err(broken(error.to_string())),
+    };
+    match decode(&frame.payload) {
+        Ok(Envelope { body: Response::Read { revision, data, last }, .. }) => Ok((revision, data, last)),
+        Ok(Envelope { body: Response::Refused(refusal), .. }) => Err(refusal),
+        Ok(_) => Err(broken("it sent an unexpected answer".to_owned())),
+        Err(error) => Err(broken(error.to_string())),
+    }
+}
+
+pub(super) fn no_such_replica(id: NodeId) -> Refusal {
+    Refusal::Invalid(format!("there is no replica {id}"))
+}
+
+fn unavailable(link: &ReplicaLink, why: &str) -> Refusal {
+    Refusal::Unavailable(format!("{}: {why}", link.replica.name))
+}
+
+fn no_answer(link: &ReplicaLink) -> Refusal {
+    unavailable(link, "no answer in time")
+}

@@ -1,0 +1,63 @@
+//! Reads and writes frames on a socket.
+
+use std::io;
+
+use bytes::BytesMut;
+use catalog_model::frame::{Frame, HEADER, MAX_PAYLOAD, put_frame, take_bounded};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+
+/// The smallest amount by which a reader's buffer grows.
+pub(super) const READ_AHEAD: usize = 16 << 10;
+
+/// Reads frames. [`FrameReader::next`] is cancel-safe.
+#[derive(Debug)]
+pub struct FrameReader<R> {
+    inner: R,
+    pub(super) buffer: BytesMut,
+    pub(super) max: usize,
+}
+
+impl<R: AsyncRead + Unpin> FrameReader<R> {
+    /// A reader over `inner`.
+    pub fn new(inner: R) -> Self {
+        Self { inner, buffer: BytesMut::with_capacity(READ_AHEAD), max: MAX_PAYLOAD }
+    }
+
+    /// The next frame; `None` if the peer closed the connection after a complete frame.
+    ///
+    /// # Errors
+    /// An error of the socket, or `InvalidData` as in [`take_bounded`].
+    pub async fn next(&mut self) -> io::Result<Option<Frame>> {
+        loop {
+            if let Some(frame) = self.next_buffered()? {
+                return Ok(Some(frame));
+            }
+            if self.buffer.capacity() - self.buffer.len() < READ_AHEAD / 4 {
+                // Doubles the buffer, whatever length the header claims. That keeps long frames cheap.
+                self.buffer.reserve(self.buffer.len().max(READ_AHEAD));
+            }
+            if self.inner.read_buf(&mut self.buffer).await? == 0 {
+                return if self.buffer.is_empty() { Ok(None) } else { Err(io::ErrorKind::UnexpectedEof.into()) };
+            }
+        }
+    }
+
+    /// The next frame, if the buffer already has all of it.
+    ///
+    /// # Errors
+    /// As [`take_bounded`].
+    pub fn next_buffered(&mut self) -> io::Result<Option<Frame>> {
+        take_bounded(&mut self.buffer, self.max)
+    }
+}
+
+/// Writes one frame and flushes it.
+///
+/// # Errors
+/// An error of the socket.
+pub async fn write_frame<W: AsyncWrite + Unpin>(out: &mut W, kind: u8, payload: &[u8]) -> io::Result<()> {
+    let mut bytes = BytesMut::with_capacity(HEADER + payload.len());
+    put_frame(&mut bytes, kind, payload);
+    out.write_all(&bytes).await?;
+    out.flush().await
+}

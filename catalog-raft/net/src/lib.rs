@@ -1,0 +1,19 @@
+//! Connections to the catalog: sockets and TLS, frames, batching, and the client that follows the leader.
+//!
+//! This crate is internal. Programs use catalog-client, which re-exports the released part of it. The feature `simulation` replaces
+//! the sockets with a simulated network: see `tests/simulation`.
+
+pub mod batch;
+pub mod client;
+pub mod deliveries;
+pub mod frame;
+pub mod histogram;
+#[cfg_attr(feature = "simulation", path = "simulated.rs")]
+mod sockets;
+mod stream;
+mod transport;
+pub mod watch;
+
+pub use sockets::{TcpListener, TcpStream, connect, miss_soon};
+pub use stream::{OwnedReadHalf, OwnedWriteHalf, Stream, send};
+pub use transport::{Port, Transport, is_certificate_error, is_refusal_by_peer};

@@ -1,0 +1,286 @@
+//! Follows the catalog's changes. When the stream breaks, it resumes at another replica.
+//!
+//! Updates have no gaps: each one starts where the previous one ended.
+
+use std::{collections::BTreeMap, io, time::Duration};
+
+use catalog_model::{
+    Event, NodeId, Revision,
+    encoding::{decode, encode},
+    protocol::{WATCH, WATCH_FROM, WATCH_IDLE_MS, WatchFrame, WatchFrom},
+};
+use tokio::time::{Instant, sleep_until, timeout_at};
+use tokio_util::task::AbortOnDropHandle;
+
+use crate::{
+    OwnedReadHalf, OwnedWriteHalf,
+    client::{CatalogClient, MAX_REPLICAS, ReplicaAddress, pause},
+    frame::{FrameReader, Hello, Purpose, connect_over, write_frame},
+};
+
+/// How long connecting may take, including the handshake.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(1);
+/// A stream that is silent for so long is closed. A bookmark should have come ten times.
+const SILENCE: Duration = Duration::from_millis(10 * WATCH_IDLE_MS);
+/// How much longer to wait if a stream looks silent only because nobody called [`Watch::next`] for a while.
+const EXTRA_WAIT: Duration = Duration::from_millis(WATCH_IDLE_MS);
+/// How long to pause after the position was compacted, as a number of failures for [`pause`].
+const COMPACTED_PAUSE: u32 = 7;
+
+/// What a watcher receives, in order.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Update {
+    /// A replica has accepted the stream.
+    Connected {
+        /// The replica.
+        replica: NodeId,
+    },
+    /// All changes in the revisions `(prev, upto]`. `prev` is the position of the watch before this update. Without
+    /// events it is a bookmark.
+    Events {
+        /// The previous position.
+        prev: Revision,
+        /// The new position.
+        upto: Revision,
+        /// Sorted by revision.
+        events: Vec<Event>,
+    },
+    /// No replica can resume from the position. Reload the data, then call [`Watch::restart`] with its revision.
+    Compacted {
+        /// The oldest revision that can be resumed from.
+        oldest: Revision,
+    },
+    /// The stream broke. Further calls resume from the same position at another replica, after a pause.
+    Disconnected {
+        /// The replica of the stream, or of the failed attempt.
+        replica: NodeId,
+        /// The reason.
+        reason: String,
+    },
+}
+
+/// A stream of changes from a position on.
+#[derive(Debug)]
+pub struct Watch {
+    catalog: CatalogClient,
+    position: Option<Revision>,
+    /// The group that the position belongs to, see [`CatalogClient::group`].
+    group: u64,
+    /// The index of the replica to try next.
+    turn: usize,
+    /// Number of streams in a row that broke before they delivered anything.
+    failures: u32,
+    /// The replicas that cannot resume from the position, with their oldest revision.
+    compacted: BTreeMap<NodeId, Revision>,
+    stream: Stream,
+}
+
+#[derive(Debug)]
+enum Stream {
+    /// No stream. The next attempt starts at this time.
+    Closed(Instant),
+    /// Connects in a task, so that dropping a call of `next` does not cancel the attempt.
+    Opening(NodeId, AbortOnDropHandle<io::Result<OpenStream>>),
+    Open(NodeId, OpenStream),
+}
+
+#[derive(Debug)]
+struct OpenStream {
+    reader: FrameReader<OwnedReadHalf>,
+    /// Dropping this would close the stream.
+    _writer: OwnedWriteHalf,
+    /// When the stream counts as silent.
+    silent_at: Instant,
+    /// Whether the stream has timed out once since the last frame.
+    timed_out_once: bool,
+}
+
+impl Watch {
+    /// Starts after revision `after`, or at the current revision of the first replica that answers.
+    pub fn new(catalog: CatalogClient, after: Option<Revision>) -> Self {
+        // Start at a random replica, so that many watches spread over all.
+        let turn = rand::random_range(0..MAX_REPLICAS);
+        Self {
+            group: catalog.group(),
+            catalog,
+            position: after,
+            turn,
+            failures: 0,
+            compacted: BTreeMap::new(),
+            stream: Stream::Closed(Instant::now()),
+        }
+    }
+
+    /// The revision up to which all changes were delivered.
+    pub fn position(&self) -> Option<Revision> {
+        self.position
+    }
+
+    /// Closes the stream and continues after revision `after`.
+    pub fn restart(&mut self, after: Option<Revision>) {
+        self.position = after;
+        self.group = self.catalog.group();
+        self.compacted.clear();
+        self.stream = Stream::Closed(Instant::now());
+    }
+
+    /// The next update. Cancel-safe.
+    pub async fn next(&mut self) -> Update {
+        loop {
+            match &mut self.stream {
+                Stream::Closed(until) => {
+                    sleep_until(*until).await;
+                    if self.is_of_another_group() {
+                        return self.group_replaced();
+                    }
+                    self.open();
+                }
+                Stream::Opening(replica, attempt) => {
+                    let replica = *replica;
+                    match attempt.await {
+                        Ok(Ok(_)) if self.is_of_another_group() => return self.group_replaced(),
+                        Ok(Ok(open)) => {
+                            self.stream = Stream::Open(replica, open);
+                            return Update::Connected { replica };
+                        }
+                        Ok(Err(error)) => return self.disconnected(replica, error.to_string()),
+                        Err(error) => return self.disconnected(replica, error.to_string()),
+                    }
+                }
+                Stream::Open(replica, open) => {
+                    let replica = *replica;
+                    match open.next().await {
+                        Ok(_) if self.is_of_another_group() => return self.group_replaced(),
+                        Ok(frame) => {
+                            if let Some(update) = self.handle(replica, frame) {
+                                return update;
+                            }
+                        }
+                        Err(error) => return self.disconnected(replica, error.to_string()),
+                    }
+                }
+            }
+        }
+    }
+
+    /// Whether the catalog was replaced since the position was reached. The new group may have the same revision with
+    /// other data.
+    fn is_of_another_group(&self) -> bool {
+        self.position.is_some() && self.group != self.catalog.group()
+    }
+
+    fn group_replaced(&mut self) -> Update {
+        self.group = self.catalog.group();
+        self.stream = Stream::Closed(Instant::now());
+        Update::Compacted { oldest: 0 }
+    }
+
+    /// Opens a stream at the next live replica, or at the next one if none is live.
+    fn open(&mut self) {
+        let replicas: Vec<&ReplicaAddress> = self.catalog.replicas().collect();
+        let rotated = (0..replicas.len()).map(|step| (self.turn + step) % replicas.len());
+        let is_live = |index: &usize| self.catalog.is_live(replicas[*index].id);
+        let may_resume = |index: &usize| !self.compacted.contains_key(&replicas[*index].id);
+        let index = rotated.clone().find(|index| is_live(index) && may_resume(index));
+        let index = index.or_else(|| rotated.clone().find(is_live)).unwrap_or(self.turn % replicas.len());
+        let replica = replicas[index];
+        let hello = self.catalog.hello(replica.id, Purpose::Watch);
+        let from = WatchFrom { after: self.position };
+        let attempt = tokio::spawn(OpenStream::new(self.catalog.clone(), replica.address.clone(), hello, from));
+        self.stream = Stream::Opening(replica.id, AbortOnDropHandle::new(attempt));
+        self.turn = index + 1;
+    }
+
+    /// Handles a frame. Returns `None` if another replica should be asked first.
+    fn handle(&mut self, replica: NodeId, frame: WatchFrame) -> Option<Update> {
+        match frame {
+            WatchFrame::Events { prev, upto, events } => {
+                if let Err(reason) = check(self.position, prev, upto, &events) {
+                    return Some(self.disconnected(replica, reason));
+                }
+                self.position = Some(upto);
+                self.failures = 0;
+                self.compacted.clear();
+                Some(Update::Events { prev, upto, events })
+            }
+            WatchFrame::Compacted { oldest } => {
+                // A replica that has just started has no history yet, while others may have all of it.
+                self.compacted.insert(replica, oldest);
+                let mut live = self.catalog.replicas().filter(|replica| self.catalog.is_live(replica.id));
+                if live.any(|replica| !self.compacted.contains_key(&replica.id)) {
+                    self.stream = Stream::Closed(Instant::now());
+                    return None;
+                }
+                let oldest = std::mem::take(&mut self.compacted).into_values().min().unwrap_or(oldest);
+                self.stream = Stream::Closed(Instant::now() + pause(COMPACTED_PAUSE));
+                Some(Update::Compacted { oldest })
+            }
+        }
+    }
+
+    fn disconnected(&mut self, replica: NodeId, reason: String) -> Update {
+        self.failures = self.failures.saturating_add(1);
+        self.stream = Stream::Closed(Instant::now() + pause(self.failures));
+        Update::Disconnected { replica, reason }
+    }
+}
+
+impl OpenStream {
+    async fn new(catalog: CatalogClient, address: String, hello: Hello, from: WatchFrom) -> io::Result<Self> {
+        let mut connected = connect_over(catalog.transport(), &address, &hello, CONNECT_TIMEOUT).await?;
+        if !catalog.may_be_in_group(connected.id, connected.incarnation) {
+            return Err(io::Error::other("it has a new disk"));
+        }
+        write_frame(&mut connected.writer, WATCH_FROM, &encode(&from)).await?;
+        let silent_at = Instant::now() + SILENCE;
+        Ok(Self { reader: connected.reader, _writer: connected.writer, silent_at, timed_out_once: false })
+    }
+
+    async fn next(&mut self) -> io::Result<WatchFrame> {
+        let frame = loop {
+            match timeout_at(self.silent_at, self.reader.next()).await {
+                Ok(frame) => break frame?,
+                Err(_) if self.timed_out_once => {
+                    return Err(io::Error::new(io::ErrorKind::TimedOut, "it stopped sending"));
+                }
+                Err(_) => {
+                    self.timed_out_once = true;
+                    self.silent_at = Instant::now() + EXTRA_WAIT;
+                }
+            }
+        };
+        self.timed_out_once = false;
+        self.silent_at = Instant::now() + SILENCE;
+        match frame {
+            Some(frame) if frame.kind == WATCH => decode(&frame.payload),
+            Some(frame) => {
+                let message = format!("unexpected frame of kind {} on a watch stream", frame.kind);
+                Err(io::Error::new(io::ErrorKind::InvalidData, message))
+            }
+            None => Err(io::Error::new(io::ErrorKind::UnexpectedEof, "the stream was closed")),
+        }
+    }
+}
+
+/// Checks that the frame continues from the position and that its events are sorted, unique and in range.
+fn check(position: Option<Revision>, prev: Revision, upto: Revision, events: &[Event]) -> Result<(), String> {
+    if let Some(position) = position
+        && prev != position
+    {
+        return Err(format!("the changes start after revision {prev}, not after {position}"));
+    }
+    if upto < prev {
+        return Err(format!("the changes end at revision {upto}, before their start at {prev}"));
+    }
+    let mut last = prev;
+    for event in events {
+        if event.revision <= last || event.revision > upto {
+            return Err(format!("revision {} follows {last} in changes up to {upto}", event.revision));
+        }
+        last = event.revision;
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,236 @@
+//! The share of a server that expensive reads get: threads of low priority behind a bounded queue.
+//!
+//! Priority alone does not protect orders. It has no effect between containers, and each response also costs the threads that send
+//! and receive it. So while the store commits many writes, these threads also rest for most of the time.
+
+use std::{
+    sync::{Arc, Mutex, PoisonError, mpsc},
+    thread,
+    time::Duration,
+};
+
+use catalog_model::{
+    Revision,
+    protocol::Refusal,
+    v2::{ReadScope, SaleFilter},
+};
+use rustix::time::{ClockId, clock_gettime};
+use tokio::{
+    sync::{Semaphore, oneshot},
+    time::{Instant, timeout_at},
+};
+
+/// A page of up to this many rows is ordinary work, unless it takes a search or the disk.
+pub const SHORT_PAGE: usize = 100;
+/// Reads that may wait or run. One more is refused.
+const MAX_QUEUED: usize = 256;
+/// The `nice` value of the threads.
+const LOW_PRIORITY: i32 = 10;
+/// While the commit rate is high, a thread works for one part in so many of the time.
+const SHARE: u32 = 8;
+/// How much earlier idle time counts as rest, so that occasional reads never wait.
+const MAX_CREDIT: Duration = Duration::from_millis(40);
+/// The longest rest after one piece of work.
+const MAX_REST: Duration = Duration::from_millis(200);
+/// Log entries per second from which the commit rate is high.
+const HIGH_RATE: f64 = 50.0;
+/// The shortest time over which the rate is measured.
+const RATE_WINDOW: Duration = Duration::from_millis(100);
+
+/// Whether a read is expensive: a search, a long list, a list of what is low or not on sale, for which there is no index, or
+/// orders, the journal and sales, which come from the disk.
+pub fn is_bulk(scope: &ReadScope) -> bool {
+    match scope {
+        ReadScope::Items(query) => match &query.numbers {
+            Some(numbers) => numbers.len() > SHORT_PAGE,
+            None if query.sku.is_some() => false,
+            None => {
+                query.words.is_some()
+                    || query.max_quantity.is_some()
+                    || query.on_sale == SaleFilter::OffSale
+                    || query.limit.is_none_or(|limit| limit as usize > SHORT_PAGE)
+            }
+        },
+        ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => true,
+        _ => false,
+    }
+}
+
+type Job = Box<dyn FnOnce() + Send>;
+
+/// Runs expensive reads in the order of their arrival. Cheap to clone; its threads end with the last clone.
+#[derive(Debug, Clone)]
+pub struct BulkPool {
+    jobs: mpsc::Sender<Job>,
+    places: Arc<Semaphore>,
+}
+
+impl BulkPool {
+    /// Starts a thread for every two processors. `revision` tells how far the store has come.
+    ///
+    /// # Panics
+    /// If the system has no thread left.
+    pub fn start(revision: impl Fn() -> Revision + Clone + Send + 'static) -> Self {
+        let processors = thread::available_parallelism().map_or(1, usize::from);
+        Self::with_threads(if cfg!(feature = "simulation") { 0 } else { processors.div_ceil(2) }, revision)
+    }
+
+    fn with_threads(threads: usize, revision: impl Fn() -> Revision + Clone + Send + 'static) -> Self {
+        let (jobs, queue) = mpsc::channel();
+        let queue = Arc::new(Mutex::new(queue));
+        for _ in 0..threads {
+            let (queue, revision) = (queue.clone(), revision.clone());
+            let thread = thread::Builder::new().name("bulk-reads".to_owned());
+            thread.spawn(move || serve(&queue, revision)).expect("a thread for expensive reads");
+        }
+        Self { jobs, places: Arc::new(Semaphore::new(MAX_QUEUED)) }
+    }
+
+    /// Runs `work`, which must take no lock that writes need.
+    ///
+    /// # Errors
+    /// [`Refusal::Overloaded`] if the queue is full, or the work is not done by `deadline`.
+    pub async fn run<T: Send + 'static>(
+        &self,
+        deadline: Instant,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Refusal> {
+        let place = self.places.clone().try_acquire_owned().map_err(|_| Refusal::Overloaded)?;
+        let done = self.resume(move || {
+            let _place = place;
+            work()
+        });
+        timeout_at(deadline, done).await.map_err(|_| Refusal::Overloaded)
+    }
+
+    /// Renders a response of so many rows: a short one at once, a long one in the pool.
+    ///
+    /// # Errors
+    /// As [`BulkPool::run`].
+    pub async fn render<T: Send + 'static>(
+        &self,
+        rows: usize,
+        deadline: Instant,
+        work: impl FnOnce() -> T + Send + 'static,
+    ) -> Result<T, Refusal> {
+        if rows <= SHORT_PAGE { Ok(work()) } else { self.run(deadline, work).await }
+    }
+
+    /// Runs a further part of a response that has begun, and so cannot be refused. The caller bounds the number of such responses.
+    ///
+    /// # Panics
+    /// If `work` does.
+    pub async fn resume<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> T {
+        let (done, result) = oneshot::channel();
+        let job = Box::new(move || {
+            if !done.is_closed() {
+                let _ = done.send(work());
+            }
+        });
+        // A simulation has no threads.
+        if let Err(mpsc::SendError(job)) = self.jobs.send(job) {
+            job();
+        }
+        result.await.expect("a read does not panic")
+    }
+}
+
+fn serve(queue: &Mutex<mpsc::Receiver<Job>>, revision: impl Fn() -> Revision) {
+    // If the system refuses, the rests still bound the work.
+    let _ = rustix::process::setpriority_process(Some(rustix::thread::gettid()), LOW_PRIORITY);
+    let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).recv();
+    let cpu_time = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default();
+    let (mut rate, mut rested_at, mut used) = (CommitRate::new(revision()), Instant::now(), cpu_time());
+    while let Ok(job) = next() {
+        job();
+        let before = std::mem::replace(&mut used, cpu_time());
+        if rate.is_high(revision()) {
+            let now = Instant::now();
+            rested_at = end_of_rest(rested_at, now, used.saturating_sub(before));
+            thread::sleep(rested_at.saturating_duration_since(now));
+        }
+    }
+}
+
+/// When a thread may go on after work that took `used` of processor time. `previous` is the result for the work before.
+fn end_of_rest(previous: Instant, now: Instant, used: Duration) -> Instant {
+    let credit = now.saturating_duration_since(previous).min(MAX_CREDIT);
+    (now + used * SHARE - credit).min(now + MAX_REST)
+}
+
+/// Tells whether the store commits so many writes that other work should yield.
+#[derive(Debug)]
+pub struct CommitRate {
+    since: Instant,
+    revision: Revision,
+    is_high: bool,
+}
+
+impl CommitRate {
+    /// Starts to measure at `revision`.
+    pub fn new(revision: Revision) -> Self {
+        Self { since: Instant::now(), revision, is_high: false }
+    }
+
+    /// Whether the rate was high of late. `revision` is the current one.
+    pub fn is_high(&mut self, revision: Revision) -> bool {
+        let elapsed = self.since.elapsed();
+        if elapsed >= RATE_WINDOW {
+            let is_high = revision.saturating_sub(self.revision) as f64 >= HIGH_RATE * elapsed.as_secs_f64();
+            *self = Self { is_high, ..Self::new(revision) };
+        }
+        self.is_high
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
+
+    use futures::FutureExt;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn reads_beyond_the_queue_are_refused_and_abandoned_ones_cost_nothing() {
+        let (pool, later) = (BulkPool::with_threads(1, || 0), Instant::now() + Duration::from_secs(600));
+        let (release, blocked) = mpsc::channel::<()>();
+        let mut first = Box::pin(pool.resume(move || blocked.recv()));
+        assert!(first.as_mut().now_or_never().is_none());
+        let runs = Arc::new(AtomicUsize::new(0));
+        let counted = |deadline| {
+            let runs = runs.clone();
+            pool.run(deadline, move || runs.fetch_add(1, SeqCst))
+        };
+        assert_eq!(counted(Instant::now()).await, Err(Refusal::Overloaded), "not done in time");
+        for _ in 1..MAX_QUEUED {
+            assert_eq!(counted(later).now_or_never(), None);
+        }
+        assert_eq!(counted(later).now_or_never(), Some(Err(Refusal::Overloaded)));
+        drop(release);
+        pool.resume(|| ()).await;
+        assert_eq!(counted(later).await, Ok(0));
+    }
+
+    #[test]
+    fn constant_work_gets_its_share_and_occasional_work_never_waits() {
+        let (began, used) = (Instant::now(), Duration::from_millis(2));
+        let mut rested_at = began;
+        for _ in 0..100 {
+            rested_at = end_of_rest(rested_at, rested_at + used, used);
+        }
+        assert_eq!(rested_at - began, used * 100 * SHARE);
+        let later = rested_at + Duration::from_secs(60);
+        assert!(end_of_rest(rested_at, later, used) <= later);
+        assert_eq!(end_of_rest(rested_at, later, Duration::from_secs(1)), later + MAX_REST);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_many_commits_make_reads_rest() {
+        let mut rate = CommitRate::new(1000);
+        for (revision, is_high) in [(1010, false), (1500, true), (1500, false)] {
+            tokio::time::advance(Duration::from_secs(1)).await;
+            assert_eq!(rate.is_high(revision), is_high);
+        }
+    }
+}

@@ -1,0 +1,183 @@
+//! HTTP/1.1 connections of a server: accepts them up to a limit, shares the server fairly between them, closes idle ones, and shuts
+//! them down in order. Every request passes the server's [`Gate`].
+
+mod fairness;
+mod gate;
+mod idle;
+mod origins;
+mod over_limit;
+mod parse_errors;
+mod refusal;
+mod revocation;
+mod rights;
+#[cfg(test)]
+mod tests;
+
+use std::{convert::Infallible, error::Error, future::Future, net::SocketAddr, sync::Arc, time::Duration};
+
+use catalog_net::{Port, Stream, TcpListener, TcpStream};
+use cluster_tls::Peer;
+use futures::TryFutureExt;
+use hyper::{
+    Request, Response,
+    body::{Body, Bytes, Incoming},
+    server::conn::http1,
+    service::{Service, service_fn},
+};
+use hyper_util::{rt::TokioIo, server::graceful::GracefulShutdown};
+use rustix::process::{Resource, getrlimit};
+use tokio::{
+    sync::{Semaphore, watch},
+    time::{Instant, sleep, timeout},
+};
+
+pub use self::gate::Gate;
+
+use self::{
+    fairness::{ConnectionFairness, Queue},
+    idle::{Activity, Answer},
+    over_limit::OverLimit,
+    parse_errors::{ExplainedErrors, MAX_HEAD},
+    rights::Caller,
+};
+use crate::metrics::Level;
+
+/// The pause after a connection could not be accepted, most likely for want of file descriptors.
+const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
+/// How long a client may take for the handshake of TLS.
+const HANDSHAKE_PATIENCE: Duration = Duration::from_secs(10);
+
+/// What limits a server's connections.
+#[derive(Debug, Clone, Copy)]
+pub struct Limits {
+    /// Open at a time; further ones are answered 503.
+    pub connections: usize,
+    /// How long a connection may be idle, or take to send a request's head. It is closed then, or up to a quarter later.
+    pub head: Duration,
+}
+
+/// The connections that were open when the server stopped accepting.
+pub struct Open(GracefulShutdown);
+
+impl Open {
+    /// How many there are.
+    pub fn count(&self) -> usize {
+        self.0.count()
+    }
+
+    /// Lets each finish its request, and returns when all are closed.
+    pub async fn finish(self) {
+        self.0.shutdown().await;
+    }
+}
+
+impl std::fmt::Debug for Open {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} connections", self.count())
+    }
+}
+
+/// Serves what passes `gate` until `stop`, then closes the listener and returns the connections that are still open. `open`
+/// counts them meanwhile.
+pub async fn serve<S, B>(
+    listener: TcpListener,
+    service: S,
+    limits: Limits,
+    gate: &Gate,
+    open: Level,
+    stop: impl Future<Output = ()>,
+) -> Open
+where
+    S: Service<Request<Incoming>, Response = Response<B>, Error = Infallible> + Clone + Send + 'static,
+    S::Future: Send,
+    B: Body<Data = Bytes> + Send + Unpin + 'static,
+    B::Error: Into<Box<dyn Error + Send + Sync>>,
+{
+    let connections = GracefulShutdown::new();
+    let limit = limits.connections.min(file_limit());
+    let places = Arc::new(Semaphore::new(limit));
+    let (queue, mut over_limit) = (Queue::default(), OverLimit::new(limit));
+    let mut http = http1::Builder::new();
+    http.max_buf_size(MAX_HEAD);
+    // Dropped when no more connections are accepted, which ends handshakes too.
+    let is_accepting = watch::Sender::new(());
+    let accepting = async {
+        loop {
+            let (socket, from) = match listener.accept().await {
+                Ok(accepted) => accepted,
+                Err(error) => {
+                    tracing::warn!(%error, "a connection could not be accepted");
+                    sleep(ACCEPT_PAUSE).await;
+                    continue;
+                }
+            };
+            let place = tokio::select! {
+                biased;
+                Ok(place) = places.clone().acquire_owned() => place,
+                Ok(turn) = over_limit.turns.clone().acquire_owned() => {
+                    over_limit.refuse(gate.security().transport.clone(), socket, turn);
+                    continue;
+                }
+            };
+            let (gate, service, http, watcher) = (gate.clone(), service.clone(), http.clone(), connections.watcher());
+            let (fairness, counted, mut stopped) =
+                (ConnectionFairness::new(&queue), open.enter(), is_accepting.subscribe());
+            tokio::spawn(async move {
+                let greeted = tokio::select! {
+                    biased;
+                    greeted = handshake(&gate, socket, from) => greeted,
+                    _ = stopped.changed() => None,
+                };
+                let Some((stream, peer)) = greeted else { return };
+                let caller =
+                    Caller { from, is_plain: stream.is_plain(), holder: peer.as_ref().map(|peer| peer.holder) };
+                let activity = Activity::default();
+                let service = service_fn({
+                    let (fairness, activity, service) =
+                        (fairness.clone(), activity.clone(), gate.before(service, caller));
+                    let gate = &gate;
+                    move |request: Request<Incoming>| {
+                        let (answering, began) = (activity.begin_answer(), Instant::now());
+                        let route = http_api::routes::label(request.uri().path());
+                        let series = gate.security().requests.series(route, request.method());
+                        let revocation = revocation::watch(gate, &caller, route, request.headers());
+                        fairness.answer(&service, request).map_ok(move |answer| {
+                            if let Some(series) = series {
+                                series.record(answer.status(), began.elapsed());
+                            }
+                            answer.map(|body| Answer { body, revocation, answering })
+                        })
+                    }
+                });
+                let stream = ExplainedErrors::new(TokioIo::new(stream), activity.clone(), !caller.is_plain);
+                let connection = watcher.watch(http.serve_connection(stream, service));
+                tokio::select! {
+                    biased;
+                    () = gate.security().transport.distrusts(peer.as_ref()) => tracing::debug!("a certificate is no longer trusted"),
+                    ended = activity.drive(fairness.drive(connection), limits.head) => match ended {
+                        Some(Ok(())) => {}
+                        Some(Err(error)) => tracing::debug!(%error, "a connection ended early"),
+                        None => tracing::debug!("an idle or stalled connection was closed"),
+                    }
+                }
+                drop((place, counted));
+            });
+        }
+    };
+    tokio::select! {
+        () = stop => {}
+        () = accepting => {}
+    }
+    Open(connections)
+}
+
+/// Connections that there are file descriptors for: one in four is left to the server itself.
+fn file_limit() -> usize {
+    let files = getrlimit(Resource::Nofile).current.and_then(|files| usize::try_from(files).ok());
+    files.map_or(usize::MAX, |files| files / 4 * 3)
+}
+
+async fn handshake(gate: &Gate, socket: TcpStream, from: SocketAddr) -> Option<(Stream, Option<Peer>)> {
+    let accepted = timeout(HANDSHAKE_PATIENCE, gate.security().transport.accept(socket, Port::Http)).await.ok()?;
+    accepted.inspect_err(|error| gate.security().handshake_failed(from, error)).ok()
+}

@@ -1,0 +1,73 @@
+//! Connections beyond a server's limit: each is answered 503, a few at a time, so that its client does not wait without a word.
+
+use std::{convert::Infallible, sync::Arc, time::Duration};
+
+use catalog_net::{Port, TcpStream, Transport};
+use http_api::problem::{Problem, nothing_done};
+use http_body_util::Full;
+use hyper::{
+    Request, Response,
+    body::{Bytes, Incoming},
+    header::{HeaderValue, RETRY_AFTER},
+    server::conn::http1,
+    service::service_fn,
+};
+use hyper_util::rt::TokioIo;
+use tokio::{
+    sync::{OwnedSemaphorePermit, Semaphore},
+    time::{Instant, timeout},
+};
+
+use super::refusal;
+
+/// Connections that are refused at a time. Further ones wait to be accepted.
+const AT_A_TIME: usize = 64;
+/// How long a refused connection may take to send its request.
+const PATIENCE: Duration = Duration::from_secs(1);
+/// The log says at most this often that connections were refused.
+const LOG_EVERY: Duration = Duration::from_secs(10);
+
+/// Refuses connections.
+#[derive(Debug)]
+pub(super) struct OverLimit {
+    limit: usize,
+    /// A permit for each connection that may be refused at the same time.
+    pub turns: Arc<Semaphore>,
+    next_log: Instant,
+    refused: u64,
+}
+
+impl OverLimit {
+    pub fn new(limit: usize) -> Self {
+        Self { limit, turns: Arc::new(Semaphore::new(AT_A_TIME)), next_log: Instant::now(), refused: 0 }
+    }
+
+    /// Answers the first request that no connection is free, and closes.
+    pub fn refuse(&mut self, transport: Transport, socket: TcpStream, turn: OwnedSemaphorePermit) {
+        let limit = self.limit;
+        self.refused += 1;
+        if Instant::now() >= self.next_log {
+            let refused = std::mem::take(&mut self.refused);
+            tracing::warn!(limit, refused, "all connections are in use: clients are told to try again later");
+            self.next_log = Instant::now() + LOG_EVERY;
+        }
+        tokio::spawn(async move {
+            let Ok(Ok((stream, _))) = timeout(PATIENCE, transport.accept(socket, Port::Http)).await else { return };
+            let stream = TokioIo::new(stream);
+            let service = service_fn(move |request| answer(limit, request));
+            let _ = timeout(PATIENCE, http1::Builder::new().keep_alive(false).serve_connection(stream, service)).await;
+            drop(turn);
+        });
+    }
+}
+
+async fn answer(limit: usize, request: Request<Incoming>) -> Result<Response<Full<Bytes>>, Infallible> {
+    // The keys of a batch of orders are in its body.
+    let may_have_key = request.headers().contains_key("idempotency-key") || request.uri().path() == "/v1/orders:batch";
+    let detail = format!("all {limit} connections of this server are in use; {}", nothing_done(may_have_key));
+    let problem = Problem::new(503, "unavailable", detail);
+    let mut answer = refusal::answer(request.uri().path(), &problem, &problem.to_string());
+    answer.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1"));
+    refusal::read_body(request, PATIENCE).await;
+    Ok(answer)
+}

@@ -1,0 +1,150 @@
+//! What an audit line says of a change of items, a return or a cancellation.
+//!
+//! The gate knows who asks, but only the route parses the body and sees the outcome. It adds both to the line of its task.
+
+use std::cell::RefCell;
+
+use catalog_model::v2::{Action, Answer, Command, CountRow, NewItem, ProfilePatch};
+use http_api::json::ItemChange;
+use serde_json::{Value, json};
+
+use super::Line;
+
+tokio::task_local! {
+    static LINE: RefCell<Line>;
+}
+
+/// Answers a request, and returns `line` with what was noted meanwhile.
+pub(crate) async fn collect<T>(line: Line, answering: impl Future<Output = T>) -> (T, Line) {
+    LINE.scope(RefCell::new(line), async { (answering.await, LINE.with(RefCell::take)) }).await
+}
+
+/// Notes what the present request is about to submit, if it is audited.
+pub fn note_change(action: &Action) {
+    let _ = LINE.try_with(|line| {
+        let mut line = line.borrow_mut();
+        (line.change, line.done, line.revision) = (describe(action), None, None);
+    });
+}
+
+/// Notes what became of it.
+pub fn note_answer(answer: &Answer) {
+    let _ = LINE.try_with(|line| {
+        let mut line = line.borrow_mut();
+        (line.done, line.revision) = (Some(answer.outcome.took_effect()), Some(answer.version.revision));
+    });
+}
+
+/// As [`note_change`], for the returns and cancellations in a batch of orders.
+pub fn note_batch(commands: &[Command]) {
+    let _ = LINE.try_with(|line| {
+        let entry = |(index, command): (usize, &Command)| {
+            let mut change = describe(&command.action)?;
+            change["index"] = index.into();
+            Some(change)
+        };
+        let entries: Vec<_> = commands.iter().enumerate().filter_map(entry).collect();
+        line.borrow_mut().change = (!entries.is_empty()).then(|| json!({"batch": entries}));
+    });
+}
+
+/// Notes what became of each. `answer_at` has the answer for a position in the batch, if there is one.
+pub fn note_batch_answers<'a>(answer_at: impl Fn(usize) -> Option<&'a Answer>) {
+    let _ = LINE.try_with(|line| {
+        let mut line = line.borrow_mut();
+        for entry in line.change.as_mut().and_then(|change| change["batch"].as_array_mut()).into_iter().flatten() {
+            if let Some(answer) = entry["index"].as_u64().and_then(|index| answer_at(index as usize)) {
+                entry["done"] = answer.outcome.took_effect().into();
+                entry["revision"] = answer.version.revision.into();
+            }
+        }
+    });
+}
+
+/// A command, with the names of the HTTP interface. `None` for sales and holds, which the ledger has.
+#[deny(clippy::wildcard_enum_match_arm)]
+pub fn describe(action: &Action) -> Option<Value> {
+    let (mut per_customer, mut profile) = (None, None);
+    let mut change = match action {
+        Action::AddItem(item) => {
+            (per_customer, profile) = (item.per_customer, item.profile.as_deref());
+            json!({
+                "item_number": item.item_number, "title": item.title, "topic": item.topic, "cost": item.cost,
+                "quantity": item.quantity,
+            })
+        }
+        Action::ChangeItem(patch) => {
+            (per_customer, profile) = (patch.per_customer, patch.profile.as_deref());
+            json!({
+                "item_number": patch.item_number, "title": patch.title, "topic": patch.topic, "cost": patch.cost,
+                "add_quantity": patch.add_quantity, "reason": patch.reason,
+            })
+        }
+        Action::WithdrawItem(item) => {
+            json!({"item_number": item.item_number, "withdrawn": true, "end_holds": item.end_holds.then_some(true)})
+        }
+        Action::Open(opening) => json!({"item_number": opening.item_number, "opened": true}),
+        Action::LoadItems { items } | Action::ImportItems { items, .. } => {
+            json!({"imported": items.iter().map(key_of).collect::<Vec<_>>()})
+        }
+        Action::CountStock(count) => {
+            let counts: Value = count.rows.iter().map(describe_count).collect();
+            json!({"counts": counts, "end_holds": count.end_holds.then_some(true), "reason": count.reason})
+        }
+        Action::Return(units) => {
+            let by_sku = units.sku_lines.iter().map(|line| json!({"sku": line.sku, "quantity": line.quantity}));
+            let lines: Vec<_> = units.lines.iter().map(|line| json!(line)).chain(by_sku).collect();
+            let returned = if lines.is_empty() { json!("all") } else { json!(lines) };
+            json!({"order": units.order.to_string(), "returned": returned, "restock": units.restock, "reason": units.reason})
+        }
+        Action::Erase(erasure) => json!({"erased": erasure.ids.len()}),
+        Action::Cancel(cancel) => json!({
+            "order": cancel.order.to_string(), "cancelled": true, "unless_bought": cancel.unless_bought.then_some(true),
+            "reason": cancel.reason,
+        }),
+        Action::ChangeShop(patch) => {
+            let settings = [("name", &patch.name), ("currency", &patch.currency)].into_iter();
+            return Some(settings.filter_map(|(name, to)| Some((name, json!(to.as_ref()?)))).collect());
+        }
+        Action::Buy(_)
+        | Action::Hold(_)
+        | Action::BuyHold { .. }
+        | Action::ExtendHold { .. }
+        | Action::ReleaseHold { .. } => return None,
+        _ => json!({}),
+    };
+    change.as_object_mut()?.retain(|_, value| !value.is_null());
+    // Here null has a meaning: it removes the limit.
+    if let Some(limit) = per_customer {
+        change["per_customer"] = json!(limit);
+    }
+    if let Some(Value::Object(members)) = profile.map(describe_profile) {
+        change.as_object_mut()?.extend(members);
+    }
+    Some(change)
+}
+
+/// Attributes are only named, because their texts can be long.
+fn describe_profile(patch: &ProfilePatch) -> Value {
+    let mut members = json!(ItemChange::default().with_profile(patch));
+    if !patch.attributes.is_empty() {
+        members["attributes"] = patch.attributes.iter().map(|(name, _)| &**name).collect();
+    }
+    members
+}
+
+fn describe_count(row: &CountRow) -> Value {
+    match &row.sku {
+        Some(sku) => json!({"sku": sku, "on_hand": row.on_hand}),
+        None => json!({"item_number": row.item_number, "on_hand": row.on_hand}),
+    }
+}
+
+/// What a row of an import is matched by.
+fn key_of(row: &NewItem) -> Value {
+    match (row.item_number, row.profile.as_deref()) {
+        (None, Some(ProfilePatch { source_id: Some(Some(id)), .. })) => json!({"source_id": id}),
+        (None, Some(ProfilePatch { sku, .. })) => json!({"sku": sku}),
+        (number, _) => json!(number),
+    }
+}

@@ -1,0 +1,97 @@
+//! Asks running servers which certificates and tokens they use.
+
+use std::time::Duration;
+
+use anyhow::{Context, bail};
+use catalog_net::{Transport, send};
+use cluster_config::Layout;
+use cluster_tls::{Certificate, CertificateKind};
+use futures::future::join_all;
+use tokio::{io::AsyncReadExt, time::timeout};
+
+use super::{
+    report::{self, Report},
+    transport,
+};
+
+/// How long a server may take.
+const PATIENCE: Duration = Duration::from_secs(2);
+/// The most bytes of its metrics.
+const MAX_ANSWER: u64 = 4 << 20;
+
+/// What a server presents.
+#[derive(Debug, Clone)]
+pub struct Presented {
+    /// Its certificate within the cluster.
+    pub certificate: Certificate,
+    /// What it reports.
+    pub report: Report,
+}
+
+/// Asks every server of the layout. An answer also proves that it accepts the certificate of `transport`.
+pub async fn presented<'a>(layout: &'a Layout, transport: &Transport) -> Vec<(&'a str, anyhow::Result<Presented>)> {
+    let presented = |(certificate, report): Answer| {
+        Ok(Presented { certificate: certificate.context("it runs without TLS")?, report })
+    };
+    ask_all(layout, transport, None)
+        .await
+        .into_iter()
+        .map(|(node, answer)| (node, answer.and_then(presented)))
+        .collect()
+}
+
+/// Asks every server for its report, with or without TLS. `token` is sent only where there is no certificate to show.
+pub async fn reports<'a>(
+    layout: &'a Layout,
+    transport: &Transport,
+    token: Option<&str>,
+) -> Vec<(&'a str, anyhow::Result<Report>)> {
+    let answers = ask_all(layout, transport, token.filter(|_| layout.tls.is_none())).await;
+    answers.into_iter().map(|(node, answer)| (node, answer.map(|(_, report)| report))).collect()
+}
+
+/// The warnings about the servers that answer, and about this tool's certificate.
+pub async fn warnings(layout: &Layout) -> Vec<String> {
+    let is_secured = layout.tls.is_some() || layout.roles.is_some();
+    let Some(transport) = transport::of_tool(layout).ok().filter(|_| is_secured) else { return Vec::new() };
+    let reports = reports(layout, &transport, None).await.into_iter();
+    let reports: Vec<_> = reports.filter_map(|(node, report)| Some((node, report.ok()?))).collect();
+    report::warnings(Some(layout), &reports)
+        .into_iter()
+        .map(|warning| warning.text)
+        .chain(own_warning(layout))
+        .collect()
+}
+
+/// A warning if the certificate of this tool is due for renewal.
+pub fn own_warning(layout: &Layout) -> Option<String> {
+    transport::of_tool(layout).ok()?.credentials()?.configs().validity.warning(CertificateKind::Cluster, "this command")
+}
+
+type Answer = (Option<Certificate>, Report);
+
+async fn ask_all<'a>(
+    layout: &'a Layout,
+    transport: &Transport,
+    token: Option<&str>,
+) -> Vec<(&'a str, anyhow::Result<Answer>)> {
+    let asked = layout.http_addresses().map(|(node, address)| async move {
+        let answer = timeout(PATIENCE, ask(transport, node, address, token)).await;
+        (node, answer.context("it does not answer").and_then(|answer| answer))
+    });
+    join_all(asked).await
+}
+
+async fn ask(transport: &Transport, node: &str, address: &str, token: Option<&str>) -> anyhow::Result<Answer> {
+    let (mut stream, peer) = transport.connect(node, address).await?;
+    let token = token.and_then(|token| token.split_whitespace().next());
+    let authorization = token.map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
+    send(&mut stream, format!("GET /metrics HTTP/1.0\r\nHost: {address}\r\n{authorization}\r\n").as_bytes()).await?;
+    let mut response = String::new();
+    stream.take(MAX_ANSWER).read_to_string(&mut response).await?;
+    match response.split(' ').nth(1).context("it has refused the connection: see its log")? {
+        "200" => Ok((peer.map(|peer| peer.certificate), Report::parse(&response))),
+        "401" | "403" => bail!("it needs the operator's certificate, or a token that may operate"),
+        status => bail!("it answers {status:.3}"),
+    }
+}

@@ -1,0 +1,104 @@
+//! The ids of replicas that have left the group. Their certificates are still valid, so every port must refuse them.
+//!
+//! There are two sources. The layout's `retired` is complete, but may not have been copied to this machine. The group's members
+//! are always at hand, but cannot tell a removed replica with the highest id from one that is about to join.
+
+use std::{
+    collections::BTreeSet,
+    path::PathBuf,
+    sync::{Arc, PoisonError, RwLock},
+};
+
+use catalog_net::client::CatalogClient;
+use cluster_config::Layout;
+use cluster_tls::Holder;
+use tokio::time::sleep;
+
+use super::reload::RELOAD_EVERY;
+
+/// The retired ids, as this server knows them.
+#[derive(Debug, Default)]
+pub struct Retired {
+    layout_file: Option<PathBuf>,
+    listed: RwLock<Vec<u64>>,
+    members: Arc<RwLock<BTreeSet<u64>>>,
+}
+
+impl Retired {
+    pub(super) fn of(layout: &Layout) -> Self {
+        let layout_file = layout.file.clone().filter(|_| layout.tls.is_some());
+        Self { layout_file, listed: layout.retired.clone().into(), members: Arc::default() }
+    }
+
+    /// Learns the group's members from the statuses that `catalog` receives anyway.
+    pub fn follow(&self, catalog: &CatalogClient) {
+        if catalog.transport().credentials().is_none() {
+            return;
+        }
+        let (members, catalog) = (Arc::downgrade(&self.members), catalog.clone());
+        tokio::spawn(async move {
+            while let Some(members) = members.upgrade() {
+                // The union: a change that only some replicas have may still be undone.
+                let live: Vec<_> =
+                    catalog.replicas().map(|replica| replica.id).filter(|id| catalog.is_live(*id)).collect();
+                let mut ids = BTreeSet::new();
+                for status in live.into_iter().filter_map(|id| catalog.last_status(id)) {
+                    ids.extend(status.voters.into_iter().chain(status.learners));
+                }
+                if !ids.is_empty() {
+                    *members.write().unwrap_or_else(PoisonError::into_inner) = ids;
+                }
+                sleep(RELOAD_EVERY).await;
+            }
+        });
+    }
+
+    /// Refuses the certificate of a retired replica.
+    ///
+    /// # Errors
+    /// The reason, for its holder.
+    pub fn check(&self, holder: Holder) -> Result<(), String> {
+        let Holder::Catalog(id) = holder else { return Ok(()) };
+        let members = self.members.read().unwrap_or_else(PoisonError::into_inner);
+        // A new member has a greater id than all before it.
+        let has_left = !members.contains(&id) && members.last().is_some_and(|newest| *newest > id);
+        if has_left || self.listed.read().unwrap_or_else(PoisonError::into_inner).contains(&id) {
+            return Err(format!("{holder} is retired: it was removed from the group, and its certificate is refused"));
+        }
+        Ok(())
+    }
+
+    /// Returns the reason once `holder` is retired.
+    pub async fn wait_for(&self, holder: Option<Holder>) -> String {
+        let Some(holder @ Holder::Catalog(_)) = holder else { return std::future::pending().await };
+        loop {
+            sleep(RELOAD_EVERY).await;
+            if let Err(why) = self.check(holder) {
+                return why;
+            }
+        }
+    }
+
+    /// Reads `retired` from the layout again, and says what is new, if anything.
+    pub(super) fn reload(&self) -> anyhow::Result<Option<String>> {
+        let Some(file) = &self.layout_file else { return Ok(None) };
+        let retired = Layout::load(&file.to_string_lossy())?.retired;
+        let mut listed = self.listed.write().unwrap_or_else(PoisonError::into_inner);
+        let news = (retired != *listed).then(|| format!("the retired ids were read anew: {retired:?}"));
+        *listed = retired;
+        Ok(news)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn former_members_and_listed_ids_are_refused_but_not_one_that_is_about_to_join() {
+        let members = Arc::new(RwLock::new([1, 3, 4].into()));
+        let retired = Retired { layout_file: None, listed: vec![5].into(), members };
+        assert_eq!((1..=6).filter(|id| retired.check(Holder::Catalog(*id)).is_err()).collect::<Vec<_>>(), [2, 5]);
+        assert!(retired.check(Holder::Order(2)).is_ok());
+    }
+}

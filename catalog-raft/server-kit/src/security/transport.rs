@@ -1,0 +1,62 @@
+//! Finds the certificates that a layout gives to a server or a tool.
+
+use anyhow::Context;
+use catalog_net::{
+    Transport,
+    client::{CatalogClient, Options, ReplicaAddress},
+};
+use cluster_config::{CatalogNode, Layout};
+use cluster_tls::{Credentials, Files, Holder, KeyFiles};
+
+/// How `holder`, a server of the layout or `operator`, connects.
+///
+/// # Errors
+/// Which file cannot be used, and what to do.
+pub fn of(layout: &Layout, holder: &str) -> anyhow::Result<Transport> {
+    let Some(tls) = &layout.tls else { return Ok(Transport::default()) };
+    let front = layout.frontends.iter().find(|node| node.name == holder);
+    let public = front.and_then(|node| Some(KeyFiles { chain: node.certificate.clone()?, key: node.key.clone()? }));
+    let files =
+        Files { cluster: layout.cluster.clone(), holder: holder.to_owned(), folder: tls.folder.clone(), public };
+    Ok(Transport::tls(Credentials::load(files)?, tls.also_plain))
+}
+
+/// Whose certificate a tool on this machine shows: the operator's, or else that of a replica, so that a replica's machine can make
+/// backups. `None` if this user can read neither.
+pub fn tool_holder(layout: &Layout) -> Option<String> {
+    let folder = &layout.tls.as_ref()?.folder;
+    let replicas = layout.catalogs.iter().map(|node| node.name.clone());
+    [Holder::Operator.to_string()]
+        .into_iter()
+        .chain(replicas)
+        .find(|holder| KeyFiles::of(folder, holder).read().is_ok())
+}
+
+/// How a tool on this machine connects to servers.
+///
+/// # Errors
+/// If the cluster has TLS, and there is no certificate for it here.
+pub fn of_tool(layout: &Layout) -> anyhow::Result<Transport> {
+    let Some(tls) = &layout.tls else { return Ok(Transport::default()) };
+    let holder = tool_holder(layout).with_context(|| {
+        format!(
+            "this needs operator.crt and operator.key in {}, readable by this user: run it where catalogctl cert make was run, or copy \
+             them from there",
+            tls.folder.display()
+        )
+    })?;
+    of(layout, &holder)
+}
+
+/// A client of the layout's replicas. It calls itself `sender`, unless its certificate has a name.
+pub fn catalog_client(layout: &Layout, sender: &str, transport: &Transport) -> CatalogClient {
+    let holder = transport.credentials().and_then(|credentials| credentials.holder());
+    let replica =
+        |node: &CatalogNode| ReplicaAddress { id: node.id, name: node.name.clone(), address: node.peer.clone() };
+    let options = Options {
+        cluster: layout.cluster.clone(),
+        sender: holder.map_or_else(|| sender.to_owned(), |holder| holder.to_string()),
+        replicas: layout.catalogs.iter().map(replica).collect(),
+    };
+    CatalogClient::with_transport(options, transport.clone())
+}

@@ -1,0 +1,61 @@
+//! `--check`: asks a server on this machine whether it is ready. For health checks of containers and supervisors, where
+//! there is no other program to ask with.
+
+use std::{
+    net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, ToSocketAddrs},
+    time::Duration,
+};
+
+use anyhow::{Context, bail};
+use catalog_net::{Transport, send};
+use cluster_config::Layout;
+use tokio::{io::AsyncReadExt, runtime::Builder, time::timeout};
+
+use crate::{say, security::transport};
+
+/// How long a server may take to say whether it is ready: more than it takes to look for a quorum.
+const PATIENCE: Duration = Duration::from_secs(3);
+/// An answer is a line or two.
+const MAX_ANSWER: u64 = 64 << 10;
+
+/// Asks `node`, which listens at `listen`, for `/readyz`, and prints what it says.
+///
+/// # Errors
+/// When it is not ready, with what it said; or does not answer.
+pub fn check(layout: &Layout, node: &str, listen: &str) -> anyhow::Result<()> {
+    let transport = transport::of(layout, node)?;
+    let asking = async { timeout(PATIENCE, ask(&transport, node, listen)).await? };
+    let answer = Builder::new_current_thread()
+        .enable_all()
+        .build()?
+        .block_on(asking)
+        .with_context(|| format!("no answer from {listen}"))?;
+    let (head, body) = answer.split_once("\r\n\r\n").unwrap_or((&answer, ""));
+    let status = head.split(' ').nth(1).unwrap_or("no status");
+    if status != "200" {
+        bail!("not ready ({status}): {}", body.trim());
+    }
+    say!("{}", body.trim());
+    Ok(())
+}
+
+async fn ask(transport: &Transport, node: &str, listen: &str) -> anyhow::Result<String> {
+    let mut at = listen.to_socket_addrs()?.next().context("it resolves to nothing")?;
+    own(&mut at);
+    let (mut stream, _) = transport.connect(node, &at.to_string()).await?;
+    send(&mut stream, format!("GET /readyz HTTP/1.1\r\nHost: {listen}\r\nConnection: close\r\n\r\n").as_bytes())
+        .await?;
+    let mut answer = Vec::new();
+    stream.take(MAX_ANSWER).read_to_end(&mut answer).await?;
+    Ok(String::from_utf8_lossy(&answer).into_owned())
+}
+
+/// Who listens on all interfaces is asked on loopback.
+fn own(at: &mut SocketAddr) {
+    if at.ip().is_unspecified() {
+        at.set_ip(match at.ip() {
+            IpAddr::V4(_) => Ipv4Addr::LOCALHOST.into(),
+            IpAddr::V6(_) => Ipv6Addr::LOCALHOST.into(),
+        });
+    }
+}

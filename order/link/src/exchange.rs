@@ -1,0 +1,177 @@
+//! HTTP requests to order servers, over a few connections that are kept open. Uses hyper itself because every buy waits for one.
+
+use std::{
+    collections::HashMap,
+    fmt::Display,
+    sync::{Mutex, PoisonError},
+    time::Duration,
+};
+
+use bytes::{Bytes, BytesMut};
+use catalog_net::Transport;
+use http_body_util::{BodyExt, Full, Limited};
+use hyper::{
+    Method, Request, Response, StatusCode,
+    body::Incoming,
+    client::conn::http1,
+    header::{CONTENT_TYPE, HOST, USER_AGENT},
+};
+use hyper_util::rt::TokioIo;
+use tokio::time::timeout;
+
+use crate::{BATCH_CONTENT_TYPE, MAX_BATCH_ANSWER, Server};
+
+/// How long a connection may take to be made.
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
+/// Idle connections kept to one server: there are never more exchanges than a few under way.
+const IDLE_CONNECTIONS: usize = 8;
+
+/// Why an exchange brought no answer.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum Failure {
+    /// The server did nothing, and will do nothing.
+    #[error("{0}")]
+    NoEffect(String),
+    /// It may have got the request.
+    #[error("{0}")]
+    Lost(String),
+    /// The server did nothing, because it does not know the v2 encoding.
+    #[error("it runs an earlier release")]
+    Encoding,
+}
+
+type Connection = http1::SendRequest<Full<Bytes>>;
+
+/// An HTTP client for all order servers.
+#[derive(Debug)]
+pub(crate) struct Http {
+    sender: String,
+    transport: Transport,
+    /// By address. A handful of servers, one or two exchanges at a time.
+    idle: Mutex<HashMap<String, Vec<Connection>>>,
+}
+
+impl Http {
+    pub(crate) fn new(sender: &str, transport: Transport) -> Self {
+        Self { sender: sender.to_owned(), transport, idle: Mutex::default() }
+    }
+
+    /// The status of an answer within `patience`.
+    pub(crate) async fn get(&self, server: &Server, path: &str, patience: Duration) -> Result<StatusCode, String> {
+        let exchange = self.exchange(Method::GET, server, path, Bytes::new());
+        let (status, _) =
+            within(self.transport.patience(patience), exchange).await.map_err(|failure| failure.to_string())?;
+        Ok(status)
+    }
+
+    /// The status of an answer within `patience`, and its body if that is 200.
+    pub(crate) async fn post(
+        &self,
+        server: &Server,
+        path: &str,
+        body: Bytes,
+        patience: Duration,
+    ) -> Result<(StatusCode, BytesMut), Failure> {
+        within(patience, self.exchange(Method::POST, server, path, body)).await
+    }
+
+    async fn exchange(
+        &self,
+        method: Method,
+        server: &Server,
+        path: &str,
+        body: Bytes,
+    ) -> Result<(StatusCode, BytesMut), Failure> {
+        let request = Request::builder()
+            .method(method)
+            .uri(path)
+            .header(HOST, &server.address)
+            .header(USER_AGENT, &self.sender)
+            .header(CONTENT_TYPE, BATCH_CONTENT_TYPE)
+            .body(Full::new(body))
+            .map_err(no_effect)?;
+        let (connection, response) = self.send(server, request).await?;
+        let status = response.status();
+        if status != StatusCode::OK {
+            // The body is not needed.
+            return Ok((status, BytesMut::new()));
+        }
+        let body = Limited::new(response.into_body(), MAX_BATCH_ANSWER).collect().await.map_err(lost)?;
+        self.keep(&server.address, connection);
+        Ok((status, body.to_bytes().into()))
+    }
+
+    /// Sends a request over an idle connection, or a new one. An idle one that the server has closed returns the unsent request.
+    async fn send(
+        &self,
+        server: &Server,
+        mut request: Request<Full<Bytes>>,
+    ) -> Result<(Connection, Response<Incoming>), Failure> {
+        while let Some(mut kept) = self.kept(&server.address) {
+            if kept.ready().await.is_err() {
+                continue;
+            }
+            match kept.try_send_request(request).await {
+                Ok(response) => return Ok((kept, response)),
+                Err(mut error) => match error.take_message() {
+                    Some(unsent) => request = unsent,
+                    None => return Err(lost(error.into_error())),
+                },
+            }
+        }
+        let mut made = connect(&self.transport, server).await?;
+        made.ready().await.map_err(no_effect)?;
+        match made.try_send_request(request).await {
+            Ok(response) => Ok((made, response)),
+            Err(mut error) => match error.take_message() {
+                Some(_unsent) => Err(no_effect(error.into_error())),
+                None if is_certificate_refusal(error.error()) => Err(no_effect("it refuses this server's certificate")),
+                None => Err(lost(error.into_error())),
+            },
+        }
+    }
+
+    fn kept(&self, address: &str) -> Option<Connection> {
+        self.idle.lock().unwrap_or_else(PoisonError::into_inner).get_mut(address)?.pop()
+    }
+
+    fn keep(&self, address: &str, connection: Connection) {
+        let mut idle = self.idle.lock().unwrap_or_else(PoisonError::into_inner);
+        let kept = idle.entry(address.to_owned()).or_default();
+        kept.retain(|connection| !connection.is_closed());
+        if kept.len() < IDLE_CONNECTIONS {
+            kept.push(connection);
+        }
+    }
+}
+
+async fn connect(transport: &Transport, Server { name, address }: &Server) -> Result<Connection, Failure> {
+    let connecting = timeout(transport.patience(CONNECT_TIMEOUT), transport.connect(name, address)).await;
+    let (stream, _) =
+        connecting.map_err(|_| no_effect(format!("{address}: no connection in time")))?.map_err(no_effect)?;
+    catalog_net::miss_soon(stream.socket()).map_err(no_effect)?;
+    let (connection, driver) = http1::handshake(TokioIo::new(stream)).await.map_err(no_effect)?;
+    // Ends with the connection.
+    tokio::spawn(driver);
+    Ok(connection)
+}
+
+async fn within<T>(patience: Duration, exchange: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    timeout(patience, exchange).await.unwrap_or_else(|_| Err(lost("no answer in time")))
+}
+
+/// In TLS 1.3 a client learns that its certificate was refused only after it has sent its first request. Servers send these
+/// alerts only during the handshake, so the request was never read.
+fn is_certificate_refusal(error: &hyper::Error) -> bool {
+    let cause = std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<std::io::Error>());
+    let alert = cause.filter(|cause| catalog_net::is_refusal_by_peer(cause)).map(ToString::to_string);
+    alert.is_some_and(|alert| ["Certificate", "UnknownCA", "DecryptError"].iter().any(|name| alert.contains(name)))
+}
+
+fn no_effect(why: impl Display) -> Failure {
+    Failure::NoEffect(why.to_string())
+}
+
+fn lost(why: impl Display) -> Failure {
+    Failure::Lost(why.to_string())
+}

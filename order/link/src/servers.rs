@@ -1,0 +1,175 @@
+//! The order servers: which of them are live, which is next, and sending a batch to one of them.
+
+use std::{
+    sync::{
+        Mutex, PoisonError,
+        atomic::{AtomicBool, AtomicUsize, Ordering},
+    },
+    time::Duration,
+};
+
+use bytes::Bytes;
+use catalog_model::encoding::decode;
+use catalog_net::{Transport, deliveries::Deliveries};
+use hyper::StatusCode;
+use tokio::time::Instant;
+
+use crate::{
+    BATCH_PATH, BatchAnswer, NotPlaced, Server,
+    exchange::{Failure, Http},
+    v2::Placed,
+};
+
+/// How often each server is asked for its health.
+const HEALTH_EVERY: Duration = Duration::from_millis(250);
+/// How long a server may take to answer that.
+const HEALTH_TIMEOUT: Duration = Duration::from_millis(500);
+/// How long a server that has refused the v2 encoding gets the frozen one, before it is tried again.
+const LEGACY_FOR: Duration = Duration::from_secs(1);
+
+/// Why a server takes no orders.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Trouble {
+    /// Whether it answers all the same: it runs, and waits for a leader of the catalog, or shuts down.
+    pub answers: bool,
+    /// What was wrong when it was last asked.
+    pub why: String,
+}
+
+#[derive(Debug)]
+struct Entry {
+    server: Server,
+    /// `None` until it was first seen or missed.
+    live: Mutex<Option<bool>>,
+    /// What its health was when it was last asked for it.
+    trouble: Mutex<Option<Trouble>>,
+    /// Whether the log has a certificate error since it was last live.
+    has_logged_certificate: AtomicBool,
+    /// When it last refused the v2 encoding.
+    refused_v2: Mutex<Option<Instant>>,
+}
+
+/// All order servers of the layout.
+#[derive(Debug)]
+pub(crate) struct Servers {
+    entries: Vec<Entry>,
+    http: Http,
+    turn: AtomicUsize,
+    pub(crate) deliveries: Deliveries,
+}
+
+impl Servers {
+    pub(crate) fn new(sender: &str, servers: Vec<Server>, transport: Transport) -> Self {
+        let not_asked = || Some(Trouble { answers: false, why: "not asked yet".to_owned() });
+        let entry = |server: Server| Entry {
+            live: Mutex::new(None),
+            trouble: Mutex::new(not_asked()),
+            has_logged_certificate: AtomicBool::new(false),
+            refused_v2: Mutex::new(None),
+            server,
+        };
+        let entries = servers.into_iter().map(entry).collect();
+        let (turn, deliveries) = (AtomicUsize::new(0), Deliveries::default());
+        Self { entries, http: Http::new(sender, transport), turn, deliveries }
+    }
+
+    pub(crate) fn len(&self) -> usize {
+        self.entries.len()
+    }
+
+    /// All servers but the `excluded`, live ones first, each half beginning with the one whose turn is `turn`.
+    pub(crate) fn choose(&self, turn: usize, excluded: &[bool]) -> Option<usize> {
+        let by_turn = || (0..self.len()).map(|i| (turn + i) % self.len()).filter(|&i| !excluded[i]);
+        by_turn().find(|&i| self.is_live(i)).or_else(|| by_turn().next())
+    }
+
+    /// The next turn.
+    pub(crate) fn next_turn(&self) -> usize {
+        // Wraps around before it is as great as usize: turns are taken modulo the number of servers.
+        self.turn.fetch_add(1, Ordering::Relaxed) % self.len().max(1)
+    }
+
+    pub(crate) fn is_live(&self, index: usize) -> bool {
+        *self.entries[index].live.lock().unwrap_or_else(PoisonError::into_inner) == Some(true)
+    }
+
+    /// Whether a server is known to understand only the frozen types.
+    pub(crate) fn is_legacy(&self, index: usize) -> bool {
+        self.entries[index]
+            .refused_v2
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .is_some_and(|at| at.elapsed() < LEGACY_FOR)
+    }
+
+    pub(crate) fn view(&self) -> Vec<(Server, bool)> {
+        self.entries.iter().enumerate().map(|(i, entry)| (entry.server.clone(), self.is_live(i))).collect()
+    }
+
+    /// Each server, and why it takes no orders if it does not.
+    pub(crate) fn health(&self) -> Vec<(Server, Option<Trouble>)> {
+        let trouble = |entry: &Entry| entry.trouble.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        self.entries.iter().map(|entry| (entry.server.clone(), trouble(entry))).collect()
+    }
+
+    /// Notes what was seen of a server, and logs it if that is a change.
+    pub(crate) fn mark(&self, index: usize, seen: Result<(), &str>) {
+        let Entry { server: Server { name, address }, live, has_logged_certificate, .. } = &self.entries[index];
+        let before = live.lock().unwrap_or_else(PoisonError::into_inner).replace(seen.is_ok());
+        // An earlier timeout must not hide an error that only an operator can mend.
+        let is_news = |why: &str| why.contains("certificate") && !has_logged_certificate.swap(true, Ordering::Relaxed);
+        match seen {
+            Ok(()) if before != Some(true) => {
+                has_logged_certificate.store(false, Ordering::Relaxed);
+                tracing::info!(%address, "{name} is up");
+            }
+            Err(why) if is_news(why) || before != Some(false) => tracing::info!(%address, "{name} is down: {why}"),
+            _ => {}
+        }
+    }
+
+    /// Checks one server's health for ever.
+    pub(crate) async fn watch(&self, index: usize) {
+        loop {
+            let seen = self.check(index).await;
+            self.mark(index, seen.as_ref().map(|_| ()).map_err(|trouble| trouble.why.as_str()));
+            *self.entries[index].trouble.lock().unwrap_or_else(PoisonError::into_inner) = seen.err();
+            tokio::time::sleep(HEALTH_EVERY).await;
+        }
+    }
+
+    async fn check(&self, index: usize) -> Result<(), Trouble> {
+        match self.http.get(&self.entries[index].server, "/readyz", HEALTH_TIMEOUT).await {
+            Ok(StatusCode::OK) => Ok(()),
+            Ok(status) => Err(Trouble { answers: true, why: format!("not ready ({status})") }),
+            Err(why) => Err(Trouble { answers: false, why }),
+        }
+    }
+
+    /// Sends one batch to one server.
+    pub(crate) async fn post(
+        &self,
+        index: usize,
+        body: Bytes,
+        is_legacy: bool,
+        patience: Duration,
+    ) -> Result<Vec<Result<Placed, NotPlaced>>, Failure> {
+        let begun = Instant::now();
+        let exchanged = self.http.post(&self.entries[index].server, BATCH_PATH, body, patience).await;
+        if !is_legacy && matches!(exchanged, Ok((StatusCode::BAD_REQUEST, _))) {
+            *self.entries[index].refused_v2.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+            return Err(Failure::Encoding);
+        }
+        let answered = matches!(exchanged, Ok((StatusCode::OK, _)));
+        self.deliveries.tried(begun.elapsed(), answered);
+        let (status, body) = exchanged?;
+        if status != StatusCode::OK {
+            let why = format!("answered {status}");
+            let no_effect = status.is_client_error() || status == StatusCode::SERVICE_UNAVAILABLE;
+            return Err(if no_effect { Failure::NoEffect(why) } else { Failure::Lost(why) });
+        }
+        let converted = |batch: BatchAnswer| batch.answers.into_iter().map(|result| result.map(Placed::from)).collect();
+        let results = if is_legacy { decode(&body).map(converted) } else { decode(&body) };
+        results.map_err(|e| Failure::Lost(format!("answered what is not an answer: {e}")))
+    }
+}
