@@ -184,6 +184,7 @@ check: tools ## formatting, lints, released Rust API, documentation, whether bro
 	@cargo fmt --all --check
 	@.ci/check/floors
 	@.ci/check/lint
+	@python3 .ci/check/cycles.py
 	@.ci/build/mutants
 	@$(CARGO) clippy --locked --workspace --all-targets -- -D warnings
 	@$(CARGO) clippy --locked -p simulation --features simulation --all-targets -- -D warnings

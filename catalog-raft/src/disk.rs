@@ -14,15 +14,17 @@ pub mod removal;
 pub mod scrub;
 mod space;
 pub mod start;
+mod sync;
 
 #[cfg(test)]
 mod fatal_tests;
 #[cfg(test)]
 mod full_disk_tests;
 
-pub use db::{Db, fatal, is_full_disk_error, sync_dir};
+pub use db::{Db, fatal, is_full_disk_error};
 pub use lock::is_in_use;
 pub use mutex::lock_beside_writes;
 pub use open_error::OpenError;
 pub use space::{FILE as RESERVE, Space};
 pub use start::Start;
+pub use sync::sync_dir;

@@ -19,10 +19,9 @@ use std::{
 
 use axum::{Router, body::Body, routing::any};
 use http_api::{
-    backend::Backend,
+    backend::{Backend, request::Call},
     compat::methods_of,
     items::{ItemPage, check_encoding, parse_page},
-    request::Call,
     response::{MIN_REVISION, NO_STORE, ProblemCode, Refused, Surface, or_not_modified},
     routes::{self, Server},
 };

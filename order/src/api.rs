@@ -20,10 +20,9 @@ use axum::{
     routing::post,
 };
 use http_api::{
-    backend::Backend,
+    backend::{Backend, request::Call},
     compat,
     problem::nothing_done,
-    request::Call,
     response::{Handled, IDEMPOTENCY_KEY, Refused, Surface},
     routes::{self, Server},
 };
@@ -109,8 +108,8 @@ async fn buy(mut call: Call) -> Handled {
     if call.path().split('/').nth(1) != Some("buy") {
         return Err(Refused::not_found());
     }
-    let operation = compat::operation_of(&mut call).await?;
-    compat::write(&call, &operation).await
+    let operation = compat::serve::operation_of(&mut call).await?;
+    compat::serve::write(&call, &operation).await
 }
 
 /// Refuses all but health and metrics while draining, marks answers `no-store` unless they say otherwise, and logs if the layout says so.

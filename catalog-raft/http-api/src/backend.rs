@@ -1,5 +1,7 @@
 //! What the routes need from the server that mounts them.
 
+pub mod request;
+
 use std::sync::Arc;
 
 use axum::http::HeaderValue;
@@ -7,14 +9,15 @@ use bytes::Bytes;
 use catalog_model::{
     NodeId, Revision,
     protocol::Refusal,
-    v2::{Action, Answer, Command, Data, ReadScope},
+    v2::{Action, Command, Data, ReadScope},
 };
 pub use futures::future::BoxFuture;
 use futures::future::{join_all, ready};
-use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
-use crate::{key::Key, problem::Problem, refusals::upgrade_required, request::Call, response::Handled, routes::Server};
+use self::request::Call;
+pub use crate::decided::{Decided, NotPlaced, Placed};
+use crate::{access::Server, key::Key, problem::Problem, refusals::upgrade_required, response::Handled};
 
 /// A server's access to the catalog. Handlers take it as a trait object, so they are compiled once.
 pub trait Backend: Send + Sync {
@@ -139,31 +142,4 @@ pub struct Origin {
     pub replica: NodeId,
     /// `Cache-Status`, if the server has a cache.
     pub cache_status: Option<HeaderValue>,
-}
-
-/// The result of a write.
-pub type Decided = Result<Placed, NotPlaced>;
-
-/// An answer of the catalog.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Placed {
-    /// The leader that decided it; 0 if no order server could take it there.
-    pub leader: NodeId,
-    /// The outcome.
-    pub answer: Answer,
-}
-
-/// Why there is no answer. All but `Unknown` mean that this attempt did not and will not place the order; an earlier one under the same
-/// id may have.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-pub enum NotPlaced {
-    /// Too much waits already.
-    #[error("overloaded")]
-    Overloaded,
-    /// No order server, or no quorum, by the deadline.
-    #[error("unavailable: {0}")]
-    Unavailable(String),
-    /// What became of it was not learnt by the deadline.
-    #[error("outcome unknown")]
-    Unknown,
 }

@@ -6,11 +6,12 @@ use catalog_model::v2::MAX_IDENTIFIER;
 use serde::{Deserialize, de::DeserializeOwned};
 
 use crate::{
-    items::{bad_request, too_large},
     object::Object,
-    problem::Problem,
+    problem::{Problem, bad_request, too_large},
 };
 
+/// The maximum length of a request body, in bytes.
+pub const MAX_BODY: usize = 64 << 10;
 /// The maximum length of the body of a batch, in bytes.
 pub const MAX_BATCH_BODY: usize = 1 << 20;
 /// The same for a batch of items with profiles: room for a thousand rows with the longest texts.

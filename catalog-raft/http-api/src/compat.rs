@@ -6,7 +6,7 @@
 
 mod json;
 mod parse;
-mod serve;
+pub mod serve;
 #[cfg(test)]
 mod tests;
 
@@ -15,8 +15,6 @@ use catalog_model::{Action, Item, ItemNumber, Line, Outcome};
 
 pub(crate) use self::parse::route_of;
 pub use self::parse::{methods_of, parse_get, parse_post, path_writes};
-
-pub use self::serve::{operation_of, write};
 
 use self::json::Writer;
 
@@ -29,9 +27,6 @@ pub struct BadRequest {
     /// What is wrong, in one sentence.
     pub message: String,
 }
-
-/// The maximum length of a request body, in bytes.
-pub const MAX_BODY: usize = 64 << 10;
 
 /// An operation with its arguments.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -17,16 +17,13 @@ pub use conditions::Conditions;
 pub use count::{parse_count, parse_counts};
 pub use import::parse_import;
 pub(crate) use import::{row_fault, row_refused, rows_taken};
-pub use parse::{
-    bad_request, check_encoding, parse_change, parse_content_type, parse_if_match, parse_new_item, parse_number,
-    tags_match, too_large,
-};
+pub use parse::{check_encoding, parse_change, parse_content_type, parse_if_match, parse_new_item, tags_match};
 pub(crate) use query::parse_max_quantity;
 pub use query::{ItemPage, parse_page};
 
 pub use crate::{
     body::MAX_IMPORT_BODY,
-    page::{DEFAULT_PAGE, MAX_PAGE},
+    page::{DEFAULT_PAGE, MAX_PAGE, parse_number},
 };
 use crate::{json, problem::Problem};
 
@@ -64,4 +61,9 @@ fn to_bytes(document: &impl serde::Serialize) -> Bytes {
 /// The problem for an unknown item number.
 pub fn no_such_item(item_number: u64) -> Problem {
     Problem::new(404, "no-such-item", format!("there is no item {item_number}")).with("item_number", item_number)
+}
+
+/// The problem for a value of an item that is out of range.
+fn invalid(detail: String) -> Problem {
+    Problem::new(422, "invalid-item", detail)
 }

@@ -5,9 +5,9 @@ use tokio::time::Instant;
 
 use crate::{
     backend::{Backend, Origin, Read, ReadOptions},
-    items::{bad_request, parse_number},
-    page::{is_newest_first, parse_after, parse_limit},
-    problem::Problem,
+    json::schema::kind_names,
+    page::{is_newest_first, parse_after, parse_limit, parse_number},
+    problem::{Problem, bad_request},
     response::Refused,
 };
 
@@ -25,11 +25,6 @@ pub fn parse_query<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Result<Jo
         query.kinds.dedup();
     }
     Ok(query)
-}
-
-/// The names of all kinds of entries.
-pub fn kind_names() -> Vec<&'static str> {
-    EntryKind::ALL.iter().map(|kind| kind.name()).collect()
 }
 
 fn parse_kind(name: &str) -> Result<EntryKind, Problem> {

@@ -3,9 +3,8 @@
 use catalog_model::{CommandId, InvalidKey, KeyOrigin};
 
 use crate::{
-    items::bad_request,
     path,
-    problem::{Problem, nothing_done},
+    problem::{Problem, bad_request, nothing_done},
 };
 
 /// What identifies a command: the client's `Idempotency-Key`, or an id made here.

@@ -3,10 +3,12 @@
 //! [`routes`] declares each route once, over a [`backend::Backend`] that each server implements. [`openapi`] describes
 //! them. [`json`] has the documents; [`items`], [`selling`] and [`compat`] validate and convert them, without any I/O.
 
+mod access;
 pub mod agreement;
 pub mod backend;
 pub mod body;
 pub mod compat;
+mod decided;
 pub mod hint;
 pub mod items;
 pub mod journal;
@@ -21,7 +23,6 @@ pub mod path;
 pub mod problem;
 pub mod redact;
 pub mod refusals;
-pub mod request;
 pub mod response;
 pub mod routes;
 pub mod sales;

@@ -1,14 +1,13 @@
 //! Parses the parameters of paged lists. Each function returns 400 for an invalid value.
 
 use catalog_model::{
-    MAX_BUYER_TEXT, OrderId, Version,
+    ItemNumber, MAX_BUYER_TEXT, MAX_NUMBER, OrderId, Version,
     v2::{HoldQuery, OrderQuery, OrderState},
 };
 
 use crate::{
     body::optional_text,
-    items::{bad_request, parse_number},
-    problem::Problem,
+    problem::{Problem, bad_request},
     time::{Period, to_millis},
 };
 
@@ -86,4 +85,14 @@ pub(crate) fn parse_after<T>(
 pub(crate) fn digits(text: &str) -> Option<u64> {
     let all = text.bytes().all(|b| b.is_ascii_digit());
     text.parse().ok().filter(|_| all)
+}
+
+/// Parses the item number in a path.
+///
+/// # Errors
+/// 400 unless it is an integer from 1 to [`MAX_NUMBER`].
+pub fn parse_number(text: &str) -> Result<ItemNumber, Problem> {
+    digits(text)
+        .filter(|number| (1..=MAX_NUMBER).contains(number))
+        .ok_or_else(|| bad_request(format!("an item number is an integer from 1 to {MAX_NUMBER}")))
 }

@@ -79,6 +79,16 @@ impl Problem {
     }
 }
 
+/// A 400 with what is wrong, in one sentence.
+pub fn bad_request(detail: impl Into<String>) -> Problem {
+    Problem::new(400, "bad-request", detail)
+}
+
+/// The problem for a body longer than `most` bytes.
+pub fn too_large(most: usize) -> Problem {
+    Problem::new(413, "content-too-large", format!("the body is longer than {most} bytes"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

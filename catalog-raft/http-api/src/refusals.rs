@@ -6,7 +6,7 @@ use catalog_model::{
 };
 
 use crate::{
-    backend::NotPlaced,
+    decided::NotPlaced,
     items::{no_such_item, row_fault, row_refused, rows_taken},
     key::Key,
     problem::Problem,

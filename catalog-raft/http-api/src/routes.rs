@@ -28,44 +28,12 @@ use utoipa::openapi::{
 };
 use utoipa_axum::router::UtoipaMethodRouter;
 
+pub use crate::access::{Access, Server};
 use crate::{
+    backend::request::QueryRule,
     compat,
     response::{Refused, Surface},
 };
-
-/// Who may use a route.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Access {
-    /// Anybody: probes, and the page, which must load before it can ask for a token.
-    Public,
-    /// Clients on the server's machine, and the right `operate`.
-    Monitor,
-    /// The right `browse`.
-    Browse,
-    /// The right `read`.
-    Read,
-    /// The right `read` or `buy`: one order or hold, for a client that knows its id.
-    ReadById,
-    /// The right `buy`.
-    Buy,
-    /// The right `buy`, with a line in the audit log: returns and cancellations.
-    UndoSale,
-    /// The right `edit`.
-    Edit,
-    /// The right `operate`.
-    Operate,
-}
-
-/// A kind of server.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Server {
-    /// A front end.
-    Frontend,
-    /// An order server.
-    Order,
-    /// A catalog replica.
-    Replica,
-}
 
 const FRONTEND: &[Server] = &[Server::Frontend];
 const FRONTEND_AND_ORDER: &[Server] = &[Server::Frontend, Server::Order];
@@ -102,11 +70,15 @@ pub(crate) struct Route {
     literals: Vec<String>,
     /// `method`, and HEAD if that is answered too.
     allowed: &'static [&'static str],
-    handler: MethodRouter,
+    handler: MethodRouter<QueryRule>,
 }
 
 impl Route {
-    fn new(access: Access, servers: &'static [Server], (schemas, paths, handler): UtoipaMethodRouter) -> Self {
+    fn new(
+        access: Access,
+        servers: &'static [Server],
+        (schemas, paths, handler): UtoipaMethodRouter<QueryRule>,
+    ) -> Self {
         let (path, item) = paths.paths.into_iter().next().expect("a handler has a path");
         let methods: [(_, &'static [&'static str], _); 5] = [
             (HttpMethod::Get, &["GET", "HEAD"], item.get),
@@ -140,6 +112,14 @@ impl Route {
         self.method != HttpMethod::Get
     }
 
+    fn query_rule(&self, server: Server) -> QueryRule {
+        // Probes add parameters to defeat caches. Order servers have always ignored those of writes.
+        if matches!(self.access, Access::Public | Access::Monitor) || (server == Server::Order && self.is_write()) {
+            return QueryRule::Any;
+        }
+        QueryRule::Only(self.parameters(ParameterIn::Query).map(Into::into).collect())
+    }
+
     /// The names of the declared parameters in one location.
     pub(crate) fn parameters(&self, location: ParameterIn) -> impl Iterator<Item = &str> {
         self.operation.parameters.iter().flatten().filter_map(move |parameter| match parameter {
@@ -160,14 +140,17 @@ pub fn router(server: Server) -> Router {
         let allowed: Vec<_> = routes.iter().flat_map(|route| route.allowed).copied().collect();
         let surface = Surface::of(path);
         let wrong_method = move |method: Method| ready(Refused::wrong_method(&method, &allowed).into_reply(surface));
-        let handlers = routes.iter().map(|route| route.handler.clone()).fold(MethodRouter::new(), MethodRouter::merge);
+        let handlers = routes
+            .iter()
+            .map(|route| route.handler.clone().with_state(route.query_rule(server)))
+            .fold(MethodRouter::new(), MethodRouter::merge);
         router = router.route(path, handlers.fallback(wrong_method));
     }
     // `with_state` turns the handlers into services now instead of at each request.
     router.fallback(|uri: Uri| ready(Refused::not_found().into_reply(Surface::of(uri.path())))).with_state(())
 }
 
-pub(crate) fn find(method: &Method, path: &str) -> Option<&'static Route> {
+fn find(method: &Method, path: &str) -> Option<&'static Route> {
     ROUTES.iter().find(|route| route.matches(path) && route.allowed.contains(&method.as_str()))
 }
 

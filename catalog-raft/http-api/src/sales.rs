@@ -8,10 +8,9 @@ use catalog_model::{
 use jiff::{SignedDuration, Timestamp, ToSpan, civil::Date, tz::TimeZone};
 
 use crate::{
-    items::bad_request,
     json::{SalesGrouping, SalesReport, SalesRow, SalesTotals},
     page::{digits, parse_limit},
-    problem::Problem,
+    problem::{Problem, bad_request},
     time::{Period, end_of, rfc3339, start_of, to_millis},
 };
 

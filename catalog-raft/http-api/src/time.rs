@@ -4,7 +4,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use jiff::{Timestamp, civil::Date, tz::TimeZone};
 
-use crate::{items::bad_request, problem::Problem};
+use crate::problem::{Problem, bad_request};
 
 /// The last moment that RFC 3339 can express, in milliseconds since the Unix epoch.
 const LAST_TIME_MS: u64 = 253_402_300_799_999;

@@ -2,11 +2,10 @@
 
 use std::{borrow::Cow, cmp::Reverse, collections::HashSet, io::Read, sync::LazyLock};
 
-use encoding_rs::Encoding;
 use money::Decimal;
 
 use crate::{
-    COLUMNS, ColumnChoice, Unreadable,
+    COLUMNS, ColumnChoice, Options, Unreadable,
     field::{Field, Target},
     formats::{FORMATS, Rule},
     header::{MAX_ABOVE, plain},
@@ -17,21 +16,6 @@ use crate::{
 static KNOWN_NAMES: LazyLock<HashSet<String>> = LazyLock::new(|| {
     FORMATS.iter().flat_map(|format| format.fields).flat_map(|(_, names)| names.split('|')).map(plain).collect()
 });
-
-/// What the user says about a file.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Options {
-    /// The meanings of columns.
-    pub columns: Vec<ColumnChoice>,
-    /// The encoding of a text without a byte-order mark.
-    pub encoding: Option<&'static Encoding>,
-    /// The decimal separator.
-    pub decimal: Option<Decimal>,
-    /// The location whose stock counts.
-    pub location: Option<String>,
-    /// The sheet of a workbook.
-    pub sheet: Option<String>,
-}
 
 /// The rows of a file whose columns are understood.
 #[derive(Debug)]

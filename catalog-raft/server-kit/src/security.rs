@@ -10,7 +10,14 @@ pub mod token_file;
 pub(crate) mod tokens;
 pub mod transport;
 
-use std::{io, net::SocketAddr, path::Path, sync::Arc, thread, time::SystemTime};
+use std::{
+    io,
+    net::SocketAddr,
+    path::Path,
+    sync::Arc,
+    thread,
+    time::{Duration, SystemTime},
+};
 
 use catalog_net::{Transport, is_certificate_error, is_refusal_by_peer};
 use cluster_config::{Layout, Right};
@@ -122,3 +129,6 @@ impl Security {
         self.transport.credentials().map(|credentials| credentials.configs().validities()).unwrap_or_default()
     }
 }
+
+/// How often certificates and tokens are reloaded.
+const RELOAD_EVERY: Duration = Duration::from_millis(500);

@@ -3,7 +3,7 @@
 use std::{
     collections::BTreeSet,
     fmt::Display,
-    fs::{self, File},
+    fs,
     io::{self, Write},
     path::{Path, PathBuf},
     sync::Arc,
@@ -19,6 +19,7 @@ use super::{
     open_error::OpenError,
     options,
     space::Space,
+    sync_dir,
 };
 use crate::{figures::Figures, raft::newest_level};
 
@@ -217,14 +218,6 @@ pub fn fatal(what: &str, error: &dyn Display) -> ! {
     // The log may be buffered, standard error is not. If that is closed, nothing can be done.
     let _ = writeln!(io::stderr(), "catalog-raft: {what}: {error}: this replica ends");
     std::process::abort()
-}
-
-/// Syncs a folder, so that the names in it are durable.
-///
-/// # Errors
-/// The file system's.
-pub fn sync_dir(dir: &Path) -> io::Result<()> {
-    File::open(dir)?.sync_all()
 }
 
 /// Creates a folder and its missing parents. Returns the folders to sync so that all these names are durable: the folder itself, and

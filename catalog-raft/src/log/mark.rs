@@ -21,7 +21,7 @@ use crate::{
     disk::{
         OpenError,
         codec::{StoredLogId, StoredVote, from_bytes, to_bytes},
-        db::sync_dir,
+        sync_dir,
     },
     raft::Vote,
 };

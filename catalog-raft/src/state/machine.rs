@@ -70,7 +70,7 @@ impl StateMachine {
     pub fn open(db: Db) -> io::Result<Self> {
         let folder = db.dir().join(SNAPSHOTS);
         fs::create_dir_all(&folder)?;
-        crate::disk::db::sync_dir(db.dir())?;
+        crate::disk::sync_dir(db.dir())?;
         let newest = snapshot::newest(&folder)?;
         install::resume(&db, newest.as_ref().map(|(_, file)| file))?;
         let (state, applied) = State::open(db)?;

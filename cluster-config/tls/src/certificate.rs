@@ -12,7 +12,7 @@ use x509_cert::{
     ext::pkix::{SubjectAltName, name::GeneralName},
 };
 
-use crate::{error::Error, validity::day};
+use crate::error::Error;
 
 /// What a certificate says. That does not make it true.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -93,4 +93,9 @@ fn text(name: &GeneralName) -> Option<String> {
 /// The SHA-256 of `bytes`, in hexadecimal.
 pub fn sha256(bytes: &[u8]) -> String {
     hex::encode(digest(&SHA256, bytes))
+}
+
+/// The date of `time` in UTC, as `2036-12-21`.
+pub fn day(time: SystemTime) -> String {
+    humantime::format_rfc3339_seconds(time).to_string().chars().take(10).collect()
 }

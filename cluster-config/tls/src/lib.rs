@@ -10,10 +10,11 @@ mod holder;
 mod validity;
 
 pub use self::{
+    certificate::day,
     certificate::{Certificate, sha256},
     configs::{ALPN, Configs, KeyPem, Pems},
     credentials::{AUTHORITIES, Credentials, Files, KeyFiles, Peer},
     error::Error,
     holder::{Holder, is_server_name, role_name},
-    validity::{CertificateKind, Validity, day},
+    validity::{CertificateKind, Validity},
 };

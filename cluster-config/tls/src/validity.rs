@@ -2,7 +2,10 @@
 
 use std::time::{Duration, SystemTime};
 
-use crate::{certificate::Certificate, error::Error};
+use crate::{
+    certificate::{Certificate, day},
+    error::Error,
+};
 
 /// The earliest warning before an expiry.
 const NOTICE: Duration = Duration::from_secs(30 * 86_400);
@@ -85,11 +88,6 @@ impl CertificateKind {
         };
         format!("a certificate of {holder} {verb} on {}: {advice}", day(ends))
     }
-}
-
-/// The date of `time` in UTC, as `2036-12-21`.
-pub fn day(time: SystemTime) -> String {
-    humantime::format_rfc3339_seconds(time).to_string().chars().take(10).collect()
 }
 
 #[cfg(test)]

@@ -9,6 +9,7 @@ mod lines;
 mod opening;
 mod reports;
 mod security;
+mod values;
 
 use std::{fmt::Write, path::PathBuf, sync::LazyLock};
 
@@ -17,11 +18,11 @@ use clap::{Parser, Subcommand, value_parser};
 use clap_complete::Shell;
 
 pub use self::arguments::{
-    Add, Bench, Buy, BuyerOptions, CountOptions, CustomerLimit, Hold, HoldSeconds, KeyOption, ListOptions,
-    ReasonOption, Return, SetStock,
+    Add, Bench, Buy, BuyerOptions, CountOptions, CustomerLimit, Hold, HoldSeconds, ListOptions, ReasonOption, Return,
+    SetStock,
 };
-use self::arguments::{count, topic};
-pub use self::{backup::*, holds::*, import::*, items::*, lines::*, reports::*, security::*};
+use self::values::{count, topic};
+pub use self::{backup::*, holds::*, import::*, items::*, lines::*, reports::*, security::*, values::KeyOption};
 use crate::{failure::STATUSES, find::ClusterOptions, key, output::Format};
 
 /// The exit statuses, as the help lists them.

@@ -9,9 +9,8 @@ use catalog_model::{
     v2::{Action, ReadAnswer, ReadScope},
 };
 use http_api::{
-    backend::{Author, Backend, BoxFuture, Decided, LocalEndpoint, Origin, Read, ReadOptions, Render},
+    backend::{Author, Backend, BoxFuture, Decided, LocalEndpoint, Origin, Read, ReadOptions, Render, request::Call},
     key::Key,
-    request::Call,
     response::{Handled, Refused},
     routes::Server,
 };

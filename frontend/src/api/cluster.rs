@@ -8,7 +8,7 @@ use bytes::Bytes;
 use catalog_model::{Revision, protocol::Status};
 use catalog_net::client::ReplicaAddress;
 use futures::stream;
-use http_api::request::Call;
+use http_api::backend::request::Call;
 use hyper::{
     StatusCode,
     header::{CACHE_CONTROL, HeaderValue, VARY},

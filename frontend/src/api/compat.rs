@@ -5,8 +5,11 @@ use catalog_model::protocol::Data;
 use catalog_net::client;
 use futures::{Stream, stream};
 use http_api::{
-    compat::{ListWriter, Operation, operation_of, write},
-    request::Call,
+    backend::request::Call,
+    compat::{
+        ListWriter, Operation,
+        serve::{operation_of, write},
+    },
 };
 use hyper::{
     StatusCode,

@@ -12,12 +12,11 @@ use catalog_model::{
 };
 use futures::{StreamExt, stream};
 use http_api::{
-    backend::{Backend, ReadOptions},
-    items::bad_request,
+    backend::{Backend, ReadOptions, request::Call},
     journal::{parse_query, read_page},
     json::{self, JournalBookmark},
     page::MAX_PAGE,
-    request::Call,
+    problem::bad_request,
 };
 use tokio::{
     sync::OwnedSemaphorePermit,

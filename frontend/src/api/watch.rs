@@ -13,8 +13,8 @@ use catalog_model::{Event, Revision};
 use catalog_net::watch::{Update, Watch};
 use futures::{Stream, stream};
 use http_api::{
+    backend::request::{Call, revision},
     items,
-    request::{Call, revision},
 };
 use hyper::header::HeaderName;
 use tokio::{

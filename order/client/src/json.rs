@@ -16,10 +16,9 @@ mod tests;
 
 pub use http_api::{
     body::check_no_body,
-    items::too_large,
     key::{Key, parse_id},
     page::{DEFAULT_PAGE, MAX_PAGE},
-    problem::Problem,
+    problem::{Problem, too_large},
     refusals::{no_such_order, not_placed, not_settled},
 };
 pub use order_link::REFUSALS;

@@ -9,9 +9,10 @@ use catalog_model::{
 };
 use catalog_net::client::Error;
 use http_api::{
-    backend::{Author, Backend, BoxFuture, Decided, LocalEndpoint, NotPlaced, Origin, Read, ReadOptions},
+    backend::{
+        Author, Backend, BoxFuture, Decided, LocalEndpoint, NotPlaced, Origin, Read, ReadOptions, request::Call,
+    },
     key::Key,
-    request::Call,
     response::{Handled, Refused},
     routes::Server,
 };

@@ -4,14 +4,13 @@ use std::{sync::Arc, time::Duration};
 
 use axum::{
     Extension,
-    extract::State,
+    extract::{Request, State},
     http::{HeaderValue, header},
     response::Response,
 };
 use catalog_model::{MAX_LINES, v2::Command};
 use http_api::{
-    backend::Author,
-    request::Call,
+    backend::{Author, request::Call},
     response::{Handled, Refused},
 };
 use order_link::{BATCH_CONTENT_TYPE, MAX_BATCH, MAX_BATCH_BODY, v2::Batch};
@@ -21,7 +20,12 @@ use tokio::time::Instant;
 use super::Shop;
 
 /// `POST` [`order_link::BATCH_PATH`]
-pub(super) async fn place(State(shop): State<Arc<Shop>>, author: Option<Extension<Author>>, mut call: Call) -> Handled {
+pub(super) async fn place(
+    State(shop): State<Arc<Shop>>,
+    author: Option<Extension<Author>>,
+    request: Request,
+) -> Handled {
+    let mut call = Call::new(shop.clone(), request);
     let body = call.body_within(MAX_BATCH_BODY).await?;
     let mut batch = Batch::decode(&body).map_err(|error| bad(error.to_string()))?;
     if batch.commands.len() > MAX_BATCH {

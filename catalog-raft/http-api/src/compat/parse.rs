@@ -9,8 +9,8 @@ use serde::{
 };
 use serde_json::value::RawValue;
 
-use super::{BadRequest, MAX_BODY, Operation};
-use crate::{number::whole, path, routes::Access};
+use super::{BadRequest, Operation};
+use crate::{access::Access, body::MAX_BODY, number::whole, path};
 
 /// The maximum length of an error about a body, in characters.
 const MAX_MESSAGE: usize = 300;

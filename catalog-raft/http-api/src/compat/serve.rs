@@ -8,8 +8,8 @@ use catalog_model::v2::legacy::OrderForm;
 
 use super::{Operation, command_action, methods_of, parse_get, parse_post, write_body};
 use crate::{
+    backend::request::Call,
     refusals::not_placed,
-    request::Call,
     response::{self, IDEMPOTENCY_KEY, Refused},
 };
 

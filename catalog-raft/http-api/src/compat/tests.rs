@@ -6,6 +6,7 @@ use catalog_model::{MAX_NUMBER, Order, Version};
 use proptest::prelude::*;
 
 use super::*;
+use crate::body::MAX_BODY;
 
 fn item(item_number: u64, title: &str, topic: &str, cost: u64, quantity: u64) -> Item {
     Item {

@@ -3,8 +3,8 @@
 
 use catalog_model::Version;
 
-use super::parse::{bad_request, parse_if_match};
-use crate::problem::Problem;
+use super::parse::parse_if_match;
+use crate::problem::{Problem, bad_request};
 
 /// A version that no item has.
 const NEVER: Version = Version { revision: 0, n: 0 };

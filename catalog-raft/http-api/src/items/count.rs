@@ -7,13 +7,13 @@ use catalog_model::{
 
 use super::{
     import::{check_rows, of_row},
-    parse::{bad_request, in_range, invalid},
+    invalid,
+    parse::in_range,
 };
 use crate::{
-    body::{MAX_BATCH_BODY, check_identifier, optional_text, parse},
-    compat::MAX_BODY,
+    body::{MAX_BATCH_BODY, MAX_BODY, check_identifier, optional_text, parse},
     json::{self, Integer},
-    problem::Problem,
+    problem::{Problem, bad_request},
 };
 
 /// Parses a [`json::StockCount`].

@@ -10,14 +10,14 @@ use catalog_model::{
 use serde_json::json;
 
 use super::{
-    MAX_IMPORT_BODY,
-    parse::{bad_request, in_range, invalid, nullable_limit, title, too_large, topic},
+    MAX_IMPORT_BODY, invalid,
+    parse::{in_range, nullable_limit, title, topic},
     profile::check_profile,
 };
 use crate::{
     body::{MAX_BATCH_BODY, parse},
     json::{ImportBatch, ImportRow, Integer, ProblemRow},
-    problem::Problem,
+    problem::{Problem, bad_request, too_large},
 };
 
 /// The topic of a new item whose row has none.

@@ -5,24 +5,12 @@ use catalog_model::{
     v2::{Action, ItemPatch, ItemValues, MAX_REASON, NewItem},
 };
 
-use super::profile::check_profile;
+use super::{invalid, profile::check_profile};
 use crate::{
-    body::{optional_text, parse},
-    compat::MAX_BODY,
+    body::{MAX_BODY, optional_text, parse},
     json::{self, Integer},
-    page::digits,
-    problem::Problem,
+    problem::{Problem, bad_request},
 };
-
-/// Parses the item number in a path.
-///
-/// # Errors
-/// 400 unless it is an integer from 1 to [`MAX_NUMBER`].
-pub fn parse_number(text: &str) -> Result<ItemNumber, Problem> {
-    digits(text)
-        .filter(|number| (1..=MAX_NUMBER).contains(number))
-        .ok_or_else(|| bad_request(format!("an item number is an integer from 1 to {MAX_NUMBER}")))
-}
 
 /// Checks the content type of a body.
 ///
@@ -147,18 +135,4 @@ pub fn tags_match(header: &str, etag: &str) -> bool {
 pub fn check_encoding(query: &str) -> Result<(), Problem> {
     let text = percent_encoding::percent_decode_str(query).decode_utf8();
     text.map(drop).map_err(|_| bad_request("the query is not UTF-8, percent-encoded"))
-}
-
-/// A 400 with what is wrong, in one sentence.
-pub fn bad_request(detail: impl Into<String>) -> Problem {
-    Problem::new(400, "bad-request", detail)
-}
-
-/// The problem for a body longer than `most` bytes.
-pub fn too_large(most: usize) -> Problem {
-    Problem::new(413, "content-too-large", format!("the body is longer than {most} bytes"))
-}
-
-pub(super) fn invalid(detail: String) -> Problem {
-    Problem::new(422, "invalid-item", detail)
 }

@@ -2,7 +2,7 @@
 
 use catalog_model::v2::{MAX_ATTRIBUTE_BYTES, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, Profile, ProfilePatch};
 
-use super::parse::invalid;
+use super::invalid;
 use crate::{body::check_identifier, problem::Problem};
 
 /// The patch, or `None` if it is empty: such a request also works before an upgrade is finished.

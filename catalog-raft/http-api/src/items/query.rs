@@ -5,11 +5,11 @@ use catalog_model::{
     v2::{ItemQuery, SaleFilter},
 };
 
-use super::{bad_request, parse_number};
+use super::parse_number;
 use crate::{
     body::check_identifier,
     page::{DEFAULT_PAGE, MAX_PAGE, digits, parse_after, parse_limit},
-    problem::Problem,
+    problem::{Problem, bad_request},
 };
 
 /// The query parameters of `GET /v1/items`, as text.

@@ -53,7 +53,7 @@ schemas! {
     /// A position in the journal. Store it as text, and do not compare or build cursors.
     Cursor = string();
     /// What an entry of the journal records. Later versions may add kinds.
-    EntryKind = one_of(&crate::journal::kind_names());
+    EntryKind = one_of(&kind_names());
     /// A comma-separated list of entity tags, or `*`.
     EntityTags = string().pattern(Some(r#"^(\*|(W/)?"[^"]*"( *, *(W/)?"[^"]*")*)$"#));
 }
@@ -74,4 +74,9 @@ pub(crate) fn string() -> ObjectBuilder {
 
 fn text(max_length: usize) -> ObjectBuilder {
     string().min_length(Some(1)).max_length(Some(max_length))
+}
+
+/// The names of all kinds of entries.
+pub fn kind_names() -> Vec<&'static str> {
+    catalog_model::v2::EntryKind::ALL.iter().map(|kind| kind.name()).collect()
 }

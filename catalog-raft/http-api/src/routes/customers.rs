@@ -8,14 +8,12 @@ use utoipa_axum::routes;
 
 use super::{Access, FRONTEND, Route, submit::ok};
 use crate::{
-    backend::ReadOptions,
-    body::parse,
-    compat::MAX_BODY,
+    backend::{ReadOptions, request::Call},
+    body::{MAX_BODY, parse},
     json::{self, Erased},
     openapi::problems::*,
     problem::Problem,
     refusals::refusal,
-    request::Call,
     response::{Handled, Refused},
 };
 

@@ -10,15 +10,13 @@ use super::{
     submit::{created, ok},
 };
 use crate::{
-    backend::Read,
+    backend::{Read, request::Call},
     body::check_no_body,
-    items::{bad_request, parse_number},
     json::{Hold, HoldChange, HoldPage, HoldState, NewHold, Order},
     openapi::{parameters::*, problems::*},
-    page::{parse_customer, parse_hold_query},
-    problem::Problem,
+    page::{parse_customer, parse_hold_query, parse_number},
+    problem::{Problem, bad_request},
     refusals::absent_hold,
-    request::Call,
     response::{self, Handled, Refused},
     selling,
 };

@@ -14,14 +14,12 @@ use super::{
     submit::{created, ok},
 };
 use crate::{
-    backend::Read,
-    body::MAX_IMPORT_BODY,
-    compat::MAX_BODY,
+    backend::{Read, request::Call},
+    body::{MAX_BODY, MAX_IMPORT_BODY},
     items::{self, no_such_item},
     json::{ImportBatch, Imported, Item, ItemChange, ItemPage, NewItem},
     openapi::{parameters::*, problems::*},
     refusals::{import_refusal, item_refusal, refusal, upgrade_required},
-    request::Call,
     response::{self, Handled, Refused},
 };
 

@@ -7,10 +7,9 @@ use utoipa_axum::routes;
 
 use super::{ALL_SERVERS, Access, FRONTEND, Route, Server};
 use crate::{
-    backend::LocalEndpoint,
+    backend::{LocalEndpoint, request::Call},
     json::schema::string,
     openapi::parameters::{AfterRevision, CachedTags, LastEventId},
-    request::Call,
     response::{EVENT_STREAM, Handled},
 };
 

@@ -12,13 +12,12 @@ use super::{
     submit::{Draft, created, ok},
 };
 use crate::{
-    backend::Read,
+    backend::{Read, request::Call},
     body::MAX_BATCH_BODY,
     json::{Cancellation, Cancelled, NewOrder, NewReturn, Order, OrderBatch, OrderBatchAnswer, OrderPage},
     openapi::{parameters::*, problems::*},
     page::parse_order_search,
     refusals::{absent_order, no_such_order},
-    request::Call,
     response::{self, Handled, IDEMPOTENCY_KEY, RETRY_SECONDS, Refused},
     selling,
 };

@@ -10,11 +10,10 @@ use super::{
     local::{delegate, with_events},
 };
 use crate::{
-    backend::{LocalEndpoint, Read},
+    backend::{LocalEndpoint, Read, request::Call},
     journal::{parse_query, read_page},
     json::{JournalPage, SalesReport},
     openapi::{parameters::*, problems::*},
-    request::Call,
     response::{self, Handled, Refused},
     sales::SalesRequest,
 };

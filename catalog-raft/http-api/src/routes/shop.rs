@@ -8,15 +8,12 @@ use utoipa_axum::routes;
 
 use super::{Access, FRONTEND, Route, submit::ok};
 use crate::{
-    backend::Read,
-    body::{check_identifier, parse},
-    compat::MAX_BODY,
-    items::bad_request,
+    backend::{Read, request::Call},
+    body::{MAX_BODY, check_identifier, parse},
     json::{Shop, ShopChange},
     openapi::{parameters::*, problems::*},
-    problem::Problem,
+    problem::{Problem, bad_request},
     refusals::refusal,
-    request::Call,
     response::{Handled, Refused},
 };
 

@@ -5,14 +5,12 @@ use utoipa_axum::routes;
 
 use super::{Access, FRONTEND, Route, submit::ok};
 use crate::{
-    backend::{Read, ReadOptions},
-    body::MAX_BATCH_BODY,
-    compat::MAX_BODY,
+    backend::{Read, ReadOptions, request::Call},
+    body::{MAX_BATCH_BODY, MAX_BODY},
     items::{no_such_item, parse_count, parse_counts},
     json::{Counted, Stock, StockBatch, StockCount},
     openapi::{parameters::*, problems::*},
     refusals::refusal,
-    request::Call,
     response::{Handled, Refused},
 };
 

@@ -12,13 +12,12 @@ use catalog_model::v2::{Action, Answer, ReadScope};
 use serde::Serialize;
 
 use crate::{
-    backend::{Decided, Origin, Read},
+    backend::{Decided, Origin, Read, request::Call},
     items::parse_content_type,
     json,
     key::Key,
     problem::Problem,
     refusals::{not_placed, not_settled},
-    request::Call,
     response::{self, CACHE_STATUS, Handled, IDEMPOTENCY_KEY, NO_CACHE, NO_STORE, Refused},
 };
 

@@ -9,13 +9,12 @@ use utoipa_axum::routes;
 
 use super::{Access, FRONTEND, FRONTEND_AND_REPLICA, Route, submit::ok};
 use crate::{
-    backend::Read,
+    backend::{Read, request::Call},
     body::check_no_body,
     items::no_such_item,
     json::WaitingList,
     openapi::{parameters::*, problems::*},
     refusals::refusal,
-    request::Call,
     response::{self, Handled, Refused},
     selling::waiting_list_json,
 };

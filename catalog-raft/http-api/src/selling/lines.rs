@@ -8,9 +8,8 @@ use catalog_model::{
 use super::invalid;
 use crate::{
     body::{check_identifier, optional_text},
-    items::bad_request,
     json::NewLine,
-    problem::Problem,
+    problem::{Problem, bad_request},
 };
 
 /// Checks what is bought or held, and for whom. `what` it is, is named when the number of lines is wrong.

@@ -18,12 +18,11 @@ use super::{
     lines::{check_lines, purchase},
 };
 use crate::{
-    body::{self, MAX_BATCH_BODY},
-    compat::MAX_BODY,
-    items::{bad_request, parse_content_type},
+    body::{self, MAX_BATCH_BODY, MAX_BODY},
+    items::parse_content_type,
     json::{self, Integer},
     key::Key,
-    problem::Problem,
+    problem::{Problem, bad_request},
 };
 
 /// The most orders in one batch.

@@ -4,15 +4,12 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+#[cfg(doc)]
+use super::scalars::{MAX_BUYER_TEXT, MAX_HOLD_SECONDS, MAX_IMPORT, MAX_LINES, MAX_NUMBER};
 use super::{
     command_id::{CommandId, KeyOrigin},
     scalars::{ItemNumber, OrderId, Revision, Version},
     text,
-};
-#[cfg(doc)]
-use super::{
-    outcome::Outcome,
-    scalars::{MAX_BUYER_TEXT, MAX_HOLD_SECONDS, MAX_IMPORT, MAX_LINES, MAX_NUMBER},
 };
 
 /// A change of the catalog. The server that receives the request creates it; all retries send it unchanged.
@@ -23,7 +20,7 @@ pub struct Command {
     /// Who chose the id.
     pub origin: KeyOrigin,
     /// The revision at which the id was made. If that is older than the deduplication window, the outcome is
-    /// [`Outcome::Expired`], unless the ledger has an order with this id.
+    /// [`Outcome::Expired`](crate::Outcome::Expired), unless the ledger has an order with this id.
     pub born: Revision,
     /// What to do.
     pub action: Action,

@@ -3,7 +3,8 @@
 use std::time::Duration;
 
 use http_api::{
-    compat::{MAX_BODY, error_body},
+    body::MAX_BODY,
+    compat::error_body,
     problem::{self, Problem},
 };
 use http_body_util::{BodyExt, Full, Limited};

@@ -11,11 +11,9 @@ use std::{
 
 use cluster_tls::day;
 
-use super::{Security, audit::Line, tokens::Tokens};
+use super::{RELOAD_EVERY, Security, audit::Line, tokens::Tokens};
 use crate::metrics::Exposition;
 
-/// How often the files are read.
-pub(super) const RELOAD_EVERY: Duration = Duration::from_millis(500);
 /// How often the log warns of a certificate's expiry.
 const WARN_EVERY: Duration = Duration::from_secs(86_400);
 

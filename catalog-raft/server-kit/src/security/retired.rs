@@ -14,7 +14,7 @@ use cluster_config::Layout;
 use cluster_tls::Holder;
 use tokio::time::sleep;
 
-use super::reload::RELOAD_EVERY;
+use super::RELOAD_EVERY;
 
 /// The retired ids, as this server knows them.
 #[derive(Debug, Default)]

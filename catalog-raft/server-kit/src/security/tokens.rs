@@ -15,7 +15,7 @@ use cluster_tls::sha256;
 use tokio::time::{Instant, sleep};
 
 use super::{
-    reload::RELOAD_EVERY,
+    RELOAD_EVERY,
     token_file::{self, Token},
 };
 

@@ -10,9 +10,10 @@ use catalog_model::{
     v2::{Action, ReadScope},
 };
 use http_api::{
-    backend::{Author, Backend, BoxFuture, Decided, LocalEndpoint, NotPlaced, Origin, Read, ReadOptions, Render},
+    backend::{
+        Author, Backend, BoxFuture, Decided, LocalEndpoint, NotPlaced, Origin, Read, ReadOptions, Render, request::Call,
+    },
     key::Key,
-    request::Call,
     response::{Handled, Refused},
     routes::Server,
 };

@@ -16,6 +16,7 @@ use catalog_model::{
 use catalog_net::client::Error;
 use http_api::{
     backend::Author,
+    body::MAX_BODY,
     compat::{self, BadRequest, ListWriter, Operation, command_action},
 };
 use server_kit::{bulk::BulkPool, security::audit};
@@ -81,8 +82,8 @@ async fn parse(method: &Method, path: &str, headers: &HeaderMap, body: Body) -> 
 }
 
 async fn read_body(body: Body) -> Result<Bytes, Response> {
-    let too_large = || error(StatusCode::PAYLOAD_TOO_LARGE, &format!("the body is longer than {}", compat::MAX_BODY));
-    to_bytes(body, compat::MAX_BODY).await.map_err(|_| too_large())
+    let too_large = || error(StatusCode::PAYLOAD_TOO_LARGE, &format!("the body is longer than {}", MAX_BODY));
+    to_bytes(body, MAX_BODY).await.map_err(|_| too_large())
 }
 
 impl Api {

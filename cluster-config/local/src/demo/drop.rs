@@ -16,9 +16,9 @@ use server_kit::{say, table::table, text::grouped};
 use tokio::time::sleep;
 
 use self::{
-    checks::{Fate, History},
+    checks::{Fate, History, Place},
     client::Client,
-    customer::{PRICE, Place, Sale},
+    customer::{PRICE, Sale},
 };
 use super::{Demo, Target, bring_up, crash, ms};
 use crate::{commands::restart::wait_until_caught_up, deadline::Deadline, probe};

@@ -1,12 +1,16 @@
-//! Groups of arguments that commands share or that are long, and the parsers of single values.
+//! Groups of arguments that commands share or that are long.
 
 use std::str::FromStr;
 
-use catalog_model::{MAX_BUYER_TEXT, MAX_HOLD_SECONDS, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, v2::MAX_GRACE_SECONDS};
-use clap::{Args, builder::RangedU64ValueParser, value_parser};
+use catalog_model::{MAX_HOLD_SECONDS, MAX_NUMBER, v2::MAX_GRACE_SECONDS};
+use clap::{Args, value_parser};
 use serde::{Deserialize, Serialize};
 
-use super::{ItemFilter, ItemRef, LineWord, ProfileOptions, WaitOptions, lines::returned_word};
+use super::{
+    ItemFilter, ItemRef, LineWord, ProfileOptions, WaitOptions,
+    lines::returned_word,
+    values::{KeyOption, buyer_text, count, item_number, title, topic},
+};
 use crate::key;
 
 /// How long a hold lasts if nothing else is said, in seconds.
@@ -31,22 +35,6 @@ pub struct ListOptions {
     /// Linearizable read: the answer includes every write that was acknowledged before
     #[arg(long)]
     pub linearizable: bool,
-}
-
-/// The idempotency key of a write.
-#[derive(Debug, Clone, Args)]
-pub struct KeyOption {
-    /// Idempotency key, 1 to 255 visible ASCII characters. A write takes effect once for each key. If none is given, a
-    /// new key is made
-    #[arg(long, value_parser = key::parse)]
-    key: Option<String>,
-}
-
-impl KeyOption {
-    /// The given key, or a new one.
-    pub fn get(&self) -> key::Key {
-        key::Key { text: self.key.clone().unwrap_or_else(key::fresh), is_given: self.key.is_some() }
-    }
 }
 
 /// Arguments of `buy`.
@@ -236,37 +224,5 @@ impl FromStr for CustomerLimit {
         units
             .map(|units| Self(Some(units)))
             .ok_or_else(|| "write a number from 1 on, or none to end the limit".to_owned())
-    }
-}
-
-fn item_number() -> RangedU64ValueParser {
-    value_parser!(u64).range(1..=MAX_NUMBER)
-}
-
-pub(super) fn count() -> RangedU64ValueParser {
-    value_parser!(u64).range(0..=MAX_NUMBER)
-}
-
-pub(super) fn title(text: &str) -> Result<String, String> {
-    check_length(text, MAX_TITLE)
-}
-
-pub(super) fn topic(text: &str) -> Result<String, String> {
-    check_length(text, MAX_TOPIC)
-}
-
-pub(super) fn buyer_text(text: &str) -> Result<String, String> {
-    if (1..=MAX_BUYER_TEXT).contains(&text.chars().count()) {
-        Ok(text.to_owned())
-    } else {
-        Err(format!("it must be 1 to {MAX_BUYER_TEXT} characters long"))
-    }
-}
-
-pub(super) fn check_length(text: &str, most: usize) -> Result<String, String> {
-    if (1..=most).contains(&text.len()) {
-        Ok(text.to_owned())
-    } else {
-        Err(format!("it must be 1 to {most} bytes long"))
     }
 }

@@ -3,7 +3,7 @@
 use catalog_model::{MAX_HOLD_SECONDS, v2::MAX_WAIT_SECONDS};
 use clap::{Args, value_parser};
 
-use super::{ItemRef, arguments::buyer_text};
+use super::{ItemRef, values::buyer_text};
 use crate::key;
 
 /// How `hold` waits for units.

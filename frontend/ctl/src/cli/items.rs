@@ -8,8 +8,8 @@ use money::{Currency, UnknownCurrency};
 
 use super::{
     ItemRef, KeyOption,
-    arguments::{check_length, count, title, topic},
     opening::{OpensAt, opens_at},
+    values::{check_length, count, title, topic},
 };
 
 /// Arguments of `change`.

@@ -3,12 +3,12 @@
 use catalog_model::v2::Cursor;
 use clap::{Args, builder::PossibleValuesParser, value_parser};
 use http_api::{
-    journal::kind_names,
+    json::schema::kind_names,
     time::{Period, parse_zone},
 };
 use jiff::{Timestamp, ToSpan, tz::TimeZone};
 
-use super::{ItemRef, arguments::buyer_text};
+use super::{ItemRef, values::buyer_text};
 use crate::{failure::Failure, output::note};
 
 /// Arguments of `orders`.

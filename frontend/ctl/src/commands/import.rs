@@ -61,7 +61,7 @@ pub fn check_only(args: &Import, mut out: Output) -> Result<(), Failure> {
 pub async fn import(tools: &mut Tools, args: &Import) -> Result<(), Failure> {
     let source = Source::open(&args.file)?;
     if args.preview {
-        return plan::preview(tools, &source, args).await;
+        return plan::preview(&tools.store, &mut tools.out, &source, args).await;
     }
     let planned = plan::prepare(&tools.store, &source, args).await?;
     let result = carry_out(tools, args, &source, planned.as_ref()).await;

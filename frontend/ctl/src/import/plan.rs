@@ -14,10 +14,9 @@ use super::{
 };
 use crate::{
     cli::{Existing, Import, Stock},
-    commands::Tools,
     failure::Failure,
     http::{RequestError, Store, StoreRequest},
-    output::{note, spinner},
+    output::{Output, note, spinner},
 };
 
 /// The most rows that an import names for one reason. A preview names all.
@@ -91,12 +90,11 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
 ///
 /// # Errors
 /// As [`prepare`].
-pub async fn preview(tools: &mut Tools, source: &Source, args: &Import) -> Result<(), Failure> {
-    let store = &tools.store;
+pub async fn preview(store: &Store, out: &mut Output, source: &Source, args: &Import) -> Result<(), Failure> {
     let file = File::read(store, source, args).await?;
     let revision = newest_revision(store).await.map_err(|error| store.failed(error, None))?;
     let (items, currency) = (related_items(store, &file.entries.entries, revision).await?, file.currency);
-    preview::print(&mut tools.out, &source.name, &file.plan(source, args, &items)?, currency)
+    preview::print(out, &source.name, &file.plan(source, args, &items)?, currency)
 }
 
 /// A file that was read whole.

@@ -21,9 +21,8 @@ use catalog_model::{
 };
 use catalogue::{Level, MemoryStore};
 use http_api::{
-    backend::{Author, Backend, BoxFuture, Decided, LocalEndpoint, Origin, Placed, Read, ReadOptions},
+    backend::{Author, Backend, BoxFuture, Decided, LocalEndpoint, Origin, Placed, Read, ReadOptions, request::Call},
     key::Key,
-    request::Call,
     response::{Handled, Refused},
     routes::{Server, router},
 };

@@ -4,7 +4,7 @@ use catalog_model::{
     Action, Buyer, CommandId, FullOrder, GuardedLine, InvalidKey, KeyOrigin, Line, MAX_NUMBER, Order, OrderLine,
     Outcome, Purchase, Version, protocol::ReadScope,
 };
-use http_api::compat::MAX_BODY;
+use http_api::body::MAX_BODY;
 use proptest::prelude::*;
 use serde_json::{Value, json};
 

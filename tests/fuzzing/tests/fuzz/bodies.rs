@@ -10,7 +10,8 @@ use catalog_model::{
 };
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
 use http_api::{
-    compat::{MAX_BODY, Operation, error_body, parse_post},
+    body::MAX_BODY,
+    compat::{Operation, error_body, parse_post},
     items::{parse_change, parse_count, parse_counts, parse_import, parse_new_item},
     json::ItemChange,
     selling::{parse_cancellation, parse_extension, parse_hold, parse_purchase, parse_return},

@@ -10,10 +10,10 @@ use catalog_model::{
 };
 
 use crate::{
+    backend::request::Call,
     items::{Conditions, parse_if_match},
     problem::Problem,
     refusals::refusal,
-    request::Call,
     response::{CACHE_STATUS, Handled, REVISION, Refused, SERVED_BY, or_not_modified},
     routes::submit::Draft,
 };

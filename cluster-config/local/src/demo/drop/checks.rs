@@ -4,7 +4,13 @@ use std::collections::BTreeSet;
 
 use anyhow::{bail, ensure};
 
-use super::customer::{Place, name};
+/// What a customer knows after the draw.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Place {
+    pub customer: u64,
+    pub is_early: bool,
+    pub ticket: u64,
+}
 
 /// All that one customer was told.
 #[derive(Debug, Clone, Copy)]
@@ -91,6 +97,11 @@ pub(super) fn ledger_agrees(histories: &[History], orders: &[(String, u64)]) -> 
         Some(customer) => bail!("{customer} paid, and is not in the ledger"),
         None => Ok(()),
     }
+}
+
+/// It is also the idempotency key, by which the place, the hold and the order are addressed.
+pub(super) fn name(customer: u64) -> String {
+    format!("customer-{customer}")
 }
 
 #[cfg(test)]

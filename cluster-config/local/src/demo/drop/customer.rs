@@ -9,7 +9,7 @@ use serde_json::json;
 use tokio::time::sleep;
 
 use super::{
-    checks::{Fate, History},
+    checks::{Fate, History, Place, name},
     client::{Answer, Client},
 };
 use crate::deadline::Deadline;
@@ -24,14 +24,6 @@ const LEAVES_SILENTLY: u64 = 10;
 const ABANDONED_SECONDS: u32 = 1;
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const LIST_TIMEOUT: Duration = Duration::from_secs(300);
-
-/// What a customer knows after the draw.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Place {
-    pub customer: u64,
-    pub is_early: bool,
-    pub ticket: u64,
-}
 
 /// The customers of one item.
 pub(super) struct Sale {
@@ -64,11 +56,6 @@ struct List {
     waiting: u64,
     called: u64,
     sold_out: u64,
-}
-
-/// It is also the idempotency key, by which the place, the hold and the order are addressed.
-pub(super) fn name(customer: u64) -> String {
-    format!("customer-{customer}")
 }
 
 impl Sale {

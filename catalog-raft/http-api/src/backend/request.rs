@@ -15,17 +15,16 @@ use bytes::Bytes;
 use catalog_model::{CommandId, ItemNumber, Revision};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use tokio::time::{Instant, timeout_at};
-use utoipa::openapi::path::ParameterIn;
 
 use crate::{
+    access::Server,
     backend::{Author, Backend, ReadOptions},
-    compat::MAX_BODY,
-    items::{self, Conditions, too_large},
+    body::MAX_BODY,
+    items::{self, Conditions},
     key::{Key, parse_id},
     path,
-    problem::Problem,
+    problem::{Problem, bad_request, too_large},
     response::{EVENT_STREAM, IDEMPOTENCY_KEY, MIN_REVISION, Refused},
-    routes::{self, Access, Server},
 };
 
 /// How much of a refused body is read, in bytes.
@@ -44,13 +43,30 @@ pub struct Call {
     author: Author,
 }
 
-impl<S: Sync> FromRequest<S> for Call {
+/// The query parameters that a route accepts. It is the state of the route's handler.
+#[derive(Clone)]
+pub(crate) enum QueryRule {
+    Any,
+    Only(Arc<[String]>),
+}
+
+impl FromRequest<()> for Call {
     type Rejection = Refused;
 
-    async fn from_request(mut request: Request, _: &S) -> Result<Self, Refused> {
+    async fn from_request(mut request: Request, (): &()) -> Result<Self, Refused> {
         let backend = request.extensions_mut().remove().expect("the server adds its backend to every request");
-        let call = Self::new(backend, request);
-        call.check_query()?;
+        Ok(Self::new(backend, request))
+    }
+}
+
+impl FromRequest<QueryRule> for Call {
+    type Rejection = Refused;
+
+    async fn from_request(request: Request, rule: &QueryRule) -> Result<Self, Refused> {
+        let call = Self::from_request(request, &()).await?;
+        if let QueryRule::Only(known) = rule {
+            call.check_query(known)?;
+        }
         Ok(call)
     }
 }
@@ -71,23 +87,17 @@ impl Call {
     }
 
     /// Refuses query parameters that the route does not declare, and repeated ones.
-    fn check_query(&self) -> Result<(), Problem> {
+    fn check_query(&self, known: &[String]) -> Result<(), Problem> {
         let Some(query) = self.uri.query() else { return Ok(()) };
-        let Some(route) = routes::find(&self.method, self.path()) else { return Ok(()) };
         let server = self.backend.server();
-        // Probes add parameters to defeat caches. Order servers have always ignored those of writes.
-        if matches!(route.access, Access::Public | Access::Monitor) || (server == Server::Order && route.is_write()) {
-            return Ok(());
-        }
         items::check_encoding(query)?;
-        let known: Vec<_> = route.parameters(ParameterIn::Query).collect();
         for (index, (name, _)) in self.query.iter().enumerate() {
-            if !known.contains(&name.as_str()) {
+            if !known.contains(name) {
                 let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
-                return Err(items::bad_request(format!("there is no argument {name:?} here; known are: {known}")));
+                return Err(bad_request(format!("there is no argument {name:?} here; known are: {known}")));
             }
             if server != Server::Replica && self.query[..index].iter().any(|(earlier, _)| earlier == name) {
-                return Err(items::bad_request(format!("the argument {name} is there twice")));
+                return Err(bad_request(format!("the argument {name} is there twice")));
             }
         }
         Ok(())
@@ -149,14 +159,14 @@ impl Call {
         match (values.next().map(|value| value.to_str()), values.next()) {
             (None, _) => Ok(None),
             (Some(Ok(text)), None) => Ok(Some(text)),
-            _ => Err(items::bad_request(format!("the header {name} must be there once, as plain text")).into()),
+            _ => Err(bad_request(format!("the header {name} must be there once, as plain text")).into()),
         }
     }
 
     /// The text of a header with a list. It may be spread over several lines (RFC 9110 section 5.3).
     fn list(&self, name: HeaderName) -> Result<Option<String>, Refused> {
         let lines: Result<Vec<&str>, _> = self.headers.get_all(&name).iter().map(|line| line.to_str()).collect();
-        let lines = lines.map_err(|_| items::bad_request(format!("the header {name} must be plain text")))?;
+        let lines = lines.map_err(|_| bad_request(format!("the header {name} must be plain text")))?;
         Ok((!lines.is_empty()).then(|| lines.join(", ")))
     }
 
@@ -189,7 +199,7 @@ impl Call {
     pub fn key(&self) -> Result<Key, Refused> {
         let header = self.one_header(IDEMPOTENCY_KEY)?;
         let key = Key::of_header(header.map(str::as_bytes));
-        key.map_err(|invalid| items::bad_request(invalid.to_string()).into())
+        key.map_err(|invalid| bad_request(invalid.to_string()).into())
     }
 
     /// The value of a query parameter.
@@ -200,7 +210,7 @@ impl Call {
     /// A boolean query parameter; false if it is absent.
     pub(crate) fn flag(&self, name: &str) -> Result<bool, Problem> {
         let value = self.query(name).map_or(Ok(false), str::parse);
-        value.map_err(|_| items::bad_request(format!("{name} must be true or false")))
+        value.map_err(|_| bad_request(format!("{name} must be true or false")))
     }
 
     /// How recent a read must be: `?read=` and `X-Min-Revision`.
@@ -208,7 +218,7 @@ impl Call {
         let linearizable = match self.query("read") {
             None => false,
             Some("linearizable") => true,
-            Some(_) => return Err(items::bad_request("read can only be linearizable").into()),
+            Some(_) => return Err(bad_request("read can only be linearizable").into()),
         };
         let header = match self.backend.server() {
             Server::Frontend => self.one_header(MIN_REVISION)?,
@@ -242,7 +252,7 @@ impl Call {
                 self.discard().await;
                 Err(too_large(most).into())
             }
-            Ok(Err(_)) => Err(items::bad_request("the body did not arrive whole").into()),
+            Ok(Err(_)) => Err(bad_request("the body did not arrive whole").into()),
             Err(_) => Err(Refused::new(408, "request-timeout", "the body did not arrive in time")),
         }
     }
@@ -270,5 +280,5 @@ impl Call {
 pub fn revision(text: &str, name: &str) -> Result<Revision, Refused> {
     let digits = !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
     let revision = text.parse().ok().filter(|_| digits);
-    revision.ok_or_else(|| items::bad_request(format!("{name} must be a revision, a decimal number")).into())
+    revision.ok_or_else(|| bad_request(format!("{name} must be a revision, a decimal number")).into())
 }

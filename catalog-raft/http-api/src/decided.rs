@@ -1,0 +1,31 @@
+//! What a server has learnt about a write: its answer, or why there is none.
+
+use catalog_model::{NodeId, v2::Answer};
+use serde::{Deserialize, Serialize};
+
+/// The result of a write.
+pub type Decided = Result<Placed, NotPlaced>;
+
+/// An answer of the catalog.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Placed {
+    /// The leader that decided it; 0 if no order server could take it there.
+    pub leader: NodeId,
+    /// The outcome.
+    pub answer: Answer,
+}
+
+/// Why there is no answer. All but `Unknown` mean that this attempt did not and will not place the order; an earlier one under the same
+/// id may have.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+pub enum NotPlaced {
+    /// Too much waits already.
+    #[error("overloaded")]
+    Overloaded,
+    /// No order server, or no quorum, by the deadline.
+    #[error("unavailable: {0}")]
+    Unavailable(String),
+    /// What became of it was not learnt by the deadline.
+    #[error("outcome unknown")]
+    Unknown,
+}

@@ -1,0 +1,21 @@
+//! What the user says about a file, where the file does not say it.
+
+use encoding_rs::Encoding;
+use money::Decimal;
+
+use crate::ColumnChoice;
+
+/// What the user says about a file.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Options {
+    /// The meanings of columns.
+    pub columns: Vec<ColumnChoice>,
+    /// The encoding of a text without a byte-order mark.
+    pub encoding: Option<&'static Encoding>,
+    /// The decimal separator.
+    pub decimal: Option<Decimal>,
+    /// The location whose stock counts.
+    pub location: Option<String>,
+    /// The sheet of a workbook.
+    pub sheet: Option<String>,
+}
