@@ -1,7 +1,7 @@
 //! Counts commands about orders and holds by what became of them.
 
-use catalog_model::v2::Outcome;
-use http_api::{refusals::not_settled, selling};
+use catalog_model::outcomes::facts;
+use http_api::refusals::not_settled;
 use order_link::{NotPlaced, REFUSALS, v2::Placed};
 use server_kit::metrics::Counter;
 
@@ -35,15 +35,7 @@ fn names() -> impl Iterator<Item = &'static str> {
 /// What became of a command. Of a refusal, its code.
 fn name_of(result: &Result<Placed, NotPlaced>) -> &'static str {
     match result {
-        Ok(placed) => match &placed.answer.outcome {
-            Outcome::Placed(_) => "placed",
-            Outcome::Held(hold) if hold.place.is_some() => "waiting",
-            Outcome::Held(_) => "held",
-            Outcome::Released => "released",
-            Outcome::Returned(_) => "returned",
-            Outcome::Voided => "voided",
-            refusal => selling::refusal(refusal).code,
-        },
+        Ok(placed) => facts(&placed.answer.outcome).code,
         Err(why) => not_settled(why).code,
     }
 }
@@ -70,7 +62,7 @@ impl Results {
 mod tests {
     use catalog_model::{
         Version,
-        v2::{Absence, Answer},
+        v2::{Absence, Answer, Outcome},
     };
 
     use super::*;

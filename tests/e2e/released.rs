@@ -16,6 +16,7 @@ use crate::{
 };
 
 mod clients;
+mod later_replica;
 mod previous;
 
 /// The folders of three replicas, as 45ca76a left them.

@@ -26,17 +26,21 @@ pub enum Level {
     /// Entries have [`catalog_model::v2`] commands, and rows may have optional fields. Cancelled orders and released holds are
     /// marked, ended holds are kept for three days, live holds count towards a new limit, and the store's time runs while it is idle.
     Six = 6,
+    /// The rules and rows of level 6.
+    Seven = 7,
 }
+
+const _: () = assert!(Level::NEWEST as u8 == catalog_model::wire::NEWEST_LEVEL);
 
 impl Level {
     /// The newest level.
-    pub const NEWEST: Self = Self::Six;
+    pub const NEWEST: Self = Self::Seven;
     /// The lowest level of new entries. All programs that can share a group know it.
     pub const LOWEST_WRITTEN: Self = Self::Four;
 
     /// The level with this number, if this program knows it.
     pub fn of(number: u8) -> Option<Self> {
-        [Self::One, Self::Two, Self::Three, Self::Four, Self::Five, Self::Six]
+        [Self::One, Self::Two, Self::Three, Self::Four, Self::Five, Self::Six, Self::Seven]
             .into_iter()
             .find(|level| *level as u8 == number)
     }
@@ -47,6 +51,7 @@ impl Level {
             Self::One | Self::Two | Self::Three | Self::Four => 5,
             Self::Five => 6,
             Self::Six => 7,
+            Self::Seven => 8,
         }
     }
 

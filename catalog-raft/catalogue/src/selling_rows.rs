@@ -8,6 +8,7 @@ use std::{
 };
 
 use serde::{Serialize, de::DeserializeOwned};
+use smallvec::SmallVec;
 
 use crate::{
     ledger::Ledger,
@@ -19,16 +20,10 @@ const ROW_BYTES: usize = 160;
 
 /// The rows that the entry has changed so far, by table and key.
 #[derive(Debug, Default)]
-pub(super) struct SellingRows(BTreeMap<(Table, PaddedKey), RowChange>);
+pub(super) struct SellingRows(BTreeMap<(Table, Key), RowChange>);
 
-/// All keys of a table have one length, so padding keeps their order, and saves an allocation for each row.
-type PaddedKey = [u8; 24];
-
-fn padded(key: &[u8]) -> PaddedKey {
-    let mut padded = PaddedKey::default();
-    padded[..key.len()].copy_from_slice(key);
-    padded
-}
+/// Most keys are short enough to need no allocation.
+type Key = SmallVec<[u8; 24]>;
 
 #[derive(Debug)]
 struct RowChange {
@@ -40,7 +35,7 @@ struct RowChange {
 impl SellingRows {
     /// A row as the commands before have left it.
     pub fn read<T: DeserializeOwned>(&self, table: Table, key: &[u8], ledger: &dyn Ledger) -> io::Result<Option<T>> {
-        match self.0.get(&(table, padded(key))) {
+        match self.0.get(&(table, Key::from_slice(key))) {
             Some(change) => change.now.value().map(read_value).transpose(),
             None => ledger.selling(table, key)?.as_deref().map(read_value).transpose(),
         }
@@ -50,7 +45,7 @@ impl SellingRows {
     pub fn change<T: Serialize>(&mut self, table: Table, key: &[u8], before: Option<&T>, now: Option<&T>) {
         let put = |value| RowWrite::put(table, key, value, ROW_BYTES);
         let now = now.map_or_else(|| RowWrite::delete(table, key), put);
-        match self.0.entry((table, padded(key))) {
+        match self.0.entry((table, Key::from_slice(key))) {
             Entry::Occupied(change) => change.into_mut().now = now,
             Entry::Vacant(change) => _ = change.insert(RowChange { before: before.map(|row| put(row).hash()), now }),
         }
@@ -67,5 +62,19 @@ impl SellingRows {
             }
         }
         writes
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn keys_of_any_length_are_distinct_and_sorted() {
+        let keys = [vec![1], vec![1, 0], vec![1; 100], vec![2]];
+        let mut rows = SellingRows::default();
+        keys.iter().rev().for_each(|key| rows.change(Table::Holds, key, None, Some(&7_u8)));
+        let written = rows.finish(&mut 0);
+        assert_eq!(written.iter().map(RowWrite::key).collect::<Vec<_>>(), keys);
     }
 }

@@ -88,7 +88,7 @@ pub mod v2 {
         MAX_OPTION_BYTES, MAX_PLACES, MAX_REASON, MAX_WAIT_SECONDS, NamedTexts, NewHold, NewItem, Opening,
         OrderDetails, OrderQuery, OrderState, Outcome, Profile, ProfilePatch, Purchase, REQUEST, RESPONSE, ReadAnswer,
         ReadScope, Request, Response, Return, RowFault, SALES_STEP_MS, SaleFilter, SaleState, Sales, SalesQuery, Shop,
-        ShopPatch, SkuLine, StockCount, Submitted, Sum, Totals, Wait, WaitingList, Withdrawal,
+        ShopPatch, SkuLine, StockCount, Submitted, Sum, Totals, UnrecognizedOutcome, Wait, WaitingList, Withdrawal,
     };
 
     /// Conversions from and to the types in the crate's root.

@@ -17,6 +17,7 @@ pub(crate) use self::parse::route_of;
 pub use self::parse::{methods_of, parse_get, parse_post, path_writes};
 
 use self::json::Writer;
+use crate::refusals::UNREADABLE;
 
 /// A malformed request.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -232,6 +233,7 @@ pub fn write_body(operation: &Operation, outcome: &Outcome) -> (u16, Bytes) {
             | Outcome::CustomerNeeded { .. }
             | Outcome::LimitReached { .. },
         ) => (200, Bytes::from_static(b"\"Item is unavailable.\"")),
+        _ if outcome.took_effect() => (503, error_body(&format!("outcome-unknown: {UNREADABLE}"))),
         _ => (422, error_body("the request cannot be carried out as it stands, and nothing was done")),
     }
 }

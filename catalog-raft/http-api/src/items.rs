@@ -11,7 +11,10 @@ mod query;
 mod tests;
 
 use bytes::Bytes;
-use catalog_model::{Event, Item, Revision, v2::ItemDetails};
+use catalog_model::{
+    Event, Item, Revision,
+    v2::{ItemDetails, Outcome},
+};
 
 pub use conditions::Conditions;
 pub use count::{parse_count, parse_counts};
@@ -60,7 +63,8 @@ fn to_bytes(document: &impl serde::Serialize) -> Bytes {
 
 /// The problem for an unknown item number.
 pub fn no_such_item(item_number: u64) -> Problem {
-    Problem::new(404, "no-such-item", format!("there is no item {item_number}")).with("item_number", item_number)
+    Problem::of(&Outcome::NoSuchItem { item_number }, format!("there is no item {item_number}"))
+        .with("item_number", item_number)
 }
 
 /// The problem for a value of an item that is out of range.

@@ -1,6 +1,10 @@
 //! Errors of the `/v1` interface, in the format of RFC 9457.
 
 use bytes::Bytes;
+use catalog_model::{
+    outcomes::{Facts, facts},
+    v2::Outcome,
+};
 use serde_json::{Map, Value, json};
 
 /// The content type of a [`Problem`]'s body.
@@ -34,6 +38,12 @@ impl Problem {
     /// A problem without additional members.
     pub fn new(status: u16, code: &'static str, detail: impl Into<String>) -> Self {
         Self { status, code, detail: detail.into(), members: Map::new() }
+    }
+
+    /// The problem for a refusal, with the status and the code that the table of outcomes gives it.
+    pub(crate) fn of(refusal: &Outcome, detail: impl Into<String>) -> Self {
+        let Facts { code, refusal: status, .. } = facts(refusal);
+        Self::new(status.unwrap_or(500), code, detail)
     }
 
     /// Adds a member.

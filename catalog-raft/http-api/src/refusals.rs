@@ -13,62 +13,53 @@ use crate::{
     time::rfc3339,
 };
 
-/// The problem for an outcome without effect; `None` if the command took effect.
-#[deny(clippy::wildcard_enum_match_arm)]
+/// Why a server cannot report the result of a command that took effect.
+pub(crate) const UNREADABLE: &str = "the request took effect, but this server is too old to read the result: upgrade it, and \
+                                     retry with the same Idempotency-Key";
+
+/// The problem for an outcome without effect, or for one that this server cannot read; `None` for a success.
 pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
+    if outcome.took_effect() {
+        return matches!(outcome, Outcome::Unrecognized(_)).then(|| Problem::new(503, "outcome-unknown", UNREADABLE));
+    }
     Some(match outcome {
-        Outcome::Added(_)
-        | Outcome::Changed(_)
-        | Outcome::Withdrawn { .. }
-        | Outcome::Placed(_)
-        | Outcome::Loaded(_)
-        | Outcome::Imported { .. }
-        | Outcome::Counted { .. }
-        | Outcome::Held(_)
-        | Outcome::Released
-        | Outcome::Returned(_)
-        | Outcome::ShopChanged(_)
-        | Outcome::Erased { .. }
-        | Outcome::Opened(_)
-        | Outcome::Voided => return None,
         Outcome::RowsTaken { count, rows } => rows_taken(*count, rows),
         Outcome::NoSuchItem { item_number } => no_such_item(*item_number),
         Outcome::RowRefused { index, fault } => row_refused(*index, *fault),
         Outcome::NoSuchSku { sku } => {
-            Problem::new(404, "no-such-item", format!("there is no item with the SKU {sku:?}")).with("sku", &**sku)
+            Problem::of(outcome, format!("there is no item with the SKU {sku:?}")).with("sku", &**sku)
         }
         Outcome::NotOnSale { item_number, .. } => {
-            Problem::new(409, "not-on-sale", format!("item {item_number} is not on sale"))
-                .with("item_number", *item_number)
+            Problem::of(outcome, format!("item {item_number} is not on sale")).with("item_number", *item_number)
         }
         Outcome::NumberTaken { item_number } => {
             let detail = format!("the number {item_number} is, or was, another item's");
-            Problem::new(409, "number-taken", detail).with("item_number", *item_number)
+            Problem::of(outcome, detail).with("item_number", *item_number)
         }
         Outcome::BelowZero { item_number, left } => {
             let detail = format!("the stock of item {item_number} would go below zero: {left} left");
-            Problem::new(409, "below-zero", detail).with("item_number", *item_number).with("left", *left)
+            Problem::of(outcome, detail).with("item_number", *item_number).with("left", *left)
         }
         Outcome::ChangedSince { version } => {
             let detail = format!("the item's last change is {version}: read it again");
-            Problem::new(412, "changed-since", detail).with("etag", format!("\"{version}\""))
+            Problem::of(outcome, detail).with("etag", format!("\"{version}\""))
         }
-        Outcome::TooLarge => Problem::new(422, "too-large", format!("a number would pass {MAX_NUMBER}")),
+        Outcome::TooLarge => Problem::of(outcome, format!("a number would pass {MAX_NUMBER}")),
         Outcome::KeyReused => {
             let detail = "this Idempotency-Key was used before by a request with another content: use a new one";
-            Problem::new(422, "key-reused", detail)
+            Problem::of(outcome, detail)
         }
         Outcome::Expired => {
             let detail = "the request came too late to be told from a retry, and this attempt did nothing: look first \
                           whether it took effect, and only if it did not, send it with a new Idempotency-Key";
-            Problem::new(422, "expired", detail)
+            Problem::of(outcome, detail)
         }
         Outcome::OutOfStock { item_number, wanted, left, held, waiting } => {
             let mut detail = format!("item {item_number}: {wanted} wanted, {left} left");
             if *held > 0 || *waiting > 0 {
                 detail = format!("{detail}, {held} held, {waiting} waiting");
             }
-            Problem::new(409, "out-of-stock", detail)
+            Problem::of(outcome, detail)
                 .with("item_number", *item_number)
                 .with("wanted", *wanted)
                 .with("left", *left)
@@ -80,58 +71,55 @@ pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
             let detail = format!(
                 "the sale of item {item_number} opens at {opens_at}: ask for a hold with wait to join its list"
             );
-            Problem::new(409, "not-open", detail).with("item_number", *item_number).with("opens_at", opens_at)
+            Problem::of(outcome, detail).with("item_number", *item_number).with("opens_at", opens_at)
         }
         Outcome::AlreadyWaiting { item_number } => {
             let detail =
                 format!("this customer already waits for item {item_number}: keep that place, or release it first");
-            Problem::new(409, "already-waiting", detail).with("item_number", *item_number)
+            Problem::of(outcome, detail).with("item_number", *item_number)
         }
         Outcome::TooManyPlaces => {
             let detail = format!("the waiting lists are full with {MAX_PLACES} places: try again later");
-            Problem::new(429, "too-many-places", detail)
+            Problem::of(outcome, detail)
         }
         Outcome::SaleRunning { item_number } => {
             let detail = format!(
                 "the sale of item {item_number} is open and customers are waiting, so nothing was done: set an opening \
                  time once its list is empty"
             );
-            Problem::new(409, "sale-running", detail).with("item_number", *item_number)
+            Problem::of(outcome, detail).with("item_number", *item_number)
         }
         Outcome::EditConflict { item_number } => {
             let detail = format!(
                 "item {item_number} no longer has the values in if_unchanged, and nothing was done: read it again"
             );
-            Problem::new(409, "edit-conflict", detail).with("item_number", *item_number)
+            Problem::of(outcome, detail).with("item_number", *item_number)
         }
         Outcome::PriceChanged { item_number, cost, max_unit_cost } => {
             let detail = format!(
                 "item {item_number} costs {cost}, more than {max_unit_cost}, and nothing was done: to accept the new \
                  cost, send it as max_unit_cost with a new Idempotency-Key"
             );
-            Problem::new(409, "price-changed", detail)
+            Problem::of(outcome, detail)
                 .with("item_number", *item_number)
                 .with("cost", *cost)
                 .with("max_unit_cost", *max_unit_cost)
         }
         Outcome::CustomerNeeded { item_number } => {
             let detail = format!("item {item_number} has a limit for each customer: say in customer who buys");
-            Problem::new(422, "customer-needed", detail).with("item_number", *item_number)
+            Problem::of(outcome, detail).with("item_number", *item_number)
         }
         Outcome::LimitReached { item_number, limit, has } => {
             let detail = format!("item {item_number}: {limit} for each customer, and this one has {has}");
-            Problem::new(409, "limit-reached", detail)
-                .with("item_number", *item_number)
-                .with("limit", *limit)
-                .with("has", *has)
+            Problem::of(outcome, detail).with("item_number", *item_number).with("limit", *limit).with("has", *has)
         }
         Outcome::NotBought { item_number, left } => {
             let detail = format!("item {item_number}: {left} left of the order to take back, and nothing was done");
-            Problem::new(409, "not-bought", detail).with("item_number", *item_number).with("left", *left)
+            Problem::of(outcome, detail).with("item_number", *item_number).with("left", *left)
         }
         Outcome::Cancelled => {
             let detail = "it was cancelled before it came, and nothing was done: use a new Idempotency-Key";
-            Problem::new(409, "cancelled", detail)
+            Problem::of(outcome, detail)
         }
         Outcome::NoSuchOrder => no_such_order(),
         Outcome::NoSuchHold(absence) => absent_hold(*absence),
@@ -139,25 +127,21 @@ pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
         Outcome::OrderStands { order } => already_bought().with("order", order.to_string()),
         Outcome::TooManyHolds => {
             let detail = format!("there are {MAX_HOLDS} holds, and nothing was held: try again later");
-            Problem::new(429, "too-many-holds", detail)
+            Problem::of(outcome, detail)
         }
         Outcome::BelowHeld { item_number, on_hand, held } => {
             let detail = format!(
                 "item {item_number}: {on_hand} counted, but {held} held, and nothing was done: count held units too, \
                  or send end_holds to end the newest holds"
             );
-            Problem::new(409, "below-held", detail)
-                .with("item_number", *item_number)
-                .with("on_hand", *on_hand)
-                .with("held", *held)
+            Problem::of(outcome, detail).with("item_number", *item_number).with("on_hand", *on_hand).with("held", *held)
         }
         Outcome::StockChanged { item_number, on_hand } => {
             let detail = format!("item {item_number} has {on_hand} on hand now, and nothing was done: count again");
-            Problem::new(409, "stock-changed", detail).with("item_number", *item_number).with("on_hand", *on_hand)
+            Problem::of(outcome, detail).with("item_number", *item_number).with("on_hand", *on_hand)
         }
         Outcome::UpgradeRequired { .. } => upgrade_required(),
-        Outcome::Invalid => invalid(),
-        _ => return (!outcome.took_effect()).then(invalid),
+        _ => invalid(),
     })
 }
 
@@ -182,32 +166,30 @@ pub(crate) fn import_refusal(outcome: &Outcome) -> Problem {
 }
 
 fn invalid() -> Problem {
-    Problem::new(422, "invalid", "the request cannot be carried out as it stands, and nothing was done")
+    Problem::of(&Outcome::Invalid, "the request cannot be carried out as it stands, and nothing was done")
 }
 
 pub(crate) fn already_bought() -> Problem {
-    Problem::new(409, "already-bought", "the hold has become an order")
+    Problem::of(&Outcome::AlreadyBought, "the hold has become an order")
 }
 
 pub(crate) fn upgrade_required() -> Problem {
     let detail = "this request needs a finished upgrade, and nothing was done: upgrade all servers, run \
                   `catalogctl upgrade finish`, and send it again";
-    Problem::new(409, "upgrade-required", detail)
+    Problem::of(&Outcome::UpgradeRequired { level: 0 }, detail)
 }
 
 /// The 404 for a hold, with what became of it, or the 409 for a place that is not a hold.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub fn absent_hold(absence: Absence) -> Problem {
-    let problem = |detail| Problem::new(404, "no-such-hold", detail);
+    let problem = |detail| Problem::of(&Outcome::NoSuchHold(absence), detail);
     match absence {
         Absence::Released => problem("the hold was released").with("released", true),
         Absence::Cancelled => problem("the hold was cancelled").with("cancelled", true),
         Absence::Ended => problem("the hold has ended: buy it or replace it").with("ended", true),
         Absence::Bought => problem("the hold has become an order"),
-        Absence::Waiting => {
-            Problem::new(409, "still-waiting", "this place has no units yet: wait until its state is held")
-        }
-        Absence::NotServed => Problem::new(409, "not-served", "this place ended without units: its state says why"),
+        Absence::Waiting => problem("this place has no units yet: wait until its state is held"),
+        Absence::NotServed => problem("this place ended without units: its state says why"),
         Absence::Unknown => problem("there is no such hold, or it has ended"),
         _ => problem("the hold is gone"),
     }
@@ -215,7 +197,7 @@ pub fn absent_hold(absence: Absence) -> Problem {
 
 pub(crate) fn absent_order(absence: Absence) -> Problem {
     if absence == Absence::Cancelled {
-        return Problem::new(404, "no-such-order", "it was cancelled before it was placed").with("cancelled", true);
+        return Problem::of(&Outcome::NoSuchOrder, "it was cancelled before it was placed").with("cancelled", true);
     }
     no_such_order()
 }
@@ -248,5 +230,5 @@ fn without_answer(why: &NotPlaced, then: &str, unknown: impl FnOnce() -> Problem
 
 /// The problem of an order that is not in the ledger.
 pub fn no_such_order() -> Problem {
-    Problem::new(404, "no-such-order", "there is no order with this id")
+    Problem::of(&Outcome::NoSuchOrder, "there is no order with this id")
 }

@@ -6,10 +6,13 @@ pub mod encoding;
 pub mod frame;
 #[cfg(test)]
 mod golden;
+pub mod outcomes;
 pub mod protocol;
 pub mod record;
+pub mod rights;
 mod types;
 pub mod v2;
+pub mod wire;
 mod words;
 
 pub use types::{

@@ -23,7 +23,7 @@ pub use self::{
     action::{Action, Command},
     journal::{Cursor, EntryKind, InvalidCursor, JournalEntry, JournalLine, JournalPage, JournalQuery},
     message::{REQUEST, RESPONSE, ReadAnswer, Request, Response, Submitted},
-    outcome::{Answer, Outcome, RowFault},
+    outcome::{Answer, Outcome, RowFault, UnrecognizedOutcome},
     profile::{
         MAX_ATTRIBUTE_BYTES, MAX_IDENTIFIER, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, NamedTexts, Profile, ProfilePatch,
         Shop, ShopPatch,

@@ -7,6 +7,7 @@ mod watchers;
 
 use std::{io, net::SocketAddr, path::PathBuf, sync::Arc, time::Duration};
 
+use catalog_model::v2::FIRST_LEVEL;
 use catalog_net::{
     Port, Stream, TcpListener, TcpStream,
     frame::{self, HELLO_TIMEOUT, Hello, Purpose, Welcome},
@@ -149,7 +150,10 @@ impl Peers {
                 };
                 self.backups.serve(reader, writer, sends).await
             }
-            Purpose::Client => self.requests(&actor, holder, reader, writer).await,
+            Purpose::Client => {
+                let announced = hello.program.as_ref().map_or(FIRST_LEVEL, |program| program.newest_level);
+                self.requests(&actor, holder, announced.min(newest_level() as u8), reader, writer).await
+            }
             Purpose::Watch => {
                 let _watcher = self.reads.figures().watchers.enter();
                 tokio::select! {

@@ -3,14 +3,15 @@
 use std::sync::Arc;
 
 use catalog_model::{
-    ItemNumber, OrderLine,
+    ItemNumber,
+    outcomes::{Reveals, facts},
     v2::{Action, NewHold, Outcome},
 };
 
 /// The items about which an outcome reveals something. `named`: the items in its command. A refusal counts too: it
 /// reveals that an item is sold out, withdrawn or changed.
 pub fn revealed_items(named: Vec<ItemNumber>, outcome: &Outcome) -> Vec<ItemNumber> {
-    match reveals(outcome) {
+    match facts(outcome).reveals {
         Reveals::Nothing => Vec::new(),
         Reveals::Item(item_number) if !named.contains(&item_number) => [named, vec![item_number]].concat(),
         Reveals::Lines(lines) => {
@@ -26,7 +27,7 @@ pub fn revealed_items(named: Vec<ItemNumber>, outcome: &Outcome) -> Vec<ItemNumb
 /// Whether an outcome reveals a change of items that neither it nor its command names: the units of a hold are back in
 /// stock, or sold.
 pub fn hides_items(outcome: &Outcome) -> bool {
-    matches!(reveals(outcome), Reveals::Unnamed)
+    matches!(facts(outcome).reveals, Reveals::Unnamed)
 }
 
 /// Whether a command may change items whose numbers or SKUs its outcome will not name: those of a hold that it replaces, or
@@ -65,73 +66,6 @@ pub fn revealed_skus(mut named: Vec<Arc<str>>, outcome: &Outcome) -> Vec<Arc<str
     named
 }
 
-enum Reveals<'a> {
-    Nothing,
-    /// The items in the command.
-    Named,
-    /// Those, and this one.
-    Item(ItemNumber),
-    /// The items of an order or a hold.
-    Lines(&'a [OrderLine]),
-    /// The items in the command, and others that are not known here.
-    Unnamed,
-}
-
-#[deny(clippy::wildcard_enum_match_arm)]
-fn reveals(outcome: &Outcome) -> Reveals<'_> {
-    match outcome {
-        Outcome::ShopChanged(_)
-        | Outcome::Erased { .. }
-        | Outcome::KeyReused
-        | Outcome::Expired
-        | Outcome::Invalid
-        | Outcome::UpgradeRequired { .. } => Reveals::Nothing,
-        Outcome::Added(details) | Outcome::Changed(details) => Reveals::Item(details.item.item_number),
-        Outcome::Placed(details) | Outcome::Returned(details) => Reveals::Lines(&details.order.lines),
-        Outcome::Held(hold) => Reveals::Lines(&hold.lines),
-        Outcome::NoSuchItem { item_number, .. }
-        | Outcome::NumberTaken { item_number, .. }
-        | Outcome::BelowZero { item_number, .. }
-        | Outcome::BelowHeld { item_number, .. }
-        | Outcome::StockChanged { item_number, .. }
-        | Outcome::OutOfStock { item_number, .. }
-        | Outcome::NotOnSale { item_number, .. }
-        | Outcome::NotOpen { item_number, .. }
-        | Outcome::AlreadyWaiting { item_number, .. }
-        | Outcome::SaleRunning { item_number, .. }
-        | Outcome::EditConflict { item_number, .. }
-        | Outcome::PriceChanged { item_number, .. }
-        | Outcome::CustomerNeeded { item_number, .. }
-        | Outcome::LimitReached { item_number, .. }
-        | Outcome::NotBought { item_number, .. } => Reveals::Item(*item_number),
-        Outcome::Withdrawn { ended_holds, .. } | Outcome::Counted { ended_holds, .. } => {
-            if *ended_holds == 0 {
-                Reveals::Named
-            } else {
-                Reveals::Unnamed
-            }
-        }
-        Outcome::Loaded(_)
-        | Outcome::Imported { .. }
-        | Outcome::RowsTaken { .. }
-        | Outcome::ChangedSince { .. }
-        | Outcome::TooLarge
-        | Outcome::TooManyHolds
-        | Outcome::TooManyPlaces
-        | Outcome::Opened(_)
-        | Outcome::NoSuchSku { .. }
-        | Outcome::NoSuchOrder
-        | Outcome::Cancelled => Reveals::Named,
-        Outcome::Released
-        | Outcome::Voided
-        | Outcome::NoSuchHold(_)
-        | Outcome::RowRefused { .. }
-        | Outcome::AlreadyBought
-        | Outcome::OrderStands { .. } => Reveals::Unnamed,
-        _ => Reveals::Unnamed,
-    }
-}
-
 /// The items in a command.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub fn items_in(action: &Action) -> Vec<ItemNumber> {
@@ -159,7 +93,7 @@ pub fn items_in(action: &Action) -> Vec<ItemNumber> {
 
 #[cfg(test)]
 mod tests {
-    use catalog_model::{Action, Buyer, CommandId, FullOrder, Line, Order, Outcome, Version};
+    use catalog_model::{Action, Buyer, CommandId, FullOrder, Line, Order, OrderLine, Outcome, Version};
 
     use super::*;
 

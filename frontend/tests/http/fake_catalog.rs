@@ -16,6 +16,7 @@ use catalog_model::{
         self, Action, Answer, Command, Data, ItemDetails, NewItem, ReadScope, Request, Response, Submitted,
         legacy::ResponseForm,
     },
+    wire::{NEWEST_LEVEL, ResponseEncoding},
 };
 use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
@@ -128,20 +129,17 @@ impl FakeCatalog {
             io::Result::Ok(())
         });
         while let Some(frame) = reader.next().await? {
-            let (id, legacy, body) = if frame.kind == v2::REQUEST {
+            let (id, encoding, body) = if frame.kind == v2::REQUEST {
                 let Envelope { id, body } = decode(&frame.payload)?;
-                (id, None, body)
+                (id, ResponseEncoding::Level(NEWEST_LEVEL), body)
             } else {
                 let Envelope::<protocol::Request> { id, body } = decode(&frame.payload)?;
-                (id, Some(ResponseForm::of(&body)), body.into())
+                (id, ResponseEncoding::Frozen(ResponseForm::of(&body)), body.into())
             };
             let (catalog, answers) = (self.clone(), answers.clone());
             tokio::spawn(async move {
                 for body in catalog.answer(body).await {
-                    let _ = answers.send(match &legacy {
-                        None => (v2::RESPONSE, encode(&Envelope { id, body })),
-                        Some(form) => (protocol::RESPONSE, encode(&Envelope { id, body: form.response(body) })),
-                    });
+                    let _ = answers.send(encoding.encode(id, body));
                 }
             });
         }

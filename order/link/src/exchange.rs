@@ -8,6 +8,7 @@ use std::{
 };
 
 use bytes::{Bytes, BytesMut};
+use catalog_model::wire::NEWEST_LEVEL;
 use catalog_net::Transport;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::{
@@ -19,7 +20,7 @@ use hyper::{
 use hyper_util::rt::TokioIo;
 use tokio::time::timeout;
 
-use crate::{BATCH_CONTENT_TYPE, MAX_BATCH_ANSWER, Server};
+use crate::{BATCH_CONTENT_TYPE, MAX_BATCH_ANSWER, Server, v2::LEVEL_HEADER};
 
 /// How long a connection may take to be made.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
@@ -87,6 +88,7 @@ impl Http {
             .uri(path)
             .header(HOST, &server.address)
             .header(USER_AGENT, &self.sender)
+            .header(LEVEL_HEADER, u16::from(NEWEST_LEVEL))
             .header(CONTENT_TYPE, BATCH_CONTENT_TYPE)
             .body(Full::new(body))
             .map_err(no_effect)?;

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use crate::{
     BATCH_PATH, BatchAnswer, NotPlaced, Server,
     exchange::{Failure, Http},
-    v2::Placed,
+    v2::{Placed, decode_results},
 };
 
 /// How often each server is asked for its health.
@@ -169,7 +169,7 @@ impl Servers {
             return Err(if no_effect { Failure::NoEffect(why) } else { Failure::Lost(why) });
         }
         let converted = |batch: BatchAnswer| batch.answers.into_iter().map(|result| result.map(Placed::from)).collect();
-        let results = if is_legacy { decode(&body).map(converted) } else { decode(&body) };
+        let results = if is_legacy { decode(&body).map(converted) } else { decode_results(&body) };
         results.map_err(|e| Failure::Lost(format!("answered what is not an answer: {e}")))
     }
 }

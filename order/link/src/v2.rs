@@ -1,19 +1,26 @@
 //! Batches of [`catalog_model::v2`] commands.
 //!
 //! They use the same route as those of the frozen types. Their body begins with a byte that bincode never writes there, so an order
-//! server of an earlier release refuses them with 400 and does nothing.
+//! server of an earlier release refuses them with 400 and does nothing. The sender announces its level in a header, which such servers
+//! ignore. A response whose outcomes carry their lengths begins with the same byte.
 
 use std::io;
 
 use catalog_model::{
+    NodeId,
     encoding::{decode, encode},
-    v2::{Command, legacy::OrderForm},
+    v2::{Answer, Command, FIRST_LEVEL, legacy::OrderForm},
+    wire::{SIZED_LEVEL, SizedAnswer, outcome_for_level},
 };
 pub use http_api::backend::Placed;
 
 use crate::{BatchAnswer, MAX_BATCH_LINES, NotPlaced, PlaceBatch};
 
 const MARKER: u8 = 0xff;
+/// The request header with the newest level that the sender knows.
+pub const LEVEL_HEADER: &str = "catalog-level";
+
+type SizedResult = Result<(NodeId, SizedAnswer), NotPlaced>;
 
 pub(crate) fn into_legacy(Placed { leader, answer }: Placed, form: OrderForm) -> crate::Placed {
     crate::Placed { leader, answer: answer.into_legacy(form) }
@@ -50,11 +57,15 @@ impl Batch {
     pub fn decode(body: &[u8]) -> io::Result<Self> {
         if let [MARKER, rest @ ..] = body {
             let PlaceBatch { commands, wait_ms } = decode(rest)?;
-            return Ok(Self { commands, wait_ms, encoding: Encoding { legacy: None } });
+            return Ok(Self { commands, wait_ms, encoding: Encoding { legacy: None, level: FIRST_LEVEL } });
         }
         let PlaceBatch { commands, wait_ms }: PlaceBatch = decode(body)?;
         let legacy = Some(commands.iter().map(|command| OrderForm::of_action(&command.action)).collect());
-        Ok(Self { commands: commands.into_iter().map(Into::into).collect(), wait_ms, encoding: Encoding { legacy } })
+        Ok(Self {
+            commands: commands.into_iter().map(Into::into).collect(),
+            wait_ms,
+            encoding: Encoding { legacy, level: FIRST_LEVEL },
+        })
     }
 }
 
@@ -62,15 +73,40 @@ impl Batch {
 #[derive(Debug)]
 pub struct Encoding {
     legacy: Option<Vec<OrderForm>>,
+    level: u8,
 }
 
 impl Encoding {
+    /// The same for a sender that has announced `level`. Without this, the response is for 1.0.0.
+    #[must_use]
+    pub fn for_level(self, level: u8) -> Self {
+        if self.legacy.is_some() { self } else { Self { level, ..self } }
+    }
+
     /// The body with one result for each command, in order.
     pub fn encode(&self, results: Vec<Result<Placed, NotPlaced>>) -> Vec<u8> {
-        let Some(forms) = &self.legacy else { return encode(&results) };
-        let answers = results.into_iter().zip(forms).map(|(result, form)| Ok(into_legacy(result?, *form))).collect();
-        encode(&BatchAnswer { answers })
+        let results = results.into_iter().map(|result| {
+            let Placed { leader, answer } = result?;
+            let outcome = outcome_for_level(answer.outcome, self.level).ok_or(NotPlaced::Unknown)?;
+            Ok(Placed { leader, answer: Answer { outcome, ..answer } })
+        });
+        if let Some(forms) = &self.legacy {
+            let answers = results.zip(forms).map(|(result, form)| result.map(|placed| into_legacy(placed, *form)));
+            encode(&BatchAnswer { answers: answers.collect() })
+        } else if self.level < SIZED_LEVEL {
+            encode(&results.collect::<Vec<_>>())
+        } else {
+            let sized = |placed: Placed| (placed.leader, (&placed.answer).into());
+            encode(&(MARKER, results.map(|result| result.map(sized)).collect::<Vec<SizedResult>>()))
+        }
     }
+}
+
+/// Decodes the response to [`Batch::encode`].
+pub(crate) fn decode_results(body: &[u8]) -> io::Result<Vec<Result<Placed, NotPlaced>>> {
+    let [MARKER, rest @ ..] = body else { return decode(body) };
+    let placed = |(leader, answer): (_, SizedAnswer)| Placed { leader, answer: answer.into() };
+    Ok(decode::<Vec<SizedResult>>(rest)?.into_iter().map(|result| result.map(placed)).collect())
 }
 
 /// Cuts a batch, in order, into parts whose answers have at most [`MAX_BATCH_LINES`] lines.
@@ -93,4 +129,28 @@ pub(crate) fn split<T>(items: Vec<T>, lines_of: impl Fn(&T) -> usize) -> Vec<Vec
         parts.last_mut().expect("the first item begins a part").push(item);
     }
     parts
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog_model::{
+        Version,
+        v2::{Outcome, UnrecognizedOutcome},
+    };
+
+    use super::*;
+
+    #[test]
+    fn each_sender_gets_outcomes_of_its_level() {
+        let placed =
+            |outcome| Ok(Placed { leader: 1, answer: Answer { version: Version { revision: 3, n: 4 }, outcome } });
+        let later = |took_effect| placed(Outcome::Unrecognized(UnrecognizedOutcome::new(took_effect)));
+        let results = vec![placed(Outcome::Released), later(false), later(true), Err(NotPlaced::Overloaded)];
+        let request = Batch::encode(&PlaceBatch { commands: Vec::new(), wait_ms: 1 });
+        let encoding = || Batch::decode(&request).unwrap().encoding;
+        assert_eq!(decode_results(&encoding().for_level(7).encode(results.clone())).unwrap(), results);
+
+        let nearest = [results[0].clone(), placed(Outcome::Invalid), Err(NotPlaced::Unknown), results[3].clone()];
+        assert_eq!(encoding().encode(results), encode(&nearest.to_vec()));
+    }
 }

@@ -1,19 +1,26 @@
-//! The batch route: many commands about orders and holds in one request, from front ends. Ids, origins and births are theirs.
+//! The batch route: many commands about orders and holds in one request, from front ends. The front end sets each id and
+//! `issued_at`.
 
 use std::{sync::Arc, time::Duration};
 
 use axum::{
     Extension,
     extract::{Request, State},
-    http::{HeaderValue, header},
+    http::{HeaderName, HeaderValue, header},
     response::Response,
 };
-use catalog_model::{MAX_LINES, v2::Command};
+use catalog_model::{
+    MAX_LINES,
+    v2::{Command, FIRST_LEVEL},
+};
 use http_api::{
     backend::{Author, request::Call},
     response::{Handled, Refused},
 };
-use order_link::{BATCH_CONTENT_TYPE, MAX_BATCH, MAX_BATCH_BODY, v2::Batch};
+use order_link::{
+    BATCH_CONTENT_TYPE, MAX_BATCH, MAX_BATCH_BODY,
+    v2::{Batch, LEVEL_HEADER},
+};
 use server_kit::security::audit;
 use tokio::time::Instant;
 
@@ -43,7 +50,9 @@ pub(super) async fn place(
     audit::note_batch(&batch.commands);
     let answers = shop.checkout.place_all(batch.commands, deadline).await;
     audit::note_batch_answers(|index| Some(&answers.get(index)?.as_ref().ok()?.answer));
-    let mut response = Response::new(batch.encoding.encode(answers).into());
+    let level = call.header(HeaderName::from_static(LEVEL_HEADER)).and_then(|text| text.parse().ok());
+    let encoding = batch.encoding.for_level(level.unwrap_or(FIRST_LEVEL));
+    let mut response = Response::new(encoding.encode(answers).into());
     response.headers_mut().insert(header::CONTENT_TYPE, HeaderValue::from_static(BATCH_CONTENT_TYPE));
     Ok(response)
 }

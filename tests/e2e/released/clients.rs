@@ -1,10 +1,12 @@
 //! `examples/client_1_0.rs` against today's servers. The tests in `real_programs` run it as 1.0.0 compiled it.
 
-use std::path::Path;
+use std::{fs, path::Path};
 
 use cluster_config::Layout;
 use tests::{Options, TestCluster, cluster::binaries};
 use tokio::process::Command;
+
+use super::later_replica::{self, Encodes};
 
 const PROGRAM: &str = "client_1_0";
 const PRINTED: &str = "\
@@ -32,6 +34,31 @@ async fn assert_it_sells(programs: &Path) {
     assert_eq!(run(&programs.join(PROGRAM), &cluster.cluster.layout).await.as_deref(), Ok(PRINTED));
 }
 
+/// Runs the program against a replica of a later version, and against one of today's order servers that uses that replica.
+async fn run_against_later_replica(programs: &Path, encodes: Encodes) -> Result<String, String> {
+    let cluster = TestCluster::start("later-replica", Options::single()).await;
+    let real = &cluster.cluster.layout.catalogs[0].peer;
+    let (address, _relay) = later_replica::start(real, encodes).await;
+    let text = fs::read_to_string(&cluster.cluster.selector).expect("a layout");
+    let file = format!("{}/later.toml", cluster.cluster.run_dir.display());
+    fs::write(&file, text.replace(real, &address)).expect("a layout");
+    cluster.override_start("order-1", |start| start.selector = Some(file.clone()));
+    cluster.stop("order-1").await;
+    cluster.restart("order-1").await;
+    run(&programs.join(PROGRAM), &Layout::load(&file).expect("a layout")).await
+}
+
+fn with_refusals() -> String {
+    PRINTED.replace("only 94 left", "refused").replace("only 89 left", "refused")
+}
+
+#[tokio::test]
+async fn todays_client_skips_an_outcome_and_a_journal_kind_that_it_does_not_know() {
+    let printed =
+        run_against_later_replica(&binaries().expect("make test builds it"), Encodes::ForTheClientsLevel).await;
+    assert_eq!(printed, Ok(with_refusals().replace("order -", "unrecognized -")));
+}
+
 #[tokio::test]
 async fn a_program_of_1_0_0_works_when_it_is_compiled_again() {
     assert_it_sells(&binaries().expect("make test builds it")).await;
@@ -39,6 +66,22 @@ async fn a_program_of_1_0_0_works_when_it_is_compiled_again() {
 
 mod real_programs {
     use tests::release::released_binaries;
+
+    use super::{Encodes, run_against_later_replica, with_refusals};
+
+    #[tokio::test]
+    async fn a_client_of_1_0_0_survives_an_outcome_and_a_journal_kind_that_it_does_not_know() {
+        let Some(programs) = released_binaries() else { return };
+        let printed = run_against_later_replica(&programs, Encodes::ForTheClientsLevel).await;
+        assert_eq!(printed, Ok(with_refusals().replace("order -", "adjustment -")));
+    }
+
+    #[tokio::test]
+    async fn a_client_of_1_0_0_would_lose_its_batch_to_such_an_outcome() {
+        let Some(programs) = released_binaries() else { return };
+        let printed = run_against_later_replica(&programs, Encodes::Carelessly).await.expect_err("it fails");
+        assert!(printed.contains("batch at an order server: placed 1, refused, placed 4\nError: Unknown"), "{printed}");
+    }
 
     #[tokio::test]
     async fn a_client_of_1_0_0_orders_holds_sends_batches_and_reads_the_journal() {

@@ -63,7 +63,6 @@ impl Catalogue {
         Ok(Answer { version, outcome })
     }
 
-    #[deny(clippy::wildcard_enum_match_arm)]
     fn remember(&mut self, draft: &mut Draft, command: &Command, body: &Body, outcome: &Outcome) {
         let outcome = match outcome {
             // The order has the hold's id, under which it is found.
@@ -73,46 +72,6 @@ impl Catalogue {
             Outcome::Placed(_) => Remembered::Placed,
             Outcome::Held(_) => Remembered::Held,
             Outcome::Returned(_) => Remembered::Returned,
-            Outcome::Added(_)
-            | Outcome::Changed(_)
-            | Outcome::Withdrawn { .. }
-            | Outcome::Loaded(_)
-            | Outcome::NumberTaken { .. }
-            | Outcome::NoSuchItem { .. }
-            | Outcome::BelowZero { .. }
-            | Outcome::OutOfStock { .. }
-            | Outcome::ChangedSince { .. }
-            | Outcome::TooLarge
-            | Outcome::Invalid
-            | Outcome::KeyReused
-            | Outcome::Expired
-            | Outcome::Imported { .. }
-            | Outcome::RowsTaken { .. }
-            | Outcome::Released
-            | Outcome::NoSuchHold(_)
-            | Outcome::AlreadyBought
-            | Outcome::PriceChanged { .. }
-            | Outcome::NoSuchOrder
-            | Outcome::NotBought { .. }
-            | Outcome::Voided
-            | Outcome::Cancelled
-            | Outcome::CustomerNeeded { .. }
-            | Outcome::LimitReached { .. }
-            | Outcome::UpgradeRequired { .. }
-            | Outcome::Counted { .. }
-            | Outcome::BelowHeld { .. }
-            | Outcome::StockChanged { .. }
-            | Outcome::NoSuchSku { .. }
-            | Outcome::NotOnSale { .. }
-            | Outcome::RowRefused { .. }
-            | Outcome::ShopChanged(_)
-            | Outcome::EditConflict { .. }
-            | Outcome::Erased { .. }
-            | Outcome::Opened(_)
-            | Outcome::NotOpen { .. }
-            | Outcome::AlreadyWaiting { .. }
-            | Outcome::SaleRunning { .. }
-            | Outcome::OrderStands { .. } => outcome.into(),
             _ => outcome.into(),
         };
         let record = DedupRecord { id: command.id, fingerprint: body.fingerprint(), outcome };

@@ -5,12 +5,12 @@ use std::collections::HashMap;
 
 use catalog_model::{
     ItemNumber, MAX_IMPORT, MAX_NAMED_ROWS, TakenRow,
-    v2::{Action, MAX_ATTRIBUTE_BYTES, MAX_NAMED_TEXTS, NewItem, ProfilePatch, RowFault},
+    v2::{Action, MAX_ATTRIBUTE_BYTES, MAX_NAMED_TEXTS, NewItem, Outcome, ProfilePatch, RowFault},
 };
 use serde_json::json;
 
 use super::{
-    MAX_IMPORT_BODY, invalid,
+    MAX_IMPORT_BODY,
     parse::{in_range, nullable_limit, title, topic},
     profile::check_profile,
 };
@@ -119,7 +119,11 @@ pub(crate) fn rows_taken(count: u64, rows: &[TakenRow]) -> Problem {
         }
         None => "numbers are other items'; nothing was done".to_owned(),
     };
-    naming(Problem::new(409, "number-taken", detail), count, &rows.iter().map(named).collect::<Vec<_>>())
+    naming(
+        Problem::of(&Outcome::RowsTaken { count, rows: Vec::new() }, detail),
+        count,
+        &rows.iter().map(named).collect::<Vec<_>>(),
+    )
 }
 
 /// The problem of a batch with a row that does not fit the catalogue.
@@ -130,22 +134,21 @@ pub(crate) fn row_refused(index: u32, fault: RowFault) -> Problem {
 /// The same for a single item.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub(crate) fn row_fault(fault: RowFault) -> Problem {
-    let taken = |code, name, owner: ItemNumber| {
+    let problem = |detail: String| Problem::of(&Outcome::RowRefused { index: 0, fault }, detail);
+    let taken = |name, owner: ItemNumber| {
         let detail = format!("item {owner} has this {name}: choose another, or remove it from that item first");
-        Problem::new(409, code, detail).with("item_number", owner)
+        problem(detail).with("item_number", owner)
     };
     match fault {
-        RowFault::SkuTaken(owner) => taken("sku-taken", "sku", owner),
-        RowFault::SourceIdTaken(owner) => taken("source-id-taken", "source_id", owner),
-        RowFault::Repeats(row) => {
-            Problem::new(422, "invalid", format!("row {row} has the same item, sku or source_id"))
-        }
-        RowFault::UnknownKey => Problem::new(404, "no-such-item", "no item has this key, and a new one needs a title"),
-        RowFault::AttributesTooLong => invalid(format!(
+        RowFault::SkuTaken(owner) => taken("sku", owner),
+        RowFault::SourceIdTaken(owner) => taken("source_id", owner),
+        RowFault::Repeats(row) => problem(format!("row {row} has the same item, sku or source_id")),
+        RowFault::UnknownKey => problem("no item has this key, and a new one needs a title".to_owned()),
+        RowFault::AttributesTooLong => problem(format!(
             "with those that it has, the item would have more than {MAX_NAMED_TEXTS} attributes or \
              {MAX_ATTRIBUTE_BYTES} bytes of them: remove some with null"
         )),
-        _ => invalid("the item does not fit the catalogue".to_owned()),
+        _ => problem("the item does not fit the catalogue".to_owned()),
     }
 }
 

@@ -32,6 +32,7 @@ record! {
 }
 
 /// What a command does. Each takes effect completely or not at all.
+// A new variant carries exactly one record, so that it can gain fields.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Action {
@@ -117,11 +118,6 @@ impl Action {
             Shape::Edit { rows } => rows.max(1),
             Shape::Purchase { .. } | Shape::FollowUp { .. } => 1,
         }
-    }
-
-    /// Whether it goes through the order servers, as all that customers do.
-    pub fn is_order(&self) -> bool {
-        !matches!(self.shape(), Shape::Edit { .. })
     }
 
     /// Whether it takes units under the id of its command.

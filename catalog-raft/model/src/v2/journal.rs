@@ -66,10 +66,12 @@ pub enum EntryKind {
     Price,
     /// The item was withdrawn, and has nothing on hand from then on.
     Withdrawn,
+    /// In place of a kind of a later version. The entry's lines are complete. It is never stored.
+    Unrecognized,
 }
 
 impl EntryKind {
-    /// All kinds.
+    /// All kinds that this version stores.
     pub const ALL: &[Self] = &[
         Self::Opening,
         Self::Added,
@@ -94,6 +96,7 @@ impl EntryKind {
             Self::Count => "count",
             Self::Price => "price",
             Self::Withdrawn => "withdrawn",
+            Self::Unrecognized => "unrecognized",
         }
     }
 }

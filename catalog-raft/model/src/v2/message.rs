@@ -18,7 +18,7 @@ pub const REQUEST: u8 = 40;
 /// The kind of a frame that holds an [`Envelope`](protocol::Envelope) of a [`Response`].
 pub const RESPONSE: u8 = 41;
 
-/// A request to a replica. It grows through the types in it.
+/// A request to a replica. It grows through the types in it; a new control request needs a new kind of frame.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Request {
     /// Proposes commands, in order. Leader only.

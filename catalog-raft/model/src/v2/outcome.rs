@@ -9,9 +9,10 @@ use super::{
     read::{Absence, HoldDetails, ItemDetails, OrderDetails},
     waiting::WaitingList,
 };
-use crate::{ItemNumber, OrderId, Stock, TakenRow, Version};
+use crate::{ItemNumber, OrderId, Stock, TakenRow, Version, record};
 
 /// The result of a command. If [`Outcome::took_effect`] is false, the command changed nothing and never will.
+// A new variant carries exactly one record, so that it can gain fields.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Outcome {
@@ -230,6 +231,18 @@ pub enum Outcome {
         /// The number.
         item_number: ItemNumber,
     },
+    /// In place of an outcome of a later version, which this program cannot decode.
+    Unrecognized(UnrecognizedOutcome),
+}
+
+record! {
+    /// What every version knows about every outcome.
+    #[non_exhaustive]
+    pub struct UnrecognizedOutcome: Response {
+        /// Whether the command took effect.
+        took_effect: bool,
+    }
+    optional {}
 }
 
 /// Why a row does not fit the catalogue.
@@ -246,59 +259,6 @@ pub enum RowFault {
     UnknownKey,
     /// The item's attributes would be beyond their limits.
     AttributesTooLong,
-}
-
-impl Outcome {
-    /// Whether the command took effect.
-    pub fn took_effect(&self) -> bool {
-        match self {
-            Self::Added(_)
-            | Self::Changed(_)
-            | Self::Withdrawn { .. }
-            | Self::Placed(_)
-            | Self::Loaded(_)
-            | Self::Imported { .. }
-            | Self::Counted { .. }
-            | Self::Held(_)
-            | Self::Released
-            | Self::Returned(_)
-            | Self::ShopChanged(_)
-            | Self::Erased { .. }
-            | Self::Opened(_)
-            | Self::Voided => true,
-            Self::NumberTaken { .. }
-            | Self::NoSuchItem { .. }
-            | Self::BelowZero { .. }
-            | Self::OutOfStock { .. }
-            | Self::ChangedSince { .. }
-            | Self::NoSuchSku { .. }
-            | Self::NotOnSale { .. }
-            | Self::RowRefused { .. }
-            | Self::TooLarge
-            | Self::Invalid
-            | Self::KeyReused
-            | Self::Expired
-            | Self::RowsTaken { .. }
-            | Self::NoSuchHold(_)
-            | Self::UpgradeRequired { .. }
-            | Self::BelowHeld { .. }
-            | Self::StockChanged { .. }
-            | Self::OrderStands { .. }
-            | Self::AlreadyBought
-            | Self::TooManyHolds
-            | Self::PriceChanged { .. }
-            | Self::NoSuchOrder
-            | Self::NotBought { .. }
-            | Self::Cancelled
-            | Self::CustomerNeeded { .. }
-            | Self::EditConflict { .. }
-            | Self::NotOpen { .. }
-            | Self::AlreadyWaiting { .. }
-            | Self::TooManyPlaces
-            | Self::SaleRunning { .. }
-            | Self::LimitReached { .. } => false,
-        }
-    }
 }
 
 /// An outcome and the change that decided it.

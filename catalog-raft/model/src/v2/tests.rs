@@ -5,7 +5,9 @@ use std::sync::Arc;
 use super::*;
 use crate::{
     Buyer, CommandId, Existing, Hold, Item, Line, Order, Stock, Version,
+    encoding::encode,
     golden::{keeps, variants_keep},
+    wire::outcome_for_level,
 };
 
 const ID: CommandId = CommandId(9);
@@ -81,7 +83,7 @@ fn actions_keep_their_bytes_and_their_levels() {
 fn outcomes_keep_their_bytes() {
     let hold = Hold { id: ID, version: VERSION, time_ms: 5, lines: vec![], buyer: Buyer::default(), left_ms: 6 };
     let item_number = 7;
-    variants_keep(&[
+    let outcomes = [
         (Outcome::Added(item()), "0007016101620102030400"),
         (Outcome::Changed(item()), "0107016101620102030400"),
         (Outcome::Withdrawn { live_holds: 1, ended_holds: 2 }, "020102"),
@@ -133,7 +135,14 @@ fn outcomes_keep_their_bytes() {
         (Outcome::AlreadyWaiting { item_number }, "2a07"),
         (Outcome::TooManyPlaces, "2b"),
         (Outcome::SaleRunning { item_number }, "2c07"),
-    ]);
+        (Outcome::Unrecognized(UnrecognizedOutcome::new(false)), "2d0000"),
+    ];
+    variants_keep(&outcomes);
+    for (outcome, _) in outcomes {
+        let known = outcome_for_level(outcome.clone(), FIRST_LEVEL).expect("an outcome for 1.0.0");
+        assert!(encode(&known)[0] <= 0x2c, "1.0.0 cannot decode {known:?}: add it to outcome_for_level");
+        assert_eq!(known.took_effect(), outcome.took_effect(), "{outcome:?}");
+    }
     variants_keep(&[
         (Absence::Unknown, "00"),
         (Absence::Released, "01"),

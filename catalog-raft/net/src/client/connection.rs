@@ -16,10 +16,11 @@ use std::{
 use bytes::BytesMut;
 use catalog_model::{
     NodeId, Revision,
-    encoding::{decode, decode_first, encode},
+    encoding::encode,
     frame::{MAX_PAYLOAD, put_frame},
-    protocol::{self, Envelope, Refusal},
+    protocol::{self, Envelope},
     v2::{self, Data, Request, Response, legacy::Downgrade},
+    wire::decode_response,
 };
 use tokio::{
     sync::{Notify, oneshot},
@@ -266,15 +267,7 @@ async fn read(calls: &Calls, mut reader: FrameReader<OwnedReadHalf>) -> io::Resu
         };
         let received = calls.began.elapsed().as_millis();
         calls.received_ms.store(u64::try_from(received).unwrap_or(u64::MAX), Ordering::Relaxed);
-        let (id, body) = decode_first(&frame.payload)?;
-        let body = match frame.kind {
-            v2::RESPONSE => decode(body),
-            protocol::RESPONSE => decode::<protocol::Response>(body).map(Response::from),
-            _ => return Err(invalid("expected a response frame")),
-        };
-        // A later version may answer what this one does not know. That says nothing about other requests.
-        let body = body.unwrap_or(Response::Refused(Refusal::Unknown));
-        calls.dispatch(Envelope { id, body })?;
+        calls.dispatch(decode_response(frame.kind, &frame.payload)?)?;
     }
 }
 

@@ -9,7 +9,7 @@ use std::{
     time::Duration,
 };
 
-use catalog_model::{protocol::Status, v2};
+use catalog_model::{protocol::Status, wire::NEWEST_LEVEL};
 use tokio::{sync::watch, time::Instant};
 
 use super::{connection::Connection, group::Group, options::ReplicaAddress};
@@ -74,7 +74,7 @@ impl ReplicaLink {
     pub(super) fn new(replica: ReplicaAddress, hello: Hello, transport: Transport, group: Arc<Group>) -> Self {
         let state = State::Down { until: Instant::now(), failures: 0, why: "never tried".into() };
         let version = env!("CARGO_PKG_VERSION").to_owned();
-        let program = ReplicaProgram { version, newest_level: v2::FIRST_LEVEL, since_ms: 0, group: 0 };
+        let program = ReplicaProgram { version, newest_level: NEWEST_LEVEL, since_ms: 0, group: 0 };
         let hello = Hello { program: Some(program), ..hello };
         Self {
             replica,

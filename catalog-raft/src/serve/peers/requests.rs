@@ -4,10 +4,11 @@ use std::{io, sync::Arc, time::Duration};
 
 use bytes::BytesMut;
 use catalog_model::{
-    encoding::{decode, decode_first, encode},
+    encoding::{decode, decode_first},
     frame::{MAX_PAYLOAD, put_frame},
-    protocol::{self, Envelope, Refusal},
+    protocol::{self, Refusal},
     v2::{self, Request, Response, Submitted, legacy::ResponseForm},
+    wire::ResponseEncoding,
 };
 use catalog_net::{OwnedReadHalf, OwnedWriteHalf, frame::FrameReader, send};
 use cluster_tls::Holder;
@@ -35,10 +36,12 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 const MAX_WAIT: Duration = Duration::from_secs(60);
 
 impl Peers {
+    /// Serves a client that reads responses of `level`.
     pub(super) async fn requests(
         self: &Arc<Self>,
         actor: &Actor,
         holder: Option<Holder>,
+        level: u8,
         mut reader: FrameReader<OwnedReadHalf>,
         writer: OwnedWriteHalf,
     ) -> io::Result<()> {
@@ -51,15 +54,18 @@ impl Peers {
         {
             // The id comes first, so that a request of a later version can be refused without losing the others.
             let (id, body) = decode_first::<u64>(&frame.payload)?;
-            let (legacy, body) = match frame.kind {
-                v2::REQUEST => (None, decode::<Request>(body)),
+            let (encoding, body) = match frame.kind {
+                v2::REQUEST => (ResponseEncoding::Level(level), decode::<Request>(body)),
                 protocol::REQUEST => {
                     let body = decode::<protocol::Request>(body);
-                    (Some(body.as_ref().map(ResponseForm::of).unwrap_or_default()), body.map(Request::from))
+                    (
+                        ResponseEncoding::Frozen(body.as_ref().map(ResponseForm::of).unwrap_or_default()),
+                        body.map(Request::from),
+                    )
                 }
                 kind => return Err(io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {kind}"))),
             };
-            let reply = Reply { id, legacy, answers: answers.clone() };
+            let reply = Reply { id, encoding, answers: answers.clone() };
             let Ok(body) = body else {
                 let (own, version) = (&self.identity.name, server_kit::version::text());
                 let why = format!(
@@ -147,8 +153,7 @@ type EncodedResponse = (u8, Vec<u8>);
 /// Answers one request.
 struct Reply {
     id: u64,
-    /// Set if the request came in the frozen types.
-    legacy: Option<ResponseForm>,
+    encoding: ResponseEncoding,
     answers: mpsc::Sender<EncodedResponse>,
 }
 
@@ -180,8 +185,8 @@ impl Reply {
             Ok(parts) => parts,
             Err(refusal) => return self.send(Response::Refused(refusal)).await,
         };
-        let (id, legacy, revision) = (self.id, self.legacy.clone(), parts.revision);
-        let encode = move |data, last| encode_response(id, legacy.as_ref(), Response::Read { revision, data, last });
+        let (id, encoding, revision) = (self.id, self.encoding.clone(), parts.revision);
+        let encode = move |data, last| encode_response(id, &encoding, Response::Read { revision, data, last });
         while let Some(part) = parts.encode_next(reads.bulk(), encode.clone()).await {
             if self.answers.send(part).await.is_err() {
                 return false;
@@ -191,20 +196,16 @@ impl Reply {
     }
 
     async fn send(&self, body: Response) -> bool {
-        self.answers.send(encode_response(self.id, self.legacy.as_ref(), body)).await.is_ok()
+        self.answers.send(encode_response(self.id, &self.encoding, body)).await.is_ok()
     }
 }
 
-fn encode_response(id: u64, legacy: Option<&ResponseForm>, body: Response) -> EncodedResponse {
-    let encoded = |body| match legacy {
-        Some(form) => (protocol::RESPONSE, encode(&Envelope { id, body: form.response(body) })),
-        None => (v2::RESPONSE, encode(&Envelope { id, body })),
-    };
-    let (kind, bytes) = encoded(body);
+fn encode_response(id: u64, encoding: &ResponseEncoding, body: Response) -> EncodedResponse {
+    let (kind, bytes) = encoding.encode(id, body);
     if bytes.len() > MAX_PAYLOAD {
         // The client would close the connection, and lose all that waits there.
         let refusal = Refusal::Unavailable("the answer is too long: ask for less at a time".to_owned());
-        return encoded(Response::Refused(refusal));
+        return encoding.encode(id, Response::Refused(refusal));
     }
     (kind, bytes)
 }

@@ -5,7 +5,8 @@
 
 use catalog_model::{
     protocol::Request as Control,
-    v2::{Action, Command, Request},
+    rights::{Sender, permitted_sender},
+    v2::Request,
 };
 use catalog_net::frame::{Hello, Purpose};
 use cluster_tls::Holder;
@@ -46,15 +47,13 @@ fn check_hello(holder: Holder, hello: &Hello) -> Result<(), String> {
 
 /// Refuses a request that is not the business of this kind of server.
 fn check_request(holder: Holder, request: &Request) -> Result<(), String> {
-    let (what, is_its_own): (_, fn(&Command) -> bool) = match holder {
+    let (what, sender) = match holder {
         Holder::Catalog(_) | Holder::Operator => return Ok(()),
-        Holder::Order(_) => ("submit orders", |command| command.action.is_order()),
-        Holder::Frontend(_) => {
-            ("change items", |Command { action, .. }| !action.is_order() && !matches!(action, Action::LoadItems { .. }))
-        }
+        Holder::Order(_) => ("submit orders", Sender::OrderServer),
+        Holder::Frontend(_) => ("change items", Sender::FrontEnd),
     };
     let may = match request {
-        Request::Submit { commands, .. } => commands.iter().all(is_its_own),
+        Request::Submit { commands, .. } => commands.iter().all(|command| permitted_sender(&command.action) == sender),
         Request::Read { .. } => true,
         Request::Control(control) => {
             matches!(control, Control::ReadIndex { .. } | Control::Status | Control::Members { .. })

@@ -101,6 +101,8 @@ impl Outcome {
             Self::NotOnSale { item_number, wanted } | Self::NotOpen { item_number, wanted, .. } => {
                 Old::OutOfStock { item_number, wanted, left: 0 }
             }
+            // Of the frozen outcomes with an effect, this one claims the least.
+            Self::Unrecognized(outcome) if outcome.took_effect => Old::Loaded(0),
             // No frozen action has these outcomes.
             Self::UpgradeRequired { .. }
             | Self::Counted { .. }
@@ -114,6 +116,7 @@ impl Outcome {
             | Self::Opened(_)
             | Self::AlreadyWaiting { .. }
             | Self::TooManyPlaces
+            | Self::Unrecognized(_)
             | Self::SaleRunning { .. }
             | Self::OrderStands { .. } => Old::Invalid,
         )

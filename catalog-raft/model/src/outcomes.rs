@@ -1,0 +1,107 @@
+//! The table of outcomes: for each its code, its HTTP status, whether it had an effect, and which items it reveals.
+
+use crate::{
+    ItemNumber, OrderLine,
+    v2::{Absence, Outcome, RowFault},
+};
+
+/// One row of the table.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Facts<'a> {
+    /// Its name in problem documents and in metrics.
+    pub code: &'static str,
+    /// The HTTP status of a refusal; `None` if the command took effect.
+    pub refusal: Option<u16>,
+    /// The items whose cached answers must not be older than the outcome.
+    pub reveals: Reveals<'a>,
+}
+
+/// The items about which an outcome says something. A refusal counts too: it shows that an item is sold out or has changed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Reveals<'a> {
+    /// No item.
+    Nothing,
+    /// The items in the command.
+    Named,
+    /// Those, and this one.
+    Item(ItemNumber),
+    /// The items of an order or a hold.
+    Lines(&'a [OrderLine]),
+    /// The items in the command, and others that the outcome does not name.
+    Unnamed,
+}
+
+/// Looks an outcome up.
+pub fn facts(outcome: &Outcome) -> Facts<'_> {
+    use Reveals::{Item, Lines, Named, Nothing, Unnamed};
+    let done = |code, reveals| Facts { code, refusal: None, reveals };
+    let refused = |status, code, reveals| Facts { code, refusal: Some(status), reveals };
+    let ending = |holds| if holds == 0 { Named } else { Unnamed };
+    match *outcome {
+        Outcome::Added(ref details) => done("added", Item(details.item.item_number)),
+        Outcome::Changed(ref details) => done("changed", Item(details.item.item_number)),
+        Outcome::Withdrawn { ended_holds, .. } => done("withdrawn", ending(ended_holds)),
+        Outcome::Loaded(_) => done("loaded", Named),
+        Outcome::Imported { .. } => done("imported", Named),
+        Outcome::Counted { ended_holds, .. } => done("counted", ending(ended_holds)),
+        Outcome::Opened(_) => done("opened", Named),
+        Outcome::ShopChanged(_) => done("shop-changed", Nothing),
+        Outcome::Erased { .. } => done("erased", Nothing),
+        Outcome::Placed(ref details) => done("placed", Lines(&details.order.lines)),
+        Outcome::Returned(ref details) => done("returned", Lines(&details.order.lines)),
+        Outcome::Held(ref hold) if hold.place.is_some() => done("waiting", Lines(&hold.lines)),
+        Outcome::Held(ref hold) => done("held", Lines(&hold.lines)),
+        Outcome::Released => done("released", Unnamed),
+        Outcome::Voided => done("voided", Unnamed),
+        Outcome::Unrecognized(ref outcome) if outcome.took_effect => done("unrecognized", Unnamed),
+
+        Outcome::NoSuchItem { item_number } => refused(404, "no-such-item", Item(item_number)),
+        Outcome::NoSuchSku { .. } => refused(404, "no-such-item", Named),
+        Outcome::NumberTaken { item_number } => refused(409, "number-taken", Item(item_number)),
+        Outcome::RowsTaken { .. } => refused(409, "number-taken", Named),
+        Outcome::RowRefused { fault, .. } => match fault {
+            RowFault::SkuTaken(_) => refused(409, "sku-taken", Unnamed),
+            RowFault::SourceIdTaken(_) => refused(409, "source-id-taken", Unnamed),
+            RowFault::Repeats(_) => refused(422, "invalid", Unnamed),
+            RowFault::UnknownKey => refused(404, "no-such-item", Unnamed),
+            RowFault::AttributesTooLong => refused(422, "invalid-item", Unnamed),
+        },
+        Outcome::ChangedSince { .. } => refused(412, "changed-since", Named),
+        Outcome::EditConflict { item_number } => refused(409, "edit-conflict", Item(item_number)),
+        Outcome::BelowZero { item_number, .. } => refused(409, "below-zero", Item(item_number)),
+        Outcome::BelowHeld { item_number, .. } => refused(409, "below-held", Item(item_number)),
+        Outcome::StockChanged { item_number, .. } => refused(409, "stock-changed", Item(item_number)),
+        Outcome::SaleRunning { item_number } => refused(409, "sale-running", Item(item_number)),
+
+        Outcome::OutOfStock { item_number, .. } => refused(409, "out-of-stock", Item(item_number)),
+        Outcome::NotOnSale { item_number, .. } => refused(409, "not-on-sale", Item(item_number)),
+        Outcome::NotOpen { item_number, .. } => refused(409, "not-open", Item(item_number)),
+        Outcome::PriceChanged { item_number, .. } => refused(409, "price-changed", Item(item_number)),
+        Outcome::CustomerNeeded { item_number } => refused(422, "customer-needed", Item(item_number)),
+        Outcome::LimitReached { item_number, .. } => refused(409, "limit-reached", Item(item_number)),
+        Outcome::AlreadyWaiting { item_number } => refused(409, "already-waiting", Item(item_number)),
+        Outcome::TooManyHolds => refused(429, "too-many-holds", Named),
+        Outcome::TooManyPlaces => refused(429, "too-many-places", Named),
+        Outcome::NoSuchHold(Absence::Waiting) => refused(409, "still-waiting", Unnamed),
+        Outcome::NoSuchHold(Absence::NotServed) => refused(409, "not-served", Unnamed),
+        Outcome::NoSuchHold(_) => refused(404, "no-such-hold", Unnamed),
+        Outcome::AlreadyBought | Outcome::OrderStands { .. } => refused(409, "already-bought", Unnamed),
+        Outcome::NoSuchOrder => refused(404, "no-such-order", Named),
+        Outcome::NotBought { item_number, .. } => refused(409, "not-bought", Item(item_number)),
+        Outcome::Cancelled => refused(409, "cancelled", Named),
+
+        Outcome::TooLarge => refused(422, "too-large", Named),
+        Outcome::Invalid => refused(422, "invalid", Nothing),
+        Outcome::KeyReused => refused(422, "key-reused", Nothing),
+        Outcome::Expired => refused(422, "expired", Nothing),
+        Outcome::UpgradeRequired { .. } => refused(409, "upgrade-required", Nothing),
+        Outcome::Unrecognized(_) => refused(422, "invalid", Unnamed),
+    }
+}
+
+impl Outcome {
+    /// Whether the command took effect.
+    pub fn took_effect(&self) -> bool {
+        facts(self).refusal.is_none()
+    }
+}

@@ -1,0 +1,43 @@
+//! Who may submit which action to a replica.
+
+use crate::v2::Action;
+
+/// A kind of sender. Replicas and operators may submit everything.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Sender {
+    /// An order server.
+    OrderServer,
+    /// A front end.
+    FrontEnd,
+    /// Nobody but replicas and operators.
+    Operator,
+}
+
+/// The sender that may submit an action.
+pub fn permitted_sender(action: &Action) -> Sender {
+    match action {
+        Action::Buy(_)
+        | Action::Hold(_)
+        | Action::BuyHold { .. }
+        | Action::ExtendHold { .. }
+        | Action::ReleaseHold { .. }
+        | Action::Return(_)
+        | Action::Cancel(_) => Sender::OrderServer,
+        Action::AddItem(_)
+        | Action::ChangeItem(_)
+        | Action::WithdrawItem(_)
+        | Action::ImportItems { .. }
+        | Action::CountStock(_)
+        | Action::ChangeShop(_)
+        | Action::Erase(_)
+        | Action::Open(_) => Sender::FrontEnd,
+        Action::LoadItems { .. } => Sender::Operator,
+    }
+}
+
+impl Action {
+    /// Whether it goes through the order servers, as all that customers do.
+    pub fn is_order(&self) -> bool {
+        permitted_sender(self) == Sender::OrderServer
+    }
+}

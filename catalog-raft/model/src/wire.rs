@@ -1,0 +1,163 @@
+//! Encodes responses for the level that their reader has announced, and decodes them.
+//!
+//! A reader gets the nearest variant that it knows. From level 7 on, each outcome and each journal entry also carries its length,
+//! so one that the reader cannot decode costs it none of the others.
+
+#[cfg(test)]
+mod tests;
+
+use std::io;
+
+use bytes::Bytes;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    NodeId, Revision, Version,
+    encoding::{decode, decode_first, encode, encode_with_room},
+    frame::invalid,
+    protocol::{self, Envelope, Refusal},
+    v2::{
+        self, Answer, Data, EntryKind, FIRST_LEVEL, JournalEntry, JournalPage, Outcome, Response, Submitted,
+        UnrecognizedOutcome, legacy::ResponseForm,
+    },
+};
+
+/// The level that this program announces: it knows all variants up to that.
+pub const NEWEST_LEVEL: u8 = 7;
+/// The first level whose readers get lengths.
+pub const SIZED_LEVEL: u8 = 7;
+/// The kind of a frame with answers or journal entries that carry their lengths.
+pub const SIZED_RESPONSE: u8 = 42;
+/// Bytes that most outcomes and journal entries need.
+const ROOM: usize = 128;
+
+/// The nearest outcome that a reader of `level` knows; `None` if each would be untrue.
+pub fn outcome_for_level(outcome: Outcome, level: u8) -> Option<Outcome> {
+    match outcome {
+        Outcome::Unrecognized(outcome) if level < 7 => (!outcome.took_effect).then_some(Outcome::Invalid),
+        known => Some(known),
+    }
+}
+
+/// The nearest kind that a reader of `level` knows. An adjustment keeps its sums of the stock right.
+fn kind_for_level(kind: EntryKind, level: u8) -> EntryKind {
+    match kind {
+        EntryKind::Unrecognized if level < 7 => EntryKind::Adjustment,
+        known => known,
+    }
+}
+
+fn response_for_level(mut response: Response, level: u8) -> Response {
+    match &mut response {
+        Response::Submitted(Submitted { answers, .. }) => {
+            for Answer { outcome, .. } in answers {
+                match outcome_for_level(std::mem::replace(outcome, Outcome::Invalid), level) {
+                    Some(known) => *outcome = known,
+                    None => return Response::Refused(Refusal::Unknown),
+                }
+            }
+        }
+        Response::Read { data: Data::Journal(page), .. } => {
+            page.entries.iter_mut().for_each(|entry| entry.kind = kind_for_level(entry.kind, level));
+        }
+        _ => {}
+    }
+    response
+}
+
+/// An answer whose outcome carries its length.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct SizedAnswer {
+    version: Version,
+    took_effect: bool,
+    outcome: Bytes,
+}
+
+impl From<&Answer> for SizedAnswer {
+    fn from(Answer { version, outcome }: &Answer) -> Self {
+        Self { version: *version, took_effect: outcome.took_effect(), outcome: encode_with_room(outcome, ROOM).into() }
+    }
+}
+
+impl From<SizedAnswer> for Answer {
+    fn from(SizedAnswer { version, took_effect, outcome }: SizedAnswer) -> Self {
+        let unrecognized = |_| Outcome::Unrecognized(UnrecognizedOutcome::new(took_effect));
+        Self { version, outcome: decode(&outcome).unwrap_or_else(unrecognized) }
+    }
+}
+
+/// The body of a [`SIZED_RESPONSE`]. A page travels without its entries, which follow it.
+#[derive(Serialize, Deserialize)]
+enum SizedResponse {
+    Submitted { leader: NodeId, answers: Vec<SizedAnswer> },
+    Journal { revision: Revision, last: bool, page: JournalPage, entries: Vec<Bytes> },
+}
+
+/// Keeps the required fields of an entry that cannot be decoded: to skip it would lose a change of the stock.
+fn decode_entry(bytes: &[u8]) -> io::Result<JournalEntry> {
+    decode(bytes).or_else(|_| {
+        let ((cursor, time_ms, _kind, lines), _) = decode_first::<(_, _, u32, _)>(bytes)?;
+        Ok(JournalEntry::new(cursor, time_ms, EntryKind::Unrecognized, lines))
+    })
+}
+
+/// How the sender of a request reads the response.
+#[derive(Debug, Clone)]
+pub enum ResponseEncoding {
+    /// The request came in the frozen types.
+    Frozen(ResponseForm),
+    /// It came in those of [`v2`], from a client that has announced this level.
+    Level(u8),
+}
+
+impl ResponseEncoding {
+    /// The kind and the payload of the frame that responds to request `id`.
+    pub fn encode(&self, id: u64, response: Response) -> (u8, Vec<u8>) {
+        let level = match self {
+            Self::Level(level) => *level,
+            Self::Frozen(form) => {
+                let body = form.response(response_for_level(response, FIRST_LEVEL));
+                return (protocol::RESPONSE, encode(&Envelope { id, body }));
+            }
+        };
+        let body = match response_for_level(response, level) {
+            Response::Submitted(Submitted { leader, answers }) if level >= SIZED_LEVEL => {
+                SizedResponse::Submitted { leader, answers: answers.iter().map(Into::into).collect() }
+            }
+            Response::Read { revision, data: Data::Journal(mut page), last } if level >= SIZED_LEVEL => {
+                let entries = page.entries.drain(..).map(|entry| encode_with_room(&entry, ROOM).into()).collect();
+                SizedResponse::Journal { revision, last, page, entries }
+            }
+            body => return (v2::RESPONSE, encode(&Envelope { id, body })),
+        };
+        (SIZED_RESPONSE, encode(&Envelope { id, body }))
+    }
+}
+
+/// Decodes a response frame of any encoding. A body that cannot be decoded becomes [`Refusal::Unknown`]: it says nothing about other
+/// requests on the connection.
+///
+/// # Errors
+/// `InvalidData` if the frame is not a response.
+pub fn decode_response(kind: u8, payload: &[u8]) -> io::Result<Envelope<Response>> {
+    let (id, body) = decode_first(payload)?;
+    let body = match kind {
+        SIZED_RESPONSE => decode(body).and_then(without_lengths),
+        v2::RESPONSE => decode(body),
+        protocol::RESPONSE => decode::<protocol::Response>(body).map(Response::from),
+        _ => return Err(invalid("expected a response frame".to_owned())),
+    };
+    Ok(Envelope { id, body: body.unwrap_or(Response::Refused(Refusal::Unknown)) })
+}
+
+fn without_lengths(response: SizedResponse) -> io::Result<Response> {
+    Ok(match response {
+        SizedResponse::Submitted { leader, answers } => {
+            Response::Submitted(Submitted { leader, answers: answers.into_iter().map(Into::into).collect() })
+        }
+        SizedResponse::Journal { revision, last, mut page, entries } => {
+            page.entries = entries.iter().map(|bytes| decode_entry(bytes)).collect::<io::Result<_>>()?;
+            Response::Read { revision, data: Data::Journal(page), last }
+        }
+    })
+}
