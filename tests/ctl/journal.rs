@@ -1,7 +1,7 @@
 //! `journal --follow` while servers fail.
 
 use serde_json::Value;
-use tests::{Options, PATIENCE, TestCluster};
+use tests::{Options, TIMEOUT, TestCluster};
 use tokio::{
     io::{AsyncBufReadExt, BufReader},
     time::timeout,
@@ -16,7 +16,7 @@ async fn following_survives_the_loss_of_the_leader_and_of_each_front_end() {
     let mut lines = BufReader::new(follow.stdout.take().expect("piped")).lines();
     let mut adjust = async |reason: &str| {
         ctl(&cluster, &["add-stock", "1", "1", "--reason", reason, "--timeout", "60"]).await.expect(0);
-        let line = timeout(PATIENCE, lines.next_line()).await.expect(reason).expect("text").expect("a line");
+        let line = timeout(TIMEOUT, lines.next_line()).await.expect(reason).expect("text").expect("a line");
         assert_eq!(serde_json::from_str::<Value>(&line).expect("JSON")["reason"], reason);
     };
     adjust("before").await;

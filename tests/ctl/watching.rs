@@ -25,7 +25,7 @@ async fn a_watch_survives_a_restart_of_its_front_end_and_shows_each_change_once(
             expected.push(item["revision"].clone());
         }
         while seen.len() < expected.len() {
-            let line = tokio::time::timeout(tests::PATIENCE, lines.next_line()).await;
+            let line = tokio::time::timeout(tests::TIMEOUT, lines.next_line()).await;
             let line = line.unwrap_or_else(|_| panic!("{seen:?} of {expected:?}")).expect("text").expect("a line");
             seen.push(serde_json::from_str(&line).expect("JSON"));
         }

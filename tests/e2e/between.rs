@@ -13,7 +13,7 @@ use tokio::time::timeout;
 
 use crate::shop::{BOUGHT, Shop};
 
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// An nginx with its default settings before one server. Dropping it ends it.
 struct Nginx {
@@ -70,10 +70,10 @@ async fn nginx_does_not_buffer_the_stream_of_changes() {
     let http = reqwest::Client::builder().no_proxy().build().expect("a client");
     for (path, event) in [("/v1/watch", "event: bookmark"), ("/v1/cluster", "event: cluster")] {
         let request = http.get(format!("{}{path}", nginx.url)).header("accept", "text/event-stream");
-        let mut stream = timeout(PATIENCE, request.send()).await.expect("an answer in time").expect("an answer");
+        let mut stream = timeout(TIMEOUT, request.send()).await.expect("an answer in time").expect("an answer");
         let mut told = String::new();
         while !told.contains(event) {
-            let chunk = timeout(PATIENCE, stream.chunk()).await.expect("it is held back").expect("a stream");
+            let chunk = timeout(TIMEOUT, stream.chunk()).await.expect("it is held back").expect("a stream");
             told.push_str(&String::from_utf8_lossy(&chunk.expect("it goes on")));
         }
     }

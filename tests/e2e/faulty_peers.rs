@@ -20,7 +20,7 @@ use tokio::{
 
 use crate::shop::Shop;
 
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A connection is refused with a reason if it names another cluster, another replica or another version, or comes from
 /// a replica with an unknown disk.
@@ -30,7 +30,7 @@ async fn the_peer_port_refuses_wrong_handshakes() {
     let layout = &cluster.cluster.layout;
     let node = &layout.catalogs[0];
     let good = client_of(layout, node.id);
-    let welcome = connect(&node.peer, &good, PATIENCE).await.expect("a hello that is right");
+    let welcome = connect(&node.peer, &good, TIMEOUT).await.expect("a hello that is right");
     assert_eq!(welcome.id, node.id);
     let replica = |purpose: Purpose, incarnation| Hello {
         version: purpose.version(),
@@ -55,12 +55,12 @@ async fn the_peer_port_refuses_wrong_handshakes() {
         ("Raft of a version before", Hello { purpose: Purpose::RaftData, ..good.clone() }),
     ];
     for (what, hello) in wrong {
-        let refused = connect(&node.peer, &hello, PATIENCE).await.expect_err(what);
+        let refused = connect(&node.peer, &hello, TIMEOUT).await.expect_err(what);
         cluster.say(&format!("{what}: {refused}"));
         assert!(matches!(refused.kind(), ErrorKind::PermissionDenied), "{what}: {refused:?}");
     }
     let magic = Hello { magic: *b"HTTP", ..good };
-    connect(&node.peer, &magic, PATIENCE).await.expect_err("another protocol");
+    connect(&node.peer, &magic, TIMEOUT).await.expect_err("another protocol");
 }
 
 /// The handshake of a client of a replica.
@@ -85,7 +85,7 @@ async fn internal_requests_are_answered_only_at_internal_ports() {
     let layout = &cluster.cluster.layout;
     let node = &layout.catalogs[0];
     let hello = client_of(layout, node.id);
-    connect(&node.peer, &hello, PATIENCE).await.expect("a hello that is right");
+    connect(&node.peer, &hello, TIMEOUT).await.expect("a hello that is right");
     let mut frame = BytesMut::new();
     put_frame(&mut frame, HANDSHAKE, &encode(&hello));
     for (what, address) in
@@ -112,7 +112,7 @@ async fn answer_to(address: &str, bytes: &[u8]) -> String {
     stream.shutdown().await.expect("its own half can be closed");
     let mut answer = Vec::new();
     // A reset also counts as the end.
-    let _ = timeout(PATIENCE, stream.read_to_end(&mut answer)).await.expect("it is closed");
+    let _ = timeout(TIMEOUT, stream.read_to_end(&mut answer)).await.expect("it is closed");
     String::from_utf8_lossy(&answer).into_owned()
 }
 
@@ -133,18 +133,18 @@ async fn the_purpose_of_a_connection_limits_its_frames() {
         purpose,
         program: None,
     };
-    let probed = connect(&other.peer, &hello(other.id, None, Purpose::Probe), PATIENCE).await.expect("it is up");
+    let probed = connect(&other.peer, &hello(other.id, None, Purpose::Probe), TIMEOUT).await.expect("it is up");
     let member = Some((other.id, probed.incarnation));
     for purpose in Purpose::ALL {
         let longest = purpose.max_payload();
         assert!(longest <= MAX_PAYLOAD);
         for (length, is_closed) in [(longest, false), (longest + 1, true)] {
             let hello = hello(node.id, member, purpose);
-            let mut connected = connect(&node.peer, &hello, PATIENCE).await.expect("a hello that is right");
+            let mut connected = connect(&node.peer, &hello, TIMEOUT).await.expect("a hello that is right");
             let header = [&u32::try_from(length).expect("a length").to_le_bytes()[..], &[0; 5]].concat();
             connected.writer.write_all(&header).await.expect("nine bytes");
-            let patience = if is_closed { PATIENCE } else { Duration::from_millis(300) };
-            let end = tokio::time::timeout(patience, connected.reader.next()).await;
+            let time_limit = if is_closed { TIMEOUT } else { Duration::from_millis(300) };
+            let end = tokio::time::timeout(time_limit, connected.reader.next()).await;
             assert_eq!(end.is_ok(), is_closed, "{purpose:?} with {length} bytes announced");
         }
     }
@@ -156,7 +156,7 @@ async fn an_unknown_request_is_refused_without_closing_the_connection() {
     let cluster = Shared::get().await;
     let node = &cluster.cluster.layout.catalogs[0];
     let hello = client_of(&cluster.cluster.layout, node.id);
-    let mut connected = connect(&node.peer, &hello, PATIENCE).await.expect("a hello that is right");
+    let mut connected = connect(&node.peer, &hello, TIMEOUT).await.expect("a hello that is right");
     let unknown = [encode(&7_u64), vec![250, 1, 2, 3]].concat();
     for (request, is_known) in [(unknown, false), (encode(&Envelope { id: 8_u64, body: Request::Status }), true)] {
         write_frame(&mut connected.writer, REQUEST, &request).await.expect("the connection is open");
@@ -194,7 +194,7 @@ async fn garbage_at_the_peer_port_does_no_harm() {
             // The replica may close the connection before everything is written.
             let _ = stream.write_all(&bytes).await;
             let mut rest = Vec::new();
-            let closed = tokio::time::timeout(PATIENCE, stream.read_to_end(&mut rest)).await;
+            let closed = tokio::time::timeout(TIMEOUT, stream.read_to_end(&mut rest)).await;
             assert!(closed.is_ok(), "{} keeps a stranger's connection open", node.name);
         }
     }

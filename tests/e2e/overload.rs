@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use tests::{Answer, Client, Options, PATIENCE, TestCluster, eventually};
+use tests::{Answer, Client, Options, TIMEOUT, TestCluster, eventually};
 
 use crate::shop::{BOUGHT, Shop};
 
@@ -124,7 +124,7 @@ async fn without_replicas_answers_are_503_and_nothing_spins() {
     .await;
     shop.get("/livez").await.expect(200);
     cluster.start_all().await.expect("all are back");
-    tests::try_eventually("the store sells again", PATIENCE, || async {
+    tests::try_eventually("the store sells again", TIMEOUT, || async {
         let answer = shop.buy(1).await;
         if answer.text() == BOUGHT { Ok(()) } else { Err(format!("{answer:?}")) }
     })

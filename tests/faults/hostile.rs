@@ -15,7 +15,7 @@ use tokio::{
 };
 
 /// How long a server may take to answer or to close a refused connection. Longer than all its own deadlines.
-const PATIENCE: Duration = Duration::from_secs(120);
+const TIMEOUT: Duration = Duration::from_secs(120);
 /// Connections that send nothing or too little.
 const CROWD: usize = 400;
 /// Additional descriptors that may be open afterwards, for the cluster's own connections.
@@ -53,7 +53,7 @@ async fn is_undisturbed(cluster: &TestCluster, before: &Before) {
     assert_eq!(cluster.status(&cluster.leader().await).await.term, before.term, "no election");
     for (node, (files, memory)) in &before.held {
         let what = format!("{node} has given back what strangers took");
-        let settled = try_eventually(&what, PATIENCE, || async {
+        let settled = try_eventually(&what, TIMEOUT, || async {
             let (now, kilobytes) = holds(cluster, node);
             if now > files + SPARE_FILES || kilobytes > memory + SPARE_MEMORY {
                 return Err(format!("{files} files and {memory} KB before, {now} and {kilobytes} KB now"));
@@ -70,7 +70,7 @@ async fn send(address: &str, bytes: &[u8]) -> (String, bool) {
     // The server may close before it has read everything.
     let _ = stream.write_all(bytes).await;
     let mut answer = Vec::new();
-    let closed = timeout(PATIENCE, stream.read_to_end(&mut answer)).await.is_ok();
+    let closed = timeout(TIMEOUT, stream.read_to_end(&mut answer)).await.is_ok();
     (String::from_utf8_lossy(&answer).into_owned(), closed)
 }
 
@@ -144,7 +144,7 @@ async fn a_request_cannot_be_smuggled_in_a_body() {
             let mut stream = TcpStream::connect(&address).await.expect("the port is open");
             stream.write_all(bytes.as_bytes()).await.expect("it takes a few bytes");
             let mut answer = vec![0; 64 << 10];
-            let read = timeout(PATIENCE, stream.read(&mut answer)).await.expect("an answer in time").unwrap_or(0);
+            let read = timeout(TIMEOUT, stream.read(&mut answer)).await.expect("an answer in time").unwrap_or(0);
             let answer = String::from_utf8_lossy(&answer[..read]).into_owned();
             assert!(!answer.contains("bought"), "{node} carried out what was hidden behind {what}: {answer}");
         }
@@ -192,7 +192,7 @@ async fn slow_clients_do_not_delay_others() {
         }
         let closed = join_all(streams.into_iter().map(|mut stream| async move {
             let mut bytes = Vec::new();
-            timeout(PATIENCE, stream.read_to_end(&mut bytes)).await.is_ok()
+            timeout(TIMEOUT, stream.read_to_end(&mut bytes)).await.is_ok()
         }));
         let open = closed.await.iter().filter(|closed| !**closed).count();
         assert_eq!(open, 0, "{node} still holds connections with {kind}");
@@ -276,7 +276,7 @@ async fn garbage_at_the_peer_port_does_no_harm() {
     let silent: Vec<TcpStream> = silent.into_iter().map(|stream| stream.expect("the port is open")).collect();
     let closed = join_all(silent.into_iter().map(|mut stream| async move {
         let mut bytes = Vec::new();
-        timeout(PATIENCE, stream.read_to_end(&mut bytes)).await.is_ok()
+        timeout(TIMEOUT, stream.read_to_end(&mut bytes)).await.is_ok()
     }));
     assert!(closed.await.iter().all(|closed| *closed), "who says nothing is let go");
     cluster.say(&format!("{count} attacks and {CROWD} silent connections"));

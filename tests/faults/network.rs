@@ -24,7 +24,7 @@ const CLIENTS: u64 = 24;
 /// Load before, between and after faults.
 const STRETCH: Duration = Duration::from_millis(1000);
 /// How long the first buy after a fault may take on a busy machine.
-const FIRST_BUY_PATIENCE: Duration = Duration::from_secs(10);
+const FIRST_BUY_TIMEOUT: Duration = Duration::from_secs(10);
 /// Most new terms during some seconds of disagreement. Without pre-votes there would be more.
 const FEW_TERMS: u64 = 4;
 /// Both ways to cut a link.
@@ -61,8 +61,8 @@ impl NetworkTest {
 
     /// Buys one unit. With a majority this must succeed soon.
     async fn buys(&mut self, when: &str) {
-        let took = self.trial.first_buy(FIRST_BUY_PATIENCE).await;
-        let took = took.unwrap_or_else(|| panic!("no buy within {FIRST_BUY_PATIENCE:?} {when}"));
+        let took = self.trial.first_buy(FIRST_BUY_TIMEOUT).await;
+        let took = took.unwrap_or_else(|| panic!("no buy within {FIRST_BUY_TIMEOUT:?} {when}"));
         self.cluster().say(&format!("first buy {when}: acknowledged after {} ms", took.as_millis()));
     }
 

@@ -1,7 +1,7 @@
 //! The journal, erasures and limited sales across restarts and snapshots.
 
 use tests::{
-    Options, PATIENCE, TestCluster,
+    Options, TIMEOUT, TestCluster,
     history::books::OfficeHistory,
     trial::{HELD, ITEMS, Trial, items_csv},
     try_eventually,
@@ -10,7 +10,7 @@ use tests::{
 
 async fn wait_until(trial: &Trial, what: &str, test: impl Fn(&OfficeHistory) -> bool) {
     let office = trial.office.as_ref().expect("it was started");
-    let seen = try_eventually(what, 2 * PATIENCE, || async { office.has_seen(&test).then_some(()).ok_or("not yet") });
+    let seen = try_eventually(what, 2 * TIMEOUT, || async { office.has_seen(&test).then_some(()).ok_or("not yet") });
     // The checks say better what went wrong.
     if let Err(error) = seen.await {
         trial.cluster.say(&error.to_string());

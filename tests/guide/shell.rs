@@ -6,7 +6,7 @@ use tempfile::TempDir;
 use tokio::{process::Command, time::timeout};
 
 /// How long a command may take. Some wait for a deadline of the store or for a replica.
-const PATIENCE: Duration = Duration::from_secs(90);
+const TIMEOUT: Duration = Duration::from_secs(90);
 
 /// A shell, and the folder for its files.
 #[derive(Debug)]
@@ -43,7 +43,7 @@ impl Shell {
             .kill_on_drop(true)
             .spawn()
             .expect("a shell");
-        let done = timeout(PATIENCE, child.wait_with_output()).await;
+        let done = timeout(TIMEOUT, child.wait_with_output()).await;
         let done = done.unwrap_or_else(|_| panic!("does not end: {command}")).expect("its output");
         // For curl, this is only its progress, because its output is not a terminal.
         let said = String::from_utf8_lossy(&done.stderr);

@@ -3,7 +3,7 @@
 use std::{fs, process::Stdio};
 
 use serde_json::{Value, json};
-use tests::{Answer, Client, PATIENCE, Request, TestCluster, eventually};
+use tests::{Answer, Client, Request, TIMEOUT, TestCluster, eventually};
 use tokio::{
     io::{AsyncBufReadExt, BufReader},
     process::{Child, Command},
@@ -72,7 +72,7 @@ impl ShopServer {
             .spawn()
             .unwrap_or_else(|error| panic!("{}: {error}", example.interpreter));
         let mut lines = BufReader::new(process.stdout.take().expect("it is piped")).lines();
-        let line = timeout(PATIENCE, lines.next_line()).await.expect("it starts").expect("it prints text");
+        let line = timeout(TIMEOUT, lines.next_line()).await.expect("it starts").expect("it prints text");
         let line = line.unwrap_or_else(|| panic!("{} has ended: see shop.log", example.program));
         let url = line.rsplit(' ').next().expect("its address").to_owned();
         Self { _process: process, cluster, provider, url, client: Client::without_pool() }

@@ -17,7 +17,7 @@ const CLIENTS: u64 = 16;
 /// Load before, between and after faults.
 const STRETCH: Duration = Duration::from_millis(1500);
 /// How long the first buy after a fault may take. The goal is 2 s; a busy machine gets more.
-const FIRST_BUY_PATIENCE: Duration = Duration::from_secs(10);
+const FIRST_BUY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Waits until the front end reports `node` as active or not.
 async fn counts_as(shop: &Shop<'_>, node: &str, active: bool) {
@@ -154,8 +154,8 @@ async fn a_leader_without_its_peer_network_loses_nothing() {
         let leader = trial.cluster.leader().await;
         project.compose.cut(&leader).expect("it is on the network");
         trial.cluster.say(&format!("round {round}: {leader} is off the network of its peers"));
-        let took = trial.first_buy(FIRST_BUY_PATIENCE).await;
-        let took = took.unwrap_or_else(|| panic!("no buy within {FIRST_BUY_PATIENCE:?} while {leader} is off"));
+        let took = trial.first_buy(FIRST_BUY_TIMEOUT).await;
+        let took = took.unwrap_or_else(|| panic!("no buy within {FIRST_BUY_TIMEOUT:?} while {leader} is off"));
         trial.cluster.say(&format!("first buy after {} ms", took.as_millis()));
         another_leads(&trial.cluster, &leader).await;
         sleep(STRETCH).await;

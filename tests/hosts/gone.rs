@@ -18,7 +18,7 @@ const ROUNDS: usize = 7;
 /// Load before a host disappears and after it returns.
 const STRETCH: Duration = Duration::from_millis(1500);
 /// A slower buy counts as none.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// In half of the rounds the next buy must succeed within this time. An election takes at most 0.7 s; a busy machine
 /// gets more.
 const SOON: Duration = Duration::from_secs(2);
@@ -54,7 +54,7 @@ fn without_the_leader(test: &str, others: &[&str]) {
             let leader = trial.cluster.leader().await;
             let gone: Vec<&str> = others.iter().copied().chain([leader.as_str()]).collect();
             gone.iter().for_each(|host| lab.cut(host));
-            took.push(trial.first_buy(PATIENCE).await.unwrap_or(PATIENCE).as_millis());
+            took.push(trial.first_buy(TIMEOUT).await.unwrap_or(TIMEOUT).as_millis());
             gone.iter().for_each(|host| lab.heal(host));
             sleep(STRETCH).await;
             trial.cluster.wait_caught_up().await;

@@ -6,7 +6,7 @@ use std::{path::Path, time::Duration};
 use cluster_config::Layout;
 use local_cluster::launch::BINARIES;
 use tests::{
-    PATIENCE, TestCluster, cluster,
+    TIMEOUT, TestCluster, cluster,
     shop::{Shop, client_flow},
     trial::Trial,
     try_eventually,
@@ -27,7 +27,7 @@ const CLIENTS: u64 = 16;
 /// Load before, between and after faults.
 const STRETCH: Duration = Duration::from_millis(1500);
 /// How long the first buy after a fault may take. The goal is 2 s; a busy machine gets more.
-const FIRST_BUY_PATIENCE: Duration = Duration::from_secs(10);
+const FIRST_BUY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Prints why this machine cannot have such hosts, if it cannot.
 pub fn is_skipped(test: &str) -> bool {
@@ -73,7 +73,7 @@ pub async fn ready(test: &str, layout: Layout) -> TestCluster {
     let began = std::time::Instant::now();
     let cluster = TestCluster::elsewhere(test, layout).await;
     for node in cluster.cluster.nodes() {
-        let serves = try_eventually(&format!("{node} serves"), PATIENCE, || cluster.ready(&node)).await;
+        let serves = try_eventually(&format!("{node} serves"), TIMEOUT, || cluster.ready(&node)).await;
         serves.unwrap_or_else(|error| panic!("{error}"));
     }
     let count = cluster.cluster.nodes().len();
@@ -129,8 +129,8 @@ fn layout_3_keeps_its_promises_while_a_host_is_cut_off() {
             let host = if victim == "leader" { before.clone() } else { victim.to_owned() };
             lab.cut(&host);
             trial.cluster.say(&format!("the firewall of {host} drops everything"));
-            let took = trial.first_buy(FIRST_BUY_PATIENCE).await;
-            let took = took.unwrap_or_else(|| panic!("no buy within {FIRST_BUY_PATIENCE:?} while {host} is cut off"));
+            let took = trial.first_buy(FIRST_BUY_TIMEOUT).await;
+            let took = took.unwrap_or_else(|| panic!("no buy within {FIRST_BUY_TIMEOUT:?} while {host} is cut off"));
             trial.cluster.say(&format!("first buy after {} ms", took.as_millis()));
             assert!(trial.cluster.ready(&host).await.is_err(), "{host} answers though it is cut off");
             if victim == "leader" {

@@ -8,7 +8,7 @@ use std::{
 };
 
 use local_cluster::containers::{Compose, free_address, unavailable};
-use tests::{PATIENCE, TestCluster, cluster, try_eventually};
+use tests::{TIMEOUT, TestCluster, cluster, try_eventually};
 use tokio::sync::OnceCell;
 
 use crate::guard::Guard;
@@ -76,7 +76,7 @@ impl Project {
     /// Waits until each of `nodes` is ready.
     pub async fn ready(&self, cluster: &TestCluster, nodes: &[String]) {
         for node in nodes {
-            let serves = try_eventually(&format!("{node} serves"), PATIENCE, || cluster.ready(node)).await;
+            let serves = try_eventually(&format!("{node} serves"), TIMEOUT, || cluster.ready(node)).await;
             serves.unwrap_or_else(|error| panic!("{error}"));
         }
     }

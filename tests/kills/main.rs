@@ -203,7 +203,7 @@ async fn sixty_four_clients_buy_exactly_the_five_hundred_there_are() {
         tokio::spawn(async move {
             for _ in 0..BUYS_EACH {
                 let mut write = buyer.begin(Uuid::new_v4(), Operation::Buy(1));
-                while !buyer.send(&mut write).await && began.elapsed() < tests::PATIENCE {}
+                while !buyer.send(&mut write).await && began.elapsed() < tests::TIMEOUT {}
                 buyer.history.writes.push(write);
             }
             buyer.history

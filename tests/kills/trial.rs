@@ -17,7 +17,7 @@ static TURN: Mutex<()> = Mutex::const_new(());
 /// Environment variable with the seed of all trials. It repeats a run.
 const SEED: &str = "KILLS_SEED";
 /// How long the first buy after a fault may take. The goal is 2 s; a busy machine gets more.
-const FIRST_BUY_PATIENCE: Duration = Duration::from_secs(10);
+const FIRST_BUY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A cluster under load.
 pub struct Trial {
@@ -63,9 +63,8 @@ impl Trial {
 
     /// Buys one unit and prints how long it took.
     pub async fn first_buy(&mut self, after: &str) {
-        let took = self.inner.first_buy(FIRST_BUY_PATIENCE).await;
-        let took =
-            took.unwrap_or_else(|| panic!("no buy was acknowledged within {FIRST_BUY_PATIENCE:?} after {after}"));
+        let took = self.inner.first_buy(FIRST_BUY_TIMEOUT).await;
+        let took = took.unwrap_or_else(|| panic!("no buy was acknowledged within {FIRST_BUY_TIMEOUT:?} after {after}"));
         self.cluster().say(&format!("first buy after {after}: acknowledged after {} ms", took.as_millis()));
     }
 

@@ -31,7 +31,7 @@ use url::Url;
 /// Browsers at the same time. Each has several processes, and one test needs two.
 static PLACES: Semaphore = Semaphore::const_new(2);
 /// How long a step may take.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Arguments of each browser. Chromium has no sandbox for root, and containers have little shared memory.
 const ARGUMENTS: [&str; 7] = [
     "--headless=new",
@@ -138,7 +138,7 @@ impl WebDriverCompatibleCommand for Extension {
 
 /// The result of a command, which must succeed in time.
 async fn must<T>(what: &str, command: impl Future<Output = Result<T, CmdError>>) -> T {
-    let result = timeout(PATIENCE, command).await.unwrap_or_else(|_| panic!("{what}: the driver does not respond"));
+    let result = timeout(TIMEOUT, command).await.unwrap_or_else(|_| panic!("{what}: the driver does not respond"));
     result.unwrap_or_else(|error| panic!("{what}: {error}"))
 }
 
@@ -157,7 +157,7 @@ impl Browser {
         });
         let mut builder = ClientBuilder::new(HttpConnector::new());
         builder.capabilities(serde_json::from_value(wanted)?);
-        let client = timeout(PATIENCE, builder.connect(&format!("http://127.0.0.1:{port}"))).await??;
+        let client = timeout(TIMEOUT, builder.connect(&format!("http://127.0.0.1:{port}"))).await??;
         let browser = Self { client, _life: life, driver, profile, _place: place };
         browser.set_screen(DESKTOP).await;
         browser.set_media(&[("prefers-color-scheme", "light")]).await;

@@ -18,7 +18,7 @@ use cluster_authority::{Authority, Signer};
 use cluster_tls::{Credentials, Pems, role_name};
 use order_link::{NotPlaced, Orders, Server};
 use server_kit::security::{inspect, transport};
-use tests::{Options, PATIENCE, TestCluster, eventually};
+use tests::{Options, TIMEOUT, TestCluster, eventually};
 use tokio::{io::AsyncReadExt, time::timeout};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -66,14 +66,14 @@ async fn connect(
         purpose,
         program: None,
     };
-    connect_over(by, &layout.catalogs[0].peer, &hello, PATIENCE).await
+    connect_over(by, &layout.catalogs[0].peer, &hello, TIMEOUT).await
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn servers_refuse_wrong_certificates_on_every_kind_of_connection() {
     let cluster = TestCluster::start("wrong-clients", Options::new().secure()).await;
     let members =
-        tests::watcher::direct_client(&cluster.cluster.layout).members(tokio::time::Instant::now() + PATIENCE).await;
+        tests::watcher::direct_client(&cluster.cluster.layout).members(tokio::time::Instant::now() + TIMEOUT).await;
     let third = Some((3, members.unwrap().get(3).unwrap().incarnation));
     let others = [
         (Transport::default(), "takes only TLS"),
@@ -181,7 +181,7 @@ async fn each_role_may_ask_only_its_own_and_only_while_its_authority_is_trusted(
     }
     cluster.ctl(&["cert", "new-authority"]).await;
     for mut open in stolen {
-        let end = timeout(PATIENCE, open.reader.next()).await.expect("the connection is closed");
+        let end = timeout(TIMEOUT, open.reader.next()).await.expect("the connection is closed");
         assert!(!matches!(end, Ok(Some(_))));
     }
 }
@@ -213,12 +213,12 @@ async fn a_retired_replica_is_refused_on_every_port_and_learns_of_its_removal() 
         })
         .await;
     }
-    timeout(PATIENCE, stream.text()).await.expect("its stream ends").unwrap();
+    timeout(TIMEOUT, stream.text()).await.expect("its stream ends").unwrap();
     for purpose in Purpose::ALL.into_iter().filter(|purpose| *purpose != Purpose::Client) {
         let error = connect(&cluster, &old_key, ("catalog-2", None), purpose).await.unwrap_err();
         assert!(error.to_string().contains("is retired"), "{purpose:?}: {error}");
     }
-    assert!(!matches!(timeout(PATIENCE, open.reader.next()).await.expect("it is closed"), Ok(Some(_))));
+    assert!(!matches!(timeout(TIMEOUT, open.reader.next()).await.expect("it is closed"), Ok(Some(_))));
     let mut open = connect(&cluster, &old_key, ("catalog-2", None), Purpose::Client).await.unwrap();
     write_frame(&mut open.writer, REQUEST, &encode(&Envelope { id: 1, body: Request::Snapshot })).await.unwrap();
     let answer = decode::<Envelope<Response>>(&open.reader.next().await.unwrap().unwrap().payload).unwrap().body;
@@ -226,7 +226,7 @@ async fn a_retired_replica_is_refused_on_every_port_and_learns_of_its_removal() 
 
     let mut old_replica = tokio::process::Command::new(tests::cluster::binaries().unwrap().join("catalog-raft"));
     old_replica.args(["-c", &old_layout, "-i", "2", "--run-dir"]).arg(&cluster.cluster.run_dir).kill_on_drop(true);
-    let ended = timeout(PATIENCE, old_replica.output()).await.expect("it ends by itself").unwrap();
+    let ended = timeout(TIMEOUT, old_replica.output()).await.expect("it ends by itself").unwrap();
     assert!(String::from_utf8_lossy(&ended.stderr).contains("belongs to the group no longer"), "{ended:?}");
 
     edit_layout(&mut cluster, |text| text.replace("retired = [2]", "retired = [2, 9]"));

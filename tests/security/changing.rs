@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 use tests::{
-    Options, PATIENCE, TestCluster, eventually,
+    Options, TIMEOUT, TestCluster, eventually,
     trial::{ITEMS, Trial, items_csv},
 };
 
@@ -12,7 +12,7 @@ async fn restart_each(trial: &mut Trial) {
     for node in trial.cluster.cluster.nodes() {
         trial.cluster.stop(&node).await;
         trial.cluster.restart(&node).await;
-        trial.first_buy(PATIENCE).await.unwrap_or_else(|| panic!("nothing is sold since {node} was restarted"));
+        trial.first_buy(TIMEOUT).await.unwrap_or_else(|| panic!("nothing is sold since {node} was restarted"));
     }
 }
 
@@ -48,7 +48,7 @@ async fn an_open_cluster_changes_over_and_exchanges_its_authority_while_it_sells
         trial.cluster.ctl(&["cert", command]).await;
         let after = presented(&trial.cluster).await;
         assert_eq!(before.iter().zip(after).filter(|(before, after)| before[differs] != after[differs]).count(), 7);
-        trial.first_buy(PATIENCE).await.expect(command);
+        trial.first_buy(TIMEOUT).await.expect(command);
     }
     trial.faults_ended().await;
     let (_cluster, _, report) = trial.judge().await.unwrap();

@@ -6,7 +6,7 @@ use catalog_net::Stream;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 use server_kit::{http, metrics::Level, security::Security};
-use tests::{Options, PATIENCE, TestCluster, cluster::binaries, eventually, secure::operator};
+use tests::{Options, TIMEOUT, TestCluster, cluster::binaries, eventually, secure::operator};
 use tokio::{io::AsyncReadExt, net::TcpListener, process::Command, time::timeout};
 
 use crate::stranger::{client, logs, metrics, status};
@@ -17,7 +17,7 @@ async fn check_config_finds_what_would_stop_a_start_and_writes_nothing() {
     let run_dir = cluster.data("untouched");
     let arguments = ["--check-config", "--run-dir", run_dir.to_str().unwrap()];
     for program in ["catalog-raft", "order", "frontend"] {
-        let check = async || timeout(PATIENCE, cluster.runs(program, &arguments)).await.expect("it starts no server");
+        let check = async || timeout(TIMEOUT, cluster.runs(program, &arguments)).await.expect("it starts no server");
         assert!(matches!(check().await, (true, said) if said.contains("valid: layout, certificates, tokens")));
         for file in [cluster.data("tokens.toml"), cluster.data("tls/ca.crt"), cluster.cluster.selector.clone().into()] {
             let whole = fs::read(&file).unwrap();
@@ -108,7 +108,7 @@ async fn an_idle_connection_ends_with_close_notify() {
     let (Stream::Tls(mut stream), _) = operator(layout).connect("order-1", &address).await.unwrap() else {
         panic!("it has TLS")
     };
-    assert_eq!(timeout(PATIENCE, stream.read(&mut [0])).await.unwrap().expect("no unexpected end"), 0);
+    assert_eq!(timeout(TIMEOUT, stream.read(&mut [0])).await.unwrap().expect("no unexpected end"), 0);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -8,7 +8,7 @@ use tests::{TestCluster, eventually, metrics::Figures};
 /// A client that trusts these authorities alone.
 pub fn trusting(pem: &[u8]) -> Client {
     let authorities = Certificate::from_pem_bundle(pem).unwrap();
-    Client::builder().no_proxy().tls_certs_only(authorities).timeout(tests::PATIENCE).build().unwrap()
+    Client::builder().no_proxy().tls_certs_only(authorities).timeout(tests::TIMEOUT).build().unwrap()
 }
 
 pub fn client(cluster: &TestCluster) -> Client {

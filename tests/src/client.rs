@@ -11,7 +11,7 @@ use serde_json::Value;
 use crate::secure::SecurePort;
 
 /// How long a request may take. It exceeds the servers' deadline, so a server that hangs is noticed.
-pub const REQUEST_PATIENCE: Duration = Duration::from_secs(20);
+pub const REQUEST_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A client with its own connections. It belongs to the runtime of the test that created it.
 #[derive(Debug, Clone)]
@@ -104,7 +104,7 @@ impl Client {
             .redirect(reqwest::redirect::Policy::none())
             .retry(reqwest::retry::never())
             .pool_max_idle_per_host(count)
-            .timeout(REQUEST_PATIENCE)
+            .timeout(REQUEST_TIMEOUT)
             .build()
             .expect("an HTTP client without authorities can always be made");
         Self { http }

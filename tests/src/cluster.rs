@@ -38,15 +38,15 @@ pub use shared::Shared;
 /// Clusters that run at the same time in one test program.
 pub const CLUSTERS_AT_ONCE: usize = 2;
 /// How long a cluster may take until all servers serve.
-pub const START_PATIENCE: Duration = Duration::from_secs(60);
+pub const START_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long a server may take to end after SIGTERM.
-pub const STOP_PATIENCE: Duration = Duration::from_secs(15);
+pub const STOP_TIMEOUT: Duration = Duration::from_secs(15);
 /// How often a start is tried if another program takes a port.
 const PORT_TRIES: usize = 5;
 /// Log lines per server that a failed test prints.
 const LOG_LINES: usize = 25;
 /// How long a server may take to tell its state.
-const STATE_PATIENCE: Duration = Duration::from_millis(1000);
+const STATE_TIMEOUT: Duration = Duration::from_millis(1000);
 
 static SLOTS: Semaphore = Semaphore::const_new(CLUSTERS_AT_ONCE);
 
@@ -208,7 +208,7 @@ impl TestCluster {
         for node in nodes {
             let node = node.as_ref();
             let what = format!("{node} serves");
-            let serves = try_eventually(&what, START_PATIENCE, || async {
+            let serves = try_eventually(&what, START_TIMEOUT, || async {
                 match self.cluster.process(node) {
                     None => Ok(Err(format!("{node} has ended: {}", self.log_end(node)))),
                     Some(_) => self.ready(node).await.map(Ok),
@@ -217,7 +217,7 @@ impl TestCluster {
             serves.await?.map_err(anyhow::Error::msg)?;
         }
         if nodes.iter().any(|node| self.is_catalog(node.as_ref())) {
-            try_eventually("a leader that a majority agrees on", START_PATIENCE, || self.agreed_leader()).await?;
+            try_eventually("a leader that a majority agrees on", START_TIMEOUT, || self.agreed_leader()).await?;
         }
         Ok(())
     }
@@ -228,7 +228,7 @@ impl TestCluster {
     /// Why it is not ready.
     pub async fn ready(&self, node: &str) -> anyhow::Result<()> {
         let asked = self.http.try_send(Request::get(format!("{}/readyz", self.url(node))));
-        let answer = tokio::time::timeout(STATE_PATIENCE, asked).await.context("no answer in time")??;
+        let answer = tokio::time::timeout(STATE_TIMEOUT, asked).await.context("no answer in time")??;
         ensure!(answer.status == 200, "{}: {}", answer.status, answer.text());
         Ok(())
     }

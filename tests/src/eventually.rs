@@ -6,33 +6,33 @@ use std::{
 };
 
 /// How long most conditions may take. Generous, because the machine may be busy.
-pub const PATIENCE: Duration = Duration::from_secs(30);
+pub const TIMEOUT: Duration = Duration::from_secs(30);
 /// Pause between two checks.
 const POLL: Duration = Duration::from_millis(20);
 
 /// Calls `look` until it returns `Ok`, and returns that.
 ///
 /// # Errors
-/// When `patience` is over. The error names `what` and the last failure.
-pub async fn try_eventually<T, E, F, Fut>(what: &str, patience: Duration, mut look: F) -> anyhow::Result<T>
+/// When `timeout` is over. The error names `what` and the last failure.
+pub async fn try_eventually<T, E, F, Fut>(what: &str, timeout: Duration, mut look: F) -> anyhow::Result<T>
 where
     E: std::fmt::Display,
     F: FnMut() -> Fut,
     Fut: Future<Output = Result<T, E>>,
 {
-    let give_up = Instant::now() + patience;
+    let give_up = Instant::now() + timeout;
     loop {
         match look().await {
             Ok(found) => return Ok(found),
             Err(missing) if Instant::now() >= give_up => {
-                anyhow::bail!("{what}: not within {:.1} s: {missing:#}", patience.as_secs_f64())
+                anyhow::bail!("{what}: not within {:.1} s: {missing:#}", timeout.as_secs_f64())
             }
             Err(_) => tokio::time::sleep(POLL).await,
         }
     }
 }
 
-/// As [`try_eventually`] with [`PATIENCE`], but panics.
+/// As [`try_eventually`] with [`TIMEOUT`], but panics.
 ///
 /// # Panics
 /// When the time is over.
@@ -42,7 +42,7 @@ where
     F: FnMut() -> Fut,
     Fut: Future<Output = Result<T, E>>,
 {
-    match try_eventually(what, PATIENCE, look).await {
+    match try_eventually(what, TIMEOUT, look).await {
         Ok(found) => found,
         Err(error) => panic!("{error}"),
     }

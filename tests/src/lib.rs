@@ -31,7 +31,7 @@ pub mod workload;
 
 pub use client::{Answer, Client, Request};
 pub use cluster::{Shared, TestCluster};
-pub use eventually::{PATIENCE, eventually, try_eventually};
+pub use eventually::{TIMEOUT, eventually, try_eventually};
 pub use operator::Operator;
 pub use options::Options;
 pub use skip::skip;

@@ -27,7 +27,7 @@ use crate::{
 /// Orders per page.
 const PAGE: u32 = 1000;
 /// How long one read may take.
-const READ_PATIENCE: Duration = Duration::from_secs(10);
+const READ_TIMEOUT: Duration = Duration::from_secs(10);
 
 #[derive(Deserialize)]
 struct Listed {
@@ -211,7 +211,7 @@ pub async fn replica(
     let options = Options { cluster: layout.cluster.clone(), sender: "tests".to_owned(), replicas: vec![peer] };
     let catalog = CatalogClient::with_transport(options, crate::secure::operator(layout));
     let read = async |view| {
-        let read = catalog.read(Some(node.id), &view, ReadAt::Local, Instant::now() + READ_PATIENCE).await?;
+        let read = catalog.read(Some(node.id), &view, ReadAt::Local, Instant::now() + READ_TIMEOUT).await?;
         anyhow::Ok(read.data)
     };
     let mut ledgers = Ledgers::default();

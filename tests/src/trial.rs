@@ -158,9 +158,9 @@ impl Trial {
         self.clocks.push(ClockStep { start: since(start), end: since(end), differs });
     }
 
-    /// Buys one unit and returns how long it took until the acknowledgement. `None` if it took longer than `patience`.
-    pub async fn first_buy(&mut self, patience: Duration) -> Option<Duration> {
-        self.load.first_buy(patience).await
+    /// Buys one unit and returns how long it took until the acknowledgement. `None` if it took longer than `timeout`.
+    pub async fn first_buy(&mut self, timeout: Duration) -> Option<Duration> {
+        self.load.first_buy(timeout).await
     }
 
     /// Checks that each server serves within [`SERVES_WITHIN`]. Call it when all faults have ended and all servers are

@@ -41,9 +41,9 @@ const LAST_CHANGES_WITHIN: Duration = Duration::from_secs(20);
 /// Pause between two samples of all replicas.
 const SAMPLE_EVERY: Duration = Duration::from_millis(100);
 /// How long a replica may take to answer with its hash.
-const SAMPLE_PATIENCE: Duration = Duration::from_millis(500);
+const SAMPLE_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long a stream may take to open.
-const OPEN_PATIENCE: Duration = Duration::from_secs(8);
+const OPEN_TIMEOUT: Duration = Duration::from_secs(8);
 
 #[derive(Deserialize)]
 struct EventJson {
@@ -229,7 +229,7 @@ async fn watch_stream(
             from
         }
     };
-    let (status, mut bytes) = timeout(OPEN_PATIENCE, front.open(after)).await.context("no stream in time")??;
+    let (status, mut bytes) = timeout(OPEN_TIMEOUT, front.open(after)).await.context("no stream in time")??;
     if status == 410 {
         *position = None;
         received.push(WatchRecord::Compacted);
@@ -343,7 +343,7 @@ async fn sample(replicas: Vec<(String, String)>, began: Instant, enough: Arc<Ato
             let request = Request::get(format!("http://{address}/v1/status"));
             let client = &client;
             async move {
-                let answer = timeout(SAMPLE_PATIENCE, client.try_send(request)).await.ok()?.ok()?;
+                let answer = timeout(SAMPLE_TIMEOUT, client.try_send(request)).await.ok()?.ok()?;
                 let Status { term, applied, state_hash } = serde_json::from_slice(&answer.body).ok()?;
                 Some((Sample { name: name.clone(), applied, state_hash }, term))
             }

@@ -33,7 +33,7 @@ use selling::Selling;
 /// Pause between two tries of a write. `Retry-After` would be a second; the tests press harder.
 const RETRY_PAUSE: Duration = Duration::from_millis(30);
 /// How long clients may take to settle unknown outcomes after all servers are up again.
-const SETTLE_PATIENCE: Duration = Duration::from_secs(10);
+const SETTLE_TIMEOUT: Duration = Duration::from_secs(10);
 /// One in this many writes is sent again although its outcome is known.
 const REPEAT_ONE_IN: u32 = 20;
 /// Orders that are sent again at the end.
@@ -113,17 +113,17 @@ impl Workload {
         self.began.elapsed()
     }
 
-    /// Sends a buy until it is acknowledged, and returns how long that took. `None` if it took longer than `patience`.
-    pub async fn first_buy(&mut self, patience: Duration) -> Option<Duration> {
-        self.first_buy_at(0, patience).await
+    /// Sends a buy until it is acknowledged, and returns how long that took. `None` if it took longer than `timeout`.
+    pub async fn first_buy(&mut self, timeout: Duration) -> Option<Duration> {
+        self.first_buy_at(0, timeout).await
     }
 
     /// As [`Workload::first_buy`], at one front end.
-    pub async fn first_buy_at(&mut self, front: usize, patience: Duration) -> Option<Duration> {
+    pub async fn first_buy_at(&mut self, front: usize, timeout: Duration) -> Option<Duration> {
         let mut buyer = self.plan.buyer(front, self.began);
         let began = Instant::now();
         let mut write = buyer.begin(Uuid::new_v4(), Operation::Buy(self.plan.items[0]));
-        while !buyer.send(&mut write).await && began.elapsed() < patience {
+        while !buyer.send(&mut write).await && began.elapsed() < timeout {
             sleep(RETRY_PAUSE).await;
         }
         let took = matches!(write.outcome, Outcome::Ok(_)).then(|| began.elapsed());
@@ -221,7 +221,7 @@ fn choose(rng: &mut StdRng, items: &[Item]) -> Operation {
 /// Sends each write with an unknown outcome again, with the same key.
 async fn settle(plan: &Plan, began: Instant, mut all: History) -> History {
     let unsettled: Vec<Write> = all.writes.extract_if(.., |write| write.outcome == Outcome::Unknown).collect();
-    let give_up = Instant::now() + SETTLE_PATIENCE;
+    let give_up = Instant::now() + SETTLE_TIMEOUT;
     let mut shares = vec![Vec::new(); SETTLERS];
     for (at, write) in unsettled.into_iter().enumerate() {
         shares[at % SETTLERS].push(write);
@@ -248,7 +248,7 @@ async fn repeat_at_the_end(plan: &Plan, began: Instant, all: &History) -> Histor
     let mut rng = StdRng::seed_from_u64(plan.seed);
     let placed = all.writes.iter().filter(|write| write.is_order() && matches!(write.outcome, Outcome::Ok(_)));
     let chosen = placed.choose_multiple(&mut rng, REPEATED_LAST);
-    let give_up = Instant::now() + SETTLE_PATIENCE;
+    let give_up = Instant::now() + SETTLE_TIMEOUT;
     let shares = chosen.chunks(REPEATED_LAST.div_ceil(SETTLERS)).map(|share| {
         let (mut buyer, mut rng) = (plan.buyer(0, began), StdRng::seed_from_u64(rng.random()));
         async move {

@@ -59,8 +59,8 @@ pub mod histogram {
 /// Sockets, with or without TLS.
 pub mod net {
     pub use catalog_net::{
-        OwnedReadHalf, OwnedWriteHalf, Port, Stream, TcpListener, TcpStream, Transport, connect, is_certificate_error,
-        is_refusal_by_peer, miss_soon, send,
+        OwnedReadHalf, OwnedWriteHalf, Port, Stream, TcpListener, TcpStream, Transport, connect, detect_dead_peer,
+        detect_dead_peer as miss_soon, is_certificate_error, is_refusal_by_peer, send,
     };
 }
 

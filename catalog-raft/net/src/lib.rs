@@ -14,6 +14,6 @@ mod stream;
 mod transport;
 pub mod watch;
 
-pub use sockets::{TcpListener, TcpStream, connect, miss_soon};
+pub use sockets::{TcpListener, TcpStream, connect, detect_dead_peer};
 pub use stream::{OwnedReadHalf, OwnedWriteHalf, Stream, send};
 pub use transport::{Port, Transport, is_certificate_error, is_refusal_by_peer};

@@ -19,7 +19,7 @@ pub async fn connect(address: &str) -> io::Result<TcpStream> {
 ///
 /// # Errors
 /// Never.
-pub fn miss_soon(_stream: &TcpStream) -> io::Result<()> {
+pub fn detect_dead_peer(_stream: &TcpStream) -> io::Result<()> {
     Ok(())
 }
 

@@ -44,7 +44,7 @@ async fn connect_by(socket: TcpSocket, at: SocketAddr) -> io::Result<TcpStream> 
 ///
 /// # Errors
 /// An error of the socket.
-pub fn miss_soon(stream: &TcpStream) -> io::Result<()> {
+pub fn detect_dead_peer(stream: &TcpStream) -> io::Result<()> {
     socket2::SockRef::from(stream).set_tcp_user_timeout(Some(ACKNOWLEDGED))
 }
 

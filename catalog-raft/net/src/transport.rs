@@ -50,8 +50,14 @@ impl Transport {
     }
 
     /// How long it may take to connect, if a plain connection may take `plain`. TLS needs more round trips.
-    pub fn patience(&self, plain: Duration) -> Duration {
+    pub fn connect_timeout(&self, plain: Duration) -> Duration {
         if self.credentials.is_some() { plain * 2 } else { plain }
+    }
+
+    /// The old name of [`Transport::connect_timeout`].
+    #[doc(hidden)]
+    pub fn patience(&self, plain: Duration) -> Duration {
+        self.connect_timeout(plain)
     }
 
     /// Connects to `server`, such as `order-1`, at `host:port`. With TLS it must prove to be that one.

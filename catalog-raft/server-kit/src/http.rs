@@ -45,7 +45,7 @@ use crate::metrics::Level;
 /// The pause after a connection could not be accepted, most likely for want of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 /// How long a client may take for the handshake of TLS.
-const HANDSHAKE_PATIENCE: Duration = Duration::from_secs(10);
+const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// What limits a server's connections.
 #[derive(Debug, Clone, Copy)]
@@ -178,6 +178,6 @@ fn file_limit() -> usize {
 }
 
 async fn handshake(gate: &Gate, socket: TcpStream, from: SocketAddr) -> Option<(Stream, Option<Peer>)> {
-    let accepted = timeout(HANDSHAKE_PATIENCE, gate.security().transport.accept(socket, Port::Http)).await.ok()?;
+    let accepted = timeout(HANDSHAKE_TIMEOUT, gate.security().transport.accept(socket, Port::Http)).await.ok()?;
     accepted.inspect_err(|error| gate.security().handshake_failed(from, error)).ok()
 }

@@ -10,7 +10,7 @@ use std::{
 use crate::text::shown;
 
 /// How long to wait for a port that nobody listens at: the kernel keeps the local end of a closed connection for a minute.
-const CLOSING_PATIENCE: Duration = Duration::from_secs(65);
+const CLOSING_TIMEOUT: Duration = Duration::from_secs(65);
 
 /// States of a socket, as the kernel numbers them in its tables of sockets.
 const ESTABLISHED: u8 = 0x01;
@@ -38,7 +38,7 @@ impl Holder {
 
     /// Whether it is useless to wait for the port any longer than `so_long`.
     pub fn stays(&self, so_long: Duration) -> bool {
-        self.listens() || so_long >= CLOSING_PATIENCE
+        self.listens() || so_long >= CLOSING_TIMEOUT
     }
 
     /// Whether it is a program that listens.

@@ -39,9 +39,9 @@ impl Identity {
         receiver: NodeId,
         address: &str,
         purpose: Purpose,
-        patience: Duration,
+        timeout: Duration,
     ) -> io::Result<Connected> {
-        frame::connect_over(&self.transport, address, &self.hello(receiver, purpose), patience).await
+        frame::connect_over(&self.transport, address, &self.hello(receiver, purpose), timeout).await
     }
 
     /// The first message on a connection to `receiver`.

@@ -104,7 +104,7 @@ pub async fn serve(peers: Arc<Peers>, listener: TcpListener) {
 impl Peers {
     async fn connection(self: &Arc<Self>, socket: TcpStream, from: SocketAddr) -> io::Result<()> {
         let transport = &self.security.transport;
-        let accepted = timeout(transport.patience(HELLO_TIMEOUT), transport.accept(socket, Port::Peer)).await?;
+        let accepted = timeout(transport.connect_timeout(HELLO_TIMEOUT), transport.accept(socket, Port::Peer)).await?;
         let (stream, peer) = accepted.inspect_err(|error| self.security.handshake_failed(from, error))?;
         let (holder, retired) = (peer.as_ref().map(|peer| peer.holder), &self.security.retired);
         // One that is retired already may stay for the little that it is permitted.

@@ -6,18 +6,18 @@ use std::time::{Duration, Instant};
 #[derive(Debug, Clone, Copy)]
 pub struct Deadline {
     began: Instant,
-    patience: Duration,
+    timeout: Duration,
 }
 
 impl Deadline {
     /// Starts now.
-    pub fn within(patience: Duration) -> Self {
-        Self { began: Instant::now(), patience }
+    pub fn within(timeout: Duration) -> Self {
+        Self { began: Instant::now(), timeout }
     }
 
     /// Whether the time is up.
     pub fn is_over(&self) -> bool {
-        self.began.elapsed() >= self.patience
+        self.began.elapsed() >= self.timeout
     }
 
     /// Time since the start.
@@ -26,7 +26,7 @@ impl Deadline {
     }
 
     /// The whole time allowed.
-    pub fn patience(&self) -> Duration {
-        self.patience
+    pub fn connect_timeout(&self) -> Duration {
+        self.timeout
     }
 }

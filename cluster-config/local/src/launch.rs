@@ -35,11 +35,11 @@ pub const BINARIES: [&str; 3] = ["catalog-raft", "order", "frontend"];
 /// Pause between two checks of a process, a lock or a port.
 const POLL: Duration = Duration::from_millis(5);
 /// How long a start waits for another start of the same node.
-const LOCK_PATIENCE: Duration = Duration::from_secs(20);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(20);
 /// How long a start waits for a program file that is open for writing.
-const BUSY_PATIENCE: Duration = Duration::from_secs(2);
+const BUSY_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a process may take to vanish after SIGKILL. It takes longer only if the kernel cannot end its I/O.
-const KILL_PATIENCE: Duration = Duration::from_secs(10);
+const KILL_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A cluster of processes with a common run folder.
 #[derive(Debug, Clone)]
@@ -217,25 +217,25 @@ impl Cluster {
         self.unsupervise(node)?;
         let process = self.running(node)?;
         process.signal(Signal::KILL).with_context(|| format!("cannot kill {node}"))?;
-        ensure!(ends_within(process, KILL_PATIENCE), "{node} (pid {}) was killed but has not ended", process.pid());
+        ensure!(ends_within(process, KILL_TIMEOUT), "{node} (pid {}) was killed but has not ended", process.pid());
         Ok(())
     }
 
     /// SIGTERM, and waits for the end. The node stays down.
     ///
     /// # Errors
-    /// When the node does not run, or does not end within `patience`.
-    pub fn stop(&self, node: &str, patience: Duration) -> anyhow::Result<()> {
+    /// When the node does not run, or does not end within `timeout`.
+    pub fn stop(&self, node: &str, timeout: Duration) -> anyhow::Result<()> {
         self.unsupervise(node)?;
         let process = self.running(node)?;
         process.signal(Signal::TERM).with_context(|| format!("cannot stop {node}"))?;
         // A paused process gets the SIGTERM only after it is resumed.
         process.signal(Signal::CONT).with_context(|| format!("cannot resume {node}"))?;
         ensure!(
-            ends_within(process, patience),
+            ends_within(process, timeout),
             "{node} (pid {}) did not end within {} s of SIGTERM; run {TOOL} kill {NODE}{node} to end it at once",
             process.pid(),
-            patience.as_secs()
+            timeout.as_secs()
         );
         Ok(())
     }
@@ -309,9 +309,9 @@ impl Cluster {
     }
 
     fn lock(&self, node: &str) -> anyhow::Result<File> {
-        let locked = lock_within(&self.run_dir.join(format!("{node}.lock")), LOCK_PATIENCE)?;
+        let locked = lock_within(&self.run_dir.join(format!("{node}.lock")), LOCK_TIMEOUT)?;
         locked.with_context(|| {
-            format!("another program has been starting {node} for {} s; end it first", LOCK_PATIENCE.as_secs())
+            format!("another program has been starting {node} for {} s; end it first", LOCK_TIMEOUT.as_secs())
         })
     }
 
@@ -334,13 +334,13 @@ impl Cluster {
     }
 }
 
-/// Locks the file at `path` for this program. Returns `None` if another program holds the lock for all of `patience`.
+/// Locks the file at `path` for this program. Returns `None` if another program holds the lock for all of `timeout`.
 ///
 /// # Errors
 /// When the file cannot be written.
-pub fn lock_within(path: &Path, patience: Duration) -> anyhow::Result<Option<File>> {
+pub fn lock_within(path: &Path, timeout: Duration) -> anyhow::Result<Option<File>> {
     let file = File::create(path).with_context(|| format!("cannot write {}", path.display()))?;
-    let give_up = Instant::now() + patience;
+    let give_up = Instant::now() + timeout;
     while let Err(error) = flock(&file, FlockOperation::NonBlockingLockExclusive) {
         ensure!(error == rustix::io::Errno::WOULDBLOCK, "cannot lock {}: {error}", path.display());
         if Instant::now() >= give_up {
@@ -354,7 +354,7 @@ pub fn lock_within(path: &Path, patience: Duration) -> anyhow::Result<Option<Fil
 /// Runs a program that may have been written a moment ago. The kernel refuses to run a file that is open for writing,
 /// and a process that another thread forks at that moment has it open until its own exec.
 fn spawn(command: &mut Command) -> std::io::Result<Child> {
-    let give_up = Instant::now() + BUSY_PATIENCE;
+    let give_up = Instant::now() + BUSY_TIMEOUT;
     loop {
         match command.spawn() {
             Err(error) if error.kind() == ErrorKind::ExecutableFileBusy && Instant::now() < give_up => sleep(POLL),
@@ -363,8 +363,8 @@ fn spawn(command: &mut Command) -> std::io::Result<Child> {
     }
 }
 
-fn ends_within(process: Process, patience: Duration) -> bool {
-    let give_up = Instant::now() + patience;
+fn ends_within(process: Process, timeout: Duration) -> bool {
+    let give_up = Instant::now() + timeout;
     while process.is_alive() {
         if Instant::now() >= give_up {
             return false;

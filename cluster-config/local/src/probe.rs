@@ -17,10 +17,10 @@ use server_kit::security::transport;
 use tokio::time::timeout;
 
 /// How long a server may take to tell its status.
-pub const STATUS_PATIENCE: Duration = Duration::from_millis(300);
+pub const STATUS_TIMEOUT: Duration = Duration::from_millis(300);
 /// How long a server may take to say whether it is ready. A front end looks for a quorum for one second before it says
 /// why it is not.
-const READY_PATIENCE: Duration = Duration::from_millis(1_500);
+const READY_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// Longest accepted answer in bytes. The list of the demo's items fits.
 const MAX_ANSWER: usize = 16 << 20;
 
@@ -53,22 +53,22 @@ pub struct Answer {
     pub text: String,
 }
 
-/// Sends `GET path` to the plain server at `address`. Returns `None` if there is no answer within `patience`. Each request
+/// Sends `GET path` to the plain server at `address`. Returns `None` if there is no answer within `time_limit`. Each request
 /// has its own connection and closes it, so that no open connection blocks the port of a server that is restarted.
 ///
 /// # Errors
 /// When the connection fails.
-pub async fn get(address: &str, path: &str, patience: Duration) -> anyhow::Result<Option<Answer>> {
-    timeout(patience, exchange(&Transport::default(), "", address, path))
+pub async fn get(address: &str, path: &str, time_limit: Duration) -> anyhow::Result<Option<Answer>> {
+    timeout(time_limit, exchange(&Transport::default(), "", address, path))
         .await
         .map_or(Ok(None), |answer| answer.map(Some))
 }
 
 /// The same for a node of a cluster, with TLS if that has it.
-async fn ask(cluster: &Cluster, node: &str, path: &str, patience: Duration) -> anyhow::Result<Option<Answer>> {
+async fn ask(cluster: &Cluster, node: &str, path: &str, time_limit: Duration) -> anyhow::Result<Option<Answer>> {
     let (transport, address) =
         (transport::of_tool(&cluster.layout)?, cluster.address(node).context("not in the layout")?);
-    let answer = timeout(transport.patience(patience), exchange(&transport, node, address, path)).await;
+    let answer = timeout(transport.connect_timeout(time_limit), exchange(&transport, node, address, path)).await;
     answer.map_or(Ok(None), |answer| answer.map(Some))
 }
 
@@ -89,7 +89,7 @@ pub async fn search_ready(cluster: &Cluster, node: &str) -> Result<(), String> {
 }
 
 async fn succeeds(cluster: &Cluster, node: &str, path: &str) -> Result<(), String> {
-    match ask(cluster, node, path, READY_PATIENCE).await {
+    match ask(cluster, node, path, READY_TIMEOUT).await {
         Ok(Some(answer)) if answer.status.is_success() => Ok(()),
         // With roles and without TLS this program has no way to prove who it is.
         Ok(Some(answer)) if answer.status == StatusCode::UNAUTHORIZED => Ok(()),
@@ -111,7 +111,7 @@ pub async fn status(cluster: &Cluster, node: &str) -> Option<Status> {
 
 /// The JSON document at `path`, if it arrives in time.
 async fn get_json<T: DeserializeOwned>(cluster: &Cluster, node: &str, path: &str) -> Option<T> {
-    let answer = ask(cluster, node, path, STATUS_PATIENCE).await.ok()??;
+    let answer = ask(cluster, node, path, STATUS_TIMEOUT).await.ok()??;
     serde_json::from_str(&answer.text).ok().filter(|_| answer.status.is_success())
 }
 

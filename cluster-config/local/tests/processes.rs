@@ -9,7 +9,7 @@ use std::{
 use cluster_config::Layout;
 use local_cluster::launch::{Cluster, Process, State, free_addresses};
 
-const PATIENCE: Duration = Duration::from_secs(20);
+const TIMEOUT: Duration = Duration::from_secs(20);
 
 /// A cluster whose servers run `script`.
 fn cluster(folder: &Path, script: &str) -> Cluster {
@@ -46,7 +46,7 @@ impl Drop for Cleanup<'_> {
 fn until(what: &str, mut is_so: impl FnMut() -> bool) {
     let began = Instant::now();
     while !is_so() {
-        assert!(began.elapsed() < PATIENCE, "{what}: not so after {PATIENCE:?}");
+        assert!(began.elapsed() < TIMEOUT, "{what}: not so after {TIMEOUT:?}");
         std::thread::sleep(Duration::from_millis(5));
     }
 }
@@ -93,7 +93,7 @@ fn signals_reach_the_node() {
 
     cluster.start("frontend-1").expect("a second start");
     cluster.pause("frontend-1").expect("a pause");
-    cluster.stop("frontend-1", PATIENCE).expect("a stop, though paused");
+    cluster.stop("frontend-1", TIMEOUT).expect("a stop, though paused");
     assert_eq!(cluster.pid("frontend-1"), None);
 }
 
@@ -114,7 +114,7 @@ fn stop_reports_a_node_that_ignores_sigterm() {
 fn commands_name_a_node_that_does_not_run_or_exist() {
     let folder = tempfile::tempdir().expect("a folder");
     let cluster = cluster(folder.path(), SLEEPER);
-    for result in [cluster.kill("catalog-1"), cluster.pause("catalog-1"), cluster.stop("catalog-1", PATIENCE)] {
+    for result in [cluster.kill("catalog-1"), cluster.pause("catalog-1"), cluster.stop("catalog-1", TIMEOUT)] {
         assert_eq!(result.expect_err("it does not run").to_string(), "catalog-1 is not running");
     }
     let error = cluster.start("catalog-9").expect_err("there is none").to_string();

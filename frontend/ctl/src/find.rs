@@ -17,7 +17,7 @@ pub const CONFIG: &str = "CATALOG_STORE_CONFIG";
 /// The layout if none is given and no cluster runs here.
 const DEFAULT_LAYOUT: &str = "4";
 /// Time limit for one attempt if the layout is unknown. The deadline of front ends is 5 s by default.
-const PATIENCE: Duration = Duration::from_secs(6);
+const TIMEOUT: Duration = Duration::from_secs(6);
 /// Time for an answer to arrive after the deadline of the front end.
 const GRACE: Duration = Duration::from_secs(1);
 
@@ -47,7 +47,7 @@ pub struct Cluster {
     /// The layout, if it is known.
     pub layout: Option<Layout>,
     /// Time limit for one attempt at one front end.
-    pub patience: Duration,
+    pub timeout: Duration,
     /// Its name in messages: `layout 4`, `10.0.0.1:35303`.
     pub name: String,
     /// Token and authority.
@@ -121,19 +121,13 @@ fn of_layout(selector: &str) -> Result<Cluster, Failure> {
             "layout {selector} has no front end: add a [[frontend]] to it, or name one with --address host:port"
         )));
     }
-    let patience = layout.deadline + GRACE;
-    Ok(Cluster {
-        fronts,
-        patience,
-        layout: Some(layout),
-        name: format!("layout {selector}"),
-        access: Access::default(),
-    })
+    let timeout = layout.deadline + GRACE;
+    Ok(Cluster { fronts, timeout, layout: Some(layout), name: format!("layout {selector}"), access: Access::default() })
 }
 
 fn of_addresses(addresses: &[String]) -> Result<Cluster, Failure> {
     let fronts = addresses.iter().map(|address| front(address.trim())).collect::<Result<Vec<_>, _>>()?;
-    Ok(Cluster { fronts, layout: None, patience: PATIENCE, name: addresses.join(", "), access: Access::default() })
+    Ok(Cluster { fronts, layout: None, timeout: TIMEOUT, name: addresses.join(", "), access: Access::default() })
 }
 
 /// Turns an address into `http://host:port`, without a slash at its end.

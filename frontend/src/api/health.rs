@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// How long `/readyz` waits for a quorum.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Serialize, ToSchema)]
 pub(super) struct Alive {
@@ -75,6 +75,6 @@ async fn not_ready(front: &Front, deadline: Instant) -> Option<String> {
     if front.state().is_fresh() {
         return None;
     }
-    let until = deadline.min(Instant::now() + PATIENCE);
+    let until = deadline.min(Instant::now() + TIMEOUT);
     front.upstream.read_index(until).await.err().map(|refusal| refusal.to_string())
 }

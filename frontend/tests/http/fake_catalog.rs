@@ -309,9 +309,9 @@ fn in_parts(mut items: Vec<ItemDetails>, more: bool, revision: Revision) -> Vec<
 
 /// Waits for a condition, and fails the test if it does not become true.
 pub async fn eventually(what: &str, mut ready: impl AsyncFnMut() -> bool) {
-    let patience = tokio::time::Instant::now() + Duration::from_secs(20);
+    let timeout = tokio::time::Instant::now() + Duration::from_secs(20);
     while !ready().await {
-        assert!(tokio::time::Instant::now() < patience, "waited in vain: {what}");
+        assert!(tokio::time::Instant::now() < timeout, "waited in vain: {what}");
         sleep(Duration::from_millis(5)).await;
     }
 }

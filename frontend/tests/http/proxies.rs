@@ -10,7 +10,7 @@ use crate::{
     test_frontend::{TestFrontend, book},
 };
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Varnish caches answers without `Cache-Control` by default. Then even a linearizable read would be seconds old.
 #[tokio::test]
@@ -94,8 +94,8 @@ async fn streams_tell_nginx_not_to_buffer_them() {
 
 /// Sends a request like an `EventSource`.
 pub async fn event_source(frontend: &TestFrontend, path: &str) -> Response {
-    let request = frontend.request(Method::GET, path).header("accept", "text/event-stream").timeout(PATIENCE * 2);
-    let response = timeout(PATIENCE, request.send()).await.expect("an answer at once").unwrap();
+    let request = frontend.request(Method::GET, path).header("accept", "text/event-stream").timeout(TIMEOUT * 2);
+    let response = timeout(TIMEOUT, request.send()).await.expect("an answer at once").unwrap();
     assert_eq!(response.status(), 200, "an EventSource gives up for ever on {}", response.status());
     response
 }
@@ -104,7 +104,7 @@ pub async fn event_source(frontend: &TestFrontend, path: &str) -> Response {
 pub async fn until(stream: &mut Response, end: &str) -> String {
     let mut text = String::new();
     while !text.contains(end) {
-        let chunk = timeout(PATIENCE, stream.chunk()).await.expect("the stream is silent").unwrap();
+        let chunk = timeout(TIMEOUT, stream.chunk()).await.expect("the stream is silent").unwrap();
         text.push_str(std::str::from_utf8(&chunk.expect("the stream has ended")).unwrap());
     }
     text
@@ -138,7 +138,7 @@ async fn an_event_source_learns_of_a_compaction_and_continues_after_it() {
     let mut stream = event_source(&frontend, "/v1/watch?after=5").await;
     let received = until(&mut stream, "\n\n").await;
     assert_eq!(received, "id: 7\nevent: compacted\ndata: {\"oldest\":7}\n\n");
-    assert_eq!(timeout(PATIENCE, stream.chunk()).await.expect("it ends").unwrap(), None);
+    assert_eq!(timeout(TIMEOUT, stream.chunk()).await.expect("it ends").unwrap(), None);
     // An `EventSource` reconnects with the last id.
     let again = frontend.request(Method::GET, "/v1/watch?after=5").header("accept", "text/event-stream");
     let mut again = again.header("last-event-id", "7").send().await.unwrap();

@@ -176,8 +176,8 @@ impl Delivery {
             return None;
         }
         let now = Instant::now();
-        let patience = self.deadline.saturating_duration_since(now);
-        let wait = patience - HEARD_BEFORE.min(patience / 4);
+        let timeout = self.deadline.saturating_duration_since(now);
+        let wait = timeout - HEARD_BEFORE.min(timeout / 4);
         let wait_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX);
         let commands = sent.iter().map(|&i| &self.items[i].command);
         let body = if is_legacy {
@@ -188,7 +188,7 @@ impl Delivery {
         let servers = self.servers.clone();
         self.under_way[server] = true;
         self.next_try = Some(now + REISSUE_AFTER);
-        Some(async move { (server, sent, servers.post(server, body.into(), is_legacy, patience).await) })
+        Some(async move { (server, sent, servers.post(server, body.into(), is_legacy, timeout).await) })
     }
 
     /// Ends the commands that need level 6 if no live server knows it. Waiting for one would hold up the orders behind them.

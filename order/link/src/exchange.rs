@@ -57,23 +57,24 @@ impl Http {
         Self { sender: sender.to_owned(), transport, idle: Mutex::default() }
     }
 
-    /// The status of an answer within `patience`.
-    pub(crate) async fn get(&self, server: &Server, path: &str, patience: Duration) -> Result<StatusCode, String> {
+    /// The status of an answer within `time_limit`.
+    pub(crate) async fn get(&self, server: &Server, path: &str, time_limit: Duration) -> Result<StatusCode, String> {
         let exchange = self.exchange(Method::GET, server, path, Bytes::new());
-        let (status, _) =
-            within(self.transport.patience(patience), exchange).await.map_err(|failure| failure.to_string())?;
+        let (status, _) = within(self.transport.connect_timeout(time_limit), exchange)
+            .await
+            .map_err(|failure| failure.to_string())?;
         Ok(status)
     }
 
-    /// The status of an answer within `patience`, and its body if that is 200.
+    /// The status of an answer within `time_limit`, and its body if that is 200.
     pub(crate) async fn post(
         &self,
         server: &Server,
         path: &str,
         body: Bytes,
-        patience: Duration,
+        time_limit: Duration,
     ) -> Result<(StatusCode, BytesMut), Failure> {
-        within(patience, self.exchange(Method::POST, server, path, body)).await
+        within(time_limit, self.exchange(Method::POST, server, path, body)).await
     }
 
     async fn exchange(
@@ -148,18 +149,18 @@ impl Http {
 }
 
 async fn connect(transport: &Transport, Server { name, address }: &Server) -> Result<Connection, Failure> {
-    let connecting = timeout(transport.patience(CONNECT_TIMEOUT), transport.connect(name, address)).await;
+    let connecting = timeout(transport.connect_timeout(CONNECT_TIMEOUT), transport.connect(name, address)).await;
     let (stream, _) =
         connecting.map_err(|_| no_effect(format!("{address}: no connection in time")))?.map_err(no_effect)?;
-    catalog_net::miss_soon(stream.socket()).map_err(no_effect)?;
+    catalog_net::detect_dead_peer(stream.socket()).map_err(no_effect)?;
     let (connection, driver) = http1::handshake(TokioIo::new(stream)).await.map_err(no_effect)?;
     // Ends with the connection.
     tokio::spawn(driver);
     Ok(connection)
 }
 
-async fn within<T>(patience: Duration, exchange: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
-    timeout(patience, exchange).await.unwrap_or_else(|_| Err(lost("no answer in time")))
+async fn within<T>(time_limit: Duration, exchange: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    timeout(time_limit, exchange).await.unwrap_or_else(|_| Err(lost("no answer in time")))
 }
 
 /// In TLS 1.3 a client learns that its certificate was refused only after it has sent its first request. Servers send these

@@ -152,10 +152,10 @@ impl Servers {
         index: usize,
         body: Bytes,
         is_legacy: bool,
-        patience: Duration,
+        timeout: Duration,
     ) -> Result<Vec<Result<Placed, NotPlaced>>, Failure> {
         let begun = Instant::now();
-        let exchanged = self.http.post(&self.entries[index].server, BATCH_PATH, body, patience).await;
+        let exchanged = self.http.post(&self.entries[index].server, BATCH_PATH, body, timeout).await;
         if !is_legacy && matches!(exchanged, Ok((StatusCode::BAD_REQUEST, _))) {
             *self.entries[index].refused_v2.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
             return Err(Failure::Encoding);

@@ -24,7 +24,7 @@ const KEEPS: Bound = Bound::AtLeast(0.85);
 /// How long a restore may take, in seconds.
 const RESTORE: Bound = Bound::AtMost(60.0);
 /// A restore of many millions of orders outlasts the wait for an ordinary start.
-const RESTORE_PATIENCE: Duration = Duration::from_secs(300);
+const RESTORE_TIMEOUT: Duration = Duration::from_secs(300);
 
 /// Makes backups while clients buy, by turns with as long a time without. Then restores the last one.
 pub async fn run(settings: &Settings, store: &Store, report: &mut Report) -> anyhow::Result<()> {
@@ -59,7 +59,7 @@ pub async fn run(settings: &Settings, store: &Store, report: &mut Report) -> any
     let (restored, said) = cluster.restore(&file.display().to_string()).await;
     ensure!(restored, "{said}");
     while let Err(error) = cluster.start_all().await {
-        ensure!(began.elapsed() < RESTORE_PATIENCE, "the restored store does not serve: {error:#}");
+        ensure!(began.elapsed() < RESTORE_TIMEOUT, "the restored store does not serve: {error:#}");
     }
     report.add(figure("restoring it, until all servers serve", "s", vec![began.elapsed().as_secs_f64()]).bound(RESTORE))
 }

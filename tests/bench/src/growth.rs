@@ -31,7 +31,7 @@ const KEEPS: Bound = Bound::AtLeast(0.9);
 /// A start may take so long, in seconds.
 const START: Bound = Bound::AtMost(5.0);
 /// How long a replica may take until it answers searches: words of ten million items take a minute.
-const SEARCH_PATIENCE: Duration = Duration::from_secs(600);
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(600);
 
 /// One load on both stores.
 enum Load {
@@ -135,7 +135,7 @@ pub async fn items(settings: &Settings, driver: &Driver, report: &mut Report) ->
     let began = Instant::now();
     let follower = grown.restart(report).await?;
     let (http, url) = (Client::new(), format!("{}/v1/items?q=a&limit=1", store.cluster.url(&follower)));
-    let searches = try_eventually("a search", SEARCH_PATIENCE, || async {
+    let searches = try_eventually("a search", SEARCH_TIMEOUT, || async {
         let answer = http.try_send(Request::get(&url)).await?;
         ensure!(answer.status == 200, "{}", answer.status);
         anyhow::Ok(())

@@ -16,7 +16,7 @@ const BATCH: u64 = 2_048;
 /// Batches under way.
 const UNDER_WAY: usize = 4;
 /// How long one batch may take, retries among it.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// What was placed.
 #[derive(Debug, Clone)]
@@ -70,5 +70,5 @@ async fn submit(catalog: &CatalogClient, orders: Vec<Vec<Line>>, newest: &Cell<R
 }
 
 fn deadline() -> tokio::time::Instant {
-    tokio::time::Instant::now() + PATIENCE
+    tokio::time::Instant::now() + TIMEOUT
 }

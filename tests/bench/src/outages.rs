@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use ::tests::{
     Client, Request,
-    cluster::STOP_PATIENCE,
+    cluster::STOP_TIMEOUT,
     load::{
         clients::{Clients, Plan, Remembered, Stretch},
         connection::Connection,
@@ -157,7 +157,7 @@ async fn trials(
         readers.turn(began);
         let (processes, gone) = (store.cluster.cluster.clone(), node.clone());
         let going = tokio::task::spawn_blocking(move || match way {
-            Way::LeaderStopped => processes.stop(&gone, STOP_PATIENCE),
+            Way::LeaderStopped => processes.stop(&gone, STOP_TIMEOUT),
             _ => processes.kill(&gone),
         });
         let (noticed, gone) = tokio::join!(noticed(store, &node, began), going);
@@ -215,7 +215,7 @@ async fn noticed(store: &Store, node: &str, began: Instant) -> anyhow::Result<Du
         if !catalogs.any(|one| one["node"] == node && one["active"] == true) {
             return Ok(began.elapsed());
         }
-        ensure!(began.elapsed() < STOP_PATIENCE, "the front end does not notice that {node} has gone: {cluster}");
+        ensure!(began.elapsed() < STOP_TIMEOUT, "the front end does not notice that {node} has gone: {cluster}");
         sleep(LOOK).await;
     }
 }

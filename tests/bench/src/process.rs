@@ -17,9 +17,9 @@ use tokio::{
 };
 
 /// How long a server may take to end once it was told to.
-const STOP_PATIENCE: Duration = Duration::from_secs(15);
+const STOP_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long a server may take until it serves.
-const START_PATIENCE: Duration = Duration::from_secs(30);
+const START_TIMEOUT: Duration = Duration::from_secs(30);
 /// Between two looks whether it does.
 const POLL: Duration = Duration::from_millis(20);
 /// Folders of servers that a user's PATH often lacks.
@@ -158,7 +158,7 @@ impl Server {
         F: FnMut() -> Fut,
         Fut: Future<Output = anyhow::Result<T>>,
     {
-        let give_up = Instant::now() + START_PATIENCE;
+        let give_up = Instant::now() + START_TIMEOUT;
         loop {
             let found = look().await;
             self.check()?;
@@ -176,7 +176,7 @@ impl Server {
     pub async fn stop(mut self, signal: Signal) -> anyhow::Result<()> {
         self.check()?;
         rustix::process::kill_process(self.pid, signal)?;
-        let gone = timeout(STOP_PATIENCE, self.child.wait()).await;
+        let gone = timeout(STOP_TIMEOUT, self.child.wait()).await;
         gone.with_context(|| format!("{} does not end", self.name))??;
         Ok(())
     }

@@ -30,7 +30,7 @@ const CONTROL: Duration = Duration::from_secs(5);
 /// Entries beyond those that are kept, so that they are purged.
 const BEYOND: u64 = 5_000;
 /// How long what was logged may take to be in the file.
-const LOG_PATIENCE: Duration = Duration::from_secs(10);
+const LOG_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Clients that buy one item.
 pub fn buyers(store: &Store) -> anyhow::Result<Clients> {
@@ -105,7 +105,7 @@ async fn sent(store: &Store, leader: &str) -> anyhow::Result<(f64, f64, f64)> {
     let told_before = store.cluster.log(leader).len();
     store.bring_back(&node).await?;
     // The replica may be back before the leader has heard of it.
-    let told = try_eventually("the leader's log says what was sent", LOG_PATIENCE, || async {
+    let told = try_eventually("the leader's log says what was sent", LOG_TIMEOUT, || async {
         let log = store.cluster.log(leader);
         read_log(log.get(told_before..).unwrap_or(&log), &node).context("not yet")
     });

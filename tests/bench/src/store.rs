@@ -9,7 +9,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ::tests::{Client, Options, Request, TestCluster, cluster::STOP_PATIENCE, watcher::direct_client};
+use ::tests::{Client, Options, Request, TestCluster, cluster::STOP_TIMEOUT, watcher::direct_client};
 use anyhow::{Context, anyhow, ensure};
 use catalog_model::protocol::Status;
 use catalog_net::client::CatalogClient;
@@ -21,11 +21,11 @@ use crate::machine;
 /// Of each item. What is bought in a run is far less.
 const STOCK: u64 = 1_000_000_000;
 /// How long a store may take until it serves, for each million of items, and at least.
-const START_PATIENCE: Duration = Duration::from_secs(120);
+const START_TIMEOUT: Duration = Duration::from_secs(120);
 /// Between two looks at a replica that comes back.
 const LOOK: Duration = Duration::from_millis(5);
 /// How long a replica may take to come back, whatever it has to read or to be sent.
-const RETURN_PATIENCE: Duration = Duration::from_secs(600);
+const RETURN_TIMEOUT: Duration = Duration::from_secs(600);
 /// Before memory is read: what was begun ends, and allocators give back what they do not need.
 const SETTLE: Duration = Duration::from_secs(1);
 
@@ -72,10 +72,10 @@ impl Store {
             cluster.cluster.install_binaries(&programs)?;
         }
         let began = Instant::now();
-        let patience = START_PATIENCE * u32::try_from(items / 1_000_000 + 1)?;
+        let timeout = START_TIMEOUT * u32::try_from(items / 1_000_000 + 1)?;
         while let Err(error) = cluster.start_all().await {
             // It is given up earlier than a million items take on a slow machine; servers that have ended are started again.
-            ensure!(began.elapsed() < patience, "{name} with {items} items does not serve: {error:#}");
+            ensure!(began.elapsed() < timeout, "{name} with {items} items does not serve: {error:#}");
         }
         Ok((Self { cluster, items, http: Client::new() }, began.elapsed()))
     }
@@ -87,7 +87,7 @@ impl Store {
             thread::scope(|scope| {
                 let cluster = &cluster;
                 let running = cluster.nodes().into_iter().filter(|node| cluster.process(node).is_some());
-                let stop = |node: String| scope.spawn(move || cluster.stop(&node, STOP_PATIENCE));
+                let stop = |node: String| scope.spawn(move || cluster.stop(&node, STOP_TIMEOUT));
                 let stopping: Vec<_> = running.map(stop).collect();
                 stopping.into_iter().try_for_each(|one| one.join().map_err(|_| anyhow!("stopping panicked"))?)
             })
@@ -164,7 +164,7 @@ impl Store {
         let first = self.until(node, |_| true).await?;
         let speaks = began.elapsed();
         while self.cluster.ready(node).await.is_err() {
-            ensure!(began.elapsed() < RETURN_PATIENCE, "{node} does not serve: {}", self.cluster.log(node));
+            ensure!(began.elapsed() < RETURN_TIMEOUT, "{node} does not serve: {}", self.cluster.log(node));
             sleep(LOOK).await;
         }
         let serves = began.elapsed();
@@ -180,7 +180,7 @@ impl Store {
             // While it installs a snapshot it may not answer.
             match self.cluster.try_status(node).await {
                 Ok(status) if wanted(&status) => return Ok(status),
-                other => ensure!(began.elapsed() < RETURN_PATIENCE, "{node} is not as it should be: {other:?}"),
+                other => ensure!(began.elapsed() < RETURN_TIMEOUT, "{node} is not as it should be: {other:?}"),
             }
             sleep(LOOK).await;
         }

@@ -40,7 +40,7 @@ const WRITERS: u32 = 5;
 /// An event may take so long.
 const DELIVERED: Duration = Duration::from_secs(1);
 /// How long a stream may take to begin, or to end.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// Clients that do not read.
 const LAGGARDS: u64 = 100;
 /// Entries, each of which changes all items: more changes than anybody keeps.
@@ -100,7 +100,7 @@ async fn open(address: &str, buffer: Option<u32>) -> anyhow::Result<TcpStream> {
     let mut stream = socket.connect(address.parse()?).await?;
     stream.write_all(format!("GET /v1/watch HTTP/1.1\r\nhost: {address}\r\n\r\n").as_bytes()).await?;
     // Once something is answered, whatever happens is in the stream.
-    timeout(PATIENCE, stream.readable()).await.context("a stream does not begin")??;
+    timeout(TIMEOUT, stream.readable()).await.context("a stream does not begin")??;
     Ok(stream)
 }
 
@@ -191,7 +191,7 @@ async fn laggards(store: &Store, report: &mut Report) -> anyhow::Result<()> {
     let with = store.memory("frontend-1").await?;
     let mut readers = JoinSet::new();
     for stream in streams {
-        readers.spawn(timeout(PATIENCE, is_told(stream)));
+        readers.spawn(timeout(TIMEOUT, is_told(stream)));
     }
     let mut untold = 0;
     while let Some(reader) = readers.join_next().await {

@@ -9,7 +9,7 @@ use catalog_model::{
     wire::{NEWEST_LEVEL, ResponseEncoding, SIZED_RESPONSE, decode_response},
 };
 use catalog_net::frame::{self, Connected, write_frame};
-use tests::PATIENCE;
+use tests::TIMEOUT;
 use tokio::net::{TcpListener, TcpStream};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -37,7 +37,7 @@ pub async fn start(replica: &str, encodes: Encodes) -> (String, AbortOnDropHandl
 async fn relay(client: TcpStream, replica: String, encodes: Encodes) -> io::Result<()> {
     let (hello, mut requests, mut to_client) = frame::accept(client).await?;
     let Connected { id, incarnation, reader: mut responses, writer: mut to_replica } =
-        frame::connect(&replica, &hello, PATIENCE).await?;
+        frame::connect(&replica, &hello, TIMEOUT).await?;
     frame::welcome(&mut to_client, &hello, id, incarnation, NEWEST_LEVEL).await?;
     let level = hello.program.map_or(0, |program| program.newest_level);
     loop {

@@ -160,7 +160,7 @@ async fn a_front_end_with_reads_only_serves_nothing_stale_without_its_stream() {
         let (cut, reads) = (Instant::now(), reader.history.reads.len());
         while cut.elapsed() < 3 * BOUND {
             let mut write = writer.begin(Uuid::new_v4(), Operation::Buy(item));
-            while !writer.send(&mut write).await && cut.elapsed() < tests::PATIENCE {}
+            while !writer.send(&mut write).await && cut.elapsed() < tests::TIMEOUT {}
             writer.history.writes.push(write);
             reader.look(item, false).await;
             sleep(PAUSE).await;

@@ -39,7 +39,7 @@ use crate::{runner::Report, world::CLIENTS};
 /// How long the cluster may take to serve at first.
 const FIRST_SERVES_WITHIN: Duration = Duration::from_secs(20);
 /// How long one request may take.
-const LOOK_PATIENCE: Duration = Duration::from_secs(3);
+const LOOK_TIMEOUT: Duration = Duration::from_secs(3);
 /// Pause between two checks.
 const PAUSE: Duration = Duration::from_millis(50);
 /// Most clients of the workload. Few are enough, because simulated clients work as fast as real ones.
@@ -239,7 +239,7 @@ async fn ask(address: &str, path: &str) -> anyhow::Result<(u16, Option<Revision>
         let answer = connection.ask(request.as_bytes()).await?;
         Ok((answer.status, answer.revision, answer.body.to_vec()))
     };
-    timeout(LOOK_PATIENCE, asked).await.with_context(|| format!("{address}{path}: no answer"))?
+    timeout(LOOK_TIMEOUT, asked).await.with_context(|| format!("{address}{path}: no answer"))?
 }
 
 async fn serves(address: &str, path: &str, within: Duration) -> anyhow::Result<()> {

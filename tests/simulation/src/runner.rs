@@ -21,7 +21,7 @@ use tests::{checks::Violation, disk};
 use crate::Args;
 
 /// A seed that takes longer is killed and counts as failed.
-const PATIENCE: Duration = Duration::from_secs(300);
+const TIMEOUT: Duration = Duration::from_secs(300);
 /// The report of a seed, as JSON.
 pub const REPORT: &str = "report.json";
 /// The trace of a seed.
@@ -149,7 +149,7 @@ fn one(folder: &Path, object: &Path, seed: u64, args: &Args) -> anyhow::Result<R
         .stdout(output.try_clone()?)
         .stderr(output)
         .spawn()?;
-    let until = Instant::now() + PATIENCE;
+    let until = Instant::now() + TIMEOUT;
     let status = loop {
         match child.try_wait()? {
             Some(status) => break status,
@@ -157,7 +157,7 @@ fn one(folder: &Path, object: &Path, seed: u64, args: &Args) -> anyhow::Result<R
             None => {
                 child.kill()?;
                 child.wait()?;
-                anyhow::bail!("no end within {PATIENCE:?}");
+                anyhow::bail!("no end within {TIMEOUT:?}");
             }
         }
     };

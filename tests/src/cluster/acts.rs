@@ -1,6 +1,6 @@
 //! Kills, stops, pauses and starts the servers of a cluster, and prints each step.
 
-use super::{STOP_PATIENCE, TestCluster};
+use super::{STOP_TIMEOUT, TestCluster};
 
 impl TestCluster {
     async fn resolve(&self, node: &str) -> String {
@@ -38,7 +38,7 @@ impl TestCluster {
     pub async fn stop(&self, node: &str) -> String {
         let node = self.resolve(node).await;
         let (cluster, stopped) = (self.cluster.clone(), node.clone());
-        let gone = tokio::task::spawn_blocking(move || cluster.stop(&stopped, STOP_PATIENCE)).await;
+        let gone = tokio::task::spawn_blocking(move || cluster.stop(&stopped, STOP_TIMEOUT)).await;
         gone.expect("stopping does not panic").unwrap_or_else(|error| panic!("{error:#}"));
         self.say(&format!("stopped {node}"));
         node

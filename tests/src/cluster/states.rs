@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use anyhow::{Context, ensure};
 use catalog_model::protocol::Status;
 
-use super::{STATE_PATIENCE, TestCluster};
+use super::{STATE_TIMEOUT, TestCluster};
 use crate::{
     client::Request,
-    eventually::{PATIENCE, try_eventually},
+    eventually::{TIMEOUT, try_eventually},
 };
 
 impl TestCluster {
@@ -18,7 +18,7 @@ impl TestCluster {
     /// When it does not answer within a second.
     pub async fn try_status(&self, node: &str) -> anyhow::Result<Status> {
         let asked = self.http.try_send(Request::get(format!("{}/v1/status", self.url(node))));
-        let answer = tokio::time::timeout(STATE_PATIENCE, asked).await.context("no answer in time")??;
+        let answer = tokio::time::timeout(STATE_TIMEOUT, asked).await.context("no answer in time")??;
         ensure!(answer.status == 200, "{}: {}", answer.status, answer.text());
         serde_json::from_slice(&answer.body).with_context(|| answer.text())
     }
@@ -61,7 +61,7 @@ impl TestCluster {
     /// # Panics
     /// When there is no leader in time.
     pub async fn leader(&self) -> String {
-        try_eventually("a leader", PATIENCE, || self.agreed_leader()).await.unwrap_or_else(|error| panic!("{error}"))
+        try_eventually("a leader", TIMEOUT, || self.agreed_leader()).await.unwrap_or_else(|error| panic!("{error}"))
     }
 
     /// Names of the running catalogs that do not lead.
@@ -81,7 +81,7 @@ impl TestCluster {
     pub async fn wait_caught_up(&self) {
         let leader = self.leader().await;
         let target = self.status(&leader).await.committed;
-        let caught_up = try_eventually("all replicas caught up", PATIENCE, || async {
+        let caught_up = try_eventually("all replicas caught up", TIMEOUT, || async {
             for node in self.catalogs().iter().filter(|node| self.cluster.may_answer(node)) {
                 let applied = self.try_status(node).await?.applied;
                 ensure!(applied >= target, "{node} has applied {applied} of {target}");
@@ -106,7 +106,7 @@ impl TestCluster {
     /// When hashes differ at one revision, or the revisions stay different.
     pub async fn try_equal_hashes(&self) -> anyhow::Result<(u64, String)> {
         let running = self.catalogs().iter().filter(|node| self.cluster.may_answer(node)).count();
-        let equal = try_eventually("equal revisions", PATIENCE, || async {
+        let equal = try_eventually("equal revisions", TIMEOUT, || async {
             let statuses = self.statuses().await;
             ensure!(statuses.len() == running, "only {} of {running} answer", statuses.len());
             let seen: Vec<_> = statuses.values().map(|one| (one.applied, one.state_hash.clone())).collect();

@@ -31,9 +31,9 @@ use super::{connection::Connection, figures::Figures, mix::Requests, pace::Pace}
 /// Before a client tries again that was refused, or could not reach the server.
 const RETRY: Duration = Duration::from_millis(5);
 /// How long a client waits for an answer that insists on one, before it asks again.
-const PATIENCE: Duration = Duration::from_secs(15);
+const TIMEOUT: Duration = Duration::from_secs(15);
 /// How long clients may take to end what they have begun.
-const END_PATIENCE: Duration = Duration::from_secs(60);
+const END_TIMEOUT: Duration = Duration::from_secs(60);
 /// The most answers that are remembered.
 const MOST_REMEMBERED: usize = 100_000;
 
@@ -186,7 +186,7 @@ impl Clients {
         self.shared.over.store(true, SeqCst);
         let began = Instant::now();
         while self.outstanding() > 0 {
-            ensure!(began.elapsed() < END_PATIENCE, "{} requests are never answered", self.outstanding());
+            ensure!(began.elapsed() < END_TIMEOUT, "{} requests are never answered", self.outstanding());
             sleep(Duration::from_millis(1)).await;
         }
         self.end()?;
@@ -249,7 +249,7 @@ async fn ask(plan: &Plan, shared: &Shared, open: &mut Option<Connection>, reques
     };
     let asked = connection.ask(request);
     // A timer for each request would cost those who only measure.
-    let answer = if plan.insists { timeout(PATIENCE, asked).await.ok().transpose() } else { asked.await.map(Some) };
+    let answer = if plan.insists { timeout(TIMEOUT, asked).await.ok().transpose() } else { asked.await.map(Some) };
     let now = Instant::now();
     let (is_good, keeps) = shared.with(|stretch| {
         let Ok(Some(answer)) = answer else {

@@ -23,7 +23,7 @@ use super::{
 };
 
 /// How long a connection may take to name its sender.
-const HELLO_PATIENCE: Duration = Duration::from_secs(2);
+const HELLO_TIMEOUT: Duration = Duration::from_secs(2);
 /// Pause after a failed accept.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(20);
 
@@ -113,7 +113,7 @@ async fn sender(client: &mut TcpStream, bytes: &mut BytesMut) -> io::Result<Stri
             }
         }
     };
-    match timeout(HELLO_PATIENCE, reading).await {
+    match timeout(HELLO_TIMEOUT, reading).await {
         Ok(Ok(sender)) => Ok(sender),
         Ok(Err(error)) if error.kind() == io::ErrorKind::InvalidData => Ok(ANYBODY.to_owned()),
         Ok(Err(error)) => Err(error),

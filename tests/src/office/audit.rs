@@ -16,7 +16,7 @@ use tokio::time::Instant;
 
 use super::eraser;
 use crate::{
-    Client, PATIENCE, TestCluster,
+    Client, TIMEOUT, TestCluster,
     history::{Item, books::Books},
     observe, try_eventually,
     watcher::direct_client,
@@ -62,9 +62,8 @@ impl Replica<'_> {
     }
 
     async fn read(&self, scope: ReadScope) -> anyhow::Result<Data> {
-        try_eventually(self.name, PATIENCE, || async {
-            let data =
-                self.catalog.read_v2(Some(self.id), &scope, ReadAt::Local, Instant::now() + PATIENCE).await?.data;
+        try_eventually(self.name, TIMEOUT, || async {
+            let data = self.catalog.read_v2(Some(self.id), &scope, ReadAt::Local, Instant::now() + TIMEOUT).await?.data;
             ensure!(!matches!(data, Data::IndexNotReady { .. }), "{data:?}");
             Ok(data)
         })

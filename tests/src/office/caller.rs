@@ -17,7 +17,7 @@ use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use crate::{
-    Client, PATIENCE, Request,
+    Client, Request, TIMEOUT,
     history::{
         Item, Revision,
         books::{OfficeHistory, PLENTIFUL},
@@ -160,8 +160,8 @@ impl Caller {
                 }
                 Err(error) => format!("{error:#}"),
             };
-            if self.is_stopped() && Instant::now() > *deadline.get_or_insert(Instant::now() + PATIENCE) {
-                bail!("{name} was not decided within {PATIENCE:?} after the faults: {failure}");
+            if self.is_stopped() && Instant::now() > *deadline.get_or_insert(Instant::now() + TIMEOUT) {
+                bail!("{name} was not decided within {TIMEOUT:?} after the faults: {failure}");
             }
             sleep(Duration::from_millis(self.rng.random_range(POLL_MS))).await;
         }

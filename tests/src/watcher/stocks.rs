@@ -26,7 +26,7 @@ use crate::{
 /// Pause between two looks.
 const EVERY: Duration = Duration::from_millis(100);
 /// How long a replica may take to answer.
-const PATIENCE: Duration = Duration::from_millis(500);
+const TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Reads one item after the other from all replicas, until there is enough. It ends at once if the store has no such
 /// items.
@@ -34,7 +34,7 @@ pub(super) async fn look(catalog: CatalogClient, replicas: Vec<NodeId>, enough: 
     let mut stocks = Vec::new();
     'looks: for (item, _) in HELD.iter().cycle() {
         for node in &replicas {
-            let until = Instant::now() + PATIENCE;
+            let until = Instant::now() + TIMEOUT;
             let Ok(read) = catalog.read(Some(*node), &ReadScope::Stock(*item), ReadAt::Local, until).await else {
                 continue;
             };

@@ -12,10 +12,10 @@ use crate::{
 };
 
 /// How long an answer may take: the servers' deadline and some seconds for a busy machine. A server must never hang.
-const ANSWER_PATIENCE: Duration = Duration::from_secs(8);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// How long a connection may take to open.
-const CONNECT_PATIENCE: Duration = Duration::from_secs(3);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// Stands in the body of a 503 if the write may still have taken effect.
 pub(super) const UNKNOWN: &[u8] = b"outcome-unknown";
 
@@ -121,7 +121,7 @@ impl Buyer {
     pub async fn repeat(&mut self, write: &Write, server: &str) -> bool {
         let Ok(mut connection) = connect(server).await else { return false };
         let request = request(server, write);
-        let Ok(Ok(answer)) = timeout(ANSWER_PATIENCE, connection.ask(&request)).await else { return false };
+        let Ok(Ok(answer)) = timeout(ANSWER_TIMEOUT, connection.ask(&request)).await else { return false };
         let answer = Answer::of(&answer);
         if is_valid_refusal(&answer) {
             return false;
@@ -227,7 +227,7 @@ impl Buyer {
             Some(connection) => connection,
             None => connect(&self.fronts[self.front]).await?,
         };
-        let answer = timeout(ANSWER_PATIENCE, connection.ask(request)).await.map_err(|_| io::ErrorKind::TimedOut)??;
+        let answer = timeout(ANSWER_TIMEOUT, connection.ask(request)).await.map_err(|_| io::ErrorKind::TimedOut)??;
         let keeps = answer.keeps;
         let answer = Answer::of(&answer);
         self.connection = keeps.then_some(connection);
@@ -254,7 +254,7 @@ impl Buyer {
 
 async fn connect(server: &str) -> io::Result<Connection> {
     // Not a time-out: a server that was never reached does not hang.
-    timeout(CONNECT_PATIENCE, Connection::open(server)).await.map_err(|_| io::ErrorKind::ConnectionRefused)?
+    timeout(CONNECT_TIMEOUT, Connection::open(server)).await.map_err(|_| io::ErrorKind::ConnectionRefused)?
 }
 
 impl Answer {

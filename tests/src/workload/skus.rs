@@ -18,7 +18,7 @@ use tokio::time::{Instant, sleep};
 use uuid::Uuid;
 
 use super::{
-    SETTLE_PATIENCE,
+    SETTLE_TIMEOUT,
     buyer::{Answer, Buyer, is_valid_refusal},
 };
 use crate::history::{
@@ -73,7 +73,7 @@ async fn write(client: &mut Buyer, key: Uuid, command: SkuCommand, stop: &Atomic
             Some(decision) => break Some(decision),
             None => client.next_front(),
         }
-        if stop.load(Relaxed) && Instant::now() > *deadline.get_or_insert(Instant::now() + SETTLE_PATIENCE) {
+        if stop.load(Relaxed) && Instant::now() > *deadline.get_or_insert(Instant::now() + SETTLE_TIMEOUT) {
             client.history.unserved.push(format!("{command:?} with the key {key} was never decided"));
             break None;
         }

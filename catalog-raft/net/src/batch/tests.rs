@@ -175,8 +175,8 @@ proptest! {
             let mut running = JoinSet::new();
             for (item, kind) in waiters.iter().copied().enumerate() {
                 let batcher = batcher.clone();
-                let patience = Duration::from_micros(if kind == 1 { 500 } else { 20_000_000 });
-                let handle = running.spawn(async move { (item, batcher.run(item, Instant::now() + patience).await) });
+                let timeout = Duration::from_micros(if kind == 1 { 500 } else { 20_000_000 });
+                let handle = running.spawn(async move { (item, batcher.run(item, Instant::now() + timeout).await) });
                 if kind == 2 {
                     handle.abort();
                 }

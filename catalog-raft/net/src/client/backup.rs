@@ -19,7 +19,7 @@ use crate::{
 /// How long a replica has to connect.
 const CONNECTS_WITHIN: Duration = Duration::from_secs(2);
 /// How long a replica may be silent.
-const PATIENCE: Duration = Duration::from_secs(30);
+const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A backup that is being received.
 #[derive(Debug)]
@@ -58,7 +58,7 @@ impl BackupStream {
     /// # Errors
     /// `PermissionDenied` with the replica's reason if it refuses; otherwise an error of the connection.
     pub async fn next(&mut self) -> io::Result<BackupPart> {
-        let frame = timeout(PATIENCE, self.0.reader.next()).await??.ok_or(io::ErrorKind::UnexpectedEof)?;
+        let frame = timeout(TIMEOUT, self.0.reader.next()).await??.ok_or(io::ErrorKind::UnexpectedEof)?;
         match frame.kind {
             BACKUP_BYTES => Ok(BackupPart::Bytes(frame.payload)),
             BACKUP_STEP => match decode(&frame.payload)? {
@@ -77,7 +77,7 @@ impl BackupStream {
     /// An error of the connection. The file is safe all the same.
     pub async fn note_kept(mut self) -> io::Result<()> {
         write_frame(&mut self.0.writer, BACKUP, &[]).await?;
-        let frame = timeout(PATIENCE, self.0.reader.next()).await??.ok_or(io::ErrorKind::UnexpectedEof)?;
+        let frame = timeout(TIMEOUT, self.0.reader.next()).await??.ok_or(io::ErrorKind::UnexpectedEof)?;
         match decode(&frame.payload)? {
             BackupStep::Noted => Ok(()),
             _ => Err(unexpected()),

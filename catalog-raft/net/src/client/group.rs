@@ -20,7 +20,7 @@ use tokio::{sync::watch, time::timeout};
 use crate::frame::{Connected, write_frame};
 
 /// How long a replica with an unknown disk has to send its status.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The current group, identified by its disks.
 #[derive(Debug)]
@@ -63,7 +63,7 @@ impl Group {
         if self.may_be_in_group(id, incarnation) {
             return Ok(connected);
         }
-        let status = timeout(PATIENCE, status(&mut connected)).await??;
+        let status = timeout(TIMEOUT, status(&mut connected)).await??;
         if status.leader.is_none() || status.voters.is_empty() {
             return Err(io::Error::other("it has a new disk and does not belong to a group yet"));
         }

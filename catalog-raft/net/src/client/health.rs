@@ -16,7 +16,7 @@ const INTERVAL: Duration = Duration::from_millis(250);
 /// The time between two checks while a request waits for a leader.
 const FAST_INTERVAL: Duration = Duration::from_millis(50);
 /// How long connecting may take, and then the answer.
-const PATIENCE: Duration = Duration::from_millis(500);
+const TIMEOUT: Duration = Duration::from_millis(500);
 /// The pause after a replica did not send the members of the group.
 const MEMBERS_PAUSE: Duration = Duration::from_secs(2);
 /// A connection that is silent for so long is closed.
@@ -98,8 +98,8 @@ async fn update_members(shared: &Shared, link: &ReplicaLink) -> Duration {
 
 /// As [`status`]. Connecting has its own timeout, so that a replica which has just started has the full time to answer.
 async fn check(link: &Arc<ReplicaLink>) -> Result<Status, String> {
-    match timeout(PATIENCE, link.open()).await {
-        Ok(Ok(_)) => status(link, Instant::now() + PATIENCE).await,
+    match timeout(TIMEOUT, link.open()).await {
+        Ok(Ok(_)) => status(link, Instant::now() + TIMEOUT).await,
         Ok(Err(why)) => Err(why.to_string()),
         Err(_) => Err("it does not answer".to_owned()),
     }

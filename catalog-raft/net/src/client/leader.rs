@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep_until, timeout_at};
 use super::{Error, Shared, connection::NotSent, millis_until, pause_between_tries};
 
 /// How long an attempt may spend on connecting before it tries another replica.
-const CONNECT_PATIENCE: Duration = Duration::from_millis(300);
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 /// If a request has no answer after this time, all replicas are asked who leads.
 const SLOW_ANSWER: Duration = Duration::from_millis(300);
 /// The pause between two such checks.
@@ -167,10 +167,10 @@ impl<'a> LeaderSearch<'a> {
             return Attempt::NotReached("it leads, but has lost committed entries".to_owned());
         }
         let mut superseded = pin!(self.superseded());
-        let patience = self.deadline.min(Instant::now() + CONNECT_PATIENCE);
+        let timeout = self.deadline.min(Instant::now() + CONNECT_TIMEOUT);
         let opened = tokio::select! {
             biased;
-            opened = timeout_at(patience, link.open()) => opened,
+            opened = timeout_at(timeout, link.open()) => opened,
             leader = &mut superseded => return Attempt::Superseded { leader, was_sent: false },
         };
         let connection = match opened {

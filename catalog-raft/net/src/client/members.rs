@@ -16,7 +16,7 @@ use crate::{
 };
 
 /// How long a replica has to connect and send the members.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 
 impl CatalogClient {
     /// The members of the group with their progress, as the leader sees them.
@@ -85,7 +85,7 @@ pub async fn members_of(options: &Options, transport: &Transport, replica: &Repl
             _ => Err(io::ErrorKind::UnexpectedEof.into()),
         }
     };
-    timeout(PATIENCE, exchange).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
+    timeout(TIMEOUT, exchange).await.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into()))
 }
 
 /// The disk incarnation of the replica `id` at `address`.
@@ -97,5 +97,5 @@ pub async fn incarnation_of(options: &Options, transport: &Transport, id: NodeId
 }
 
 async fn open(options: &Options, transport: &Transport, id: NodeId, address: &str) -> io::Result<Connected> {
-    connect_over(transport, address, &options.hello(id, Purpose::Client), PATIENCE).await
+    connect_over(transport, address, &options.hello(id, Purpose::Client), TIMEOUT).await
 }

@@ -166,7 +166,7 @@ pub struct Connected {
     pub writer: OwnedWriteHalf,
 }
 
-/// Connects to a peer port and completes the handshake within `patience`. `address` is `host:port`; the host is
+/// Connects to a peer port and completes the handshake within `time_limit`. `address` is `host:port`; the host is
 /// resolved on each call.
 ///
 /// # Errors
@@ -176,9 +176,9 @@ pub async fn connect_over(
     transport: &Transport,
     address: &str,
     hello: &Hello,
-    patience: Duration,
+    time_limit: Duration,
 ) -> io::Result<Connected> {
-    Ok(connect_for_level(transport, address, hello, patience).await?.0)
+    Ok(connect_for_level(transport, address, hello, time_limit).await?.0)
 }
 
 /// As [`connect_over`], with the newest level that the replica knows, if it [names one](welcome).
@@ -186,9 +186,9 @@ pub(crate) async fn connect_for_level(
     transport: &Transport,
     address: &str,
     hello: &Hello,
-    patience: Duration,
+    time_limit: Duration,
 ) -> io::Result<(Connected, Option<u8>)> {
-    timeout(transport.patience(patience), shake_hands(transport, address, hello))
+    timeout(transport.connect_timeout(time_limit), shake_hands(transport, address, hello))
         .await
         .unwrap_or_else(|_| Err(io::Error::new(io::ErrorKind::TimedOut, "no handshake in time")))
 }
@@ -197,15 +197,15 @@ pub(crate) async fn connect_for_level(
 ///
 /// # Errors
 /// As [`connect_over`].
-pub async fn connect(address: &str, hello: &Hello, patience: Duration) -> io::Result<Connected> {
-    connect_over(&Transport::default(), address, hello, patience).await
+pub async fn connect(address: &str, hello: &Hello, time_limit: Duration) -> io::Result<Connected> {
+    connect_over(&Transport::default(), address, hello, time_limit).await
 }
 
 async fn shake_hands(transport: &Transport, address: &str, hello: &Hello) -> io::Result<(Connected, Option<u8>)> {
     let (stream, _) = transport.connect(&Holder::Catalog(hello.receiver).to_string(), address).await?;
     crate::sockets::prepare(stream.socket())?;
     if hello.purpose == Purpose::Client {
-        crate::miss_soon(stream.socket())?;
+        crate::detect_dead_peer(stream.socket())?;
     }
     let (read, mut writer) = stream.into_split();
     write_frame(&mut writer, HANDSHAKE, &hello.encode()).await?;

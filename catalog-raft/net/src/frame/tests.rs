@@ -83,17 +83,17 @@ async fn frames_right_after_the_handshake_are_not_lost() {
         let stranger = accept(listener.accept().await.unwrap().0).await;
         assert_eq!(stranger.unwrap_err().kind(), io::ErrorKind::InvalidData);
     });
-    let patience = Duration::from_secs(10);
-    let mut link = connect(&address, &hello, patience).await.unwrap();
+    let timeout = Duration::from_secs(10);
+    let mut link = connect(&address, &hello, timeout).await.unwrap();
     assert_eq!((link.id, link.incarnation), (2, 9));
     assert_eq!(link.reader.next().await.unwrap().unwrap().kind, 5);
     for length in [MAX_HANDSHAKE, MAX_HANDSHAKE + 1] {
         write_frame(&mut link.writer, 5, &vec![1; length]).await.unwrap();
     }
     drop(link);
-    let refused = connect(&address, &hello, patience).await.unwrap_err();
+    let refused = connect(&address, &hello, timeout).await.unwrap_err();
     assert_eq!((refused.kind(), refused.to_string()), (io::ErrorKind::PermissionDenied, "no".to_owned()));
     let other = Hello { version: VERSION + 1, ..hello };
-    assert_eq!(connect(&address, &other, patience).await.unwrap_err().kind(), io::ErrorKind::PermissionDenied);
+    assert_eq!(connect(&address, &other, timeout).await.unwrap_err().kind(), io::ErrorKind::PermissionDenied);
     server.await.unwrap();
 }

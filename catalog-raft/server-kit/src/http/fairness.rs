@@ -88,7 +88,7 @@ mod tests {
 
     use super::*;
 
-    const PATIENCE: Duration = Duration::from_secs(60);
+    const TIMEOUT: Duration = Duration::from_secs(60);
 
     /// Sends `count` requests at once and returns all that is answered. Each answer is counted in `answers`.
     async fn ask(queue: Queue, count: usize, answers: Arc<AtomicUsize>) -> String {
@@ -106,7 +106,7 @@ mod tests {
         let last = "GET / HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n";
         client.write_all((requests + last).as_bytes()).await.expect("the connection is open");
         let mut answer = String::new();
-        timeout(PATIENCE, client.read_to_string(&mut answer)).await.expect("in time").expect("whole answers");
+        timeout(TIMEOUT, client.read_to_string(&mut answer)).await.expect("in time").expect("whole answers");
         answer
     }
 

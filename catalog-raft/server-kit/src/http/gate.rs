@@ -49,7 +49,7 @@ const CODES: [&str; 6] = [FETCHED_AHEAD, FOREIGN_PAGE, NOT_PERMITTED, RATE_EXCEE
 /// The log says at most this often that pages are refused: a page may send many requests a second.
 const LOG_EVERY: Duration = Duration::from_secs(60);
 /// How long the body of a refused request is read.
-const BODY_PATIENCE: Duration = Duration::from_secs(5);
+const BODY_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long a browser remembers what a page may send, in seconds. None remembers it longer.
 const PREFLIGHT_AGE: HeaderValue = HeaderValue::from_static("7200");
 
@@ -136,7 +136,7 @@ impl Gate {
                         );
                     }
                     Either::Right(
-                        refusal::read_body(request, BODY_PATIENCE)
+                        refusal::read_body(request, BODY_TIMEOUT)
                             .map(|()| Ok((*answer).map(EitherBody::Right)))
                             .boxed(),
                     )

@@ -23,7 +23,7 @@ use super::refusal;
 /// Connections that are refused at a time. Further ones wait to be accepted.
 const AT_A_TIME: usize = 64;
 /// How long a refused connection may take to send its request.
-const PATIENCE: Duration = Duration::from_secs(1);
+const TIMEOUT: Duration = Duration::from_secs(1);
 /// The log says at most this often that connections were refused.
 const LOG_EVERY: Duration = Duration::from_secs(10);
 
@@ -52,10 +52,10 @@ impl OverLimit {
             self.next_log = Instant::now() + LOG_EVERY;
         }
         tokio::spawn(async move {
-            let Ok(Ok((stream, _))) = timeout(PATIENCE, transport.accept(socket, Port::Http)).await else { return };
+            let Ok(Ok((stream, _))) = timeout(TIMEOUT, transport.accept(socket, Port::Http)).await else { return };
             let stream = TokioIo::new(stream);
             let service = service_fn(move |request| answer(limit, request));
-            let _ = timeout(PATIENCE, http1::Builder::new().keep_alive(false).serve_connection(stream, service)).await;
+            let _ = timeout(TIMEOUT, http1::Builder::new().keep_alive(false).serve_connection(stream, service)).await;
             drop(turn);
         });
     }
@@ -68,6 +68,6 @@ async fn answer(limit: usize, request: Request<Incoming>) -> Result<Response<Ful
     let problem = Problem::new(503, "unavailable", detail);
     let mut answer = refusal::answer(request.uri().path(), &problem, &problem.to_string());
     answer.headers_mut().insert(RETRY_AFTER, HeaderValue::from_static("1"));
-    refusal::read_body(request, PATIENCE).await;
+    refusal::read_body(request, TIMEOUT).await;
     Ok(answer)
 }

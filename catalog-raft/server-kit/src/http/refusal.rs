@@ -31,8 +31,8 @@ pub(super) fn answer(path: &str, problem: &Problem, message: &str) -> Response<F
 
 /// Reads and drops the request's body: a client that is cut off while it sends never reads the refusal. A client that sends
 /// `Expect` waits for permission to send, and gets none.
-pub(super) async fn read_body(request: Request<Incoming>, patience: Duration) {
+pub(super) async fn read_body(request: Request<Incoming>, time_limit: Duration) {
     if !request.headers().contains_key(EXPECT) {
-        let _ = timeout(patience, Limited::new(request.into_body(), MAX_BODY).collect()).await;
+        let _ = timeout(time_limit, Limited::new(request.into_body(), MAX_BODY).collect()).await;
     }
 }

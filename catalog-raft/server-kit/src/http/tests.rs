@@ -18,12 +18,12 @@ use tokio::{
 
 use super::*;
 
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A server that answers `served`. Returns its address.
 async fn server(connections: usize) -> String {
     let service = service_fn(async |_| Ok(Response::new("served".to_owned())));
-    start(Limits { connections, head: PATIENCE }, service).await
+    start(Limits { connections, head: TIMEOUT }, service).await
 }
 
 async fn start<S>(limits: Limits, service: S) -> String
@@ -51,7 +51,7 @@ async fn ask(address: &str, request: &str) -> String {
     let mut answer = String::new();
     // Both at once: an answer may come while the request is still sent.
     let both = async { tokio::join!(writes.write_all(request.as_bytes()), reads.read_to_string(&mut answer)) };
-    let (_, read) = timeout(PATIENCE, both).await.expect("an answer in time");
+    let (_, read) = timeout(TIMEOUT, both).await.expect("an answer in time");
     read.expect("an answer that is not cut off");
     answer
 }
@@ -91,7 +91,7 @@ async fn beyond_the_limit_of_connections_clients_are_told_at_once_and_the_log_on
     for _ in 0..2 {
         let mut stream = TcpStream::connect(&address).await.expect("the port is open");
         stream.write_all(b"GET / HTTP/1.1\r\nhost: x\r\n\r\n").await.expect("it is open");
-        timeout(PATIENCE, stream.read_exact(&mut [0; 12])).await.expect("an answer in time").expect("an answer");
+        timeout(TIMEOUT, stream.read_exact(&mut [0; 12])).await.expect("an answer in time").expect("an answer");
         held.push(stream);
     }
     for (path, kind) in [("/lookup/1", "application/json"), ("/v1/items", "application/problem+json")].repeat(5) {
@@ -112,7 +112,7 @@ async fn beyond_the_limit_of_connections_clients_are_told_at_once_and_the_log_on
             sleep(Duration::from_millis(10)).await;
         }
     };
-    timeout(PATIENCE, served).await.expect("a place is free again");
+    timeout(TIMEOUT, served).await.expect("a place is free again");
 }
 
 /// Who says nothing must not keep others from being told.
@@ -167,7 +167,7 @@ async fn slow_server(length: usize) -> String {
 /// Reads until the server closes, and returns the length of the answer's body.
 async fn read_to_end(stream: &mut TcpStream) -> usize {
     let mut answer = String::new();
-    timeout(PATIENCE, stream.read_to_string(&mut answer)).await.expect("it is closed").expect("without an error");
+    timeout(TIMEOUT, stream.read_to_string(&mut answer)).await.expect("it is closed").expect("without an error");
     answer.split_once("\r\n\r\n").expect("a head").1.len()
 }
 
@@ -213,7 +213,7 @@ async fn sending_a_head_slowly_does_not_keep_a_connection_open() {
             sleep(IDLE / 20).await;
         }
     };
-    timeout(PATIENCE, sending).await.expect("the server closes it");
+    timeout(TIMEOUT, sending).await.expect("the server closes it");
 }
 
 #[tokio::test(start_paused = true)]
@@ -222,7 +222,7 @@ async fn a_client_that_stops_reading_is_disconnected_and_a_slow_one_is_not() {
     let service = service_fn(async |_| Ok::<_, Infallible>(Response::new("a".repeat(1 << 20))));
     let stream = ExplainedErrors::new(TokioIo::new(server), activity.clone(), false);
     let serving = async {
-        assert!(activity.drive(http1::Builder::new().serve_connection(stream, service), PATIENCE).await.is_none());
+        assert!(activity.drive(http1::Builder::new().serve_connection(stream, service), TIMEOUT).await.is_none());
         Instant::now()
     };
     let reading = async {

@@ -15,7 +15,7 @@ use super::{
 };
 
 /// How long a server may take.
-const PATIENCE: Duration = Duration::from_secs(2);
+const TIMEOUT: Duration = Duration::from_secs(2);
 /// The most bytes of its metrics.
 const MAX_ANSWER: u64 = 4 << 20;
 
@@ -76,7 +76,7 @@ async fn ask_all<'a>(
     token: Option<&str>,
 ) -> Vec<(&'a str, anyhow::Result<Answer>)> {
     let asked = layout.http_addresses().map(|(node, address)| async move {
-        let answer = timeout(PATIENCE, ask(transport, node, address, token)).await;
+        let answer = timeout(TIMEOUT, ask(transport, node, address, token)).await;
         (node, answer.context("it does not answer").and_then(|answer| answer))
     });
     join_all(asked).await

@@ -14,7 +14,7 @@ use tokio::{io::AsyncReadExt, runtime::Builder, time::timeout};
 use crate::{say, security::transport};
 
 /// How long a server may take to say whether it is ready: more than it takes to look for a quorum.
-const PATIENCE: Duration = Duration::from_secs(3);
+const TIMEOUT: Duration = Duration::from_secs(3);
 /// An answer is a line or two.
 const MAX_ANSWER: u64 = 64 << 10;
 
@@ -24,7 +24,7 @@ const MAX_ANSWER: u64 = 64 << 10;
 /// When it is not ready, with what it said; or does not answer.
 pub fn check(layout: &Layout, node: &str, listen: &str) -> anyhow::Result<()> {
     let transport = transport::of(layout, node)?;
-    let asking = async { timeout(PATIENCE, ask(&transport, node, listen)).await? };
+    let asking = async { timeout(TIMEOUT, ask(&transport, node, listen)).await? };
     let answer = Builder::new_current_thread()
         .enable_all()
         .build()?

@@ -17,7 +17,7 @@ use crate::port::Holder;
 const BACKLOG: u32 = 4096;
 /// How long a bind waits for an address that is still in use: by the process before it, or as the near end of an
 /// outgoing connection, since the default ports lie in the range from which the kernel takes those.
-const BIND_PATIENCE: Duration = Duration::from_secs(3);
+const BIND_TIMEOUT: Duration = Duration::from_secs(3);
 /// Between two tries to bind.
 const BIND_PAUSE: Duration = Duration::from_millis(50);
 
@@ -52,7 +52,7 @@ pub async fn bind(layout: &Layout, address: &str) -> anyhow::Result<TcpListener>
     loop {
         match listen(at) {
             Ok(listener) => return Ok(listener),
-            Err(error) if error.kind() == std::io::ErrorKind::AddrInUse && began.elapsed() < BIND_PATIENCE => {
+            Err(error) if error.kind() == std::io::ErrorKind::AddrInUse && began.elapsed() < BIND_TIMEOUT => {
                 sleep(BIND_PAUSE).await
             }
             Err(error) if error.kind() == std::io::ErrorKind::AddrInUse => {

@@ -11,7 +11,7 @@ use local_cluster::{
 };
 use server_kit::{say, table::table};
 
-use super::serving::{PATIENCE, Progress};
+use super::serving::{Progress, TIMEOUT};
 use crate::{deadline::Deadline, probe};
 
 /// Pause between two checks.
@@ -83,9 +83,9 @@ pub fn in_containers(compose: &Compose) -> anyhow::Result<Cluster> {
 /// Waits until every server is ready, and updates the addresses in `cluster`.
 ///
 /// # Errors
-/// When a server is not ready within [`PATIENCE`]. The error has the end of its log.
+/// When a server is not ready within [`TIMEOUT`]. The error has the end of its log.
 pub async fn wait(compose: &Compose, cluster: &mut Cluster) -> anyhow::Result<()> {
-    let deadline = Deadline::within(PATIENCE);
+    let deadline = Deadline::within(TIMEOUT);
     let mut progress = Progress::default();
     loop {
         cluster.layout = compose.reachable_layout(compose.layout()?)?;
@@ -98,7 +98,7 @@ pub async fn wait(compose: &Compose, cluster: &mut Cluster) -> anyhow::Result<()
         let Some((node, why)) = missing.first() else { return Ok(()) };
         if deadline.is_over() {
             let log = compose.log_end(node, LOG_LINES).unwrap_or_default();
-            let seconds = deadline.patience().as_secs();
+            let seconds = deadline.connect_timeout().as_secs();
             bail!("{node} does not serve after {seconds} s: {why}\n--- the end of its log ---\n{log}");
         }
         progress.say(&deadline, missing);

@@ -10,7 +10,7 @@ use local_cluster::{
 };
 use server_kit::say;
 
-use super::{signals::STOP_PATIENCE, supervisor};
+use super::{signals::STOP_TIMEOUT, supervisor};
 use crate::probe;
 
 /// Stops everything and keeps the data.
@@ -82,7 +82,7 @@ pub fn stop_together(cluster: &Cluster, nodes: &[String], say: &(impl Fn(String)
 }
 
 fn stop_or_kill(cluster: &Cluster, node: &str, say: &impl Fn(String)) -> anyhow::Result<()> {
-    match cluster.stop(node, STOP_PATIENCE) {
+    match cluster.stop(node, STOP_TIMEOUT) {
         Ok(()) => say(format!("{node} stopped")),
         Err(_) if cluster.process(node).is_none() => say(format!("{node} stopped")),
         Err(error) => {

@@ -25,16 +25,16 @@ use super::{serving::log_end, supervisor};
 use crate::probe;
 
 /// How long it may take to find the leader and get its answer, including an election.
-const LEADER_PATIENCE: Duration = Duration::from_secs(5);
+const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long one change may take, including elections and lost answers.
-const CHANGE_PATIENCE: Duration = Duration::from_secs(60);
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long a local replica may take to answer after its start. One on another host is started by hand.
-const START_PATIENCE: Duration = Duration::from_secs(60);
-const ELSEWHERE_PATIENCE: Duration = Duration::from_secs(600);
+const START_TIMEOUT: Duration = Duration::from_secs(60);
+const ELSEWHERE_TIMEOUT: Duration = Duration::from_secs(600);
 /// Gives up on a replica that takes no entry for this long. A snapshot of all data may take minutes.
 const STALLED: Duration = Duration::from_secs(600);
 /// How long front ends may take to see the new members.
-const SEEN_PATIENCE: Duration = Duration::from_secs(15);
+const SEEN_TIMEOUT: Duration = Duration::from_secs(15);
 /// A replica answers if the leader has heard from it within this time.
 const ANSWERS_WITHIN_MS: u64 = 2_000;
 /// A learner has caught up if it lacks at most this many entries.
@@ -72,7 +72,7 @@ impl MembershipChange {
 
     /// The members, as the leader sees them.
     pub async fn members(&self) -> anyhow::Result<Members> {
-        let error = match self.catalog.members(within(LEADER_PATIENCE)).await {
+        let error = match self.catalog.members(within(LEADER_TIMEOUT)).await {
             Ok(members) => return Ok(members),
             Err(error) => error,
         };
@@ -189,7 +189,7 @@ impl MembershipChange {
 
     async fn incarnation(&self, node: &CatalogNode) -> anyhow::Result<u128> {
         let (began, local) = (Instant::now(), self.cluster.is_local(&node.name));
-        let patience = if local { START_PATIENCE } else { ELSEWHERE_PATIENCE };
+        let timeout = if local { START_TIMEOUT } else { ELSEWHERE_TIMEOUT };
         loop {
             let error =
                 match incarnation_of(self.catalog.options(), self.catalog.transport(), node.id, &node.peer).await {
@@ -200,7 +200,7 @@ impl MembershipChange {
             if local && self.cluster.process(name).is_none() {
                 bail!("{name} has ended{}", log_end(&self.cluster.run_dir, name));
             }
-            ensure!(began.elapsed() < patience, "{name} does not answer at {}: {error}; run this again", node.peer);
+            ensure!(began.elapsed() < timeout, "{name} does not answer at {}: {error}; run this again", node.peer);
             sleep(POLL).await;
         }
     }
@@ -271,10 +271,10 @@ impl MembershipChange {
             let members = self.members().await?;
             let Some(change) = decide(&members) else { return Ok(members) };
             ensure!(
-                began.elapsed() < CHANGE_PATIENCE,
+                began.elapsed() < CHANGE_TIMEOUT,
                 "the group does not settle: see {TOOL} status, and run this again"
             );
-            match self.catalog.change_members(members.index, change, within(CHANGE_PATIENCE)).await {
+            match self.catalog.change_members(members.index, change, within(CHANGE_TIMEOUT)).await {
                 Ok(Ok(_)) => {}
                 // A new leader may have completed a change that the previous leader had begun.
                 Ok(Err(why)) => ensure!(self.members().await?.index != members.index, "{why}"),
@@ -299,7 +299,7 @@ impl MembershipChange {
                     Some(seen) if seen == voters => know += 1,
                     Some(seen) => {
                         ensure!(
-                            began.elapsed() < SEEN_PATIENCE,
+                            began.elapsed() < SEEN_TIMEOUT,
                             "{} still sees the catalogs {seen:?}: restart it ({TOOL} restart {NODE}{})",
                             front.name,
                             front.name
@@ -318,6 +318,6 @@ impl MembershipChange {
     }
 }
 
-fn within(patience: Duration) -> tokio::time::Instant {
-    tokio::time::Instant::now() + patience
+fn within(timeout: Duration) -> tokio::time::Instant {
+    tokio::time::Instant::now() + timeout
 }

@@ -13,7 +13,7 @@ use http_api::hint::{ADDRESSES, NODE, TOOL};
 use local_cluster::launch::{Cluster, free_addresses};
 use server_kit::say;
 
-use super::{membership::MembershipChange, signals::STOP_PATIENCE, status};
+use super::{membership::MembershipChange, signals::STOP_TIMEOUT, status};
 use crate::probe;
 
 /// Address of the new replica.
@@ -207,7 +207,7 @@ pub async fn remove(cluster: Cluster, node: &str) -> anyhow::Result<()> {
     // A removed replica ends by itself. It must not be restarted.
     change.cluster.unsupervise(&node)?;
     if change.cluster.process(&node).is_some() {
-        match change.cluster.stop(&node, STOP_PATIENCE) {
+        match change.cluster.stop(&node, STOP_TIMEOUT) {
             Err(error) if change.cluster.process(&node).is_some() => return Err(error),
             _ => {
                 let kept = change.cluster.run_dir.join(&node);

@@ -12,7 +12,7 @@ use server_kit::say;
 use super::{
     resolve,
     serving::{self, Progress, log_end},
-    signals::STOP_PATIENCE,
+    signals::STOP_TIMEOUT,
     supervisor, up,
 };
 use crate::{
@@ -48,7 +48,7 @@ pub async fn restart(cluster: &Cluster, name: &str, from: Option<&Path>) -> anyh
         running.into_iter().partition(|node| leader.as_ref() == Some(node))
     };
     for node in others.into_iter().chain(leader) {
-        cluster.stop(&node, STOP_PATIENCE)?;
+        cluster.stop(&node, STOP_TIMEOUT)?;
         say!("{node} stopped");
         start_together(cluster, &[node]).await?;
     }
@@ -89,9 +89,9 @@ async fn start_and_wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<(
 /// the wait began; its status is returned.
 ///
 /// # Errors
-/// When the node ends, or the wait exceeds [`serving::PATIENCE`].
+/// When the node ends, or the wait exceeds [`serving::TIMEOUT`].
 pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Result<Option<Status>> {
-    let deadline = Deadline::within(serving::PATIENCE);
+    let deadline = Deadline::within(serving::TIMEOUT);
     let is_catalog = cluster.layout.catalogs.iter().any(|known| known.name == node);
     ensure!(cluster.address(node).is_some(), "there is no node {node}");
     let mut target = None;
@@ -120,7 +120,7 @@ pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Resu
         ensure!(!has_ended, "{node} has ended{}", log_end(&cluster.run_dir, node));
         if deadline.is_over() {
             let is_not = if is_catalog { "has not caught up" } else { "does not serve" };
-            let (seconds, end) = (deadline.patience().as_secs(), log_end(&cluster.run_dir, node));
+            let (seconds, end) = (deadline.connect_timeout().as_secs(), log_end(&cluster.run_dir, node));
             bail!("{node} {is_not} after {seconds} s: {why}{end}");
         }
         progress.say(&deadline, [(node, &why)]);

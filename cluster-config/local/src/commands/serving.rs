@@ -19,7 +19,7 @@ use crate::{
 };
 
 /// How long nodes may take until they serve.
-pub const PATIENCE: Duration = Duration::from_secs(60);
+pub const TIMEOUT: Duration = Duration::from_secs(60);
 /// Pause between two checks.
 const POLL: Duration = Duration::from_millis(25);
 /// Pause before each progress line.
@@ -55,10 +55,10 @@ impl Progress {
 /// Waits until all of `nodes` serve. If catalogs are among them, a majority must agree on a leader.
 ///
 /// # Errors
-/// When a node ends, or does not serve within [`PATIENCE`] after the last progress of a catalog. The error has the end
+/// When a node ends, or does not serve within [`TIMEOUT`] after the last progress of a catalog. The error has the end
 /// of its log.
 pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
-    let deadline = Deadline::within(PATIENCE);
+    let deadline = Deadline::within(TIMEOUT);
     let mut progress = Progress::default();
     // Loading millions of first items takes minutes. The wait goes on as long as entries are applied.
     let (mut applied, mut progress_at) = (0, Duration::ZERO);
@@ -68,7 +68,7 @@ pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
         if let Some(ended) = missing.keys().find(|node| cluster.is_local(node) && cluster.process(node).is_none()) {
             bail!("{ended} has ended{}", log_end(&cluster.run_dir, ended));
         }
-        if deadline.elapsed() >= progress_at + PATIENCE {
+        if deadline.elapsed() >= progress_at + TIMEOUT {
             let end = log_end(&cluster.run_dir, node);
             bail!("{node} does not serve after {} s: {why}{end}", deadline.elapsed().as_secs());
         }

@@ -10,7 +10,7 @@ use super::resolve;
 use crate::probe;
 
 /// How long a node may take to end after SIGTERM.
-pub const STOP_PATIENCE: Duration = Duration::from_secs(15);
+pub const STOP_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// SIGKILL. The node stays down.
 ///
@@ -25,7 +25,7 @@ pub async fn kill(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
 /// # Errors
 /// When the node does not run or does not end in time.
 pub async fn stop(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
-    each(cluster, name, "stopped", true, |node| cluster.stop(node, STOP_PATIENCE)).await
+    each(cluster, name, "stopped", true, |node| cluster.stop(node, STOP_TIMEOUT)).await
 }
 
 /// SIGSTOP.

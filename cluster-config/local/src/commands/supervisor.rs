@@ -33,7 +33,7 @@ const FIRST_PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(15);
 /// The supervisor holds this lock. Other programs try it to learn whether a supervisor runs.
 const LOCK: &str = "keeper.lock";
-const LOCK_PATIENCE: Duration = Duration::from_secs(1);
+const LOCK_TIMEOUT: Duration = Duration::from_secs(1);
 /// Marks the supervisor's lines in a server's log.
 const MARK: &str = " WARN keeper ";
 /// How much of a crashed server's last output is copied to its log.
@@ -61,7 +61,7 @@ pub fn is_running(run_dir: &Path) -> bool {
 /// Waits until the supervisor has noticed that no server is left, and has ended.
 pub async fn wait_for_end(run_dir: &Path) {
     let began = Instant::now();
-    while is_running(run_dir) && began.elapsed() < LOCK_PATIENCE {
+    while is_running(run_dir) && began.elapsed() < LOCK_TIMEOUT {
         tokio::time::sleep(POLL / 10).await;
     }
 }
@@ -94,7 +94,7 @@ fn begin(cluster: &Cluster) -> anyhow::Result<()> {
     // Waits until it holds the lock, so that `is_running` is true from now on. It ends at once if another one has the
     // lock.
     let began = Instant::now();
-    while child.try_wait()?.is_none() && !is_running(&cluster.run_dir) && began.elapsed() < LOCK_PATIENCE {
+    while child.try_wait()?.is_none() && !is_running(&cluster.run_dir) && began.elapsed() < LOCK_TIMEOUT {
         sleep(POLL / 20);
     }
     Ok(())
@@ -107,7 +107,7 @@ fn begin(cluster: &Cluster) -> anyhow::Result<()> {
 pub fn run(config: Option<&str>, run_dir: &Path) -> anyhow::Result<()> {
     let run_dir = std::path::absolute(run_dir)?;
     let mut servers = BTreeMap::new();
-    while let Some(lock) = lock_within(&run_dir.join(LOCK), LOCK_PATIENCE)? {
+    while let Some(lock) = lock_within(&run_dir.join(LOCK), LOCK_TIMEOUT)? {
         loop {
             let supervised = supervised_in(&run_dir);
             // If the run folder was removed and created again, its new supervisor locks another file.

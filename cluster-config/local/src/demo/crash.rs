@@ -23,9 +23,9 @@ const REPRICED: u64 = 1;
 /// Fewest buys while a replica is down.
 const BUYS: u32 = 20;
 /// How long the front end may take to notice that a replica is gone or back.
-const NOTICE_PATIENCE: Duration = Duration::from_secs(10);
+const NOTICE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long replicas may take to agree after the last write.
-const AGREE_PATIENCE: Duration = Duration::from_secs(10);
+const AGREE_TIMEOUT: Duration = Duration::from_secs(10);
 /// Pause between two checks.
 const POLL: Duration = Duration::from_millis(5);
 /// Pause between two requests of the customer. The demo needs no load.
@@ -138,9 +138,9 @@ fn buy_until(shop: Shop, killed: Instant, enough: Arc<AtomicBool>) -> JoinHandle
 
 /// Waits until the front end reports `catalog` as active or not. Returns how long it took.
 async fn until_seen(demo: &Demo, catalog: &str, active: bool) -> anyhow::Result<Duration> {
-    let deadline = Deadline::within(NOTICE_PATIENCE);
+    let deadline = Deadline::within(NOTICE_TIMEOUT);
     while demo.shop.sees_active(catalog).await? != active {
-        let seconds = deadline.patience().as_secs();
+        let seconds = deadline.connect_timeout().as_secs();
         ensure!(
             !deadline.is_over(),
             "the front end has not noticed within {seconds} s that {catalog} is {}",
@@ -153,7 +153,7 @@ async fn until_seen(demo: &Demo, catalog: &str, active: bool) -> anyhow::Result<
 
 /// Waits until all replicas have applied the same entries, and compares their state hashes.
 pub(super) async fn agree(demo: &mut Demo) -> anyhow::Result<String> {
-    let deadline = Deadline::within(AGREE_PATIENCE);
+    let deadline = Deadline::within(AGREE_TIMEOUT);
     loop {
         let statuses = probe::statuses(&demo.cluster).await;
         let all = statuses.len() == demo.cluster.layout.catalogs.len();
@@ -168,7 +168,11 @@ pub(super) async fn agree(demo: &mut Demo) -> anyhow::Result<String> {
             demo.log.say(&format!("all replicas: applied {applied}, state hash {hash}"));
             return Ok(hash.clone());
         }
-        ensure!(!deadline.is_over(), "replicas do not agree after {} s: {statuses:?}", deadline.patience().as_secs());
+        ensure!(
+            !deadline.is_over(),
+            "replicas do not agree after {} s: {statuses:?}",
+            deadline.connect_timeout().as_secs()
+        );
         tokio::time::sleep(POLL).await;
     }
 }

@@ -8,7 +8,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 use crate::probe::{self, Answer};
 
 /// How long a request may take. Longer than the front end's own deadline.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// Answer to a successful buy.
 const BOUGHT: &str = "Record successfully bought";
 
@@ -133,7 +133,7 @@ impl Shop {
     }
 
     async fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
-        let answer = probe::get(&self.address, path, PATIENCE).await.with_context(|| format!("no answer to {path}"))?;
+        let answer = probe::get(&self.address, path, TIMEOUT).await.with_context(|| format!("no answer to {path}"))?;
         let Answer { status, text } = answer.with_context(|| format!("no answer to {path} in time"))?;
         if !status.is_success() {
             bail!("{path} was answered {status}: {text}");

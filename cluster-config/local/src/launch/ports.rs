@@ -19,7 +19,7 @@ use super::POLL;
 /// that range could be taken again before the server binds it.
 const PORTS: std::ops::Range<u16> = 10_000..32_000;
 /// How long a start waits for its ports to become free.
-const PORT_PATIENCE: Duration = Duration::from_secs(2);
+const PORT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Pause between two checks of a port that is held by a closing connection.
 const CLOSING_PAUSE: Duration = Duration::from_millis(500);
 /// Tries per address.
@@ -81,7 +81,7 @@ pub(super) fn wait_until_free(node: &str, address: &str) -> anyhow::Result<()> {
                 return Err(error).with_context(|| format!("cannot start {node}: cannot listen on {address}"));
             }
         }
-        if began.elapsed() < PORT_PATIENCE {
+        if began.elapsed() < PORT_TIMEOUT {
             sleep(POLL);
             continue;
         }

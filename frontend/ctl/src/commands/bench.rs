@@ -21,7 +21,7 @@ use crate::{
 };
 
 /// Time limit for one request.
-const PATIENCE: Duration = Duration::from_secs(10);
+const TIMEOUT: Duration = Duration::from_secs(10);
 /// Significant digits of the latencies, which are in microseconds.
 const DIGITS: u8 = 3;
 /// Width of the longest bar in a histogram.
@@ -136,7 +136,7 @@ async fn connection(http: Client, front: String, load: Arc<Load>) -> [Counts; 2]
         };
         let began = Instant::now();
         let status = async {
-            let answer = request.timeout(PATIENCE).send().await?;
+            let answer = request.timeout(TIMEOUT).send().await?;
             let status = answer.status().as_u16();
             answer.bytes().await?;
             Ok::<_, reqwest::Error>(status)

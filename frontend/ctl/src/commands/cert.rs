@@ -22,11 +22,11 @@ const POLL: Duration = Duration::from_millis(200);
 /// Where the package's units look for the layout.
 const INSTALLED: &str = "/etc/catalog-store";
 
-/// `cert`. `patience`: how long servers may take to read new files.
+/// `cert`. `timeout`: how long servers may take to read new files.
 ///
 /// # Errors
 /// When files cannot be written, or servers do not have them.
-pub async fn cert(mut out: Output, layout: &Layout, action: CertAction, patience: Duration) -> Result<(), Failure> {
+pub async fn cert(mut out: Output, layout: &Layout, action: CertAction, timeout: Duration) -> Result<(), Failure> {
     match action {
         CertAction::Show => show::show(&mut out, layout).await?,
         CertAction::Make(CertOptions { days, names }) => {
@@ -51,13 +51,13 @@ pub async fn cert(mut out: Output, layout: &Layout, action: CertAction, patience
             authority.complete(days)?;
             loop {
                 if !force && authority.exchange() != Exchange::Done {
-                    wait_for_servers(layout, &authority, patience).await?;
+                    wait_for_servers(layout, &authority, timeout).await?;
                 }
                 let reached = authority.advance(days)?;
                 report(&mut out, &authority, step(reached))?;
                 if reached == Exchange::Done {
                     if !force && copies(&authority).is_empty() {
-                        wait_for_servers(layout, &authority, patience).await?;
+                        wait_for_servers(layout, &authority, timeout).await?;
                     } else {
                         crate::output::note(
                             "a server accepts the old keys until it has these files: check with catalogctl cert show",
@@ -117,8 +117,8 @@ fn copies(authority: &Authority<'_>) -> Vec<String> {
 }
 
 /// Waits until all servers have the files of the last step. One that lacked them would be cut off by the next.
-async fn wait_for_servers(layout: &Layout, authority: &Authority<'_>, patience: Duration) -> Result<(), Failure> {
-    let (transport, deadline) = (Transport::tls(authority.probe()?, false), Instant::now() + patience);
+async fn wait_for_servers(layout: &Layout, authority: &Authority<'_>, timeout: Duration) -> Result<(), Failure> {
+    let (transport, deadline) = (Transport::tls(authority.probe()?, false), Instant::now() + timeout);
     let here = authority.hosts().swap_remove(0).holders;
     let is_done = authority.exchange() == Exchange::Done;
     loop {

@@ -37,14 +37,14 @@ struct Leads<'a> {
 /// When a replica does not answer, or refuses.
 pub async fn snapshot(tools: &mut Tools, node: &str) -> Result<(), Failure> {
     let catalog = catalog(tools)?;
-    let patience = tools.store.timeout();
-    let known = replicas(&catalog, patience).await;
+    let timeout = tools.store.timeout();
+    let known = replicas(&catalog, timeout).await;
     let wanted: Vec<(NodeId, String)> = match node {
         "all" => known,
         _ => vec![named(&known, node)?],
     };
     let progress = spinner("entries in snapshots");
-    let builds = wanted.iter().map(|(id, name)| build(&catalog, *id, name, patience, &progress));
+    let builds = wanted.iter().map(|(id, name)| build(&catalog, *id, name, timeout, &progress));
     let built = join_all(builds).await;
     progress.finish_and_clear();
     let mut failed = None;
@@ -72,10 +72,10 @@ async fn build(
     catalog: &CatalogClient,
     id: NodeId,
     name: &str,
-    patience: Duration,
+    timeout: Duration,
     progress: &indicatif::ProgressBar,
 ) -> Result<Built, Failure> {
-    let requested = catalog.snapshot(id, Instant::now() + patience).await.map_err(|error| unreachable_error(&error))?;
+    let requested = catalog.snapshot(id, Instant::now() + timeout).await.map_err(|error| unreachable_error(&error))?;
     if requested.is_there() {
         return Ok(Built { node: name.to_owned(), snapshot: requested.snapshot, nothing_new: true });
     }
@@ -86,7 +86,7 @@ async fn build(
                 return Ok(Built { node: name.to_owned(), snapshot: status.snapshot, nothing_new: false });
             }
             Ok(_) => last_answer = Instant::now(),
-            Err(error) if last_answer.elapsed() >= patience => return Err(unreachable_error(&error)),
+            Err(error) if last_answer.elapsed() >= timeout => return Err(unreachable_error(&error)),
             Err(_) => {}
         }
         progress.tick();
@@ -100,10 +100,10 @@ async fn build(
 /// Why the leader did not change.
 pub async fn transfer_leader(tools: &mut Tools, node: Option<&str>) -> Result<(), Failure> {
     let catalog = catalog(tools)?;
-    let patience = tools.store.timeout();
-    let known = replicas(&catalog, patience).await;
+    let timeout = tools.store.timeout();
+    let known = replicas(&catalog, timeout).await;
     let to = node.map(|node| named(&known, node)).transpose()?.map(|(id, _)| id);
-    match catalog.transfer_leader(to, Instant::now() + patience).await {
+    match catalog.transfer_leader(to, Instant::now() + timeout).await {
         Ok(Ok(id)) => {
             let name = known.iter().find(|(of, _)| *of == id).map_or(catalog.name_of(id), |(_, name)| name.as_str());
             if tools.out.is_json() {
@@ -134,8 +134,8 @@ pub(super) fn catalog(tools: &Tools) -> Result<CatalogClient, Failure> {
 }
 
 /// The members of the group. If no leader answers, the replicas of the layout.
-pub(super) async fn replicas(catalog: &CatalogClient, patience: Duration) -> Vec<(NodeId, String)> {
-    match catalog.members(Instant::now() + patience).await {
+pub(super) async fn replicas(catalog: &CatalogClient, timeout: Duration) -> Vec<(NodeId, String)> {
+    match catalog.members(Instant::now() + timeout).await {
         Ok(members) if !members.all.is_empty() => {
             members.all.into_iter().map(|member| (member.id, member.name)).collect()
         }

@@ -67,7 +67,7 @@ pub async fn watch(tools: &mut Tools, after: Option<u64>, count: Option<u64>) ->
         ("QUANTITY", Align::Right),
         ("TITLE", Align::Left),
     ]);
-    let patience = tools.store.timeout();
+    let time_limit = tools.store.timeout();
     let mut watching = Watching { tools, columns, position: after, left: count, last_received: Instant::now() };
     let mut is_reported = false;
     loop {
@@ -79,10 +79,10 @@ pub async fn watch(tools: &mut Tools, after: Option<u64>, count: Option<u64>) ->
             End::Cut(why) => why,
         };
         is_reported &= watching.last_received == before;
-        if watching.last_received.elapsed() >= patience {
+        if watching.last_received.elapsed() >= time_limit {
             return Err(Failure::unavailable(format_args!(
                 "{why}; nothing arrived for {} s: {}",
-                patience.as_secs(),
+                time_limit.as_secs(),
                 watching.go_on()
             )));
         }

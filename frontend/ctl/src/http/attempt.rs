@@ -59,9 +59,9 @@ pub(super) enum Attempt {
     CertificateRefused(String),
 }
 
-/// Sends `request` to `front`, and waits for at most `patience`.
-pub(super) async fn send(http: &Client, request: &StoreRequest, front: &str, patience: Duration) -> Attempt {
-    let answer = match request.to(front, http).timeout(patience).send().await {
+/// Sends `request` to `front`, and waits for at most `timeout`.
+pub(super) async fn send(http: &Client, request: &StoreRequest, front: &str, timeout: Duration) -> Attempt {
+    let answer = match request.to(front, http).timeout(timeout).send().await {
         Ok(answer) => answer,
         Err(error) if is_certificate_alert(&cause(&error)) => {
             return Attempt::CertificateRefused(certificate_refused(front, &error));

@@ -68,7 +68,7 @@ fn there_is_no_retry_without_time_for_an_answer() {
         fronts: vec![format!("http://{}", store.address)],
         layout: None,
         access: Default::default(),
-        patience: Duration::from_secs(6),
+        timeout: Duration::from_secs(6),
         name: store.address.clone(),
     };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");

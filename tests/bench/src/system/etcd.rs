@@ -7,7 +7,7 @@ use futures::{StreamExt, stream::FuturesUnordered};
 use local_cluster::launch::free_addresses;
 use serde_json::Value;
 use tests::{
-    Client, PATIENCE, Request,
+    Client, Request, TIMEOUT,
     load::clients::{Clients, Plan},
     try_eventually,
 };
@@ -45,13 +45,13 @@ pub async fn failover(folder: &Folder, clients: u32, steady: Duration) -> anyhow
     // A put that was forwarded to the dead leader waits for seconds. New ones show when etcd is back.
     let (began, http) = (Instant::now(), Client::without_pool());
     let (mut puts, mut ticks) = (FuturesUnordered::new(), interval(Duration::from_millis(10)));
-    while began.elapsed() < PATIENCE {
+    while began.elapsed() < TIMEOUT {
         tokio::select! {
             _ = ticks.tick() => puts.push(http.try_send(Request::post(format!("http://{follower}{PUT_PATH}"), PUT))),
             Some(Ok(response)) = puts.next() => if response.status == 200 { return Ok(began.elapsed()) },
         }
     }
-    anyhow::bail!("no put succeeded within {PATIENCE:?}")
+    anyhow::bail!("no put succeeded within {TIMEOUT:?}")
 }
 
 /// The group, and the client addresses of its members.
@@ -74,7 +74,7 @@ async fn start_members(folder: &Folder) -> anyhow::Result<(Peer, Vec<String>)> {
         servers.push(Server::start(folder, &format!("etcd-{name}"), command)?);
     }
     let http = Client::without_pool();
-    let leader = try_eventually("a leader of etcd", PATIENCE, || async {
+    let leader = try_eventually("a leader of etcd", TIMEOUT, || async {
         for client in clients {
             if leads(&http, client).await? {
                 return Ok(client.clone());

@@ -3,7 +3,7 @@
 
 use anyhow::{Context, ensure};
 use local_cluster::launch::free_addresses;
-use tests::{Client, PATIENCE, Request, try_eventually};
+use tests::{Client, Request, TIMEOUT, try_eventually};
 use tokio::process::Command;
 
 use super::Peer;
@@ -29,7 +29,7 @@ pub(super) async fn start(folder: &Folder) -> anyhow::Result<Peer> {
         servers.push(Server::start(folder, &format!("hiqlite-{id}"), command)?);
     }
     let http = Client::without_pool();
-    let leader = try_eventually("a leader of hiqlite", PATIENCE, || async {
+    let leader = try_eventually("a leader of hiqlite", TIMEOUT, || async {
         let mut leader = None;
         for client in clients {
             // All have to be there, or the last would still join while the first is measured.

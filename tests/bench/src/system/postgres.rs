@@ -3,7 +3,7 @@
 
 use std::{fs, os::unix::fs::chown, path::Path, path::PathBuf};
 
-use ::tests::{PATIENCE, try_eventually};
+use ::tests::{TIMEOUT, try_eventually};
 use anyhow::{Context, ensure};
 use tokio::process::Command;
 
@@ -77,7 +77,7 @@ pub(super) async fn start(folder: &Folder) -> anyhow::Result<Peer> {
     copy.arg("-D").arg(home.join("standby")).arg("-h").arg(primary);
     output(copy.args(["-U", "postgres", "-R", "-X", "stream", "-c", "fast"])).await?;
     let second = run("standby", standby).await?;
-    let follows = try_eventually("a synchronous standby", PATIENCE, || async {
+    let follows = try_eventually("a synchronous standby", TIMEOUT, || async {
         let state = ask(&programs, primary, "select sync_state from pg_stat_replication").await?;
         ensure!(state == "sync", "its state is {state:?}");
         Ok(())

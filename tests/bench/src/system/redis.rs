@@ -1,7 +1,7 @@
 //! Redis with its append-only file synced before each answer, and a replica that does the same. The replica is not waited
 //! for: what was acknowledged can be lost with the primary. Driven by redis-benchmark.
 
-use ::tests::{PATIENCE, try_eventually};
+use ::tests::{TIMEOUT, try_eventually};
 use anyhow::{Context, ensure};
 use local_cluster::launch::free_addresses;
 use tokio::process::Command;
@@ -38,7 +38,7 @@ pub(super) async fn start(folder: &Folder) -> anyhow::Result<Peer> {
         }
         servers.push(Server::start(folder, name, command)?);
     }
-    let follows = try_eventually("a replica of Redis", PATIENCE, || async {
+    let follows = try_eventually("a replica of Redis", TIMEOUT, || async {
         let said = ask(ports[0], &["INFO", "replication"]).await?;
         ensure!(said.contains("state=online"), "{said}");
         anyhow::Ok(())

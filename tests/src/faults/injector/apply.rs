@@ -12,7 +12,7 @@ use super::{
     super::effect::{Effect, merged},
     FaultInjector,
 };
-use crate::{checks::Violation, cluster::STOP_PATIENCE};
+use crate::{checks::Violation, cluster::STOP_TIMEOUT};
 
 /// Folder of snapshots, and about how many changes one snapshot makes to it.
 pub(super) const SNAPSHOTS: (&str, f64) = ("snapshots", 8.0);
@@ -149,7 +149,7 @@ impl FaultInjector<'_> {
         // Signals all before it waits for the first.
         let ended: Vec<_> = std::thread::scope(|scope| {
             let kills = kill.iter().map(|node| (*node, scope.spawn(|| cluster.kill(node)))).collect::<Vec<_>>();
-            let stops = stop.iter().map(|node| (*node, scope.spawn(|| cluster.stop(node, STOP_PATIENCE))));
+            let stops = stop.iter().map(|node| (*node, scope.spawn(|| cluster.stop(node, STOP_TIMEOUT))));
             let all: Vec<_> = kills.into_iter().chain(stops.collect::<Vec<_>>()).collect();
             all.into_iter().map(|(node, done)| (node, done.join().expect("ending does not panic"))).collect()
         });

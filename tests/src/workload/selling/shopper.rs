@@ -15,7 +15,7 @@ use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 use uuid::Uuid;
 
 use super::{
-    super::{RETRY_PAUSE, SETTLE_PATIENCE},
+    super::{RETRY_PAUSE, SETTLE_TIMEOUT},
     customer::Customer,
 };
 use crate::history::{
@@ -274,7 +274,7 @@ pub(super) async fn insist(
     let mut last = None;
     while !customer.send(asked).await {
         if enough.load(Relaxed) {
-            last.get_or_insert_with(|| Instant::now() + SETTLE_PATIENCE);
+            last.get_or_insert_with(|| Instant::now() + SETTLE_TIMEOUT);
         }
         if stops(asked) || last.is_some_and(|last| Instant::now() > last) {
             break;

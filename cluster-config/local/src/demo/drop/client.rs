@@ -16,7 +16,7 @@ use serde_json::Value;
 use tokio::time::sleep;
 
 /// How long a request may take with all its repetitions.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 /// How long one attempt may take: longer than the front end's own deadline.
 const ATTEMPT: Duration = Duration::from_secs(10);
 /// Before a request is sent again.
@@ -102,8 +102,8 @@ impl Client {
             self.slowest.set(self.slowest.get().max(began.elapsed()));
             match outcome {
                 Ok(answer) if !matches!(answer.status.as_u16(), 408 | 429 | 503) => return Ok(answer),
-                Ok(answer) if began.elapsed() > PATIENCE => return Ok(answer),
-                Err(error) if began.elapsed() > PATIENCE => return Err(error),
+                Ok(answer) if began.elapsed() > TIMEOUT => return Ok(answer),
+                Err(error) if began.elapsed() > TIMEOUT => return Err(error),
                 _ => sleep(PAUSE).await,
             }
         }
