@@ -4,13 +4,13 @@
 //! changes members; `network` carries Raft's messages; `log` and `state` store what Raft gives them; `disk` is RocksDB.
 
 pub mod disk;
-pub mod figures;
 #[cfg(test)]
 #[path = "../model/src/golden.rs"]
 mod golden;
 pub mod group;
 pub mod log;
 pub mod metrics;
+pub mod metrics_page;
 pub mod network;
 pub mod raft;
 pub mod replica;

@@ -38,7 +38,7 @@ use crate::{
         upgrade::Upgrades,
     },
     log::LogStore,
-    metrics::Metrics,
+    metrics_page::MetricsPage,
     network::{Failover, Identity, Network},
     raft::newest_level,
     restore, seed,
@@ -91,7 +91,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         group: OnceLock::new(),
         transport: security.transport.clone(),
     });
-    let (space, figures) = (db.space().clone(), db.figures().clone());
+    let (space, metrics) = (db.space().clone(), db.metrics().clone());
     let state = machine.state();
     // A store without orders may still lack some of its first items. The leader finds out in `seed::load_once`.
     let is_loaded = state.orders_placed() > 0;
@@ -106,8 +106,8 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     let leadership = Leadership::new(raft.clone(), network.clone(), log.clone());
     let peers = catalog_client(&layout, &node.name, &security.transport);
     let reads = Reads::new(&node.name, raft.clone(), leadership, state.clone(), peers, integrity.fault(), is_loaded);
-    let proposals = Proposals::new(&node.name, raft.clone(), state.clone(), space.clone(), figures);
-    let metrics = Metrics {
+    let proposals = Proposals::new(&node.name, raft.clone(), state.clone(), space.clone(), metrics);
+    let metrics = MetricsPage {
         raft: raft.clone(),
         state,
         log: log.clone(),

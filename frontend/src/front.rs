@@ -11,7 +11,7 @@ use cluster_config::Layout;
 use order_link::{Orders, Server};
 use server_kit::{
     http::Gate,
-    metrics::Level,
+    metrics::Gauge,
     security::{Security, transport::catalog_client},
 };
 use tokio::{
@@ -74,7 +74,7 @@ pub struct Front {
     /// What requests pass before they are answered.
     pub gate: Gate,
     /// Connections of clients.
-    pub connections: Level,
+    pub connections: Gauge,
     /// Refusals since the start, by reason.
     pub refusals: Arc<Refusals>,
     /// Cancelled when the process ends, or another has taken this one's place.
@@ -126,7 +126,7 @@ impl Front {
             lookers: Arc::new(Semaphore::new(MAX_LOOKERS)),
             journal_streams: Arc::new(Semaphore::new(MAX_JOURNAL_STREAMS)),
             gate: Gate::new(&layout, security, None),
-            connections: Level::default(),
+            connections: Gauge::default(),
             refusals: Arc::default(),
             stopping: CancellationToken::new(),
             catalog,

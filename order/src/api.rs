@@ -28,7 +28,7 @@ use http_api::{
 };
 use order_link::BATCH_PATH;
 use server_kit::{
-    metrics::{CONTENT_TYPE, Level},
+    metrics::{CONTENT_TYPE, Gauge},
     security::Security,
 };
 use tokio::time::Instant;
@@ -40,7 +40,7 @@ use crate::checkout::Checkout;
 pub(crate) struct Shop {
     pub(crate) checkout: Checkout,
     /// Connections of clients and front ends.
-    pub(crate) connections: Level,
+    pub(crate) connections: Gauge,
     security: Arc<Security>,
     draining: Arc<AtomicBool>,
     deadline: Duration,
@@ -50,7 +50,7 @@ pub(crate) struct Shop {
 impl Shop {
     /// `deadline`: how long a request may take in all. `log_requests`: a line in the log for each.
     pub(crate) fn new(checkout: Checkout, security: Arc<Security>, deadline: Duration, log_requests: bool) -> Self {
-        Self { checkout, security, connections: Level::default(), draining: Arc::default(), deadline, log_requests }
+        Self { checkout, security, connections: Gauge::default(), draining: Arc::default(), deadline, log_requests }
     }
 
     /// Refuses every new request from now on.

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use server_kit::{
-    metrics::{self, Level},
+    metrics::{self, Gauge},
     security::Security,
 };
 
 use crate::checkout::Checkout;
 
 /// All metrics, as they are now. `connections` are those of clients and front ends.
-pub(crate) fn text(checkout: &Checkout, connections: &Level, security: Arc<Security>) -> String {
+pub(crate) fn text(checkout: &Checkout, connections: &Gauge, security: Arc<Security>) -> String {
     let (checkout, connections) = (checkout.clone(), connections.get() as u64);
     metrics::text(move |page| {
         page.counters(

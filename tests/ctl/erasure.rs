@@ -11,7 +11,7 @@ use tests::{
     Options, TestCluster,
     client::{Answer, Client, Request},
     eventually,
-    metrics::Figures,
+    metrics::Metrics,
     try_eventually,
 };
 
@@ -72,7 +72,7 @@ async fn erase(cluster: &TestCluster, customer: &str) -> Value {
 async fn wait_scrubbed(cluster: &TestCluster, nodes: &[String], erased: &Value) {
     for node in nodes {
         try_eventually("the replica has scrubbed its files", SCRUB_TIMEOUT, || async {
-            let metrics = Figures::parse(&Client::new().get(format!("{}/metrics", cluster.url(node))).await.text())?;
+            let metrics = Metrics::parse(&Client::new().get(format!("{}/metrics", cluster.url(node))).await.text())?;
             anyhow::ensure!(metrics.get("catalog_scrubbed_index") >= erased["revision"].as_f64().unwrap(), "{node}");
             assert_eq!(metrics.get("catalog_erasure_pending"), 0.0);
             Ok(())

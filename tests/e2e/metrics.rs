@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use tests::{Options, TestCluster, eventually, metrics::Figures};
+use tests::{Options, TestCluster, eventually, metrics::Metrics};
 
 use crate::shop::{BOUGHT, Shop};
 
@@ -21,11 +21,11 @@ fn documented() -> BTreeMap<String, &'static str> {
 }
 
 /// The metrics of a node.
-async fn figures(shop: &Shop<'_>, node: &str) -> Figures {
+async fn metrics(shop: &Shop<'_>, node: &str) -> Metrics {
     let answer = shop.get_at(node, "/metrics").await.expect(200);
     let content_type = answer.header("content-type").unwrap_or_default();
     assert_eq!(content_type, "application/openmetrics-text; version=1.0.0; charset=utf-8");
-    Figures::parse(&answer.text()).unwrap_or_else(|error| panic!("{node}: {error:#}\n{}", answer.text()))
+    Metrics::parse(&answer.text()).unwrap_or_else(|error| panic!("{node}: {error:#}\n{}", answer.text()))
 }
 
 /// The prefix of a node's metrics: its kind of server.
@@ -40,7 +40,7 @@ async fn each_server_has_the_documented_metrics_and_they_move() {
     let documented = documented();
     let nodes = cluster.cluster.nodes();
     for node in &nodes {
-        let told = figures(&shop, node).await;
+        let told = metrics(&shop, node).await;
         let told: BTreeMap<_, _> = told.0.iter().map(|(name, figure)| (name.as_str(), figure.kind.as_str())).collect();
         let of_its_kind = |name: &str| name.starts_with(&format!("{}_", prefix(node))) || name.starts_with("process_");
         let explained: BTreeMap<_, _> = documented
@@ -58,7 +58,7 @@ async fn each_server_has_the_documented_metrics_and_they_move() {
     );
 
     let leader = cluster.leader().await;
-    let (catalog, front) = (figures(&shop, &leader).await, figures(&shop, "frontend-1").await);
+    let (catalog, front) = (metrics(&shop, &leader).await, metrics(&shop, "frontend-1").await);
     let item = shop.own_item(5, 8).await;
     for _ in 0..8 {
         assert_eq!(shop.buy(item.number).await.text(), BOUGHT);
@@ -68,8 +68,8 @@ async fn each_server_has_the_documented_metrics_and_they_move() {
     shop.get("/v1/items/987654321").await.expect(404);
     cluster.wait_caught_up().await;
 
-    let now = figures(&shop, &leader).await;
-    let grows = |before: &Figures, after: &Figures, name: &str, by: f64| {
+    let now = metrics(&shop, &leader).await;
+    let grows = |before: &Metrics, after: &Metrics, name: &str, by: f64| {
         let (before, after) = (before.total(name), after.total(name));
         assert!(after >= before + by, "{name} went from {before} to {after}, and not by {by}");
     };
@@ -96,11 +96,11 @@ async fn each_server_has_the_documented_metrics_and_they_move() {
     assert!(now.get("catalog_disk_free_bytes") > 0.0);
     let mut watchers = 0.0;
     for node in cluster.catalogs() {
-        watchers += figures(&shop, &node).await.get("catalog_watchers");
+        watchers += metrics(&shop, &node).await.get("catalog_watchers");
     }
     assert!(watchers >= 1.0, "a front end follows one of them");
 
-    let after = figures(&shop, "frontend-1").await;
+    let after = metrics(&shop, "frontend-1").await;
     grows(&front, &after, "frontend_cache_hits_total", 1.0);
     grows(&front, &after, "frontend_cache_misses_total", 1.0);
     grows(&front, &after, "frontend_cache_fills_total", 1.0);
@@ -113,7 +113,7 @@ async fn each_server_has_the_documented_metrics_and_they_move() {
     }
     // `/v1` answers an unknown item from the cache. A malformed request counts as refused.
     shop.get("/v1/items?limit=0").await.expect(400);
-    assert!(figures(&shop, "frontend-1").await.get("frontend_refusals_total{reason=\"bad-request\"}") >= 1.0);
+    assert!(metrics(&shop, "frontend-1").await.get("frontend_refusals_total{reason=\"bad-request\"}") >= 1.0);
     assert_eq!(after.get("frontend_stream_live"), 1.0);
     assert!(after.get("frontend_connections") >= 1.0);
     assert!(after.get("frontend_cache_entries") >= 1.0 && after.get("frontend_cache_bytes") >= 1.0);
@@ -121,7 +121,7 @@ async fn each_server_has_the_documented_metrics_and_they_move() {
 
     let mut orders = (0.0, 0.0, 0.0);
     for node in nodes.iter().filter(|node| prefix(node) == "order") {
-        let told = figures(&shop, node).await;
+        let told = metrics(&shop, node).await;
         orders.0 += told.get("order_results_total{result=\"placed\"}");
         orders.1 += told.get("order_results_total{result=\"out-of-stock\"}");
         orders.2 += told.total("order_round_trip_seconds");
@@ -137,20 +137,20 @@ async fn each_server_has_the_documented_metrics_and_they_move() {
 async fn metrics_show_a_server_that_is_down() {
     let cluster = TestCluster::start("metrics-gone", Options::new()).await;
     let shop = Shop::new(&cluster);
-    let term = figures(&shop, &cluster.leader().await).await.get("catalog_term");
+    let term = metrics(&shop, &cluster.leader().await).await.get("catalog_term");
     let gone = cluster.kill("leader").await;
     eventually("it is seen to be gone", || async {
-        let live = figures(&shop, "frontend-1").await.get(&format!("frontend_server_live{{server=\"{gone}\"}}"));
+        let live = metrics(&shop, "frontend-1").await.get(&format!("frontend_server_live{{server=\"{gone}\"}}"));
         if live == 0.0 { Ok(()) } else { Err(live) }
     })
     .await;
     let leader = cluster.leader().await;
-    let now = figures(&shop, &leader).await;
+    let now = metrics(&shop, &leader).await;
     assert!(now.get("catalog_term") > term, "{} after {term}", now.get("catalog_term"));
     shop.buy(1).await;
     eventually("its lag grows", || async {
         let sample = format!("catalog_replication_lag_entries{{follower=\"{gone}\"}}");
-        let lag = figures(&shop, &leader).await.get(&sample);
+        let lag = metrics(&shop, &leader).await.get(&sample);
         if lag >= 1.0 { Ok(()) } else { Err(lag) }
     })
     .await;
@@ -160,5 +160,5 @@ async fn metrics_show_a_server_that_is_down() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_single_replica_always_has_its_majority() {
     let cluster = TestCluster::start("metrics-single", Options::single()).await;
-    assert_eq!(figures(&Shop::new(&cluster), "catalog-1").await.get("catalog_quorum_age_seconds"), 0.0);
+    assert_eq!(metrics(&Shop::new(&cluster), "catalog-1").await.get("catalog_quorum_age_seconds"), 0.0);
 }

@@ -3,7 +3,7 @@
 use std::fs;
 
 use serde_json::{Value, json};
-use tests::{Options, TestCluster, eventually, metrics::Figures, shop::Shop};
+use tests::{Options, TestCluster, eventually, metrics::Metrics, shop::Shop};
 
 use crate::backup::sh;
 
@@ -73,7 +73,7 @@ async fn places_outlast_a_failover_a_restart_and_a_restore() {
     let late = "hold 8 --wait --customer late".to_owned();
     sh(cluster, &follow(late, format!("buy --hold {}", names[1])), 1, "sold out").await;
     cluster.wait_equal_hashes().await;
-    let metrics = Figures::parse(&shop.get_at("catalog-1", "/metrics").await.text()).expect("metrics");
+    let metrics = Metrics::parse(&shop.get_at("catalog-1", "/metrics").await.text()).expect("metrics");
     let names = ["waiting", "joined_total", "promoted_total", r#"ended_total{cause="sold-out"}"#];
     assert_eq!(names.map(|name| metrics.get(&format!("catalog_places_{name}")) as u64), [0, 1, 1, 19]);
 }

@@ -7,7 +7,7 @@ use std::{
 };
 
 use cluster_authority::Signer;
-use tests::{Options, TestCluster, cluster::binaries, eventually, metrics::Figures};
+use tests::{Options, TestCluster, cluster::binaries, eventually, metrics::Metrics};
 
 use crate::{
     stranger::{client, edit_layout, logs, status, trusting},
@@ -56,7 +56,7 @@ async fn certificates_that_end_soon_are_announced_and_wrong_files_are_not_taken(
         age_certificate(&cluster, &node, Duration::from_secs(20 * 86_400));
         logs(&cluster, &node, &warning).await;
         assert!(cluster.ctl(&["status"]).await.contains(&warning));
-        let metrics = Figures::parse(&tests::Client::new().get(cluster.url(&node) + "/metrics").await.text()).unwrap();
+        let metrics = Metrics::parse(&tests::Client::new().get(cluster.url(&node) + "/metrics").await.text()).unwrap();
         assert_eq!((metrics.total(&format!("{kind}_certificate_left_seconds")) / 86_400.0).round(), 20.0);
     }
     for end in ["crt", "key"] {

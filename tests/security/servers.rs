@@ -5,7 +5,7 @@ use std::{convert::Infallible, fs, future::pending, time::Duration};
 use catalog_net::Stream;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
-use server_kit::{http, metrics::Level, security::Security};
+use server_kit::{http, metrics::Gauge, security::Security};
 use tests::{Options, TIMEOUT, TestCluster, cluster::binaries, eventually, secure::operator};
 use tokio::{io::AsyncReadExt, net::TcpListener, process::Command, time::timeout};
 
@@ -104,7 +104,7 @@ async fn an_idle_connection_ends_with_close_notify() {
     let address = listener.local_addr().unwrap().to_string();
     let limits = http::Limits { connections: 1, head: Duration::from_millis(100) };
     let service = hyper::service::service_fn(async |_| Ok::<_, Infallible>(hyper::Response::new(String::new())));
-    tokio::spawn(async move { http::serve(listener, service, limits, &gate, Level::default(), pending()).await });
+    tokio::spawn(async move { http::serve(listener, service, limits, &gate, Gauge::default(), pending()).await });
     let (Stream::Tls(mut stream), _) = operator(layout).connect("order-1", &address).await.unwrap() else {
         panic!("it has TLS")
     };

@@ -3,7 +3,7 @@
 use std::fs;
 
 use reqwest::{Certificate, Client, RequestBuilder};
-use tests::{TestCluster, eventually, metrics::Figures};
+use tests::{TestCluster, eventually, metrics::Metrics};
 
 /// A client that trusts these authorities alone.
 pub fn trusting(pem: &[u8]) -> Client {
@@ -50,6 +50,6 @@ pub async fn says(cluster: &TestCluster, arguments: &[&str], words: &str) {
     .await;
 }
 
-pub async fn metrics(cluster: &TestCluster, node: &str) -> Figures {
-    Figures::parse(&tests::Client::new().get(cluster.url(node) + "/metrics").await.text()).unwrap()
+pub async fn metrics(cluster: &TestCluster, node: &str) -> Metrics {
+    Metrics::parse(&tests::Client::new().get(cluster.url(node) + "/metrics").await.text()).unwrap()
 }

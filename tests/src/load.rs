@@ -5,7 +5,7 @@
 
 pub mod clients;
 pub mod connection;
-pub mod figures;
 pub mod mix;
 pub mod pace;
+pub mod stats;
 pub mod template;

@@ -6,7 +6,7 @@ use anyhow::{Context, bail, ensure};
 
 /// A metric with its samples.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Figure {
+pub struct Metric {
     /// `counter`, `gauge` or `histogram`.
     pub kind: String,
     /// The help text.
@@ -17,16 +17,16 @@ pub struct Figure {
 
 /// All metrics of a server by name. Names of counters end in `_total`.
 #[derive(Debug, Clone, PartialEq, Default)]
-pub struct Figures(pub BTreeMap<String, Figure>);
+pub struct Metrics(pub BTreeMap<String, Metric>);
 
-impl Figures {
+impl Metrics {
     /// Parses a page in OpenMetrics format.
     ///
     /// # Errors
     /// When a line violates the format.
     pub fn parse(text: &str) -> anyhow::Result<Self> {
         let body = text.strip_suffix("# EOF\n").context("the page does not end with # EOF")?;
-        let mut figures = BTreeMap::new();
+        let mut metrics = BTreeMap::new();
         let mut lines = body.lines().peekable();
         while let Some(line) = lines.next() {
             let (name, help) =
@@ -44,13 +44,13 @@ impl Figures {
                 ensure!(samples.insert(key, value).is_none(), "twice: {sample}");
             }
             let name = if kind == "counter" { format!("{name}_total") } else { name.to_owned() };
-            let figure = Figure { kind: kind.to_owned(), help: help.to_owned(), samples };
-            ensure!(figures.insert(name.clone(), figure).is_none(), "{name} occurs twice");
+            let figure = Metric { kind: kind.to_owned(), help: help.to_owned(), samples };
+            ensure!(metrics.insert(name.clone(), figure).is_none(), "{name} occurs twice");
         }
-        for (name, figure) in figures.iter().filter(|(_, figure)| figure.kind == "histogram") {
+        for (name, figure) in metrics.iter().filter(|(_, figure)| figure.kind == "histogram") {
             check_buckets(name, figure)?;
         }
-        Ok(Self(figures))
+        Ok(Self(metrics))
     }
 
     /// The value of a sample, named by the text before it: `x_total{reason="y"}`. 0 if it is missing.
@@ -95,7 +95,7 @@ fn parse_sample(name: &str, kind: &str, sample: &str) -> anyhow::Result<(String,
 }
 
 /// Checks that the last bucket of each series has the series' count.
-fn check_buckets(name: &str, figure: &Figure) -> anyhow::Result<()> {
+fn check_buckets(name: &str, figure: &Metric) -> anyhow::Result<()> {
     for (sample, count) in &figure.samples {
         let Some(labels) = sample.strip_prefix(&format!("{name}_count")) else { continue };
         let rest = labels.trim_start_matches('{').trim_end_matches('}');
@@ -122,11 +122,11 @@ mod tests {
 
     #[test]
     fn a_page_is_parsed() {
-        let figures = Figures::parse(PAGE).unwrap();
-        assert_eq!(figures.0.keys().collect::<Vec<_>>(), ["x_done_total", "x_wait_seconds"]);
-        assert_eq!((figures.total("x_done_total"), figures.total("x_wait_seconds")), (5.0, 4.0));
-        assert_eq!(figures.get("x_done_total{by=\"b\"}"), 3.0);
-        assert_eq!(figures.get("x_done_total{by=\"c\"}"), 0.0);
+        let metrics = Metrics::parse(PAGE).unwrap();
+        assert_eq!(metrics.0.keys().collect::<Vec<_>>(), ["x_done_total", "x_wait_seconds"]);
+        assert_eq!((metrics.total("x_done_total"), metrics.total("x_wait_seconds")), (5.0, 4.0));
+        assert_eq!(metrics.get("x_done_total{by=\"b\"}"), 3.0);
+        assert_eq!(metrics.get("x_done_total{by=\"c\"}"), 0.0);
     }
 
     #[test]
@@ -143,7 +143,7 @@ mod tests {
             ("{le=\"+Inf\"} 4", "{le=\"+Inf\"} 3"),
         ] {
             assert!(PAGE.contains(right));
-            assert!(Figures::parse(&PAGE.replacen(right, wrong, 1)).is_err(), "{wrong}");
+            assert!(Metrics::parse(&PAGE.replacen(right, wrong, 1)).is_err(), "{wrong}");
         }
     }
 }

@@ -40,7 +40,7 @@ use self::{
     parse_errors::{ExplainedErrors, MAX_HEAD},
     rights::Caller,
 };
-use crate::metrics::Level;
+use crate::metrics::Gauge;
 
 /// The pause after a connection could not be accepted, most likely for want of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
@@ -84,7 +84,7 @@ pub async fn serve<S, B>(
     service: S,
     limits: Limits,
     gate: &Gate,
-    open: Level,
+    open: Gauge,
     stop: impl Future<Output = ()>,
 ) -> Open
 where

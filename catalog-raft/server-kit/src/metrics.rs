@@ -27,9 +27,9 @@ pub const CONTENT_TYPE: &str = "application/openmetrics-text; version=1.0.0; cha
 
 /// How many of something there are now.
 #[derive(Debug, Clone, Default)]
-pub struct Level(Arc<()>);
+pub struct Gauge(Arc<()>);
 
-impl Level {
+impl Gauge {
     /// Counts one more until the returned value is dropped.
     #[must_use]
     pub fn enter(&self) -> Weak<()> {
@@ -232,7 +232,7 @@ mod tests {
 
     #[test]
     fn a_level_goes_down_when_what_it_counts_is_dropped() {
-        let level = Level::default();
+        let level = Gauge::default();
         let (shared, held) = (level.clone(), [level.enter(), level.enter()]);
         assert_eq!(shared.get(), 2);
         drop(held);

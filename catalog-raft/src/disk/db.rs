@@ -21,7 +21,7 @@ use super::{
     space::Space,
     sync_dir,
 };
-use crate::{figures::Figures, raft::newest_level};
+use crate::{metrics::Metrics, raft::newest_level};
 
 /// The most bytes that a batch needs for each row beside its value, and for everything else.
 const ROW_BYTES: usize = 48;
@@ -49,7 +49,7 @@ struct Inner {
     dir: PathBuf,
     incarnation: u128,
     space: Arc<Space>,
-    figures: Arc<Figures>,
+    metrics: Arc<Metrics>,
     /// The last field, so that it is released after the database is closed.
     _lock: Lock,
 }
@@ -71,8 +71,8 @@ impl Db {
         for folder in unsynced {
             sync_dir(&folder).map_err(OpenError::io(&folder))?;
         }
-        let (space, figures) = (Space::new(dir), Arc::default());
-        let inner = Inner { db, dir: dir.to_owned(), incarnation, space, figures, _lock: lock };
+        let (space, metrics) = (Space::new(dir), Arc::default());
+        let inner = Inner { db, dir: dir.to_owned(), incarnation, space, metrics, _lock: lock };
         let inner = Arc::new(inner);
         archive::keep_empty(&inner, &path).map_err(OpenError::io(&path))?;
         Ok(Self { inner })
@@ -104,8 +104,8 @@ impl Db {
     }
 
     /// The counters of the replica. They are here because everything that counts also writes here.
-    pub fn figures(&self) -> &Arc<Figures> {
-        &self.inner.figures
+    pub fn metrics(&self) -> &Arc<Metrics> {
+        &self.inner.metrics
     }
 
     /// Bytes of all table files, without memory and WAL.

@@ -22,7 +22,7 @@ use tokio::time::Instant;
 
 use crate::{
     disk::Space,
-    figures::{Figures, Micros},
+    metrics::{Metrics, Micros},
     raft::{Batch, Commands},
     state::{Raft, State},
 };
@@ -48,7 +48,7 @@ pub struct Proposals {
     waiting: Batcher<Submission, Vec<Answer>, Refusal>,
     name: Arc<str>,
     space: Arc<Space>,
-    figures: Arc<Figures>,
+    metrics: Arc<Metrics>,
     idle: Arc<IdleTime>,
 }
 
@@ -71,16 +71,16 @@ impl IdleTime {
 
 impl Proposals {
     /// Proposes through `raft` as the replica `name`, and refuses while `space` is low.
-    pub fn new(name: &str, raft: Raft, state: Arc<State>, space: Arc<Space>, figures: Arc<Figures>) -> Self {
+    pub fn new(name: &str, raft: Raft, state: Arc<State>, space: Arc<Space>, metrics: Arc<Metrics>) -> Self {
         let raft = Arc::new(raft);
         let idle = Arc::<IdleTime>::default();
-        let (elapsed, counted, proposer, rules) = (idle.clone(), figures.clone(), raft.clone(), state.clone());
+        let (elapsed, counted, proposer, rules) = (idle.clone(), metrics.clone(), raft.clone(), state.clone());
         let limits = Limits { queued: MAX_WAITING, batch: MAX_TOGETHER, in_flight: IN_FLIGHT, gather: false, few: 0 };
         let waiting = Batcher::new(limits, move |submissions, _deadline| {
-            let (idle, raft, figures, state) = (elapsed.clone(), proposer.clone(), counted.clone(), rules.clone());
-            async move { propose_all(&raft, &figures, &idle, state.level(), submissions).await }
+            let (idle, raft, metrics, state) = (elapsed.clone(), proposer.clone(), counted.clone(), rules.clone());
+            async move { propose_all(&raft, &metrics, &idle, state.level(), submissions).await }
         });
-        Self { raft, state, waiting, name: name.into(), space, figures, idle }
+        Self { raft, state, waiting, name: name.into(), space, metrics, idle }
     }
 
     /// Commits commands in order and returns their answers. One that needs a higher level than the group's is refused alone, and
@@ -116,7 +116,7 @@ impl Proposals {
     }
 
     async fn commit(&self, commands: Vec<Command>, deadline: Instant) -> Result<Vec<Answer>, Refusal> {
-        let submission = (self.figures.stages.now(), commands);
+        let submission = (self.metrics.stages.now(), commands);
         self.waiting.run(submission, deadline).await.map_err(|reason| match reason {
             NoResult::Full => Refusal::Overloaded,
             NoResult::NotSent => Refusal::Unavailable("not proposed by the deadline".to_owned()),
@@ -129,7 +129,7 @@ impl Proposals {
     /// Proposes an entry without commands: it only tells the time. If it fails, the next one does.
     pub async fn pass_time(&self) {
         if !self.space.is_low()
-            && let Err(refusal) = propose(&self.raft, &self.figures, &self.idle, self.state.level(), Vec::new()).await
+            && let Err(refusal) = propose(&self.raft, &self.metrics, &self.idle, self.state.level(), Vec::new()).await
         {
             tracing::debug!(%refusal, "an entry that tells the time was not committed");
         }
@@ -145,7 +145,7 @@ impl Proposals {
     /// # Errors
     /// See [`Proposals::submit`].
     pub async fn raise(&self, level: Level) -> Result<(), Refusal> {
-        propose(&self.raft, &self.figures, &self.idle, level, Vec::new()).await.map(drop)
+        propose(&self.raft, &self.metrics, &self.idle, level, Vec::new()).await.map(drop)
     }
 
     /// The time that the next entry reports.
@@ -167,7 +167,7 @@ impl Proposals {
 /// Proposes submissions in as few entries as possible without splitting any, and returns the answers of each.
 async fn propose_all(
     raft: &Raft,
-    figures: &Figures,
+    metrics: &Metrics,
     idle: &IdleTime,
     level: Level,
     submissions: Vec<Submission>,
@@ -178,7 +178,7 @@ async fn propose_all(
     let mut weight = 0;
     let mut submissions = submissions.into_iter().peekable();
     while let Some((arrived, mut submission)) = submissions.next() {
-        figures.stages.taken(arrived);
+        metrics.stages.taken(arrived);
         lengths.push(submission.len());
         weight += weight_of(&submission);
         gathered.append(&mut submission);
@@ -186,7 +186,7 @@ async fn propose_all(
             continue;
         }
         weight = 0;
-        let answers = match propose(raft, figures, idle, level, std::mem::take(&mut gathered)).await {
+        let answers = match propose(raft, metrics, idle, level, std::mem::take(&mut gathered)).await {
             Ok(answers) => answers,
             // A batch has one error for all its submissions, and an earlier entry of this one is committed.
             Err(_) if !results.is_empty() => return Err(Refusal::Unknown),
@@ -206,13 +206,13 @@ fn weight_of(commands: &[Command]) -> usize {
 /// Proposes one entry and waits until it is applied.
 async fn propose(
     raft: &Raft,
-    figures: &Figures,
+    metrics: &Metrics,
     idle: &IdleTime,
     level: Level,
     commands: Vec<Command>,
 ) -> Result<Vec<Answer>, Refusal> {
     let count = commands.len();
-    let taken = figures.stages.now();
+    let taken = metrics.stages.now();
     let batch = Batch::encode(level, &Commands { time_ms: now_ms(), commands, idle_ms: idle.take() });
     if batch.0.len() > MAX_ENTRY_BYTES {
         return Err(Refusal::Invalid(format!("{} bytes in one log entry, beyond {MAX_ENTRY_BYTES}", batch.0.len())));
@@ -220,8 +220,8 @@ async fn propose(
     match raft.client_write(batch).await {
         Ok(response) if response.data.0.len() == count => {
             if count > 0 {
-                figures.commands.observe(count as u64);
-                figures.stages.answered(response.log_id.index, taken);
+                metrics.commands.observe(count as u64);
+                metrics.stages.answered(response.log_id.index, taken);
             }
             Ok(response.data.0)
         }

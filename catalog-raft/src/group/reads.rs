@@ -28,11 +28,11 @@ use tokio::time::{Instant, timeout_at};
 
 pub use self::parts::Parts;
 use crate::{
-    figures::Figures,
     group::{
         integrity::Fault,
         leadership::{Leadership, Unconfirmed},
     },
+    metrics::Metrics,
     state::{Indexer, Raft, State},
 };
 
@@ -147,8 +147,8 @@ impl Reads {
     }
 
     /// The counters of this replica.
-    pub fn figures(&self) -> &Figures {
-        self.state.db().figures()
+    pub fn metrics(&self) -> &Metrics {
+        self.state.db().metrics()
     }
 
     /// Reads a view, once this replica has reached the state that `at` asks for.

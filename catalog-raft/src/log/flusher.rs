@@ -20,7 +20,7 @@ use self::threaded::Worker;
 use super::mark::MarkFile;
 use crate::{
     disk::db::{Db, fatal},
-    figures::Point,
+    metrics::Point,
     raft::{LogId, TypeConfig, Vote},
 };
 
@@ -172,7 +172,7 @@ impl Syncing {
             _ => None,
         });
         if let Some(last) = appended {
-            self.db.figures().stages.reached(Point::Synced, last);
+            self.db.metrics().stages.reached(Point::Synced, last);
         }
         batch.drain(..).for_each(notify);
     }

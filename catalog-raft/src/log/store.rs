@@ -30,7 +30,7 @@ use crate::{
         db::{Db, fatal},
         keys::{CF_LOG, CF_META, META_COMMITTED, META_PURGED, META_VOTE, log_key},
     },
-    figures::Point,
+    metrics::Point,
     raft::{Entry, LogId, TypeConfig, Vote},
 };
 
@@ -151,7 +151,7 @@ impl Inner {
         self.put_committed(&mut batch, committed);
         self.db.write(batch);
         self.bytes_appended.fetch_add(bytes, Relaxed);
-        self.db.figures().stages.reached(Point::Appended, last.index);
+        self.db.metrics().stages.reached(Point::Appended, last.index);
 
         let mut memory = self.write_memory();
         if memory.present.is_empty() {
@@ -248,7 +248,7 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), io::Error> {
         self.inner.write_memory().committed = committed;
         if let Some(committed) = committed {
-            self.inner.db.figures().stages.reached(Point::Committed, committed.index);
+            self.inner.db.metrics().stages.reached(Point::Committed, committed.index);
         }
         Ok(())
     }

@@ -37,7 +37,7 @@ use tokio::time::Instant;
 
 use crate::{
     group::{integrity::IntegrityMonitor, reads::Reads},
-    metrics::Metrics,
+    metrics_page::MetricsPage,
 };
 
 /// For clients. Servers have a port of their own.
@@ -55,7 +55,7 @@ pub struct Api {
     /// Whether the other replicas accept this one.
     pub integrity: Arc<IntegrityMonitor>,
     /// The text of `/metrics`.
-    pub metrics: Arc<Metrics>,
+    pub metrics: Arc<MetricsPage>,
     /// How long a request may take in all.
     pub deadline: Duration,
     /// Whether the replica is shutting down.
@@ -71,7 +71,7 @@ pub async fn serve(
     gate: http::Gate,
     shutdown: impl Future<Output = ()> + Send + 'static,
 ) {
-    let open = api.reads.figures().clients.clone();
+    let open = api.reads.metrics().clients.clone();
     let service = TowerToHyperService::new(router(api));
     http::serve(listener, service, LIMITS, &gate, open, shutdown).await.finish().await;
 }

@@ -139,7 +139,7 @@ impl Peers {
             return frame::answer_hello(&mut writer, &Welcome::Refused(reason)).await;
         }
         frame::welcome(&mut writer, &hello, self.identity.id, self.identity.incarnation, newest_level() as u8).await?;
-        let _connection = self.reads.figures().peers.enter();
+        let _connection = self.reads.metrics().peers.enter();
         match hello.purpose {
             Purpose::Probe => {
                 founding::answer_probe(&self.raft, &self.integrity, hello.program.as_ref(), reader, writer).await
@@ -155,7 +155,7 @@ impl Peers {
                 self.requests(&actor, holder, announced.min(newest_level() as u8), reader, writer).await
             }
             Purpose::Watch => {
-                let _watcher = self.reads.figures().watchers.enter();
+                let _watcher = self.reads.metrics().watchers.enter();
                 tokio::select! {
                     end = watchers::serve(&self.reads, reader, writer) => end,
                     why = self.reads.fault().wait() => Err(io::Error::other(why.clone())),

@@ -27,7 +27,7 @@ use super::{
 };
 use crate::{
     disk::db::Db,
-    figures::Point,
+    metrics::Point,
     raft::{Answers, Commands, Entry, LogId, SnapshotMeta, StoredMembership, TypeConfig},
     state::{Applied, Snapshot, State, Unwritten, encode_applied},
     threads,
@@ -111,8 +111,8 @@ impl StateMachine {
             if decoded.len() > 0 {
                 pending.add(&applied);
             }
-            db.figures().ended_holds.inc_by(applied.ended_holds);
-            db.figures().waiting.add(applied.waiting);
+            db.metrics().ended_holds.inc_by(applied.ended_holds);
+            db.metrics().waiting.add(applied.waiting);
             rows.extend(applied.rows);
             rows.extend(catalogue::books::erased_rows(&applied.erased));
             events.extend(applied.event);
@@ -134,7 +134,7 @@ impl StateMachine {
         }
 
         self.state.history().publish(events, self.applied.revision());
-        self.state.db().figures().stages.reached(Point::Applied, self.applied.revision());
+        self.state.db().metrics().stages.reached(Point::Applied, self.applied.revision());
         for (responder, answers) in responses {
             if let Some(responder) = responder {
                 responder.send(answers);

@@ -11,8 +11,8 @@ use std::{
 use ::tests::{
     Client, Request,
     load::{
-        figures::Figures,
         mix::{Order, Requests},
+        stats::Stats,
     },
     metrics,
 };
@@ -148,7 +148,7 @@ async fn syncs(store: &Store, driver: &Driver, connections: u32, seconds: u32) -
         let mut counts = Vec::new();
         for node in store.cluster.catalogs() {
             let page = http.get(&format!("{}/metrics", store.cluster.url(&node))).await.expect(200).text();
-            counts.push(metrics::Figures::parse(&page)?.total("catalog_fdatasync_seconds"));
+            counts.push(metrics::Stats::parse(&page)?.total("catalog_fdatasync_seconds"));
         }
         Ok(counts)
     };
@@ -177,7 +177,7 @@ async fn idle(store: &Store) -> anyhow::Result<Sample> {
 /// machine do, again and again.
 fn three_files(folder: &Path, seconds: u32) -> anyhow::Result<Sample> {
     let mut files = (0..3).map(|at| File::create(folder.join(format!("file-{at}")))).collect::<io::Result<Vec<_>>>()?;
-    let (began, mut figures) = (Instant::now(), Figures::default());
+    let (began, mut stats) = (Instant::now(), Stats::default());
     while began.elapsed() < Duration::from_secs(seconds.into()) {
         let at = Instant::now();
         let synced = thread::scope(|scope| -> anyhow::Result<()> {
@@ -186,10 +186,10 @@ fn three_files(folder: &Path, seconds: u32) -> anyhow::Result<Sample> {
             all.into_iter().try_for_each(|one| Ok(one.join().map_err(|_| anyhow!("a thread panicked"))??))
         });
         synced.context("a file to sync")?;
-        figures.answered(200, at.elapsed());
+        stats.answered(200, at.elapsed());
     }
-    let ms = |share| Some(figures.within_us(share) as f64 / 1e3);
-    let value = figures.answers() as f64 / began.elapsed().as_secs_f64();
+    let ms = |share| Some(stats.within_us(share) as f64 / 1e3);
+    let value = stats.answers() as f64 / began.elapsed().as_secs_f64();
     Ok(Sample { value, p50_ms: ms(0.5), p99_ms: ms(0.99), max_ms: ms(1.0), ..Sample::default() })
 }
 

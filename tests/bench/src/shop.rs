@@ -7,8 +7,8 @@ use std::{
 
 use ::tests::load::{
     connection::Connection,
-    figures::Figures,
     mix::{Order, Requests},
+    stats::Stats,
     template::{Method, Template},
 };
 use anyhow::ensure;
@@ -31,7 +31,7 @@ pub async fn checkouts(store: &Store, connections: u32, seconds: u32) -> anyhow:
     let (address, run) = (store.front(), std::time::UNIX_EPOCH.elapsed()?.as_millis());
     let hold = Template::new(Method::Post, &address, "/v1/holds", Some(PURCHASE));
     let buy = Template::new(Method::Post, &address, &format!("/v1/holds/{run}-{{item}}/order"), None);
-    let (began, figures) = (Instant::now(), RefCell::new(Figures::default()));
+    let (began, stats) = (Instant::now(), RefCell::new(Stats::default()));
     let client = async |mut number: u64| {
         let (mut connection, mut request) = (Connection::open(&address).await?, Vec::new());
         while began.elapsed() < Duration::from_secs(seconds.into()) {
@@ -41,14 +41,14 @@ pub async fn checkouts(store: &Store, connections: u32, seconds: u32) -> anyhow:
                 let response = connection.ask(&request).await?;
                 ensure!(response.status == 201, "{}: {}", response.status, String::from_utf8_lossy(response.body));
             }
-            figures.borrow_mut().answered(201, started.elapsed());
+            stats.borrow_mut().answered(201, started.elapsed());
             number += u64::from(connections);
         }
         Ok(())
     };
     try_join_all((1..=u64::from(connections)).map(&client)).await?;
-    let figures = figures.take();
-    let ms = |share| Some(figures.within_us(share) as f64 / 1e3);
-    let value = figures.ok() as f64 / began.elapsed().as_secs_f64();
+    let stats = stats.take();
+    let ms = |share| Some(stats.within_us(share) as f64 / 1e3);
+    let value = stats.ok() as f64 / began.elapsed().as_secs_f64();
     Ok(Sample { value, p50_ms: ms(0.5), p99_ms: ms(0.99), max_ms: ms(1.0), ..Sample::default() })
 }

@@ -16,8 +16,8 @@ use clap::{Parser, ValueEnum};
 use server_kit::say;
 use tests::load::{
     clients::{Clients, Plan},
-    figures::{Figures, Load, Report},
     mix::{Items, Mix, Order, Requests},
+    stats::{Load, Report, Stats},
     template::{Method, Template},
 };
 
@@ -137,13 +137,13 @@ fn requests(args: &Args, host: &str) -> anyhow::Result<(String, Requests)> {
 fn run(args: &Args, mix: String, host: String, requests: Requests) -> Report {
     let plan = Plan { rate: args.rate, seed: args.seed, ..Plan::new(host, requests, args.connections) };
     let clients = Clients::start(plan);
-    let mut all = Figures::default();
+    let mut all = Stats::default();
     let began = Instant::now();
     let (mut last, end) = (began, began + Duration::from_secs(args.seconds.into()));
     while last < end {
         sleep(PROGRESS_EVERY.min(end - last));
         let now = Instant::now();
-        let stretch = clients.turn(now).figures;
+        let stretch = clients.turn(now).stats;
         show(&stretch, now - last, now - began, end - began);
         all.add(&stretch);
         last = now;
@@ -156,7 +156,7 @@ fn run(args: &Args, mix: String, host: String, requests: Requests) -> Report {
 }
 
 /// One line of progress: on a terminal it replaces the line before.
-fn show(stretch: &Figures, took: Duration, so_far: Duration, whole: Duration) {
+fn show(stretch: &Stats, took: Duration, so_far: Duration, whole: Duration) {
     let full = ((so_far.as_secs_f64() / whole.as_secs_f64() * BAR as f64) as usize).min(BAR);
     let line = format!(
         "[{}{}] {:>3.0}/{:.0} s {:>9.0} requests/s   p50 {:>8.3} ms   p99 {:>8.3} ms   errors {}",

@@ -26,7 +26,7 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-use super::{connection::Connection, figures::Figures, mix::Requests, pace::Pace};
+use super::{connection::Connection, mix::Requests, pace::Pace, stats::Stats};
 
 /// Before a client tries again that was refused, or could not reach the server.
 const RETRY: Duration = Duration::from_millis(5);
@@ -80,7 +80,7 @@ pub struct Stretch {
     /// When it began.
     pub began: Instant,
     /// Counts and times.
-    pub figures: Figures,
+    pub stats: Stats,
     /// The longest time without a good answer, one of a status of 200 to 299.
     pub pause: Duration,
     /// When that ended, if it did.
@@ -92,8 +92,8 @@ pub struct Stretch {
 
 impl Stretch {
     fn new(began: Instant) -> Self {
-        let (figures, remembered) = Default::default();
-        Self { began, figures, pause: Duration::ZERO, resumed: None, remembered, last: began }
+        let (stats, remembered) = Default::default();
+        Self { began, stats, pause: Duration::ZERO, resumed: None, remembered, last: began }
     }
 
     fn good(&mut self, now: Instant) {
@@ -241,7 +241,7 @@ async fn ask(plan: &Plan, shared: &Shared, open: &mut Option<Connection>, reques
         none => match Connection::open(&plan.address).await {
             Ok(connection) => none.insert(connection),
             Err(_) => {
-                shared.with(|stretch| stretch.figures.broken += 1);
+                shared.with(|stretch| stretch.stats.broken += 1);
                 sleep(RETRY).await;
                 return false;
             }
@@ -253,12 +253,12 @@ async fn ask(plan: &Plan, shared: &Shared, open: &mut Option<Connection>, reques
     let now = Instant::now();
     let (is_good, keeps) = shared.with(|stretch| {
         let Ok(Some(answer)) = answer else {
-            stretch.figures.broken += 1;
+            stretch.stats.broken += 1;
             return (false, false);
         };
         let is_good = (200..300).contains(&answer.status);
-        stretch.figures.answered(answer.status, now.saturating_duration_since(since));
-        stretch.figures.cached(answer.hit);
+        stretch.stats.answered(answer.status, now.saturating_duration_since(since));
+        stretch.stats.cached(answer.hit);
         if is_good {
             stretch.good(now);
             let long = plan.remembers.is_some_and(|least| now.saturating_duration_since(since) >= least);

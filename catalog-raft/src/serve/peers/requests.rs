@@ -91,7 +91,7 @@ impl Peers {
                 && let Err(refusal) = self.reads.check_loaded()
             {
                 // An item that is added before the first ones would keep them out for good.
-                self.reads.figures().refused(&refusal);
+                self.reads.metrics().refused(&refusal);
                 reply.send(Response::Refused(refusal)).await;
                 continue;
             }
@@ -144,7 +144,7 @@ fn wait(wait_ms: u32) -> Duration {
 
 /// Counts a refusal.
 fn counted<T>(reads: &Reads, result: Result<T, Refusal>) -> Result<T, Refusal> {
-    result.inspect_err(|refusal| reads.figures().refused(refusal))
+    result.inspect_err(|refusal| reads.metrics().refused(refusal))
 }
 
 /// The kind and the payload of a frame.
@@ -173,7 +173,7 @@ impl Reply {
             Request::Control(request) => control(peers, request).await.into(),
         };
         if let Response::Refused(refusal) = &response {
-            reads.figures().refused(refusal);
+            reads.metrics().refused(refusal);
         }
         acts.answered(&response, || reads.state().applied()).for_each(|line| security.audit.act(line));
         self.send(response).await;

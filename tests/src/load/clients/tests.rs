@@ -37,9 +37,9 @@ fn plan(address: &str) -> Plan {
 }
 
 /// Waits until the clients have seen enough.
-async fn seen(clients: &Clients, enough: impl Fn(&Figures) -> bool) {
+async fn seen(clients: &Clients, enough: impl Fn(&Stats) -> bool) {
     let began = Instant::now();
-    while !clients.shared.with(|stretch| enough(&stretch.figures)) {
+    while !clients.shared.with(|stretch| enough(&stretch.stats)) {
         assert!(began.elapsed() < Duration::from_secs(60), "too few answers in a minute");
         sleep(Duration::from_millis(10)).await;
     }
@@ -49,10 +49,10 @@ async fn seen(clients: &Clients, enough: impl Fn(&Figures) -> bool) {
 async fn who_insists_sends_the_same_request_until_it_is_answered() {
     let address = moody().await;
     let clients = Clients::start(Plan { insists: true, remembers: Some(Duration::ZERO), ..plan(&address) });
-    self::seen(&clients, |figures| figures.ok() > 20).await;
+    self::seen(&clients, |stats| stats.ok() > 20).await;
     let seen = clients.finish().await.unwrap();
-    let good = seen.figures.ok();
-    assert!(seen.figures.errors() == good, "one refusal for each answer: {seen:?}");
+    let good = seen.stats.ok();
+    assert!(seen.stats.errors() == good, "one refusal for each answer: {seen:?}");
     assert_eq!(seen.remembered.len() as u64, good);
     assert!(seen.remembered.iter().all(|one| one.revision == 7 && one.request.starts_with(b"GET /buy/1 ")));
     assert!(seen.pause >= RETRY && seen.resumed.is_some());
@@ -63,11 +63,11 @@ async fn who_does_not_insist_counts_refusals_and_goes_on() {
     let address = moody().await;
     let began = Instant::now();
     let clients = Clients::start(Plan { rate: Some(500), ..plan(&address) });
-    self::seen(&clients, |figures| figures.answers() >= 50).await;
+    self::seen(&clients, |stats| stats.answers() >= 50).await;
     let seen = clients.turn(Instant::now());
-    let (answers, due) = (seen.figures.answers(), 1.0 + began.elapsed().as_secs_f64() * 500.0);
+    let (answers, due) = (seen.stats.answers(), 1.0 + began.elapsed().as_secs_f64() * 500.0);
     assert!(answers as f64 <= due, "{answers} answers, and {due} requests were due");
-    assert!(seen.figures.errors() > 0 && seen.remembered.is_empty());
+    assert!(seen.stats.errors() > 0 && seen.remembered.is_empty());
 }
 
 #[test]
@@ -89,7 +89,7 @@ async fn a_server_that_nobody_reaches_is_told_as_broken_connections() {
     let mix = "lookup".parse().unwrap();
     let requests = Requests::new(mix, "1".parse().unwrap(), Order::Uniform, requests.clone(), requests).unwrap();
     let clients = Clients::start(Plan::new(address, requests, 1));
-    self::seen(&clients, |figures| figures.broken > 0).await;
+    self::seen(&clients, |stats| stats.broken > 0).await;
     let seen = clients.finish().await.unwrap();
-    assert!(seen.figures.broken > 0 && seen.figures.answers() == 0 && seen.resumed.is_none());
+    assert!(seen.stats.broken > 0 && seen.stats.answers() == 0 && seen.resumed.is_none());
 }

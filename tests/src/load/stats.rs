@@ -12,7 +12,7 @@ const DIGITS: u8 = 3;
 
 /// Counts and times of one run or one stretch of it.
 #[derive(Debug)]
-pub struct Figures {
+pub struct Stats {
     times: Histogram<u64>,
     statuses: BTreeMap<u16, u64>,
     /// Answers of a cache.
@@ -72,14 +72,14 @@ pub struct Report {
     pub unsent: u64,
 }
 
-impl Default for Figures {
+impl Default for Stats {
     fn default() -> Self {
         let times = Histogram::new_with_bounds(1, LONGEST_US, DIGITS).expect("the bounds are in order");
         Self { times, statuses: BTreeMap::new(), hits: 0, misses: 0, broken: 0 }
     }
 }
 
-impl Figures {
+impl Stats {
     /// Counts an answer of this status that took so long.
     pub fn answered(&mut self, status: u16, took: Duration) {
         self.times.saturating_record(u64::try_from(took.as_micros()).unwrap_or(LONGEST_US).max(1));
@@ -190,8 +190,8 @@ mod tests {
 
     #[test]
     fn reports_what_was_counted() {
-        let mut all = Figures::default();
-        let mut stretch = Figures::default();
+        let mut all = Stats::default();
+        let mut stretch = Stats::default();
         for ms in 1..=99 {
             stretch.answered(200, Duration::from_millis(ms));
         }

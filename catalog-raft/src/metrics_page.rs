@@ -1,0 +1,153 @@
+//! The text of `/metrics`: counters, and what Raft, the state and the disk report when it is requested. docs/metrics.md explains
+//! each metric.
+
+use std::{sync::Arc, time::Duration};
+
+use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
+use server_kit::{
+    metrics::{self, Exposition},
+    security::Security,
+};
+
+use crate::{
+    disk::scrub,
+    group::{integrity::IntegrityMonitor, proposals::Proposals},
+    log::LogStore,
+    metrics::Metrics,
+    state::{Raft, State},
+};
+
+/// Where the metrics come from.
+#[derive(Debug)]
+pub struct MetricsPage {
+    /// The Raft group.
+    pub raft: Raft,
+    /// The state.
+    pub state: Arc<State>,
+    /// The log.
+    pub log: LogStore,
+    /// Which replicas' states differ.
+    pub integrity: Arc<IntegrityMonitor>,
+    /// Proposes commands.
+    pub proposals: Proposals,
+    /// Certificates and the audit log.
+    pub security: Arc<Security>,
+}
+
+impl MetricsPage {
+    /// All metrics as they are now.
+    pub fn text(self: &Arc<Self>) -> String {
+        let this = self.clone();
+        metrics::text(move |page| {
+            this.raft(page);
+            this.entries(page);
+            this.disk(page);
+            this.requests(page);
+            this.state(page);
+            this.security.metrics("catalog", page);
+        })
+    }
+
+    fn metrics(&self) -> &Metrics {
+        self.state.db().metrics()
+    }
+
+    fn raft(&self, page: &mut Exposition<'_>) {
+        let raft = self.raft.metrics().borrow_watched().clone();
+        let applied = self.state.applied();
+        let last_log = raft.last_log_index.unwrap_or(0).max(applied);
+        let leads = raft.state == ServerState::Leader;
+        let index = |id: Option<crate::raft::LogId>| id.map_or(0, |id| id.index);
+        page.gauge("catalog_term", "Raft's term.", raft.current_term);
+        page.gauge("catalog_is_leader", "Whether this replica leads.", u64::from(leads));
+        let known = raft.current_leader.is_some();
+        page.gauge("catalog_leader_known", "Whether this replica knows who leads.", u64::from(known));
+        page.gauge("catalog_last_log_index", "Index of the last log entry.", last_log);
+        let committed = index(raft.local_committed).max(applied);
+        page.gauge("catalog_committed_index", "Index of the last entry known to be committed.", committed);
+        page.gauge("catalog_applied_index", "Index of the last entry applied: the revision.", applied);
+        page.gauge("catalog_snapshot_index", "Index up to which the last snapshot goes.", index(raft.snapshot));
+        page.gauge("catalog_purged_index", "Index up to which the log is purged.", index(raft.purged));
+        let membership = raft.membership_config.membership();
+        let followers = raft.replication.iter().flatten().filter(|(id, _)| **id != raft.id);
+        let lag = followers.filter_map(|(id, matched)| {
+            let peer = membership.get_node(id)?;
+            Some((peer.name.as_str(), last_log.saturating_sub(index(*matched))))
+        });
+        let help = "Entries of the leader's log that a follower is not known to have synced.";
+        page.gauges("catalog_replication_lag_entries", help, "follower", lag);
+        let help = "Replicas whose state differs from the majority's, as this one sees it: anything but 0 needs you.";
+        page.gauge("catalog_differing_replicas", help, self.integrity.diverging_replicas() as u64);
+        // A sole voter is its own majority, and gets no heartbeat responses that would refresh this.
+        let is_alone = leads && membership.voter_ids().eq([raft.id]);
+        let quorum = if is_alone { Some(Duration::ZERO) } else { raft.last_quorum_acked.map(|at| at.elapsed()) };
+        let help = "Time since a majority was last known to follow this leader.";
+        page.seconds("catalog_quorum_age_seconds", help, quorum);
+    }
+
+    fn entries(&self, page: &mut Exposition<'_>) {
+        let metrics = self.metrics();
+        let help = "Commands in each entry that this replica proposed.";
+        page.histogram("catalog_commands_per_entry", help, &metrics.commands);
+        let help = "Time that entries proposed here spent in each stage.";
+        page.histograms("catalog_stage_seconds", help, "stage", metrics.stages.all());
+        let waiting = self.proposals.waiting() as u64;
+        page.gauge("catalog_submissions_waiting", "Submissions that wait to be proposed.", waiting);
+    }
+
+    fn disk(&self, page: &mut Exposition<'_>) {
+        let flushes = self.log.flush_stats();
+        page.histogram("catalog_fdatasync_seconds", "Time that each fdatasync took.", flushes.times());
+        let help = "Writes of log entries and votes that one fdatasync made durable.";
+        page.histogram("catalog_writes_per_fdatasync", help, flushes.sizes());
+        let help = "Bytes of commands appended to the log.";
+        page.counter("catalog_log_appended_bytes_total", help, self.log.bytes_appended());
+        let db = self.state.db();
+        page.gauge("catalog_database_bytes", "Bytes of the database's table files.", db.table_bytes());
+        let help = "Bytes free on the disk, the reserve apart.";
+        page.gauge("catalog_disk_free_bytes", help, db.space().free());
+        let scrubbed = scrub::scrubbed(db);
+        page.gauge("catalog_scrubbed_index", "Revision of the last erasure whose data has left the files.", scrubbed);
+        let is_pending = self.state.erased_at() > scrubbed;
+        page.gauge("catalog_erasure_pending", "Whether the files may still hold erased data.", u64::from(is_pending));
+    }
+
+    fn requests(&self, page: &mut Exposition<'_>) {
+        let metrics = self.metrics();
+        let help = "Requests of servers that were refused, by reason.";
+        page.counters("catalog_refusals_total", help, "reason", metrics.refusals());
+        let watchers = metrics.watchers.get() as u64;
+        page.gauge("catalog_watchers", "Connections that follow the changes.", watchers);
+        let peers = metrics.peers.get() as u64;
+        page.gauge("catalog_peer_connections", "Connections of servers, watchers among them.", peers);
+        let clients = metrics.clients.get() as u64;
+        page.gauge("catalog_client_connections", "Connections of HTTP clients.", clients);
+    }
+
+    fn state(&self, page: &mut Exposition<'_>) {
+        let (items, orders, remembered, lasting) = self.state.sizes();
+        page.gauge("catalog_items", "Items in the catalogue.", items);
+        page.gauge("catalog_orders", "Orders in the ledger.", orders);
+        let help = "Commands whose first answer is remembered.";
+        page.gauge("catalog_remembered_commands", help, remembered as u64);
+        let help = "Writes under clients' own keys, but for orders, whose first answer is remembered for a day.";
+        page.gauge("catalog_remembered_keys", help, lasting.keys);
+        let help = "How far back the keys that are remembered for a day reach, in time that the store was written to.";
+        page.seconds("catalog_remembered_keys_seconds", help, Duration::from_millis(lasting.reach_ms()));
+        let holds = self.state.next_end().1.map_or(0, |(holds, _)| holds as u64);
+        page.gauge("catalog_holds", "Holds that have not ended.", holds);
+        let help = "Holds that ended because their time was over, since this replica started.";
+        page.counter("catalog_holds_ended_total", help, self.metrics().ended_holds.get());
+        page.gauge("catalog_places_waiting", "Places that wait, in all lists.", self.state.waiting_places());
+        self.metrics().waiting.publish(page);
+        page.gauge(
+            "catalog_level",
+            "The level of the group: the rules by which it applies entries.",
+            self.state.level() as u64,
+        );
+        let help = "Time since the last backup that was complete. It is infinite if there never was one.";
+        let age = self.integrity.notes().get().backup.map_or(f64::INFINITY, |backup| backup.age().as_secs_f64());
+        page.number("catalog_last_backup_age_seconds", help, age);
+        page.gauge("catalog_snapshot_bytes", "Bytes of the last snapshot.", self.state.snapshot_bytes());
+    }
+}
