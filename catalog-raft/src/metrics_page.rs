@@ -125,15 +125,15 @@ impl MetricsPage {
     }
 
     fn state(&self, page: &mut Exposition<'_>) {
-        let (items, orders, remembered, lasting) = self.state.sizes();
+        let (items, orders, remembered, idempotency_keys) = self.state.sizes();
         page.gauge("catalog_items", "Items in the catalogue.", items);
         page.gauge("catalog_orders", "Orders in the ledger.", orders);
         let help = "Commands whose first answer is remembered.";
         page.gauge("catalog_remembered_commands", help, remembered as u64);
         let help = "Writes under clients' own keys, but for orders, whose first answer is remembered for a day.";
-        page.gauge("catalog_remembered_keys", help, lasting.keys);
+        page.gauge("catalog_remembered_keys", help, idempotency_keys.keys);
         let help = "How far back the keys that are remembered for a day reach, in time that the store was written to.";
-        page.seconds("catalog_remembered_keys_seconds", help, Duration::from_millis(lasting.reach_ms()));
+        page.seconds("catalog_remembered_keys_seconds", help, Duration::from_millis(idempotency_keys.reach_ms()));
         let holds = self.state.next_end().1.map_or(0, |(holds, _)| holds as u64);
         page.gauge("catalog_holds", "Holds that have not ended.", holds);
         let help = "Holds that ended because their time was over, since this replica started.";

@@ -227,11 +227,11 @@ mod tests {
                 Ok(None)
             }
 
-            fn lasting(&self, _: CommandId) -> std::io::Result<Option<catalogue::LastingRow>> {
+            fn idempotency_keys(&self, _: CommandId) -> std::io::Result<Option<catalogue::IdempotencyKeyRow>> {
                 Ok(None)
             }
 
-            fn lasting_from(&self, _: u64) -> std::io::Result<Option<catalogue::LastingRow>> {
+            fn idempotency_keys_from(&self, _: u64) -> std::io::Result<Option<catalogue::IdempotencyKeyRow>> {
                 Ok(None)
             }
 

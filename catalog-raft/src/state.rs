@@ -4,7 +4,6 @@
 //! reader that holds the lock sees the same revision in both.
 
 mod applied;
-mod books;
 mod build;
 mod hash_samples;
 pub mod history;
@@ -14,6 +13,7 @@ mod items;
 mod lookup;
 mod machine;
 mod reads;
+mod reports;
 mod restored;
 mod snapshot;
 
@@ -35,14 +35,14 @@ use std::{
 
 use catalog_model::Revision;
 use catalogue::{
-    Catalogue, Lasting, Level, Restore,
+    Catalogue, IdempotencyKeys, Level, Restore,
     rows::{RowWrite, Table},
 };
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 pub use applied::{Applied, decode_applied, encode_applied, read_applied};
-pub use books::Indexer;
 pub use machine::{SNAPSHOTS, StateMachine};
+pub use reports::Indexer;
 pub use restored::{Restored, found_with};
 pub use snapshot::{
     SnapshotFile, SnapshotReceiver, UNFINISHED as UNFINISHED_SNAPSHOT, remove_older as remove_older_snapshots,
@@ -178,9 +178,9 @@ impl State {
     }
 
     /// The numbers of items, of orders, and of remembered commands, and what is remembered for a day.
-    pub fn sizes(&self) -> (u64, u64, usize, Lasting) {
+    pub fn sizes(&self) -> (u64, u64, usize, IdempotencyKeys) {
         let catalog = self.read_lock();
-        (catalog.items().len(), catalog.orders(), catalog.remembered(), catalog.lasting())
+        (catalog.items().len(), catalog.orders(), catalog.remembered(), catalog.idempotency_keys())
     }
 
     /// The number of places that wait, in all lists.

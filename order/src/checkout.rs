@@ -98,7 +98,7 @@ impl Checkout {
         Self { catalog, batcher, seen, results: Arc::default(), _tasks: Arc::new(tasks.map(AbortOnDropHandle::new)) }
     }
 
-    /// The greatest revision seen in any answer, which is where a new id is born. `None` before the first.
+    /// The greatest revision seen in any answer, the `issued_at` of a new id. `None` before the first.
     pub(crate) fn revision(&self) -> Option<Revision> {
         let (group, revision) = *self.seen.revision.lock().unwrap_or_else(PoisonError::into_inner);
         (group == self.catalog.group() && revision > 0).then_some(revision)
@@ -241,7 +241,7 @@ fn log(orders: &[Arc<Order>]) {
     }
 }
 
-/// Asks for the leader's revision while no orders are answered, so that new ids are not born in the past and `/readyz` is right.
+/// Asks for the leader's revision while no orders are answered, so that new ids get a recent `issued_at` and `/readyz` is right.
 async fn probe(catalog: CatalogClient, seen: Arc<Seen>) {
     loop {
         let group = catalog.group();

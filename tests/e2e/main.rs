@@ -5,7 +5,6 @@
 mod anew;
 mod backup;
 mod between;
-mod books;
 mod caching;
 mod crash;
 mod disk;
@@ -28,6 +27,7 @@ mod overload;
 mod profiles;
 mod reads;
 mod released;
+mod reports;
 mod restore;
 mod selling;
 mod shipped;

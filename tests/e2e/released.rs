@@ -11,7 +11,7 @@ use serde_json::json;
 use tests::{Options, TestCluster, cluster::binaries};
 
 use crate::{
-    books::full_scan::{assert_books_agree, sell_beyond_the_tail},
+    reports::full_scan::{assert_reports_agree, sell_beyond_the_tail},
     shop::{BOUGHT, Shop},
 };
 
@@ -76,5 +76,5 @@ async fn the_orders_items_and_keys_of_45ca76a_are_sold_from_again() {
     let made = cluster.backup(&folder.join("next.backup"), "catalog-2").await;
     assert_eq!(made["orders"], 658);
     sell_beyond_the_tail(&shop).await;
-    assert_books_agree(&shop).await;
+    assert_reports_agree(&shop).await;
 }

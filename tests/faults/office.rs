@@ -2,7 +2,7 @@
 
 use tests::{
     Options, TIMEOUT, TestCluster,
-    history::books::OfficeHistory,
+    history::reports::OfficeHistory,
     trial::{HELD, ITEMS, Trial, items_csv},
     try_eventually,
     workload::selling::Selling,

@@ -195,7 +195,7 @@ async fn sixty_four_clients_buy_exactly_the_five_hundred_there_are() {
     const BUYS_EACH: usize = 10;
     let _turn = turn().await;
     let cluster = TestCluster::start("sell-out", Options::new().items_csv(items_csv(&[(1, STOCK as u64)]))).await;
-    let before = observe::books(&Client::new(), &cluster.front()).await.expect("the stock before the first write");
+    let before = observe::reports(&Client::new(), &cluster.front()).await.expect("the stock before the first write");
     let front = cluster.front().trim_start_matches("http://").to_owned();
     let began = Instant::now();
     let clients = (0..CLIENTS).map(|_| {

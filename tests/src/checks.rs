@@ -6,7 +6,6 @@ use std::{fmt::Display, time::Duration};
 use crate::history::{Final, History, Read, Revision};
 
 pub mod all_or_none;
-pub mod books;
 pub mod conservation;
 pub mod freshness;
 pub mod linearizable;
@@ -18,6 +17,7 @@ pub mod no_oversell;
 pub mod real_time;
 pub mod replay;
 pub mod replicas_agree;
+pub mod reports;
 pub mod selling;
 pub mod session;
 pub mod skus;

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 use uuid::Uuid;
 
-pub mod books;
+pub mod reports;
 pub mod selling;
 pub mod skus;
 pub mod waiting;
@@ -105,7 +105,7 @@ pub struct Listing {
     /// `X-Revision`.
     pub revision: Revision,
     /// Each item with its stock and cost.
-    pub books: Vec<(Item, i64, u64)>,
+    pub reports: Vec<(Item, i64, u64)>,
     /// The front end that was asked.
     pub front: usize,
     /// Whether it was sent with `read=linearizable`.
@@ -168,7 +168,7 @@ pub struct History {
     /// Their reads.
     pub sku_reads: Vec<skus::SkuRead>,
     /// What the back office saw. It is set once, at the end of a trial.
-    pub office: books::OfficeHistory,
+    pub office: reports::OfficeHistory,
 }
 
 /// Most unexpected answers that a client keeps. The first ones explain the rest.
@@ -266,7 +266,7 @@ impl Listing {
         let Self { start, end, revision, front, linearizable, .. } = *self;
         let look =
             move |(item, quantity, cost)| Read { item, start, end, revision, quantity, cost, front, linearizable };
-        self.books.iter().copied().map(look)
+        self.reports.iter().copied().map(look)
     }
 }
 

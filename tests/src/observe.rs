@@ -18,7 +18,7 @@ use crate::{
     cluster::TestCluster,
     history::{
         Final, Item, LedgerOrder, Replica,
-        books::is_office_item,
+        reports::is_office_item,
         selling::{Priced, Sale, Sold, is_held},
         skus::is_variant,
     },
@@ -87,24 +87,24 @@ pub struct Ledgers {
 /// # Errors
 /// When the list cannot be read.
 pub async fn stock(client: &Client, url: &str) -> anyhow::Result<BTreeMap<Item, i64>> {
-    Ok(books(client, url).await?.into_iter().map(|(item, (stock, _))| (item, stock)).collect())
+    Ok(reports(client, url).await?.into_iter().map(|(item, (stock, _))| (item, stock)).collect())
 }
 
 /// Stock and cost of all items, from the server at `url`.
 ///
 /// # Errors
 /// When the list cannot be read.
-pub async fn books(client: &Client, url: &str) -> anyhow::Result<BTreeMap<Item, (i64, u64)>> {
+pub async fn reports(client: &Client, url: &str) -> anyhow::Result<BTreeMap<Item, (i64, u64)>> {
     let answer = client.try_send(Request::get(format!("{url}/list"))).await?;
     ensure!(answer.status == 200, "{url}/list: {answer:?}");
-    parse_books(&answer.body)
+    parse_reports(&answer.body)
 }
 
 /// Stock and cost of all items in the body of a list.
 ///
 /// # Errors
 /// When the body is not a list.
-pub fn parse_books(list: &[u8]) -> anyhow::Result<BTreeMap<Item, (i64, u64)>> {
+pub fn parse_reports(list: &[u8]) -> anyhow::Result<BTreeMap<Item, (i64, u64)>> {
     let items: Vec<Listed> = serde_json::from_slice(list).context("a list in another format")?;
     Ok(items.into_iter().map(|item| (item.item_number, (item.quantity, item.cost))).collect())
 }
@@ -134,8 +134,8 @@ pub async fn observe(cluster: &TestCluster, before: &BTreeMap<Item, (i64, u64)>)
     let mut replicas = Vec::new();
     for node in &cluster.cluster.layout.catalogs {
         let status = cluster.try_status(&node.name).await?;
-        let books = books(&client, &cluster.url(&node.name)).await?;
-        replicas.push(replica(&cluster.cluster.layout, node, status.applied, status.state_hash, &books).await?);
+        let reports = reports(&client, &cluster.url(&node.name)).await?;
+        replicas.push(replica(&cluster.cluster.layout, node, status.applied, status.state_hash, &reports).await?);
     }
     let front = cluster.front();
     let mut ledgers = Ledgers::default();
@@ -196,7 +196,7 @@ impl Ledgers {
     }
 }
 
-/// What one replica has, read from its own state through its peer port. `books` are its stocks and costs.
+/// What one replica has, read from its own state through its peer port. `reports` are its stocks and costs.
 ///
 /// # Errors
 /// When it cannot be read.
@@ -205,7 +205,7 @@ pub async fn replica(
     node: &CatalogNode,
     applied: u64,
     state_hash: String,
-    books: &BTreeMap<Item, (i64, u64)>,
+    reports: &BTreeMap<Item, (i64, u64)>,
 ) -> anyhow::Result<Replica> {
     let peer = ReplicaAddress { id: node.id, name: node.name.clone(), address: node.listen_peer.clone() };
     let options = Options { cluster: layout.cluster.clone(), sender: "tests".to_owned(), replicas: vec![peer] };
@@ -228,14 +228,14 @@ pub async fn replica(
     let data = read(ReadScope::Holds { after: None, limit: PAGE }).await?;
     let Data::Holds { holds, .. } = data else { bail!("{} answered another view", node.name) };
     let mut stock = BTreeMap::new();
-    for item in books.keys().copied().filter(|item| is_held(*item) && !is_variant(*item) && !is_office_item(*item)) {
+    for item in reports.keys().copied().filter(|item| is_held(*item) && !is_variant(*item) && !is_office_item(*item)) {
         if let Data::Stock(Some(units)) = read(ReadScope::Stock(item)).await? {
             stock.insert(item, (units.available, units.held));
         }
     }
     let holds = holds.iter().map(|hold| Uuid::from_u128(hold.id.0)).collect();
     let Ledgers { plain: ledger, sales, .. } = ledgers;
-    let plain = || books.iter().filter(|(item, _)| !is_held(**item));
+    let plain = || reports.iter().filter(|(item, _)| !is_held(**item));
     Ok(Replica {
         name: node.name.clone(),
         applied,

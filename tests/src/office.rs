@@ -9,7 +9,7 @@ use tokio::{task::JoinSet, time::Instant};
 use crate::{
     TestCluster,
     checks::{self, Findings, finding},
-    history::books::OfficeHistory,
+    history::reports::OfficeHistory,
 };
 
 mod audit;
@@ -59,10 +59,11 @@ impl Office {
         let caught_up = consumer::catch_up(&mut self.caller).await;
         let history = std::mem::take(&mut *self.caller.history());
         let findings = match caught_up.and(audit::read_all(cluster).await) {
-            Ok(books) => {
-                [checks::books::judge(&history, &books), checks::waiting::judge(&history.sales, &books[0].journal)]
-                    .concat()
-            }
+            Ok(reports) => [
+                checks::reports::judge(&history, &reports),
+                checks::waiting::judge(&history.sales, &reports[0].journal),
+            ]
+            .concat(),
             Err(error) => vec![finding("judged", Err(error.context("the books cannot be read")))],
         };
         (history, findings)

@@ -3,7 +3,7 @@
 use std::{io, sync::Arc};
 
 use catalog_model::{Action, Command, CommandId, KeyOrigin, NewItem, Order, OrderId, Revision};
-use catalogue::{Catalogue, LastingRow, Ledger, Level};
+use catalogue::{Catalogue, IdempotencyKeyRow, Ledger, Level};
 use criterion::{BatchSize, Criterion, Throughput};
 
 use crate::buys;
@@ -22,11 +22,11 @@ impl Ledger for Nothing {
         Ok(None)
     }
 
-    fn lasting(&self, _: CommandId) -> io::Result<Option<LastingRow>> {
+    fn idempotency_keys(&self, _: CommandId) -> io::Result<Option<IdempotencyKeyRow>> {
         Ok(None)
     }
 
-    fn lasting_from(&self, _: Revision) -> io::Result<Option<LastingRow>> {
+    fn idempotency_keys_from(&self, _: Revision) -> io::Result<Option<IdempotencyKeyRow>> {
         Ok(None)
     }
 

@@ -9,7 +9,7 @@ use catalog_model::{
 
 use crate::{
     context::Context,
-    draft::Draft,
+    entry_changes::EntryChanges,
     erasure, holds,
     idempotency::dedup::Window,
     items::events::{EncodedEvent, EventEncoder},
@@ -19,7 +19,7 @@ use crate::{
     ledger::Ledger,
     level::Level,
     limits::Limits,
-    rows::{self, Hashes, JournalStart, Lasting, Meta, RowWrite},
+    rows::{self, Hashes, IdempotencyKeys, JournalStart, Meta, RowWrite},
     selling::Selling,
     waiting::{WaitingCounts, advance::advance},
 };
@@ -51,7 +51,7 @@ pub struct Catalogue {
     pub(super) limits: Limits,
     pub(super) view: View,
     pub(super) window: Window,
-    pub(super) lasting: Lasting,
+    pub(super) idempotency_keys: IdempotencyKeys,
     pub(super) write_back: WriteBack,
     pub(super) selling: Selling,
     pub(super) orders: u64,
@@ -73,10 +73,10 @@ impl Catalogue {
     }
 
     pub(super) fn with_limits(limits: Limits) -> Self {
-        let (view, window, lasting) = (View::default(), Window::new(limits), Lasting::default());
+        let (view, window, idempotency_keys) = (View::default(), Window::new(limits), IdempotencyKeys::default());
         let selling = Selling { max_holds: limits.holds, max_places: limits.places, ..Selling::default() };
         let (write_back, orders, hashes, level, group) = Default::default();
-        Self { limits, view, window, lasting, write_back, selling, orders, hashes, level, group }
+        Self { limits, view, window, idempotency_keys, write_back, selling, orders, hashes, level, group }
     }
 
     /// Applies the entry at `index` by the rules of its `level`. Its leader proposed it at `time_ms`, in milliseconds since the
@@ -109,31 +109,38 @@ impl Catalogue {
         if level >= Level::Six && self.selling.journal.since == 0 {
             self.selling.journal = JournalStart { since: index, opened_to: Some(0) };
         }
-        let mut draft = Draft::new(index, time_ms, level);
+        let mut changes = EntryChanges::new(index, time_ms, level);
         if level >= Level::Four && time_ms > 0 {
-            self.pass_time(&mut draft, ledger)?;
+            self.pass_time(&mut changes, ledger)?;
         }
         let mut answers = Vec::with_capacity(commands.len());
         for (n, command) in (level.first_n(time_ms)..).zip(commands) {
-            draft.version.n = n;
-            answers.push(self.answer(&mut draft, command, ledger)?);
+            changes.version.n = n;
+            answers.push(self.answer(&mut changes, command, ledger)?);
         }
         // Raft's own entries have no time to give to a hold or to the journal.
         if level >= Level::Six && (time_ms > 0 || !commands.is_empty()) {
-            draft.version.n = level.first_n(time_ms) + commands.len() as u32;
-            self.take_steps(&mut draft, ledger)?;
+            changes.version.n = level.first_n(time_ms) + commands.len() as u32;
+            self.take_steps(&mut changes, ledger)?;
         }
         if self.selling.erased_at > 0 {
-            let mut context = Context { view: &mut self.view, selling: &mut self.selling, draft: &mut draft, ledger };
+            let mut context =
+                Context { view: &mut self.view, selling: &mut self.selling, changes: &mut changes, ledger };
             for (command, answer) in commands.iter().zip(&answers) {
                 erasure::note_retry(&mut context, command, &answer.outcome)?;
             }
         }
         if level >= Level::Three && !commands.is_empty() {
             let horizon = self.window.horizon();
-            self.lasting.end_entry(&mut draft, &mut self.hashes.lasting, &self.limits, horizon, ledger)?;
+            self.idempotency_keys.end_entry(
+                &mut changes,
+                &mut self.hashes.idempotency_keys,
+                &self.limits,
+                horizon,
+                ledger,
+            )?;
         }
-        Ok(self.finish(draft, answers))
+        Ok(self.finish(changes, answers))
     }
 
     /// The revision: the index of the last entry applied.
@@ -172,8 +179,8 @@ impl Catalogue {
     }
 
     /// The counts of what is remembered for a day.
-    pub fn lasting(&self) -> Lasting {
-        self.lasting
+    pub fn idempotency_keys(&self) -> IdempotencyKeys {
+        self.idempotency_keys
     }
 
     /// The hash over items, orders and what is remembered.
@@ -189,10 +196,10 @@ impl Catalogue {
     /// The counts and hashes to store beside the rows.
     pub fn meta(&self) -> Meta {
         let remembered = self.window.len() as u64;
-        let (horizon, lasting, clock) = (self.window.horizon(), self.lasting, self.selling.clock);
+        let (horizon, idempotency_keys, clock) = (self.window.horizon(), self.idempotency_keys, self.selling.clock);
         let (orders, hashes, level, group) = (self.orders, self.hashes, self.level, self.group);
         let Selling { journal, erased_at, .. } = self.selling;
-        Meta { horizon, orders, hashes, remembered, lasting, clock, level, group, journal, erased_at }
+        Meta { horizon, orders, hashes, remembered, idempotency_keys, clock, level, group, journal, erased_at }
     }
 
     /// Moves a finished index into the catalogue, so that items can be listed by topic and words. If the catalogue has an index
@@ -215,43 +222,43 @@ impl Catalogue {
     }
 
     /// Moves the store's time on and ends the holds that are due.
-    fn pass_time(&mut self, draft: &mut Draft, ledger: &dyn Ledger) -> io::Result<()> {
-        self.selling.clock.advance(draft.time_ms);
+    fn pass_time(&mut self, changes: &mut EntryChanges, ledger: &dyn Ledger) -> io::Result<()> {
+        self.selling.clock.advance(changes.time_ms);
         let (view, selling) = (&mut self.view, &mut self.selling);
-        holds::rules::end_due(&mut Context { view, selling, draft, ledger })
+        holds::rules::end_due(&mut Context { view, selling, changes, ledger })
     }
 
     /// Does a bounded part of the work that needs no command.
-    fn take_steps(&mut self, draft: &mut Draft, ledger: &dyn Ledger) -> io::Result<()> {
-        let mut context = Context { view: &mut self.view, selling: &mut self.selling, draft, ledger };
+    fn take_steps(&mut self, changes: &mut EntryChanges, ledger: &dyn Ledger) -> io::Result<()> {
+        let mut context = Context { view: &mut self.view, selling: &mut self.selling, changes, ledger };
         context.sweep_openings(self.limits.steps);
         advance(&mut context, self.limits.steps)
     }
 
     /// Ends the entry: makes its event and its rows, updates the hashes, and forgets what the horizon has passed.
-    fn finish(&mut self, mut draft: Draft, answers: Vec<Answer>) -> Applied {
-        let index = draft.version.revision;
-        let event = self.finish_items(&mut draft);
-        for write in rows::put_orders(&draft.placed) {
+    fn finish(&mut self, mut changes: EntryChanges, answers: Vec<Answer>) -> Applied {
+        let index = changes.version.revision;
+        let event = self.finish_items(&mut changes);
+        for write in rows::put_orders(&changes.placed) {
             self.hashes.orders = self.hashes.orders.wrapping_add(write.hash());
-            draft.rows.push(write);
+            changes.rows.push(write);
         }
-        draft.rows.extend(draft.placed.iter().map(|order| rows::put_order_id(order)));
-        self.orders += draft.placed.iter().filter(|order| !order.lines.is_empty()).count() as u64;
-        for (version, row) in &draft.journal {
-            draft.selling.change(rows::Table::Journal, &rows::version_key(*version), None, Some(row));
+        changes.rows.extend(changes.placed.iter().map(|order| rows::put_order_id(order)));
+        self.orders += changes.placed.iter().filter(|order| !order.lines.is_empty()).count() as u64;
+        for (version, row) in &changes.journal {
+            changes.selling.change(rows::Table::Journal, &rows::version_key(*version), None, Some(row));
         }
-        draft.rows.extend(std::mem::take(&mut draft.selling).finish(&mut self.hashes.selling));
-        if !draft.others.is_empty() {
-            let write = rows::put_dedup(index, &draft.others);
+        changes.rows.extend(std::mem::take(&mut changes.selling).finish(&mut self.hashes.selling));
+        if !changes.others.is_empty() {
+            let write = rows::put_dedup(index, &changes.others);
             let hash = write.hash();
             self.hashes.dedup = self.hashes.dedup.wrapping_add(hash);
             self.window.stored(index, hash);
-            draft.rows.push(write);
+            changes.rows.push(write);
         }
         for (revision, hash) in self.window.forget(index) {
             self.hashes.dedup = self.hashes.dedup.wrapping_sub(hash);
-            draft.rows.push(rows::delete_dedup(revision));
+            changes.rows.push(rows::delete_dedup(revision));
         }
         self.selling.voided.forget(self.window.horizon());
         while let Some((since, item_number)) = self.write_back.next_before(self.window.horizon()) {
@@ -259,19 +266,22 @@ impl Catalogue {
             if self.view.kept(item_number).is_some_and(|kept| kept.dirty_since == since) {
                 let kept = self.view.kept_mut(item_number).expect(HAS_ROW);
                 kept.dirty_since = 0;
-                draft.rows.push(rows::put_item(item_number, &kept.row));
+                changes.rows.push(rows::put_item(item_number, &kept.row));
             }
         }
-        debug_assert!(draft.rows.iter().all(|row| row.table().spec().since <= draft.level), "a row of a later level");
+        debug_assert!(
+            changes.rows.iter().all(|row| row.table().spec().since <= changes.level),
+            "a row of a later level"
+        );
         self.view.applied = index;
-        let Draft { placed, rows, ended_holds, waiting, erased, .. } = draft;
+        let EntryChanges { placed, rows, ended_holds, waiting, erased, .. } = changes;
         Applied { answers, event, placed, rows, ended_holds, waiting, erased }
     }
 
     /// Updates the hash of each item that the entry touched, and writes the rows of those that did more than sell.
-    fn finish_items(&mut self, draft: &mut Draft) -> Option<EncodedEvent> {
-        let index = draft.version.revision;
-        let (touched, rewritten) = draft.take_touched();
+    fn finish_items(&mut self, changes: &mut EntryChanges) -> Option<EncodedEvent> {
+        let index = changes.version.revision;
+        let (touched, rewritten) = changes.take_touched();
         let (mut rewritten, mut write) = (rewritten.into_iter().peekable(), RowWrite::of_items());
         let mut event = EventEncoder::new(index, touched.len());
         for item_number in touched {
@@ -283,7 +293,7 @@ impl Catalogue {
             if let Some((_, before)) = rewritten.next_if(|(next, _)| *next == item_number) {
                 event.rewritten(item_number, before, &kept.row, &write);
                 kept.dirty_since = 0;
-                draft.rows.push(write.clone());
+                changes.rows.push(write.clone());
                 continue;
             }
             event.sold(&write);

@@ -21,8 +21,8 @@ pub(super) fn execute(context: &mut Context<'_>, command: &Command, body: &Body)
         return Ok(Outcome::Invalid);
     }
     // No token has a longer name, and pages of the journal must fit into a frame.
-    context.draft.by = command.by.clone().filter(|by| by.chars().count() <= MAX_REASON);
-    context.draft.reason = reason.cloned();
+    context.changes.by = command.by.clone().filter(|by| by.chars().count() <= MAX_REASON);
+    context.changes.reason = reason.cloned();
     match decide(context, command, body) {
         Ok(outcome) | Err(Stop::Refused(outcome)) => Ok(outcome),
         Err(Stop::Disk(error)) => Err(error),

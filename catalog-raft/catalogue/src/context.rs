@@ -8,7 +8,7 @@ use catalog_model::{
 };
 
 use crate::{
-    draft::Draft,
+    entry_changes::EntryChanges,
     items::view::View,
     ledger::Ledger,
     rows::{OrderExtras, OrderSource, Table, version_key},
@@ -19,7 +19,7 @@ use crate::{
 pub(super) struct Context<'a> {
     pub view: &'a mut View,
     pub selling: &'a mut Selling,
-    pub draft: &'a mut Draft,
+    pub changes: &'a mut EntryChanges,
     pub ledger: &'a dyn Ledger,
 }
 
@@ -47,7 +47,7 @@ impl From<io::Error> for Stop {
 impl Context<'_> {
     /// The order with this id, also one that this entry has placed.
     pub fn order(&self, id: OrderId) -> io::Result<Option<Arc<Order>>> {
-        match self.draft.placed.iter().rev().find(|order| order.id == id) {
+        match self.changes.placed.iter().rev().find(|order| order.id == id) {
             Some(order) => Ok(Some(order.clone())),
             None => self.ledger.order(id),
         }
@@ -55,7 +55,7 @@ impl Context<'_> {
 
     /// What is known of an order besides its lines.
     pub fn extras(&self, order: &Order) -> io::Result<OrderExtras> {
-        let extras = self.draft.selling.read(Table::OrderExtras, &version_key(order.version), self.ledger)?;
+        let extras = self.changes.selling.read(Table::OrderExtras, &version_key(order.version), self.ledger)?;
         Ok(extras.unwrap_or_default())
     }
 

@@ -22,7 +22,7 @@ pub(crate) fn erase(context: &mut Context<'_>, erasure: &Erasure) -> Result<Outc
         holds += u64::from(erase_place(context, id) || erase_hold(context, id)?);
         orders += u64::from(erase_order(context, id)?);
     }
-    context.selling.erased_at = context.draft.version.revision;
+    context.selling.erased_at = context.changes.version.revision;
     Ok(Outcome::Erased { orders, holds })
 }
 
@@ -37,7 +37,7 @@ pub(crate) fn note_retry(context: &mut Context<'_>, command: &Command, outcome: 
         _ => false,
     };
     if is_erased {
-        context.selling.erased_at = context.draft.version.revision;
+        context.selling.erased_at = context.changes.version.revision;
     }
     Ok(())
 }
@@ -68,7 +68,7 @@ fn erase_order(context: &mut Context<'_>, id: OrderId) -> io::Result<bool> {
     }
     // The fingerprint is a hash of the name. The mark also keeps the row from being the default, which is never stored.
     let now = OrderExtras { buyer: Buyer::default(), fingerprint: None, erased: true, ..before.clone() };
-    context.draft.selling.change(Table::OrderExtras, &version_key(order.version), Some(&before), Some(&now));
-    context.draft.erased.extend(before.buyer.customer.map(|customer| (customer, order.version)));
+    context.changes.selling.change(Table::OrderExtras, &version_key(order.version), Some(&before), Some(&now));
+    context.changes.erased.extend(before.buyer.customer.map(|customer| (customer, order.version)));
     Ok(true)
 }

@@ -3,5 +3,5 @@
 mod answer;
 pub(crate) mod body;
 pub(crate) mod dedup;
-pub(crate) mod lasting;
+pub(crate) mod keys;
 pub(crate) mod repeats;

@@ -24,13 +24,14 @@ impl JournalStart {
 impl Context<'_> {
     /// Adds an entry for the present command.
     pub fn journal(&mut self, kind: EntryKind, order: Option<OrderId>, lines: Vec<JournalLine>) {
-        let draft = &mut *self.draft;
-        if draft.level < Level::Six {
+        let changes = &mut *self.changes;
+        if changes.level < Level::Six {
             return;
         }
-        let row = draft.journal.entry(draft.version).or_insert_with(|| JournalRow::new(draft.time_ms, Vec::new()));
+        let row =
+            changes.journal.entry(changes.version).or_insert_with(|| JournalRow::new(changes.time_ms, Vec::new()));
         if kind != EntryKind::Opening {
-            (row.by, row.reason) = (draft.by.clone(), draft.reason.clone());
+            (row.by, row.reason) = (changes.by.clone(), changes.reason.clone());
         }
         row.entries.push(StoredEntry { kind, order, lines });
     }

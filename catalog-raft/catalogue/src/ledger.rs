@@ -6,8 +6,8 @@ use catalog_model::{CommandId, Order, OrderId, Revision};
 
 use crate::rows::Table;
 
-/// A row of [`Table::Lasting`](super::rows::Table::Lasting): its revision and its value.
-pub type LastingRow = (Revision, Vec<u8>);
+/// A row of [`Table::IdempotencyKeys`](super::rows::Table::IdempotencyKeys): its revision and its value.
+pub type IdempotencyKeyRow = (Revision, Vec<u8>);
 
 /// The orders and the day-long records of all entries before the one being applied. They are too many for memory. An
 /// implementation also returns rows that earlier entries produced and that are not yet on disk.
@@ -22,13 +22,13 @@ pub trait Ledger {
     ///
     /// # Errors
     /// As [`Ledger::order`].
-    fn lasting(&self, id: CommandId) -> io::Result<Option<LastingRow>>;
+    fn idempotency_keys(&self, id: CommandId) -> io::Result<Option<IdempotencyKeyRow>>;
 
     /// The first of those rows at or above a revision.
     ///
     /// # Errors
     /// As [`Ledger::order`].
-    fn lasting_from(&self, revision: Revision) -> io::Result<Option<LastingRow>>;
+    fn idempotency_keys_from(&self, revision: Revision) -> io::Result<Option<IdempotencyKeyRow>>;
 
     /// The value of a row in a table with [`Access::Lookup`](super::rows::Access::Lookup).
     ///

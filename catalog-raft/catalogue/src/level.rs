@@ -17,7 +17,7 @@ pub enum Level {
     /// The commands of an entry are numbered from a value that its time determines. An item without a number gets one as long
     /// as any is free.
     Two = 2,
-    /// Outcomes of commands with client-chosen keys are remembered for a day, see `lasting.rs`.
+    /// Outcomes of commands with client-chosen keys are remembered for a day, see `idempotency/keys.rs`.
     Three = 3,
     /// Entries without commands may have a time, and each entry with one ends holds that are due, see `holds/rules.rs`.
     Four = 4,

@@ -8,11 +8,10 @@
 //! `journal` and `idempotency`.
 //! `commands` picks the rule, each rule works on a `Context`, and [`rows`] knows how its results are stored.
 
-pub mod books;
 mod catalogue;
 mod commands;
 mod context;
-mod draft;
+mod entry_changes;
 mod erasure;
 mod holds;
 mod idempotency;
@@ -24,6 +23,7 @@ mod limits;
 mod memory;
 mod orders;
 mod reads;
+pub mod reports;
 mod restore;
 pub mod rows;
 mod schedule;
@@ -36,12 +36,12 @@ mod waiting;
 
 pub use catalogue::{Applied, Catalogue};
 pub use items::{events::EncodedEvent, index_builder::IndexBuilder, range::ItemRange, view::View};
-pub use ledger::{LastingRow, Ledger};
+pub use ledger::{IdempotencyKeyRow, Ledger};
 pub use level::Level;
 pub use limits::{LASTING_KEYS, LASTS_MS, Limits, WINDOW, WINDOW_RECORDS};
 pub use memory::MemoryStore;
 pub use reads::{find_order, order_details};
 pub use restore::Restore;
-pub use rows::{Lasting, Row};
+pub use rows::{IdempotencyKeys, Row};
 pub use selling::LONGEST_STEP_MS;
 pub use waiting::WaitingCounts;

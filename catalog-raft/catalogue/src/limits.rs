@@ -29,7 +29,7 @@ pub struct Limits {
     /// See [`LASTS_MS`].
     pub lasts_ms: u64,
     /// See [`LASTING_KEYS`]. The commands of the last entry and of the window stay, even if they are more.
-    pub lasting_keys: u64,
+    pub idempotency_key_count: u64,
     /// See [`MAX_HOLDS`].
     pub holds: u64,
     /// See [`MAX_PLACES`].
@@ -44,7 +44,7 @@ impl Default for Limits {
             revisions: WINDOW,
             records: WINDOW_RECORDS,
             lasts_ms: LASTS_MS,
-            lasting_keys: LASTING_KEYS,
+            idempotency_key_count: LASTING_KEYS,
             holds: MAX_HOLDS,
             places: MAX_PLACES,
             steps: 500,

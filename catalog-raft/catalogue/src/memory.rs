@@ -8,11 +8,11 @@ use catalog_model::{
 };
 
 use crate::{
-    books::{Books, IndexBatch, Rows, Tables, erased_rows},
     catalogue::{Applied, Catalogue},
-    ledger::{LastingRow, Ledger},
+    ledger::{IdempotencyKeyRow, Ledger},
     level::Level,
     reads::find_order,
+    reports::{IndexBatch, Reports, Rows, Tables, erased_rows},
     rows::{self, Meta, RowWrite, Table},
 };
 
@@ -57,7 +57,7 @@ impl MemoryStore {
     /// Applies commands as the next entry, and refuses those above its level as a leader does.
     pub fn submit(&mut self, time_ms: u64, commands: Vec<Command>) -> Applied {
         let applied = self.apply(time_ms, commands);
-        while let Some(batch) = self.books().next_batch().expect(INTACT) {
+        while let Some(batch) = self.reports().next_batch().expect(INTACT) {
             self.write_index(&batch);
         }
         applied
@@ -67,8 +67,8 @@ impl MemoryStore {
         &self.ledger
     }
 
-    pub(crate) fn books(&self) -> Books<'_> {
-        Books::new(self.tables(), self.catalogue.applied(), Meta { level: self.level, ..self.catalogue.meta() })
+    pub(crate) fn reports(&self) -> Reports<'_> {
+        Reports::new(self.tables(), self.catalogue.applied(), Meta { level: self.level, ..self.catalogue.meta() })
     }
 
     pub(crate) fn write_index(&mut self, batch: &IndexBatch) {
@@ -101,7 +101,7 @@ impl MemoryStore {
             }
             ReadScope::Order(id) => Data::Order(find_order(*id, ledger).expect(INTACT)),
             ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => {
-                self.books().read(scope, catalogue.applied(), Some(catalogue.items())).expect(INTACT).1
+                self.reports().read(scope, catalogue.applied(), Some(catalogue.items())).expect(INTACT).1
             }
             ReadScope::Hold(id) => Data::Hold(catalogue.hold(*id, ledger).expect(INTACT).map(Box::new)),
             ReadScope::Holds(query) => catalogue.hold_page(query),
@@ -143,14 +143,14 @@ impl Ledger for MemoryLedger {
         Ok(self.orders.get(&id).cloned())
     }
 
-    fn lasting(&self, id: CommandId) -> io::Result<Option<LastingRow>> {
-        let Some(revision) = self.selling(Table::LastingIds, &rows::id_key(id))? else { return Ok(None) };
-        self.lasting_from(rows::read_lasting_id(&revision)?)
+    fn idempotency_keys(&self, id: CommandId) -> io::Result<Option<IdempotencyKeyRow>> {
+        let Some(revision) = self.selling(Table::IdempotencyKeyIds, &rows::id_key(id))? else { return Ok(None) };
+        self.idempotency_keys_from(rows::read_idempotency_key_id(&revision)?)
     }
 
-    fn lasting_from(&self, revision: Revision) -> io::Result<Option<LastingRow>> {
-        match self.rows.range((Table::Lasting, rows::revision_key(revision).to_vec())..).next() {
-            Some(((Table::Lasting, key), value)) => Ok(Some((rows::read_revision_key(key)?, value.clone()))),
+    fn idempotency_keys_from(&self, revision: Revision) -> io::Result<Option<IdempotencyKeyRow>> {
+        match self.rows.range((Table::IdempotencyKeys, rows::revision_key(revision).to_vec())..).next() {
+            Some(((Table::IdempotencyKeys, key), value)) => Ok(Some((rows::read_revision_key(key)?, value.clone()))),
             _ => Ok(None),
         }
     }

@@ -12,7 +12,8 @@ use crate::{
     items::range::ItemRange,
     limits::Limits,
     rows::{
-        self, DedupRecord, Hashes, LastingRecords, Meta, OrderExtras, OrderSource, Remembered, Row, Table, misplaced,
+        self, DedupRecord, Hashes, IdempotencyKeyRecords, Meta, OrderExtras, OrderSource, Remembered, Row, Table,
+        misplaced,
     },
 };
 
@@ -24,14 +25,14 @@ pub struct Restore {
     items: ItemRange,
     last_item: Option<ItemNumber>,
     last_order: Option<Version>,
-    last_lasting: Option<Revision>,
+    last_idempotency_keys: Option<Revision>,
     /// The hashes of the rows read so far, to be compared with those in `Meta`.
     hashes: Hashes,
     horizon: Revision,
     // The records for the dedup window, each list sorted by version.
     placed: Vec<VersionedRecord>,
     others: Vec<VersionedRecord>,
-    lasting: Vec<VersionedRecord>,
+    idempotency_keys: Vec<VersionedRecord>,
     /// What is known of orders since the horizon besides their lines.
     extras: BTreeMap<Version, OrderExtras>,
     /// The last row of each table without a method of its own.
@@ -49,19 +50,19 @@ impl Restore {
     pub(super) fn with_limits(limits: Limits, horizon: Revision) -> Self {
         let mut catalogue = Catalogue::with_limits(limits);
         catalogue.view.index = IndexState::building();
-        let (items, last_item, last_order, last_lasting) = (ItemRange::default(), None, None, None);
-        let (hashes, placed, others, lasting, extras, last_keys) = Default::default();
+        let (items, last_item, last_order, last_idempotency_keys) = (ItemRange::default(), None, None, None);
+        let (hashes, placed, others, idempotency_keys, extras, last_keys) = Default::default();
         Self {
             catalogue,
             items,
             last_item,
             last_order,
-            last_lasting,
+            last_idempotency_keys,
             hashes,
             horizon,
             placed,
             others,
-            lasting,
+            idempotency_keys,
             extras,
             last_keys,
         }
@@ -111,26 +112,26 @@ impl Restore {
         Ok(())
     }
 
-    /// Reads one row of [`Table::Lasting`]. [`Restore::verified`] needs all of them, and [`Restore::trusting`] those from the
+    /// Reads one row of [`Table::IdempotencyKeys`]. [`Restore::verified`] needs all of them, and [`Restore::trusting`] those from the
     /// horizon on.
     ///
     /// # Errors
     /// As [`Restore::item`].
-    pub fn lasting(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
+    pub fn idempotency_keys(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
         let revision = rows::read_revision_key(key)?;
-        if self.last_lasting.is_some_and(|last| last >= revision) {
+        if self.last_idempotency_keys.is_some_and(|last| last >= revision) {
             return Err(misplaced("row of records kept for a day", revision));
         }
-        self.last_lasting = Some(revision);
-        let LastingRecords { age_ms, records } = rows::read_lasting(value)?;
-        self.catalogue.lasting.keys += records.len() as u64;
-        self.catalogue.lasting.oldest.get_or_insert((revision, age_ms));
-        append(&mut self.lasting, revision, records)?;
+        self.last_idempotency_keys = Some(revision);
+        let IdempotencyKeyRecords { age_ms, records } = rows::read_idempotency_keys(value)?;
+        self.catalogue.idempotency_keys.keys += records.len() as u64;
+        self.catalogue.idempotency_keys.oldest.get_or_insert((revision, age_ms));
+        append(&mut self.idempotency_keys, revision, records)?;
         if revision < self.horizon {
             // Only their number is needed, and they may not fit into memory.
-            self.lasting.clear();
+            self.idempotency_keys.clear();
         }
-        self.hashes.add(Table::Lasting, key, value);
+        self.hashes.add(Table::IdempotencyKeys, key, value);
         Ok(())
     }
 
@@ -145,8 +146,8 @@ impl Restore {
             Table::Items => return self.item(key, value),
             Table::Orders => return self.orders(key, value).map(drop),
             Table::Dedup => return self.dedup(key, value),
-            Table::Lasting => return self.lasting(key, value),
-            Table::CustomerOrders | Table::Postings | Table::Sales | Table::OrderIds | Table::LastingIds => {
+            Table::IdempotencyKeys => return self.idempotency_keys(key, value),
+            Table::CustomerOrders | Table::Postings | Table::Sales | Table::OrderIds | Table::IdempotencyKeyIds => {
                 return Ok(());
             }
             Table::Profiles => {
@@ -231,8 +232,8 @@ impl Restore {
     /// `InvalidData` if the rows do not match `meta`.
     pub fn trusting(mut self, applied: Revision, meta: &Meta) -> io::Result<Catalogue> {
         self.catalogue.orders = meta.orders;
-        self.catalogue.lasting = meta.lasting;
-        (self.hashes.orders, self.hashes.lasting) = (meta.hashes.orders, meta.hashes.lasting);
+        self.catalogue.idempotency_keys = meta.idempotency_keys;
+        (self.hashes.orders, self.hashes.idempotency_keys) = (meta.hashes.orders, meta.hashes.idempotency_keys);
         self.hashes.selling = meta.hashes.selling;
         self.verified(applied, meta)
     }
@@ -244,23 +245,25 @@ impl Restore {
     /// As [`Restore::trusting`].
     pub fn verified(mut self, applied: Revision, meta: &Meta) -> io::Result<Catalogue> {
         self.finish_items()?;
-        let Self { mut catalogue, last_order, mut hashes, horizon, placed, mut others, lasting, .. } = self;
+        let Self { mut catalogue, last_order, mut hashes, horizon, placed, mut others, idempotency_keys, .. } = self;
         catalogue.hash_sold_items(&mut hashes);
         if hashes != meta.hashes || catalogue.orders != meta.orders {
             let (found, expected) = (hashes.state_hash(), meta.hashes.state_hash());
             return Err(rows::invalid(format!("the rows hash to {found} instead of {expected} at revision {applied}")));
         }
-        if (catalogue.lasting.keys, catalogue.lasting.oldest) != (meta.lasting.keys, meta.lasting.oldest) {
-            let (found, expected) = (catalogue.lasting.keys, meta.lasting.keys);
+        if (catalogue.idempotency_keys.keys, catalogue.idempotency_keys.oldest)
+            != (meta.idempotency_keys.keys, meta.idempotency_keys.oldest)
+        {
+            let (found, expected) = (catalogue.idempotency_keys.keys, meta.idempotency_keys.keys);
             return Err(rows::invalid(format!(
                 "the rows kept for a day have {found} keys instead of {expected}, or another oldest row"
             )));
         }
-        catalogue.lasting = meta.lasting;
+        catalogue.idempotency_keys = meta.idempotency_keys;
         catalogue.selling.clock = meta.clock;
         (catalogue.selling.journal, catalogue.selling.erased_at) = (meta.journal, meta.erased_at);
         (catalogue.level, catalogue.group) = (meta.level, meta.group);
-        others.extend(lasting);
+        others.extend(idempotency_keys);
         others.sort_by_key(|(version, _)| *version);
         fill(&mut catalogue.window, placed, others)?;
         if catalogue.window.len() as u64 != meta.remembered {

@@ -20,16 +20,18 @@ pub use keys::{
     version_key,
 };
 pub use legacy::{Meta4, Meta5, MetaBefore};
-pub use meta::{Clock, Hashes, Lasting, Meta, meta_value, read_meta};
+pub use meta::{Clock, Hashes, IdempotencyKeys, Meta, meta_value, read_meta};
 pub use table::{Access, HashPart, Load, Table, TableSpec};
 pub use values::{
-    CustomerLimit, DedupRecord, LastingRecords, OrderExtras, OrderSource, Remembered, Row, StoredHold, read_dedup,
-    read_item, read_lasting, read_lasting_id, read_order_id, read_orders, read_value,
+    CustomerLimit, DedupRecord, IdempotencyKeyRecords, OrderExtras, OrderSource, Remembered, Row, StoredHold,
+    read_dedup, read_idempotency_key_id, read_idempotency_keys, read_item, read_order_id, read_orders, read_value,
 };
 pub use waiting::{Claim, Draw, StoredList, StoredPlace, Turn};
-pub use write::{RowWrite, derived_rows, put_item, put_lasting_id, put_order_id, row_hash};
+pub use write::{RowWrite, derived_rows, put_idempotency_key_id, put_item, put_order_id, row_hash};
 
 #[cfg(test)]
 pub(crate) use encoding::decode;
 pub(crate) use encoding::{encode_onto, invalid, misplaced};
-pub(crate) use write::{delete_dedup, delete_lasting, delete_lasting_id, put_dedup, put_lasting, put_orders};
+pub(crate) use write::{
+    delete_dedup, delete_idempotency_key_id, delete_idempotency_keys, put_dedup, put_idempotency_keys, put_orders,
+};

@@ -1,19 +1,19 @@
 //! Tests of the catalogue, and what they share: a store in memory, and a replica made of a catalogue and a store.
 
-mod books;
 mod counts;
 mod dedup;
 mod erasure;
 mod fates;
 mod fuzz;
 mod golden;
+mod idempotency_keys;
 mod import;
 mod journal;
-mod lasting;
 mod level_five;
 mod model;
 mod profiles;
 mod random;
+mod reports;
 mod restore;
 mod rules;
 mod selling;
@@ -34,7 +34,7 @@ use catalog_model::{
 };
 
 use super::{
-    Catalogue, EncodedEvent, LastingRow, Ledger, Level, Limits, Restore, Row,
+    Catalogue, EncodedEvent, IdempotencyKeyRow, Ledger, Level, Limits, Restore, Row,
     rows::{self, Hashes, Meta, OrderExtras, OrderSource, RowWrite, Table},
 };
 
@@ -151,17 +151,17 @@ impl Ledger for Store {
         Ok(Some(Arc::new(order.expect("each order id has its order"))))
     }
 
-    fn lasting(&self, id: CommandId) -> io::Result<Option<LastingRow>> {
-        let Some(revision) = self.get(Table::LastingIds, &rows::id_key(id)) else {
+    fn idempotency_keys(&self, id: CommandId) -> io::Result<Option<IdempotencyKeyRow>> {
+        let Some(revision) = self.get(Table::IdempotencyKeyIds, &rows::id_key(id)) else {
             return Ok(None);
         };
-        let row = self.lasting_from(rows::read_lasting_id(revision)?)?;
+        let row = self.idempotency_keys_from(rows::read_idempotency_key_id(revision)?)?;
         Ok(Some(row.expect("each id in the index has its row")))
     }
 
-    fn lasting_from(&self, revision: Revision) -> io::Result<Option<LastingRow>> {
+    fn idempotency_keys_from(&self, revision: Revision) -> io::Result<Option<IdempotencyKeyRow>> {
         let from = rows::revision_key(revision);
-        let row = self.rows(Table::Lasting).find(|(key, _)| key[..] >= from[..]);
+        let row = self.rows(Table::IdempotencyKeys).find(|(key, _)| key[..] >= from[..]);
         row.map(|(key, value)| Ok((rows::read_revision_key(key)?, value.clone()))).transpose()
     }
 

@@ -48,7 +48,7 @@ pub fn check(file: impl Read) -> io::Result<Contents> {
     let mut reader = Reader::new(file)?;
     let header: Header<LogId, Members> = Header::decode(reader.header())?;
     reader.verify(header.state.hashes)?;
-    let time_ms = header.state.clock.time_ms.max(header.state.lasting.time_ms);
+    let time_ms = header.state.clock.time_ms.max(header.state.idempotency_keys.time_ms);
     let time = (1..=LAST_TIME_MS).contains(&time_ms).then(|| UNIX_EPOCH + Duration::from_millis(time_ms));
     Ok(Contents {
         revision: header.last_log_id.map_or(0, |(_, index)| index),

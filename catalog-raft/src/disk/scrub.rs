@@ -28,7 +28,7 @@ const SKIPPED: &[Table] = &[
     Table::Profiles,
     Table::Orders,
     Table::OrderIds,
-    Table::LastingIds,
+    Table::IdempotencyKeyIds,
     Table::CustomerUnits,
     Table::Journal,
     Table::Postings,

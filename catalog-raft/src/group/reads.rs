@@ -1,8 +1,8 @@
 //! Decides from which state a read is answered: this replica's own, one at least as new as a revision, or one that reflects
 //! every write acknowledged before.
 
-mod books;
 mod parts;
+mod reports;
 
 use std::{
     sync::{

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, fs};
 
 use catalog_model::{Action, Command, CommandId, KeyOrigin};
 use catalogue::{
-    Lasting, Level,
+    IdempotencyKeys, Level,
     rows::{Clock, Hashes, Meta, Table},
 };
 use tempfile::TempDir;
@@ -36,12 +36,21 @@ pub fn membership() -> StoredMembership {
 }
 
 fn applied() -> Applied {
-    let hashes = Hashes { items: 1, orders: u128::MAX, dedup: 3, lasting: 5, selling: 10 };
+    let hashes = Hashes { items: 1, orders: u128::MAX, dedup: 3, idempotency_keys: 5, selling: 10 };
     let clock = Clock { now_ms: 11, time_ms: 12 };
-    let lasting = Lasting { keys: 6, age_ms: 7, time_ms: 8, oldest: Some((300, 9)) };
+    let idempotency_keys = IdempotencyKeys { keys: 6, age_ms: 7, time_ms: 8, oldest: Some((300, 9)) };
     let (level, group) = (Level::Five, 1 << 100);
-    let state =
-        Meta { horizon: 300, orders: 2, hashes, remembered: 4, lasting, clock, level, group, ..Meta::default() };
+    let state = Meta {
+        horizon: 300,
+        orders: 2,
+        hashes,
+        remembered: 4,
+        idempotency_keys,
+        clock,
+        level,
+        group,
+        ..Meta::default()
+    };
     Applied { last_log_id: Some(ID), membership_log_id: None, membership: membership(), state }
 }
 
@@ -147,7 +156,7 @@ fn snapshots_keep_their_bytes() {
         writer.row(Table::Items, b"key", b"value").unwrap();
         writer.row(Table::Orders, b"key", b"value").unwrap();
         writer.row(Table::Dedup, b"key", b"value").unwrap();
-        writer.row(Table::Lasting, b"key", b"value").unwrap();
+        writer.row(Table::IdempotencyKeys, b"key", b"value").unwrap();
         let file = writer.finish().unwrap();
         assert_eq!(file.path().file_name().unwrap(), "00000000000000000300-00000000000000000002.snap");
         hex(&fs::read(file.path()).unwrap())

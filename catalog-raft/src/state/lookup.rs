@@ -8,10 +8,10 @@ use std::{
 
 use catalog_model::{CommandId, Order, OrderId, Revision};
 use catalogue::{
-    self, LastingRow, Ledger,
+    self, IdempotencyKeyRow, Ledger,
     rows::{
-        Access, RowWrite, Table, id_key, read_lasting_id, read_order_id, read_orders, read_revision_key, revision_key,
-        version_key,
+        Access, RowWrite, Table, id_key, read_idempotency_key_id, read_order_id, read_orders, read_revision_key,
+        revision_key, version_key,
     },
 };
 
@@ -67,23 +67,23 @@ impl Ledger for DiskLedger<'_> {
         }
     }
 
-    fn lasting(&self, id: CommandId) -> io::Result<Option<LastingRow>> {
-        let Some(place) = self.value(Table::LastingIds, &id_key(id))? else { return Ok(None) };
-        let revision = read_lasting_id(&place)?;
-        let row = self.value(Table::Lasting, &revision_key(revision))?;
+    fn idempotency_keys(&self, id: CommandId) -> io::Result<Option<IdempotencyKeyRow>> {
+        let Some(place) = self.value(Table::IdempotencyKeyIds, &id_key(id))? else { return Ok(None) };
+        let revision = read_idempotency_key_id(&place)?;
+        let row = self.value(Table::IdempotencyKeys, &revision_key(revision))?;
         row.map(|row| Some((revision, row))).ok_or_else(|| lost("what became of command", id, revision))
     }
 
-    fn lasting_from(&self, revision: Revision) -> io::Result<Option<LastingRow>> {
+    fn idempotency_keys_from(&self, revision: Revision) -> io::Result<Option<IdempotencyKeyRow>> {
         let key = revision_key(revision);
         // Pending rows are newer than all written ones, and only delete rows older than any that is looked up.
-        if let Some(row) = rows(self.db, Table::Lasting.spec().name, &key).next() {
+        if let Some(row) = rows(self.db, Table::IdempotencyKeys.spec().name, &key).next() {
             let (key, value) = row?;
             return Ok(Some((read_revision_key(&key)?, value.into())));
         }
-        let mut pending = self.pending.rows.range((Table::Lasting, key.to_vec())..);
+        let mut pending = self.pending.rows.range((Table::IdempotencyKeys, key.to_vec())..);
         match pending.next() {
-            Some(((Table::Lasting, key), Some(value))) => Ok(Some((read_revision_key(key)?, value.clone()))),
+            Some(((Table::IdempotencyKeys, key), Some(value))) => Ok(Some((read_revision_key(key)?, value.clone()))),
             _ => Ok(None),
         }
     }
@@ -128,8 +128,8 @@ mod tests {
             pending.add(&catalog.apply(index, index, Level::NEWEST, &[command.into()], &ledger).unwrap());
         }
         let ledger = DiskLedger { db: &db, pending: &pending };
-        let revision = |row: io::Result<Option<LastingRow>>| row.unwrap().map(|(revision, _)| revision);
-        assert_eq!([1, 2, 3].map(|id| revision(ledger.lasting(CommandId(id)))), [Some(1), Some(2), None]);
-        assert_eq!([0, 2, 3].map(|from| revision(ledger.lasting_from(from))), [Some(1), Some(2), None]);
+        let revision = |row: io::Result<Option<IdempotencyKeyRow>>| row.unwrap().map(|(revision, _)| revision);
+        assert_eq!([1, 2, 3].map(|id| revision(ledger.idempotency_keys(CommandId(id)))), [Some(1), Some(2), None]);
+        assert_eq!([0, 2, 3].map(|from| revision(ledger.idempotency_keys_from(from))), [Some(1), Some(2), None]);
     }
 }

@@ -114,7 +114,7 @@ impl StateMachine {
             db.metrics().ended_holds.inc_by(applied.ended_holds);
             db.metrics().waiting.add(applied.waiting);
             rows.extend(applied.rows);
-            rows.extend(catalogue::books::erased_rows(&applied.erased));
+            rows.extend(catalogue::reports::erased_rows(&applied.erased));
             events.extend(applied.event);
             responses.push((responder, Answers(applied.answers)));
             self.applied.last_log_id = Some(entry.log_id.into());

@@ -174,7 +174,7 @@ async fn an_installed_state_equals_the_original() {
 
 fn order_page(state: &super::State, after: Option<Version>) -> (Vec<OrderDetails>, bool) {
     let scope = ReadScope::Orders(OrderQuery::new(after, 1000, false));
-    match state.read_books(&scope, state.written_revision().unwrap(), None).unwrap().1 {
+    match state.read_reports(&scope, state.written_revision().unwrap(), None).unwrap().1 {
         Data::Orders { orders, more, resume: None } => (orders, more),
         other => panic!("{other:?}"),
     }
@@ -334,7 +334,8 @@ async fn a_remembered_key_takes_the_documented_disk_space() {
             db.compact_range_cf(family, None::<&[u8]>, None::<&[u8]>);
             db.property_int_value_cf(family, "rocksdb.live-sst-files-size").unwrap().unwrap()
         };
-        let (records, ids) = (bytes_of(Table::Lasting.spec().name), bytes_of(Table::LastingIds.spec().name));
+        let (records, ids) =
+            (bytes_of(Table::IdempotencyKeys.spec().name), bytes_of(Table::IdempotencyKeyIds.spec().name));
         let of_a_key = |bytes: u64| bytes as f64 / (ENTRIES * EACH) as f64;
         println!("{what}: {:.1} bytes a key, and {:.1} to find it", of_a_key(records), of_a_key(ids));
         assert!(of_a_key(records + ids) < documented * 1.05, "{what} takes more than {documented} bytes");

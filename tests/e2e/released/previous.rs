@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tests::{Options, Request, TestCluster, release::NEWEST, shop::Shop};
 
 use super::sha256;
-use crate::books::full_scan::{assert_books_agree, sell_beyond_the_tail};
+use crate::reports::full_scan::{assert_reports_agree, sell_beyond_the_tail};
 
 /// A release whose files lie beside this one.
 #[derive(Clone, Copy)]
@@ -94,7 +94,7 @@ async fn open_folders(release: Release) {
     assert_old_holds_count(&cluster).await;
     let shop = Shop::new(&cluster);
     sell_beyond_the_tail(&shop).await;
-    assert_books_agree(&shop).await;
+    assert_reports_agree(&shop).await;
 }
 
 async fn restore_backup(release: Release) {

@@ -102,9 +102,9 @@ pub fn join(sim: &mut Sim<'static>, layout: &Layout, plan: &faults::Plan, shared
 /// All items from a front end as soon as it serves, which is after the first items were loaded.
 async fn first_items(front: &str) -> anyhow::Result<BTreeMap<Item, (i64, u64)>> {
     serves(front, "/readyz", FIRST_SERVES_WITHIN).await.context("the cluster did not come up")?;
-    let books = observe::parse_books(&get(front, "/list").await?)?;
-    ensure!(!books.is_empty(), "{front} serves without the first items");
-    Ok(books)
+    let reports = observe::parse_reports(&get(front, "/list").await?)?;
+    ensure!(!reports.is_empty(), "{front} serves without the first items");
+    Ok(reports)
 }
 
 async fn run(layout: &Layout, plan: &faults::Plan, shared: &Arc<Mutex<SharedState>>) -> anyhow::Result<CheckedHistory> {
@@ -201,8 +201,8 @@ async fn end(layout: &Layout, before: &std::collections::BTreeMap<u64, (i64, u64
     let mut replicas = Vec::new();
     for node in &layout.catalogs {
         let Status { applied, state_hash, .. } = status(&node.client).await?;
-        let books = observe::parse_books(&get(&node.client, "/list").await?)?;
-        replicas.push(observe::replica(layout, node, applied, state_hash, &books).await?);
+        let reports = observe::parse_reports(&get(&node.client, "/list").await?)?;
+        replicas.push(observe::replica(layout, node, applied, state_hash, &reports).await?);
     }
     let front = &layout.frontends[0].address;
     let mut ledgers = Ledgers::default();

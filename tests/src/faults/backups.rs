@@ -10,7 +10,7 @@ use super::Plan;
 use crate::{
     checks::Violation,
     cluster::TestCluster,
-    history::{History, Outcome, books::OfficeHistory},
+    history::{History, Outcome, reports::OfficeHistory},
     office::restore::RestoreProbe,
     shop::Shop,
     trial::Trial,

@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use super::eraser;
 use crate::{
     Client, TIMEOUT, TestCluster,
-    history::{Item, books::Books},
+    history::{Item, reports::Reports},
     observe, try_eventually,
     watcher::direct_client,
 };
@@ -25,12 +25,12 @@ use crate::{
 const PAGE: u32 = 1000;
 
 /// Nothing may write meanwhile.
-pub(super) async fn read_all(cluster: &TestCluster) -> anyhow::Result<Vec<Books>> {
+pub(super) async fn read_all(cluster: &TestCluster) -> anyhow::Result<Vec<Reports>> {
     cluster.try_equal_hashes().await?;
     let catalog = &direct_client(&cluster.cluster.layout);
     let replicas = cluster.cluster.layout.catalogs.iter().map(|node| async move {
         let items = observe::stock(&Client::new(), &cluster.url(&node.name)).await?.into_keys().collect();
-        Replica { catalog, id: node.id, name: &node.name }.books(items).await
+        Replica { catalog, id: node.id, name: &node.name }.reports(items).await
     });
     try_join_all(replicas.collect::<Vec<_>>()).await
 }
@@ -42,7 +42,7 @@ struct Replica<'a> {
 }
 
 impl Replica<'_> {
-    async fn books(&self, items: Vec<Item>) -> anyhow::Result<Books> {
+    async fn reports(&self, items: Vec<Item>) -> anyhow::Result<Reports> {
         let (journal, orders) = (self.journal().await?, self.orders(OrderQuery::new(None, PAGE, false)).await?);
         let mut filtered = Vec::new();
         for query in filters(&orders) {
@@ -58,7 +58,7 @@ impl Replica<'_> {
         query.item_limit = PAGE;
         let Data::Sales(sales) = self.read(ReadScope::Sales(query)).await? else { bail!("{} has no sales", self.name) };
         let on_hand = self.on_hand(items).await?;
-        Ok(Books { name: self.name.to_owned(), journal, orders, on_hand, filtered, bounds_ms, sales })
+        Ok(Reports { name: self.name.to_owned(), journal, orders, on_hand, filtered, bounds_ms, sales })
     }
 
     async fn read(&self, scope: ReadScope) -> anyhow::Result<Data> {

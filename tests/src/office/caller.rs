@@ -20,7 +20,7 @@ use crate::{
     Client, Request, TIMEOUT,
     history::{
         Item, Revision,
-        books::{OfficeHistory, PLENTIFUL},
+        reports::{OfficeHistory, PLENTIFUL},
     },
 };
 

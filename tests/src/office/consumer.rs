@@ -10,7 +10,7 @@ use serde::Deserialize;
 use tokio::time::timeout;
 
 use super::caller::{Caller, POLL_MS};
-use crate::history::books::Consumed;
+use crate::history::reports::Consumed;
 
 #[derive(Deserialize)]
 struct Page {

@@ -10,7 +10,7 @@ use super::{
     seller::Sale,
 };
 use crate::history::{
-    books::PLENTIFUL,
+    reports::PLENTIFUL,
     waiting::{Place, PlaceState, PlaceView, Rejection},
 };
 

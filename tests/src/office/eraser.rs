@@ -6,7 +6,7 @@ use serde_json::json;
 use uuid::Uuid;
 
 use super::caller::{Caller, line};
-use crate::history::books::{ErasedOrder, PLENTIFUL};
+use crate::history::reports::{ErasedOrder, PLENTIFUL};
 
 /// The retries between two erasures: about six seconds.
 const RETRIES: u32 = 20;

@@ -18,7 +18,7 @@ use crate::{
     TestCluster, checks,
     history::{
         Item,
-        books::{OfficeHistory, PLENTIFUL},
+        reports::{OfficeHistory, PLENTIFUL},
     },
 };
 
@@ -88,8 +88,8 @@ impl RestoreProbe {
         );
 
         consumer::catch_up(&mut caller).await?;
-        let books = audit::read_all(cluster).await?;
-        let findings = checks::books::judge(&caller.history(), &books);
+        let reports = audit::read_all(cluster).await?;
+        let findings = checks::reports::judge(&caller.history(), &reports);
         Ok(findings.into_iter().try_for_each(|(_, result)| result.map(drop))?)
     }
 

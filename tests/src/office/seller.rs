@@ -20,7 +20,7 @@ use super::{
 };
 use crate::history::{
     Item,
-    books::PLENTIFUL,
+    reports::PLENTIFUL,
     waiting::{LimitedSale, ListRead},
 };
 

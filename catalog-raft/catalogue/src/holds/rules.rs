@@ -62,8 +62,8 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
     context.take_stock(&lines, Cause::Hold);
     context.add_units(purchase.buyer.customer.as_deref(), &lines)?;
     let hold = StoredHold {
-        version: context.draft.version,
-        time_ms: context.draft.time_ms,
+        version: context.changes.version,
+        time_ms: context.changes.time_ms,
         skus: context.skus_of(&lines).into(),
         lines,
         buyer: purchase.buyer.clone(),
@@ -98,7 +98,7 @@ pub(crate) fn buy(context: &mut Context<'_>, id: OrderId) -> Result<Outcome, Sto
         context.take_stock(&hold.lines, Cause::Sale);
         context.add_units(customer, &hold.lines)?;
         source = OrderSource::EndedHold;
-    } else if context.draft.level >= Level::Six {
+    } else if context.changes.level >= Level::Six {
         context.add_missed_units(&hold)?;
         // The units on hand fall, although no item changes.
         for line in &hold.lines {
@@ -152,9 +152,9 @@ pub(crate) fn end_due(context: &mut Context<'_>) -> io::Result<()> {
         context.give_back(id)?;
         let hold = context.selling.holds.get(id).cloned();
         context.put_hold(id, hold.map(|hold| StoredHold { has_ended: true, ..hold }));
-        context.draft.ended_holds += 1;
+        context.changes.ended_holds += 1;
     }
-    let sooner_ms = if context.draft.level >= Level::Six { 0 } else { SOONER_BELOW_SIX_MS };
+    let sooner_ms = if context.changes.level >= Level::Six { 0 } else { SOONER_BELOW_SIX_MS };
     for _ in 0..DUE_HOLDS {
         let Some((grace_ends_ms, id)) = context.selling.holds.next_to_forget() else { break };
         if grace_ends_ms > now_ms + sooner_ms {
@@ -195,7 +195,7 @@ impl Context<'_> {
         Ok(match absence {
             Absence::Bought => Outcome::AlreadyBought,
             // The outcome is stored, so below level 6 it must stay what earlier releases store.
-            _ if self.draft.level < Level::Six => Outcome::NoSuchHold(Absence::Unknown),
+            _ if self.changes.level < Level::Six => Outcome::NoSuchHold(Absence::Unknown),
             absence => Outcome::NoSuchHold(absence),
         })
     }
@@ -215,7 +215,7 @@ impl Context<'_> {
             claim: None,
             ..*hold
         };
-        self.put_hold(id, (self.draft.level >= Level::Six).then_some(mark));
+        self.put_hold(id, (self.changes.level >= Level::Six).then_some(mark));
         Ok(())
     }
 
@@ -232,7 +232,7 @@ impl Context<'_> {
     pub fn put_hold(&mut self, id: OrderId, hold: Option<StoredHold>) {
         let before = self.selling.holds.remove(id);
         before.iter().flat_map(|hold| &hold.lines).for_each(|line| self.selling.waiting.wake(line.item_number));
-        self.draft.selling.change(Table::Holds, &id_key(id), before.as_ref(), hold.as_ref());
+        self.changes.selling.change(Table::Holds, &id_key(id), before.as_ref(), hold.as_ref());
         if let Some(hold) = hold {
             self.selling.holds.put(id, hold);
         }

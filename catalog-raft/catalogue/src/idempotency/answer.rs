@@ -12,7 +12,7 @@ use crate::{
     catalogue::Catalogue,
     commands,
     context::Context,
-    draft::Draft,
+    entry_changes::EntryChanges,
     ledger::Ledger,
     level::Level,
     rows::{DedupRecord, Remembered},
@@ -20,11 +20,16 @@ use crate::{
 
 impl Catalogue {
     /// Answers one command: with its first answer if it was executed before, with a refusal, or by executing it.
-    pub(crate) fn answer(&mut self, draft: &mut Draft, command: &Command, ledger: &dyn Ledger) -> io::Result<Answer> {
-        let version = draft.version;
+    pub(crate) fn answer(
+        &mut self,
+        changes: &mut EntryChanges,
+        command: &Command,
+        ledger: &dyn Ledger,
+    ) -> io::Result<Answer> {
+        let version = changes.version;
         let body = Body::of(&command.action);
         let (view, selling) = (&mut self.view, &mut self.selling);
-        let mut context = Context { view, selling, draft, ledger };
+        let mut context = Context { view, selling, changes, ledger };
         if let Some(outcome) = repeats::of_hold_or_void(&context, command, &body) {
             return Ok(Answer { version, outcome });
         }
@@ -41,8 +46,8 @@ impl Catalogue {
             if let Some(answer) = repeats::of_ledger(&context, command, &body)? {
                 return Ok(answer);
             }
-            if context.draft.level >= Level::Three
-                && let Some((first, of, outcome)) = self.lasting.first_answer(command.id, ledger)?
+            if context.changes.level >= Level::Three
+                && let Some((first, of, outcome)) = self.idempotency_keys.first_answer(command.id, ledger)?
             {
                 if of != body.fingerprint() {
                     return Ok(Answer { version, outcome: Outcome::KeyReused });
@@ -59,11 +64,11 @@ impl Catalogue {
             return Ok(Answer { version, outcome: Outcome::Invalid });
         }
         let outcome = commands::execute(&mut context, command, &body)?;
-        self.remember(draft, command, &body, &outcome);
+        self.remember(changes, command, &body, &outcome);
         Ok(Answer { version, outcome })
     }
 
-    fn remember(&mut self, draft: &mut Draft, command: &Command, body: &Body, outcome: &Outcome) {
+    fn remember(&mut self, changes: &mut EntryChanges, command: &Command, body: &Body, outcome: &Outcome) {
         let outcome = match outcome {
             // The order has the hold's id, under which it is found.
             Outcome::Placed(_) if matches!(command.action, Action::BuyHold { .. }) => return,
@@ -76,11 +81,11 @@ impl Catalogue {
         };
         let record = DedupRecord { id: command.id, fingerprint: body.fingerprint(), outcome };
         if record.outcome != Remembered::Placed {
-            let lasts = draft.level >= Level::Three && command.origin == KeyOrigin::Client;
-            let records = if lasts { &mut draft.lasting } else { &mut draft.others };
-            records.push((draft.version.n, record.clone()));
+            let lasts = changes.level >= Level::Three && command.origin == KeyOrigin::Client;
+            let records = if lasts { &mut changes.idempotency_keys } else { &mut changes.others };
+            records.push((changes.version.n, record.clone()));
         }
-        let new = self.window.remember(draft.version, record);
+        let new = self.window.remember(changes.version, record);
         debug_assert!(new, "a remembered command is not executed");
     }
 }

@@ -2,15 +2,15 @@
 //!
 //! # Why a command never executes twice
 //!
-//! A command carries the revision at which it was made, `born`. `apply` executes it only if its id is not in the window and
-//! `horizon ≤ born ≤ index`. So every record has `born ≤ revision`. A record is forgotten only when the horizon has passed its
-//! revision, and the horizon never moves back. From then on `born ≤ revision < horizon`, so every copy of the command is
+//! A command carries the revision at which it was made, `issued_at`. `apply` executes it only if its id is not in the window and
+//! `horizon ≤ issued_at ≤ index`. So every record has `issued_at ≤ revision`. A record is forgotten only when the horizon has passed its
+//! revision, and the horizon never moves back. From then on `issued_at ≤ revision < horizon`, so every copy of the command is
 //! expired, however late it arrives.
 //!
-//! Only a *new* command with an old id and a newer `born` gets past this check: a client that sends its own key again. For
-//! such commands `apply` also asks the ledger, which knows placed orders for ever and all else for a day ([`crate::idempotency::lasting`]).
+//! Only a *new* command with an old id and a newer `issued_at` gets past this check: a client that sends its own key again. For
+//! such commands `apply` also asks the ledger, which knows placed orders for ever and all else for a day ([`crate::idempotency::idempotency_keys`]).
 //!
-//! A front end knows only committed revisions, so `born < index` holds for every command that it makes: if a leader appends an
+//! A front end knows only committed revisions, so `issued_at < index` holds for every command that it makes: if a leader appends an
 //! entry at or below a committed index without knowing it, that entry is never committed.
 
 mod positions;

@@ -65,14 +65,14 @@ pub(crate) fn answer(
             Outcome::Returned(context.extras(&order)?.into_details(order))
         }
     };
-    Ok(Answer { version: context.draft.version, outcome })
+    Ok(Answer { version: context.changes.version, outcome })
 }
 
 /// The answer to a command with the id of an order in the ledger.
 pub(crate) fn of_ledger(context: &Context<'_>, command: &Command, body: &Body) -> io::Result<Option<Answer>> {
     let Some(order) = context.ledger.order(command.id)? else { return Ok(None) };
     let extras = context.extras(&order)?;
-    let refuse = |outcome| Ok(Some(Answer { version: context.draft.version, outcome }));
+    let refuse = |outcome| Ok(Some(Answer { version: context.changes.version, outcome }));
     match extras.source {
         OrderSource::Void if command.action.takes_units() => refuse(Outcome::Cancelled),
         // Cancelling an id leaves all other commands alone.
@@ -89,7 +89,7 @@ fn of_order(context: &Context<'_>, order: Arc<Order>) -> io::Result<Answer> {
     let extras = context.extras(&order)?;
     // Returns happened after the first answer. Released programs expect the current version for an order with a buyer too.
     let is_as_placed = extras.returned.is_empty() && extras.buyer == Buyer::default() && !extras.erased;
-    let version = if is_as_placed { order.version } else { context.draft.version };
+    let version = if is_as_placed { order.version } else { context.changes.version };
     Ok(Answer { version, outcome: Outcome::Placed(extras.into_details(order)) })
 }
 

@@ -17,7 +17,7 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
     }
     let number_of = |row: &CountRow| row.sku.as_ref().map_or(Ok(row.item_number), |sku| context.resolve(sku));
     let first = number_of(&count.rows[0])?;
-    let (mut changes, mut counted, mut short) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
+    let (mut deltas, mut counted, mut short) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
     for (index, row @ &CountRow { on_hand, if_on_hand, .. }) in (0..).zip(&count.rows) {
         let item_number = number_of(row)?;
         if let Some(earlier) = counted.insert(item_number, index) {
@@ -38,7 +38,7 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
             short.insert(item_number, on_hand);
         }
         if on_hand != before {
-            changes.push((item_number, on_hand.cast_signed() - before.cast_signed()));
+            deltas.push((item_number, on_hand.cast_signed() - before.cast_signed()));
         }
     }
 
@@ -52,15 +52,15 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
             ended_holds += 1;
         }
     }
-    for &(item_number, change) in &changes {
+    for &(item_number, change) in &deltas {
         context.move_stock(item_number, change, Cause::Count);
         context.journal_stock(EntryKind::Count, item_number, change);
     }
     // Somebody has confirmed this item's stock. The unchanged rows of a batch, such as an hourly sync, would flood the journal.
-    if changes.is_empty() && count.rows.len() == 1 {
+    if deltas.is_empty() && count.rows.len() == 1 {
         context.ensure_opening(first);
         context.journal_stock(EntryKind::Count, first, 0);
     }
     let stock = stock_of(context.view, context.selling, first).expect("it was just counted");
-    Ok(Outcome::Counted { counted: counted.len() as u64, changed: changes.len() as u64, ended_holds, stock })
+    Ok(Outcome::Counted { counted: counted.len() as u64, changed: deltas.len() as u64, ended_holds, stock })
 }

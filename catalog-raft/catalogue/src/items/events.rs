@@ -12,7 +12,7 @@ use catalog_model::{
 };
 
 use crate::{
-    draft::Before,
+    entry_changes::Before,
     rows::{Row, RowWrite},
 };
 

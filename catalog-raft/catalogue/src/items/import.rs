@@ -58,7 +58,7 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
                 let profile = context.patched_profile(item_number, row.profile.as_deref());
                 let changed = updated(item, row);
                 if changed != *item || limit.is_some() || profile.is_some() {
-                    updates.push(Item { version: context.draft.version, ..changed });
+                    updates.push(Item { version: context.changes.version, ..changed });
                 }
                 limits.extend(limit.map(|limit| (item_number, limit)));
                 profiles.extend(profile.map(|profile| ProfileChange {

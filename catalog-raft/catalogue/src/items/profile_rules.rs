@@ -77,7 +77,7 @@ impl Context<'_> {
         let awaits_draw = |list: &List| list.early > 0 && list.stored.draw.is_none();
         if is_live && self.selling.waiting.lists.get(&item_number).is_some_and(awaits_draw) {
             // Only an opening has a seed for the draw, so removing the time asks the leader for one now.
-            profile.opens_at_ms.get_or_insert(self.draft.time_ms);
+            profile.opens_at_ms.get_or_insert(self.changes.time_ms);
         }
         let starts_tracking = is_live && !profile.untracked && !self.view.is_tracked(item_number);
         if profile.untracked == self.view.is_tracked(item_number) {
@@ -86,7 +86,7 @@ impl Context<'_> {
             self.move_stock(item_number, if profile.untracked { held } else { -held }, Cause::Tracking);
         }
         let now = (profile != Profile::default()).then(|| Arc::new(profile));
-        self.draft.selling.change(
+        self.changes.selling.change(
             Table::Profiles,
             &item_key(item_number),
             self.view.profiles.get(item_number),
@@ -126,7 +126,7 @@ pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outco
         return Outcome::Invalid;
     }
     let [before, now] = [&context.selling.shop, &shop].map(|shop| (*shop != Shop::default()).then_some(shop));
-    context.draft.selling.change(Table::Shop, &[], before, now);
+    context.changes.selling.change(Table::Shop, &[], before, now);
     context.selling.shop = shop.clone();
     Outcome::ShopChanged(shop)
 }

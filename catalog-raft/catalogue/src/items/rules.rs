@@ -20,7 +20,7 @@ pub(crate) fn add(context: &mut Context<'_>, row: &NewItem) -> Result<Outcome, S
         return Err(Outcome::Invalid.into());
     }
     let item_number =
-        row.item_number.or_else(|| next_number(context.view, context.draft.level)).ok_or(Outcome::TooLarge)?;
+        row.item_number.or_else(|| next_number(context.view, context.changes.level)).ok_or(Outcome::TooLarge)?;
     if item_number > MAX_NUMBER || row.cost > MAX_NUMBER || row.quantity > MAX_NUMBER {
         return Err(Outcome::TooLarge.into());
     }
@@ -71,7 +71,7 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
         title: title.as_ref().unwrap_or(&item.title).clone(),
         topic: topic.as_ref().unwrap_or(&item.topic).clone(),
         cost: cost.unwrap_or(item.cost),
-        version: context.draft.version,
+        version: context.changes.version,
         ..*item
     };
     replace(context, changed);
@@ -100,7 +100,7 @@ pub(super) fn replace(context: &mut Context<'_>, item: Item) {
     context.ensure_opening(item_number);
     let before = context.view.item(item_number).expect("the item is live");
     let previous_cost = before.cost;
-    context.draft.changes(before);
+    context.changes.note_change(before);
     context.view.replace(item);
     context.journal_price(item_number, previous_cost);
 }
@@ -110,11 +110,11 @@ pub(crate) fn withdraw(context: &mut Context<'_>, withdrawal: &Withdrawal) -> Re
     let item = matching(context.view, item_number, if_match)?.clone();
     context.ensure_opening(item_number);
     context.journal_stock(EntryKind::Withdrawn, item_number, -context.on_hand(item_number).cast_signed());
-    context.draft.withdraws(&item);
+    context.changes.withdraws(&item);
     context.view.withdraw(item_number);
     context.set_profile(item_number, Profile::default());
     // The outcome is stored, so below level 6 it must stay what earlier releases store.
-    let holds = if context.draft.level >= Level::Six {
+    let holds = if context.changes.level >= Level::Six {
         context.selling.holds.newest_with(&[item_number].into())
     } else {
         Vec::new()
@@ -153,8 +153,8 @@ pub(super) fn insert(
     profiles: Vec<ProfileChange>,
 ) -> io::Result<()> {
     rows.sort_unstable_by_key(|(number, _)| *number);
-    rows.iter().for_each(|(number, _)| context.draft.added(*number));
-    context.view.add(rows.iter().map(|(number, row)| item_of(*number, row, context.draft.version)).collect());
+    rows.iter().for_each(|(number, _)| context.changes.added(*number));
+    context.view.add(rows.iter().map(|(number, row)| item_of(*number, row, context.changes.version)).collect());
     profiles.into_iter().for_each(|change| context.set_profile(change.item_number, change.profile));
     rows.iter().for_each(|(number, row)| context.journal_stock(EntryKind::Added, *number, row.quantity.cast_signed()));
     context.set_limits(rows.iter().filter_map(|(number, row)| Some((*number, row.per_customer?))))

@@ -35,28 +35,28 @@ impl Context<'_> {
         let Some(item) = self.view.item_mut(item_number) else { return 0 };
         match cause {
             // A start replays sales from the ledger, so the item's row can be written later.
-            Cause::Sale => self.draft.sells(item),
+            Cause::Sale => self.changes.sells(item),
             Cause::Hold | Cause::Return | Cause::Cancellation | Cause::Adjustment | Cause::Count | Cause::Tracking => {
-                self.draft.changes(item)
+                self.changes.note_change(item)
             }
         }
         item.quantity = item.quantity.checked_add_signed(change).expect("the rule has checked the stock");
-        item.version = self.draft.version;
+        item.version = self.changes.version;
         change
     }
 
     /// Gives a live item the version of the present change, which writes its row and tells watchers.
     pub fn renew_version(&mut self, item_number: ItemNumber) {
         if let Some(item) = self.view.item_mut(item_number) {
-            self.draft.changes(item);
-            item.version = self.draft.version;
+            self.changes.note_change(item);
+            item.version = self.changes.version;
         }
     }
 
     /// The refusal of a line for which only `left` units can be had.
     pub fn out_of_stock(&self, item_number: ItemNumber, wanted: u64, left: u64) -> Outcome {
         // The outcome is stored, so below level 6 it must stay what earlier releases store.
-        let held = if self.draft.level >= Level::Six { self.selling.holds.held(item_number) } else { 0 };
+        let held = if self.changes.level >= Level::Six { self.selling.holds.held(item_number) } else { 0 };
         Outcome::OutOfStock { item_number, wanted, left, held, waiting: self.selling.waiting.count(item_number) }
     }
 

@@ -14,7 +14,7 @@ use crate::{
 #[derive(Debug, Clone, Default)]
 pub struct View {
     pub(crate) applied: Revision,
-    rows: Pages<Kept>,
+    rows: Pages<ItemSlot>,
     pub(crate) index: IndexState,
     pub(crate) profiles: Profiles,
     live: u64,
@@ -24,7 +24,7 @@ pub struct View {
 
 /// A row in memory, with its state on disk.
 #[derive(Debug, Clone)]
-pub(crate) struct Kept {
+pub(crate) struct ItemSlot {
     pub row: Row,
     /// The row's part of the state hash, or 0 if it has none yet. It is subtracted when the row changes.
     pub hash: u128,
@@ -170,7 +170,7 @@ impl View {
     /// Inserts rows, in ascending order of their numbers, which were never taken. Does not update the index.
     pub(crate) fn insert(&mut self, rows: Vec<NewRow>) {
         self.live += rows.iter().filter(|new| new.row.live().is_some()).count() as u64;
-        let kept = |NewRow { item_number, row, hash }| (item_number, Kept { row, hash, dirty_since: 0 });
+        let kept = |NewRow { item_number, row, hash }| (item_number, ItemSlot { row, hash, dirty_since: 0 });
         self.rows.insert(rows.into_iter().map(kept));
         self.count_last_taken();
     }
@@ -225,12 +225,12 @@ impl View {
     }
 
     /// The row with this number, even of a withdrawn item.
-    pub(crate) fn kept(&self, item_number: ItemNumber) -> Option<&Kept> {
+    pub(crate) fn kept(&self, item_number: ItemNumber) -> Option<&ItemSlot> {
         self.rows.get(item_number)
     }
 
     /// The same, mutable. This copies the row's page if a clone of the view shares it.
-    pub(crate) fn kept_mut(&mut self, item_number: ItemNumber) -> Option<&mut Kept> {
+    pub(crate) fn kept_mut(&mut self, item_number: ItemNumber) -> Option<&mut ItemSlot> {
         self.rows.get_mut(item_number)
     }
 }

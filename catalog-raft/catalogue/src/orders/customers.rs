@@ -91,18 +91,18 @@ impl Context<'_> {
         let now = count(before);
         let row = |units: u64| (units > 0).then_some(units);
         let key = customer_key(item_number, customer);
-        self.draft.selling.change(Table::CustomerUnits, &key, row(before).as_ref(), row(now).as_ref());
+        self.changes.selling.change(Table::CustomerUnits, &key, row(before).as_ref(), row(now).as_ref());
         Ok(())
     }
 
     fn units_of(&self, customer: &str, item_number: ItemNumber) -> io::Result<u64> {
         let key = customer_key(item_number, customer);
-        Ok(self.draft.selling.read(Table::CustomerUnits, &key, self.ledger)?.unwrap_or(0))
+        Ok(self.changes.selling.read(Table::CustomerUnits, &key, self.ledger)?.unwrap_or(0))
     }
 
     /// Sets or removes the limits of distinct items.
     pub fn set_limits(&mut self, limits: impl IntoIterator<Item = (ItemNumber, Option<u64>)>) -> io::Result<()> {
-        let counts_earlier_holds = self.draft.level >= Level::Six;
+        let counts_earlier_holds = self.changes.level >= Level::Six;
         let mut first_limits = BTreeSet::new();
         for (item_number, units) in limits {
             let before = self.selling.limits.get(&item_number).copied();
@@ -111,10 +111,10 @@ impl Context<'_> {
                 None if units.is_none() => continue,
                 None => {
                     first_limits.extend(counts_earlier_holds.then_some(item_number));
-                    CustomerLimit { units, since: self.draft.version, counts_earlier_holds }
+                    CustomerLimit { units, since: self.changes.version, counts_earlier_holds }
                 }
             };
-            self.draft.selling.change(Table::CustomerLimits, &item_key(item_number), before.as_ref(), Some(&now));
+            self.changes.selling.change(Table::CustomerLimits, &item_key(item_number), before.as_ref(), Some(&now));
             self.selling.limits.insert(item_number, now);
         }
         for id in self.selling.holds.newest_with(&first_limits) {

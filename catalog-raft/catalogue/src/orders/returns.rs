@@ -114,7 +114,7 @@ fn give_back(
         *returned.entry(line.item_number).or_default() += line.quantity;
     }
     let returned = returned.into_iter().map(|(item_number, quantity)| Line { item_number, quantity }).collect();
-    let cancelled = extras.cancelled || (cause == Cause::Cancellation && context.draft.level >= Level::Six);
+    let cancelled = extras.cancelled || (cause == Cause::Cancellation && context.changes.level >= Level::Six);
     let mut now = OrderExtras { returned, cancelled, ..extras.clone() };
     if now != extras {
         let kind = if cause == Cause::Cancellation { EntryKind::Cancel } else { EntryKind::Return };
@@ -123,7 +123,7 @@ fn give_back(
             now.undated_returns.get_or_insert_with(|| extras.returned.clone());
         }
         let before = Some(&extras).filter(|extras| **extras != OrderExtras::default());
-        context.draft.selling.change(Table::OrderExtras, &version_key(order.version), before, Some(&now));
+        context.changes.selling.change(Table::OrderExtras, &version_key(order.version), before, Some(&now));
     }
     Ok(Outcome::Returned(now.into_details(order)))
 }

@@ -86,17 +86,17 @@ pub(crate) fn record(
     lines: Vec<OrderLine>,
     mut extras: OrderExtras,
 ) -> OrderDetails {
-    let Context { view, draft, .. } = context;
-    if draft.level >= Level::Six {
+    let Context { view, changes, .. } = context;
+    if changes.level >= Level::Six {
         // With these, the order is its own entry in the journal.
-        extras.by = draft.by.clone();
+        extras.by = changes.by.clone();
         extras.unstocked.extend(lines.iter().map(|line| line.item_number).filter(|number| !view.is_stocked(*number)));
     }
     if extras != OrderExtras::default() {
-        draft.selling.change(Table::OrderExtras, &version_key(draft.version), None, Some(&extras));
+        changes.selling.change(Table::OrderExtras, &version_key(changes.version), None, Some(&extras));
     }
-    let order = Arc::new(Order { id, version: draft.version, time_ms: draft.time_ms, lines });
-    draft.placed.push(order.clone());
+    let order = Arc::new(Order { id, version: changes.version, time_ms: changes.time_ms, lines });
+    changes.placed.push(order.clone());
     extras.into_details(order)
 }
 
@@ -104,7 +104,7 @@ pub(crate) fn record(
 pub(crate) fn void(context: &mut Context<'_>, id: OrderId) {
     let extras = OrderExtras { source: OrderSource::Void, ..OrderExtras::default() };
     record(context, id, Vec::new(), extras);
-    context.selling.voided.insert(id, context.draft.version.revision);
+    context.selling.voided.insert(id, context.changes.version.revision);
 }
 
 /// The lines with titles and costs, or a refusal: for a missing item before one for a price, and that before one for the stock.

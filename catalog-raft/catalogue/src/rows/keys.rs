@@ -14,7 +14,7 @@ pub fn item_key(item_number: ItemNumber) -> [u8; 8] {
     item_number.to_be_bytes()
 }
 
-/// The key in [`Table::Dedup`] and [`Table::Lasting`].
+/// The key in [`Table::Dedup`] and [`Table::IdempotencyKeys`].
 pub fn revision_key(revision: Revision) -> [u8; 8] {
     revision.to_be_bytes()
 }
@@ -27,7 +27,7 @@ pub fn version_key(version: Version) -> [u8; 12] {
     key
 }
 
-/// The key in [`Table::OrderIds`], [`Table::LastingIds`] and [`Table::Holds`].
+/// The key in [`Table::OrderIds`], [`Table::IdempotencyKeyIds`] and [`Table::Holds`].
 pub fn id_key(id: CommandId) -> [u8; 16] {
     id.0.to_be_bytes()
 }

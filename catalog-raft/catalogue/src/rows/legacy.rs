@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::meta::{Clock, Hashes, Lasting, Meta};
+use super::meta::{Clock, Hashes, IdempotencyKeys, Meta};
 
 /// A [`Meta`] of format 5, for groups below level 5.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -11,21 +11,21 @@ pub struct Meta5 {
     orders: u64,
     hashes: Hashes,
     remembered: u64,
-    lasting: Lasting,
+    idempotency_keys: IdempotencyKeys,
     clock: Clock,
 }
 
 impl From<Meta5> for Meta {
     fn from(before: Meta5) -> Self {
-        let Meta5 { horizon, orders, hashes, remembered, lasting, clock } = before;
-        Self { horizon, orders, hashes, remembered, lasting, clock, ..Self::default() }
+        let Meta5 { horizon, orders, hashes, remembered, idempotency_keys, clock } = before;
+        Self { horizon, orders, hashes, remembered, idempotency_keys, clock, ..Self::default() }
     }
 }
 
 impl From<Meta> for Meta5 {
     fn from(meta: Meta) -> Self {
-        let Meta { horizon, orders, hashes, remembered, lasting, clock, .. } = meta;
-        Self { horizon, orders, hashes, remembered, lasting, clock }
+        let Meta { horizon, orders, hashes, remembered, idempotency_keys, clock, .. } = meta;
+        Self { horizon, orders, hashes, remembered, idempotency_keys, clock }
     }
 }
 
@@ -36,7 +36,7 @@ pub struct Meta4 {
     orders: u64,
     hashes: Hashes4,
     remembered: u64,
-    lasting: Lasting,
+    idempotency_keys: IdempotencyKeys,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
@@ -44,15 +44,15 @@ struct Hashes4 {
     items: u128,
     orders: u128,
     dedup: u128,
-    lasting: u128,
+    idempotency_keys: u128,
 }
 
 impl From<Meta4> for Meta {
     fn from(before: Meta4) -> Self {
-        let Meta4 { horizon, orders, hashes, remembered, lasting } = before;
-        let Hashes4 { items, orders: placed, dedup, lasting: records } = hashes;
-        let hashes = Hashes { items, orders: placed, dedup, lasting: records, selling: 0 };
-        Self { horizon, orders, hashes, remembered, lasting, ..Self::default() }
+        let Meta4 { horizon, orders, hashes, remembered, idempotency_keys } = before;
+        let Hashes4 { items, orders: placed, dedup, idempotency_keys: records } = hashes;
+        let hashes = Hashes { items, orders: placed, dedup, idempotency_keys: records, selling: 0 };
+        Self { horizon, orders, hashes, remembered, idempotency_keys, ..Self::default() }
     }
 }
 

@@ -27,7 +27,7 @@ record! {
         /// The number of commands in the dedup window.
         remembered: u64,
         /// The counts of the records that are kept for a day.
-        lasting: Lasting,
+        idempotency_keys: IdempotencyKeys,
         /// The store's time.
         clock: Clock,
         /// The level by whose rules the last entry was applied.
@@ -55,9 +55,9 @@ pub struct Clock {
     pub time_ms: u64,
 }
 
-/// The counts of [`Table::Lasting`]: outcomes of commands with client-chosen keys, kept for a day.
+/// The counts of [`Table::IdempotencyKeys`]: outcomes of commands with client-chosen keys, kept for a day.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub struct Lasting {
+pub struct IdempotencyKeys {
     /// The number of commands.
     pub keys: u64,
     /// The store's age in milliseconds, as the entries' times tell it.
@@ -69,7 +69,7 @@ pub struct Lasting {
     pub oldest: Option<(Revision, u64)>,
 }
 
-impl Lasting {
+impl IdempotencyKeys {
     /// The age of the oldest record, in milliseconds of the store's age.
     pub fn reach_ms(&self) -> u64 {
         self.oldest.map_or(0, |(_, age_ms)| self.age_ms.saturating_sub(age_ms))
@@ -86,8 +86,8 @@ pub struct Hashes {
     pub orders: u128,
     /// Of [`Table::Dedup`].
     pub dedup: u128,
-    /// Of [`Table::Lasting`].
-    pub lasting: u128,
+    /// Of [`Table::IdempotencyKeys`].
+    pub idempotency_keys: u128,
     /// Of all other tables but indexes.
     pub selling: u128,
 }
@@ -95,7 +95,7 @@ pub struct Hashes {
 impl Hashes {
     /// The state hash.
     pub fn sum(&self) -> u128 {
-        [self.orders, self.dedup, self.lasting, self.selling].into_iter().fold(self.items, u128::wrapping_add)
+        [self.orders, self.dedup, self.idempotency_keys, self.selling].into_iter().fold(self.items, u128::wrapping_add)
     }
 
     /// The state hash as 32 hexadecimal digits.
@@ -109,7 +109,7 @@ impl Hashes {
             Some(HashPart::Items) => &mut self.items,
             Some(HashPart::Orders) => &mut self.orders,
             Some(HashPart::Dedup) => &mut self.dedup,
-            Some(HashPart::Lasting) => &mut self.lasting,
+            Some(HashPart::IdempotencyKeys) => &mut self.idempotency_keys,
             Some(HashPart::Selling) => &mut self.selling,
             None => return,
         };

@@ -30,7 +30,7 @@ pub enum HashPart {
     /// The dedup window.
     Dedup,
     /// Outcomes that are kept for a day.
-    Lasting,
+    IdempotencyKeys,
     /// All other tables, and so every new one.
     Selling,
 }
@@ -96,12 +96,12 @@ tables! {
     /// Order id → version.
     OrderIds = 4 { name: "order_ids", key_length: 16, hash: None, access: Lookup, load: Nothing, since: One }
     /// Revision → the [`DedupRecord`](super::DedupRecord)s of one entry, each with its `n`. Placed orders have no record here,
-    /// because the ledger has them, nor have commands with client-chosen keys, which are in [`Table::Lasting`].
+    /// because the ledger has them, nor have commands with client-chosen keys, which are in [`Table::IdempotencyKeys`].
     Dedup = 3 { name: "dedup", key_length: 8, hash: Some(Dedup), access: InMemory, load: All, since: One }
-    /// Revision → [`LastingRecords`](super::LastingRecords): outcomes of commands with client-chosen keys that placed no order.
-    Lasting = 5 { name: "lasting", key_length: 8, hash: Some(Lasting), access: Seek, load: FromHorizon, since: Three }
-    /// Command id → revision in [`Table::Lasting`].
-    LastingIds = 6 { name: "lasting_ids", key_length: 16, hash: None, access: Lookup, load: Nothing, since: Three }
+    /// Revision → [`IdempotencyKeyRecords`](super::IdempotencyKeyRecords): outcomes of commands with client-chosen keys that placed no order.
+    IdempotencyKeys = 5 { name: "lasting", key_length: 8, hash: Some(IdempotencyKeys), access: Seek, load: FromHorizon, since: Three }
+    /// Command id → revision in [`Table::IdempotencyKeys`].
+    IdempotencyKeyIds = 6 { name: "lasting_ids", key_length: 16, hash: None, access: Lookup, load: Nothing, since: Three }
     /// Hold id → [`StoredHold`](super::StoredHold).
     Holds = 7 { name: "holds", key_length: 16, hash: Some(Selling), access: InMemory, load: All, since: Four }
     /// Item number → [`CustomerLimit`](super::CustomerLimit).
@@ -114,7 +114,7 @@ tables! {
     WaitingLists = 14 { name: "waiting_lists", key_length: 8, hash: Some(Selling), access: InMemory, load: All, since: Six }
     /// Place id → [`StoredPlace`](super::StoredPlace).
     Places = 15 { name: "places", key_length: 16, hash: Some(Selling), access: InMemory, load: All, since: Six }
-    /// A hash of a customer and the version of an order → nothing. [`books`](crate::books) fills this index and the next two.
+    /// A hash of a customer and the version of an order → nothing. [`reports`](crate::reports) fills this index and the next two.
     CustomerOrders = 16 { name: "customer_orders", key_length: 20, hash: None, access: Seek, load: Nothing, since: Six }
     /// A bucket of items, a kind of entry or a state, and a version → the changes that concern it, from that one on.
     Postings = 17 { name: "postings", key_length: 14, hash: None, access: Seek, load: Nothing, since: Six }

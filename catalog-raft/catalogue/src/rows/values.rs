@@ -168,8 +168,8 @@ impl OrderExtras {
 
 /// What one entry adds to the records that are kept for a day.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
-pub struct LastingRecords {
-    /// The store's age at that entry, see [`Lasting::age_ms`](super::Lasting::age_ms).
+pub struct IdempotencyKeyRecords {
+    /// The store's age at that entry, see [`IdempotencyKeys::age_ms`](super::IdempotencyKeys::age_ms).
     pub age_ms: u64,
     /// The records, each with its `n`.
     pub records: Vec<(u32, DedupRecord)>,
@@ -208,20 +208,24 @@ pub fn read_dedup(value: &[u8]) -> io::Result<Vec<(u32, DedupRecord)>> {
     decode(value)
 }
 
-/// Reads a value of [`Table::Lasting`](super::Table::Lasting).
+/// Reads a value of [`Table::IdempotencyKeys`](super::Table::IdempotencyKeys).
 ///
 /// # Errors
 /// `InvalidData` if the bytes are damaged or the row has no record.
-pub fn read_lasting(value: &[u8]) -> io::Result<LastingRecords> {
-    let lasting: LastingRecords = decode(value)?;
-    if lasting.records.is_empty() { Err(invalid("a row of records has no record".to_owned())) } else { Ok(lasting) }
+pub fn read_idempotency_keys(value: &[u8]) -> io::Result<IdempotencyKeyRecords> {
+    let idempotency_keys: IdempotencyKeyRecords = decode(value)?;
+    if idempotency_keys.records.is_empty() {
+        Err(invalid("a row of records has no record".to_owned()))
+    } else {
+        Ok(idempotency_keys)
+    }
 }
 
-/// Reads a value of [`Table::LastingIds`](super::Table::LastingIds).
+/// Reads a value of [`Table::IdempotencyKeyIds`](super::Table::IdempotencyKeyIds).
 ///
 /// # Errors
 /// `InvalidData` if the bytes are damaged.
-pub fn read_lasting_id(value: &[u8]) -> io::Result<Revision> {
+pub fn read_idempotency_key_id(value: &[u8]) -> io::Result<Revision> {
     decode(value)
 }
 

@@ -10,7 +10,7 @@ use super::{
     encoding::{FORMAT, encode_onto},
     keys::{id_key, item_key, read_revision_key, revision_key, version_key},
     table::Table,
-    values::{DedupRecord, LastingRecords, Row, read_lasting, read_orders},
+    values::{DedupRecord, IdempotencyKeyRecords, Row, read_idempotency_keys, read_orders},
 };
 
 /// The size of most item rows, in bytes.
@@ -137,21 +137,26 @@ pub(crate) fn delete_dedup(revision: Revision) -> RowWrite {
     RowWrite::delete(Table::Dedup, &revision_key(revision))
 }
 
-pub(crate) fn put_lasting(revision: Revision, lasting: &LastingRecords) -> RowWrite {
-    RowWrite::put(Table::Lasting, &revision_key(revision), lasting, lasting.records.len() * 128)
+pub(crate) fn put_idempotency_keys(revision: Revision, idempotency_keys: &IdempotencyKeyRecords) -> RowWrite {
+    RowWrite::put(
+        Table::IdempotencyKeys,
+        &revision_key(revision),
+        idempotency_keys,
+        idempotency_keys.records.len() * 128,
+    )
 }
 
-pub(crate) fn delete_lasting(revision: Revision) -> RowWrite {
-    RowWrite::delete(Table::Lasting, &revision_key(revision))
+pub(crate) fn delete_idempotency_keys(revision: Revision) -> RowWrite {
+    RowWrite::delete(Table::IdempotencyKeys, &revision_key(revision))
 }
 
-/// The row of [`Table::LastingIds`] for a record of `revision`.
-pub fn put_lasting_id(id: CommandId, revision: Revision) -> RowWrite {
-    RowWrite::put(Table::LastingIds, &id_key(id), &revision, 32)
+/// The row of [`Table::IdempotencyKeyIds`] for a record of `revision`.
+pub fn put_idempotency_key_id(id: CommandId, revision: Revision) -> RowWrite {
+    RowWrite::put(Table::IdempotencyKeyIds, &id_key(id), &revision, 32)
 }
 
-pub(crate) fn delete_lasting_id(id: CommandId) -> RowWrite {
-    RowWrite::delete(Table::LastingIds, &id_key(id))
+pub(crate) fn delete_idempotency_key_id(id: CommandId) -> RowWrite {
+    RowWrite::delete(Table::IdempotencyKeyIds, &id_key(id))
 }
 
 /// The index rows that follow from a row of a snapshot.
@@ -161,9 +166,13 @@ pub(crate) fn delete_lasting_id(id: CommandId) -> RowWrite {
 pub fn derived_rows(table: Table, key: &[u8], value: &[u8]) -> io::Result<Vec<RowWrite>> {
     Ok(match table {
         Table::Orders => read_orders(value)?.iter().map(put_order_id).collect(),
-        Table::Lasting => {
+        Table::IdempotencyKeys => {
             let revision = read_revision_key(key)?;
-            read_lasting(value)?.records.iter().map(|(_, record)| put_lasting_id(record.id, revision)).collect()
+            read_idempotency_keys(value)?
+                .records
+                .iter()
+                .map(|(_, record)| put_idempotency_key_id(record.id, revision))
+                .collect()
         }
         Table::Items
         | Table::Profiles
@@ -171,7 +180,7 @@ pub fn derived_rows(table: Table, key: &[u8], value: &[u8]) -> io::Result<Vec<Ro
         | Table::OrderExtras
         | Table::OrderIds
         | Table::Dedup
-        | Table::LastingIds
+        | Table::IdempotencyKeyIds
         | Table::Holds
         | Table::Journal
         | Table::WaitingLists

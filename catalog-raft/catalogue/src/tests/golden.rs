@@ -11,10 +11,10 @@ use catalog_model::{
 
 use super::{
     super::{
-        Lasting, Level, Row,
+        IdempotencyKeys, Level, Row,
         idempotency::body::Body,
         rows::{
-            self, Clock, CustomerLimit, DedupRecord, Hashes, LastingRecords, Meta, Meta4, Meta5, MetaBefore,
+            self, Clock, CustomerLimit, DedupRecord, Hashes, IdempotencyKeyRecords, Meta, Meta4, Meta5, MetaBefore,
             OrderExtras, OrderSource, Remembered, RowWrite, StoredHold,
         },
     },
@@ -90,20 +90,20 @@ fn rows_keep_their_bytes() {
 fn rows_kept_for_a_day_keep_their_bytes() {
     let outcome = Remembered::Other(Box::new(Outcome::Withdrawn));
     let record = DedupRecord { id: CommandId(1 << 100), fingerprint: u64::MAX, outcome };
-    let lasting = LastingRecords { age_ms: 300, records: vec![(VERSION.n, record)] };
-    let row = rows::put_lasting(VERSION.revision, &lasting);
+    let idempotency_keys = IdempotencyKeyRecords { age_ms: 300, records: vec![(VERSION.n, record)] };
+    let row = rows::put_idempotency_keys(VERSION.revision, &idempotency_keys);
     let record = "05fe00000000000000000000000010000000fdffffffffffffffff0102";
     assert_row(&row, "0000000001020304", &format!("02fb2c0101{record}"));
-    assert_eq!(rows::read_lasting(row.value().unwrap()).unwrap(), lasting);
-    let id = rows::put_lasting_id(CommandId(0xABCD), VERSION.revision);
+    assert_eq!(rows::read_idempotency_keys(row.value().unwrap()).unwrap(), idempotency_keys);
+    let id = rows::put_idempotency_key_id(CommandId(0xABCD), VERSION.revision);
     assert_row(&id, "0000000000000000000000000000abcd", "02fc04030201");
-    assert_eq!(rows::read_lasting_id(id.value().unwrap()).unwrap(), VERSION.revision);
-    let deleted = [rows::delete_lasting(VERSION.revision), rows::delete_lasting_id(CommandId(0xABCD))];
+    assert_eq!(rows::read_idempotency_key_id(id.value().unwrap()).unwrap(), VERSION.revision);
+    let deleted = [rows::delete_idempotency_keys(VERSION.revision), rows::delete_idempotency_key_id(CommandId(0xABCD))];
     assert_eq!(
         deleted.each_ref().map(|row| (hex(row.key()), row.value())),
         [(hex(row.key()), None), (hex(id.key()), None)]
     );
-    assert!(rows::read_lasting(&[2, 0, 0]).is_err(), "no record");
+    assert!(rows::read_idempotency_keys(&[2, 0, 0]).is_err(), "no record");
 }
 
 #[test]
@@ -165,15 +165,15 @@ fn rows_of_orders_are_bounded() {
 
 #[test]
 fn the_meta_keeps_its_bytes() {
-    let hashes = Hashes { items: 1, orders: u128::MAX, dedup: 3, lasting: 5, selling: 11 };
-    let lasting = Lasting { keys: 6, age_ms: 7, time_ms: 8, oldest: Some((9, 10)) };
+    let hashes = Hashes { items: 1, orders: u128::MAX, dedup: 3, idempotency_keys: 5, selling: 11 };
+    let idempotency_keys = IdempotencyKeys { keys: 6, age_ms: 7, time_ms: 8, oldest: Some((9, 10)) };
     let clock = Clock { now_ms: 12, time_ms: 13 };
     let meta = Meta {
         horizon: 300,
         orders: 2,
         hashes,
         remembered: 4,
-        lasting,
+        idempotency_keys,
         clock,
         level: Level::Five,
         group: 1 << 100,
@@ -188,17 +188,17 @@ fn the_meta_keeps_its_bytes() {
     assert_eq!(hashes.state_hash(), "00000000000000000000000000000013");
 
     let before = [&[0xfb, 0x2c, 0x01, 2, 1, 0xfe][..], &[0xff; 16], &[3, 4]].concat();
-    let hashes = Hashes { lasting: 0, selling: 0, ..hashes };
+    let hashes = Hashes { idempotency_keys: 0, selling: 0, ..hashes };
     let of_format_5 = encode(&Meta5::from(meta));
     assert_eq!(hex(&of_format_5), format!("fb2c010201{orders}03050b0406070801090a0c0d"));
     let as_it_was = Meta { level: Level::One, group: 0, ..meta };
     assert_eq!(Meta::from(decode::<Meta5>(&of_format_5).unwrap()), as_it_was);
 
-    let as_it_was = Meta { hashes, lasting: Lasting::default(), clock: Clock::default(), ..as_it_was };
+    let as_it_was = Meta { hashes, idempotency_keys: IdempotencyKeys::default(), clock: Clock::default(), ..as_it_was };
     assert_eq!(Meta::from(decode::<MetaBefore>(&before).unwrap()), as_it_was);
 
     let of_format_4 = [&[0xfb, 0x2c, 0x01, 2, 1, 0xfe][..], &[0xff; 16], &[3, 5, 4, 6, 7, 8, 1, 9, 10]].concat();
-    let as_it_was = Meta { hashes: Hashes { lasting: 5, ..hashes }, lasting, ..as_it_was };
+    let as_it_was = Meta { hashes: Hashes { idempotency_keys: 5, ..hashes }, idempotency_keys, ..as_it_was };
     assert_eq!(Meta::from(decode::<Meta4>(&of_format_4).unwrap()), as_it_was);
 }
 

@@ -65,11 +65,11 @@ impl Model {
             new.lasts = new.lasts.map(|_| self.age_ms);
         }
         for deleted in 0.. {
-            let lasting: Vec<_> = self.executed.iter().filter(|e| e.lasts.is_some()).collect();
-            let Some(oldest) = lasting.first() else { return };
+            let idempotency_keys: Vec<_> = self.executed.iter().filter(|e| e.lasts.is_some()).collect();
+            let Some(oldest) = idempotency_keys.first() else { return };
             let revision = oldest.answer.version.revision;
             let is_old = deleted < 2 && self.age_ms - oldest.lasts.unwrap() >= self.limits.lasts_ms;
-            let is_too_much = lasting.len() as u64 > self.limits.lasting_keys;
+            let is_too_much = idempotency_keys.len() as u64 > self.limits.idempotency_key_count;
             if revision >= self.horizon || !(is_old || is_too_much) {
                 return;
             }
@@ -91,9 +91,9 @@ impl Model {
         let ordered =
             self.executed.iter().find(|e| e.command.id == command.id && matches!(e.answer.outcome, Outcome::Placed(_)));
         // Levels before the third neither keep records for a day nor look for them.
-        let lasting = self.executed.iter().find(|e| e.command.id == command.id && e.lasts.is_some());
-        let lasting = lasting.filter(|_| self.level >= Some(Level::Three));
-        if let Some(first) = ordered.or(lasting)
+        let idempotency_keys = self.executed.iter().find(|e| e.command.id == command.id && e.lasts.is_some());
+        let idempotency_keys = idempotency_keys.filter(|_| self.level >= Some(Level::Three));
+        if let Some(first) = ordered.or(idempotency_keys)
             && (expired || command.origin == KeyOrigin::Client)
         {
             let same = body(&first.command.action) == body(&command.action);

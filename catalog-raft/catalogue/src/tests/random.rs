@@ -11,17 +11,17 @@ use proptest::{array::uniform2, collection::vec, option, prelude::*};
 use super::{Limits, Replica, Store, event, model::Model, nth_version, time_ms};
 
 const LIMITS: Limits =
-    Limits { revisions: 8, records: 12, lasts_ms: 25, lasting_keys: 9, holds: 5, places: 0, steps: 500 };
+    Limits { revisions: 8, records: 12, lasts_ms: 25, idempotency_key_count: 9, holds: 5, places: 0, steps: 500 };
 
 /// How to make a command of a random log.
 #[derive(Debug, Clone)]
 enum Spec {
     /// A command with a new id, made `age` revisions before it is applied.
     New { origin: KeyOrigin, age: Revision, action: Action },
-    /// A copy of an earlier command. If `anew`, its client sends it again.
-    Repeat { which: prop::sample::Index, anew: bool },
+    /// A copy of an earlier command. If `resent`, its client sends it again.
+    Repeat { which: prop::sample::Index, resent: bool },
     /// An earlier id with another body.
-    Reuse { which: prop::sample::Index, anew: bool, action: Action },
+    Reuse { which: prop::sample::Index, resent: bool, action: Action },
 }
 
 #[derive(Debug, Clone)]
@@ -68,9 +68,9 @@ fn specs() -> impl Strategy<Value = Spec> {
     prop_oneof![
         6 => (origin(), prop_oneof![8 => 1..4_u64, 1 => 0..15_u64], actions())
             .prop_map(|(origin, age, action)| Spec::New { origin, age, action }),
-        3 => (any::<prop::sample::Index>(), any::<bool>()).prop_map(|(which, anew)| Spec::Repeat { which, anew }),
+        3 => (any::<prop::sample::Index>(), any::<bool>()).prop_map(|(which, resent)| Spec::Repeat { which, resent }),
         1 => (any::<prop::sample::Index>(), any::<bool>(), actions())
-            .prop_map(|(which, anew, action)| Spec::Reuse { which, anew, action }),
+            .prop_map(|(which, resent, action)| Spec::Reuse { which, resent, action }),
     ]
 }
 
@@ -106,14 +106,14 @@ fn resolve(spec: Spec, index: Revision, sent: &mut Vec<Command>) -> Command {
         Spec::Repeat { .. } | Spec::Reuse { .. } if sent.is_empty() => {
             fresh(sent, KeyOrigin::Made, 1, Action::PlaceOrder { lines: vec![] })
         }
-        Spec::Repeat { which, anew } => again(which.get(sent), anew, index),
-        Spec::Reuse { which, anew, action } => Command { action, ..again(which.get(sent), anew, index) },
+        Spec::Repeat { which, resent } => again(which.get(sent), resent, index),
+        Spec::Reuse { which, resent, action } => Command { action, ..again(which.get(sent), resent, index) },
     }
 }
 
-/// A copy of a command. If `anew`, its client sends it again, perhaps through another front end.
-fn again(first: &Command, anew: bool, index: Revision) -> Command {
-    match anew {
+/// A copy of a command. If `resent`, its client sends it again, perhaps through another front end.
+fn again(first: &Command, resent: bool, index: Revision) -> Command {
+    match resent {
         true => Command { origin: KeyOrigin::Client, born: index - 1, ..first.clone() },
         false => first.clone(),
     }

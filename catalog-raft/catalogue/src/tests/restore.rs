@@ -37,7 +37,7 @@ fn a_flipped_bit_in_any_row_is_found() {
                 };
                 assert!(is_found(store.restore_verified(replica.limits)), "{table:?} {key:?} bit {bit}");
                 // A start from the replica's own disk does not verify these tables.
-                if !matches!(table, Table::Orders | Table::Lasting | Table::Journal) {
+                if !matches!(table, Table::Orders | Table::IdempotencyKeys | Table::Journal) {
                     assert!(is_found(store.restore(replica.limits)), "{table:?} {key:?} bit {bit}");
                 }
             }
@@ -66,9 +66,9 @@ fn a_lost_or_misplaced_row_is_found() {
     store.meta.orders += 1;
     assert!(store.restore_verified(replica.limits).is_err());
     store.meta = replica.store.meta;
-    store.meta.lasting.keys += 1;
+    store.meta.idempotency_keys.keys += 1;
     assert!(store.restore_verified(replica.limits).is_err());
-    store.meta.lasting.keys -= 1;
+    store.meta.idempotency_keys.keys -= 1;
     assert!(store.restore_verified(replica.limits).is_ok());
 }
 

@@ -12,7 +12,7 @@ use super::{
 };
 
 const LIMITS: Limits =
-    Limits { revisions: 8, records: 12, lasts_ms: 60_000, lasting_keys: 30, holds: 12, places: 0, steps: 500 };
+    Limits { revisions: 8, records: 12, lasts_ms: 60_000, idempotency_key_count: 30, holds: 12, places: 0, steps: 500 };
 const STOCK: [u64; 3] = [20, 9, 30];
 const CUSTOMERS: [Option<&str>; 3] = [None, Some("ada"), Some("bob")];
 
@@ -60,7 +60,7 @@ fn steps() -> impl Strategy<Value = i64> {
 
 /// What is known of the shop from the outcomes alone.
 #[derive(Default)]
-struct Books {
+struct Model {
     sent: Vec<Command>,
     /// Units that came into stock, or left it without an order.
     supplied: BTreeMap<u64, i128>,
@@ -70,7 +70,7 @@ struct Books {
     voided: Vec<CommandId>,
 }
 
-impl Books {
+impl Model {
     fn action(&self, next: &Move) -> Action {
         let id = |which: &Which| if self.sent.is_empty() { CommandId(0) } else { which.get(&self.sent).id };
         match next {
@@ -147,29 +147,29 @@ fn returned(replica: &Replica) -> BTreeMap<CommandId, u64> {
     units.collect()
 }
 
-fn check(replica: &Replica, books: &Books) {
+fn check(replica: &Replica, model: &Model) {
     let orders = replica.store.orders();
     for (item_number, stocked) in (1..).zip(STOCK) {
         let stock = replica.catalogue.stock(item_number).expect("nothing is withdrawn");
         let lines = orders.iter().flat_map(|order| &order.lines).filter(|line| line.item_number == item_number);
         let sold: u64 = lines.map(|line| line.quantity).sum();
-        let supplied = i128::from(stocked) + books.supplied.get(&item_number).copied().unwrap_or(0);
+        let supplied = i128::from(stocked) + model.supplied.get(&item_number).copied().unwrap_or(0);
         assert_eq!(supplied, i128::from(stock.available + stock.held + sold), "units of item {item_number}");
     }
     for order in &orders {
         let extras = replica.store.extras(order.version);
         assert_eq!(orders.iter().filter(|other| other.id == order.id).count(), 1, "{} has two orders", order.id);
-        assert_eq!(extras.source == OrderSource::Void, books.voided.contains(&order.id), "{} was cancelled", order.id);
+        assert_eq!(extras.source == OrderSource::Void, model.voided.contains(&order.id), "{} was cancelled", order.id);
         for line in &extras.returned {
             let bought = order.lines.iter().find(|of| of.item_number == line.item_number).expect("it was bought");
             assert!(line.quantity <= bought.quantity, "{line:?} of {bought:?}");
         }
     }
-    for (id, lasts_ms) in &books.lasts {
+    for (id, lasts_ms) in &model.lasts {
         let is_bought = orders.iter().any(|order| order.id == *id);
         let is_live = replica.catalogue.holds(None).any(|hold| hold.id == *id);
-        assert!(is_bought || is_live || books.now_ms >= *lasts_ms, "{id} ended too early");
-        assert!(!is_live || books.now_ms < lasts_ms + 2_000, "{id} did not end");
+        assert!(is_bought || is_live || model.now_ms >= *lasts_ms, "{id} ended too early");
+        assert!(!is_live || model.now_ms < lasts_ms + 2_000, "{id} did not end");
     }
 }
 
@@ -210,15 +210,15 @@ proptest! {
     ) {
         let mut replica = Replica { limits: LIMITS, ..Replica::stocked(&STOCK) };
         replica.catalogue = replica.store.restore(LIMITS).unwrap();
-        let (mut books, mut time_ms) = (Books::default(), 1_000_000_000_u64);
+        let (mut model, mut time_ms) = (Model::default(), 1_000_000_000_u64);
         let mut before = 0;
         for (place, moves) in log.iter().enumerate() {
             time_ms = time_ms.saturating_add_signed(moves.iter().map(|(_, step)| step).sum::<i64>() + 1);
-            books.now_ms += if before == 0 { 2_000 } else { time_ms.saturating_sub(before).min(2_000) };
+            model.now_ms += if before == 0 { 2_000 } else { time_ms.saturating_sub(before).min(2_000) };
             before = time_ms;
             // One command an entry, but for those that come with it as copies: the books need to know what each did.
             let index = replica.next();
-            let commands: Vec<_> = moves.iter().map(|(next, _)| books.command(next, index)).collect();
+            let commands: Vec<_> = moves.iter().map(|(next, _)| model.command(next, index)).collect();
             let old = returned(&replica);
             let sent: Vec<_> = commands.iter().map(|(command, _)| command.clone()).collect();
             let answers = replica.entry_at(time_ms, &sent).answers;
@@ -232,10 +232,10 @@ proptest! {
                     restocked = if is_restocked { now - known } else { 0 };
                 }
                 if *is_new {
-                    books.note(command, &answer.outcome, restocked);
+                    model.note(command, &answer.outcome, restocked);
                 }
             }
-            check(&replica, &books);
+            check(&replica, &model);
             if place == restart_at.index(log.len()) {
                 let (hash, meta) = (replica.catalogue.state_hash(), replica.catalogue.meta());
                 let store = &replica.store;

@@ -20,7 +20,7 @@ pub(crate) fn advance(context: &mut Context<'_>, steps: usize) -> io::Result<()>
         return Ok(());
     }
     pass_time(context, steps);
-    context.draft.rewritten().for_each(|item_number| context.selling.waiting.wake(item_number));
+    context.changes.rewritten().for_each(|item_number| context.selling.waiting.wake(item_number));
     // A step puts its list back, so a list is due until an entry has found nothing to do in it.
     let due = std::mem::take(&mut context.selling.waiting.due);
     for step in [draw as Step, serve_head, end_last] {
@@ -35,10 +35,10 @@ pub(crate) fn advance(context: &mut Context<'_>, steps: usize) -> io::Result<()>
         }
         context.selling.waiting.due.extend(lists);
     }
-    for (item_number, before) in std::mem::take(&mut context.draft.lists) {
+    for (item_number, before) in std::mem::take(&mut context.changes.lists) {
         let list = &context.selling.waiting.lists[&item_number];
         let before = Some(&before).filter(|before| **before != StoredList::default());
-        context.draft.selling.change(Table::WaitingLists, &item_key(item_number), before, Some(&list.stored));
+        context.changes.selling.change(Table::WaitingLists, &item_key(item_number), before, Some(&list.stored));
         // Front ends learn of the list's change as one of its item.
         context.ensure_opening(item_number);
         context.renew_version(item_number);
@@ -52,7 +52,7 @@ fn pass_time(context: &mut Context<'_>, steps: usize) {
     for _ in 0..steps {
         let Some(id) = due(context.selling.waiting.timeouts.first()) else { break };
         context.end_place(id, HoldState::TimedOut);
-        context.draft.waiting.timed_out += 1;
+        context.changes.waiting.timed_out += 1;
     }
     for _ in 0..steps {
         let Some(id) = due(context.selling.waiting.ended.first()) else { break };
@@ -97,7 +97,7 @@ fn end_last(context: &mut Context<'_>, item_number: ItemNumber) -> io::Result<bo
     let id = list.queue.id_of(turn);
     if context.view.item(item_number).is_none() {
         context.end_place(id, HoldState::Withdrawn);
-        context.draft.waiting.withdrawn += 1;
+        context.changes.waiting.withdrawn += 1;
     } else if list.early == 0 && wanted > context.units_for_list(item_number).1 {
         sell_out(context, item_number, id);
     } else {
@@ -109,7 +109,7 @@ fn end_last(context: &mut Context<'_>, item_number: ItemNumber) -> io::Result<bo
 fn sell_out(context: &mut Context<'_>, item_number: ItemNumber, id: OrderId) {
     context.end_place(id, HoldState::SoldOut);
     context.change_list(item_number).stored.sold_out += 1;
-    context.draft.waiting.sold_out += 1;
+    context.changes.waiting.sold_out += 1;
 }
 
 fn promote(context: &mut Context<'_>, id: OrderId, ticket: u64) -> io::Result<()> {
@@ -117,13 +117,13 @@ fn promote(context: &mut Context<'_>, id: OrderId, ticket: u64) -> io::Result<()
     let item_number = place.line.item_number;
     let lines = vec![place.line];
     // Each hold has its own version, so that a count which ends the newest holds ends those with the highest tickets.
-    context.draft.version.n += 1;
+    context.changes.version.n += 1;
     context.forget_hold_if_full();
     context.take_stock(&lines, Cause::Hold);
     context.add_units(place.buyer.customer.as_deref(), &lines)?;
     let hold = StoredHold {
-        version: context.draft.version,
-        time_ms: context.draft.time_ms,
+        version: context.changes.version,
+        time_ms: context.changes.time_ms,
         lines,
         erased: place.buyer.customer.is_none(),
         buyer: place.buyer,
@@ -137,7 +137,7 @@ fn promote(context: &mut Context<'_>, id: OrderId, ticket: u64) -> io::Result<()
     };
     context.put_hold(id, Some(hold));
     context.change_list(item_number).stored.served += 1;
-    context.draft.waiting.served += 1;
+    context.changes.waiting.served += 1;
     Ok(())
 }
 

@@ -54,8 +54,8 @@ pub(crate) fn join(
     list.last_ticket += u64::from(!is_early);
     let place = StoredPlace {
         turn: if is_early { Turn::Early(list.joined) } else { Turn::Ticket(list.last_ticket) },
-        version: context.draft.version,
-        time_ms: context.draft.time_ms,
+        version: context.changes.version,
+        time_ms: context.changes.time_ms,
         line,
         sku,
         buyer: new.purchase.buyer.clone(),
@@ -67,7 +67,7 @@ pub(crate) fn join(
         grace_seconds: new.grace_seconds,
     };
     context.put_place(id, Some(place));
-    context.draft.waiting.joined += 1;
+    context.changes.waiting.joined += 1;
     Ok(context.held(id))
 }
 
@@ -86,7 +86,7 @@ fn make_room(context: &mut Context<'_>) -> Result<(), Outcome> {
 
 /// Opens a sale. Removing the opening time in the same step is what prevents a second draw.
 pub(crate) fn open(context: &mut Context<'_>, opening: &Opening) -> Result<Outcome, Stop> {
-    let (item_number, time_ms) = (opening.item_number, context.draft.time_ms);
+    let (item_number, time_ms) = (opening.item_number, context.changes.time_ms);
     if let Some(profile) = context.view.profiles.get(item_number)
         && profile.opens_at_ms.is_some_and(|at_ms| !opening.if_due || at_ms <= time_ms)
     {
@@ -98,7 +98,7 @@ pub(crate) fn open(context: &mut Context<'_>, opening: &Opening) -> Result<Outco
         stored.last_ticket += *early as u64;
         context.set_profile(item_number, profile);
         context.renew_version(item_number);
-        context.draft.waiting.openings += 1;
+        context.changes.waiting.openings += 1;
     }
     let progress = context.selling.waiting.progress(context.view, item_number);
     Ok(Outcome::Opened(progress.ok_or(Outcome::NoSuchItem { item_number })?))
@@ -109,7 +109,7 @@ impl Context<'_> {
     pub fn leave(&mut self, id: OrderId) -> bool {
         let place = self.selling.waiting.place(id).filter(|place| place.state != HoldState::Ended);
         let Some(place) = place else { return false };
-        self.draft.waiting.left += u64::from(place.state == HoldState::Waiting);
+        self.changes.waiting.left += u64::from(place.state == HoldState::Waiting);
         self.end_place(id, HoldState::Ended);
         true
     }
@@ -125,7 +125,7 @@ impl Context<'_> {
     /// Adds, replaces or removes a place, in memory and on disk. Returns what it was.
     pub fn put_place(&mut self, id: OrderId, place: Option<StoredPlace>) -> Option<StoredPlace> {
         let before = self.selling.waiting.remove(id);
-        self.draft.selling.change(Table::Places, &id_key(id), before.as_ref(), place.as_ref());
+        self.changes.selling.change(Table::Places, &id_key(id), before.as_ref(), place.as_ref());
         if let Some(place) = place {
             self.selling.waiting.insert(id, place);
         }
@@ -140,7 +140,7 @@ impl Context<'_> {
     /// A list to change. The end of the entry stores it and tells watchers.
     pub(super) fn change_list(&mut self, item_number: ItemNumber) -> &mut List {
         let list = self.selling.waiting.lists.entry(item_number).or_default();
-        self.draft.lists.entry(item_number).or_insert(list.stored);
+        self.changes.lists.entry(item_number).or_insert(list.stored);
         list
     }
 }

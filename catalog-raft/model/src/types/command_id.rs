@@ -76,7 +76,7 @@ impl fmt::Debug for CommandId {
 /// Who chose the id of a command.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum KeyOrigin {
-    /// A server. The id is new, so no command older than `born` can have it.
+    /// A server. The id is new, so no command from before its revision can have it.
     Made,
     /// The client. The order may be older than the deduplication window, so the ledger is checked too.
     Client,

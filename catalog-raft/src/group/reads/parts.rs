@@ -63,7 +63,7 @@ impl Parts {
                 parts.with_stock(state, query)
             }
             ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => {
-                let (revision, data) = reads.read_books(view, deadline).await?;
+                let (revision, data) = reads.read_reports(view, deadline).await?;
                 Ok(Self { revision, first: Some(data), rest: None })
             }
             _ => Self::read(state, view, replica),

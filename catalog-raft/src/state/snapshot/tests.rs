@@ -25,7 +25,7 @@ fn rows() -> Vec<(Table, Vec<u8>, Vec<u8>)> {
         .map(|n| row(Table::Items, n))
         .chain((0..300).map(|n| row(Table::Orders, n)))
         .chain((0..9).map(|n| row(Table::Dedup, n)))
-        .chain((0..9).map(|n| row(Table::Lasting, n)))
+        .chain((0..9).map(|n| row(Table::IdempotencyKeys, n)))
         .collect()
 }
 
@@ -81,7 +81,7 @@ fn header_before(format: u32, rows: &[(Table, Vec<u8>, Vec<u8>)]) -> Vec<u8> {
 fn files_of_older_formats_are_read_and_verified() {
     let folder = tempfile::tempdir().unwrap();
     let path = write(folder.path()).path().to_owned();
-    let rows: Vec<_> = rows().into_iter().filter(|(table, ..)| *table != Table::Lasting).collect();
+    let rows: Vec<_> = rows().into_iter().filter(|(table, ..)| *table != Table::IdempotencyKeys).collect();
     for format in [2, 3] {
         let mut bytes = BytesMut::from(&fs::read(write(folder.path()).path()).unwrap()[..]);
         let (mut older, mut lost) = (BytesMut::new(), BytesMut::new());
@@ -90,7 +90,7 @@ fn files_of_older_formats_are_read_and_verified() {
                 HEADER => header_before(format, &rows),
                 TRAILER if format == 2 => encode(&(rows.len() as u64)),
                 TRAILER => encode(&(rows.len() as u64, header(&rows).state.hashes.items)),
-                _ if frame.payload[0] == Table::Lasting as u8 => continue,
+                _ if frame.payload[0] == Table::IdempotencyKeys as u8 => continue,
                 _ => frame.payload.to_vec(),
             };
             put_frame(&mut older, frame.kind, &payload);

@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use uuid::Uuid;
 
 use super::{
-    super::{Findings, books::testing::entry},
+    super::{Findings, reports::testing::entry},
     judge,
 };
 use crate::history::waiting::{LimitedSale, ListRead, Place, PlaceState, PlaceView};

@@ -1,0 +1,116 @@
+//! Outcomes that are remembered for a day: those of commands with client-chosen keys that placed no order.
+//!
+//! The records are only on disk. Memory has their number and where the oldest is ([`IdempotencyKeys`]). Placed orders need no record
+//! here, because the ledger has them for ever, and the dedup window ([`crate::idempotency::dedup`]) remembers all other commands for some
+//! seconds.
+//!
+//! # A day without a clock
+//!
+//! `apply` reads no clock, and the leaders' clocks, whose times are in the entries, may jump. What counts is the store's age.
+//! From one entry to the next it grows by the difference of their times, by nothing if time went back, and by at most
+//! [`LONGEST_STEP_MS`]. So a clock that is a day ahead does not make the store forget keys. A store with few writes ages more
+//! slowly, and so remembers keys for longer than a day, never for less.
+
+use std::io;
+
+use catalog_model::{CommandId, Revision, Version};
+
+use crate::{
+    entry_changes::EntryChanges,
+    ledger::Ledger,
+    limits::Limits,
+    rows::{self, DedupRecord, IdempotencyKeyRecords, IdempotencyKeys, Remembered, Table},
+};
+
+/// The most that the store ages from one entry to the next, in milliseconds.
+const LONGEST_STEP_MS: u64 = 60_000;
+
+/// The most rows that one entry deletes for their age. An entry adds at most one row, so the number of old rows falls.
+const DUE_ROWS: usize = 2;
+
+/// The first answer to a command: its version, the fingerprint of the command's body, and the outcome.
+pub(crate) type FirstAnswer = (Version, u64, Remembered);
+
+impl IdempotencyKeys {
+    /// The first answer to the command with this id, if it is remembered for a day.
+    pub(crate) fn first_answer(&self, id: CommandId, ledger: &dyn Ledger) -> io::Result<Option<FirstAnswer>> {
+        if self.keys == 0 {
+            return Ok(None);
+        }
+        let Some((revision, value)) = ledger.idempotency_keys(id)? else { return Ok(None) };
+        let mut records = rows::read_idempotency_keys(&value)?.records.into_iter();
+        let Some((n, DedupRecord { fingerprint, outcome, .. })) = records.find(|(_, record)| record.id == id) else {
+            return Err(rows::invalid(format!("the row of revision {revision} lacks the outcome of command {id}")));
+        };
+        Ok(Some((Version { revision, n }, fingerprint, outcome)))
+    }
+
+    /// Ends an entry that has commands: deletes rows that are due and adds that of this entry. `hash` is the hash of the
+    /// table, and `horizon` that of the dedup window.
+    pub(crate) fn end_entry(
+        &mut self,
+        changes: &mut EntryChanges,
+        hash: &mut u128,
+        limits: &Limits,
+        horizon: Revision,
+        ledger: &dyn Ledger,
+    ) -> io::Result<()> {
+        self.grow_older(changes.time_ms);
+        let mut deleted = 0;
+        while let Some(revision) = self.due(changes.idempotency_keys.len() as u64, deleted < DUE_ROWS, limits)
+            // A restart fills the window from this table too, so rows within the window stay.
+            && revision < horizon
+        {
+            self.forget(revision, changes, hash, ledger)?;
+            deleted += 1;
+        }
+        if changes.idempotency_keys.is_empty() {
+            return Ok(());
+        }
+        let revision = changes.version.revision;
+        let row = IdempotencyKeyRecords { age_ms: self.age_ms, records: std::mem::take(&mut changes.idempotency_keys) };
+        let write = rows::put_idempotency_keys(revision, &row);
+        *hash = hash.wrapping_add(write.hash());
+        changes.rows.push(write);
+        changes.rows.extend(row.records.iter().map(|(_, record)| rows::put_idempotency_key_id(record.id, revision)));
+        self.keys += row.records.len() as u64;
+        self.oldest.get_or_insert((revision, self.age_ms));
+        Ok(())
+    }
+
+    fn grow_older(&mut self, time_ms: u64) {
+        let passed = time_ms.saturating_sub(self.time_ms).min(LONGEST_STEP_MS);
+        (self.age_ms, self.time_ms) = (self.age_ms.saturating_add(passed), time_ms);
+    }
+
+    /// The revision of the oldest row, if it must go to make room for `more` records, or, with `for_age`, because it is old.
+    fn due(&self, more: u64, for_age: bool, limits: &Limits) -> Option<Revision> {
+        let (revision, _) = self.oldest?;
+        let is_old = for_age && self.reach_ms() >= limits.lasts_ms;
+        let is_full = self.keys + more > limits.idempotency_key_count;
+        (is_old || is_full).then_some(revision)
+    }
+
+    fn forget(
+        &mut self,
+        revision: Revision,
+        changes: &mut EntryChanges,
+        hash: &mut u128,
+        ledger: &dyn Ledger,
+    ) -> io::Result<()> {
+        let lost =
+            || rows::invalid(format!("revision {revision} lacks its row of records kept for a day, or has another"));
+        let (found, value) = ledger.idempotency_keys_from(revision)?.ok_or_else(lost)?;
+        let records = rows::read_idempotency_keys(&value)?.records;
+        let left = self.keys.checked_sub(records.len() as u64);
+        self.keys = left.filter(|_| found == revision).ok_or_else(lost)?;
+        *hash = hash.wrapping_sub(rows::row_hash(Table::IdempotencyKeys, &rows::revision_key(revision), &value));
+        changes.rows.push(rows::delete_idempotency_keys(revision));
+        changes.rows.extend(records.iter().map(|(_, record)| rows::delete_idempotency_key_id(record.id)));
+        self.oldest = match ledger.idempotency_keys_from(revision + 1)? {
+            Some((next, value)) => Some((next, rows::read_idempotency_keys(&value)?.age_ms)),
+            None => None,
+        };
+        Ok(())
+    }
+}

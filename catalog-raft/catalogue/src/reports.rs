@@ -1,0 +1,142 @@
+//! Queries of the ledger and the journal, and the indexes that serve them.
+//!
+//! The indexes cover all revisions below a stored watermark. They are derived: not hashed, in no snapshot, and never read by `apply`.
+//! A query takes candidates from an index, scans the short tail beyond the watermark, and checks each against its filters. So its
+//! result does not depend on how far the indexer has come.
+
+mod indexer;
+mod journal;
+mod orders;
+mod periods;
+mod postings;
+mod sales;
+mod scan;
+
+use std::{cell::Cell, io};
+
+use catalog_model::{
+    Revision,
+    v2::{Data, ReadScope},
+};
+
+#[cfg(test)]
+pub(crate) use self::postings::bucket_of;
+pub use self::{
+    indexer::IndexBatch,
+    postings::{erased_rows, is_erased},
+    sales::check_sales_query,
+};
+use self::{indexer::Progress, scan::Span};
+use crate::{
+    items::view::View,
+    level::Level,
+    rows::{Meta, Table},
+};
+
+/// The keys and values of a scan.
+pub type Rows<'a> = Box<dyn Iterator<Item = io::Result<(Box<[u8]>, Box<[u8]>)>> + 'a>;
+
+/// The stored rows at one moment.
+pub trait Tables {
+    /// The value of a row.
+    ///
+    /// # Errors
+    /// The disk's.
+    fn get(&self, table: Table, key: &[u8]) -> io::Result<Option<Vec<u8>>>;
+
+    /// The rows from `key` on, inclusive, in ascending or descending order.
+    fn scan(&self, table: Table, key: &[u8], backwards: bool) -> Rows<'_>;
+}
+
+/// Bounds on the work of one call, in bytes of rows.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Bounds {
+    /// What a page reads. This also keeps it within a frame.
+    pub page: usize,
+    /// The longest tail that a query scans, in the ledger and in the journal.
+    pub tail: usize,
+    /// What one batch indexes of each. A large batch rewrites the sums of an item once for many orders.
+    pub batch: usize,
+}
+
+impl Default for Bounds {
+    fn default() -> Self {
+        Self { page: 4 << 20, tail: 512 << 10, batch: 2 << 20 }
+    }
+}
+
+/// One query or one step of the indexer.
+pub struct Reports<'a> {
+    tables: &'a dyn Tables,
+    revision: Revision,
+    meta: Meta,
+    progress: Progress,
+    pub(crate) bounds: Bounds,
+    bytes_read: Cell<usize>,
+    /// The first failure. It ends its scan, and replaces the result in [`Reports::finish`].
+    error: Cell<Option<io::Error>>,
+}
+
+impl<'a> Reports<'a> {
+    /// `revision` and `meta` are those of `tables`.
+    pub fn new(tables: &'a dyn Tables, revision: Revision, meta: Meta) -> Self {
+        let (progress, bounds, bytes_read, error) = Default::default();
+        let mut reports = Self { tables, revision, meta, progress, bounds, bytes_read, error };
+        reports.progress = reports.get(Table::Postings, &postings::PROGRESS_KEY).unwrap_or_default();
+        reports
+    }
+
+    /// Reads orders, the journal or sales, and returns the revision of the result. If the tail is too long, that is the last indexed
+    /// one, provided it is `at_least`: a reader that has waited for the indexer need not chase later writes. The returns of an order
+    /// may be newer then. Sales by item take their titles from `items`.
+    ///
+    /// # Errors
+    /// The disk's; `InvalidData` if a row is damaged; `InvalidInput` for any other scope.
+    pub fn read(mut self, scope: &ReadScope, at_least: Revision, items: Option<&View>) -> io::Result<(Revision, Data)> {
+        let data = match scope {
+            ReadScope::Orders(query) if !orders::is_filtered(query) => self.order_page(query),
+            _ if self.meta.level < Level::Six => Data::UpgradeRequired,
+            ReadScope::Orders(query) => self.with_index(at_least, |reports| reports.order_page(query)),
+            ReadScope::Journal(query) => self.journal(query, at_least),
+            ReadScope::Sales(query) => self.with_index(at_least, |reports| Data::Sales(reports.sales(query, items))),
+            _ => return Err(io::ErrorKind::InvalidInput.into()),
+        };
+        self.finish((self.revision, data))
+    }
+
+    /// Whether queries have to wait for the indexer.
+    pub fn is_far_behind(&self) -> bool {
+        self.tail_within(self.bounds.tail) != self.tail()
+    }
+
+    fn with_index(&mut self, at_least: Revision, read: impl FnOnce(&Self) -> Data) -> Data {
+        if self.is_far_behind() {
+            if self.progress.watermark <= at_least {
+                return Data::IndexNotReady { percent: (self.progress.orders * 100 / (self.meta.orders + 1)) as u8 };
+            }
+            self.revision = self.progress.watermark - 1;
+        }
+        self.bytes_read.set(0);
+        read(self)
+    }
+
+    fn indexed(&self) -> Span {
+        Span::of_revisions(0..self.progress.watermark)
+    }
+
+    fn tail(&self) -> Span {
+        Span::of_revisions(self.progress.watermark..self.revision + 1)
+    }
+
+    fn is_page_spent(&self) -> bool {
+        self.bytes_read.get() >= self.bounds.page
+    }
+
+    fn ok<T>(&self, result: io::Result<T>) -> Option<T> {
+        result.map_err(|error| self.error.set(self.error.take().or(Some(error)))).ok()
+    }
+
+    fn finish<T>(&self, result: T) -> io::Result<T> {
+        self.error.take().map_or(Ok(result), Err)
+    }
+}

@@ -1,0 +1,124 @@
+//! Turns the start of the tail into index rows.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    io,
+    sync::Arc,
+};
+
+use catalog_model::{Revision, Version, v2::EntryKind};
+use serde::{Deserialize, Serialize};
+
+use super::{
+    Reports,
+    periods::NewSales,
+    postings::{ItemPosting, PROGRESS_KEY, Term, bucket_of, customer_key},
+    sales::returns_of,
+    scan::Span,
+};
+use crate::{
+    level::Level,
+    rows::{OrderExtras, RowWrite, Table},
+};
+
+#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
+pub(super) struct Progress {
+    /// The first revision that is not indexed.
+    pub watermark: Revision,
+    /// The number of indexed orders.
+    pub orders: u64,
+}
+
+/// The index rows of a run of revisions.
+#[derive(Debug)]
+pub struct IndexBatch {
+    /// To write first, in any number of writes: queries ignore them until the watermark has passed. After an erasure, leave out those
+    /// that [`is_erased`](super::is_erased) names.
+    pub customers: Vec<RowWrite>,
+    /// To write atomically. They include the watermark.
+    pub rows: Vec<RowWrite>,
+    /// The last revision that is indexed then.
+    pub revision: Revision,
+}
+
+impl Reports<'_> {
+    /// The next batch, or `None` if there is nothing to index. Below level 6 there never is: a return leaves no entry there, and an
+    /// older program may still take over the disk.
+    ///
+    /// # Errors
+    /// The disk's; `InvalidData` if a row is damaged.
+    pub fn next_batch(self) -> io::Result<Option<IndexBatch>> {
+        let has_rows = |table| self.rows(table, &[], self.tail()).next().is_some();
+        let is_due = self.meta.level >= Level::Six && (has_rows(Table::Orders) || has_rows(Table::Journal));
+        self.finish(is_due.then(|| self.index(self.tail_within(self.bounds.batch))))
+    }
+
+    fn index(&self, span: Span) -> IndexBatch {
+        let mut progress = Progress { watermark: span.end.revision, ..self.progress };
+        let (mut postings, mut sales, mut returned) = (NewPostings::default(), NewSales::default(), BTreeSet::new());
+        for (version, row, order) in span.join(self.journal_rows(span), self.orders(span)) {
+            if let Some(row) = row {
+                for entry in &row.entries {
+                    postings.add_kind(version, entry.kind);
+                    for line in &entry.lines {
+                        postings.add_item(ItemPosting { version, item: line.item_number, kind: entry.kind });
+                    }
+                }
+                returns_of(&row).for_each(|sale| sales.add(sale));
+                returned.extend(self.returned_orders(&row));
+            }
+            if let Some(order) = order.filter(|order| !order.lines.is_empty()) {
+                progress.orders += 1;
+                for sale in self.sales_of(&order) {
+                    postings.add_item(ItemPosting { version, item: sale.item, kind: EntryKind::Order });
+                    sales.add(sale);
+                }
+            }
+        }
+        let mut customers = Vec::new();
+        for (version, extras) in self.values::<OrderExtras>(Table::OrderExtras, span) {
+            customers.extend(extras.buyer.customer.map(|customer| customer_key(&customer, version)));
+            if !extras.returned.is_empty() {
+                returned.insert(version);
+            }
+        }
+        // A write buffer takes sorted keys faster.
+        customers.sort_unstable();
+        let customers = customers.iter().map(|key| RowWrite::put(Table::CustomerOrders, key, &(), 24)).collect();
+
+        let mut rows = sales.into_rows(self);
+        rows.extend(postings.into_rows());
+        for order in returned.into_iter().filter_map(self.order_finder()) {
+            let version = order.version;
+            let state = self.extras(version).into_details(Arc::new(order)).state();
+            rows.push(Term::state(state).row(version, &[version]));
+        }
+        rows.push(RowWrite::put(Table::Postings, &PROGRESS_KEY, &progress, 40));
+        IndexBatch { customers, rows, revision: progress.watermark - 1 }
+    }
+}
+
+/// The postings of a batch, added in ascending order.
+#[derive(Default)]
+struct NewPostings {
+    buckets: BTreeMap<u8, Vec<ItemPosting>>,
+    kinds: BTreeMap<EntryKind, Vec<Version>>,
+}
+
+impl NewPostings {
+    fn add_item(&mut self, posting: ItemPosting) {
+        self.buckets.entry(bucket_of(posting.item)).or_default().push(posting);
+    }
+
+    fn add_kind(&mut self, version: Version, kind: EntryKind) {
+        let versions = self.kinds.entry(kind).or_default();
+        if versions.last() != Some(&version) {
+            versions.push(version);
+        }
+    }
+
+    fn into_rows(self) -> impl Iterator<Item = RowWrite> {
+        let buckets = self.buckets.into_iter().map(|(bucket, list)| Term::bucket(bucket).row(list[0].version, &list));
+        buckets.chain(self.kinds.into_iter().map(|(kind, list)| Term::kind(kind).row(list[0], &list)))
+    }
+}

@@ -1,0 +1,134 @@
+//! Pages of the journal: the stored entries, merged with the orders of the ledger.
+
+use catalog_model::{
+    Order, OrderLine, Revision, Version,
+    protocol::CHUNK,
+    v2::{Cursor, Data, EntryKind, JournalEntry, JournalLine, JournalPage, JournalQuery},
+};
+
+use super::{
+    Reports,
+    orders::sku_of,
+    postings::Term,
+    scan::{Scan, Span},
+};
+use crate::rows::{JournalRow, Table, version_key};
+
+/// What one command left in the journal and in the ledger.
+type Change = (Version, Option<JournalRow>, Option<Order>);
+
+impl Reports<'_> {
+    pub(super) fn journal(&mut self, query: &JournalQuery, at_least: Revision) -> Data {
+        let after = query.after.unwrap_or(Cursor::START);
+        let resume_after = self.last_entry_up_to(after);
+        if resume_after != after {
+            return Data::CursorGone { resume_after };
+        }
+        let page = |reports: &Self| Data::Journal(reports.journal_page(query));
+        let follows_tail = !query.newest_first && after != Cursor::START && self.tail().contains(after.version);
+        if follows_tail || (query.item.is_none() && wants(query, EntryKind::Order)) {
+            return page(self);
+        }
+        self.with_index(at_least.max(after.version.revision), page)
+    }
+
+    fn whole_journal(&self, backwards: bool) -> Span {
+        Span { backwards, ..Span::of_revisions(self.meta.journal.since..self.revision + 1) }
+    }
+
+    fn last_entry_up_to(&self, cursor: Cursor) -> Cursor {
+        let changes = self.changes(self.whole_journal(true).starting_at(cursor.version));
+        let entries = changes.flat_map(|change| entries_of(change).into_iter().rev());
+        entries.map(|entry| entry.cursor).find(|found| *found <= cursor).unwrap_or(Cursor::START)
+    }
+
+    fn journal_page(&self, query: &JournalQuery) -> JournalPage {
+        let all = self.whole_journal(query.newest_first);
+        let span = query.after.map_or(all, |after| all.starting_at(after.version));
+        let candidates = self.journal_candidates(query, span).flat_map(|change| span.directed(entries_of(change)));
+        let (start, limit) = (query.after.unwrap_or(Cursor::START), CHUNK.min(query.limit as usize));
+        let (mut entries, mut next) = (Vec::new(), start);
+        for entry in candidates.filter(|entry| query.after.is_none_or(|after| span.precedes(after, entry.cursor))) {
+            let matches = wants(query, entry.kind)
+                && query.item.is_none_or(|item| entry.lines.iter().any(|line| line.item_number == item));
+            if (matches && entries.len() == limit) || (next != start && self.is_page_spent()) {
+                return JournalPage::new(entries, next, true);
+            }
+            next = entry.cursor;
+            if matches {
+                entries.push(self.with_extras(entry));
+            }
+        }
+        if !query.newest_first && (query.item.is_some() || !query.kinds.is_empty()) {
+            // A consumer of rare entries need not search the same stretch again.
+            next = self.last_entry_up_to(Cursor { version: all.end, step: 0 });
+        }
+        JournalPage::new(entries, next, false)
+    }
+
+    fn changes(&self, span: Span) -> impl Iterator<Item = Change> {
+        span.join(self.journal_rows(span), self.orders(span))
+    }
+
+    /// A superset of the changes with a match.
+    fn journal_candidates<'s>(&'s self, query: &'s JournalQuery, span: Span) -> Scan<'s, Change> {
+        let indexed = span.within(self.indexed());
+        let versions = match query.item {
+            Some(item) => Some(self.versions_of_item(item, &query.kinds, indexed)),
+            None if wants(query, EntryKind::Order) => None,
+            None => {
+                let kinds = EntryKind::ALL.iter().filter(|kind| wants(query, **kind));
+                kinds.map(|kind| self.versions_of_term(Term::kind(*kind), indexed)).reduce(|a, b| span.union(a, b))
+            }
+        };
+        let Some(versions) = versions else { return Box::new(self.changes(span)) };
+        let mut find = self.order_finder();
+        let found =
+            versions.map(move |version| (version, self.get(Table::Journal, &version_key(version)), find(version)));
+        span.chain(found, self.changes(span.within(self.tail())))
+    }
+
+    /// Completes the entry of an order. That takes a lookup, so it is left until the entry has passed the filters.
+    fn with_extras(&self, mut entry: JournalEntry) -> JournalEntry {
+        if entry.kind == EntryKind::Order {
+            let extras = self.extras(entry.cursor.version);
+            for line in &mut entry.lines {
+                line.sku = sku_of(&extras.skus, line.item_number);
+                if extras.unstocked.contains(&line.item_number) {
+                    line.on_hand_change = 0;
+                }
+            }
+            entry.by = extras.by;
+        }
+        entry
+    }
+}
+
+fn wants(query: &JournalQuery, kind: EntryKind) -> bool {
+    query.kinds.is_empty() || query.kinds.contains(&kind)
+}
+
+fn entries_of((version, row, order): Change) -> Vec<JournalEntry> {
+    let mut entries = Vec::new();
+    if let Some(row) = row {
+        for (step, stored) in (0..).zip(row.entries) {
+            let mut entry = JournalEntry::new(Cursor { version, step }, row.time_ms, stored.kind, stored.lines);
+            entry.order = stored.order;
+            if stored.kind != EntryKind::Opening {
+                (entry.by, entry.reason) = (row.by.clone(), row.reason.clone());
+            }
+            entries.push(entry);
+        }
+    }
+    if let Some(order) = order.filter(|order| !order.lines.is_empty()) {
+        let sold = |line: &OrderLine| {
+            JournalLine::new(line.item_number, line.quantity, -line.quantity.cast_signed(), line.unit_cost)
+        };
+        let cursor = Cursor { version, step: entries.len() as u32 };
+        let mut entry =
+            JournalEntry::new(cursor, order.time_ms, EntryKind::Order, order.lines.iter().map(sold).collect());
+        entry.order = Some(order.id);
+        entries.push(entry);
+    }
+    entries
+}

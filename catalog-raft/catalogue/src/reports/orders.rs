@@ -1,0 +1,99 @@
+//! Pages of orders, with or without filters.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use catalog_model::{
+    ItemNumber, Order, Version,
+    protocol::CHUNK,
+    v2::{Data, EntryKind, LineSkus, OrderDetails, OrderQuery, OrderState, SALES_STEP_MS},
+};
+
+use super::{
+    Reports,
+    postings::Term,
+    scan::{Scan, Span},
+};
+use crate::rows::{JournalRow, Table, id_key};
+
+pub(super) fn is_filtered(query: &OrderQuery) -> bool {
+    *query != OrderQuery::new(query.after, query.limit, query.newest_first)
+}
+
+pub(super) fn sku_of(skus: &LineSkus, item: ItemNumber) -> Option<Arc<str>> {
+    skus.iter().find(|(number, _)| *number == item).map(|(_, sku)| sku.clone())
+}
+
+impl Reports<'_> {
+    pub(super) fn order_page(&self, query: &OrderQuery) -> Data {
+        let all = Span { backwards: query.newest_first, ..Span::of_revisions(0..self.revision + 1) };
+        let span = query.after.map_or(all, |after| all.after(after));
+        let (limit, is_filtered) = (CHUNK.min(query.limit as usize), is_filtered(query));
+        let (mut orders, mut examined) = (Vec::new(), None);
+        for (version, order) in self.order_candidates(query, span) {
+            if is_filtered && examined.is_some() && self.is_page_spent() {
+                return Data::Orders { orders, more: true, resume: examined };
+            }
+            if let Some(details) = order.and_then(|order| self.matching(order, query)) {
+                // Released clients continue behind the last order, so a page without filters must have one.
+                if orders.len() == limit || (self.is_page_spent() && !orders.is_empty()) {
+                    return Data::Orders { orders, more: true, resume: None };
+                }
+                orders.push(details);
+            }
+            examined = Some(version);
+        }
+        Data::Orders { orders, more: false, resume: None }
+    }
+
+    fn matching(&self, order: Order, query: &OrderQuery) -> Option<OrderDetails> {
+        // A void id has no line.
+        let fits = order.lines.iter().any(|line| query.item.is_none_or(|item| line.item_number == item))
+            && query.from_ms.is_none_or(|from_ms| from_ms <= order.time_ms)
+            && query.to_ms.is_none_or(|to_ms| order.time_ms < to_ms);
+        fits.then(|| self.extras(order.version).into_details(Arc::new(order))).filter(|details| {
+            query.customer.as_deref().is_none_or(|customer| details.buyer.customer.as_deref() == Some(customer))
+                && query.state.is_none_or(|state| details.state() == state)
+        })
+    }
+
+    /// A superset of the matches, from the index that is likely to be the most selective.
+    fn order_candidates(&self, query: &OrderQuery, span: Span) -> Scan<'_, (Version, Option<Order>)> {
+        let scan = |span| self.orders(span).map(|(version, order)| (version, Some(order)));
+        if !is_filtered(query) {
+            return Box::new(scan(span));
+        }
+        let (indexed, tail) = (span.within(self.indexed_in_time(query)), scan(span.within(self.tail())));
+        let versions = match (&query.customer, query.state, query.item) {
+            (Some(customer), ..) => self.versions_of_customer(customer, indexed),
+            (_, Some(state), _) if state != OrderState::Placed => self.versions_of_state(state, indexed),
+            (.., Some(item)) => self.versions_of_item(item, &[EntryKind::Order], indexed),
+            _ => return span.chain(scan(indexed), tail),
+        };
+        let mut find = self.order_finder();
+        span.chain(versions.map(move |version| (version, find(version))), tail)
+    }
+
+    /// A span with all indexed orders between the query's times.
+    fn indexed_in_time(&self, query: &OrderQuery) -> Span {
+        if query.from_ms.is_none() && query.to_ms.is_none() {
+            return self.indexed();
+        }
+        let quarters =
+            query.from_ms.unwrap_or(0) / SALES_STEP_MS..query.to_ms.unwrap_or(u64::MAX).div_ceil(SALES_STEP_MS);
+        self.summary(quarters).orders.map_or(Span::of_revisions(0..0), |(first, last)| Span::inclusive(first, last))
+    }
+
+    /// A return in the tail may have changed the state of an indexed order.
+    fn versions_of_state(&self, state: OrderState, span: Span) -> Scan<'_, Version> {
+        let mut changed = BTreeSet::new();
+        for (_, row) in self.journal_rows(self.tail()) {
+            changed.extend(self.returned_orders(&row).filter(|version| span.contains(*version)));
+        }
+        let changed = span.directed(changed.into_iter().collect());
+        span.union(self.versions_of_term(Term::state(state), span), Box::new(changed.into_iter()))
+    }
+
+    pub(super) fn returned_orders(&self, row: &JournalRow) -> impl Iterator<Item = Version> {
+        row.entries.iter().filter_map(|entry| self.get(Table::OrderIds, &id_key(entry.order?)))
+    }
+}

@@ -1,0 +1,111 @@
+//! The inverted indexes: which changes concern an item, a kind of entry, a state or a customer.
+
+use std::{io, sync::Arc};
+
+use catalog_model::{
+    ItemNumber, Version,
+    v2::{EntryKind, OrderState},
+};
+use serde::{Deserialize, Serialize};
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::{
+    Reports, Tables,
+    scan::{Scan, Span},
+};
+use crate::rows::{OrderExtras, RowWrite, Table, read_value, version_key};
+
+/// The key of the indexer's progress. No term has this prefix.
+pub(super) const PROGRESS_KEY: [u8; 14] = [0; 14];
+const HASH_BYTES: usize = 8;
+/// A prime, so that item numbers in round steps spread evenly too.
+const BUCKETS: u64 = 251;
+
+/// The prefix of a key in [`Table::Postings`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Term([u8; 2]);
+
+impl Term {
+    /// Its rows list [`ItemPosting`]s.
+    pub fn bucket(bucket: u8) -> Self {
+        Self([1, bucket])
+    }
+
+    /// Its rows list versions of stored entries.
+    pub fn kind(kind: EntryKind) -> Self {
+        Self([2, kind as u8])
+    }
+
+    /// Each row lists the version of one order that has or had this state.
+    pub fn state(state: OrderState) -> Self {
+        Self([3, state as u8])
+    }
+
+    pub fn row<T: Serialize>(self, first: Version, list: &[T]) -> RowWrite {
+        RowWrite::put(Table::Postings, &[&self.0[..], &version_key(first)].concat(), &list, 16 * (2 + list.len()))
+    }
+}
+
+/// A line of an order or of a stored entry.
+#[derive(Debug, Clone, Copy, Serialize, Deserialize)]
+pub(super) struct ItemPosting {
+    pub version: Version,
+    pub item: ItemNumber,
+    pub kind: EntryKind,
+}
+
+/// Items share buckets, so the number of rows that a batch writes does not grow with the number of items.
+pub(crate) fn bucket_of(item: ItemNumber) -> u8 {
+    (item % BUCKETS) as u8
+}
+
+fn customer_hash(customer: &str) -> [u8; HASH_BYTES] {
+    xxh3_64(customer.as_bytes()).to_be_bytes()
+}
+
+pub(super) fn customer_key(customer: &str, order: Version) -> [u8; 20] {
+    let mut key = [0; 20];
+    key[..HASH_BYTES].copy_from_slice(&customer_hash(customer));
+    key[HASH_BYTES..].copy_from_slice(&version_key(order));
+    key
+}
+
+/// The index rows to delete together with an entry, for its [`Applied::erased`](crate::Applied::erased).
+pub fn erased_rows(erased: &[(Arc<str>, Version)]) -> impl Iterator<Item = RowWrite> {
+    erased.iter().map(|(customer, order)| RowWrite::delete(Table::CustomerOrders, &customer_key(customer, *order)))
+}
+
+/// Whether a row of [`IndexBatch::customers`](super::IndexBatch::customers) is for an order that has been erased since.
+///
+/// # Errors
+/// The disk's; `InvalidData` if a row is damaged.
+pub fn is_erased(tables: &dyn Tables, row: &RowWrite) -> io::Result<bool> {
+    let extras = tables.get(Table::OrderExtras, &row.key()[HASH_BYTES..])?;
+    extras.map_or(Ok(true), |value| Ok(read_value::<OrderExtras>(&value)?.buyer.customer.is_none()))
+}
+
+impl Reports<'_> {
+    pub(super) fn versions_of_term(&self, term: Term, span: Span) -> Scan<'_, Version> {
+        self.elements(Table::Postings, &term.0, span, |version| *version)
+    }
+
+    pub(super) fn versions_of_customer(&self, customer: &str, span: Span) -> Scan<'_, Version> {
+        Box::new(self.rows(Table::CustomerOrders, &customer_hash(customer), span).map(|(version, _)| version))
+    }
+
+    /// Empty `kinds` stand for all. Once the page is spent this yields other items' changes too, so that the page can end at one.
+    pub(super) fn versions_of_item<'s>(
+        &'s self,
+        item: ItemNumber,
+        kinds: &'s [EntryKind],
+        span: Span,
+    ) -> Scan<'s, Version> {
+        let term = Term::bucket(bucket_of(item));
+        let postings = self.elements(Table::Postings, &term.0, span, |posting: &ItemPosting| posting.version);
+        let wanted = postings.filter(move |posting| {
+            (posting.item == item && (kinds.is_empty() || kinds.contains(&posting.kind))) || self.is_page_spent()
+        });
+        let mut last = None;
+        Box::new(wanted.map(|posting| posting.version).filter(move |version| last.replace(*version) != Some(*version)))
+    }
+}

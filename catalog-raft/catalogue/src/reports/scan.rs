@@ -1,0 +1,195 @@
+//! Scans of the tables whose keys end in a version, in both directions.
+
+use std::{iter, ops::Range};
+
+use catalog_model::{Order, Revision, Version};
+use serde::de::DeserializeOwned;
+
+use super::Reports;
+use crate::rows::{JournalRow, OrderExtras, Table, read_orders, read_value, read_version_key, version_key};
+
+/// What finding a row counts towards the bound of a page, besides its bytes.
+const ROW_COST: usize = 128;
+
+pub(super) type Scan<'a, T> = Box<dyn Iterator<Item = T> + 'a>;
+
+/// The versions from `start` up to but excluding `end`, and the direction in which to read them.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Span {
+    pub start: Version,
+    pub end: Version,
+    pub backwards: bool,
+}
+
+impl Span {
+    pub fn of_revisions(Range { start, end }: Range<Revision>) -> Self {
+        Self { start: Version { revision: start, n: 0 }, end: Version { revision: end, n: 0 }, backwards: false }
+    }
+
+    pub fn inclusive(first: Version, last: Version) -> Self {
+        Self { start: first, end: successor(last), backwards: false }
+    }
+
+    /// The intersection, in this one's direction.
+    pub fn within(self, other: Self) -> Self {
+        Self { start: self.start.max(other.start), end: self.end.min(other.end), ..self }
+    }
+
+    /// What is left from `version` on.
+    pub fn starting_at(self, version: Version) -> Self {
+        self.cut(if self.backwards { successor(version) } else { version })
+    }
+
+    /// What is left behind `version`.
+    pub fn after(self, version: Version) -> Self {
+        self.cut(if self.backwards { version } else { successor(version) })
+    }
+
+    fn cut(self, at: Version) -> Self {
+        if self.backwards { Self { end: self.end.min(at), ..self } } else { Self { start: self.start.max(at), ..self } }
+    }
+
+    pub fn contains(self, version: Version) -> bool {
+        (self.start..self.end).contains(&version)
+    }
+
+    pub fn precedes<T: Ord>(self, one: T, other: T) -> bool {
+        if self.backwards { one > other } else { one < other }
+    }
+
+    /// Puts an ascending list into this direction.
+    pub fn directed<T>(self, mut ascending: Vec<T>) -> Vec<T> {
+        if self.backwards {
+            ascending.reverse();
+        }
+        ascending
+    }
+
+    pub fn chain<'a, T: 'a>(
+        self,
+        older: impl Iterator<Item = T> + 'a,
+        newer: impl Iterator<Item = T> + 'a,
+    ) -> Scan<'a, T> {
+        if self.backwards { Box::new(newer.chain(older)) } else { Box::new(older.chain(newer)) }
+    }
+
+    /// The full outer join of two scans in this direction.
+    pub fn join<A, B>(
+        self,
+        left: impl Iterator<Item = (Version, A)>,
+        right: impl Iterator<Item = (Version, B)>,
+    ) -> impl Iterator<Item = (Version, Option<A>, Option<B>)> {
+        let (mut left, mut right) = (left.peekable(), right.peekable());
+        iter::from_fn(move || {
+            let heads = left.peek().map(|head| head.0).into_iter().chain(right.peek().map(|head| head.0));
+            let next = if self.backwards { heads.max() } else { heads.min() }?;
+            let (a, b) = (left.next_if(|head| head.0 == next), right.next_if(|head| head.0 == next));
+            Some((next, a.map(|head| head.1), b.map(|head| head.1)))
+        })
+    }
+
+    pub fn union<'a>(self, left: Scan<'a, Version>, right: Scan<'a, Version>) -> Scan<'a, Version> {
+        let keyed = |version| (version, ());
+        Box::new(self.join(left.map(keyed), right.map(keyed)).map(|(version, ..)| version))
+    }
+}
+
+fn successor(Version { revision, n }: Version) -> Version {
+    n.checked_add(1).map_or(Version { revision: revision.saturating_add(1), n: 0 }, |n| Version { revision, n })
+}
+
+impl Reports<'_> {
+    pub(super) fn get<T: DeserializeOwned>(&self, table: Table, key: &[u8]) -> Option<T> {
+        let value = self.ok(self.tables.get(table, key))?;
+        self.count_row(value.as_deref().unwrap_or_default());
+        self.ok(read_value(&value?))
+    }
+
+    fn count_row(&self, value: &[u8]) {
+        self.bytes_read.set(self.bytes_read.get() + ROW_COST + value.len());
+    }
+
+    /// The rows whose key is `prefix` and a version, from `from` on.
+    fn seek(&self, table: Table, prefix: &[u8], from: Version, backwards: bool) -> Scan<'_, (Version, Box<[u8]>)> {
+        let rows = self.tables.scan(table, &[prefix, &version_key(from)].concat(), backwards);
+        let prefix = prefix.to_vec();
+        Box::new(rows.map_while(move |row| {
+            let (key, value) = self.ok(row)?;
+            let version = self.ok(read_version_key(key.strip_prefix(&prefix[..])?))?;
+            self.count_row(&value);
+            Some((version, value))
+        }))
+    }
+
+    /// The rows whose key is `prefix` and a version in `span`.
+    pub(super) fn rows(&self, table: Table, prefix: &[u8], span: Span) -> Scan<'_, (Version, Box<[u8]>)> {
+        if span.start >= span.end {
+            return Box::new(iter::empty());
+        }
+        let rows = self.seek(table, prefix, if span.backwards { span.end } else { span.start }, span.backwards);
+        Box::new(rows.skip_while(move |row| row.0 == span.end).take_while(move |row| span.contains(row.0)))
+    }
+
+    /// The elements in `span`, of rows that each hold an ascending list under the version of its first element.
+    pub(super) fn elements<T: DeserializeOwned + 'static>(
+        &self,
+        table: Table,
+        prefix: &[u8],
+        span: Span,
+        version_of: fn(&T) -> Version,
+    ) -> Scan<'_, T> {
+        if span.start >= span.end {
+            return Box::new(iter::empty());
+        }
+        let start = self.seek(table, prefix, span.start, true).next().map_or(span.start, |row| row.0);
+        let lists = self.rows(table, prefix, Span { start, ..span }).map_while(|row| self.ok(read_value(&row.1)));
+        let elements = lists.flat_map(move |list: Vec<T>| span.directed(list));
+        Box::new(elements.filter(move |element| span.contains(version_of(element))))
+    }
+
+    pub(super) fn values<T: DeserializeOwned>(&self, table: Table, span: Span) -> impl Iterator<Item = (Version, T)> {
+        self.rows(table, &[], span).map_while(|(version, value)| Some((version, self.ok(read_value(&value))?)))
+    }
+
+    /// Includes void ids, which have no lines.
+    pub(super) fn orders(&self, span: Span) -> Scan<'_, (Version, Order)> {
+        let orders = self.elements(Table::Orders, &[], span, |order: &Order| order.version);
+        Box::new(orders.map(|order| (order.version, order)))
+    }
+
+    pub(super) fn journal_rows(&self, span: Span) -> impl Iterator<Item = (Version, JournalRow)> {
+        self.values(Table::Journal, span)
+    }
+
+    pub(super) fn extras(&self, order: Version) -> OrderExtras {
+        self.get(Table::OrderExtras, &version_key(order)).unwrap_or_default()
+    }
+
+    /// Finds orders by version. It keeps the last row, which neighbours share.
+    pub(super) fn order_finder(&self) -> impl FnMut(Version) -> Option<Order> {
+        let mut row: Vec<Order> = Vec::new();
+        move |version| {
+            let position = |row: &[Order]| row.binary_search_by_key(&version, |order| order.version).ok();
+            if position(&row).is_none() {
+                let (first, value) = self.seek(Table::Orders, &[], version, true).next()?;
+                if first.revision != version.revision {
+                    return None;
+                }
+                row = self.ok(read_orders(&value))?;
+            }
+            position(&row).map(|at| row[at].clone())
+        }
+    }
+
+    /// The start of the tail: whole revisions, up to the one that exceeds `bytes` of the ledger or of the journal.
+    pub(super) fn tail_within(&self, bytes: usize) -> Span {
+        [Table::Orders, Table::Journal].into_iter().fold(self.tail(), |span, table| {
+            let mut sum = 0;
+            let last = self.rows(table, &[], span).find(|(_, value)| {
+                sum += value.len();
+                sum > bytes
+            });
+            last.map_or(span, |(version, _)| span.within(Span::of_revisions(0..version.revision + 1)))
+        })
+    }
+}

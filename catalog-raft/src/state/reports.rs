@@ -1,0 +1,92 @@
+//! Reads orders, the journal and sales from a snapshot of the database, without the state's lock.
+
+mod indexer;
+#[cfg(test)]
+mod tests;
+
+use std::{io, sync::atomic::Ordering::SeqCst};
+
+use catalog_model::{
+    Revision,
+    v2::{Data, ReadScope},
+};
+use catalogue::{
+    View,
+    reports::{Reports, Rows, Tables},
+    rows::Table,
+};
+use rocksdb::{Direction, IteratorMode, Snapshot};
+
+pub use self::indexer::Indexer;
+use super::{Applied, Installing, State, column_family, decode_applied, fatal_read};
+use crate::disk::{
+    Db,
+    keys::{CF_STATE, STATE_APPLIED},
+};
+
+/// The stored state at one revision.
+struct DiskTables<'a> {
+    db: &'a Db,
+    snapshot: Snapshot<'a>,
+    applied: Applied,
+    generation: u64,
+}
+
+impl DiskTables<'_> {
+    fn reports(&self) -> Reports<'_> {
+        Reports::new(self, self.applied.revision(), self.applied.state)
+    }
+}
+
+impl Tables for DiskTables<'_> {
+    fn get(&self, table: Table, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
+        self.snapshot.get_cf(self.db.cf(column_family(table)), key).map_err(io::Error::other)
+    }
+
+    fn scan(&self, table: Table, key: &[u8], backwards: bool) -> Rows<'_> {
+        let from = IteratorMode::From(key, if backwards { Direction::Reverse } else { Direction::Forward });
+        let rows = self.snapshot.iterator_cf(self.db.cf(column_family(table)), from);
+        Box::new(rows.map(|row| row.map_err(io::Error::other)))
+    }
+}
+
+impl State {
+    /// The current revision, once the database has all its rows.
+    ///
+    /// # Errors
+    /// [`Installing`].
+    pub fn written_revision(&self) -> Result<Revision, Installing> {
+        let catalog = self.readable()?;
+        self.write_deferred();
+        Ok(catalog.applied())
+    }
+
+    /// See [`Reports::read`]. `at_least` is a [`State::written_revision`].
+    ///
+    /// # Errors
+    /// [`Installing`].
+    pub fn read_reports(
+        &self,
+        scope: &ReadScope,
+        at_least: Revision,
+        items: Option<&View>,
+    ) -> Result<(Revision, Data), Installing> {
+        Ok(or_fatal(self.tables()?.reports().read(scope, at_least, items)))
+    }
+
+    fn tables(&self) -> Result<DiskTables<'_>, Installing> {
+        let (db, generation) = (&self.db, self.generation.load(SeqCst));
+        let was_installing = self.installing.load(SeqCst);
+        let snapshot = db.raw().snapshot();
+        if was_installing || self.generation.load(SeqCst) != generation {
+            return Err(Installing);
+        }
+        let applied = or_fatal(snapshot.get_cf(db.cf(CF_STATE), STATE_APPLIED).map_err(io::Error::other));
+        let applied = applied.map_or_else(Applied::default, |bytes| or_fatal(decode_applied(&bytes)));
+        Ok(DiskTables { db, snapshot, applied, generation })
+    }
+}
+
+fn or_fatal<T>(result: io::Result<T>) -> T {
+    result.unwrap_or_else(|error| fatal_read("the order ledger", &error))
+}

@@ -1,0 +1,133 @@
+//! Keeps the indexes of orders, the journal and sales close behind the state, in the background.
+
+use std::{
+    sync::{Arc, Weak},
+    time::Duration,
+};
+
+use catalog_model::Revision;
+use catalogue::{
+    reports::{IndexBatch, is_erased},
+    rows::{RowWrite, Table},
+};
+use server_kit::bulk::CommitRate;
+use tokio::{
+    sync::{Notify, watch},
+    time::timeout,
+};
+
+use super::{DiskTables, or_fatal};
+use crate::{
+    disk::db::batch_of,
+    state::{NOT_POISONED, State, column_family, put_row},
+    threads,
+};
+
+/// The pause between two rounds. While the commit rate is high and no query waits, a round is one batch.
+const PAUSE: Duration = Duration::from_secs(2);
+/// While the store is written to, a short tail is indexed only in one of so many rounds: each batch rewrites sums.
+const SHORT_TAIL_ROUNDS: u32 = 15;
+/// The most customer rows in one write, for which the log has to wait.
+const ROWS_PER_WRITE: usize = 1024;
+/// How many rows of sales may stay in the write buffer once the indexer rests.
+const MAX_BUFFERED_SUMS: u64 = 10_000;
+
+/// A handle of the indexer's task, which ends with the state. Cheap to clone.
+#[derive(Debug, Clone, Default)]
+pub struct Indexer {
+    wanted: Arc<Notify>,
+    stepped: watch::Sender<()>,
+}
+
+impl Indexer {
+    /// Starts the only indexer of `state`.
+    pub fn start(state: &Arc<State>) -> Self {
+        let indexer = Self::default();
+        tokio::spawn(indexer.clone().run(Arc::downgrade(state), state.history().progress()));
+        indexer
+    }
+
+    /// Has the indexer catch up without pauses, and returns after its next step.
+    pub async fn hurry(&self) {
+        let mut stepped = self.stepped.subscribe();
+        self.wanted.notify_one();
+        // It cannot fail, since `self` has the sender.
+        let _ = stepped.changed().await;
+    }
+
+    async fn run(self, state: Weak<State>, applied: watch::Receiver<Revision>) {
+        let applied = || *applied.borrow();
+        let (mut rate, mut previous) = (CommitRate::new(applied()), applied());
+        for round in (0..SHORT_TAIL_ROUNDS).cycle() {
+            let is_urgent = timeout(PAUSE, self.wanted.notified()).await.is_ok();
+            let target = applied();
+            let is_quiet = std::mem::replace(&mut previous, target) == target;
+            loop {
+                let Some(state) = state.upgrade() else { return };
+                if state.db.space().is_low() {
+                    break;
+                }
+                let step = threads::run_blocking(move || state.index_step(is_urgent, is_quiet || round == 0)).await;
+                // The runtime is shutting down, or the step has panicked, which ends the process.
+                let Ok(reached) = step else { return };
+                self.stepped.send_replace(());
+                if (rate.is_high(applied()) && !is_urgent) || reached.is_none_or(|reached| reached >= target) {
+                    break;
+                }
+            }
+        }
+    }
+}
+
+impl State {
+    /// Indexes one batch, if one is due, and returns its last revision.
+    pub(super) fn index_step(&self, is_urgent: bool, takes_short_tail: bool) -> Option<Revision> {
+        let tables = self.tables().ok()?;
+        if !takes_short_tail && !tables.reports().is_far_behind() {
+            return None;
+        }
+        let compute = || or_fatal(tables.reports().next_batch());
+        let batch = if is_urgent { compute() } else { threads::at_low_priority(compute) };
+        let reached = batch.and_then(|batch| self.write_index(&tables, &batch));
+        drop(tables);
+        if takes_short_tail && !is_urgent {
+            self.flush_sums();
+        }
+        reached
+    }
+
+    /// Each batch rewrites the same sums, and a query steps over all their old versions until a flush drops them.
+    fn flush_sums(&self) {
+        let (db, sales) = (self.db.raw(), self.db.cf(column_family(Table::Sales)));
+        let buffered = db.property_int_value_cf(sales, "rocksdb.num-entries-active-mem-table");
+        let mut options = rocksdb::FlushOptions::default();
+        options.set_wait(false);
+        if buffered.is_ok_and(|rows| rows > Some(MAX_BUFFERED_SUMS))
+            && !self.db.space().is_low()
+            && let Err(error) = db.flush_cf_opt(sales, &options)
+        {
+            tracing::warn!("the index of sales could not be flushed: {error}");
+        }
+    }
+
+    /// Writes a batch that was computed from `source`. `None` if a snapshot has replaced that, or the disk is almost full.
+    pub(super) fn write_index(&self, source: &DiskTables<'_>, batch: &IndexBatch) -> Option<Revision> {
+        let customers = batch.customers.chunks(ROWS_PER_WRITE).map(|rows| (rows, true));
+        for (rows, are_customers) in customers.chain([(&batch.rows[..], false)]) {
+            // Neither an erasure nor an installation reaches the disk between the checks and the write.
+            let writing = self.unwritten.lock().expect(NOT_POISONED);
+            let now =
+                self.tables().ok().filter(|now| now.generation == source.generation && !self.db.space().is_low())?;
+            let may_be_erased = are_customers && now.applied.state.erased_at != source.applied.state.erased_at;
+            let mut write = batch_of(rows.iter().map(RowWrite::size));
+            for row in rows.iter().filter(|row| !(may_be_erased && or_fatal(is_erased(&now, row)))) {
+                put_row(&self.db, &mut write, row);
+            }
+            self.db.write(write);
+            drop(writing);
+            // The lock is not fair, and the state machine may be waiting for it.
+            std::thread::yield_now();
+        }
+        Some(batch.revision)
+    }
+}

@@ -1,0 +1,167 @@
+//! Compares filters, sales and stock with a full scan of the ledger and the journal.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+use tests::{eventually, shop::Shop};
+
+/// Places more orders than a query scans, so that answers come from the indexes. Then takes some back, and the store's oldest order.
+pub async fn sell_beyond_the_tail(shop: &Shop<'_>) {
+    let item = json!({"title": "t".repeat(1000), "topic": "long", "cost": 7, "quantity": 2000});
+    let item = shop.post("/v1/items", item).await.expect(201).json();
+    let lines = |quantity: u64| json!([{"item_number": item["item_number"], "quantity": quantity}]);
+    let orders: Vec<_> = (0..30).map(|n| json!({"lines": lines(2), "customer": format!("c{n}")})).collect();
+    let mut placed = Value::Null;
+    for _ in 0..20 {
+        placed = shop.post("/v1/orders:batch", json!({"orders": orders})).await.expect(200).json();
+    }
+    let oldest = when_ready(shop, "/v1/orders?limit=1").await;
+    for (order, action, body) in [
+        (&placed["orders"][1]["order"], "returns", json!({"lines": lines(1)})),
+        (&placed["orders"][2]["order"], "returns", json!({"restock": false})),
+        (&oldest["orders"][0], "cancel", json!({})),
+    ] {
+        shop.post(&format!("/v1/orders/{}/{action}", text(&order["id"])), body).await.expect(200);
+    }
+}
+
+/// Nobody may write meanwhile.
+pub async fn assert_reports_agree(shop: &Shop<'_>) {
+    let entries = journal_that_sums_to_stock(shop).await;
+    let orders = pages(shop, "/v1/orders?limit=100", "orders").await;
+    let (mut of_orders, mut of_entries) = (Matches::new(), Matches::new());
+    for order in &orders {
+        let customer = order["customer"].as_str().map(|customer| ("customer", customer.to_owned()));
+        let others = [("state", text(&order["state"]).to_owned()), ("from", format!("{0}&to={0}", day(order)))];
+        add_matches(&mut of_orders, order, customer.into_iter().chain(others));
+    }
+    for entry in &entries {
+        add_matches(&mut of_entries, entry, [("kind", text(&entry["kind"]).to_owned())].into_iter());
+    }
+    for (filter, expected) in sample(of_orders) {
+        assert_eq!(pages(shop, &format!("/v1/orders?limit=100{filter}"), "orders").await, expected, "{filter}");
+    }
+    for (filter, mut expected) in sample(of_entries) {
+        expected.reverse();
+        assert_eq!(journal(shop, &format!("{filter}&order=newest")).await, expected, "{filter}");
+    }
+    for (day, expected) in sales(&orders, &entries) {
+        let sums = |row: &Value| {
+            ["/sold/units", "/sold/amount", "/returned/units", "/returned/amount"]
+                .map(|at| number(row.pointer(at).expect(at)))
+        };
+        let path = format!("/v1/sales?from={day}&to={day}");
+        let report = when_ready(shop, &format!("{path}&by=item&limit=1000")).await;
+        let found: BTreeMap<_, _> = list(&report["rows"]).map(|row| (number(&row["item_number"]), sums(row))).collect();
+        assert_eq!(found, expected, "{day}");
+        let total = [0, 1, 2, 3].map(|at| expected.values().map(|sums| sums[at]).sum::<i64>());
+        assert_eq!(sums(&when_ready(shop, &path).await["rows"][0]), total, "{day}");
+    }
+}
+
+pub async fn journal(shop: &Shop<'_>, filter: &str) -> Vec<Value> {
+    pages(shop, &format!("/v1/journal?limit=100{filter}"), "entries").await
+}
+
+/// Waits for the last opening.
+async fn journal_that_sums_to_stock(shop: &Shop<'_>) -> Vec<Value> {
+    let mut on_hand = BTreeMap::new();
+    for item in pages(shop, "/v1/items?limit=1000", "items").await {
+        on_hand.insert(number(&item["item_number"]), number(&item["quantity"]));
+    }
+    for line in pages(shop, "/v1/holds?limit=1000", "holds").await.iter().flat_map(|hold| list(&hold["lines"])) {
+        on_hand.entry(number(&line["item_number"])).and_modify(|units| *units += number(&line["quantity"]));
+    }
+    eventually("the journal sums to the units on hand", || async {
+        let (entries, mut rest) = (journal(shop, "").await, on_hand.clone());
+        for line in entries.iter().flat_map(|entry| list(&entry["lines"])) {
+            *rest.entry(number(&line["item_number"])).or_default() -= number(&line["on_hand_change"]);
+        }
+        rest.retain(|_, units| *units != 0);
+        if rest.is_empty() { Ok(entries) } else { Err(format!("{rest:?}")) }
+    })
+    .await
+}
+
+/// The documents that match, by the name and the value of a filter.
+type Matches = BTreeMap<&'static str, BTreeMap<String, Vec<Value>>>;
+
+fn add_matches(matches: &mut Matches, document: &Value, filters: impl Iterator<Item = (&'static str, String)>) {
+    let items = list(&document["lines"]).map(|line| ("item", line["item_number"].to_string()));
+    for (name, value) in filters.chain(items) {
+        matches.entry(name).or_default().entry(value).or_default().push(document.clone());
+    }
+}
+
+/// Up to 10 values of each filter.
+fn sample(matches: Matches) -> impl Iterator<Item = (String, Vec<Value>)> {
+    matches.into_iter().flat_map(|(name, values)| {
+        let step = values.len().div_ceil(10);
+        values.into_iter().step_by(step).map(move |(value, documents)| (format!("&{name}={value}"), documents))
+    })
+}
+
+/// Units and amount sold, and units and amount returned, by day and item.
+fn sales(orders: &[Value], entries: &[Value]) -> BTreeMap<String, BTreeMap<i64, [i64; 4]>> {
+    let mut days = BTreeMap::<_, BTreeMap<_, [i64; 4]>>::new();
+    let returns: Vec<_> = entries.iter().filter(|entry| ["return", "cancel"].contains(&text(&entry["kind"]))).collect();
+    for order in orders {
+        for line in list(&order["lines"]) {
+            let (item, cost) = (number(&line["item_number"]), number(&line["unit_cost"]));
+            let units = |lines| {
+                list(lines).find(|line| line["item_number"] == item).map_or(0, |line| number(&line["quantity"]))
+            };
+            let mut add = |when: &Value, at: usize, units: i64| {
+                if units != 0 {
+                    let sums = days.entry(day(when).to_owned()).or_default().entry(item).or_default();
+                    sums[at] += units;
+                    sums[at + 1] += units * cost;
+                }
+            };
+            add(order, 0, units(&order["lines"]));
+            // A return counts on its order's day unless the journal has it.
+            add(order, 2, units(&order["returned"]));
+            for entry in returns.iter().filter(|entry| entry["order"] == order["id"]) {
+                add(order, 2, -units(&entry["lines"]));
+                add(entry, 2, units(&entry["lines"]));
+            }
+        }
+    }
+    days
+}
+
+async fn pages(shop: &Shop<'_>, path: &str, member: &str) -> Vec<Value> {
+    let (mut all, mut after) = (Vec::new(), String::new());
+    loop {
+        let page = when_ready(shop, &format!("{path}{after}")).await;
+        all.extend(list(&page[member]).cloned());
+        if page["next"].is_null() || page["more"] == false {
+            return all;
+        }
+        after = format!("&after={}", text(&page["next"]));
+    }
+}
+
+async fn when_ready(shop: &Shop<'_>, path: &str) -> Value {
+    eventually("the index is ready", || async {
+        let response = shop.get(path).await;
+        if [429, 503].contains(&response.status) { Err(response.text()) } else { Ok(response.expect(200).json()) }
+    })
+    .await
+}
+
+fn list(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().expect("a text")
+}
+
+fn number(value: &Value) -> i64 {
+    value.as_i64().expect("a number")
+}
+
+fn day(document: &Value) -> &str {
+    &text(&document["time"])[..10]
+}

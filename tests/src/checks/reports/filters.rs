@@ -1,0 +1,42 @@
+//! A filter finds the orders that a full scan finds, in the same order.
+
+use anyhow::Context;
+use catalog_model::v2::{OrderDetails, OrderQuery};
+
+use super::same;
+use crate::history::reports::{OfficeHistory, Reports};
+
+pub(super) fn check(_: &OfficeHistory, reports: &Reports) -> anyhow::Result<usize> {
+    let mut count = 0;
+    for (query, found) in &reports.filtered {
+        let mut scanned: Vec<_> =
+            reports.orders.iter().filter(|details| matches(query, details)).map(|details| details.order.id).collect();
+        if query.newest_first {
+            scanned.reverse();
+        }
+        count += same(found, &scanned).with_context(|| format!("{query:?}"))?;
+    }
+    Ok(count)
+}
+
+fn matches(query: &OrderQuery, details: &OrderDetails) -> bool {
+    let order = &details.order;
+    query.customer.as_deref().is_none_or(|name| details.buyer.customer.as_deref() == Some(name))
+        && query.item.is_none_or(|item| order.lines.iter().any(|line| line.item_number == item))
+        && query.state.is_none_or(|state| details.state() == state)
+        && (query.from_ms.unwrap_or(0)..query.to_ms.unwrap_or(u64::MAX)).contains(&order.time_ms)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::testing::rejects;
+
+    #[test]
+    fn rejects_too_few_orders_too_many_and_another_order() {
+        rejects("filters", |_, reports| reports.filtered[0].1.truncate(1));
+        rejects("filters", |_, reports| reports.filtered[0].0.customer = Some("ada".to_owned()));
+        rejects("filters", |_, reports| reports.filtered[0].0.item = Some(2));
+        rejects("filters", |_, reports| reports.filtered[0].0.to_ms = Some(reports.orders[1].order.time_ms));
+        rejects("filters", |_, reports| reports.filtered[0].0.newest_first = true);
+    }
+}

@@ -1,0 +1,58 @@
+//! Sales by period and by item equal the sums of a full scan. A return counts at its own time, or at its order's if it is older
+//! than the journal.
+
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, HashMap},
+};
+
+use anyhow::Context;
+use catalog_model::v2::{EntryKind, Sum, Totals};
+
+use super::same;
+use crate::history::reports::{OfficeHistory, Reports};
+
+pub(super) fn check(_: &OfficeHistory, reports: &Reports) -> anyhow::Result<usize> {
+    let mut periods = vec![Totals::default(); reports.bounds_ms.len().saturating_sub(1)];
+    let mut items = BTreeMap::<_, Totals>::new();
+    let mut add = |time_ms: u64, item, cost: u64, sold: u64, returned: u64| {
+        let sum = |units: u64| Sum { units: units.into(), amount: u128::from(units) * u128::from(cost) };
+        let totals = Totals { sold: sum(sold), returned: sum(returned) };
+        periods[reports.bounds_ms.partition_point(|bound| *bound <= time_ms) - 1] += totals;
+        *items.entry(item).or_default() += totals;
+    };
+    let mut dated = HashMap::new();
+    for entry in reports.journal.iter().filter(|entry| matches!(entry.kind, EntryKind::Return | EntryKind::Cancel)) {
+        for line in &entry.lines {
+            add(entry.time_ms, line.item_number, line.unit_cost, 0, line.quantity);
+            *dated.entry((entry.order, line.item_number)).or_insert(0) += line.quantity;
+        }
+    }
+    for details in &reports.orders {
+        for line in &details.order.lines {
+            let item = line.item_number;
+            let returned =
+                details.returned.iter().find(|back| back.item_number == item).map_or(0, |back| back.quantity);
+            let undated = returned.checked_sub(dated.get(&(Some(details.order.id), item)).copied().unwrap_or(0));
+            let undated = undated.with_context(|| format!("the journal has more returns than {details:?}"))?;
+            add(details.order.time_ms, item, line.unit_cost, line.quantity, undated);
+        }
+    }
+    let mut items: Vec<_> = items.into_iter().collect();
+    items.sort_by_key(|(_, totals)| Reverse(totals.sold.units.saturating_sub(totals.returned.units)));
+    let reported: Vec<_> = reports.sales.items.iter().map(|row| (row.item_number, row.totals)).collect();
+    Ok(same(&reports.sales.periods, &periods).context("by period")? + same(&reported, &items).context("by item")?)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::testing::rejects;
+
+    #[test]
+    fn rejects_other_sums_and_a_return_in_another_period() {
+        rejects("sales", |_, reports| reports.sales.periods[0].sold.amount += 1);
+        rejects("sales", |_, reports| reports.sales.items[0].totals.returned.units -= 1);
+        rejects("sales", |_, reports| reports.sales.items.clear());
+        rejects("sales", |_, reports| reports.journal[2].time_ms = reports.journal[1].time_ms);
+    }
+}

@@ -1,0 +1,98 @@
+//! What the back office saw during a run, and the books of each replica at its end.
+
+use std::collections::BTreeMap;
+
+use catalog_model::{
+    OrderId,
+    v2::{JournalEntry, OrderDetails, OrderQuery, Sales},
+};
+use serde::Deserialize;
+use serde_json::Value;
+use uuid::Uuid;
+
+use super::{Item, waiting::LimitedSale};
+
+/// An item of [`crate::office`] that never runs out. Those above it are in limited sales.
+pub const PLENTIFUL: Item = 300;
+
+/// Whether only [`crate::office`] uses an item.
+pub fn is_office_item(item: Item) -> bool {
+    item >= PLENTIFUL
+}
+
+/// An entry of the journal, as a consumer gets it over HTTP.
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+pub struct Consumed {
+    /// Its position.
+    pub cursor: String,
+    kind: String,
+    order: Option<Uuid>,
+    lines: Vec<ConsumedLine>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
+struct ConsumedLine {
+    item_number: Item,
+    on_hand_change: i64,
+}
+
+impl From<&JournalEntry> for Consumed {
+    fn from(entry: &JournalEntry) -> Self {
+        let lines = entry.lines.iter();
+        Self {
+            cursor: entry.cursor.to_string(),
+            kind: entry.kind.name().to_owned(),
+            order: entry.order.map(|id| Uuid::from_u128(id.0)),
+            lines: lines
+                .map(|line| ConsumedLine { item_number: line.item_number, on_hand_change: line.on_hand_change })
+                .collect(),
+        }
+    }
+}
+
+/// An order whose customer's erasure was acknowledged.
+#[derive(Debug, Clone)]
+pub struct ErasedOrder {
+    /// Its id and its key.
+    pub id: Uuid,
+    /// The body of its request.
+    pub request: Value,
+    /// The response before the erasure.
+    pub placed: Value,
+    /// The responses to retries after the erasure.
+    pub retries: Vec<Value>,
+}
+
+/// What the clients of [`crate::office`] saw.
+#[derive(Debug, Clone, Default)]
+pub struct OfficeHistory {
+    /// The entries that the consumer has processed, in order.
+    pub consumed: Vec<Consumed>,
+    /// The cursor that it has stored with them.
+    pub cursor: Option<String>,
+    /// The acknowledged orders of limited sales.
+    pub orders: Vec<Uuid>,
+    /// The orders of erased customers.
+    pub erased: Vec<ErasedOrder>,
+    /// The limited sales.
+    pub sales: Vec<LimitedSale>,
+}
+
+/// The books of one replica at rest.
+#[derive(Debug, Clone)]
+pub struct Reports {
+    /// The replica's name.
+    pub name: String,
+    /// Its whole journal.
+    pub journal: Vec<JournalEntry>,
+    /// All orders, read without an index.
+    pub orders: Vec<OrderDetails>,
+    /// Available plus held units of each tracked item.
+    pub on_hand: BTreeMap<Item, u64>,
+    /// Some filters, and the orders that each has found.
+    pub filtered: Vec<(OrderQuery, Vec<OrderId>)>,
+    /// The bounds of periods that cover the whole run.
+    pub bounds_ms: Vec<u64>,
+    /// The sales in these periods.
+    pub sales: Sales,
+}
