@@ -35,7 +35,7 @@ use crate::{
     },
     network::Identity,
     raft::{Membership, newest_level},
-    state::{Restored, found_with, read_applied},
+    state::{Restored, bootstrap_from_backup, read_applied},
 };
 
 /// The backup that the next start begins with, in the replica's folder.
@@ -200,7 +200,7 @@ pub async fn begin(
         let (members, level) = wait_for_others(&identity, layout).await?;
         let (db, backup, founder) = (db.clone(), backup.clone(), node.id);
         tracing::info!("founding a group with the backup {}", backup.display());
-        crate::threads::run_blocking(move || found_with(&db, &backup, founder, (&members).into(), level))
+        crate::threads::run_blocking(move || bootstrap_from_backup(&db, &backup, founder, (&members).into(), level))
             .await?
             .context("the staged backup cannot be restored")?;
     }

@@ -43,7 +43,7 @@ use rocksdb::{Direction, IteratorMode, WriteBatch};
 pub use applied::{Applied, decode_applied, encode_applied, read_applied};
 pub use machine::{SNAPSHOTS, StateMachine};
 pub use reports::Indexer;
-pub use restored::{Restored, found_with};
+pub use restored::{Restored, bootstrap_from_backup};
 pub use snapshot::{
     SnapshotFile, SnapshotReceiver, UNFINISHED as UNFINISHED_SNAPSHOT, remove_older as remove_older_snapshots,
 };

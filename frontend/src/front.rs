@@ -140,7 +140,7 @@ impl Front {
             let front = Arc::downgrade(&front);
             move || Some(front.upgrade()?.current().observe())
         }));
-        tokio::spawn(begin_anew(Arc::downgrade(&front), groups));
+        tokio::spawn(follow_resets(Arc::downgrade(&front), groups));
         front
     }
 
@@ -229,7 +229,7 @@ impl Front {
 }
 
 /// Begins anew with the catalogs, as often as they do.
-async fn begin_anew(front: Weak<Front>, mut groups: watch::Receiver<u64>) {
+async fn follow_resets(front: Weak<Front>, mut groups: watch::Receiver<u64>) {
     while groups.changed().await.is_ok() {
         let Some(front) = front.upgrade() else { return };
         tracing::warn!("all that was known of the catalog is dropped");

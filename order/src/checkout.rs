@@ -88,10 +88,10 @@ impl Checkout {
         let limits = Limits { queued: queue, batch: MAX_SUBMIT, in_flight: IN_FLIGHT, gather: false, few: 0 };
         let (sold, unlogged) = mpsc::channel(UNLOGGED);
         let batcher = Batcher::new(limits, {
-            let till = Till { catalog: catalog.clone(), seen: seen.clone(), sold };
+            let submitter = Submitter { catalog: catalog.clone(), seen: seen.clone(), sold };
             move |requests: Vec<Vec<Command>>, deadline| {
-                let till = till.clone();
-                async move { Ok(till.submit_all(requests, heard_before(deadline)).await) }
+                let submitter = submitter.clone();
+                async move { Ok(submitter.submit_all(requests, heard_before(deadline)).await) }
             }
         });
         let tasks = [tokio::spawn(probe(catalog.clone(), seen.clone())), tokio::spawn(log_sales(unlogged))];
@@ -162,13 +162,13 @@ fn heard_before(deadline: Instant) -> Instant {
 
 /// Submits orders, and passes on what was sold.
 #[derive(Clone)]
-struct Till {
+struct Submitter {
     catalog: CatalogClient,
     seen: Arc<Seen>,
     sold: mpsc::Sender<Vec<Arc<Order>>>,
 }
 
-impl Till {
+impl Submitter {
     /// Submits the orders of many requests together, and gives each request its results.
     async fn submit_all(&self, requests: Vec<Vec<Command>>, deadline: Instant) -> Vec<Vec<Result<Placed, NotPlaced>>> {
         let counts: Vec<usize> = requests.iter().map(Vec::len).collect();

@@ -2,7 +2,6 @@
 //!
 //! The tests use real processes, disks and ports. They wait for conditions, never for time to pass.
 
-mod anew;
 mod backup;
 mod between;
 mod caching;
@@ -28,6 +27,7 @@ mod profiles;
 mod reads;
 mod released;
 mod reports;
+mod reset;
 mod restore;
 mod selling;
 mod shipped;

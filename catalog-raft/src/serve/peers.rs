@@ -1,6 +1,6 @@
 //! The peer port: accepts connections of servers of this cluster, and serves each for its purpose.
 
-mod acts;
+mod audit_events;
 mod requests;
 mod rights;
 mod watchers;
@@ -12,7 +12,7 @@ use catalog_net::{
     Port, Stream, TcpListener, TcpStream,
     frame::{self, HELLO_TIMEOUT, Hello, Purpose, Welcome},
 };
-use cluster_tls::Holder;
+use cluster_tls::Principal;
 use openraft::async_runtime::watch::WatchReceiver;
 use server_kit::security::{
     Security,
@@ -118,7 +118,7 @@ impl Peers {
     }
 
     /// Serves the holder of a certificate, or somebody on a plain connection.
-    async fn serve(self: &Arc<Self>, stream: Stream, from: SocketAddr, holder: Option<Holder>) -> io::Result<()> {
+    async fn serve(self: &Arc<Self>, stream: Stream, from: SocketAddr, holder: Option<Principal>) -> io::Result<()> {
         let (hello, reader, mut writer) = frame::accept(stream).await?;
         let actor = holder.map_or_else(|| Actor::anyone(from), |holder| Actor { who: holder.to_string(), from });
         let permitted = match holder {

@@ -130,7 +130,7 @@ impl StateMachine {
         self.state.defer(Unwritten { rows, applied: encode_applied(&self.applied), format });
         drop(catalog);
         if format.is_some() {
-            self.keep_way_back(level);
+            self.keep_rollback_snapshot(level);
         }
 
         self.state.history().publish(events, self.applied.revision());
@@ -256,7 +256,7 @@ impl StateMachine {
     }
 
     /// Keeps the last snapshot that programs of before the upgrade can read, under a name of its own.
-    fn keep_way_back(&self, risen_to: Level) {
+    fn keep_rollback_snapshot(&self, risen_to: Level) {
         let Some((_, file)) = self.current.get() else { return };
         match snapshot::keep_before(risen_to as u8, &file, self.state.dir()) {
             Ok(kept) => tracing::info!("the group has risen to level {}: kept {}", risen_to as u8, kept.display()),

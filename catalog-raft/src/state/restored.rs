@@ -71,7 +71,13 @@ impl Restored {
 ///
 /// # Errors
 /// The files'; `InvalidData` when the backup is damaged, or of a higher level.
-pub fn found_with(db: &Db, backup: &Path, founder: NodeId, members: StoredMembership, level: Level) -> io::Result<()> {
+pub fn bootstrap_from_backup(
+    db: &Db,
+    backup: &Path,
+    founder: NodeId,
+    members: StoredMembership,
+    level: Level,
+) -> io::Result<()> {
     let restored = Restored::of(backup)?;
     let mut reader = SnapshotReader::open(backup)?;
     if reader.header.state.level > level {

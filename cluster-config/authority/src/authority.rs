@@ -16,7 +16,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use cluster_config::{Layout, file::Replacement, layout::is_loopback};
-use cluster_tls::{AUTHORITIES, Certificate, Credentials, Holder, KeyFiles, Pems, is_server_name, role_name};
+use cluster_tls::{AUTHORITIES, Certificate, Credentials, KeyFiles, Pems, Principal, is_server_name, role_name};
 use rustix::fs::{FlockOperation, flock};
 
 use crate::signer::{EARLY, Signer};
@@ -103,7 +103,7 @@ impl<'a> Authority<'a> {
 
     /// This machine, then the others.
     pub fn hosts(&self) -> Vec<Host> {
-        let mut hosts = BTreeMap::from([(None, vec![Holder::Operator.to_string()])]);
+        let mut hosts = BTreeMap::from([(None, vec![Principal::Operator.to_string()])]);
         for node in self.layout.names() {
             let host = self.layout.hosts_of(&node).find(|host| !is_loopback(host)).map(str::to_owned);
             hosts.entry(host).or_default().push(node);
@@ -182,7 +182,7 @@ impl<'a> Authority<'a> {
             Exchange::BothTrusted => self.trusted()?,
             Exchange::Reissued | Exchange::Done => newest.certificate.clone(),
         };
-        let own = newest.issue(&self.names(&Holder::Operator.to_string())?, after(1))?;
+        let own = newest.issue(&self.names(&Principal::Operator.to_string())?, after(1))?;
         Ok(Credentials::unchecked(&self.layout.cluster, Pems { authorities, own, public: None })?)
     }
 
@@ -193,7 +193,7 @@ impl<'a> Authority<'a> {
 
     fn fill(&self, days: Option<u32>, renews: bool) -> anyhow::Result<Vec<String>> {
         let (signer, authorities, mut issued) = (self.signer(CURRENT)?, self.trusted()?, Vec::new());
-        let usual_days = days_of(&KeyFiles::of(&self.folder, &Holder::Operator.to_string())).unwrap_or(TEN_YEARS);
+        let usual_days = days_of(&KeyFiles::of(&self.folder, &Principal::Operator.to_string())).unwrap_or(TEN_YEARS);
         for Host { folder, holders, .. } in self.hosts() {
             fs::create_dir_all(&folder).with_context(|| format!("cannot make {}", folder.display()))?;
             write(&[(&folder.join(AUTHORITIES), &authorities, PUBLIC)])?;
@@ -221,7 +221,7 @@ impl<'a> Authority<'a> {
 
     /// The role, and for a server the hosts that HTTP clients ask for.
     fn names(&self, holder: &str) -> anyhow::Result<Vec<String>> {
-        let is_frontend = matches!(Holder::parse(holder), Some(Holder::Frontend(_)));
+        let is_frontend = matches!(Principal::parse(holder), Some(Principal::Frontend(_)));
         let added = if is_frontend { self.added_names()? } else { Vec::new() };
         let mut names = vec![role_name(holder, &self.layout.cluster)];
         let hosts = self.layout.hosts_of(holder).flat_map(|host| [host, "localhost", "127.0.0.1", "::1"]);

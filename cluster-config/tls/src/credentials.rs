@@ -15,7 +15,7 @@ use crate::{
     certificate::Certificate,
     configs::{Configs, KeyPem, Pems, for_anybody},
     error::Error,
-    holder::{Holder, role_name},
+    principal::{Principal, role_name},
 };
 
 /// The file with the trusted authorities.
@@ -119,7 +119,7 @@ fn read(path: &Path) -> Result<String, Error> {
 #[derive(Debug, Clone)]
 pub struct Peer {
     /// Who it is.
-    pub holder: Holder,
+    pub holder: Principal,
     /// What it has shown.
     pub certificate: Certificate,
     chain: Vec<CertificateDer<'static>>,
@@ -198,8 +198,8 @@ impl Credentials {
     }
 
     /// Whose they are.
-    pub fn holder(&self) -> Option<Holder> {
-        Holder::of_role(self.configs().own.name(), &self.cluster)
+    pub fn holder(&self) -> Option<Principal> {
+        Principal::of_role(self.configs().own.name(), &self.cluster)
     }
 
     /// Who has shown `chain` in a handshake that succeeded.
@@ -208,7 +208,7 @@ impl Credentials {
     /// If it names no role of this cluster.
     pub fn peer(&self, chain: &[CertificateDer<'static>]) -> Result<Peer, Error> {
         let certificate = Certificate::from_der(chain.first().map_or(&[], AsRef::as_ref))?;
-        let holder = Holder::of_role(certificate.name(), &self.cluster);
+        let holder = Principal::of_role(certificate.name(), &self.cluster);
         let stranger =
             || Error(format!("its certificate is that of {}, who is not of this cluster", certificate.name()));
         Ok(Peer { holder: holder.ok_or_else(stranger)?, certificate, chain: chain.to_vec() })

@@ -6,7 +6,7 @@ mod certificate;
 mod configs;
 mod credentials;
 mod error;
-mod holder;
+mod principal;
 mod validity;
 
 pub use self::{
@@ -15,6 +15,10 @@ pub use self::{
     configs::{ALPN, Configs, KeyPem, Pems},
     credentials::{AUTHORITIES, Credentials, Files, KeyFiles, Peer},
     error::Error,
-    holder::{Holder, is_server_name, role_name},
+    principal::{Principal, is_server_name, role_name},
     validity::{CertificateKind, Validity},
 };
+
+/// The old name of [`Principal`], which programs can reach through catalog-client.
+#[doc(hidden)]
+pub type Holder = Principal;

@@ -10,7 +10,7 @@ use catalog_model::{
     encoding::{decode_first, encode, encode_onto},
     frame::MAX_PAYLOAD,
 };
-use cluster_tls::Holder;
+use cluster_tls::Principal;
 use serde::{Deserialize, Serialize};
 use tokio::time::timeout;
 
@@ -202,7 +202,7 @@ pub async fn connect(address: &str, hello: &Hello, time_limit: Duration) -> io::
 }
 
 async fn shake_hands(transport: &Transport, address: &str, hello: &Hello) -> io::Result<(Connected, Option<u8>)> {
-    let (stream, _) = transport.connect(&Holder::Catalog(hello.receiver).to_string(), address).await?;
+    let (stream, _) = transport.connect(&Principal::Catalog(hello.receiver).to_string(), address).await?;
     crate::sockets::prepare(stream.socket())?;
     if hello.purpose == Purpose::Client {
         crate::detect_dead_peer(stream.socket())?;

@@ -10,7 +10,7 @@ use std::{
 };
 
 use cluster_config::Layout;
-use cluster_tls::Holder;
+use cluster_tls::Principal;
 use futures::{FutureExt, TryFutureExt, future::Either};
 use http_api::{
     backend::Author,
@@ -34,7 +34,7 @@ use tokio::{task::JoinError, time::Instant};
 use super::{
     origins::{Decision, FETCHED_AHEAD, FOREIGN_PAGE, Origins},
     refusal,
-    rights::{ACCESS_PATH, Caller, NOT_PERMITTED, Proof, RATE_EXCEEDED, TOKEN_NEEDED},
+    rights::{ACCESS_PATH, Caller, Credential, NOT_PERMITTED, RATE_EXCEEDED, TOKEN_NEEDED},
 };
 use crate::security::{
     Security,
@@ -158,7 +158,7 @@ impl Gate {
         let what = || format!("{} {path}", request.method());
         if let Err(problem) = self.check_connection(caller) {
             // The line names the token: one that has travelled in the clear should be replaced.
-            let actor = Proof::of(tokens.as_ref(), caller, request.headers()).actor(caller.from);
+            let actor = Credential::of(tokens.as_ref(), caller, request.headers()).actor(caller.from);
             audit.refusal(&actor, &what(), Some(problem.status), &problem.detail);
             return Err(problem);
         }
@@ -170,26 +170,26 @@ impl Gate {
         if (tokens.is_none() && !audit.is_on()) || (caller.is_plain && self.0.servers_route == Some(path)) {
             return Ok(None);
         }
-        let (access, proof) = (
+        let (access, credential) = (
             routes::access_with_query(request.method(), request.uri()),
-            Proof::of(tokens.as_ref(), caller, request.headers()),
+            Credential::of(tokens.as_ref(), caller, request.headers()),
         );
-        if let Some(Err(problem)) = tokens.as_ref().map(|tokens| proof.check(tokens, access, caller, request)) {
+        if let Some(Err(problem)) = tokens.as_ref().map(|tokens| credential.check(tokens, access, caller, request)) {
             if problem.code != RATE_EXCEEDED {
-                audit.refusal(&proof.actor(caller.from), &what(), Some(problem.status), &problem.detail);
+                audit.refusal(&credential.actor(caller.from), &what(), Some(problem.status), &problem.detail);
             }
             return Err(problem);
         }
         // A front end has audited the returns and cancellations in its batches. Other senders have not.
-        let is_foreign_batch =
-            self.0.servers_route == Some(path) && !matches!(proof, Proof::Certificate(Holder::Frontend(_)));
+        let is_foreign_batch = self.0.servers_route == Some(path)
+            && !matches!(credential, Credential::Certificate(Principal::Frontend(_)));
         let is_audited = is_foreign_batch || matches!(access, Access::Edit | Access::Operate | Access::UndoSale);
-        let line = is_audited.then(|| Box::new(proof.actor(caller.from).does(&what())));
+        let line = is_audited.then(|| Box::new(credential.actor(caller.from).does(&what())));
         if let Some(tokens) = tokens {
             if path == ACCESS_PATH {
-                request.extensions_mut().insert(proof.permissions(tokens));
+                request.extensions_mut().insert(credential.permissions(tokens));
             } else if is_audited || (access == Access::Buy && self.0.servers_route != Some(path)) {
-                request.extensions_mut().insert(Author(proof.name()));
+                request.extensions_mut().insert(Author(credential.name()));
             }
         }
         Ok(line)

@@ -6,7 +6,7 @@ use hyper::HeaderMap;
 
 use super::{
     Gate,
-    rights::{Caller, Proof},
+    rights::{Caller, Credential},
 };
 
 /// The routes whose responses may go on without end.
@@ -21,11 +21,11 @@ pub(super) fn watch(gate: &Gate, caller: &Caller, route: &str, headers: &HeaderM
         return None;
     }
     let gate = gate.clone();
-    match Proof::of(gate.security().tokens.as_ref(), caller, headers) {
-        Proof::Token(known) => Some(async move { known.revoked().await }.boxed()),
-        Proof::Certificate(holder) => {
+    match Credential::of(gate.security().tokens.as_ref(), caller, headers) {
+        Credential::Token(known) => Some(async move { known.revoked().await }.boxed()),
+        Credential::Certificate(holder) => {
             Some(async move { drop(gate.security().retired.wait_for(Some(holder)).await) }.boxed())
         }
-        Proof::None | Proof::UnknownToken => None,
+        Credential::None | Credential::UnknownToken => None,
     }
 }

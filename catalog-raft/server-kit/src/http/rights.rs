@@ -3,7 +3,7 @@
 use std::{net::SocketAddr, sync::Arc};
 
 use cluster_config::Right;
-use cluster_tls::Holder;
+use cluster_tls::Principal;
 use http_api::{
     json::Permissions,
     problem::{Problem, nothing_done},
@@ -34,19 +34,19 @@ pub(super) struct Caller {
     pub from: SocketAddr,
     pub is_plain: bool,
     /// Whose certificate it has shown.
-    pub holder: Option<Holder>,
+    pub holder: Option<Principal>,
 }
 
 /// What a request has shown. A token counts before a certificate, so that an operator can try one.
 #[derive(Debug)]
-pub(super) enum Proof {
+pub(super) enum Credential {
     None,
     UnknownToken,
     Token(Arc<KnownToken>),
-    Certificate(Holder),
+    Certificate(Principal),
 }
 
-impl Proof {
+impl Credential {
     pub fn of(tokens: Option<&Tokens>, caller: &Caller, headers: &HeaderMap) -> Self {
         match tokens.and_then(|tokens| Some(tokens.find(bearer(headers)?))) {
             Some(found) => found.map_or(Self::UnknownToken, Self::Token),
@@ -81,10 +81,10 @@ impl Proof {
         match self {
             Self::None | Self::UnknownToken => false,
             Self::Token(known) => known.token.may(right),
-            Self::Certificate(Holder::Order(_) | Holder::Frontend(_)) => {
+            Self::Certificate(Principal::Order(_) | Principal::Frontend(_)) => {
                 matches!(right, Right::Browse | Right::Read | Right::Buy)
             }
-            Self::Certificate(Holder::Catalog(_) | Holder::Operator) => true,
+            Self::Certificate(Principal::Catalog(_) | Principal::Operator) => true,
         }
     }
 

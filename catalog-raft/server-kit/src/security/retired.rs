@@ -11,7 +11,7 @@ use std::{
 
 use catalog_net::client::CatalogClient;
 use cluster_config::Layout;
-use cluster_tls::Holder;
+use cluster_tls::Principal;
 use tokio::time::sleep;
 
 use super::RELOAD_EVERY;
@@ -57,8 +57,8 @@ impl Retired {
     ///
     /// # Errors
     /// The reason, for its holder.
-    pub fn check(&self, holder: Holder) -> Result<(), String> {
-        let Holder::Catalog(id) = holder else { return Ok(()) };
+    pub fn check(&self, holder: Principal) -> Result<(), String> {
+        let Principal::Catalog(id) = holder else { return Ok(()) };
         let members = self.members.read().unwrap_or_else(PoisonError::into_inner);
         // A new member has a greater id than all before it.
         let has_left = !members.contains(&id) && members.last().is_some_and(|newest| *newest > id);
@@ -69,8 +69,8 @@ impl Retired {
     }
 
     /// Returns the reason once `holder` is retired.
-    pub async fn wait_for(&self, holder: Option<Holder>) -> String {
-        let Some(holder @ Holder::Catalog(_)) = holder else { return std::future::pending().await };
+    pub async fn wait_for(&self, holder: Option<Principal>) -> String {
+        let Some(holder @ Principal::Catalog(_)) = holder else { return std::future::pending().await };
         loop {
             sleep(RELOAD_EVERY).await;
             if let Err(why) = self.check(holder) {
@@ -98,7 +98,7 @@ mod tests {
     fn former_members_and_listed_ids_are_refused_but_not_one_that_is_about_to_join() {
         let members = Arc::new(RwLock::new([1, 3, 4].into()));
         let retired = Retired { layout_file: None, listed: vec![5].into(), members };
-        assert_eq!((1..=6).filter(|id| retired.check(Holder::Catalog(*id)).is_err()).collect::<Vec<_>>(), [2, 5]);
-        assert!(retired.check(Holder::Order(2)).is_ok());
+        assert_eq!((1..=6).filter(|id| retired.check(Principal::Catalog(*id)).is_err()).collect::<Vec<_>>(), [2, 5]);
+        assert!(retired.check(Principal::Order(2)).is_ok());
     }
 }

@@ -11,7 +11,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use cluster_config::{Right, file::follow_links, layout::edit, syntax};
-use cluster_tls::{Holder, sha256};
+use cluster_tls::{Principal, sha256};
 use rustix::fs::{FlockOperation, flock};
 use serde::{Deserialize, Deserializer, de::Error};
 use toml_edit::{Array, ArrayOfTables, DocumentMut, Table, value};
@@ -198,7 +198,7 @@ fn check_name(name: &str) -> anyhow::Result<()> {
         fits,
         "{name:?} is no name for a token: write 1 to {MAX_NAME} visible characters without spaces, as in till-3"
     );
-    let is_taken = Holder::parse(name).is_some() || ["anyone", "files"].contains(&name);
+    let is_taken = Principal::parse(name).is_some() || ["anyone", "files"].contains(&name);
     ensure!(!is_taken, "{name} means somebody else in the audit log: choose another name for the token");
     Ok(())
 }

@@ -6,7 +6,7 @@ use catalog_net::{
     client::{CatalogClient, Options, ReplicaAddress},
 };
 use cluster_config::{CatalogNode, Layout};
-use cluster_tls::{Credentials, Files, Holder, KeyFiles};
+use cluster_tls::{Credentials, Files, KeyFiles, Principal};
 
 /// How `holder`, a server of the layout or `operator`, connects.
 ///
@@ -26,7 +26,7 @@ pub fn of(layout: &Layout, holder: &str) -> anyhow::Result<Transport> {
 pub fn tool_holder(layout: &Layout) -> Option<String> {
     let folder = &layout.tls.as_ref()?.folder;
     let replicas = layout.catalogs.iter().map(|node| node.name.clone());
-    [Holder::Operator.to_string()]
+    [Principal::Operator.to_string()]
         .into_iter()
         .chain(replicas)
         .find(|holder| KeyFiles::of(folder, holder).read().is_ok())

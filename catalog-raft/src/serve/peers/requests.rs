@@ -11,7 +11,7 @@ use catalog_model::{
     wire::ResponseEncoding,
 };
 use catalog_net::{OwnedReadHalf, OwnedWriteHalf, frame::FrameReader, send};
-use cluster_tls::Holder;
+use cluster_tls::Principal;
 use server_kit::security::audit::Actor;
 use tokio::{
     sync::{Semaphore, mpsc},
@@ -20,7 +20,7 @@ use tokio::{
 
 use super::{
     Peers,
-    acts::{self, Acts},
+    audit_events::{self, AuditEvents},
 };
 use crate::group::reads::{Parts, Reads};
 
@@ -40,7 +40,7 @@ impl Peers {
     pub(super) async fn requests(
         self: &Arc<Self>,
         actor: &Actor,
-        holder: Option<Holder>,
+        holder: Option<Principal>,
         level: u8,
         mut reader: FrameReader<OwnedReadHalf>,
         writer: OwnedWriteHalf,
@@ -75,7 +75,7 @@ impl Peers {
                 continue;
             };
             if let Some(Err(why)) = holder.map(|holder| self.check_request(holder, &body)) {
-                self.security.refused(actor, acts::name(&body).as_deref().unwrap_or("send this request"), &why);
+                self.security.refused(actor, audit_events::name(&body).as_deref().unwrap_or("send this request"), &why);
                 reply.send(Response::Refused(Refusal::Invalid(why))).await;
                 continue;
             }
@@ -95,9 +95,9 @@ impl Peers {
                 reply.send(Response::Refused(refusal)).await;
                 continue;
             }
-            let (peers, acts) = (self.clone(), Acts::of(actor, holder, &body));
+            let (peers, audit_events) = (self.clone(), AuditEvents::of(actor, holder, &body));
             tokio::spawn(async move {
-                reply.request(&peers, body, acts).await;
+                reply.request(&peers, body, audit_events).await;
                 drop(permit);
             });
         }
@@ -158,7 +158,7 @@ struct Reply {
 }
 
 impl Reply {
-    async fn request(&self, peers: &Peers, request: Request, acts: Acts) {
+    async fn request(&self, peers: &Peers, request: Request, audit_events: AuditEvents) {
         let Peers { proposals, reads, security, .. } = peers;
         let response = match request {
             Request::Submit { commands, wait_ms } => match proposals.submit(commands, wait(wait_ms)).await {
@@ -175,7 +175,7 @@ impl Reply {
         if let Response::Refused(refusal) = &response {
             reads.metrics().refused(refusal);
         }
-        acts.answered(&response, || reads.state().applied()).for_each(|line| security.audit.act(line));
+        audit_events.answered(&response, || reads.state().applied()).for_each(|line| security.audit.act(line));
         self.send(response).await;
     }
 

@@ -9,13 +9,13 @@ use catalog_model::{
     v2::Request,
 };
 use catalog_net::frame::{Hello, Purpose};
-use cluster_tls::Holder;
+use cluster_tls::Principal;
 
 use super::Peers;
 
 impl Peers {
     /// Refuses a connection that `holder` may not open.
-    pub(super) fn check_hello(&self, holder: Holder, hello: &Hello) -> Result<(), String> {
+    pub(super) fn check_hello(&self, holder: Principal, hello: &Hello) -> Result<(), String> {
         if hello.purpose != Purpose::Client {
             self.security.retired.check(holder)?;
         }
@@ -23,7 +23,7 @@ impl Peers {
     }
 
     /// Refuses a request that `holder` may not send.
-    pub(super) fn check_request(&self, holder: Holder, request: &Request) -> Result<(), String> {
+    pub(super) fn check_request(&self, holder: Principal, request: &Request) -> Result<(), String> {
         if !matches!(request, Request::Control(Control::Status | Control::Members { .. })) {
             self.security.retired.check(holder)?;
         }
@@ -32,25 +32,27 @@ impl Peers {
 }
 
 /// Refuses a connection whose sender is not the holder of its certificate, or may not come for this purpose.
-fn check_hello(holder: Holder, hello: &Hello) -> Result<(), String> {
+fn check_hello(holder: Principal, hello: &Hello) -> Result<(), String> {
     // Tools have names of their own.
-    let sender = Holder::parse(&hello.sender).unwrap_or(Holder::Operator);
-    let replica = hello.sender_replica.map(|(id, _)| Holder::Catalog(id));
+    let sender = Principal::parse(&hello.sender).unwrap_or(Principal::Operator);
+    let replica = hello.sender_replica.map(|(id, _)| Principal::Catalog(id));
     if let Some(claimed) = [sender].into_iter().chain(replica).find(|claimed| *claimed != holder) {
         return Err(format!("the certificate is that of {holder}, not of {claimed}"));
     }
     match (holder, hello.purpose) {
-        (Holder::Catalog(_), _) | (_, Purpose::Client | Purpose::Watch) | (Holder::Operator, Purpose::Backup) => Ok(()),
+        (Principal::Catalog(_), _) | (_, Purpose::Client | Purpose::Watch) | (Principal::Operator, Purpose::Backup) => {
+            Ok(())
+        }
         (_, purpose) => Err(format!("the certificate of {holder} does not permit a connection for {purpose:?}")),
     }
 }
 
 /// Refuses a request that is not the business of this kind of server.
-fn check_request(holder: Holder, request: &Request) -> Result<(), String> {
+fn check_request(holder: Principal, request: &Request) -> Result<(), String> {
     let (what, sender) = match holder {
-        Holder::Catalog(_) | Holder::Operator => return Ok(()),
-        Holder::Order(_) => ("submit orders", Sender::OrderServer),
-        Holder::Frontend(_) => ("change items", Sender::FrontEnd),
+        Principal::Catalog(_) | Principal::Operator => return Ok(()),
+        Principal::Order(_) => ("submit orders", Sender::OrderServer),
+        Principal::Frontend(_) => ("change items", Sender::FrontEnd),
     };
     let may = match request {
         Request::Submit { commands, .. } => commands.iter().all(|command| permitted_sender(&command.action) == sender),

@@ -5,7 +5,7 @@ use catalog_model::{
     protocol::{MemberChange, Refusal, Request, Response, UpgradeStep},
     v2,
 };
-use cluster_tls::Holder;
+use cluster_tls::Principal;
 use server_kit::security::audit::{Actor, Line, describe};
 
 /// What an operator does by a request, unless it only reads or submits commands.
@@ -33,13 +33,13 @@ pub(super) fn name(request: &v2::Request) -> Option<String> {
 
 /// The lines that wait for the answer to a request, each with the place of its command.
 #[derive(Debug, Default)]
-pub(super) struct Acts(Vec<(usize, Line)>);
+pub(super) struct AuditEvents(Vec<(usize, Line)>);
 
-impl Acts {
+impl AuditEvents {
     /// Servers write the lines of the changes that they pass on: only they know who asked.
-    pub fn of(actor: &Actor, holder: Option<Holder>, request: &v2::Request) -> Self {
+    pub fn of(actor: &Actor, holder: Option<Principal>, request: &v2::Request) -> Self {
         match (request, holder) {
-            (v2::Request::Submit { commands, .. }, Some(Holder::Operator)) => {
+            (v2::Request::Submit { commands, .. }, Some(Principal::Operator)) => {
                 let changes = commands.iter().map(|command| describe(&command.action)).enumerate();
                 let changes = changes.filter(|(_, change)| change.is_some());
                 Self(changes.map(|(at, change)| (at, Line { change, ..actor.does("change items") })).collect())

@@ -8,7 +8,7 @@ use crate::certificate::sha256;
 
 /// The holder of a certificate.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Holder {
+pub enum Principal {
     /// The replica with this id.
     Catalog(u64),
     /// An order server.
@@ -19,7 +19,7 @@ pub enum Holder {
     Operator,
 }
 
-impl Holder {
+impl Principal {
     /// Parses `catalog-2` or `operator`.
     pub fn parse(name: &str) -> Option<Self> {
         match name.split_once('-') {
@@ -37,7 +37,7 @@ impl Holder {
     }
 }
 
-impl fmt::Display for Holder {
+impl fmt::Display for Principal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Catalog(id) => write!(f, "catalog-{id}"),
@@ -70,12 +70,16 @@ mod tests {
     #[test]
     fn each_cluster_has_valid_names_that_no_other_accepts() {
         let clusters = ["bookshop", "eu.bookshop", "2027", "shop.", "a..b", "-", "my_shop", &"a".repeat(64)];
-        for holder in [Holder::Catalog(12), Holder::Order(1), Holder::Frontend(3), Holder::Operator] {
+        for holder in [Principal::Catalog(12), Principal::Order(1), Principal::Frontend(3), Principal::Operator] {
             for cluster in clusters {
                 let role = role_name(&holder.to_string(), cluster);
                 assert!(DnsName::try_from(role.as_str()).is_ok(), "{role}");
                 for other in clusters {
-                    assert_eq!(Holder::of_role(&role, other), (other == cluster).then_some(holder), "{role} {other}");
+                    assert_eq!(
+                        Principal::of_role(&role, other),
+                        (other == cluster).then_some(holder),
+                        "{role} {other}"
+                    );
                 }
             }
         }
