@@ -111,7 +111,7 @@ impl Store {
         let (mut doubt, mut attempts, mut pause) = (None, 0, PAUSES_MS.0);
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
-            let attempt = attempt::send(&self.http, request, self.front(), left.min(self.cluster.time_limit)).await;
+            let attempt = attempt::send(&self.http, request, self.front(), left.min(self.cluster.timeout)).await;
             let (why, mut wait) = match attempt {
                 Attempt::Answered(answer) => return Ok(answer),
                 // This attempt did nothing, and the store no longer knows about the earlier one.

@@ -36,7 +36,7 @@ pub async fn run(settings: &Settings, store: &Store, report: &mut Report) -> any
     sleep(Duration::from_secs(1)).await;
     let (mut without, mut during, mut took, mut bytes) = (Vec::new(), Vec::new(), Vec::new(), 0.0);
     for _ in 0..settings.rounds {
-        let rate = |began: Instant| buyers.turn(Instant::now()).figures.ok() as f64 / began.elapsed().as_secs_f64();
+        let rate = |began: Instant| buyers.turn(Instant::now()).stats.ok() as f64 / began.elapsed().as_secs_f64();
         buyers.turn(Instant::now());
         let began = Instant::now();
         sleep(took.last().copied().map_or(CONTROL, Duration::from_secs_f64).max(CONTROL)).await;

@@ -137,15 +137,15 @@ pub async fn own(address: &str, requests: Requests, connections: u32, seconds: u
     sleep(Duration::from_secs(seconds.into())).await;
     let now = std::time::Instant::now();
     let seen = clients.turn(now);
-    ensure!(seen.figures.answers() > 0, "{address} answers nothing: {} connections broke", seen.figures.broken);
-    let ms = |share| Some(seen.figures.within_us(share) as f64 / 1e3);
+    ensure!(seen.stats.answers() > 0, "{address} answers nothing: {} connections broke", seen.stats.broken);
+    let ms = |share| Some(seen.stats.within_us(share) as f64 / 1e3);
     Ok(Sample {
-        value: seen.figures.ok() as f64 / (now - seen.began).as_secs_f64(),
+        value: seen.stats.ok() as f64 / (now - seen.began).as_secs_f64(),
         p50_ms: ms(0.5),
         p99_ms: ms(0.99),
         max_ms: ms(1.0),
-        refused: seen.figures.errors(),
-        hit_rate: seen.figures.hit_rate(),
+        refused: seen.stats.errors(),
+        hit_rate: seen.stats.hit_rate(),
     })
 }
 

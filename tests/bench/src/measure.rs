@@ -148,7 +148,7 @@ async fn syncs(store: &Store, driver: &Driver, connections: u32, seconds: u32) -
         let mut counts = Vec::new();
         for node in store.cluster.catalogs() {
             let page = http.get(&format!("{}/metrics", store.cluster.url(&node))).await.expect(200).text();
-            counts.push(metrics::Stats::parse(&page)?.total("catalog_fdatasync_seconds"));
+            counts.push(metrics::Metrics::parse(&page)?.total("catalog_fdatasync_seconds"));
         }
         Ok(counts)
     };

@@ -85,8 +85,8 @@ struct Total {
 
 impl Total {
     fn add(&mut self, stretch: Stretch) {
-        self.bought += stretch.figures.ok();
-        self.refused += stretch.figures.errors();
+        self.bought += stretch.stats.ok();
+        self.refused += stretch.stats.errors();
         self.held_up.extend(stretch.remembered);
     }
 }
@@ -169,8 +169,8 @@ async fn trials(
         // the disk long after it, whose length is then an upper bound.
         let is_failover = way == Way::LeaderKilled && resumed - began < buys.pause + LATE_RESPONSES;
         let pause = if is_failover { resumed - began } else { buys.pause };
-        let slowest = lookups.figures.within_us(1.0) as f64 / 1e3;
-        total.refused += lookups.figures.errors();
+        let slowest = lookups.stats.within_us(1.0) as f64 / 1e3;
+        total.refused += lookups.stats.errors();
         total.add(buys);
         let back = store.bring_back(&node).await?;
         let (buys, caught_up) = (ms(pause), ms(back.caught_up));

@@ -246,8 +246,8 @@ fn profiles_keep_their_bytes() {
 
 #[test]
 fn the_journal_and_waiting_lists_keep_their_bytes() {
-    let tags = ["00", "01", "02", "03", "04", "05", "06", "07", "08"];
-    variants_keep(&EntryKind::ALL.iter().copied().zip(tags).collect::<Vec<_>>());
+    let tags = ["00", "01", "02", "03", "04", "05", "06", "07", "08", "09"];
+    variants_keep(&EntryKind::ALL.iter().copied().chain([EntryKind::Unrecognized]).zip(tags).collect::<Vec<_>>());
     use HoldState::*;
     variants_keep(&[Held, Ended, Waiting, SoldOut, TimedOut, Withdrawn].into_iter().zip(tags).collect::<Vec<_>>());
     let line = JournalLine { sku: Some("a".into()), previous_unit_cost: Some(4), ..JournalLine::new(7, 2, -2, 5) };

@@ -40,7 +40,7 @@ where
     let layout = "[[catalog]]\nid = 1\nclient = \"127.0.0.1:1\"\npeer = \"127.0.0.1:2\"";
     let gate =
         Gate::new(&Layout::parse(layout, Path::new("layout.toml")).expect("a good layout"), Arc::default(), None);
-    tokio::spawn(async move { serve(listener, service, limits, &gate, Level::default(), pending()).await });
+    tokio::spawn(async move { serve(listener, service, limits, &gate, Gauge::default(), pending()).await });
     address
 }
 
