@@ -84,10 +84,10 @@ up: ## builds, starts the cluster, waits until it serves [LAYOUT=4 SECURE=yes EX
 	fi; \
 	$(MAKE) --no-print-directory build && $(BUILT)/cluster-config $(layout) up --from $(BUILT) $(secure) $(examples)
 
-demo: build ## tells the story of a crash and a recovery, with figures [VICTIM=catalog-2|leader]
+demo: build ## demonstrates a crash and recovery, with timings [VICTIM=catalog-2|leader]
 	@$(BUILT)/cluster-config $(layout) demo --from $(BUILT) $(if $(VICTIM),--victim '$(VICTIM)')
 
-drop: build ## 10,000 customers want 500 units, half of the payments fail, the leader is killed [CUSTOMERS=10000 UNITS=500]
+drop: build ## demonstrates a limited sale with failing payments and a killed leader [CUSTOMERS=10000 UNITS=500]
 	@$(BUILT)/cluster-config $(layout) drop --from $(BUILT) $(if $(CUSTOMERS),--customers '$(CUSTOMERS)') $(if $(UNITS),--units '$(UNITS)')
 
 # What needs a cluster that is here already: never builds.
@@ -102,11 +102,11 @@ endef
 status: ## shows all nodes: up or down, role, term, applied, lag
 	$(installed) status
 
-kill: ## SIGKILL; it stays down until make restart [NODE=catalog-2, leader, all]
+kill: ## kills a node (SIGKILL); it stays down until make restart [NODE=catalog-2, leader, all]
 	$(needs_node)
 	$(installed) kill '$(NODE)'
 
-stop: ## SIGTERM, and waits; a leader hands over first; it stays down until make restart [NODE=...]
+stop: ## stops a node (SIGTERM), after a leader has handed over; it stays down until make restart [NODE=...]
 	$(needs_node)
 	$(installed) stop '$(NODE)'
 
@@ -114,35 +114,35 @@ restart: ## starts a node on its own data, waits until it has caught up [NODE=..
 	$(needs_node)
 	$(installed) restart '$(NODE)'
 
-upgrade: build ## installs what this clone has, and restarts one node after the other; the store sells on
+upgrade: build ## installs this clone's version and restarts the nodes one by one, without downtime
 	@$(BUILT)/cluster-config $(layout) restart all --from $(BUILT)
 
-backup: ## makes a backup of everything; the store sells on [TO=backups]
+backup: ## backs up everything, without downtime [TO=backups]
 	@if [ ! -x run/bin/catalogctl ]; then echo 'no cluster here: run make up first' >&2; exit 1; fi
 	@run/bin/catalogctl $(layout) backup '$(TO)/'
 
-restore: build ## has a new cluster begin with a backup, between make down, make clean and make up [BACKUP=FILE]
+restore: build ## stages a backup for the next make up; run make down and make clean first [BACKUP=FILE]
 	@if [ -z '$(BACKUP)' ]; then echo 'name a backup: make restore BACKUP=backups/...' >&2; exit 1; fi
 	@$(BUILT)/cluster-config $(layout) restore --from $(BUILT) '$(BACKUP)'
 
-pause: ## SIGSTOP [NODE=...]
+pause: ## freezes a node (SIGSTOP) [NODE=...]
 	$(needs_node)
 	$(installed) pause '$(NODE)'
 
-resume: ## SIGCONT [NODE=...]
+resume: ## resumes a frozen node (SIGCONT) [NODE=...]
 	$(needs_node)
 	$(installed) resume '$(NODE)'
 
 at := $(if $(CLIENT),--client '$(CLIENT)') $(if $(PEER),--peer '$(PEER)')
 
-replace: ## has a new replica take the place of one whose disk is lost; go on by running it again [NODE=catalog-2]
+replace: ## replaces a replica whose disk is lost; run it again to resume [NODE=catalog-2]
 	$(needs_node)
 	$(installed) replace '$(NODE)' $(at)
 
-add: ## adds a replica, on free ports or at CLIENT and PEER; go on by running it again [NODE=... CLIENT=host:port PEER=host:port]
+add: ## adds a replica, on free ports or at CLIENT and PEER; run it again to resume [NODE=... CLIENT=host:port PEER=host:port]
 	$(installed) add $(if $(NODE),'$(NODE)') $(at)
 
-remove: ## removes a replica for good, its data is kept; a leader hands over first [NODE=catalog-4, leader]
+remove: ## removes a replica permanently, but keeps its data; a leader hands over first [NODE=catalog-4, leader]
 	$(needs_node)
 	$(installed) remove '$(NODE)'
 
@@ -177,10 +177,10 @@ AXE_JS ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/catalog-store/axe.min.js
 browser:
 	@.ci/setup/browser '$(AXE_JS)' || true
 
-page: tools build browser ## the tests of the page alone, in a browser; pictures in run/page
+page: tools build browser ## runs only the browser tests; screenshots go to run/page
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' AXE_JS='$(AXE_JS)' $(CARGO) test --locked --workspace --test page -- --nocapture
 
-check: tools ## formatting, lints, released Rust API, documentation, whether broken variants still fit, licences and what else deny.toml says; changes nothing
+check: tools ## checks formatting, lints, imports, documentation and licences; changes nothing
 	@cargo fmt --all --check
 	@.ci/check/floors
 	@.ci/check/lint
@@ -205,13 +205,13 @@ images: ## builds the three container images [TAG=local BUILDER=rust:1-bookworm]
 compose-up: images ## starts the store in containers, waits until it serves [PUBLISH=127.0.0.1:35303 SECURE=yes]
 	@$(compose) up $(secure)
 
-compose-demo: images ## tells the story of make demo on containers of its own [VICTIM=catalog-2|leader]
+compose-demo: images ## runs make demo in separate containers [VICTIM=catalog-2|leader]
 	@$(CARGO) run --quiet --locked -p local-cluster -- demo --compose compose.yaml --tag '$(TAG)' $(if $(VICTIM),--victim '$(VICTIM)')
 
 compose-down: ## stops and removes the containers, keeps their data [VOLUMES=yes removes it]
 	@$(compose) down $(if $(VOLUMES),--volumes)
 
-dist: tools ## a tarball and a Debian package in run/dist: programs, systemd units, layouts, the manual
+dist: tools ## builds a tarball and a Debian package in run/dist
 	@.ci/build/dist
 
 # Runs the rows of $(1), unless ONLY names others. What is measured is built as it ships. Data lies where it outlives a reboot:
@@ -239,11 +239,11 @@ questions: tools ## measures what caching gains and costs, and what a crash does
 	$(call measure,questions)
 
 # Built as what ships by default; PROFILE=dev is a quick look at what tests run.
-microbench: tools ## what parts cost alone: apply, codecs, log store, cache [PROFILE=dev ONLY=apply]
+microbench: tools ## runs microbenchmarks: apply, codecs, log store, cache [PROFILE=dev ONLY=apply]
 	@$(CARGO) bench --locked --profile '$(or $(PROFILE),dist)' \
 		-p catalog-raft -p catalog-model -p frontend --bench catalog --bench frame --bench cache -- '$(ONLY)'
 
-faults: harness ## faults at random, overlapping, under load, all checks [MINUTES=10 SEED=... EPISODES=... SECONDS=25 SECURE=yes]
+faults: harness ## injects random faults under load, and checks the history [MINUTES=10 SEED=... EPISODES=... SECONDS=25 SECURE=yes]
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' $(BUILT)/faults --minutes '$(or $(MINUTES),10)' --seconds '$(or $(SECONDS),25)' \
 		$(if $(SEED),--seed '$(SEED)') $(if $(EPISODES),--episodes '$(EPISODES)') $(secure)
 
@@ -252,17 +252,17 @@ simulation: tools
 	@.ci/build/with-target cargo build --locked -p simulation --features simulation
 	@mkdir -p $(BUILT)-simulation && cp "$$CARGO_TARGET_DIR/debug/simulate" $(BUILT)-simulation/.new && mv $(BUILT)-simulation/.new $(BUILT)-simulation/simulate
 
-simulate: simulation ## the store in one process, on a network and disks that fail, in virtual time [SEEDS=100 MINUTES=... SEED=... SECONDS=12]
+simulate: simulation ## runs the store in one process, with simulated network, disks and time [SEEDS=100 MINUTES=... SEED=... SECONDS=12]
 	@$(BUILT)-simulation/simulate --seeds '$(SEEDS)' $(if $(MINUTES),--minutes '$(MINUTES)') \
 		$(if $(SEED),--seed '$(SEED)') $(if $(SECONDS),--seconds '$(SECONDS)')
 
 # One build of a copy of the sources has all broken variants. Its programs have a folder of their own: nothing that is started by
 # another target comes from there.
-faults-mutants: harness ## breaks the store on purpose, in each way of tests/mutants, and says which check notices [ONLY=dedup-skipped]
+faults-mutants: harness ## plants each bug of tests/mutants, and reports which check finds it [ONLY=dedup-skipped]
 	@.ci/build/mutants run/mutants/sources
 	@.ci/build/with-target env TARGET_IS_OURS=yes run/mutants/sources/.ci/build/programs '$(CURDIR)/$(BUILT)-mutants'
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)-mutants' RUST_BACKTRACE=0 $(BUILT)/mutants $(if $(ONLY),--only '$(ONLY)')
 
-overload: build ## ten times the load that can be served, with figures [SECONDS=60]
+overload: build ## sends ten times the load that the store can serve, and reports latencies [SECONDS=60]
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' OVERLOAD_SECONDS='$(or $(SECONDS),60)' \
 		$(CARGO) test --locked --quiet -p tests --test faults -- --nocapture overload::

@@ -28,10 +28,10 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 struct Args {
     #[command(flatten)]
     server: server::Args,
-    /// Starts nothing: checks and stages a backup, or - for standard input. When all replicas are started with empty folders, their group begins with it.
+    /// Only checks and stages a backup, or - for standard input. It is restored when all replicas start with empty folders.
     #[arg(long, value_name = "BACKUP", conflicts_with_all = ["check", "check_config"])]
     restore: Option<PathBuf>,
-    /// Starts nothing: writes a backup of what a stopped replica's folder has, for when most replicas are lost. Exits with
+    /// Only writes a backup of a stopped replica's folder, for when most replicas are lost. Exits with
     /// status 3 if the backup was written, but the folder is damaged and writes may be missing.
     #[arg(long, num_args = 2, value_names = ["FOLDER", "BACKUP"], conflicts_with_all = ["check", "check_config", "restore"])]
     rescue: Option<Vec<PathBuf>>,

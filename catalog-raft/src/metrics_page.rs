@@ -76,7 +76,8 @@ impl MetricsPage {
         });
         let help = "Entries of the leader's log that a follower is not known to have synced.";
         page.gauges("catalog_replication_lag_entries", help, "follower", lag);
-        let help = "Replicas whose state differs from the majority's, as this one sees it: anything but 0 needs you.";
+        let help =
+            "Replicas whose state differs from the majority's, as this one sees it: anything but 0 needs attention.";
         page.gauge("catalog_differing_replicas", help, self.integrity.diverging_replicas() as u64);
         // A sole voter is its own majority, and gets no heartbeat responses that would refresh this.
         let is_alone = leads && membership.voter_ids().eq([raft.id]);

@@ -261,7 +261,7 @@ fn config(layout: &Layout) -> anyhow::Result<Config> {
         backoff: "100ms 100ms 100ms".to_owned(),
         ..Config::default()
     };
-    config.validate().context("the layout's Raft times do not go together")
+    config.validate().context("the layout's Raft timeouts are inconsistent")
 }
 
 /// Ends the process when Raft ends: a replica that cannot store anything must not continue to answer.

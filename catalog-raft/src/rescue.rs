@@ -187,7 +187,7 @@ impl WorkFolder {
         name.push(".work");
         let folder = parent(file).join(name);
         if folder.exists() {
-            bail!("{} is left of an earlier try: remove it first", folder.display());
+            bail!("{} is left from an earlier attempt: remove it first", folder.display());
         }
         DirBuilder::new()
             .recursive(true)

@@ -136,7 +136,7 @@ fn refuse_data(node: &CatalogNode, data: &Path, backup: &Path) -> anyhow::Result
     let (name, wanted) = (&node.name, Restored::of(backup)?);
     ensure!(
         Restored::on(&db)? != Some(wanted),
-        "this backup is restored already: {name} goes on with it; to return to the backup once more, move the folders of all \
+        "this backup is restored already: {name} continues with it; to return to the backup once more, move the folders of all \
          replicas aside first"
     );
     let has = read_applied(&db)?.revision();

@@ -43,7 +43,7 @@ pub const MAX_JOURNAL_STREAMS: usize = 64;
 /// A leader that has not proven for this long that a majority follows it does not count. It is asked five times a second.
 const LEADS_FOR: Duration = Duration::from_secs(2);
 
-/// What every request needs. A process has one until the catalogs start anew: revisions start again then, and all that the front end
+/// What every request needs. A process has one until the cluster is reset or restored: revisions start again then, and all that the front end
 /// knows of them is void. Another one takes its place, see [`Front::current`].
 #[derive(Debug)]
 pub struct Front {
@@ -85,7 +85,7 @@ pub struct Front {
     next: OnceLock<Arc<Self>>,
 }
 
-/// What this front end knows of the catalog: all of it goes when that is begun anew.
+/// What this front end knows of the catalog: all of it goes when that is reset or restored.
 struct Known {
     upstream: Arc<Upstream>,
     writes: Writes,
@@ -144,7 +144,7 @@ impl Front {
         front
     }
 
-    /// The one that requests go to: this one, unless the catalogs were begun anew since it was made.
+    /// The one that requests go to: this one, unless the cluster was reset or restored since it was made.
     pub fn current(self: &Arc<Self>) -> &Arc<Self> {
         let mut front = self;
         while let Some(next) = front.next.get() {
@@ -228,11 +228,11 @@ impl Front {
     }
 }
 
-/// Begins anew with the catalogs, as often as they do.
+/// Starts over whenever the cluster is reset or restored.
 async fn follow_resets(front: Weak<Front>, mut groups: watch::Receiver<u64>) {
     while groups.changed().await.is_ok() {
         let Some(front) = front.upgrade() else { return };
-        tracing::warn!("all that was known of the catalog is dropped");
+        tracing::warn!("dropped everything cached from the catalog");
         front.current().give_way();
     }
 }

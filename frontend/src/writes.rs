@@ -151,7 +151,7 @@ impl Writes {
 }
 
 fn no_quorum_yet() -> NotPlaced {
-    NotPlaced::Unavailable("no quorum of the catalog with its first items was found yet".to_owned())
+    NotPlaced::Unavailable("the catalog has no quorum yet, or is still loading its first items".to_owned())
 }
 
 fn not_placed(refusal: Refusal) -> NotPlaced {

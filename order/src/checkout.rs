@@ -132,7 +132,7 @@ impl Checkout {
                 return results;
             }
             Err(NoResult::Full) => NotPlaced::Overloaded,
-            Err(NoResult::NotSent) => NotPlaced::Unavailable("too many orders were before it".to_owned()),
+            Err(NoResult::NotSent) => NotPlaced::Unavailable("timed out in the queue".to_owned()),
             Err(NoResult::Closed) => NotPlaced::Unavailable("shutting down".to_owned()),
             Err(NoResult::InFlight) => NotPlaced::Unknown,
             Err(NoResult::Failed(never)) => match never {},

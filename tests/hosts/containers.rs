@@ -196,7 +196,7 @@ async fn containers_run_with_tls_and_tokens_and_read_them_anew() {
     server_kit::security::token_file::remove(&layout.roles.expect("roles").tokens, "admin").expect("it is there");
     eventually("the front end has read both", || async {
         let log = project.compose.log_end("frontend-1", 50).expect("its log");
-        (log.contains("certificates were read anew") && log.contains("admin is removed")).then_some(()).ok_or(log)
+        (log.contains("reloaded certificates") && log.contains("admin is removed")).then_some(()).ok_or(log)
     })
     .await;
     with_token(cluster.front() + "/buy/1").await.expect(401);

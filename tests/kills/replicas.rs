@@ -98,7 +98,7 @@ async fn a_lost_disk_is_replaced_under_load_and_refused_when_it_comes_back() {
     let old = with_old_layout(&before, run_dir);
     let said = cluster.log("catalog-2").len();
     assert!(old.start("catalog-2").expect("a start"));
-    refused(cluster, "catalog-2", said, "belongs to the group no longer").await;
+    refused(cluster, "catalog-2", said, "no longer belongs to the group").await;
 
     // Order servers and front ends know the new replica: with another one down, they need it.
     let other = cluster.kill("catalog-3").await;

@@ -227,10 +227,10 @@ async fn a_retired_replica_is_refused_on_every_port_and_learns_of_its_removal() 
     let mut old_replica = tokio::process::Command::new(tests::cluster::binaries().unwrap().join("catalog-raft"));
     old_replica.args(["-c", &old_layout, "-i", "2", "--run-dir"]).arg(&cluster.cluster.run_dir).kill_on_drop(true);
     let ended = timeout(TIMEOUT, old_replica.output()).await.expect("it ends by itself").unwrap();
-    assert!(String::from_utf8_lossy(&ended.stderr).contains("belongs to the group no longer"), "{ended:?}");
+    assert!(String::from_utf8_lossy(&ended.stderr).contains("no longer belongs to the group"), "{ended:?}");
 
     edit_layout(&mut cluster, |text| text.replace("retired = [2]", "retired = [2, 9]"));
-    logs(&cluster, "order-2", "the retired ids were read anew: [2, 9]").await;
+    logs(&cluster, "order-2", "reloaded the retired ids: [2, 9]").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

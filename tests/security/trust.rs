@@ -53,7 +53,7 @@ async fn an_invalid_certificate_for_browsers_is_not_taken_and_holds_nothing_up()
     assert!(!cluster.log("frontend-1").contains("cert renew"));
     says(&cluster, &["status"], "frontend-1: the public-certificate file cannot be reloaded").await;
     cluster.ctl(&["cert", "renew"]).await;
-    logs(&cluster, "frontend-1", "certificates were read anew").await;
+    logs(&cluster, "frontend-1", "reloaded certificates").await;
 
     fs::remove_file(cluster.data("tls/frontend-1.key")).unwrap();
     install(&cluster, "web", &issue(now - DAY * 80, now + DAY * 10));
@@ -104,7 +104,7 @@ async fn a_server_that_misses_a_step_of_an_exchange_is_named() {
 
     copy_files();
     step().await;
-    logs(&cluster, "frontend-1", "certificates were read anew").await;
+    logs(&cluster, "frontend-1", "reloaded certificates").await;
     says(&cluster, &["cert", "show"], "\nfrontend-1: the trusted authorities differ").await;
     says(&cluster, &["status"], "\nfrontend-1: the trusted authorities differ").await;
     let rows: Vec<Value> = serde_json::from_str(&cluster.ctl(&["cert", "show", "-o", "json"]).await).unwrap();
@@ -122,7 +122,7 @@ async fn a_server_whose_certificate_has_expired_is_not_ready() {
         eventually("it reads a short-lived certificate", || async {
             age_certificate(cluster, &node, Duration::from_secs(3));
             tokio::time::sleep(Duration::from_secs(1)).await;
-            cluster.log(&node).contains("certificates were read anew").then_some(()).ok_or("not yet")
+            cluster.log(&node).contains("reloaded certificates").then_some(()).ok_or("not yet")
         })
         .await;
         eventually("it is not ready", || async {

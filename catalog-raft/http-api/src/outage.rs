@@ -53,7 +53,10 @@ fn start(down: &[Server<'_>]) -> String {
     };
     let (kind, id) = elsewhere.name.rsplit_once('-').unwrap_or((elsewhere.name, "1"));
     let unit = if kind == "catalog" { "catalog-raft" } else { kind };
-    format!("start {names} where they live, by systemd as in `systemctl start {unit}@{id}` at {}", elsewhere.address)
+    format!(
+        "start {names} on their own machines, with systemd as in `systemctl start {unit}@{id}` at {}",
+        elsewhere.address
+    )
 }
 
 /// Whether the address is a loopback address. Such clusters are started with `make up`.

@@ -33,7 +33,7 @@ pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
             Problem::of(outcome, format!("item {item_number} is not on sale")).with("item_number", *item_number)
         }
         Outcome::NumberTaken { item_number } => {
-            let detail = format!("the number {item_number} is, or was, another item's");
+            let detail = format!("the number {item_number} belongs or belonged to another item");
             Problem::of(outcome, detail).with("item_number", *item_number)
         }
         Outcome::BelowZero { item_number, left } => {
@@ -44,13 +44,13 @@ pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
             let detail = format!("the item's last change is {version}: read it again");
             Problem::of(outcome, detail).with("etag", format!("\"{version}\""))
         }
-        Outcome::TooLarge => Problem::of(outcome, format!("a number would pass {MAX_NUMBER}")),
+        Outcome::TooLarge => Problem::of(outcome, format!("a number would exceed {MAX_NUMBER}")),
         Outcome::KeyReused => {
             let detail = "this Idempotency-Key was used before by a request with another content: use a new one";
             Problem::of(outcome, detail)
         }
         Outcome::Expired => {
-            let detail = "the request came too late to be told from a retry, and this attempt did nothing: look first \
+            let detail = "the request is too old to tell whether it is a retry, and this attempt did nothing: check \
                           whether it took effect, and only if it did not, send it with a new Idempotency-Key";
             Problem::of(outcome, detail)
         }
@@ -106,7 +106,7 @@ pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
                 .with("max_unit_cost", *max_unit_cost)
         }
         Outcome::CustomerNeeded { item_number } => {
-            let detail = format!("item {item_number} has a limit for each customer: say in customer who buys");
+            let detail = format!("item {item_number} has a limit for each customer: name the buyer in customer");
             Problem::of(outcome, detail).with("item_number", *item_number)
         }
         Outcome::LimitReached { item_number, limit, has } => {
@@ -118,7 +118,7 @@ pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
             Problem::of(outcome, detail).with("item_number", *item_number).with("left", *left)
         }
         Outcome::Cancelled => {
-            let detail = "it was cancelled before it came, and nothing was done: use a new Idempotency-Key";
+            let detail = "it was cancelled before it arrived, and nothing was done: use a new Idempotency-Key";
             Problem::of(outcome, detail)
         }
         Outcome::NoSuchOrder => no_such_order(),
@@ -206,7 +206,7 @@ pub(crate) fn absent_order(absence: Absence) -> Problem {
 /// `Retry-After`.
 pub fn not_placed(why: &NotPlaced, key: &Key) -> Problem {
     without_answer(why, key.nothing_done(), || {
-        let detail = format!("no answer came in time; ask again with Idempotency-Key {}", key.text);
+        let detail = format!("timed out waiting for a response; ask again with Idempotency-Key {}", key.text);
         Problem::new(503, "outcome-unknown", detail).with("idempotency_key", key.text.as_str())
     })
 }
@@ -215,7 +215,7 @@ pub fn not_placed(why: &NotPlaced, key: &Key) -> Problem {
 pub fn not_settled(why: &NotPlaced) -> Problem {
     let then = "this attempt did nothing, but an earlier one may have: send the same request again";
     without_answer(why, then, || {
-        let detail = "no answer came in time; send the same request again, which does nothing twice";
+        let detail = "timed out waiting for a response; send the same request again, which does nothing twice";
         Problem::new(503, "outcome-unknown", detail)
     })
 }

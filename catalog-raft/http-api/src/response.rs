@@ -125,7 +125,7 @@ impl Refused {
 
     /// The path does not support this method.
     pub fn wrong_method(method: &Method, allowed: &[&str]) -> Self {
-        let detail = format!("{method} is not among the methods of this path");
+        let detail = format!("{method} is not allowed on this path");
         Self::new(405, "method-not-allowed", detail).with(ALLOW, allowed.join(", "))
     }
 
@@ -197,7 +197,7 @@ impl From<BadRequest> for Refused {
 impl From<Refusal> for Refused {
     fn from(refusal: Refusal) -> Self {
         match refusal {
-            Refusal::Overloaded => Self::new(429, "overloaded", "too many reads are under way: try again later"),
+            Refusal::Overloaded => Self::new(429, "overloaded", "too many reads are in progress: try again later"),
             Refusal::Invalid(why) => Self::new(400, "bad-request", why),
             Refusal::Unavailable(why) => Self::new(503, "unavailable", format!("{why}: try again later")),
             Refusal::NotLeader { .. } | Refusal::Unknown => {

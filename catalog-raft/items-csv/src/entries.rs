@@ -134,9 +134,7 @@ impl Sheet {
         let (Some(fields), Some(expected)) = (line.fields, self.header.1) else { return Ok(()) };
         let width = self.mapping.names.len();
         if fields > expected || line.width() > width {
-            return Err(format!(
-                "{fields} fields, not {width}: a text or price with a separator in it must stand in quotes"
-            ));
+            return Err(format!("{fields} fields, not {width}: a text or price with a separator in it must be quoted"));
         }
         if self.mapping.fields.values().any(|column| *column >= fields) {
             return Err(format!("{fields} fields, not {width}: an empty cell needs its separator too"));
@@ -154,11 +152,7 @@ fn claim_keys(entry: &Entry, lines: &mut HashMap<(&'static str, String), u64>) -
     let beside_number = entry.item_number.and(entry.source_id()).map(|id| ("source_id", id.to_owned()));
     for key in [key].into_iter().chain(beside_number) {
         if let Some(first) = lines.get(&key) {
-            return Err(format!(
-                "{} {} stands in line {first} already, so the key is not unique: {ADVICE}",
-                key.0,
-                shown(&key.1)
-            ));
+            return Err(format!("duplicate {} {}, first on line {first}: {ADVICE}", key.0, shown(&key.1)));
         }
         lines.insert(key, entry.line);
     }

@@ -148,7 +148,7 @@ impl Record {
 
     /// Why the quotes of this row are ambiguous, if they are.
     pub fn doubt(&self, separator: u8) -> Option<&'static str> {
-        const BACKSLASH: &str = "a quote is written as \\\" here: write it as \"\", in a text that stands in quotes";
+        const BACKSLASH: &str = "a quote is written as \\\" here: write it as \"\", inside a quoted text";
         let mut ends_in_backslash = false;
         let mut has_stray = false;
         for index in 0..self.len() {

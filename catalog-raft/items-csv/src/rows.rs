@@ -116,7 +116,7 @@ impl<R: Read> Rows<R> {
         if filled > width || may_be_empty && record.len() > header.fields {
             let (count, width) = if filled > width { (filled, width) } else { (record.len(), header.fields) };
             return Err(format!(
-                "{count} fields, not {width}: a text with a separator in it must stand in quotes, and a number has none"
+                "{count} fields, not {width}: a text with a separator in it must be quoted, and a number has none"
             ));
         }
         if header.places.iter().flatten().any(|place| *place >= record.len()) {

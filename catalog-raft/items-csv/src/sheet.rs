@@ -131,5 +131,5 @@ fn table(
     };
     let text = decoded.as_deref().map_or(&bytes[..], str::as_bytes);
     let table = if feed::is_feed(text) { feed::read(text) } else { delimited::read(text, score) };
-    Ok((table?, options.sheet.as_ref().map(|_| "--sheet was ignored: this is no workbook".to_owned())))
+    Ok((table?, options.sheet.as_ref().map(|_| "--sheet was ignored: this is not a workbook".to_owned())))
 }

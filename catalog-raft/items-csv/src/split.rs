@@ -118,7 +118,7 @@ impl<R: Read> Split<R> {
                 Step::Stray => {
                     let there = if self.line == began { String::new() } else { format!(" on line {}", self.line) };
                     return Err(at(format!(
-                        "text stands behind a closing quote{there}: is a quote not closed? Within quotes, write \" as \"\""
+                        "there is text after a closing quote{there}: is a quote not closed? Within quotes, write \" as \"\""
                     )));
                 }
             }

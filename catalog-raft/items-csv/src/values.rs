@@ -47,7 +47,7 @@ pub fn text(
     let text = if is_quoted { text } else { trimmed };
     if !is_quoted && text.starts_with('"') {
         return Err(format!(
-            "{column} has a quote that does not enclose all of it: write \" as \"\", in a text that stands in quotes"
+            "{column} has a quote that does not enclose all of it: write \" as \"\", inside a quoted text"
         ));
     }
     if is_error(trimmed) {

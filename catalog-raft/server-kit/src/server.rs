@@ -39,27 +39,26 @@ pub const LOG_MESSAGE_BYTES: usize = 4 << 10;
 /// Lines that wait together are written together, up to this many bytes. None waits for more.
 const LOG_WRITE_BYTES: usize = 64 << 10;
 
-/// The arguments of every server: `catalog-raft -c 4 -i 2`.
+/// A server of the catalog store.
 #[derive(Debug, Clone, clap::Parser)]
 #[command(version)]
 pub struct Args {
     /// The layout: the number of an included one (1 to 4), or a path.
     #[arg(short = 'c', long = "config", default_value = "4", env = "CATALOG_STORE_CONFIG")]
     pub config: String,
-    /// Which instance of its kind this is, from 1.
+    /// The id of this server in the layout.
     #[arg(short = 'i', long = "instance", default_value_t = 1, env = "CATALOG_STORE_INSTANCE")]
     pub instance: u64,
     /// Where data and logs live: `<run-dir>/<node>/` and `<run-dir>/<node>.log`.
     #[arg(long = "run-dir", default_value = "run", env = "CATALOG_STORE_RUN_DIR")]
     pub run_dir: PathBuf,
-    /// Logs to standard error too, where that is no terminal: for systemd and for containers.
+    /// Also logs to standard error when that is not a terminal, for systemd and containers.
     #[arg(long)]
     pub log_stderr: bool,
-    /// Starts nothing: asks the server of this instance, which runs on this machine, whether it is ready, prints what it
-    /// says, and ends with 0 if it is.
+    /// Only asks the running server whether it is ready: prints the response, and exits with 0 if it is.
     #[arg(long)]
     pub check: bool,
-    /// Starts nothing: reads the layout, certificates and tokens as a start would, and ends with 0 if they can be used.
+    /// Only validates the layout, certificates and tokens, and exits with 0 if they are usable.
     #[arg(long, conflicts_with = "check")]
     pub check_config: bool,
 }
@@ -132,7 +131,7 @@ fn log_file(run_dir: &Path, node: &str) -> anyhow::Result<LogFile> {
     let path = run_dir.join(format!("{node}.log"));
     let mut file = LogFile::new(path.clone(), LOG_FILE_BYTES as u64, 0o666);
     std::fs::create_dir_all(run_dir).and_then(|()| file.current().map(|_| ())).with_context(|| {
-        format!("cannot write the log {}; choose another --run-dir or correct its rights", path.display())
+        format!("cannot write the log {}; choose another --run-dir or correct its permissions", path.display())
     })?;
     Ok(file)
 }

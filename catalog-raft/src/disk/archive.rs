@@ -30,7 +30,7 @@ pub(super) fn keep_empty<T: Send + Sync + 'static>(database: &Arc<T>, folder: &P
     let keep_empty = move || {
         while exists() {
             if let Err(error) = empty(&archive) {
-                tracing::warn!("{}: {error}: will be tried again", archive.display());
+                tracing::warn!("{}: {error}: will be retried", archive.display());
             }
             thread::sleep(CHECK);
         }

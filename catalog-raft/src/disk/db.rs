@@ -131,7 +131,7 @@ impl Db {
             match (self.inner.db.write(batch), again) {
                 (Ok(()), _) => return,
                 (Err(error), Some(again)) if error.as_ref().contains(NO_SPACE) => {
-                    tracing::warn!("a write is tried again: {error}");
+                    tracing::warn!("retrying a write: {error}");
                     space.pause();
                     batch = again;
                 }
@@ -216,7 +216,7 @@ pub fn is_full_disk_error(error: &anyhow::Error) -> bool {
 pub fn fatal(what: &str, error: &dyn Display) -> ! {
     tracing::error!(%error, "{what}: this replica ends");
     // The log may be buffered, standard error is not. If that is closed, nothing can be done.
-    let _ = writeln!(io::stderr(), "catalog-raft: {what}: {error}: this replica ends");
+    let _ = writeln!(io::stderr(), "catalog-raft: {what}: {error}: this replica exits");
     std::process::abort()
 }
 

@@ -53,7 +53,7 @@ pub struct Membership {
 /// This replica was removed from the group.
 #[derive(Debug, thiserror::Error)]
 #[error(
-    "{name} belongs to the group no longer: replica {id} was replaced or removed, as {reported_by} reports, and its id is \
+    "{name} no longer belongs to the group: replica {id} was replaced or removed, as {reported_by} reports, and its id is \
      never used again; move its data folder away or delete it, and add this machine as a new replica: {TOOL} add"
 )]
 pub struct Removed {

@@ -90,7 +90,7 @@ fn name_twice(faults: &mut Faults, source: impl Read, twice: &BTreeSet<ItemNumbe
         match lines.entry(n) {
             Entry::Vacant(first) => _ = first.insert(found.line),
             Entry::Occupied(first) => {
-                faults.add(found.line, format!("item {n} stands in line {} already", first.get()));
+                faults.add(found.line, format!("duplicate item {n}, first on line {}", first.get()));
             }
         }
     }
@@ -153,7 +153,7 @@ mod tests {
         for (file, expected) in [
             (String::new(), "items.csv:1: the file is empty: the header is item_number,title,topic,cost,quantity"),
             (format!("{header}1,A,T,1,1\r\n\r\n\r\n2,B,T,x,1\r\n"), "items.csv:5: cost is \"x\", not a whole number"),
-            (format!("{header}3,a,b,1,1\n1,a,b,1,1\n3,c,d,1,1\n"), "items.csv:4: item 3 stands in line 2 already"),
+            (format!("{header}3,a,b,1,1\n1,a,b,1,1\n3,c,d,1,1\n"), "items.csv:4: duplicate item 3, first on line 2"),
             (
                 format!("{header}1,,b,1,1\n2,a,b,1\n"),
                 "items.csv:2: title has 0 bytes, not 1 to 1024; items.csv:3: 4 fields",

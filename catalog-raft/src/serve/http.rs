@@ -155,7 +155,7 @@ impl Api {
             return Some(self.reads.load_error().unwrap_or_else(why));
         }
         if !self.integrity.is_accepted() {
-            return Some("no other replica has looked at this one since it was started".to_owned());
+            return Some("no other replica has checked this one since it started".to_owned());
         }
         None
     }

@@ -88,7 +88,7 @@ impl<'a> Authority<'a> {
         let (folder, home) = folders(layout)?;
         ensure!(
             home.join(CURRENT).exists(),
-            "{} has no authority that this user can read: run this where catalogctl cert make was run first; to begin anew, move {} \
+            "{} has no authority that this user can read: run this where catalogctl cert make was run first; to start over, move {} \
              aside and run cert make",
             home.display(),
             folder.display()
@@ -120,7 +120,7 @@ impl<'a> Authority<'a> {
         self.fill(days, false)
     }
 
-    /// Issues all certificates anew, with new keys. Returns whose they are.
+    /// Reissues all certificates, with new keys. Returns whose they are.
     pub fn renew(&self, days: impl Into<Option<u32>>) -> anyhow::Result<Vec<String>> {
         self.fill(days.into(), true)
     }
@@ -250,7 +250,7 @@ impl<'a> Authority<'a> {
 fn check_name(name: &str) -> anyhow::Result<()> {
     ensure!(
         is_server_name(name.strip_prefix("*.").unwrap_or(name)),
-        "{name:?} is no host name or IP address: write it in ASCII, without scheme and port, as in shop.example"
+        "{name:?} is not a host name or IP address: write it in ASCII, without scheme and port, as in shop.example"
     );
     Ok(())
 }

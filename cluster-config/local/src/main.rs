@@ -16,7 +16,7 @@ mod demo;
 mod probe;
 mod programs;
 
-/// Runs a bookshop cluster on this machine: starts, shows, breaks and repairs it.
+/// Starts, inspects and operates a cluster on this machine.
 #[derive(Debug, Parser)]
 #[command(name = "cluster-config", version)]
 struct Cli {
@@ -43,7 +43,7 @@ enum Command {
         /// With TLS and tokens: adds them to the layout, makes certificates, and prints the first token.
         #[arg(long, conflicts_with = "check")]
         secure: bool,
-        /// Starts a new store without the seven books: gives the layout an empty file of first items, unless it names one.
+        /// Starts a new store without the seven books: gives the layout an empty item file, unless it names one.
         #[arg(long, conflicts_with = "check")]
         no_examples: bool,
     },
@@ -57,12 +57,12 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
-    /// SIGKILL. The node stays down until a command starts it.
+    /// Kills a node (SIGKILL). It stays down until a command starts it.
     Kill {
         /// A node's name, `leader` or `all`.
         node: String,
     },
-    /// SIGTERM, and waits. A leader hands over first. The node stays down until a command starts it.
+    /// Stops a node (SIGTERM), after a leader has handed over. It stays down until a command starts it.
     Stop {
         /// A node's name, `leader` or `all`.
         node: String,
@@ -76,7 +76,7 @@ enum Command {
         #[arg(long)]
         from: Option<PathBuf>,
     },
-    /// Has a cluster that is down and has no data begin with a backup at the next `up`.
+    /// Stages a backup for the next `up`. The cluster must be down and have no data.
     Restore {
         /// The backup, or - for standard input.
         backup: PathBuf,
@@ -84,31 +84,31 @@ enum Command {
         #[arg(long)]
         from: Option<PathBuf>,
     },
-    /// SIGSTOP.
+    /// Freezes a node (SIGSTOP).
     Pause {
         /// A node's name, `leader` or `all`.
         node: String,
     },
-    /// SIGCONT.
+    /// Resumes a frozen node (SIGCONT).
     Resume {
         /// A node's name or `all`.
         node: String,
     },
-    /// Replaces a replica whose disk is lost by a new one with a new id. If interrupted, run it again to go on.
+    /// Replaces a replica whose disk is lost with a new one. If interrupted, run it again to resume.
     Replace {
         /// The name of the lost replica.
         node: String,
         #[command(flatten)]
         at: commands::replicas::NewAddress,
     },
-    /// Adds a replica. If interrupted, run it again to go on.
+    /// Adds a replica. If interrupted, run it again to resume.
     Add {
         /// The name of a replica that is in the layout already.
         node: Option<String>,
         #[command(flatten)]
         at: commands::replicas::NewAddress,
     },
-    /// Removes a replica. A leader hands over first. If interrupted, run it again to go on.
+    /// Removes a replica. A leader hands over first. If interrupted, run it again to resume.
     Remove {
         /// A replica's name, or `leader`.
         node: String,
@@ -128,7 +128,7 @@ enum Command {
         #[command(subcommand)]
         command: ComposeCommand,
     },
-    /// Shows a crash on a cluster of its own: sell, kill a replica, sell on, restart it, sell again.
+    /// Demonstrates a crash and recovery on a separate cluster.
     Demo {
         /// Folder of built programs. Default: the folder of this program.
         #[arg(long)]
@@ -143,7 +143,7 @@ enum Command {
         #[arg(long)]
         victim: Option<String>,
     },
-    /// Shows a drop on a cluster of its own: many customers, few units, failing payments, a killed leader.
+    /// Demonstrates a limited sale on a separate cluster: many customers, few units, failing payments, a killed leader.
     Drop {
         /// Folder of built programs. Default: the folder of this program.
         #[arg(long)]

@@ -296,7 +296,7 @@ fn restarts_slow_down_and_report_what_the_server_printed() {
     assert!(status.out.contains("because the supervisor has ended: run cluster-config up"), "{status:?}");
     let stopped = test.run(&["stop", "catalog-2"]);
     assert!(
-        stopped.status == Some(0) && stopped.out.contains("catalog-2 had ended by itself, and stays down"),
+        stopped.status == Some(0) && stopped.out.contains("catalog-2 had exited unexpectedly, and stays down"),
         "{stopped:?}"
     );
     let again = test.run(&["stop", "catalog-2"]);

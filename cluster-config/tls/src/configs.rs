@@ -88,7 +88,7 @@ impl Configs {
             .build()
             .map_err(Error::about("ca.crt"))?;
         let chain = certificates(&pems.own.chain, "the certificate's file")?;
-        let mismatch = || Error::about("the key does not go with the certificate");
+        let mismatch = || Error::about("the key does not match the certificate");
 
         // Older versions of TLS send certificates in the clear, and all send the name that is asked for.
         let client = ClientConfig::builder_with_provider(provider.clone()).with_protocol_versions(&[&TLS13]);
@@ -145,7 +145,7 @@ pub(crate) fn for_anybody(pem: &KeyPem) -> Result<(ServerConfig, Validity), Erro
     let shown = Validity::of(&Certificate::from_der(&chain[0])?, &Certificate::all_from_pem(pem.chain.as_bytes())?);
     let config = ServerConfig::builder_with_provider(default_provider().into()).with_safe_default_protocol_versions();
     let config = config.map_err(Error::about("TLS"))?.with_no_client_auth().with_single_cert(chain, pem.key()?);
-    Ok((config.map_err(Error::about("the key does not go with the certificate"))?, shown))
+    Ok((config.map_err(Error::about("the key does not match the certificate"))?, shown))
 }
 
 /// The certificates of a file, at least one.

@@ -96,7 +96,7 @@ impl Files {
                 return Err(Error(format!("it is that of {}, not of {role}", configs.own.name())));
             }
             configs.validity.check(SystemTime::now())?;
-            configs.verify(&configs.chain).map_err(Error::about("ca.crt does not vouch for it"))?;
+            configs.verify(&configs.chain).map_err(Error::about("it is not signed by ca.crt"))?;
             Ok(configs)
         };
         check().map_err(|why| {

@@ -31,9 +31,9 @@ pub fn of(problem: &Problem) -> String {
         "still-waiting" => "this place has no units yet: catalogctl holds ID --follow waits for its turn".to_owned(),
         "not-served" => "this place ended without units: catalogctl holds ID says why".to_owned(),
         "sale-running" => format!("{detail}; see catalogctl waiting-list {item}"),
-        "customer-needed" => format!("item {item} has a limit for each customer: say with --customer who buys"),
+        "customer-needed" => format!("item {item} has a limit for each customer: name the buyer with --customer"),
         "limit-reached" => format!("{detail}; catalogctl limit {item} none ends the limit"),
-        "cancelled" => "it was cancelled before it came, and nothing was done: use a new --key".to_owned(),
+        "cancelled" => "it was cancelled before it arrived, and nothing was done: use a new --key".to_owned(),
         "below-held" => format!(
             "item {item}: {} units are held, more than the {} counted: wait for the holds to end, or end the newest ones \
              with --end-holds, and with a new --key if you gave one",

@@ -32,8 +32,8 @@ static EXIT_STATUSES: LazyLock<String> = LazyLock::new(|| {
         let _ = writeln!(text, "  {status}  {meaning}");
     }
     text += "\nRetries: a request is repeated after a lost connection, 429 or 503, until --timeout. A write is always repeated with\n\
-             the same key, so it takes effect once. If a command ends with 4, run it again with --key, as its message says, until\n\
-             it ends with 0 or 1. The store remembers the keys of orders forever, and other keys for at least 24 hours.";
+             the same key, so it takes effect once. If a command exits with 4, run it again with --key, as its message says, until\n\
+             it exits with 0 or 1. The store remembers the keys of orders forever, and other keys for at least 24 hours.";
     text
 });
 
@@ -146,7 +146,7 @@ pub enum Command {
         /// Id of the order or hold, or the key under which it was sent
         #[arg(value_parser = key::parse)]
         order: String,
-        /// Leave an order that was placed as it is, and end with 1. For a checkout that is given up
+        /// Leave an order that was placed as it is, and exit with 1. For an abandoned checkout
         #[arg(long)]
         unless_bought: bool,
         /// The reason.
@@ -254,7 +254,7 @@ pub enum Command {
         #[arg(long, value_name = "CHANGES", value_parser = value_parser!(u64).range(1..))]
         count: Option<u64>,
     },
-    /// Show the state of every server. Ends with 3 if nothing can be bought
+    /// Show the state of every server. Exits with 3 if nothing can be bought
     Status {
         /// Refresh every second
         #[arg(long)]
@@ -279,8 +279,8 @@ pub enum Command {
     Backup(Backup),
     /// Show which version each replica runs, and finish or hold an upgrade
     Upgrade {
-        /// finish: use what is new in the new version, after which no replica can go back. hold: wait with that until somebody says
-        /// finish, not only for a day
+        /// finish: enable the new features; no replica can be rolled back afterwards. hold: do not finish automatically after a
+        /// day
         action: Option<UpgradeAction>,
     },
     /// Make replicas write a snapshot, and wait until it is complete

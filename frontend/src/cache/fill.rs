@@ -94,7 +94,7 @@ impl Upstream {
                 let index = catalog.read_index(deadline).await?;
                 // The index of another Raft group proves nothing about entries of this one.
                 if catalog.group() != group {
-                    let why = "the store was begun anew: try again";
+                    let why = "the cluster was reset or restored: try again";
                     return Err(client::Error::Refused(Refusal::Unavailable(why.to_owned())));
                 }
                 Ok(vec![index; waiting.len()])

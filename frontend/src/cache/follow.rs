@@ -82,7 +82,7 @@ async fn follow(catalog: CatalogClient, state: &State, feed: &Feed, from: Revisi
         match watch.next().await {
             Update::Connected { replica } => {
                 state.connected();
-                tracing::info!(position = watch.position(), "stream of changes live from {}", catalog.name_of(replica));
+                tracing::info!(position = watch.position(), "following changes from {}", catalog.name_of(replica));
             }
             Update::Events { upto, events, .. } => {
                 let dropped = state.apply(&events, upto);
@@ -101,7 +101,7 @@ async fn follow(catalog: CatalogClient, state: &State, feed: &Feed, from: Revisi
                     tracing::warn!(
                         position = watch.position(),
                         reason,
-                        "stream of changes cut from {}",
+                        "lost the stream of changes from {}",
                         catalog.name_of(replica)
                     );
                 }

@@ -215,7 +215,7 @@ impl Delivery {
         self.failed[server] = true;
         let result = result.and_then(|answers| match answers.len() == sent.len() {
             true => Ok(answers),
-            false => Err(Failure::Lost("answered another number of orders".to_owned())),
+            false => Err(Failure::Lost("responded with the wrong number of results".to_owned())),
         });
         match result {
             Ok(answers) => self.take_answers(sent, answers),

@@ -106,7 +106,7 @@ impl Orders {
         };
         let why = |tries: &Tries| match no_result {
             NoResult::Full => NotPlaced::Overloaded,
-            NoResult::NotSent => NotPlaced::Unavailable("too many orders were before it".to_owned()),
+            NoResult::NotSent => NotPlaced::Unavailable("timed out in the queue".to_owned()),
             NoResult::Closed => NotPlaced::Unavailable("shutting down".to_owned()),
             NoResult::InFlight if tries.withdraw() => {
                 NotPlaced::Unavailable("no order server took it in time".to_owned())

@@ -170,6 +170,6 @@ impl Servers {
         }
         let converted = |batch: BatchAnswer| batch.answers.into_iter().map(|result| result.map(Placed::from)).collect();
         let results = if is_legacy { decode(&body).map(converted) } else { decode_results(&body) };
-        results.map_err(|e| Failure::Lost(format!("answered what is not an answer: {e}")))
+        results.map_err(|e| Failure::Lost(format!("sent an invalid response: {e}")))
     }
 }

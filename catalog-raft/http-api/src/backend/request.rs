@@ -94,10 +94,10 @@ impl Call {
         for (index, (name, _)) in self.query.iter().enumerate() {
             if !known.contains(name) {
                 let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
-                return Err(bad_request(format!("there is no argument {name:?} here; known are: {known}")));
+                return Err(bad_request(format!("unknown parameter {name:?}; this route accepts: {known}")));
             }
             if server != Server::Replica && self.query[..index].iter().any(|(earlier, _)| earlier == name) {
-                return Err(bad_request(format!("the argument {name} is there twice")));
+                return Err(bad_request(format!("duplicate parameter {name}")));
             }
         }
         Ok(())
@@ -252,7 +252,7 @@ impl Call {
                 self.discard().await;
                 Err(too_large(most).into())
             }
-            Ok(Err(_)) => Err(bad_request("the body did not arrive whole").into()),
+            Ok(Err(_)) => Err(bad_request("the body is incomplete").into()),
             Err(_) => Err(Refused::new(408, "request-timeout", "the body did not arrive in time")),
         }
     }

@@ -110,14 +110,14 @@ pub(crate) fn rows_taken(count: u64, rows: &[TakenRow]) -> Problem {
     let detail = match rows.first() {
         Some(TakenRow { index, withdrawn, item_number }) => {
             let (is, then) = match withdrawn {
-                true => ("was an item's that is withdrawn, and is never given again", "give it another number"),
-                false => ("is another item's", "give it another number, or say what becomes of existing items"),
+                true => ("belonged to a withdrawn item, and is never reused", "give it another number"),
+                false => ("belongs to another item", "give it another number, or set existing to keep or update"),
             };
             let others =
-                if count > 1 { format!(" ({} rows more cannot have theirs)", count - 1) } else { String::new() };
+                if count > 1 { format!(" ({} more rows have this problem)", count - 1) } else { String::new() };
             format!("row {index}: the number {item_number} {is}{others}; nothing was done: {then}")
         }
-        None => "numbers are other items'; nothing was done".to_owned(),
+        None => "the numbers belong to other items; nothing was done".to_owned(),
     };
     naming(
         Problem::of(&Outcome::RowsTaken { count, rows: Vec::new() }, detail),
@@ -145,7 +145,7 @@ pub(crate) fn row_fault(fault: RowFault) -> Problem {
         RowFault::Repeats(row) => problem(format!("row {row} has the same item, sku or source_id")),
         RowFault::UnknownKey => problem("no item has this key, and a new one needs a title".to_owned()),
         RowFault::AttributesTooLong => problem(format!(
-            "with those that it has, the item would have more than {MAX_NAMED_TEXTS} attributes or \
+            "with its current attributes, the item would have more than {MAX_NAMED_TEXTS} attributes or \
              {MAX_ATTRIBUTE_BYTES} bytes of them: remove some with null"
         )),
         _ => problem("the item does not fit the catalogue".to_owned()),

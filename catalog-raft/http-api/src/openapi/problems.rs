@@ -25,7 +25,7 @@ pub(crate) const NO_SUCH_ORDER: &str = "`no-such-order`, with `cancelled` if the
 pub(crate) const NO_SUCH_HOLD: &str = "`no-such-hold`. `cancelled`, `released`, `ended` or `order` say what became of \
     the hold. Without them the store does not know.";
 pub(crate) const UPGRADE_REQUIRED: &str = "`upgrade-required`: the option needs `catalogctl upgrade finish` first.";
-pub(crate) const NUMBER_TAKEN: &str = "`number-taken`: a number is, or was, another item's. For a batch, `items` lists \
+pub(crate) const NUMBER_TAKEN: &str = "`number-taken`: a number belongs or belonged to another item. For a batch, `items` lists \
     the first hundred of `count` rows.";
 pub(crate) const ITEM_CONFLICT: &str = "`sku-taken`, `source-id-taken`: `item_number` has it; in a batch, `index` is \
     the row. `below-held`: an item that is to be tracked again has more units `held` than `on_hand`. \

@@ -24,7 +24,7 @@ pub fn order_of(outcome: &Outcome) -> Result<json::Order, Problem> {
 /// The order after a return, or why that was refused.
 pub fn return_of(outcome: &Outcome) -> Result<json::Order, Problem> {
     if *outcome == Outcome::TooLarge {
-        let detail = format!("the stock of an item would pass {MAX_NUMBER}, and nothing was taken back");
+        let detail = format!("the stock of an item would exceed {MAX_NUMBER}, and nothing was taken back");
         return Err(Problem::of(outcome, detail));
     }
     order_of(outcome)
@@ -49,7 +49,7 @@ pub fn hold_refusal(id: OrderId, outcome: &Outcome) -> Problem {
 /// The problem for an outcome that is not what a command about orders asked for.
 pub fn refusal(outcome: &Outcome) -> Problem {
     if *outcome == Outcome::TooLarge {
-        return Problem::of(outcome, format!("the order's total would pass {MAX_NUMBER}"));
+        return Problem::of(outcome, format!("the order's total would exceed {MAX_NUMBER}"));
     }
     let problem = refusal_of(outcome).filter(|_| *outcome != Outcome::Invalid);
     problem.unwrap_or_else(|| invalid("the order cannot be carried out as it stands, and nothing was done"))

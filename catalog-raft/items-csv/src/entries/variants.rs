@@ -38,9 +38,9 @@ pub(super) fn find<'a>(mapping: &Mapping, lines: &'a [Line], notes: &mut Notes) 
         if let Some(what) = no_item(text(line, Field::Type)) {
             notes.add(what, line.number);
         } else if !text(line, Field::StoreView).is_empty() {
-            notes.add("rows for a store view, which are no items", line.number);
+            notes.add("rows for a store view, which are not items", line.number);
         } else if style == Variants::SameHandle && !is_variant(line) && !is_whole_product {
-            notes.add("image rows, which are no items", line.number);
+            notes.add("image rows, which are not items", line.number);
         } else {
             if parent.is_none() && mapping.has(Field::Title) {
                 notes.add("variants whose product is not in the file", line.number);
@@ -54,10 +54,10 @@ pub(super) fn find<'a>(mapping: &Mapping, lines: &'a [Line], notes: &mut Notes) 
 fn no_item(types: &str) -> Option<&'static str> {
     types.split(',').find_map(|name| match &*name.trim().to_lowercase() {
         "variable" | "variable-subscription" | "configurable" | "parent" => {
-            Some("parents of variants, which are no items")
+            Some("parents of variants, which are not items")
         }
-        "grouped" | "bundle" | "composite" | "woosb" | "yith_bundle" => Some("bundles and groups, which are no items"),
-        "external" => Some("links to other shops, which are no items"),
+        "grouped" | "bundle" | "composite" | "woosb" | "yith_bundle" => Some("bundles and groups, which are not items"),
+        "external" => Some("links to other shops, which are not items"),
         _ => None,
     })
 }

@@ -40,7 +40,7 @@ impl<'a> Index<'a> {
                     Some(format!("item {n} is there already: add --existing update or --existing keep"))
                 }
                 Ok(Some(n)) => {
-                    lines.insert(n, entry.line).map(|first| format!("item {n} stands in line {first} already"))
+                    lines.insert(n, entry.line).map(|first| format!("duplicate item {n}, first on line {first}"))
                 }
                 Ok(None) => (!is_partial && entry.title.is_none())
                     .then(|| "the row has no title, and no item has its key".to_owned()),

@@ -45,7 +45,7 @@ fn shop_systems_need_no_options() {
     let rows = ["Cap - S|Hats|007|1250|3", "Cap - M/L|Hats||1300|0", "Map|Other||400|untracked|off"];
     gives(SHOPIFY, "repeated [(3, \"007\")]", &rows);
     let newer = SHOPIFY.replace("Variant ", "").replace("Handle", "URL handle").replace("Qty", "quantity");
-    gives(&newer, "image rows, which are no items: 1 (line 4)", &rows);
+    gives(&newer, "image rows, which are not items: 1 (line 4)", &rows);
     gives(WOO, "WooCommerce", &["Rug - Red|Home|R|850|0|off", "Song|Music|E|200|untracked", "Pot|Home|P|0|0|off"]);
     gives(SQUARE, "location is Pier", &["Tea|Drinks||250|6", "Tea - Large|Drinks||0|untracked|off"]);
     gives(FEED, "Google", &["Salt & Pepper|Other|K1|1500|0"]);

@@ -193,24 +193,28 @@ fn without<'a>(port: &str, host: &'a str) -> &'a str {
 }
 
 fn fetched_ahead() -> Problem {
-    let detail = "a browser asked for this ahead, before anybody wanted it, and nothing is bought or changed so, whatever \
-                  `allowed_origins` says: open the address itself";
+    let detail = "a browser's prefetch may not buy or change anything, whatever `allowed_origins` says: open the address \
+                  itself";
     Problem::new(403, FETCHED_AHEAD, detail)
 }
 
 fn foreign_page(origin: Option<&str>) -> Problem {
     let detail = match origin.filter(|origin| origin.len() <= MAX_QUOTED) {
-        Some("null") => "a page that hides where it is from, as a file or a frame in a sandbox does, may not buy or change \
-                         anything here: have a web server serve it, and put that one's origin into `allowed_origins` in the \
+        Some("null") => {
+            "a page without an origin, such as a file or a sandboxed frame, may not buy or change anything \
+                         here: serve it from a web server, and put that server's origin into `allowed_origins` in the \
                          layout"
-            .to_owned(),
+                .to_owned()
+        }
         Some(origin) => format!(
             "pages of {origin} may not buy or change anything here: if this shop is there behind a proxy, or the site may \
              do so, put \"{origin}\" into `allowed_origins` in the layout and restart the servers"
         ),
-        None => "a link, picture or form of another site may not buy or change anything here: put the site's origin into \
+        None => {
+            "a link, picture or form of another site may not buy or change anything here: put the site's origin into \
                  `allowed_origins` in the layout, restart the servers, and have its page ask by `fetch`"
-            .to_owned(),
+                .to_owned()
+        }
     };
     Problem::new(403, FOREIGN_PAGE, detail)
 }
@@ -220,7 +224,7 @@ fn unknown_host(host: Option<&str>) -> Problem {
     let detail = format!(
         "pages at {host} may not buy or change anything, since the layout does not know that name: if this shop is there \
          behind a proxy, put its address, such as \"https://shop.example\", into `allowed_origins` in the layout, restart the \
-         servers, and have the proxy hand on `Host`"
+         servers, and have the proxy forward `Host`"
     );
     Problem::new(403, FOREIGN_PAGE, detail)
 }

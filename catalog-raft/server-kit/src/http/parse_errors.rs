@@ -66,7 +66,7 @@ fn explained(bytes: &[u8]) -> Option<Bytes> {
         "431" => (
             "headers-too-large",
             format!(
-                "the request has more than {MAX_HEADERS} headers, or more than {} KiB of address and headers: send less of them",
+                "the request has more than {MAX_HEADERS} headers, or more than {} KiB of address and headers: send fewer",
                 MAX_HEAD >> 10
             ),
         ),

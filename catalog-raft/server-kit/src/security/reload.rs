@@ -94,12 +94,12 @@ fn certificate(security: &Security) -> anyhow::Result<Option<String>> {
     Ok(credentials.reload()?.then(|| {
         let configs = credentials.configs();
         let (own, until) = (&configs.own, day(configs.validity.ends));
-        format!("certificates were read anew: {:.16} of {}, until {until}", own.fingerprint, own.issuer)
+        format!("reloaded certificates: {:.16} of {}, until {until}", own.fingerprint, own.issuer)
     }))
 }
 
 fn public_certificate(security: &Security) -> anyhow::Result<Option<String>> {
     let Some(credentials) = security.transport.credentials() else { return Ok(None) };
     let new = if credentials.reload_public()? { credentials.configs().public_validity } else { None };
-    Ok(new.map(|new| format!("the certificate for browsers was read anew: until {}", day(new.ends))))
+    Ok(new.map(|new| format!("reloaded the certificate for browsers: until {}", day(new.ends))))
 }

@@ -84,7 +84,7 @@ impl Retired {
         let Some(file) = &self.layout_file else { return Ok(None) };
         let retired = Layout::load(&file.to_string_lossy())?.retired;
         let mut listed = self.listed.write().unwrap_or_else(PoisonError::into_inner);
-        let news = (retired != *listed).then(|| format!("the retired ids were read anew: {retired:?}"));
+        let news = (retired != *listed).then(|| format!("reloaded the retired ids: {retired:?}"));
         *listed = retired;
         Ok(news)
     }

@@ -196,7 +196,7 @@ fn check_name(name: &str) -> anyhow::Result<()> {
     let fits = is_plain && (1..=MAX_NAME).contains(&name.chars().count());
     ensure!(
         fits,
-        "{name:?} is no name for a token: write 1 to {MAX_NAME} visible characters without spaces, as in till-3"
+        "{name:?} is not a valid token name: write 1 to {MAX_NAME} visible characters without spaces, as in till-3"
     );
     let is_taken = Principal::parse(name).is_some() || ["anyone", "files"].contains(&name);
     ensure!(!is_taken, "{name} means somebody else in the audit log: choose another name for the token");

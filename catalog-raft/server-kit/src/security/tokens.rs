@@ -79,7 +79,7 @@ impl Tokens {
         *last_text = text;
         let removed = gone.values().map(|old| format!("{} is removed", old.token.name));
         let changes: Vec<_> = removed.chain(new.iter().map(|name| format!("{name} is new or changed"))).collect();
-        Ok((!changes.is_empty()).then(|| format!("tokens were read anew: {}", changes.join(", "))))
+        Ok((!changes.is_empty()).then(|| format!("reloaded tokens: {}", changes.join(", "))))
     }
 
     pub fn anyone_may(&self, right: Right) -> bool {

@@ -65,7 +65,7 @@ pub async fn bind(layout: &Layout, address: &str) -> anyhow::Result<TcpListener>
             }
             Err(error) if error.kind() == std::io::ErrorKind::AddrNotAvailable => {
                 bail!(
-                    "cannot listen on {address}: it is not an address of this machine; correct the layout, or start this server where it lives"
+                    "cannot listen on {address}: it is not an address of this machine; correct the layout, or start this server on its own machine"
                 )
             }
             Err(error) => return Err(error).with_context(|| format!("cannot listen on {address}")),

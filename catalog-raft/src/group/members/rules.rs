@@ -161,7 +161,7 @@ pub(super) fn successors(group: &Group, to: Option<NodeId>) -> Result<Vec<NodeId
         if !members.votes(to) {
             let voters = names(members, &members.voters.iter().copied().collect());
             return Err(Refusal::Final(format!(
-                "{named} is no voter, and only a voter can lead: name one of {voters}"
+                "{named} is not a voter, and only a voter can lead: name one of {voters}"
             )));
         }
     }
@@ -203,7 +203,7 @@ fn can_lead_soon(members: &Members, id: NodeId) -> bool {
 
 fn check_caught_up(members: &Members, id: NodeId) -> Result<(), Refusal> {
     if members.get(id).is_none() {
-        return Err(Refusal::Final(format!("replica {id} is no member: it has to join as a learner first")));
+        return Err(Refusal::Final(format!("replica {id} is not a member: it has to join as a learner first")));
     }
     let matched = members.progress(id).map_or(0, |progress| progress.matched);
     if matched == 0 || matched.saturating_add(MAX_LAG_TO_VOTE) < members.last_log {

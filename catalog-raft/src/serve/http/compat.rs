@@ -73,7 +73,7 @@ async fn parse(method: &Method, path: &str, headers: &HeaderMap, body: Body) -> 
     match parsed {
         // Order servers sell, and front ends invalidate.
         None | Some(Ok(Operation::Buy(_) | Operation::Invalidate(_))) => {
-            Err(error(StatusCode::NOT_FOUND, "this is no operation of the catalog: ask a front end"))
+            Err(error(StatusCode::NOT_FOUND, "replicas do not serve this operation: ask a front end"))
         }
         Some(parsed) => parsed.map_err(|BadRequest { status, message }| {
             error(StatusCode::from_u16(status).unwrap_or(StatusCode::BAD_REQUEST), &message)

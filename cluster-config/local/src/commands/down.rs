@@ -71,7 +71,7 @@ pub async fn stop_in_order(cluster: &Cluster, say: impl Fn(String) + Sync) -> an
 pub fn stop_together(cluster: &Cluster, nodes: &[String], say: &(impl Fn(String) + Sync)) -> anyhow::Result<()> {
     for node in nodes {
         if cluster.unsupervise(node)? {
-            say(format!("{node} had ended by itself, and stays down"));
+            say(format!("{node} had exited unexpectedly, and stays down"));
         }
     }
     std::thread::scope(|scope| {

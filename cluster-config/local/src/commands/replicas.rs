@@ -84,11 +84,11 @@ async fn begin_replacement(
     let name = &lost.name;
     let member = members.get(lost.id);
     let member = member
-        .with_context(|| format!("{name} is in the layout but has not joined the group: run {TOOL} add to go on"))?;
+        .with_context(|| format!("{name} is in the layout but has not joined the group: run {TOOL} add to resume"))?;
     ensure!(
         change.cluster.process(name).is_none(),
-        "{name} runs: run {TOOL} stop {NODE}{name} first if its disk is lost; to have another replica instead of one that is \
-         well, run {TOOL} add and then {TOOL} remove {NODE}{name}, which keep every voter meanwhile"
+        "{name} runs: run {TOOL} stop {NODE}{name} first if its disk is lost; to have another replica instead of a healthy \
+         one, run {TOOL} add and then {TOOL} remove {NODE}{name}, which keep every voter meanwhile"
     );
     // It may have crashed. Its ports may go to the successor, so it must not be restarted.
     change.cluster.unsupervise(name)?;
@@ -242,7 +242,7 @@ fn name(id: NodeId) -> String {
 
 fn id_of(node: &str) -> anyhow::Result<NodeId> {
     let id = node.strip_prefix("catalog-").and_then(|id| id.parse().ok());
-    id.with_context(|| format!("`{node}` is no replica: name a catalog, as catalog-2"))
+    id.with_context(|| format!("`{node}` is not a replica: name a catalog, as catalog-2"))
 }
 
 fn catalogs(cluster: &Cluster) -> String {

@@ -12,7 +12,7 @@ use crate::probe;
 /// How long a node may take to end after SIGTERM.
 pub const STOP_TIMEOUT: Duration = Duration::from_secs(15);
 
-/// SIGKILL. The node stays down.
+/// Kills a node (SIGKILL). It stays down.
 ///
 /// # Errors
 /// When the node does not run.
@@ -64,7 +64,7 @@ async fn each(
         match cluster.pid(&node) {
             Some(pid) => running.push((node, pid)),
             None if stays_down => {
-                say!("{node} had ended by itself, and stays down");
+                say!("{node} had exited unexpectedly, and stays down");
                 had_ended = true;
             }
             None if name == "all" => {}

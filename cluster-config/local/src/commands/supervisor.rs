@@ -202,7 +202,7 @@ impl Supervised {
             crashes => format!(" {crashes} times in a row, and is started again in {} s", pause.as_secs()),
         };
         let last_output = last_output(&self.output, self.output_start);
-        say(self, &format!("{} (pid {}) has ended by itself{when}{last_output}", self.node, process.pid()));
+        say(self, &format!("{} (pid {}) exited unexpectedly{when}{last_output}", self.node, process.pid()));
         if length(&self.output) > MOST_PRINTED {
             // If the file cannot be emptied, it stays as it is.
             let _ = File::create(&self.output);

@@ -7,11 +7,11 @@ use clap::{Args, ValueEnum, value_parser};
 pub(super) const BACKUP: &str = "\
 Make a backup of everything: items, orders, holds and limits.
 
-It includes every write that was acknowledged before the command began. The store goes on meanwhile. The file is checked as it comes, and \
+It includes every write that was acknowledged before the command began. There is no downtime. The file is checked as it arrives, and \
 gets its name when it is complete and safe on the disk. It has the names of customers, so only you can read it. An existing file is \
 replaced only if it is a backup or empty.
 
-A new cluster begins with it after catalog-raft --restore. See \"Back up and restore\" in the operating guide.";
+Restore it into a new cluster with catalog-raft --restore. See \"Back up and restore\" in the operating guide.";
 
 /// Arguments of `backup`.
 #[derive(Debug, Args)]
@@ -43,8 +43,8 @@ pub struct Backup {
 /// What `upgrade` does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum UpgradeAction {
-    /// Use what is new
+    /// Enable the new features
     Finish,
-    /// Wait until somebody says finish
+    /// Do not finish automatically
     Hold,
 }

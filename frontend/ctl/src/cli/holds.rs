@@ -12,7 +12,7 @@ pub struct WaitOptions {
     /// If the units cannot be held now, join the item's waiting list and print the place. For one item
     #[arg(long, requires = "customer", conflicts_with = "replaces")]
     pub wait: bool,
-    /// Keep running until the place becomes a hold. Ends with 1 if it gets no units. Ctrl-C keeps the place
+    /// Keep running until the place becomes a hold. Exits with 1 if it gets no units. Ctrl-C keeps the place
     #[arg(long, requires = "wait")]
     pub follow: bool,
     /// How long a hold from the list lasts unless it is extended. 60 by default
@@ -31,7 +31,7 @@ pub struct Holds {
     /// Id of the hold or place to show
     #[arg(value_parser = key::parse)]
     pub id: Option<String>,
-    /// Keep running until the place becomes a hold. Ends with 1 if it gets no units. Ctrl-C keeps the place
+    /// Keep running until the place becomes a hold. Exits with 1 if it gets no units. Ctrl-C keeps the place
     #[arg(long, requires = "id", conflicts_with_all = ["customer", "item", "state", "limit", "after"])]
     pub follow: bool,
     /// Only those of this customer

@@ -12,11 +12,11 @@ use server_kit::security::token_file::parse_expiry;
 pub enum CertAction {
     /// Make an authority if there is none, and the certificates that are missing
     Make(CertOptions),
-    /// Make all certificates anew. Servers read them without a restart
+    /// Reissue all certificates. Servers read them without a restart
     Renew(CertOptions),
     /// Show the certificates, and what each running server presents and trusts
     Show,
-    /// Replace the authority and all certificates, in three steps, while the store sells
+    /// Replace the authority and all certificates, in three steps, without downtime
     NewAuthority {
         /// The settings of the new certificates.
         #[command(flatten)]

@@ -140,7 +140,7 @@ async fn wait_for_servers(layout: &Layout, authority: &Authority<'_>, timeout: D
             let next = if is_done {
                 "check with catalogctl cert show"
             } else {
-                "run this again; --force goes on without these servers"
+                "run this again; --force continues without these servers"
             };
             return Err(Failure::unavailable(format_args!(
                 "not all servers are known to have the files of the last step: {}. Copy them as catalogctl cert make says, and {next}",

@@ -113,7 +113,7 @@ pub async fn transfer_leader(tools: &mut Tools, node: Option<&str>) -> Result<()
         }
         Ok(Err(why)) => Err(Failure::refused(why)),
         Err(Error::Unknown) => Err(Failure::unknown(
-            "the outcome is unknown: no answer came in time; see who leads (catalogctl status), and run it again",
+            "the outcome is unknown: timed out waiting for a response; see who leads (catalogctl status), and run it again",
         )),
         Err(error @ Error::Refused(_)) => Err(unreachable_error(&error)),
     }

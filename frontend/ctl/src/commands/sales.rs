@@ -67,7 +67,7 @@ async fn read_by_item(tools: &Tools, period: Query, limit: u64) -> Result<SalesR
         let mut seen = HashSet::new();
         report.rows.retain(|row| seen.insert(row.item_number));
         note(
-            "sales went on while the pages were read, so an item may be missing: a period that is over, as with --to yesterday, is exact",
+            "sales continued while the pages were read, so an item may be missing: a period that is over, as with --to yesterday, is exact",
         );
     }
     Ok(report)

@@ -48,7 +48,7 @@ pub fn manual(mut out: Output, command: Option<&str>, folder: Option<&Path>) -> 
     let page = pages.iter().find(|(name, _)| *name == wanted);
     let Some((_, text)) = page else {
         let known: Vec<&str> = pages.iter().filter_map(|(name, _)| name.strip_prefix("catalogctl-")).collect();
-        return Err(Failure::usage(format_args!("{wanted} is no command; the commands are {}", known.join(", "))));
+        return Err(Failure::usage(format_args!("{wanted} is not a command; the commands are {}", known.join(", "))));
     };
     out.bytes(text)?;
     out.flush()

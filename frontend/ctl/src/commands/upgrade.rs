@@ -46,7 +46,7 @@ pub async fn upgrade(tools: &mut Tools, action: Option<UpgradeAction>) -> Result
         Ok(Err(why)) => return Err(Failure::refused(why)),
         Err(error @ Error::Refused(_)) => return Err(operate::unreachable_error(&error)),
         Err(Error::Unknown) => {
-            return Err(Failure::unknown("no answer came in time: see catalogctl upgrade, and run it again"));
+            return Err(Failure::unknown("timed out waiting for a response: see catalogctl upgrade, and run it again"));
         }
     };
     let Upgrade { level, releases, rise } = &upgrade;
@@ -89,8 +89,8 @@ fn next(level: u8, rise: &Rise) -> String {
         Rise::In { level: to, ms } => {
             let left = humantime::format_duration(Duration::from_secs(ms / 1000 / 60 * 60));
             format!(
-                "the group rises from level {level} to {to} in {left}. Until then each replica can go back to the version before; \
-                 catalogctl upgrade finish raises it now, catalogctl upgrade hold not before you say so"
+                "the group rises from level {level} to {to} in {left}. Until then each replica can be rolled back; \
+                 catalogctl upgrade finish raises it now, catalogctl upgrade hold postpones it"
             )
         }
     }

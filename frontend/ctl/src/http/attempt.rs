@@ -37,7 +37,7 @@ impl Answer {
     pub fn json<T: DeserializeOwned>(&self) -> Result<T, Failure> {
         serde_json::from_slice(&self.body).map_err(|error| {
             Failure::unavailable(format_args!(
-                "the answer is not what a front end says ({error}): check the address, or use the catalogctl that came with \
+                "the response is not that of a front end ({error}): check the address, or use the catalogctl that came with \
                  the store"
             ))
         })
@@ -92,7 +92,7 @@ fn classify(front: &str, status: u16, headers: &HeaderMap, body: Bytes) -> Attem
         header(RETRY_AFTER.as_str()).and_then(|text| text.parse().ok()).map_or(Duration::ZERO, Duration::from_secs);
     match Problem::parse(status, &body) {
         Some(problem) if problem.code == "outcome-unknown" => {
-            Attempt::Unknown(format!("{front}: no answer came in time"), wait)
+            Attempt::Unknown(format!("{front}: timed out waiting for a response"), wait)
         }
         Some(problem) if problem.code == "index-not-ready" => {
             Attempt::Indexing(problem.members["percent"].as_u64().unwrap_or(0), wait)

@@ -52,7 +52,8 @@ pub fn check(source: impl Read, mut tell: impl FnMut(u64)) -> Result<Checked, Fa
             Err(why) => faults.add(found.line, why),
             Ok(row) => match seen.entry(row.item_number) {
                 Entry::Occupied(first) => {
-                    faults.add(found.line, format!("item {} stands in line {} already", row.item_number, first.get()));
+                    faults
+                        .add(found.line, format!("duplicate item {}, first on line {}", row.item_number, first.get()));
                 }
                 Entry::Vacant(place) => {
                     place.insert(u32::try_from(found.line).unwrap_or(u32::MAX));
@@ -91,7 +92,7 @@ mod tests {
     fn a_repeated_item_number_is_a_fault_that_names_the_first_line() {
         let file = format!("{HEADER}5,a,t,1,1\n4,a,t,1,1\n5,a,t,1,1\n");
         let faults = check(file.as_bytes(), |_| ()).expect_err("twice");
-        assert_eq!(faults.lines("f"), "f:4: item 5 stands in line 2 already");
+        assert_eq!(faults.lines("f"), "f:4: duplicate item 5, first on line 2");
     }
 
     #[test]

@@ -94,10 +94,10 @@ impl Journal {
                 return Err(other("the file has changed since"));
             }
             if known.existing != existing {
-                return Err(other("it was begun with another --existing"));
+                return Err(other("it was started with another --existing"));
             }
             if known.stock_progress.is_some() != (stock == Stock::Set) {
-                return Err(other("it was begun with another --stock"));
+                return Err(other("it was started with another --stock"));
             }
         }
         let progress = known.unwrap_or_else(|| Progress {
@@ -319,7 +319,7 @@ mod tests {
         assert_eq!(error, Unusable::Other { what: "the file has changed since", rows: 1 });
         assert!(matches!(open("d", Existing::Update), Err(Unusable::Other { .. })));
         let error = Journal::open(Some(path.clone()), &checked("d"), Existing::Keep, Stock::Set).expect_err("another");
-        assert_eq!(error, Unusable::Other { what: "it was begun with another --stock", rows: 1 });
+        assert_eq!(error, Unusable::Other { what: "it was started with another --stock", rows: 1 });
         assert!(open("d", Existing::Keep).expect("the same").is_begun());
         for text in ["", "{}", "{\"version\": 1"] {
             std::fs::write(&path, text).expect("a file");

@@ -136,7 +136,7 @@ async fn send_whole(
     match result {
         Ok(answer) => {
             // The batch was done, but its result cannot be read.
-            answer.json().map_err(|_| NotDone::Unknown("the answer has an unknown form".to_owned()))
+            answer.json().map_err(|_| NotDone::Unknown("the response has an unknown form".to_owned()))
         }
         Err(RequestError::Refused { problem, doubt }) => refused(store, batch, &problem, doubt || may_be_done).await,
         Err(RequestError::Unavailable(why)) if may_be_done => Err(NotDone::Unknown(why)),
@@ -228,7 +228,7 @@ async fn different(store: &Store, batch: &Batch) -> Result<Vec<(u64, String)>, N
         match store.send(&request).await {
             Ok(answer) => {
                 let item: Item =
-                    answer.json().map_err(|_| NotDone::Unknown("the answer has an unknown form".to_owned()))?;
+                    answer.json().map_err(|_| NotDone::Unknown("the response has an unknown form".to_owned()))?;
                 let same = (&item.title, &item.topic) == (&row.title, &row.topic);
                 Ok((!same).then(|| (*line, format!("item {n} has another title or topic"))))
             }

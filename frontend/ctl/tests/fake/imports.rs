@@ -61,7 +61,7 @@ fn nothing_of_a_file_with_errors_is_sent() {
     for words in [
         format!("{name}:8: title has 0 bytes"),
         format!("{name}:10: cost is \"x\""),
-        format!("{name}:32: item 1 stands in line 2 already"),
+        format!("{name}:32: duplicate item 1, first on line 2"),
         "3 of the rows are wrong".to_owned(),
     ] {
         assert!(run.err.contains(&words), "{words} is not said: {run:#?}");

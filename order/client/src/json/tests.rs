@@ -236,7 +236,7 @@ fn what_settles_nothing_speaks_of_its_attempt_alone() {
         let problem = not_placed(why, key);
         (problem.status, problem.to_string())
     };
-    let unknown = "outcome-unknown: no answer came in time; ask again with Idempotency-Key k".to_owned();
+    let unknown = "outcome-unknown: timed out waiting for a response; ask again with Idempotency-Key k".to_owned();
     assert_eq!(said(&NotPlaced::Unknown, &own), (503, unknown));
     for (why, status) in [(NotPlaced::Overloaded, 429), (NotPlaced::Unavailable("no leader".into()), 503)] {
         let (of_own, of_made) = (said(&why, &own), said(&why, &made));

@@ -49,7 +49,7 @@ impl Target {
         }
         match Self::file_or_stream(path).map_err(|error| unwritable(path, &error))? {
             Self::StandardOutput(file) | Self::Pipe(file) if file.is_terminal() => {
-                Err(Failure::usage("a backup is no text: send it through a pipe, or name a folder"))
+                Err(Failure::usage("a backup is binary: send it through a pipe, or name a folder"))
             }
             target => Ok(target),
         }

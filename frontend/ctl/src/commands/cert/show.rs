@@ -43,7 +43,7 @@ async fn rows(layout: &Layout) -> Result<Vec<Row>, Failure> {
         layout.tls.as_ref().ok_or_else(|| Failure::refused("the layout has no [tls], so there are no certificates"))?;
     let authority = Authority::open(layout).ok();
     if authority.as_ref().is_some_and(|authority| authority.exchange() != Exchange::Done) {
-        note("the authority is being exchanged: catalogctl cert new-authority goes on");
+        note("the authority is being exchanged: catalogctl cert new-authority continues");
     }
     let hosts = authority.map(|authority| authority.hosts()).unwrap_or_default();
     let mut presented = BTreeMap::new();

@@ -94,7 +94,7 @@ fn the_answer_says_of_each_what_became_of_it() {
             "item_number": 9}},
         {"status": 503, "idempotency_key": "c", "problem": {
             "type": "/problems/outcome-unknown", "title": "Outcome unknown", "status": 503,
-            "detail": "no answer came in time; ask again with Idempotency-Key c", "idempotency_key": "c"}},
+            "detail": "timed out waiting for a response; ask again with Idempotency-Key c", "idempotency_key": "c"}},
     ]});
     assert_eq!(body, expected);
     assert_eq!((newest(&orders), newest(&orders[2..])), (41, 0));
