@@ -34,9 +34,10 @@ EPISODES ?=
 SECONDS ?=
 # How many seeds `make simulate` runs; with MINUTES it goes on for so long instead.
 SEEDS ?= 100
-# The one broken variant that `make faults-mutants` is to try, the rows or groups that `make bench` is to measure, or what
-# `make microbench` is to.
+# Narrows a run: to some tests, one planted bug of `make faults-mutants`, or rows of `make bench` and `make microbench`.
 ONLY ?=
+# The commit of the release that `make test-upgrade` starts from.
+FROM ?= 8f07379
 # How often `make bench` takes each figure (3), for how long (SECONDS, 3), and how often a replica is killed or stopped (20).
 ROUNDS ?=
 TIMES ?=
@@ -72,7 +73,7 @@ $(if $(filter-out yes no,$(EXAMPLES)),$(error EXAMPLES is yes or no, not $(EXAMP
 examples := $(if $(filter no,$(EXAMPLES)),--no-examples)
 
 .DEFAULT_GOAL := help
-.PHONY: help up demo drop test status kill stop restart upgrade backup restore pause resume logs down clean check fix bench growth questions bench-peers microbench faults faults-mutants overload simulate simulation tools build harness browser page images compose-up compose-demo compose-down dist replace add remove
+.PHONY: help up demo drop test test-full test-rules test-upgrade status kill stop restart upgrade backup restore pause resume logs down clean check fix bench growth questions bench-peers microbench faults faults-mutants overload simulate simulation tools build harness browser page images compose-up compose-demo compose-down dist replace add remove
 
 help: ## shows this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -169,8 +170,19 @@ build: tools
 harness: tools
 	@.ci/build/programs $(BUILT) --harness
 
-test: harness browser ## all tests, even after one has failed; lists failures and skipped tests at the end
-	@AXE_JS='$(AXE_JS)' .ci/check/tests '$(CURDIR)/$(BUILT)'
+tests = AXE_JS='$(AXE_JS)' ONLY='$(ONLY)' .ci/check/tests '$(CURDIR)/$(BUILT)'
+
+test: tools ## runs the tests of the whole product, and ends with a summary [ONLY=part_of_a_name]
+	@$(tests) quick
+
+test-full: tools ## runs the other tests, which need root or a second build: hosts, containers, 1.0.0, the simulation [ONLY=...]
+	@$(tests) full
+
+test-rules: tools ## runs only the tests of the rules, in seconds [ONLY=part_of_a_name]
+	@$(CARGO) test --locked --quiet -p catalogue --lib -- $(ONLY)
+
+test-upgrade: tools ## tests a rolling upgrade from the real programs of an earlier release [FROM=8f07379]
+	@$(tests) upgrade '$(FROM)'
 
 # What the tests of the page need; without it they are skipped by name.
 AXE_JS ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/catalog-store/axe.min.js

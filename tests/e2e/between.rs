@@ -8,7 +8,7 @@ use std::{
 
 use local_cluster::launch::free_addresses;
 use serde_json::json;
-use tests::{Request, Shared, eventually};
+use tests::{Options, Request, TestCluster, eventually};
 use tokio::time::timeout;
 
 use crate::shop::{BOUGHT, Shop};
@@ -62,7 +62,7 @@ impl Drop for Nginx {
 /// An nginx with default settings must not buffer the stream of changes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nginx_does_not_buffer_the_stream_of_changes() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("between", Options::new()).await;
     let Some(nginx) = Nginx::before(&cluster.front()).await else {
         tests::skip("nginx is not installed");
         return;
@@ -81,7 +81,7 @@ async fn nginx_does_not_buffer_the_stream_of_changes() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn all_servers_send_cache_control() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("between", Options::new()).await;
     let shop = Shop::new(&cluster);
     let own = shop.own_item(5, 5).await;
     let number = own.number;
@@ -113,7 +113,7 @@ async fn all_servers_send_cache_control() {
 /// `Idempotency-Key: "K"`, the form in the draft standard, and `K` mean the same key at all servers.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_key_is_the_same_with_quotes_and_without() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("between", Options::new()).await;
     let shop = Shop::new(&cluster);
     let own = shop.own_item(5, 5).await;
     let under = async |node: &str, key: &str, path: String| {
@@ -136,7 +136,7 @@ async fn a_key_is_the_same_with_quotes_and_without() {
 /// A change whose condition allows several versions takes effect once. Its repetition gets the same answer.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_repeated_conditional_change_takes_effect_once() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("between", Options::new()).await;
     let shop = Shop::new(&cluster);
     let own = shop.own_item(5, 5).await;
     let url = format!("{}/v1/items/{}", cluster.front(), own.number);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde_json::json;
-use tests::{Answer, Options, Request, Shared, TestCluster, eventually};
+use tests::{Answer, Options, Request, TestCluster, eventually};
 
 use crate::shop::{BOUGHT, Shop};
 
@@ -40,7 +40,7 @@ async fn misses_are_spread_round_robin_over_the_replicas() {
 /// entries.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_second_lookup_is_served_from_the_cache() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("caching", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(5, 9).await;
     for path in [format!("/lookup/{}", item.number), format!("/get_quantity/{}", item.number)] {
@@ -57,7 +57,7 @@ async fn the_second_lookup_is_served_from_the_cache() {
 /// Lists and searches are cached until an item of their topic changes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn searches_are_cached_until_their_topic_changes() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("caching", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(5, 9).await;
     let search = format!("/search/{}", item.topic);
@@ -76,7 +76,7 @@ async fn searches_are_cached_until_their_topic_changes() {
 /// A buy or an update removes the item's entries at once. The next lookup goes to a replica and is current.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_write_invalidates_the_item() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("caching", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(5, 9).await;
     let (lookup, quantity) = (format!("/lookup/{}", item.number), format!("/get_quantity/{}", item.number));
@@ -121,7 +121,7 @@ async fn a_write_invalidates_at_every_front_end() {
 /// A write invalidates only its own item.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_write_keeps_the_entries_of_other_items() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("caching", Options::new()).await;
     let shop = Shop::new(&cluster);
     let (written, left_alone) = (shop.own_item(5, 9).await, shop.own_item(6, 9).await);
     let filled = shop.warm(&format!("/lookup/{}", left_alone.number)).await;
@@ -137,7 +137,7 @@ async fn a_write_keeps_the_entries_of_other_items() {
 /// The compatible `/invalidate` removes the entries of one item.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn invalidate_drops_the_items_entries() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("caching", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(5, 9).await;
     let lookup = format!("/lookup/{}", item.number);

@@ -7,7 +7,7 @@ use std::{
 
 use futures::future::join_all;
 use serde_json::json;
-use tests::{Client, Options, Shared, TestCluster, eventually};
+use tests::{Client, Options, TestCluster, eventually};
 
 use crate::shop::{BOUGHT, Shop, UNAVAILABLE};
 
@@ -198,7 +198,7 @@ async fn a_plain_restart_keeps_the_table() {
 /// checked.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_retry_does_not_buy_twice() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("flaws", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(4, 10).await;
     let key = format!("customer-7/{}", item.number);

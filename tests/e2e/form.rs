@@ -2,7 +2,7 @@
 
 use reqwest::Method;
 use serde_json::json;
-use tests::{Answer, Request, Shared};
+use tests::{Answer, Options, Request, TestCluster};
 
 use crate::shop::Shop;
 
@@ -28,7 +28,7 @@ fn is_problem(what: &str, answer: &Answer, status: u16) {
 /// Wrong arguments in the path.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn malformed_paths_are_400() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("form", Options::new()).await;
     let shop = Shop::new(&cluster);
     let long = format!("/search/{}", "x".repeat(257));
     let reads = ["/lookup/0", "/lookup/-1", "/lookup/one", "/lookup/1.5", "/lookup/9007199254740993", "/lookup/1/2"];
@@ -50,7 +50,7 @@ async fn malformed_paths_are_400() {
 /// Wrong bodies: 400, 413 or 415.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn malformed_bodies_are_400_413_or_415() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("form", Options::new()).await;
     let shop = Shop::new(&cluster);
     let bodies = [
         ("/lookup/", "{\"item_number\": 1"),
@@ -96,7 +96,7 @@ async fn malformed_bodies_are_400_413_or_415() {
 /// A wrong method is 405 and names the right ones. A wrong path is 404.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn wrong_methods_are_405_and_wrong_paths_404() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("form", Options::new()).await;
     let shop = Shop::new(&cluster);
     let wrong = [
         ("frontend-1", Method::DELETE, "/lookup/1"),
@@ -126,7 +126,7 @@ async fn wrong_methods_are_405_and_wrong_paths_404() {
 /// Errors of `/v1` are `application/problem+json`.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn v1_refuses_with_problems() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("form", Options::new()).await;
     let shop = Shop::new(&cluster);
     let gets = [
         ("/v1/items?limit=0", 400),

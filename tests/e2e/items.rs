@@ -1,7 +1,7 @@
 //! `/v1/items`: adds, reads, changes and withdraws items, with conditions and page by page.
 
 use serde_json::{Value, json};
-use tests::{Answer, Options, Request, Shared, TestCluster, eventually};
+use tests::{Answer, Options, Request, TestCluster, eventually};
 
 use crate::shop::{BOUGHT, Shop};
 
@@ -15,7 +15,7 @@ fn is_problem(answer: &Answer, status: u16, code: &str) {
 /// The life of an item.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_item_is_added_changed_and_withdrawn() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("items", Options::new()).await;
     let shop = Shop::new(&cluster);
     let body = json!({"title": "Tünnes & Schäl", "topic": "topic_of_one", "cost": 7, "quantity": 3});
     let added = shop.post("/v1/items", body).await.expect(201);
@@ -53,7 +53,7 @@ async fn an_item_is_added_changed_and_withdrawn() {
 /// Invalid items.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn invalid_items_are_refused() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("items", Options::new()).await;
     let shop = Shop::new(&cluster);
     let with = |member: &str, value: Value| {
         let mut body = json!({"title": "a", "topic": "b", "cost": 1, "quantity": 1});
@@ -85,7 +85,7 @@ async fn invalid_items_are_refused() {
 /// change succeeds.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn conditions_are_honoured() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("items", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(5, 5).await;
     let url = format!("{}/v1/items/{}", cluster.front(), item.number);
@@ -116,7 +116,7 @@ async fn conditions_are_honoured() {
 /// Writes under one key have one outcome. The same key with another body is refused.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_repeated_key_gets_the_first_outcome() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("items", Options::new()).await;
     let shop = Shop::new(&cluster);
     let body = json!({"title": "Once", "topic": "topic_of_keys", "cost": 1, "quantity": 1});
     let first = shop.post_under("add-once", "frontend-1", "/v1/items", body.clone()).await.expect(201);

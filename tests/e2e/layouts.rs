@@ -57,7 +57,7 @@ async fn one_replica_works_the_same_way() {
 /// All servers answer `/livez` and `/readyz`.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn all_servers_answer_health_checks() {
-    let cluster = tests::Shared::get().await;
+    let cluster = tests::TestCluster::start("layouts", Options::new()).await;
     let shop = Shop::new(&cluster);
     for node in cluster.cluster.nodes() {
         shop.get_at(&node, "/livez").await.expect(200);
@@ -68,7 +68,7 @@ async fn all_servers_answer_health_checks() {
 /// The cluster as a front end sees it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_cluster_document_names_all_servers() {
-    let cluster = tests::Shared::get().await;
+    let cluster = tests::TestCluster::start("layouts", Options::new()).await;
     let shop = Shop::new(&cluster);
     let view = eventually("every server is active", || async {
         let view = shop.get("/v1/cluster").await.expect(200).json();

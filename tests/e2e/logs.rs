@@ -1,6 +1,6 @@
 //! The servers' logs.
 
-use tests::{Options, Shared, TestCluster, eventually};
+use tests::{Options, TestCluster, eventually};
 
 use crate::shop::{BOUGHT, Shop};
 
@@ -18,7 +18,7 @@ fn is_log_line(line: &str) -> bool {
 /// Each server has its own log with time, level, thread and message. A sale names the book and the request.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_sale_is_logged_with_its_request() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("logs", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 5).await;
     let bought = shop.buy(item.number).await;

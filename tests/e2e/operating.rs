@@ -70,7 +70,7 @@ async fn a_leader_does_not_hand_over_to_a_replica_that_cannot_lead() {
     let leader = cluster.leader().await;
     let term = cluster.status(&leader).await.term;
     let down = cluster.followers().await.pop().expect("two follow");
-    for (to, words) in [(id_of(&leader), "leads already"), (77, "is no voter")] {
+    for (to, words) in [(id_of(&leader), "leads already"), (77, "is not a voter")] {
         let why = stays(&catalog, Some(to)).await;
         assert!(why.contains(words), "{why}");
     }

@@ -2,7 +2,7 @@
 
 use futures::future::join_all;
 use serde_json::{Value, json};
-use tests::{Options, Request, Shared, TestCluster, eventually};
+use tests::{Options, Request, TestCluster, eventually};
 
 use crate::shop::Shop;
 
@@ -14,7 +14,7 @@ fn lines(of: &[(u64, u64)]) -> Value {
 /// An order takes all its lines. Lines of the same item are added up.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_order_takes_all_its_lines() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("orders", Options::new()).await;
     let shop = Shop::new(&cluster);
     let (one, two) = (shop.own_item(10, 5).await, shop.own_item(3, 5).await);
     for (node, left) in [("frontend-1", 2), ("order-1", 0)] {
@@ -44,7 +44,7 @@ async fn an_order_takes_all_its_lines() {
 /// If one line is out of stock, no line is taken. The refusal names the line and the remaining stock.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_order_takes_all_lines_or_none() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("orders", Options::new()).await;
     let shop = Shop::new(&cluster);
     let (plenty, scarce) = (shop.own_item(1, 50).await, shop.own_item(1, 3).await);
     for node in ["frontend-1", "order-2"] {
@@ -70,7 +70,7 @@ async fn an_order_takes_all_lines_or_none() {
 /// All servers answer a key with the same order or refusal. The same key with another body is 422.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_order_is_placed_once_under_its_key() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("orders", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(4, 10).await;
     let nodes = ["frontend-1", "order-1", "order-2"];
@@ -100,7 +100,7 @@ async fn an_order_is_placed_once_under_its_key() {
 /// A change of cost under a key takes effect once, at all servers of both surfaces.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_update_takes_effect_once_under_its_key() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("orders", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(4, 10).await;
     let key = format!("delta-{}", item.number);
@@ -144,7 +144,7 @@ async fn a_key_keeps_its_outcome_after_all_servers_that_saw_it_are_killed() {
 /// Each order of a batch is decided separately and once under its key. A malformed batch places no order.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_batch_decides_each_order_separately() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("orders", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(4, 5).await;
     let one = |units: u64, key: &str| {

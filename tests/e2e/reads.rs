@@ -3,7 +3,7 @@
 use std::time::{Duration, Instant};
 
 use serde_json::json;
-use tests::{Answer, Client, Options, Request, Shared, TestCluster};
+use tests::{Answer, Client, Options, Request, TestCluster};
 
 use crate::shop::Shop;
 
@@ -56,7 +56,7 @@ async fn a_minimum_revision_is_honoured() {
 /// Answers of one front end about an item never go back to an older state.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_front_end_never_goes_back() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("reads", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 1_000).await;
     let n = item.number;
@@ -126,7 +126,7 @@ async fn default_reads_are_no_older_than_the_freshness_bound() {
 /// Answers of `/v1` name the revision, the replica and the cache's status.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn answers_name_revision_replica_and_cache() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("reads", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 5).await;
     for path in [format!("/v1/items/{}", item.number), "/v1/items?limit=2".to_owned(), "/v1/orders?limit=2".to_owned()]

@@ -2,14 +2,14 @@
 
 use futures::future::join_all;
 use serde_json::json;
-use tests::{Options, Request, Shared, TestCluster, eventually};
+use tests::{Options, Request, TestCluster, eventually};
 
 use crate::shop::{BOUGHT, Shop, UNAVAILABLE, client_flow};
 
 /// Buys are spread over the order servers.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn buys_are_spread_over_the_order_servers() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("selling", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 100).await;
     for _ in 0..20 {
@@ -31,7 +31,7 @@ async fn buys_are_spread_over_the_order_servers() {
 /// Each write reaches all replicas and their logs on disk.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_write_reaches_every_replica() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("selling", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 10).await;
     let written = shop.get(&format!("/update_c/{}/77", item.number)).await.expect(200).revision();
@@ -55,7 +55,7 @@ async fn every_write_reaches_every_replica() {
 /// A buy checks and reduces the stock in one step.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_buy_of_an_item_out_of_stock_is_refused() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("selling", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 2).await;
     for expected in [BOUGHT, BOUGHT, UNAVAILABLE, UNAVAILABLE] {
@@ -71,7 +71,7 @@ async fn a_buy_of_an_item_out_of_stock_is_refused() {
 /// GET and POST at each server.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn get_and_post_on_every_server() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("selling", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(3, 50).await;
     let n = item.number;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use serde_json::Value;
-use tests::{Options, Request, Shared, TestCluster, eventually};
+use tests::{Options, Request, TestCluster, eventually};
 use tokio::time::timeout;
 
 use crate::shop::Shop;
@@ -101,7 +101,7 @@ impl Stream {
 /// Bookmarks come while nothing changes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_watch_is_ordered_complete_and_resumable() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("watch", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 100).await;
     let n = item.number;
@@ -141,7 +141,7 @@ async fn a_watch_is_ordered_complete_and_resumable() {
 /// An event has all changes of its revision: an order of two items is one event.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_event_is_atomic() {
-    let cluster = Shared::get().await;
+    let cluster = TestCluster::start("watch", Options::new()).await;
     let shop = Shop::new(&cluster);
     let (one, two) = (shop.own_item(1, 5).await, shop.own_item(1, 5).await);
     let start = shop.get(&format!("/v1/items/{}?read=linearizable", two.number)).await.expect(200).revision();

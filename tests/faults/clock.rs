@@ -18,7 +18,7 @@ async fn a_wall_clock_that_jumps_an_hour_both_ways_breaks_nothing() {
     let options = Options::new().frontends(2).items_csv(items_csv(&[&ITEMS[..], &HELD].concat()));
     let (cluster, disk) = TestCluster::start_after("clock", options, Disk::prepare).await;
     let disk = disk.expect("the layer can be compiled");
-    let trial = Trial::begin_with(cluster, rand::random(), 16, false, Some(Selling::SHORT)).await;
+    let trial = Trial::begin_with(cluster, tests::seed(), 16, false, Some(Selling::SHORT)).await;
     let mut trial = trial.expect("a cluster that serves");
     let leader = trial.cluster.leader().await;
     let term = trial.cluster.status(&leader).await.term;

@@ -25,8 +25,7 @@ async fn damaged_data_is_never_served() {
     let options =
         Options::new().raft("snapshot_entries", 100).raft("log_kept_entries", 50).items_csv(items_csv(&ITEMS));
     let cluster = TestCluster::start("flip", options).await;
-    let seed = std::env::var("FAULTS_SEED").ok().and_then(|text| text.parse().ok()).unwrap_or_else(rand::random::<u64>);
-    cluster.say(&format!("FAULTS_SEED={seed}"));
+    let seed = tests::seed();
     let mut rng = StdRng::seed_from_u64(seed);
     let trial = Trial::begin(cluster, seed, 8).await.expect("a cluster that serves");
     tokio::time::sleep(Duration::from_secs(2)).await;

@@ -9,7 +9,7 @@ use tests::{
     trial::{ITEMS, Trial, items_csv},
     try_eventually,
 };
-use tokio::{sync::Mutex, time::sleep};
+use tokio::time::sleep;
 
 /// Load before and after a fault.
 const STRETCH: Duration = Duration::from_millis(700);
@@ -17,14 +17,10 @@ const STRETCH: Duration = Duration::from_millis(700);
 const ENDS_WITHIN: Duration = Duration::from_secs(30);
 const CLIENTS: u64 = 16;
 
-/// These tests run one at a time, because slow disks and load need the whole machine.
-static TURN: Mutex<()> = Mutex::const_new(());
-
 async fn begin(name: &str, options: Options) -> (Trial, Disk, u64) {
     let options = options.frontends(2).items_csv(items_csv(&ITEMS));
     let (cluster, disk) = TestCluster::start_after(name, options, Disk::prepare).await;
-    let seed = std::env::var("FAULTS_SEED").ok().and_then(|text| text.parse().ok()).unwrap_or_else(rand::random::<u64>);
-    cluster.say(&format!("FAULTS_SEED={seed}"));
+    let seed = tests::seed();
     let trial = Trial::begin(cluster, seed, CLIENTS).await.expect("a cluster that serves");
     (trial, disk.expect("the layer can be compiled"), seed)
 }
@@ -40,7 +36,6 @@ async fn check_promises(mut trial: Trial) {
 /// survives.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn acknowledged_data_survives_a_loss_of_power() {
-    let _turn = TURN.lock().await;
     let (trial, disk, seed) = begin("power-one", Options::new()).await;
     for round in 0..6 {
         sleep(STRETCH).await;
@@ -66,7 +61,6 @@ async fn acknowledged_data_survives_a_loss_of_power() {
 /// entries that its disk has lost and that followers have, and replicas would differ.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn acknowledged_data_survives_a_loss_of_power_at_all_replicas() {
-    let _turn = TURN.lock().await;
     let options = Options::new().raft("snapshot_entries", 100).raft("log_kept_entries", 20);
     let (trial, disk, seed) = begin("power-all", options).await;
     let catalogs = trial.cluster.catalogs();
@@ -89,7 +83,6 @@ async fn acknowledged_data_survives_a_loss_of_power_at_all_replicas() {
 /// disk has lost is not missed after the restart.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_failed_fdatasync_ends_the_replica_and_loses_nothing() {
-    let _turn = TURN.lock().await;
     let (trial, disk, seed) = begin("eio", Options::new()).await;
     for round in 0..3_u64 {
         sleep(STRETCH).await;
@@ -117,7 +110,6 @@ async fn a_failed_fdatasync_ends_the_replica_and_loses_nothing() {
 /// that is sent before its sync would be lost.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn votes_survive_a_loss_of_power() {
-    let _turn = TURN.lock().await;
     // Long enough for a vote on a slow disk.
     let options = Options::new().raft("election_min_ms", 1200).raft("election_max_ms", 1800);
     let (cluster, disk) = TestCluster::start_after("vote", options, Disk::prepare).await;
@@ -159,7 +151,6 @@ async fn votes_survive_a_loss_of_power() {
 /// A sync takes a third of a second. The store is slow, but keeps its promises.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_slow_disk_breaks_nothing() {
-    let _turn = TURN.lock().await;
     let (trial, disk, _) = begin("slow-disk", Options::new()).await;
     for (victim, ms) in [(trial.cluster.leader().await, 40), (trial.cluster.followers().await[0].clone(), 300)] {
         sleep(STRETCH).await;
@@ -178,7 +169,6 @@ async fn a_slow_disk_breaks_nothing() {
 /// recovers and has the right state.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_interrupted_installation_of_a_snapshot_recovers() {
-    let _turn = TURN.lock().await;
     let options = Options::new().raft("snapshot_entries", 60).raft("log_kept_entries", 10);
     let (trial, disk, seed) = begin("interrupted", options).await;
     let mut deaths = 0;

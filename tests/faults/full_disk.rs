@@ -9,7 +9,7 @@ use tests::{
     eventually,
     trial::{ITEMS, Trial, items_csv},
 };
-use tokio::{sync::Mutex, time::sleep};
+use tokio::time::sleep;
 
 /// Space for a replica and some load.
 const MEGABYTES: u64 = 420;
@@ -20,9 +20,6 @@ const FULL: Duration = Duration::from_secs(4);
 /// How long writes may be refused after space has returned. RocksDB checks every 5 s.
 const RECOVERS_WITHIN: Duration = Duration::from_secs(30);
 const CLIENTS: u64 = 16;
-
-/// These tests run one at a time, because each cluster needs much memory.
-static TURN: Mutex<()> = Mutex::const_new(());
 
 /// A cluster under load with small disks. `None` if this machine cannot mount them.
 async fn begin(name: &str) -> Option<(Trial, Vec<Volume>)> {
@@ -36,7 +33,7 @@ async fn begin(name: &str) -> Option<(Trial, Vec<Volume>)> {
         cluster.catalogs().iter().map(mount).collect::<anyhow::Result<Vec<_>>>().expect("tmpfs can be mounted")
     })
     .await;
-    let trial = Trial::begin(cluster, rand::random(), CLIENTS).await.expect("a cluster that serves");
+    let trial = Trial::begin(cluster, tests::seed(), CLIENTS).await.expect("a cluster that serves");
     Some((trial, volumes))
 }
 
@@ -80,7 +77,6 @@ async fn reads_go_on(cluster: &TestCluster) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn with_all_disks_full_writes_are_refused_and_reads_continue() {
-    let _turn = TURN.lock().await;
     let Some((mut trial, volumes)) = begin("full-all").await else { return };
     for round in 0..2 {
         sleep(STRETCH).await;
@@ -114,7 +110,6 @@ async fn with_all_disks_full_writes_are_refused_and_reads_continue() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_whose_disk_is_full_hands_over() {
-    let _turn = TURN.lock().await;
     let Some((mut trial, volumes)) = begin("full-leader").await else { return };
     sleep(STRETCH).await;
     let leader = trial.cluster.leader().await;
@@ -138,7 +133,6 @@ async fn a_leader_whose_disk_is_full_hands_over() {
 /// follower.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_follower_without_a_byte_left_waits_and_catches_up() {
-    let _turn = TURN.lock().await;
     let Some((mut trial, volumes)) = begin("full-follower").await else { return };
     sleep(STRETCH).await;
     let term = trial.cluster.status(&trial.cluster.leader().await).await.term;
@@ -161,7 +155,6 @@ async fn a_follower_without_a_byte_left_waits_and_catches_up() {
 /// does not end.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_that_is_started_on_a_full_disk_waits_for_space() {
-    let _turn = TURN.lock().await;
     let Some((mut trial, volumes)) = begin("full-start").await else { return };
     sleep(STRETCH).await;
     let follower = trial.cluster.followers().await[0].clone();
@@ -189,7 +182,6 @@ async fn a_replica_that_is_started_on_a_full_disk_waits_for_space() {
 /// must still end, without losing acknowledged data.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_that_is_stopped_on_a_full_disk_ends() {
-    let _turn = TURN.lock().await;
     let Some((mut trial, volumes)) = begin("full-stop").await else { return };
     sleep(STRETCH).await;
     let fill = || volumes.iter().for_each(|volume| _ = volume.fill().expect("it fills"));
@@ -217,7 +209,6 @@ async fn a_leader_that_is_stopped_on_a_full_disk_ends() {
 /// All disks stay without a free byte. Processes may end, but acknowledged data survives.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_free_byte_on_any_disk_loses_nothing() {
-    let _turn = TURN.lock().await;
     let Some((mut trial, volumes)) = begin("full-greedy").await else { return };
     for _ in 0..3 {
         sleep(STRETCH).await;

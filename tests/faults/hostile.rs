@@ -229,7 +229,7 @@ async fn garbage_at_the_peer_port_does_no_harm() {
     let before = before(&cluster).await;
     let name = cluster.cluster.layout.cluster.clone();
     let peer = cluster.cluster.layout.catalogs[0].listen_peer.clone();
-    let seed: u64 = rand::random();
+    let seed = tests::seed();
     cluster.say(&format!("seed {seed}"));
     let mut rng = StdRng::seed_from_u64(seed);
     let mut attacks: Vec<Vec<u8>> = vec![

@@ -17,8 +17,6 @@ mod partitions;
 mod slow;
 mod snapshots;
 
-/// Environment variable with the seed of the clients' choices. It repeats a run.
-const SEED: &str = "NETWORK_SEED";
 /// Number of clients.
 const CLIENTS: u64 = 24;
 /// Load before, between and after faults.
@@ -37,9 +35,9 @@ struct NetworkTest {
 
 impl NetworkTest {
     async fn begin(name: &str, options: Options) -> Self {
-        let seed = std::env::var(SEED).ok().and_then(|text| text.parse().ok()).unwrap_or_else(rand::random::<u64>);
+        let seed = tests::seed();
         let cluster = TestCluster::start(name, options.proxied().items_csv(items_csv(&ITEMS))).await;
-        cluster.say(&format!("{SEED}={seed}, {CLIENTS} clients"));
+        cluster.say(&format!("{CLIENTS} clients"));
         let trial = Trial::begin(cluster, seed, CLIENTS).await.expect("the stock before the first write");
         let test = Self { trial };
         test.run().await;

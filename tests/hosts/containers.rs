@@ -10,7 +10,7 @@ use tests::{
 };
 use tokio::time::sleep;
 
-use crate::{must_be_kept, project::Project, stock_up, turn};
+use crate::{must_be_kept, project::Project, stock_up};
 
 /// Number of clients.
 const CLIENTS: u64 = 16;
@@ -33,7 +33,6 @@ async fn counts_as(shop: &Shop<'_>, node: &str, active: bool) {
 /// Containers can start in any order, and a killed one of each kind goes unnoticed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn containers_start_in_any_order_and_killed_ones_go_unnoticed() {
-    let _turn = turn().await;
     let Some(project) = Project::new("masked").await else { return };
     project.compose.up(&["frontend-1", "order-2"]).expect("the engine starts them");
     {
@@ -71,7 +70,6 @@ async fn containers_start_in_any_order_and_killed_ones_go_unnoticed() {
 /// it was removed and created again with its volume, and after all containers were stopped and started.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn restarted_containers_have_everything() {
-    let _turn = turn().await;
     let Some(project) = Project::new("back").await else { return };
     let mut cluster = project.up().await;
     let mut stock = 100;
@@ -144,11 +142,10 @@ async fn is_asked_again(shop: &Shop<'_>, node: &str) {
 /// kept.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_without_its_peer_network_loses_nothing() {
-    let _turn = turn().await;
     let Some(project) = Project::new("off-peers").await else { return };
     let cluster = project.up().await;
     stock_up(&Shop::new(&cluster)).await;
-    let mut trial = Trial::begin(cluster, rand::random(), CLIENTS).await.expect("a cluster that serves");
+    let mut trial = Trial::begin(cluster, tests::seed(), CLIENTS).await.expect("a cluster that serves");
     for round in 1..=2 {
         sleep(STRETCH).await;
         let leader = trial.cluster.leader().await;
@@ -177,7 +174,6 @@ async fn another_leads(cluster: &TestCluster, than: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn containers_run_with_tls_and_tokens_and_read_them_anew() {
-    let _turn = turn().await;
     let secrets = tempfile::tempdir().expect("a folder");
     let Some(mut project) = Project::new("secure").await else { return };
     let token = project.compose.secure(secrets.path()).expect("certificates").expect("the first token");

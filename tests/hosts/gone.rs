@@ -8,7 +8,7 @@ use tokio::time::sleep;
 
 use crate::{
     layouts::{CLIENT, is_skipped, lab_of, ready, start_all},
-    must_be_kept, stock_up, turn,
+    must_be_kept, stock_up,
 };
 
 /// Number of clients.
@@ -43,11 +43,10 @@ fn without_the_leader(test: &str, others: &[&str]) {
     let layout = Layout::load("3").expect("layout 3");
     let lab = lab_of(&layout);
     lab.run_on(CLIENT, async {
-        let _turn = turn().await;
         let _servers = start_all(&lab, &layout, "3");
         let cluster = ready(test, layout.clone()).await;
         stock_up(&Shop::new(&cluster)).await;
-        let mut trial = Trial::begin(cluster, rand::random(), CLIENTS).await.expect("a cluster that serves");
+        let mut trial = Trial::begin(cluster, tests::seed(), CLIENTS).await.expect("a cluster that serves");
         let mut took = Vec::new();
         for _ in 0..ROUNDS {
             sleep(STRETCH).await;

@@ -15,7 +15,7 @@ use tokio::time::sleep;
 
 use crate::{
     lab::{self, Lab, Running},
-    must_be_kept, stock_up, turn,
+    must_be_kept, stock_up,
 };
 
 /// The host of the clients. It runs no server.
@@ -89,7 +89,6 @@ fn layout_1_runs_on_three_hosts() {
     let layout = Layout::load("1").expect("layout 1");
     let lab = lab_of(&layout);
     lab.run_on(CLIENT, async {
-        let _turn = turn().await;
         let _servers = start_all(&lab, &layout, "1");
         let cluster = ready("layout-1", layout.clone()).await;
         client_flow(&Shop::new(&cluster), 100).await;
@@ -117,12 +116,11 @@ fn layout_3_keeps_its_promises_while_a_host_is_cut_off() {
     let layout = Layout::load("3").expect("layout 3");
     let lab = lab_of(&layout);
     lab.run_on(CLIENT, async {
-        let _turn = turn().await;
         let _servers = start_all(&lab, &layout, "3");
         let cluster = ready("layout-3", layout.clone()).await;
         is_loud(&lab, &layout);
         stock_up(&Shop::new(&cluster)).await;
-        let mut trial = Trial::begin(cluster, rand::random(), CLIENTS).await.expect("a cluster that serves");
+        let mut trial = Trial::begin(cluster, tests::seed(), CLIENTS).await.expect("a cluster that serves");
         for victim in ["leader", "order-1"] {
             sleep(STRETCH).await;
             let before = trial.cluster.leader().await;
@@ -207,7 +205,6 @@ fn names_and_ipv6_addresses_work() {
     });
     let seen = Layout::parse(&numeric, Path::new("numeric.toml")).expect("a good layout");
     lab.run_on(CLIENT, async {
-        let _turn = turn().await;
         let _servers = start_all(&lab, &layout, path.to_str().expect("its name is text"));
         let cluster = ready("names", seen).await;
         client_flow(&Shop::new(&cluster), 100).await;

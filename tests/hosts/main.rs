@@ -14,14 +14,6 @@ mod project;
 mod refused;
 
 use tests::{shop::Shop, trial::Report};
-use tokio::sync::{Mutex, MutexGuard};
-
-/// One test at a time, because each has six or more servers and measures times.
-static TURN: Mutex<()> = Mutex::const_new(());
-
-async fn turn() -> MutexGuard<'static, ()> {
-    TURN.lock().await
-}
 
 /// Fails the test after a violation.
 fn must_be_kept(report: &Report) {

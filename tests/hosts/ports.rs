@@ -5,10 +5,7 @@ use std::path::Path;
 use cluster_config::Layout;
 use tests::cluster;
 
-use crate::{
-    lab::{Lab, unavailable},
-    turn,
-};
+use crate::lab::{Lab, unavailable};
 
 /// Ports of the servers, and the kernel's range. Most of the range is in use at any time.
 const FIRST: u16 = 20_000;
@@ -24,7 +21,6 @@ async fn outgoing_connections_do_not_take_a_servers_port() {
         tests::skip(why);
         return;
     }
-    let _turn = turn().await;
     let lab = Lab::new(&[("one", &["192.0.2.1/24"])]);
     let folder = lab.folder("one");
     let layout = Layout::load("4").expect("layout 4");

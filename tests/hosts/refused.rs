@@ -8,7 +8,7 @@ use tokio::time::sleep;
 
 use crate::{
     layouts::{CLIENT, is_skipped, lab_of, ready, start_all},
-    stock_up, turn,
+    stock_up,
 };
 
 /// What a replica logs when it starts an election without waiting for a timeout.
@@ -37,7 +37,6 @@ fn only_a_majority_that_is_refused_replaces_the_leader() {
     let logged =
         |text: &str| layout.catalogs.iter().map(|node| lab.log(&node.name).matches(text).count()).sum::<usize>();
     lab.run_on(CLIENT, async {
-        let _turn = turn().await;
         let mut servers = start_all(&lab, &layout, "3");
         let cluster = ready("refused", layout.clone()).await;
         stock_up(&Shop::new(&cluster)).await;

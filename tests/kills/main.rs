@@ -1,5 +1,5 @@
 //! Servers are killed, paused and stopped under load. Afterwards nothing acknowledged is lost, nothing is doubled, and
-//! all replicas agree. `KILLS_SEED` repeats a run.
+//! all replicas agree. `TESTS_SEED` repeats a run.
 
 use std::{collections::HashSet, time::Duration};
 
@@ -11,7 +11,7 @@ use tests::{
     workload::buyer::Buyer,
 };
 use tokio::time::Instant;
-use trial::{Trial, items_csv, must_be_kept, turn};
+use trial::{Trial, items_csv, must_be_kept};
 use uuid::Uuid;
 
 mod cpu;
@@ -193,7 +193,6 @@ async fn sixty_four_clients_buy_exactly_the_five_hundred_there_are() {
     const STOCK: usize = 500;
     const CLIENTS: usize = 64;
     const BUYS_EACH: usize = 10;
-    let _turn = turn().await;
     let cluster = TestCluster::start("sell-out", Options::new().items_csv(items_csv(&[(1, STOCK as u64)]))).await;
     let before = observe::reports(&Client::new(), &cluster.front()).await.expect("the stock before the first write");
     let front = cluster.front().trim_start_matches("http://").to_owned();
@@ -224,7 +223,6 @@ async fn sixty_four_clients_buy_exactly_the_five_hundred_there_are() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_idle_cluster_with_one_replica_dead_uses_little_cpu() {
     const WATCHED: Duration = Duration::from_secs(3);
-    let _turn = turn().await;
     let cluster = TestCluster::start("idle", Options::new()).await;
     let followers = cluster.followers().await;
     let dead = cluster.kill(&followers[0]).await;

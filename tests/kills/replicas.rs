@@ -9,7 +9,7 @@ use tests::{Operator, Options, TestCluster, eventually, try_eventually};
 
 use crate::{
     STRETCH,
-    trial::{Trial, items_csv, turn},
+    trial::{Trial, items_csv},
 };
 
 /// With a log this short, a new replica needs a snapshot.
@@ -150,7 +150,6 @@ async fn a_replacement_that_is_killed_at_each_step_continues_when_it_runs_again(
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_change_that_would_cost_the_quorum_is_refused_and_changes_nothing() {
-    let _turn = turn().await;
     let mut cluster = TestCluster::start("quorum", Options::new().items_csv(items_csv(&[(1, 100)]))).await;
     let layout = std::fs::read_to_string(&cluster.cluster.selector).expect("a layout");
     let said = cluster.is_refused(&["replace", "catalog-2"]).await;

@@ -7,27 +7,15 @@ use tests::{
     history::History,
     trial::{self, ITEMS, Report},
 };
-use tokio::sync::{Mutex, MutexGuard};
 
 pub use tests::trial::items_csv;
 
-/// One trial at a time, because trials measure times.
-static TURN: Mutex<()> = Mutex::const_new(());
-
-/// Environment variable with the seed of all trials. It repeats a run.
-const SEED: &str = "KILLS_SEED";
 /// How long the first buy after a fault may take. The goal is 2 s; a busy machine gets more.
 const FIRST_BUY_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// A cluster under load.
 pub struct Trial {
     inner: trial::Trial,
-    _turn: MutexGuard<'static, ()>,
-}
-
-/// Waits until no other trial runs.
-pub async fn turn() -> MutexGuard<'static, ()> {
-    TURN.lock().await
 }
 
 impl Trial {
@@ -38,12 +26,11 @@ impl Trial {
 
     /// As [`Trial::begin`], with settings of the layout.
     pub async fn begin_with(name: &str, clients: u64, options: Options) -> Self {
-        let turn = turn().await;
-        let seed = std::env::var(SEED).ok().and_then(|text| text.parse().ok()).unwrap_or_else(rand::random::<u64>);
+        let seed = tests::seed();
         let cluster = TestCluster::start(name, options.frontends(2).items_csv(items_csv(&ITEMS))).await;
-        cluster.say(&format!("{SEED}={seed}, {clients} clients"));
+        cluster.say(&format!("{clients} clients"));
         let inner = trial::Trial::begin(cluster, seed, clients).await.expect("a cluster that serves");
-        Self { inner, _turn: turn }
+        Self { inner }
     }
 
     /// The cluster.

@@ -57,7 +57,12 @@ async fn an_invalid_certificate_for_browsers_is_not_taken_and_holds_nothing_up()
 
     fs::remove_file(cluster.data("tls/frontend-1.key")).unwrap();
     install(&cluster, "web", &issue(now - DAY * 80, now + DAY * 10));
-    logs(&cluster, "frontend-1", &format!("browsers was read anew: until {}", cluster_tls::day(now + DAY * 10))).await;
+    logs(
+        &cluster,
+        "frontend-1",
+        &format!("reloaded the certificate for browsers: until {}", cluster_tls::day(now + DAY * 10)),
+    )
+    .await;
     says(&cluster, &["status"], "renew it with its issuer").await;
     says(&cluster, &["status"], "frontend-1: the certificate file cannot be reloaded").await;
 }

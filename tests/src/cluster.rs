@@ -1,7 +1,7 @@
 //! A cluster of real processes with its own folder and ports.
 //!
-//! No process outlives the test, even if the test program is killed. At most [`CLUSTERS_AT_ONCE`] clusters run at the
-//! same time, because each has six processes.
+//! No process outlives the test, even if the test program is killed. `.config/nextest.toml` says how many tests run at once; under
+//! `cargo test`, [`CLUSTERS_AT_ONCE`] limits them.
 
 use std::{
     collections::BTreeMap,
@@ -30,10 +30,7 @@ use crate::{
 
 mod acts;
 mod guard;
-mod shared;
 mod states;
-
-pub use shared::Shared;
 
 /// Clusters that run at the same time in one test program.
 pub const CLUSTERS_AT_ONCE: usize = 2;
@@ -102,7 +99,7 @@ impl TestCluster {
         panic!("{name}: a port was taken at each of {PORT_TRIES} tries")
     }
 
-    /// Creates the folder, the layout and the copies of the programs. Starts nothing.
+    /// Creates the folder, the layout and the links to the programs. Starts nothing.
     ///
     /// # Panics
     /// When that fails.
@@ -131,7 +128,7 @@ impl TestCluster {
         let mut cluster = Cluster { layout: Layout::load(&selector)?, selector, run_dir: folder };
         let token = if options.secure { local_cluster::secure::processes(&mut cluster)? } else { None };
         secure::announce(&cluster.layout, token.as_deref());
-        cluster.install_binaries(&binaries()?)?;
+        link_binaries(&binaries()?, &cluster.run_dir.join("bin"))?;
         let guard = Some(guard::start(&cluster.run_dir)?);
         let http = Client::without_pool();
         let (name, overrides, failed) = (name.to_owned(), Mutex::default(), AtomicBool::new(false));
@@ -290,6 +287,16 @@ impl TestCluster {
     fn lost_a_port(&self, error: &anyhow::Error) -> bool {
         format!("{error:#}").contains("is taken by another program")
     }
+}
+
+/// Hard links, where the file system allows them: copies would keep the disk busy whose syncs the servers wait for.
+fn link_binaries(from: &Path, to: &Path) -> anyhow::Result<()> {
+    std::fs::create_dir_all(to)?;
+    for name in local_cluster::launch::BINARIES {
+        let (program, link) = (from.join(name), to.join(name));
+        std::fs::hard_link(&program, &link).or_else(|_| std::fs::copy(&program, &link).map(drop))?;
+    }
+    Ok(())
 }
 
 /// The ports through which servers reach each other.

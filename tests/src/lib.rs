@@ -23,6 +23,7 @@ pub mod options;
 pub mod program;
 pub mod release;
 pub mod secure;
+mod seed;
 pub mod shop;
 mod skip;
 pub mod trial;
@@ -30,8 +31,9 @@ pub mod watcher;
 pub mod workload;
 
 pub use client::{Answer, Client, Request};
-pub use cluster::{Shared, TestCluster};
+pub use cluster::TestCluster;
 pub use eventually::{TIMEOUT, eventually, try_eventually};
 pub use operator::Operator;
 pub use options::Options;
+pub use seed::seed;
 pub use skip::skip;

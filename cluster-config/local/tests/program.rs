@@ -258,7 +258,7 @@ fn a_crashed_server_is_restarted_and_a_killed_one_stays_down() {
         let before = crash(&test, node, signal);
         until("it runs again", || is_back(node, before));
         let log = std::fs::read_to_string(test.cluster.run_dir.join(format!("{node}.log"))).expect("a log");
-        assert!(log.contains(&format!("(pid {}) has ended by itself, and is started again", before.pid())), "{log}");
+        assert!(log.contains(&format!("(pid {}) exited unexpectedly, and is started again", before.pid())), "{log}");
     }
     assert_eq!(test.run(&["kill", "catalog-1"]).status, Some(0));
     crash(&test, "frontend-1", Signal::KILL);

@@ -8,7 +8,7 @@
 //! expired, however late it arrives.
 //!
 //! Only a *new* command with an old id and a newer `issued_at` gets past this check: a client that sends its own key again. For
-//! such commands `apply` also asks the ledger, which knows placed orders for ever and all else for a day ([`crate::idempotency::idempotency_keys`]).
+//! such commands `apply` also asks the ledger, which knows placed orders for ever and all else for a day ([`super::keys`]).
 //!
 //! A front end knows only committed revisions, so `issued_at < index` holds for every command that it makes: if a leader appends an
 //! entry at or below a committed index without knowing it, that entry is never committed.

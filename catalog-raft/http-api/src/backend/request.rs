@@ -94,7 +94,8 @@ impl Call {
         for (index, (name, _)) in self.query.iter().enumerate() {
             if !known.contains(name) {
                 let known = if known.is_empty() { "none".to_owned() } else { known.join(", ") };
-                return Err(bad_request(format!("unknown parameter {name:?}; this route accepts: {known}")));
+                // Released versions of catalogctl recognise this refusal by its first words.
+                return Err(bad_request(format!("there is no argument {name:?} here; known are: {known}")));
             }
             if server != Server::Replica && self.query[..index].iter().any(|(earlier, _)| earlier == name) {
                 return Err(bad_request(format!("duplicate parameter {name}")));

@@ -204,5 +204,5 @@ fn refusals_have_their_status() {
 #[test]
 fn an_expired_request_is_not_simply_to_be_sent_again() {
     let problem = crate::selling::return_of(&Outcome::Expired).unwrap_err();
-    assert!(problem.detail.contains("look first whether it took effect"), "{problem}");
+    assert!(problem.detail.contains("check whether it took effect"), "{problem}");
 }

@@ -110,7 +110,7 @@ fn what_could_be_misread_is_refused() {
         ("sku,name,price ($)\nA,a,5\n", "prices in $"),
         ("sku,name,price,currency\nA,a,5,JPY\n", "prices in JPY"),
         ("sku,name,price,price\nA,a,5,6\n", "twice"),
-        ("sku,name\nA,a\nA,b\n", "not unique"),
+        ("sku,name\nA,a\nA,b\n", "duplicate"),
         ("sku,name\n,a\n", "no key"),
         ("sku,name\n9.78E+12,a\n", "damaged"),
         (&SQUARE.replace("2.50,", "2.50,1"), "--location"),

@@ -121,11 +121,11 @@ fn unmatched_quotes_are_refused() {
     for (rows, why) in [
         (
             "11,\"Big pan,Kitchen,10,1\n12,\"Small pan\",Kitchen,6,1\n13,Ladle,Kitchen,4,1\n",
-            "behind a closing quote on line 3",
+            "after a closing quote on line 3",
         ),
         ("11,\"Big pan,Kitchen,10,1\n12,Pan 5\",Kitchen,6,1\n", "not closed in its row"),
         ("11,\"Big pan,Kitchen,10,1\n12,Pan,Kitchen,6,1\n", "never closed"),
-        ("31,\"Table, 6\\\" legs\",Living,300,2\n", "behind a closing quote"),
+        ("31,\"Table, 6\\\" legs\",Living,300,2\n", "after a closing quote"),
         ("31,\"6\\\", or 7\\\"\",10,2\n", "\\\""),
         ("31,say \\\"hi\\\",Living,300,2\n", "\\\""),
         ("31,\u{a0}\"Stool\",Living,300,2\n", "does not enclose all of it"),

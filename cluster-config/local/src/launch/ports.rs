@@ -1,10 +1,14 @@
 //! Finds free ports on loopback for additional clusters, and waits until the ports of a node are free.
 
 use std::{
-    collections::{BTreeSet, hash_map::RandomState},
+    collections::{BTreeSet, VecDeque, hash_map::RandomState},
     hash::{BuildHasher, Hasher},
     io::ErrorKind,
     net::{TcpListener, ToSocketAddrs},
+    os::{
+        linux::net::SocketAddrExt,
+        unix::net::{SocketAddr, UnixDatagram},
+    },
     sync::{Mutex, PoisonError},
     thread::sleep,
     time::{Duration, Instant},
@@ -29,8 +33,18 @@ const TRIES: usize = 1000;
 /// Cleared when half of the range is used.
 static GIVEN: Mutex<BTreeSet<u16>> = Mutex::new(BTreeSet::new());
 
-/// `count` different free addresses `127.0.0.1:port`. They are random, so that programs that ask at the same time get
-/// different ones.
+/// The reservations of the ports that this process has handed out last.
+static RESERVED: Mutex<VecDeque<UnixDatagram>> = Mutex::new(VecDeque::new());
+/// How many reservations are kept. Each takes a file descriptor.
+const MAX_RESERVED: usize = 128;
+
+/// Keeps other processes from handing out `port`, also while its server is down. The kernel frees an abstract socket's name when its
+/// process ends.
+fn reserve(port: u16) -> std::io::Result<UnixDatagram> {
+    UnixDatagram::bind_addr(&SocketAddr::from_abstract_name(format!("catalog-store-port-{port}"))?)
+}
+
+/// `count` different free addresses `127.0.0.1:port`, which no other process that calls this gets.
 ///
 /// # Errors
 /// When there are not enough.
@@ -39,8 +53,7 @@ pub fn free_addresses(count: usize) -> anyhow::Result<Vec<String>> {
     if given.len() > PORTS.len() / 2 {
         given.clear();
     }
-    // Listeners are held until all are found, so that the ports differ.
-    let mut held = Vec::with_capacity(count);
+    let mut reserved = RESERVED.lock().unwrap_or_else(PoisonError::into_inner);
     let mut addresses = Vec::with_capacity(count);
     for _ in 0..count.saturating_mul(TRIES) {
         if addresses.len() == count {
@@ -49,10 +62,12 @@ pub fn free_addresses(count: usize) -> anyhow::Result<Vec<String>> {
         let random = RandomState::new().build_hasher().finish();
         let port = PORTS.start + u16::try_from(random % u64::from(PORTS.end - PORTS.start))?;
         if !given.contains(&port)
-            && let Ok(listener) = TcpListener::bind(("127.0.0.1", port))
+            && let Ok(reservation) = reserve(port)
+            && TcpListener::bind(("127.0.0.1", port)).is_ok()
         {
             given.insert(port);
-            held.push(listener);
+            reserved.push_front(reservation);
+            reserved.truncate(MAX_RESERVED);
             addresses.push(format!("127.0.0.1:{port}"));
         }
     }
@@ -103,8 +118,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_process_is_never_given_a_port_twice() {
+    fn a_port_is_given_once_and_stays_reserved() {
         let found: BTreeSet<String> = (0..50).flat_map(|_| free_addresses(20).expect("there are many")).collect();
         assert_eq!(found.len(), 1_000);
+        let address = free_addresses(1).expect("there are many").remove(0);
+        let port = address.rsplit(':').next().and_then(|port| port.parse().ok()).expect("a port");
+        assert_eq!(reserve(port).map(drop).map_err(|error| error.kind()), Err(ErrorKind::AddrInUse));
     }
 }

@@ -109,7 +109,7 @@ fn manual_and_completions_need_no_store() {
     let page = ctl_alone(&["man"]).expect(0).out;
     assert!(page.contains(".TH catalogctl 1") && page.contains("EXIT STATUS"), "{page:.300}");
     assert!(ctl_alone(&["man", "import"]).expect(0).out.contains("import\\-progress"));
-    ctl_alone(&["man", "nonsense"]).expect(2).says("is no command");
+    ctl_alone(&["man", "nonsense"]).expect(2).says("is not a command");
     let folder = tempfile::tempdir().expect("a folder");
     let path = folder.path().join("man");
     ctl_alone(&["man", "--folder", path.to_str().expect("UTF-8")]).expect(0);

@@ -159,7 +159,7 @@ fn other_servers_are_recognized() {
     store.reply_with([Reply::Answer(404, "<html>")]);
     ctl(&store, &["show", "1"]).expect(3).says("not as a front end does");
     store.reply_with([Reply::Answer(200, "<html>")]);
-    ctl(&store, &["show", "1"]).expect(3).says("not what a front end says");
+    ctl(&store, &["show", "1"]).expect(3).says("not that of a front end");
     store.reply_with([Reply::Answer(301, "")]);
     ctl(&store, &["buy", "1"]).expect(3);
 }

@@ -87,7 +87,7 @@ fn a_learner_that_has_caught_up_replaces_a_voter_that_is_down() {
 #[test]
 fn a_new_voter_must_have_joined_and_caught_up() {
     let now = group(&[1, 2, 3], &[4]);
-    is_refused(&now, voters(&[1, 2, 3, 5]), "replica 5 is no member");
+    is_refused(&now, voters(&[1, 2, 3, 5]), "replica 5 is not a member");
     let behind = Progress { matched: LAST - MAX_LAG_TO_VOTE - 1, heard_ms: Some(1) };
     must_wait(&with(now.clone(), 4, behind), voters(&[1, 3, 4]), "catalog-4 has not caught up: entry 3999 of 5000");
     must_wait(&with(now.clone(), 4, Progress::default()), voters(&[1, 3, 4]), "entry 0 of");
@@ -169,7 +169,7 @@ fn a_successor_is_a_voter_that_answers_and_has_nearly_all_entries() {
     assert_eq!(successors(&with(all.clone(), 2, close), None), Ok(vec![3, 2]), "the most advanced first");
     assert_eq!(successors(&with(all.clone(), 2, far), None), Ok(vec![3]));
     assert_eq!(successors(&silent(all.clone(), 3), None), Ok(vec![2]));
-    for (to, words) in [(1, "leads already"), (4, "no voter"), (9, "replica 9 is no voter")] {
+    for (to, words) in [(1, "leads already"), (4, "no voter"), (9, "replica 9 is not a voter")] {
         assert!(matches!(successors(&all, Some(to)), Err(Refusal::Final(why)) if why.contains(words)), "{words}");
     }
     assert!(matches!(successors(&group(&[1], &[2]), None), Err(Refusal::Final(why)) if why.contains("only voter")));
