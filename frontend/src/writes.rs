@@ -143,8 +143,8 @@ impl Writes {
         decided.map_err(|no_result| match no_result {
             NoResult::Full => NotPlaced::Overloaded,
             NoResult::NotSent => NotPlaced::Unavailable("no leader with a quorum took it in time".to_owned()),
-            NoResult::InFlight | NoResult::Failed(client::Error::Unknown) => NotPlaced::Unknown,
-            NoResult::Failed(client::Error::Refused(refusal)) => not_placed(refusal),
+            NoResult::InFlight => NotPlaced::Unknown,
+            NoResult::Failed(error) => Refusal::from(error).into(),
             NoResult::Closed => NotPlaced::Unavailable("shutting down".to_owned()),
         })
     }
@@ -152,13 +152,4 @@ impl Writes {
 
 fn no_quorum_yet() -> NotPlaced {
     NotPlaced::Unavailable("the catalog has no quorum yet, or is still loading its first items".to_owned())
-}
-
-fn not_placed(refusal: Refusal) -> NotPlaced {
-    match refusal {
-        Refusal::Overloaded => NotPlaced::Overloaded,
-        Refusal::Unknown => NotPlaced::Unknown,
-        Refusal::Unavailable(why) | Refusal::Invalid(why) => NotPlaced::Unavailable(why),
-        Refusal::NotLeader { .. } => NotPlaced::Unavailable("no leader was found in time".to_owned()),
-    }
 }

@@ -14,7 +14,7 @@ use catalog_model::{
 };
 use catalog_net::{
     batch::{Batcher, Limits, NoResult},
-    client::{CatalogClient, Error},
+    client::CatalogClient,
 };
 use futures::future::join_all;
 use order_link::{
@@ -194,17 +194,8 @@ impl Submitter {
                 }
                 submitted.answers.into_iter().map(|answer| Ok(Placed { leader, answer })).collect()
             }
-            Err(error) => vec![Err(not_placed(error)); count],
+            Err(error) => vec![Err(Refusal::from(error).into()); count],
         }
-    }
-}
-
-fn not_placed(error: Error) -> NotPlaced {
-    match error {
-        Error::Unknown | Error::Refused(Refusal::Unknown) => NotPlaced::Unknown,
-        Error::Refused(Refusal::Overloaded) => NotPlaced::Overloaded,
-        Error::Refused(Refusal::Unavailable(why)) => NotPlaced::Unavailable(why),
-        Error::Refused(other) => NotPlaced::Unavailable(other.to_string()),
     }
 }
 

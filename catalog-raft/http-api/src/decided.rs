@@ -1,6 +1,6 @@
 //! What a server has learnt about a write: its answer, or why there is none.
 
-use catalog_model::{NodeId, v2::Answer};
+use catalog_model::{NodeId, protocol::Refusal, v2::Answer};
 use serde::{Deserialize, Serialize};
 
 /// The result of a write.
@@ -28,4 +28,15 @@ pub enum NotPlaced {
     /// What became of it was not learnt by the deadline.
     #[error("outcome unknown")]
     Unknown,
+}
+
+impl From<Refusal> for NotPlaced {
+    fn from(refusal: Refusal) -> Self {
+        match refusal {
+            Refusal::Overloaded => Self::Overloaded,
+            Refusal::Unknown => Self::Unknown,
+            Refusal::Unavailable(why) | Refusal::Invalid(why) => Self::Unavailable(why),
+            Refusal::NotLeader { .. } => Self::Unavailable("no leader was found in time".to_owned()),
+        }
+    }
 }

@@ -361,3 +361,9 @@ async fn pause_between_tries(deadline: Instant) {
 fn millis_until(deadline: Instant) -> u32 {
     u32::try_from(deadline.saturating_duration_since(Instant::now()).as_millis()).unwrap_or(u32::MAX)
 }
+
+impl From<Error> for Refusal {
+    fn from(error: Error) -> Self {
+        if let Error::Refused(refusal) = error { refusal } else { Self::Unknown }
+    }
+}

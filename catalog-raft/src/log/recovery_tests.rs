@@ -7,6 +7,7 @@ use std::{
 
 use catalogue::rows::Table;
 use openraft::storage::RaftLogStorage;
+use rand::{Rng, SeedableRng, rngs::StdRng};
 use rocksdb::WriteBatch;
 use tempfile::TempDir;
 
@@ -162,6 +163,7 @@ async fn a_state_beyond_a_gap_is_refused() {
 async fn a_kill_between_flushes_loses_nothing() {
     const CHILD: &str = "CATALOG_TEST_KILLED";
     const LIFE_MS: std::ops::Range<u64> = 50..400;
+    let mut random = StdRng::seed_from_u64(1);
     if let Some(dir) = std::env::var_os(CHILD) {
         let mut store = open(Path::new(&dir)).unwrap();
         let db = store.inner.db.clone();
@@ -169,8 +171,8 @@ async fn a_kill_between_flushes_loses_nothing() {
         for index in next.. {
             append(&mut store, 1, index..index + 1).await;
             println!("{index}");
-            let name = keys::all().nth(rand::random_range(0..keys::all().count())).unwrap();
-            match rand::random_range(0..10) {
+            let name = keys::all().nth(random.random_range(0..keys::all().count())).unwrap();
+            match random.random_range(0..10) {
                 0 => db.raw().flush_cf(db.cf(name)).unwrap(),
                 1..5 if name != CF_LOG => db.raw().put_cf(db.cf(name), b"key", b"value").unwrap(),
                 _ => {}
@@ -186,7 +188,7 @@ async fn a_kill_between_flushes_loses_nothing() {
             .stdout(std::process::Stdio::piped())
             .spawn()
             .unwrap();
-        std::thread::sleep(std::time::Duration::from_millis(rand::random_range(LIFE_MS)));
+        std::thread::sleep(std::time::Duration::from_millis(random.random_range(LIFE_MS)));
         child.kill().unwrap();
         let said = String::from_utf8(child.wait_with_output().unwrap().stdout).unwrap();
         let last = said.lines().filter_map(|line| line.parse::<usize>().ok()).next_back();

@@ -15,7 +15,6 @@ use std::{
 
 use axum::{
     Extension, Router,
-    body::Bytes,
     handler::Handler,
     http::{HeaderValue, Method, StatusCode, header},
     middleware::map_response,
@@ -25,9 +24,9 @@ use catalog_model::{Revision, protocol::Status};
 use catalog_net::TcpListener;
 use http_api::{
     backend::Backend,
-    compat as wire,
+    compat::error_body,
     hint::TOOL,
-    response::{IDEMPOTENCY_KEY, MIN_REVISION, REVISION, SERVED_BY},
+    response::{IDEMPOTENCY_KEY, RETRY_SECONDS, json},
     routes::{self, Server},
 };
 use hyper_util::service::TowerToHyperService;
@@ -42,8 +41,6 @@ use crate::{
 
 /// For clients. Servers have a port of their own.
 const LIMITS: http::Limits = http::Limits { connections: 4_096, head: Duration::from_secs(30) };
-/// How long a client should wait after a refusal, in seconds.
-const RETRY_AFTER: HeaderValue = HeaderValue::from_static("1");
 /// How long the leader and a majority may take to answer a readiness check.
 const READY_TIMEOUT: Duration = Duration::from_millis(500);
 
@@ -124,7 +121,10 @@ fn metrics(api: &Api) -> Response {
 async fn ready(api: &Api) -> Response {
     match api.unready().await {
         None => axum::Json(serde_json::json!({"status": "ready"})).into_response(),
-        Some(why) => error(StatusCode::SERVICE_UNAVAILABLE, &why),
+        Some(why) => {
+            let response = json(StatusCode::SERVICE_UNAVAILABLE, error_body(&why));
+            ([(header::RETRY_AFTER, RETRY_SECONDS)], response).into_response()
+        }
     }
 }
 
@@ -160,23 +160,11 @@ impl Api {
         None
     }
 
-    fn log(&self, method: &Method, path: &str, response: &Response, key: Option<&str>, began: std::time::Instant) {
+    fn log(&self, method: &Method, path: &str, response: &Response, began: std::time::Instant) {
         if self.log_requests {
+            let key = response.headers().get(IDEMPOTENCY_KEY).and_then(|key| key.to_str().ok());
             let (status, took) = (response.status().as_u16(), began.elapsed());
             tracing::info!(%method, path, status, request_id = key, ms = took.as_secs_f64() * 1e3, "request");
         }
     }
-}
-
-/// An error response of the compatible surface. Its body says in one sentence what is wrong.
-fn error(status: StatusCode, message: &str) -> Response {
-    let mut response = json(status, wire::error_body(message));
-    if matches!(status, StatusCode::SERVICE_UNAVAILABLE | StatusCode::TOO_MANY_REQUESTS) {
-        response.headers_mut().insert(header::RETRY_AFTER, RETRY_AFTER);
-    }
-    response
-}
-
-fn json(status: StatusCode, body: Bytes) -> Response {
-    (status, [(header::CONTENT_TYPE, HeaderValue::from_static("application/json"))], body).into_response()
 }

@@ -12,6 +12,7 @@ use catalogue::{
 };
 use futures::stream;
 use openraft::{EntryPayload, RaftSnapshotBuilder, entry::RaftEntry, storage::RaftStateMachine};
+use rand::{Rng, SeedableRng, rngs::StdRng};
 use rocksdb::WriteBatch;
 
 use super::{
@@ -312,6 +313,7 @@ async fn a_page_of_long_orders_ends_early() {
 async fn a_remembered_key_takes_the_documented_disk_space() {
     const ENTRIES: u64 = 200;
     const EACH: u64 = 1_000;
+    let mut random = StdRng::seed_from_u64(1);
     let refused = || Action::PlaceOrder { lines: vec![Line { item_number: 7, quantity: 1 << 50 }] };
     for (what, is_change, documented) in [("a change of stock", true, 129.0), ("a refused order", false, 75.0)] {
         let dir = tempfile::tempdir().unwrap();
@@ -321,7 +323,7 @@ async fn a_remembered_key_takes_the_documented_disk_space() {
         apply(&mut machine, 1, vec![command(0, Action::LoadItems { items: vec![item] })]).await;
         for index in 2..2 + ENTRIES {
             let sent = (0..EACH).map(|_| {
-                let change = change(rand::random(), index - 1);
+                let change = change(random.random(), index - 1);
                 if is_change { change } else { Command { action: refused(), ..change } }
             });
             apply(&mut machine, index, sent.collect()).await;

@@ -87,12 +87,7 @@ impl Currency {
         if symbol.ends_with(is_symbol) { format!("{sign}{symbol}{digits}") } else { format!("{self} {number}") }
     }
 
-    /// `12.50`.
-    pub fn major(self, minor: u64) -> String {
-        self.major_sum(minor.into())
-    }
-
-    /// As [`Self::major`], for a sum that may be large or negative.
+    /// `12.50`, for a sum that may be large or negative.
     pub fn major_sum(self, minor: i128) -> String {
         let (sign, size) = (if minor < 0 { "-" } else { "" }, minor.unsigned_abs());
         let (unit, width) = (10_u128.pow(self.decimals.into()), usize::from(self.decimals));

@@ -7,7 +7,6 @@ use catalog_model::{
     protocol::{ReadAt, Refusal},
     v2::{Action, ReadAnswer, ReadScope},
 };
-use catalog_net::client::Error;
 use http_api::{
     backend::{
         Author, Backend, BoxFuture, Decided, LocalEndpoint, NotPlaced, Origin, Read, ReadOptions, request::Call,
@@ -50,13 +49,9 @@ impl Backend for Shop {
         let revision = options.min_revision.max(self.checkout.revision().unwrap_or(0));
         let at = if options.linearizable { ReadAt::Linearizable } else { ReadAt::AtLeast(revision) };
         Box::pin(async move {
-            match self.checkout.catalog.read_v2(None, &scope, at, deadline).await {
-                Ok(ReadAnswer { revision, replica, data }) => {
-                    Ok(Read { data, origin: Origin { revision, replica, cache_status: None } })
-                }
-                Err(Error::Refused(refusal)) => Err(refusal),
-                Err(Error::Unknown) => Err(Refusal::Unknown),
-            }
+            let ReadAnswer { revision, replica, data } =
+                self.checkout.catalog.read_v2(None, &scope, at, deadline).await?;
+            Ok(Read { data, origin: Origin { revision, replica, cache_status: None } })
         })
     }
 

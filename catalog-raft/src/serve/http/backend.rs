@@ -1,22 +1,24 @@
 //! The replica as the backend of the shared routes.
 
-use std::{future::ready, sync::Arc};
+use std::sync::Arc;
 
 use axum::{Json, response::IntoResponse};
 use bytes::Bytes;
 use catalog_model::{
     NodeId,
     protocol::{ReadAt, Refusal},
-    v2::{Action, ReadScope},
+    v2::{Action, ReadScope, Submitted},
 };
 use http_api::{
     backend::{
-        Author, Backend, BoxFuture, Decided, LocalEndpoint, NotPlaced, Origin, Read, ReadOptions, Render, request::Call,
+        Author, Backend, BoxFuture, Decided, LocalEndpoint, NotPlaced, Origin, Placed, Read, ReadOptions, Render,
+        request::Call,
     },
     key::Key,
     response::{Handled, Refused},
     routes::Server,
 };
+use server_kit::security::audit;
 use tokio::time::Instant;
 
 use super::Api;
@@ -34,9 +36,16 @@ impl Backend for Api {
         if id == self.reads.id() { self.reads.name() } else { self.reads.peers().name_of(id) }
     }
 
-    /// No route of a replica under `/v1` writes.
-    fn write<'a>(&'a self, _: Action, _: &'a Key, _: Author, _: Instant) -> BoxFuture<'a, Decided> {
-        Box::pin(ready(Err(NotPlaced::Unavailable("writes of /v1 go to a front end".to_owned()))))
+    fn write<'a>(&'a self, action: Action, key: &'a Key, by: Author, deadline: Instant) -> BoxFuture<'a, Decided> {
+        Box::pin(async move {
+            audit::note_change(&action);
+            let command = by.command(key, self.reads.newest_known(), action);
+            let Submitted { leader, mut answers } =
+                self.reads.peers().submit_v2(vec![command], deadline).await.map_err(Refusal::from)?;
+            let answer = answers.pop().ok_or(NotPlaced::Unknown)?;
+            audit::note_answer(&answer);
+            Ok(Placed { leader, answer })
+        })
     }
 
     fn read(&self, scope: ReadScope, options: ReadOptions, deadline: Instant) -> BoxFuture<'_, Result<Read, Refusal>> {

@@ -12,7 +12,8 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// Answer to a successful buy.
 const BOUGHT: &str = "Record successfully bought";
 
-/// A client of one front end, or of any server with the compatible surface. Cheap to clone.
+/// A client of one front end, or of any server with the compatible surface. Cheap to clone. Its requests fail unless
+/// they get 200 with the expected body.
 #[derive(Debug, Clone)]
 pub struct Shop {
     address: String,
@@ -71,51 +72,33 @@ impl Shop {
     }
 
     /// All items.
-    ///
-    /// # Errors
-    /// When the status is not 200 or the body has another form. The same holds for the methods below.
     pub async fn list(&self) -> anyhow::Result<Vec<Item>> {
         self.get("/list").await
     }
 
     /// The books of a topic.
-    ///
-    /// # Errors
-    /// As for [`Shop::list`].
     pub async fn search(&self, topic: &str) -> anyhow::Result<Vec<serde_json::Value>> {
         self.get(&format!("/search/{topic}")).await
     }
 
     /// One book.
-    ///
-    /// # Errors
-    /// As for [`Shop::list`].
     pub async fn lookup(&self, item: u64) -> anyhow::Result<Book> {
         self.get(&format!("/lookup/{item}")).await
     }
 
     /// Units of a book in stock.
-    ///
-    /// # Errors
-    /// As for [`Shop::list`].
     pub async fn quantity(&self, item: u64) -> anyhow::Result<u64> {
         Ok(self.get::<Quantity>(&format!("/get_quantity/{item}")).await?.quantity)
     }
 
     /// Sets a cost. Returns the server's message.
-    ///
-    /// # Errors
-    /// As for [`Shop::list`].
     pub async fn set_cost(&self, item: u64, cost: u64) -> anyhow::Result<String> {
         let said: String = self.get(&format!("/update_c/{item}/{cost}")).await?;
         ensure!(said.contains("successfully"), "setting the cost of item {item} was answered: {said}");
         Ok(said)
     }
 
-    /// Buys one. Returns the server's message.
-    ///
-    /// # Errors
-    /// As for [`Shop::list`], and when nothing was bought.
+    /// Buys one, or fails. Returns the server's message.
     pub async fn must_buy(&self, item: u64) -> anyhow::Result<String> {
         let said: String = self.get(&format!("/buy/{item}")).await?;
         ensure!(said == BOUGHT, "buying item {item} was answered: {said}");
@@ -123,9 +106,6 @@ impl Shop {
     }
 
     /// Whether the front end counts a catalog as active.
-    ///
-    /// # Errors
-    /// As for [`Shop::list`].
     pub async fn sees_active(&self, catalog: &str) -> anyhow::Result<bool> {
         let cluster: ClusterView = self.get("/v1/cluster").await?;
         let known = cluster.catalogs.iter().find(|known| known.node == catalog);
