@@ -88,7 +88,7 @@ async fn damaged_data_is_never_served() {
                 refused += 1;
                 let log = cluster.log(&victim);
                 let told = &log[told_before.min(log.len())..];
-                let says_what_to_do = told.contains("new id") || told.contains("this replica ends");
+                let says_what_to_do = told.contains("new id") || told.contains("this replica exits");
                 assert!(says_what_to_do, "{what}, byte {at} of {path:?}: it ended and says only: {told:.1500}");
             }
             if starts() > starts_before {

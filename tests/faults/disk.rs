@@ -96,7 +96,7 @@ async fn a_failed_fdatasync_ends_the_replica_and_loses_nothing() {
         });
         ended.await.unwrap_or_else(|error| panic!("{victim}: {error}"));
         let log = trial.cluster.log(&victim);
-        assert!(log.contains("failed") && log.contains("this replica ends"), "{victim} does not say why: {log}");
+        assert!(log.contains("failed") && log.contains("this replica exits"), "{victim} does not say why: {log}");
         assert!(disk.failed_syncs(&victim) > 0);
         let loss = disk.lose_power(&victim, seed.wrapping_add(round)).expect("its folder can be rewritten");
         trial.cluster.say(&format!("{victim} ended after a failed sync: {loss:?}"));

@@ -194,7 +194,7 @@ async fn sixty_four_clients_buy_exactly_the_five_hundred_there_are() {
     const CLIENTS: usize = 64;
     const BUYS_EACH: usize = 10;
     let cluster = TestCluster::start("sell-out", Options::new().items_csv(items_csv(&[(1, STOCK as u64)]))).await;
-    let before = observe::reports(&Client::new(), &cluster.front()).await.expect("the stock before the first write");
+    let before = observe::items(&Client::new(), &cluster.front()).await.expect("the stock before the first write");
     let front = cluster.front().trim_start_matches("http://").to_owned();
     let began = Instant::now();
     let clients = (0..CLIENTS).map(|_| {

@@ -33,7 +33,7 @@ static PLACES: Semaphore = Semaphore::const_new(2);
 /// How long a step may take.
 const TIMEOUT: Duration = Duration::from_secs(60);
 /// Arguments of each browser. Chromium has no sandbox for root, and containers have little shared memory.
-const ARGUMENTS: [&str; 7] = [
+const ARGUMENTS: [&str; 11] = [
     "--headless=new",
     "--no-sandbox",
     "--disable-gpu",
@@ -41,6 +41,12 @@ const ARGUMENTS: [&str; 7] = [
     "--hide-scrollbars",
     "--no-first-run",
     "--disable-background-networking",
+    // The browser's own extensions and interface take more CPU time than most tests.
+    "--disable-extensions",
+    "--disable-component-update",
+    "--disable-component-extensions-with-background-pages",
+    "--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI,InitialWebUI,WebUIReloadButton,\
+     SpareRendererForSitePerProcess,OptimizationHints,MediaRouter,Translate",
 ];
 
 /// Size of the screen.

@@ -105,7 +105,7 @@ pub struct Listing {
     /// `X-Revision`.
     pub revision: Revision,
     /// Each item with its stock and cost.
-    pub reports: Vec<(Item, i64, u64)>,
+    pub books: Vec<(Item, i64, u64)>,
     /// The front end that was asked.
     pub front: usize,
     /// Whether it was sent with `read=linearizable`.
@@ -266,7 +266,7 @@ impl Listing {
         let Self { start, end, revision, front, linearizable, .. } = *self;
         let look =
             move |(item, quantity, cost)| Read { item, start, end, revision, quantity, cost, front, linearizable };
-        self.reports.iter().copied().map(look)
+        self.books.iter().copied().map(look)
     }
 }
 

@@ -16,6 +16,7 @@ use uuid::Uuid;
 use crate::{
     client::{Client, Request},
     cluster::TestCluster,
+    eventually::{TIMEOUT, try_eventually},
     history::{
         Final, Item, LedgerOrder, Replica,
         reports::is_office_item,
@@ -87,24 +88,24 @@ pub struct Ledgers {
 /// # Errors
 /// When the list cannot be read.
 pub async fn stock(client: &Client, url: &str) -> anyhow::Result<BTreeMap<Item, i64>> {
-    Ok(reports(client, url).await?.into_iter().map(|(item, (stock, _))| (item, stock)).collect())
+    Ok(items(client, url).await?.into_iter().map(|(item, (stock, _))| (item, stock)).collect())
 }
 
 /// Stock and cost of all items, from the server at `url`.
 ///
 /// # Errors
 /// When the list cannot be read.
-pub async fn reports(client: &Client, url: &str) -> anyhow::Result<BTreeMap<Item, (i64, u64)>> {
+pub async fn items(client: &Client, url: &str) -> anyhow::Result<BTreeMap<Item, (i64, u64)>> {
     let answer = client.try_send(Request::get(format!("{url}/list"))).await?;
     ensure!(answer.status == 200, "{url}/list: {answer:?}");
-    parse_reports(&answer.body)
+    parse_items(&answer.body)
 }
 
 /// Stock and cost of all items in the body of a list.
 ///
 /// # Errors
 /// When the body is not a list.
-pub fn parse_reports(list: &[u8]) -> anyhow::Result<BTreeMap<Item, (i64, u64)>> {
+pub fn parse_items(list: &[u8]) -> anyhow::Result<BTreeMap<Item, (i64, u64)>> {
     let items: Vec<Listed> = serde_json::from_slice(list).context("a list in another format")?;
     Ok(items.into_iter().map(|item| (item.item_number, (item.quantity, item.cost))).collect())
 }
@@ -134,14 +135,19 @@ pub async fn observe(cluster: &TestCluster, before: &BTreeMap<Item, (i64, u64)>)
     let mut replicas = Vec::new();
     for node in &cluster.cluster.layout.catalogs {
         let status = cluster.try_status(&node.name).await?;
-        let reports = reports(&client, &cluster.url(&node.name)).await?;
-        replicas.push(replica(&cluster.cluster.layout, node, status.applied, status.state_hash, &reports).await?);
+        let items = items(&client, &cluster.url(&node.name)).await?;
+        replicas.push(replica(&cluster.cluster.layout, node, status.applied, status.state_hash, &items).await?);
     }
     let front = cluster.front();
     let mut ledgers = Ledgers::default();
     let mut page = Some(first_page());
     while let Some(path) = page {
-        let answer = client.try_send(Request::get(format!("{front}{path}"))).await?;
+        // On a busy machine, a long page can miss a short deadline. That is refused with 429 and Retry-After.
+        let answer = try_eventually("the front end has time for a page", TIMEOUT, || async {
+            let answer = client.try_send(Request::get(format!("{front}{path}"))).await;
+            if answer.as_ref().is_ok_and(|answer| answer.status == 429) { Err("it is overloaded") } else { Ok(answer) }
+        });
+        let answer = answer.await??;
         ensure!(answer.status == 200, "{path}: {answer:?}");
         page = ledgers.add_page(&answer.body)?;
     }
@@ -196,7 +202,7 @@ impl Ledgers {
     }
 }
 
-/// What one replica has, read from its own state through its peer port. `reports` are its stocks and costs.
+/// What one replica has, read from its own state through its peer port. `items` are its stocks and costs.
 ///
 /// # Errors
 /// When it cannot be read.
@@ -205,7 +211,7 @@ pub async fn replica(
     node: &CatalogNode,
     applied: u64,
     state_hash: String,
-    reports: &BTreeMap<Item, (i64, u64)>,
+    items: &BTreeMap<Item, (i64, u64)>,
 ) -> anyhow::Result<Replica> {
     let peer = ReplicaAddress { id: node.id, name: node.name.clone(), address: node.listen_peer.clone() };
     let options = Options { cluster: layout.cluster.clone(), sender: "tests".to_owned(), replicas: vec![peer] };
@@ -228,14 +234,14 @@ pub async fn replica(
     let data = read(ReadScope::Holds { after: None, limit: PAGE }).await?;
     let Data::Holds { holds, .. } = data else { bail!("{} answered another view", node.name) };
     let mut stock = BTreeMap::new();
-    for item in reports.keys().copied().filter(|item| is_held(*item) && !is_variant(*item) && !is_office_item(*item)) {
+    for item in items.keys().copied().filter(|item| is_held(*item) && !is_variant(*item) && !is_office_item(*item)) {
         if let Data::Stock(Some(units)) = read(ReadScope::Stock(item)).await? {
             stock.insert(item, (units.available, units.held));
         }
     }
     let holds = holds.iter().map(|hold| Uuid::from_u128(hold.id.0)).collect();
     let Ledgers { plain: ledger, sales, .. } = ledgers;
-    let plain = || reports.iter().filter(|(item, _)| !is_held(**item));
+    let plain = || items.iter().filter(|(item, _)| !is_held(**item));
     Ok(Replica {
         name: node.name.clone(),
         applied,

@@ -120,7 +120,7 @@ impl Trial {
         fronts_may_end: bool,
         selling: Option<Selling>,
     ) -> anyhow::Result<Self> {
-        let before = observe::reports(&Client::new(), &cluster.front()).await?;
+        let before = observe::items(&Client::new(), &cluster.front()).await?;
         let layout = &cluster.cluster.layout;
         let listens = |nodes: &[EdgeNode]| nodes.iter().map(|node| node.listen.clone()).collect();
         let (held, items): (Vec<Item>, _) = before.keys().partition(|item| is_held(**item));

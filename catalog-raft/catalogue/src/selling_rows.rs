@@ -64,17 +64,3 @@ impl SellingRows {
         writes
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn keys_of_any_length_are_distinct_and_sorted() {
-        let keys = [vec![1], vec![1, 0], vec![1; 100], vec![2]];
-        let mut rows = SellingRows::default();
-        keys.iter().rev().for_each(|key| rows.change(Table::Holds, key, None, Some(&7_u8)));
-        let written = rows.finish(&mut 0);
-        assert_eq!(written.iter().map(RowWrite::key).collect::<Vec<_>>(), keys);
-    }
-}

@@ -214,7 +214,7 @@ pub fn is_full_disk_error(error: &anyhow::Error) -> bool {
 /// Aborts instead of exiting. `exit` would wait for RocksDB's background threads, which may hang on the failed disk while this process
 /// still holds its ports and its leadership.
 pub fn fatal(what: &str, error: &dyn Display) -> ! {
-    tracing::error!(%error, "{what}: this replica ends");
+    tracing::error!(%error, "{what}: this replica exits");
     // The log may be buffered, standard error is not. If that is closed, nothing can be done.
     let _ = writeln!(io::stderr(), "catalog-raft: {what}: {error}: this replica exits");
     std::process::abort()

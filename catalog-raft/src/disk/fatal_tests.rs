@@ -43,7 +43,7 @@ fn a_fatal_error_ends_the_process_with_one_line() {
     let child = run_again(Path::new("unused"));
     assert!(!child.status.success());
     let said = String::from_utf8_lossy(&child.stderr);
-    assert!(said.contains("catalog-raft: a sync failed: no such luck: this replica ends"), "{said}");
+    assert!(said.contains("catalog-raft: a sync failed: no such luck: this replica exits"), "{said}");
 }
 
 /// The process ends at the first write that fails. Everything acknowledged before is on disk.
@@ -59,7 +59,7 @@ async fn a_full_disk_ends_the_process_and_loses_nothing_acknowledged() {
     let dir = TempDir::new().unwrap();
     let child = run_again(dir.path());
     let said = String::from_utf8_lossy(&child.stderr);
-    assert!(!child.status.success() && said.contains("this replica ends"), "{said}");
+    assert!(!child.status.success() && said.contains("this replica exits"), "{said}");
     let out = String::from_utf8_lossy(&child.stdout);
     let last =
         out.lines().filter_map(|line| line.split_once(ACKNOWLEDGED)).next_back().expect("some were acknowledged");

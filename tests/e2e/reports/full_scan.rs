@@ -66,7 +66,7 @@ pub async fn journal(shop: &Shop<'_>, filter: &str) -> Vec<Value> {
 /// Waits for the last opening.
 async fn journal_that_sums_to_stock(shop: &Shop<'_>) -> Vec<Value> {
     let mut on_hand = BTreeMap::new();
-    for item in pages(shop, "/v1/items?limit=1000", "items").await {
+    for item in pages(shop, "/v1/items?limit=1000&on_sale=any", "items").await {
         on_hand.insert(number(&item["item_number"]), number(&item["quantity"]));
     }
     for line in pages(shop, "/v1/holds?limit=1000", "holds").await.iter().flat_map(|hold| list(&hold["lines"])) {

@@ -142,7 +142,7 @@ async fn a_front_end_with_reads_only_serves_nothing_stale_without_its_stream() {
     let options = Options::new().frontends(2).proxied().items_csv(items_csv(&ITEMS));
     let cluster = TestCluster::start("cut-reader", options).await;
     let client = Client::new();
-    let before = observe::reports(&client, &cluster.front()).await.expect("the stock before the first write");
+    let before = observe::items(&client, &cluster.front()).await.expect("the stock before the first write");
     let fronts: Vec<String> = cluster.cluster.layout.frontends.iter().map(|node| node.listen.clone()).collect();
     let began = Instant::now();
     let mut reader = Buyer::new(fronts.clone(), 0, began);

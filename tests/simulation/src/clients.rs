@@ -102,9 +102,9 @@ pub fn join(sim: &mut Sim<'static>, layout: &Layout, plan: &faults::Plan, shared
 /// All items from a front end as soon as it serves, which is after the first items were loaded.
 async fn first_items(front: &str) -> anyhow::Result<BTreeMap<Item, (i64, u64)>> {
     serves(front, "/readyz", FIRST_SERVES_WITHIN).await.context("the cluster did not come up")?;
-    let reports = observe::parse_reports(&get(front, "/list").await?)?;
-    ensure!(!reports.is_empty(), "{front} serves without the first items");
-    Ok(reports)
+    let items = observe::parse_items(&get(front, "/list").await?)?;
+    ensure!(!items.is_empty(), "{front} serves without the first items");
+    Ok(items)
 }
 
 async fn run(layout: &Layout, plan: &faults::Plan, shared: &Arc<Mutex<SharedState>>) -> anyhow::Result<CheckedHistory> {
@@ -201,8 +201,8 @@ async fn end(layout: &Layout, before: &std::collections::BTreeMap<u64, (i64, u64
     let mut replicas = Vec::new();
     for node in &layout.catalogs {
         let Status { applied, state_hash, .. } = status(&node.client).await?;
-        let reports = observe::parse_reports(&get(&node.client, "/list").await?)?;
-        replicas.push(observe::replica(layout, node, applied, state_hash, &reports).await?);
+        let items = observe::parse_items(&get(&node.client, "/list").await?)?;
+        replicas.push(observe::replica(layout, node, applied, state_hash, &items).await?);
     }
     let front = &layout.frontends[0].address;
     let mut ledgers = Ledgers::default();

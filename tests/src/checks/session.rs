@@ -12,7 +12,7 @@ use crate::history::{Final, History, Item, Outcome, Read, Revision};
 /// When it is broken.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     for listing in &history.listings {
-        let mut items: Vec<Item> = listing.reports.iter().map(|(item, ..)| *item).collect();
+        let mut items: Vec<Item> = listing.books.iter().map(|(item, ..)| *item).collect();
         items.sort_unstable();
         if items != listing.of {
             return broken("session", format_args!("a list without an item, or with one too much: {listing:?}"));
@@ -90,14 +90,14 @@ mod tests {
     #[test]
     fn rejects_a_list_with_wrong_items_or_of_several_revisions() {
         let spoils: [fn(&mut Vec<Book>); 4] = [
-            |reports| reports.truncate(1),
-            |reports| reports.push((2, 6, 7)),
-            |reports| reports[1] = (2, 10, 20),
-            |reports| reports[0] = (1, 5, 10),
+            |books| books.truncate(1),
+            |books| books.push((2, 6, 7)),
+            |books| books[1] = (2, 10, 20),
+            |books| books[0] = (1, 5, 10),
         ];
         for spoil in spoils {
             let (mut history, end) = correct_history();
-            spoil(&mut history.listings[0].reports);
+            spoil(&mut history.listings[0].books);
             assert!(check(&history, &end).is_err(), "{:?}", history.listings);
         }
     }
@@ -105,7 +105,7 @@ mod tests {
     #[test]
     fn rejects_a_list_older_than_an_acknowledged_write() {
         let (mut history, end) = correct_history();
-        (history.listings[0].revision, history.listings[0].reports[0].1) = (8, 5);
+        (history.listings[0].revision, history.listings[0].books[0].1) = (8, 5);
         assert!(check(&history, &end).is_err());
         history.listings[0].front = 1;
         assert_eq!(check(&history, &end), Ok(()));

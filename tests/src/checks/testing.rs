@@ -51,7 +51,7 @@ pub(super) fn correct_history() -> (History, Final) {
             start: Duration::from_millis(91),
             end: Duration::from_millis(94),
             revision: 9,
-            reports: vec![(1, 4, 10), (2, 6, 7)],
+            books: vec![(1, 4, 10), (2, 6, 7)],
             front: 0,
             linearizable: true,
         }],

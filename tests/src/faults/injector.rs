@@ -23,7 +23,7 @@ use super::{
 use crate::{checks::Violation, cluster::TestCluster, disk::Disk, net::Cut};
 
 /// What a replica that ends because of a damaged disk must say: one of these.
-const SAYS_WHAT_TO_DO: [&str; 2] = ["new id", "this replica ends"];
+const SAYS_WHAT_TO_DO: [&str; 2] = ["new id", "this replica exits"];
 /// What a replica that ends because of an older copy of its folder must say.
 const SAYS_IT_IS_OLDER: &str = "is an older copy of itself";
 /// A cluster with its current faults.

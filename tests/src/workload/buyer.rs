@@ -158,9 +158,9 @@ impl Buyer {
         match (answer.status, list, answer.revision) {
             (200, Some(List::Whole(items) | List::Page { items }), Some(revision)) => {
                 let book = |listed: &Listed| (listed.item_number, listed.book.quantity, listed.book.cost);
-                let reports = items.iter().filter(|listed| !is_held(listed.item_number)).map(book).collect();
+                let books = items.iter().filter(|listed| !is_held(listed.item_number)).map(book).collect();
                 let (of, front) = (of.to_vec(), self.front);
-                self.history.listings.push(Listing { of, start, end, revision, reports, front, linearizable });
+                self.history.listings.push(Listing { of, start, end, revision, books, front, linearizable });
             }
             _ => self.record_unexpected(format!("{path} was answered {answer}")),
         }

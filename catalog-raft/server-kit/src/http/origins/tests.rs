@@ -107,11 +107,11 @@ fn a_page_of_another_site_writes_nothing_and_reads_as_ever() {
         (&["referer: http://evil.example/page?x=/"], "pages of http://evil.example"),
         (&["referer: http://127.0.0.1:8000"], "pages of http://127.0.0.1:8000"),
         (&["accept: image/avif,image/webp,*/*;q=0.8"], "another site"),
-        (&["sec-purpose: prefetch"], "ahead"),
-        (&["sec-purpose: prefetch;prerender", "sec-fetch-site: none"], "ahead"),
-        (&["sec-purpose: prerender"], "ahead"),
-        (&["purpose: prefetch"], "ahead"),
-        (&["purpose: Prefetch", "sec-fetch-site: same-origin"], "ahead"),
+        (&["sec-purpose: prefetch"], "prefetch"),
+        (&["sec-purpose: prefetch;prerender", "sec-fetch-site: none"], "prefetch"),
+        (&["sec-purpose: prerender"], "prefetch"),
+        (&["purpose: prefetch"], "prefetch"),
+        (&["purpose: Prefetch", "sec-fetch-site: same-origin"], "prefetch"),
     ] {
         let headers = [&[here], says].concat();
         WRITES.iter().for_each(|line| refused(&origins, line, &headers, words));
@@ -193,7 +193,7 @@ fn pages_of_an_allowed_origin_read_and_write() {
             let permit = Decision::Permit(HeaderValue::from_static(origin));
             assert_eq!(asked, if line.starts_with("OPTIONS") { permit } else { share() }, "{line}");
         }
-        WRITES.iter().for_each(|line| refused(&origins, line, &[here, &said, "sec-purpose: prefetch"], "ahead"));
+        WRITES.iter().for_each(|line| refused(&origins, line, &[here, &said, "sec-purpose: prefetch"], "prefetch"));
     }
     // An `<img>` of the same page says no origin, and anybody can have one there.
     refused(&origins, "GET /buy/1", &[here, "sec-fetch-site: cross-site"], "by `fetch`");

@@ -169,7 +169,7 @@ fn a_successor_is_a_voter_that_answers_and_has_nearly_all_entries() {
     assert_eq!(successors(&with(all.clone(), 2, close), None), Ok(vec![3, 2]), "the most advanced first");
     assert_eq!(successors(&with(all.clone(), 2, far), None), Ok(vec![3]));
     assert_eq!(successors(&silent(all.clone(), 3), None), Ok(vec![2]));
-    for (to, words) in [(1, "leads already"), (4, "no voter"), (9, "replica 9 is not a voter")] {
+    for (to, words) in [(1, "leads already"), (4, "not a voter"), (9, "replica 9 is not a voter")] {
         assert!(matches!(successors(&all, Some(to)), Err(Refusal::Final(why)) if why.contains(words)), "{words}");
     }
     assert!(matches!(successors(&group(&[1], &[2]), None), Err(Refusal::Final(why)) if why.contains("only voter")));
