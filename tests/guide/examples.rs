@@ -2,14 +2,16 @@
 //!
 //! `PAGE=holds` runs only the pages whose path contains that text.
 
-use tests::{Options, TestCluster};
+use tests::Options;
 
-use crate::{at, has_curl, import, matching, page::Page, pages_in, read, shell::Shell, tour::catalogctl};
+use crate::{
+    at, has_curl, import, matching, page::Page, pages_in, read, settled_cluster, shell::Shell, tour::catalogctl,
+};
 
 /// The examples of a page that print something other than it shows.
 async fn mismatches(name: &str) -> Vec<String> {
     // A pause of the machine must not turn a cache hit into a miss.
-    let cluster = TestCluster::start("guide", Options::new().set("freshness_ms", 30_000).quiet()).await;
+    let cluster = settled_cluster("guide", Options::new().set("freshness_ms", 30_000)).await;
     let page = Page::parse(name, &at(&cluster, &read(name))).expect(name);
     let shell = Shell::new(&catalogctl(&cluster));
     let mut wrong = Vec::new();

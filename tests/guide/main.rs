@@ -24,7 +24,7 @@ mod tour;
 
 use std::path::PathBuf;
 
-use tests::TestCluster;
+use tests::{Client, Options, TestCluster, eventually};
 
 /// The path of a file in the repository.
 fn file(name: &str) -> PathBuf {
@@ -82,4 +82,20 @@ fn at(cluster: &TestCluster, text: &str) -> String {
         text.replace(&format!("localhost:{port}"), &named(n)).replace(address, &named(n))
     });
     other.iter().enumerate().fold(text, |text, (n, address)| text.replace(&named(n), address))
+}
+
+/// Starts a store, and waits until its front end has seen every server ready, as the manual's examples show them.
+async fn settled_cluster(name: &str, options: Options) -> TestCluster {
+    let cluster = TestCluster::start(name, options.quiet()).await;
+    eventually("the front end sees every server", || async {
+        let view = Client::new().get(cluster.front() + "/v1/cluster").await.expect(200).json();
+        let mut servers = ["catalogs", "orders"].into_iter().flat_map(|kind| view[kind].as_array().expect("a list"));
+        if servers.all(|server| server["active"] == true && server["why"].is_null()) {
+            Ok(())
+        } else {
+            Err(view.to_string())
+        }
+    })
+    .await;
+    cluster
 }

@@ -2,7 +2,7 @@
 
 use tests::{Options, TestCluster};
 
-use crate::{at, has_curl, matching, page::Page, read, shell::Shell};
+use crate::{at, has_curl, matching, page::Page, read, settled_cluster, shell::Shell};
 
 /// The leader at the start of the README's tour.
 const LEADER: &str = "catalog-1";
@@ -79,7 +79,7 @@ pub fn catalogctl(cluster: &TestCluster) -> String {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_example_of_catalogctl_prints_what_the_page_shows() {
     const NAME: &str = "docs/catalogctl.md";
-    let cluster = TestCluster::start("catalogctl", Options::new().quiet()).await;
+    let cluster = settled_cluster("catalogctl", Options::new()).await;
     let page = Page::parse(NAME, &at(&cluster, &read(NAME))).expect(NAME);
     assert!(page.examples.len() > 8, "the examples of {NAME} are not found");
     let shell = Shell::new(&catalogctl(&cluster));

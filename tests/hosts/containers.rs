@@ -173,7 +173,7 @@ async fn another_leads(cluster: &TestCluster, than: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn containers_run_with_tls_and_tokens_and_read_them_anew() {
+async fn containers_run_with_tls_and_tokens_and_reload_them() {
     let secrets = tempfile::tempdir().expect("a folder");
     let Some(mut project) = Project::new("secure").await else { return };
     let token = project.compose.secure(secrets.path()).expect("certificates").expect("the first token");

@@ -22,7 +22,7 @@ docker volume ls -q -f "$of" | xargs -r docker volume rm"#;
 const REMOVE_IMAGES: &str = r#"for try in $(seq 30); do
     left=$(docker image ls -q -f "reference=catalog-store/*:$1" | sort -u)
     [ -n "$left" ] || break
-    docker image ls --format '{{.Repository}}:{{.Tag}}' -f "reference=catalog-store/*:$1" | xargs -r docker rmi || sleep 1
+    docker image ls --format '{{.Repository}}:{{.Tag}}' -f "reference=catalog-store/*:$1" | xargs -r flock "$2" docker rmi || sleep 1
 done"#;
 /// Greatest size of an image in bytes.
 const MAX_IMAGE: u64 = 100_000_000;
@@ -102,10 +102,13 @@ pub fn repository() -> PathBuf {
 /// Builds the images as `make images` does, with the programs under test.
 async fn images() -> (String, Guard) {
     let (began, tag) = (Instant::now(), format!("test-{}", std::process::id()));
-    let guard = Guard::new(REMOVE_IMAGES, &[&tag]);
+    // Tests share cached layers, so none may remove its images while another builds.
+    let script = repository().join(".ci/build/images");
+    let lock = script.to_str().expect("a UTF-8 path");
+    let guard = Guard::new(REMOVE_IMAGES, &[&tag, lock]);
     let programs = cluster::binaries().expect("built programs");
-    let mut command = Command::new(repository().join(".ci/build/images"));
-    let output = command.arg(&tag).arg(programs).output().expect("a script of the repository");
+    let output =
+        Command::new("flock").args([lock, lock, &tag]).arg(programs).output().expect("a script of the repository");
     let said = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     assert!(output.status.success(), "the images cannot be built: {said}");
     println!("{said}built in {:.1} s", began.elapsed().as_secs_f64());
