@@ -43,8 +43,8 @@ pub const MAX_JOURNAL_STREAMS: usize = 64;
 /// A leader that has not proven for this long that a majority follows it does not count. It is asked five times a second.
 const LEADS_FOR: Duration = Duration::from_secs(2);
 
-/// What every request needs. A process has one until the cluster is reset or restored: revisions start again then, and all that the front end
-/// knows of them is void. Another one takes its place, see [`Front::current`].
+/// What every request needs. A process has one until the cluster is reset or restored: revisions start again then, and all that
+/// the front end knows of them is void. Another one takes its place, see [`Front::current`].
 #[derive(Debug)]
 pub struct Front {
     /// `frontend-1`.

@@ -141,7 +141,7 @@ pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
             Problem::of(outcome, detail).with("item_number", *item_number).with("on_hand", *on_hand)
         }
         Outcome::UpgradeRequired { .. } => upgrade_required(),
-        _ => invalid(),
+        _ => Problem::of(outcome, invalid().detail),
     })
 }
 

@@ -21,14 +21,17 @@ const ACKNOWLEDGED: Duration = Duration::from_millis(500);
 pub async fn connect(address: &str) -> io::Result<TcpStream> {
     let mut failed = io::Error::new(io::ErrorKind::InvalidInput, format!("{address} resolves to nothing"));
     for at in lookup_host(address).await? {
-        let socket = if at.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
-        socket.set_reuseaddr(true)?;
-        match connect_by(socket, at).await {
+        match connect_by(socket_for(at)?, at).await {
             Ok(stream) => return Ok(stream),
             Err(error) => failed = error,
         }
     }
     Err(failed)
+}
+
+fn socket_for(peer: SocketAddr) -> io::Result<TcpSocket> {
+    let socket = if peer.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
+    socket.set_reuseaddr(true).map(|()| socket)
 }
 
 /// If nobody listens on a local port, the kernel may pick that port for this end and connect the socket to itself.
@@ -75,7 +78,11 @@ mod tests {
     #[tokio::test]
     async fn a_server_can_listen_on_the_local_port_of_a_connection() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let stream = connect(&listener.local_addr().unwrap().to_string()).await.unwrap();
+        let server = listener.local_addr().unwrap();
+        let socket = socket_for(server).unwrap();
+        // Without the bind, connections of other tests could have the same local port.
+        socket.bind("127.0.0.1:0".parse().unwrap()).unwrap();
+        let stream = connect_by(socket, server).await.unwrap();
         let near = stream.local_addr().unwrap();
         drop(TcpListener::bind(near).await.expect("while it is open"));
         drop(stream);
