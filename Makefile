@@ -178,7 +178,7 @@ test: tools ## runs the tests of the whole product, and ends with a summary [ONL
 test-full: tools ## runs the other tests, which need root or a second build: hosts, containers, 1.0.0, the simulation [ONLY=...]
 	@$(tests) full
 
-test-rules: tools ## runs only the tests of the rules, in seconds [ONLY=part_of_a_name]
+test-rules: tools ## runs only the tests of the rules [ONLY=part_of_a_name]
 	@$(CARGO) test --locked --quiet -p catalogue --lib -- $(ONLY)
 
 test-upgrade: tools ## tests a rolling upgrade from the real programs of an earlier release [FROM=8f07379]
