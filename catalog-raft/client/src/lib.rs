@@ -81,14 +81,19 @@ pub mod protocol {
 /// Commands, outcomes and reads in forms that can grow. Build a struct with `new`, then set its optional fields.
 pub mod v2 {
     pub use catalog_model::v2::{
-        Absence, Action, Answer, Cancellation, Command, CountRow, Cursor, DEFAULT_CLAIM_SECONDS, Data, EntryKind,
-        Erasure, FIRST_LEVEL, HoldDetails, HoldFilter, HoldQuery, HoldState, InvalidCursor, ItemDetails, ItemPatch,
-        ItemQuery, ItemSales, ItemValues, JournalEntry, JournalLine, JournalPage, JournalQuery, LineSkus,
-        MAX_ATTRIBUTE_BYTES, MAX_COUNT_ROWS, MAX_ERASED_IDS, MAX_GRACE_SECONDS, MAX_IDENTIFIER, MAX_NAMED_TEXTS,
-        MAX_OPTION_BYTES, MAX_PLACES, MAX_REASON, MAX_WAIT_SECONDS, NamedTexts, NewHold, NewItem, Opening,
-        OrderDetails, OrderQuery, OrderState, Outcome, Profile, ProfilePatch, Purchase, REQUEST, RESPONSE, ReadAnswer,
-        ReadScope, Request, Response, Return, RowFault, SALES_STEP_MS, SaleFilter, SaleState, Sales, SalesQuery, Shop,
-        ShopPatch, SkuLine, StockCount, Submitted, Sum, Totals, UnrecognizedOutcome, Wait, WaitingList, Withdrawal,
+        Absence, Action, Allocation, Answer, Cancellation, ChangeCursor, ChangePage, ChangeQuery, ChangedItem, Command,
+        CountRow, Cursor, DEFAULT_CLAIM_SECONDS, Data, EntryKind, Erasure, FIRST_LEVEL, Fulfilment, HoldDetails,
+        HoldFilter, HoldPurchase, HoldQuery, HoldState, InvalidChangeCursor, InvalidCursor, ItemDetails, ItemPatch,
+        ItemQuery, ItemSales, ItemSummary, ItemValues, JournalEntry, JournalLine, JournalPage, JournalQuery,
+        LineOptions, LineSkus, Location, LocationChange, LocationCode, LocationStock, MAIN, MAX_ATTRIBUTE_BYTES,
+        MAX_COUNT_ROWS, MAX_ERASED_IDS, MAX_GRACE_SECONDS, MAX_IDENTIFIER, MAX_LOCATION_CODE, MAX_LOCATION_CODES,
+        MAX_LOCATIONS, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, MAX_PLACES, MAX_REASON, MAX_REFERENCES, MAX_SUMMARY_TOPICS,
+        MAX_WAIT_SECONDS, NamedTexts, NewHold, NewItem, Opening, OrderDetails, OrderQuery, OrderState, Outcome,
+        Profile, ProfilePatch, Purchase, REQUEST, RESPONSE, ReadAnswer, ReadScope, Request, Response, Return, RowFault,
+        SALES_STEP_MS, SaleFilter, SaleState, Sales, SalesQuery, Sells, Shipment, Shipping, Shop, ShopPatch, SkuLine,
+        Sort, SortField, Sourcing, StockCount, Submitted, Sum, Terms, Totals, Transfer, Transferred,
+        UnrecognizedOutcome, Wait, WaitingList, WarehouseCount, WarehouseFault, WarehouseRefusal, WarehouseStock,
+        Withdrawal, is_location_code,
     };
 
     /// Conversions from and to the types in the crate's root.

@@ -2,7 +2,7 @@
 
 use crate::{
     ItemNumber, OrderLine,
-    v2::{Absence, Outcome, RowFault},
+    v2::{Absence, Outcome, RowFault, WarehouseFault, WebhookFault},
 };
 
 /// One row of the table.
@@ -38,15 +38,20 @@ pub fn facts(outcome: &Outcome) -> Facts<'_> {
     let refused = |status, code, reveals| Facts { code, refusal: Some(status), reveals };
     let ending = |holds| if holds == 0 { Named } else { Unnamed };
     match *outcome {
+        Outcome::Annotated(ref annotated) => facts(&annotated.outcome),
         Outcome::Added(ref details) => done("added", Item(details.item.item_number)),
         Outcome::Changed(ref details) => done("changed", Item(details.item.item_number)),
         Outcome::Withdrawn { ended_holds, .. } => done("withdrawn", ending(ended_holds)),
         Outcome::Loaded(_) => done("loaded", Named),
         Outcome::Imported { .. } => done("imported", Named),
         Outcome::Counted { ended_holds, .. } => done("counted", ending(ended_holds)),
+        Outcome::WarehouseCounted(ref count) => done("counted", ending(count.ended_holds)),
+        Outcome::Transferred(_) => done("transferred", Named),
+        Outcome::Shipped(ref details) => done("shipped", Lines(&details.order.lines)),
         Outcome::Opened(_) => done("opened", Named),
         Outcome::ShopChanged(_) => done("shop-changed", Nothing),
         Outcome::Erased { .. } => done("erased", Nothing),
+        Outcome::WebhookChanged(_) => done("webhook-changed", Nothing),
         Outcome::Placed(ref details) => done("placed", Lines(&details.order.lines)),
         Outcome::Returned(ref details) => done("returned", Lines(&details.order.lines)),
         Outcome::Held(ref hold) if hold.place.is_some() => done("waiting", Lines(&hold.lines)),
@@ -89,6 +94,15 @@ pub fn facts(outcome: &Outcome) -> Facts<'_> {
         Outcome::NoSuchOrder => refused(404, "no-such-order", Named),
         Outcome::NotBought { item_number, .. } => refused(409, "not-bought", Item(item_number)),
         Outcome::Cancelled => refused(409, "cancelled", Named),
+        Outcome::WarehouseRefused(ref refusal) => {
+            let (status, code) = status_and_code(refusal.fault);
+            refused(status, code, refusal.item_number.map_or(Named, Item))
+        }
+        Outcome::WebhookRefused(ref refusal) => match refusal.fault {
+            WebhookFault::NoSuchWebhook => refused(404, "no-such-webhook", Nothing),
+            WebhookFault::TooMany => refused(409, "too-many-webhooks", Nothing),
+            WebhookFault::OtherSource => refused(422, "invalid", Nothing),
+        },
 
         Outcome::TooLarge => refused(422, "too-large", Named),
         Outcome::Invalid => refused(422, "invalid", Nothing),
@@ -96,6 +110,25 @@ pub fn facts(outcome: &Outcome) -> Facts<'_> {
         Outcome::Expired => refused(422, "expired", Nothing),
         Outcome::UpgradeRequired { .. } => refused(409, "upgrade-required", Nothing),
         Outcome::Unrecognized(_) => refused(422, "invalid", Unnamed),
+    }
+}
+
+fn status_and_code(fault: WarehouseFault) -> (u16, &'static str) {
+    match fault {
+        WarehouseFault::NoSuchLocation => (404, "no-such-location"),
+        WarehouseFault::CodeUsed => (409, "code-used"),
+        WarehouseFault::TooManyLocations => (409, "too-many-locations"),
+        WarehouseFault::LocationInUse => (409, "location-in-use"),
+        WarehouseFault::NeverSells => (409, "never-sells"),
+        WarehouseFault::LocationNeeded => (409, "location-needed"),
+        WarehouseFault::CannotFill => (409, "cannot-fill"),
+        WarehouseFault::BelowZero => (409, "below-zero"),
+        WarehouseFault::BelowHeld => (409, "below-held"),
+        WarehouseFault::BelowCommitted => (409, "below-committed"),
+        WarehouseFault::StockChanged => (409, "stock-changed"),
+        WarehouseFault::NotLeftToShip => (409, "not-bought"),
+        WarehouseFault::ShipmentsOff => (409, "shipments-off"),
+        WarehouseFault::UnitsCommitted => (409, "units-committed"),
     }
 }
 

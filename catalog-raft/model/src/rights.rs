@@ -19,6 +19,7 @@ pub fn permitted_sender(action: &Action) -> Sender {
         Action::Buy(_)
         | Action::Hold(_)
         | Action::BuyHold { .. }
+        | Action::BuyHoldAhead(_)
         | Action::ExtendHold { .. }
         | Action::ReleaseHold { .. }
         | Action::Return(_)
@@ -30,8 +31,12 @@ pub fn permitted_sender(action: &Action) -> Sender {
         | Action::CountStock(_)
         | Action::ChangeShop(_)
         | Action::Erase(_)
-        | Action::Open(_) => Sender::FrontEnd,
-        Action::LoadItems { .. } => Sender::Operator,
+        | Action::Open(_)
+        | Action::Ship(_)
+        | Action::Transfer(_)
+        | Action::ChangeLocation(_)
+        | Action::ChangeWebhook(_) => Sender::FrontEnd,
+        Action::LoadItems { .. } | Action::ReportWebhook(_) => Sender::Operator,
     }
 }
 

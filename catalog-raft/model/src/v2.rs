@@ -7,37 +7,61 @@
 //! workspace, a `match` that must cover every variant denies `clippy::wildcard_enum_match_arm`.
 
 mod action;
+mod changes;
 mod journal;
 pub mod legacy;
+mod locations;
 mod message;
+mod notes;
 mod outcome;
 mod profile;
+mod query;
 mod read;
 mod records;
 mod sales;
+mod sorting;
 #[cfg(test)]
 mod tests;
 mod waiting;
+mod warehouse;
+mod webhooks;
 
 pub use self::{
     action::{Action, Command},
+    changes::{ChangeCursor, ChangeQuery, InvalidChangeCursor},
     journal::{Cursor, EntryKind, InvalidCursor, JournalEntry, JournalLine, JournalPage, JournalQuery},
-    message::{REQUEST, RESPONSE, ReadAnswer, Request, Response, Submitted},
-    outcome::{Answer, Outcome, RowFault, UnrecognizedOutcome},
-    profile::{
-        MAX_ATTRIBUTE_BYTES, MAX_IDENTIFIER, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, NamedTexts, Profile, ProfilePatch,
-        Shop, ShopPatch,
+    locations::{
+        Location, LocationChange, LocationCode, MAIN, MAX_LOCATION_CODE, MAX_LOCATION_CODES, MAX_LOCATIONS, Sells,
+        Sourcing, is_location_code,
     },
+    message::{REQUEST, RESPONSE, ReadAnswer, Request, Response, Submitted},
+    notes::{Notes, ShortLine},
+    outcome::{Annotated, Answer, Outcome, RowFault, UnrecognizedOutcome},
+    profile::{
+        MAX_ATTRIBUTE_BYTES, MAX_FORMER_CURRENCIES, MAX_IDENTIFIER, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, NamedTexts,
+        Profile, ProfilePatch, Shop, ShopPatch,
+    },
+    query::{HoldFilter, HoldQuery, ItemQuery, OrderQuery, OrderState, ReadScope, SaleFilter},
     read::{
-        Absence, Data, HoldDetails, HoldFilter, HoldQuery, ItemDetails, ItemQuery, LineSkus, OrderDetails, OrderQuery,
-        OrderState, ReadScope, SaleFilter,
+        Absence, ChangePage, ChangedItem, Data, HoldDetails, ItemDetails, ItemSummary, LineOptions, LineSkus,
+        MAX_SUMMARY_TOPICS, OrderDetails, Terms,
     },
     records::{
-        Cancellation, CountRow, Erasure, ItemPatch, ItemValues, NewHold, NewItem, Purchase, Return, SkuLine,
-        StockCount, Withdrawal,
+        Cancellation, CountRow, Erasure, HoldPurchase, ItemPatch, ItemValues, NewHold, NewItem, Purchase, Return,
+        SkuLine, StockCount, Withdrawal,
     },
     sales::{ItemSales, SALES_STEP_MS, Sales, SalesQuery, Sum, Totals},
+    sorting::{Sort, SortField},
     waiting::{DEFAULT_CLAIM_SECONDS, HoldState, MAX_PLACES, MAX_WAIT_SECONDS, Opening, SaleState, Wait, WaitingList},
+    warehouse::{
+        Allocation, Fulfilment, LocationStock, MAX_REFERENCES, Shipment, Shipping, Transfer, Transferred,
+        WarehouseCount, WarehouseFault, WarehouseRefusal, WarehouseStock,
+    },
+    webhooks::{
+        Attempt, EVENT_TYPES, FAILING_AFTER_MS, Health, ITEM_CHANGED, MAX_WEBHOOK_BATCH, MAX_WEBHOOK_URL, MAX_WEBHOOKS,
+        PausedBy, Position, SECRET_OVERLAP_MS, Secret, Webhook, WebhookChange, WebhookChanged, WebhookFault,
+        WebhookProgress, WebhookRefusal, kinds_of_types,
+    },
 };
 
 /// The first level whose replicas know these types.

@@ -18,7 +18,7 @@ use crate::{
     protocol::{self, Envelope, Refusal},
     v2::{
         self, Answer, Data, EntryKind, FIRST_LEVEL, JournalEntry, JournalPage, Outcome, Response, Submitted,
-        UnrecognizedOutcome, legacy::ResponseForm,
+        UnrecognizedOutcome, WarehouseFault, WarehouseRefusal, legacy::ResponseForm,
     },
 };
 
@@ -34,7 +34,22 @@ const ROOM: usize = 128;
 /// The nearest outcome that a reader of `level` knows; `None` if each would be untrue.
 pub fn outcome_for_level(outcome: Outcome, level: u8) -> Option<Outcome> {
     match outcome {
+        Outcome::Annotated(annotated) if level < 7 => outcome_for_level(annotated.outcome, level),
         Outcome::Unrecognized(outcome) if level < 7 => (!outcome.took_effect).then_some(Outcome::Invalid),
+        // Earlier programs can buy an ended hold that must not be split.
+        Outcome::WarehouseRefused(WarehouseRefusal {
+            fault: WarehouseFault::CannotFill,
+            item_number: Some(item_number),
+            units,
+            ..
+        }) if level < 7 => Some(Outcome::OutOfStock { item_number, wanted: units, left: 0, held: 0, waiting: 0 }),
+        Outcome::WarehouseRefused(_) | Outcome::WebhookRefused(_) if level < 7 => Some(Outcome::Invalid),
+        // Earlier programs send no command that has one of these.
+        Outcome::Shipped(_) | Outcome::Transferred(_) | Outcome::WarehouseCounted(_) | Outcome::WebhookChanged(_)
+            if level < 7 =>
+        {
+            Some(Outcome::Loaded(0))
+        }
         known => Some(known),
     }
 }
@@ -42,7 +57,7 @@ pub fn outcome_for_level(outcome: Outcome, level: u8) -> Option<Outcome> {
 /// The nearest kind that a reader of `level` knows. An adjustment keeps its sums of the stock right.
 fn kind_for_level(kind: EntryKind, level: u8) -> EntryKind {
     match kind {
-        EntryKind::Unrecognized if level < 7 => EntryKind::Adjustment,
+        EntryKind::Unrecognized | EntryKind::Shipment | EntryKind::Transfer if level < 7 => EntryKind::Adjustment,
         known => known,
     }
 }

@@ -5,9 +5,15 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
+    locations::LocationChange,
     profile::{ProfilePatch, ShopPatch},
-    records::{Cancellation, CountRow, Erasure, ItemPatch, NewHold, NewItem, Purchase, Return, StockCount, Withdrawal},
+    records::{
+        Cancellation, CountRow, Erasure, HoldPurchase, ItemPatch, NewHold, NewItem, Purchase, Return, StockCount,
+        Withdrawal,
+    },
     waiting::Opening,
+    warehouse::{Shipment, Transfer},
+    webhooks::{WebhookChange, WebhookProgress},
 };
 use crate::{CommandId, Existing, KeyOrigin, MAX_LINES, OrderId, Revision, record};
 
@@ -87,6 +93,20 @@ pub enum Action {
     Erase(Erasure),
     /// Opens the sale of an item, and draws the order of its early places.
     Open(Opening),
+    /// As [`Action::BuyHold`], with the rights of [`Purchase::ahead`]. A place that has no units yet can be bought too.
+    BuyHoldAhead(HoldPurchase),
+    /// Ships units of an order.
+    Ship(Shipment),
+    /// Moves free units between locations.
+    Transfer(Transfer),
+    /// Adds, changes or removes a location.
+    ChangeLocation(LocationChange),
+    /// Adds, changes or removes a subscription.
+    #[doc(hidden)]
+    ChangeWebhook(Box<WebhookChange>),
+    /// Stores how far the leader has come with a subscription.
+    #[doc(hidden)]
+    ReportWebhook(Box<WebhookProgress>),
 }
 
 impl Action {
@@ -106,6 +126,12 @@ impl Action {
             Self::ChangeShop(patch) => patch.min_level().max(6),
             Self::Erase(erasure) => erasure.min_level().max(6),
             Self::Open(opening) => opening.min_level().max(6),
+            Self::BuyHoldAhead(purchase) => purchase.min_level().max(7),
+            Self::Ship(shipment) => shipment.min_level().max(7),
+            Self::Transfer(transfer) => transfer.min_level().max(7),
+            Self::ChangeLocation(change) => change.min_level().max(7),
+            Self::ChangeWebhook(change) => change.min_level().max(7),
+            Self::ReportWebhook(progress) => progress.min_level().max(7),
             Self::CountStock(count) => {
                 count.rows.iter().map(CountRow::min_level).fold(count.min_level().max(6), u8::max)
             }
@@ -123,6 +149,26 @@ impl Action {
     /// Whether it takes units under the id of its command.
     pub fn takes_units(&self) -> bool {
         matches!(self.shape(), Shape::Purchase { .. })
+    }
+
+    /// Whether it goes ahead of waiting lists, which needs more than the right to buy.
+    pub fn goes_ahead(&self) -> bool {
+        matches!(self, Self::Buy(Purchase { ahead: true, .. }) | Self::BuyHoldAhead(_))
+    }
+
+    /// Whether a line has a price of its own, which needs more than the right to buy.
+    pub fn sets_prices(&self) -> bool {
+        matches!(self, Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) if !purchase.unit_costs.is_empty())
+    }
+
+    /// The SKU that names the one item of a change, a withdrawal or an opening.
+    pub fn item_sku(&self) -> Option<&Arc<str>> {
+        match self {
+            Self::ChangeItem(ItemPatch { sku, .. })
+            | Self::WithdrawItem(Withdrawal { sku, .. })
+            | Self::Open(Opening { sku, .. }) => sku.as_ref(),
+            _ => None,
+        }
     }
 
     /// The number of order lines that it names.
@@ -149,16 +195,22 @@ impl Action {
                 let condition = if_unchanged.as_ref().map_or(0, |seen| row_weight(seen.profile.as_deref()));
                 Shape::Edit { rows: row_weight(profile.as_deref()) + condition }
             }
-            Self::WithdrawItem(_) | Self::ChangeShop(_) | Self::Open(_) => Shape::Edit { rows: 1 },
-            Self::Erase(erasure) => Shape::Edit { rows: erasure.ids.len() },
-            Self::LoadItems { items } | Self::ImportItems { items, .. } => {
-                Shape::Edit { rows: items.iter().map(|row| row_weight(row.profile.as_deref())).sum() }
+            Self::ChangeWebhook(_) | Self::ReportWebhook(_) => Shape::Edit { rows: 4 },
+            Self::WithdrawItem(_) | Self::ChangeShop(_) | Self::Open(_) | Self::ChangeLocation(_) => {
+                Shape::Edit { rows: 1 }
             }
+            // Its outcome has the whole order.
+            Self::Ship(_) => Shape::Edit { rows: MAX_LINES },
+            Self::Transfer(transfer) => Shape::Edit { rows: transfer.lines.len() + transfer.sku_lines.len() },
+            Self::Erase(erasure) => Shape::Edit { rows: erasure.ids.len() },
+            Self::LoadItems { items } | Self::ImportItems { items, .. } => Shape::Edit {
+                rows: items.iter().map(|row| row_weight(row.profile.as_deref()) + row.elsewhere.len() / 12).sum(),
+            },
             Self::CountStock(count) => Shape::Edit { rows: count.rows.len() },
             Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) => {
                 Shape::Purchase { lines: purchase.lines.len() + purchase.sku_lines.len() }
             }
-            Self::BuyHold { .. } | Self::ExtendHold { .. } | Self::Cancel(_) => {
+            Self::BuyHold { .. } | Self::BuyHoldAhead(_) | Self::ExtendHold { .. } | Self::Cancel(_) => {
                 Shape::FollowUp { lines: 0, returns_lines: true }
             }
             Self::ReleaseHold { .. } => Shape::FollowUp { lines: 0, returns_lines: false },

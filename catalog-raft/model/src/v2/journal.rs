@@ -4,6 +4,7 @@ use std::{fmt, str::FromStr, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
+use super::locations::LocationCode;
 use crate::{ItemNumber, OrderId, Version, record};
 
 /// The position of an entry. Its text is `revision-n-step`.
@@ -68,6 +69,10 @@ pub enum EntryKind {
     Withdrawn,
     /// In place of a kind of a later version. The entry's lines are complete. It is never stored.
     Unrecognized,
+    /// Units of an order left the shop. They were not on hand any more.
+    Shipment,
+    /// Units moved between locations.
+    Transfer,
 }
 
 impl EntryKind {
@@ -82,6 +87,8 @@ impl EntryKind {
         Self::Count,
         Self::Price,
         Self::Withdrawn,
+        Self::Shipment,
+        Self::Transfer,
     ];
 
     /// Its name in JSON.
@@ -96,6 +103,8 @@ impl EntryKind {
             Self::Count => "count",
             Self::Price => "price",
             Self::Withdrawn => "withdrawn",
+            Self::Shipment => "shipment",
+            Self::Transfer => "transfer",
             Self::Unrecognized => "unrecognized",
         }
     }
@@ -111,7 +120,7 @@ record! {
         time_ms: u64,
         /// What it records.
         kind: EntryKind,
-        /// Sorted by item. An entry without an order has one.
+        /// Sorted by item. An entry without an order has one, unless it is a transfer.
         lines: Vec<JournalLine>,
     }
     optional {
@@ -121,6 +130,10 @@ record! {
         by: Option<Arc<str>> = (tag 2, level 6),
         /// The reason that its command gave.
         reason: Option<Arc<str>> = (tag 3, level 6),
+        /// The currency of its costs, unless the shop has not had one since.
+        currency: Option<Arc<str>> = (tag 4, level 7),
+        /// The reference of a shipment, or else that of the order.
+        reference: Option<Arc<str>> = (tag 5, level 7),
     }
 }
 
@@ -130,9 +143,9 @@ record! {
     pub struct JournalLine: Response {
         /// The item.
         item_number: ItemNumber,
-        /// The units that were sold, returned, adjusted or withdrawn. For other kinds, the units on hand afterwards.
+        /// The units that were sold, returned, shipped, moved, adjusted or withdrawn. For other kinds, the units on hand afterwards.
         quantity: u64,
-        /// The change of available plus held units.
+        /// The change of the units on hand: free and held ones, at all locations.
         on_hand_change: i64,
         /// The price in the order, or else the item's.
         unit_cost: u64,
@@ -142,6 +155,10 @@ record! {
         sku: Option<Arc<str>> = (tag 1, level 6),
         /// For [`EntryKind::Price`].
         previous_unit_cost: Option<u64> = (tag 2, level 6),
+        /// The locations concerned, each with its part of `on_hand_change`. Empty before the shop used locations, which means main.
+        locations: Vec<(LocationCode, i64)> = (tag 3, level 7),
+        /// For a line of an order with a price of its own: the price that the item had.
+        list_cost: Option<u64> = (tag 4, level 7),
     }
 }
 
@@ -162,6 +179,12 @@ record! {
         item: Option<ItemNumber> = (tag 1, level 6),
         /// Only these kinds, unless it is empty.
         kinds: Vec<EntryKind> = (tag 2, level 6),
+        /// Only entries from this time on, in milliseconds since the Unix epoch.
+        from_ms: Option<u64> = (tag 3, level 7),
+        /// Only entries before this time.
+        to_ms: Option<u64> = (tag 4, level 7),
+        /// Only entries with a line for this location.
+        location: Option<LocationCode> = (tag 5, level 7),
     }
 }
 

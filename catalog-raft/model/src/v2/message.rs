@@ -3,11 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{
-    action::Command,
-    outcome::Answer,
-    read::{Data, ReadScope},
-};
+use super::{action::Command, outcome::Answer, query::ReadScope, read::Data};
 use crate::{
     NodeId, Revision,
     protocol::{self, ReadAt, Refusal},

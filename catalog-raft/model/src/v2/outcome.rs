@@ -5,9 +5,12 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
+    notes::Notes,
     profile::Shop,
     read::{Absence, HoldDetails, ItemDetails, OrderDetails},
     waiting::WaitingList,
+    warehouse::{Transferred, WarehouseCount, WarehouseRefusal},
+    webhooks::{WebhookChanged, WebhookRefusal},
 };
 use crate::{ItemNumber, OrderId, Stock, TakenRow, Version, record};
 
@@ -233,6 +236,60 @@ pub enum Outcome {
     },
     /// In place of an outcome of a later version, which this program cannot decode.
     Unrecognized(UnrecognizedOutcome),
+    /// The order after units of it were shipped.
+    Shipped(OrderDetails),
+    /// The units were moved.
+    Transferred(Transferred),
+    /// A location or the shelf was counted.
+    WarehouseCounted(Box<WarehouseCount>),
+    /// The command does not fit the locations or the shipments.
+    WarehouseRefused(WarehouseRefusal),
+    /// Another outcome with notes. It travels between servers: the released methods of the clients return the one inside.
+    #[doc(hidden)]
+    Annotated(Box<Annotated>),
+    /// A subscription was added, changed or removed.
+    #[doc(hidden)]
+    WebhookChanged(WebhookChanged),
+    /// The command does not fit the subscriptions.
+    #[doc(hidden)]
+    WebhookRefused(WebhookRefusal),
+}
+
+record! {
+    /// See [`Outcome::Annotated`].
+    #[non_exhaustive]
+    pub struct Annotated: Response {
+        /// The outcome, which has no notes itself.
+        outcome: Outcome,
+        /// The notes.
+        notes: Notes,
+    }
+    optional {}
+}
+
+impl Outcome {
+    /// Attaches notes, if there are any.
+    #[doc(hidden)]
+    pub fn annotate(&mut self, notes: Notes) {
+        if notes != Notes::default() {
+            *self = Self::Annotated(Box::new(Annotated::new(std::mem::replace(self, Self::Invalid), notes)));
+        }
+    }
+
+    /// Detaches its notes.
+    #[doc(hidden)]
+    pub fn take_notes(&mut self) -> Notes {
+        let Self::Annotated(annotated) = self else { return Notes::default() };
+        let notes = std::mem::take(&mut annotated.notes);
+        *self = std::mem::replace(&mut annotated.outcome, Self::Invalid);
+        notes
+    }
+
+    /// The outcome without its notes.
+    #[doc(hidden)]
+    pub fn plain(&self) -> &Self {
+        if let Self::Annotated(annotated) = self { &annotated.outcome } else { self }
+    }
 }
 
 record! {

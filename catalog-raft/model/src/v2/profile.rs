@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use crate::record;
+use super::locations::{Location, LocationCode};
+use crate::{Version, record};
 
 /// The maximum length of a SKU, barcode, product handle, source id or shop name, in bytes.
 pub const MAX_IDENTIFIER: usize = 255;
@@ -12,6 +13,8 @@ pub const MAX_ATTRIBUTE_BYTES: usize = 4096;
 pub const MAX_OPTION_BYTES: usize = 512;
 /// The maximum number of attributes of an item, and of options.
 pub const MAX_NAMED_TEXTS: usize = 100;
+/// How often a shop can leave a currency.
+pub const MAX_FORMER_CURRENCIES: usize = 1_000;
 /// The start of the year 9999, so that every opening time can be written in RFC 3339.
 const LATEST_OPENING_MS: u64 = 253_370_764_800_000;
 
@@ -129,6 +132,30 @@ record! {
         name: Option<Arc<str>> = (tag 1, level 6),
         /// The ISO 4217 code of the currency in whose minor units all costs are.
         currency: Option<Arc<str>> = (tag 2, level 6),
+        /// Each earlier currency with the change that ended it, oldest first. What was priced before that keeps it.
+        former_currencies: Vec<(Version, Arc<str>)> = (tag 3, level 7),
+        /// Whether the units of new orders stay committed until they are shipped.
+        shipments: bool = (tag 4, level 7),
+        /// By priority, then by code. Empty until the shop changes a location.
+        locations: Vec<Location> = (tag 5, level 7),
+        /// That first change.
+        locations_since: Option<Version> = (tag 6, level 7),
+        /// The codes of locations that were removed.
+        former_locations: Vec<LocationCode> = (tag 7, level 7),
+        /// The available units at which pages call an item low. No rule depends on it.
+        low_stock: Option<u64> = (tag 8, level 7),
+    }
+}
+
+impl Shop {
+    /// The location with this code, in a shop that has had one besides the default.
+    pub fn location(&self, code: &str) -> Option<&Location> {
+        self.locations.iter().find(|location| *location.code == *code)
+    }
+
+    /// Whether the shop used locations at a change.
+    pub fn had_locations_at(&self, version: Version) -> bool {
+        self.locations_since.is_some_and(|since| since < version)
     }
 }
 
@@ -142,5 +169,9 @@ record! {
         name: Option<Option<Arc<str>>> = (tag 1, level 6),
         /// Three capital letters. The sender checks that they name a currency: that list changes, and the rules must not.
         currency: Option<Option<Arc<str>>> = (tag 2, level 6),
+        /// See [`Shop::shipments`].
+        shipments: Option<bool> = (tag 3, level 7),
+        /// See [`Shop::low_stock`].
+        low_stock: Option<Option<u64>> = (tag 4, level 7),
     }
 }

@@ -1,138 +1,22 @@
-//! Queries and their results.
+//! The results of reads.
 
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
 use super::{
-    journal::{Cursor, JournalPage, JournalQuery},
-    profile::{Profile, Shop},
-    sales::{Sales, SalesQuery},
+    changes::ChangeCursor,
+    journal::{Cursor, JournalPage},
+    profile::{NamedTexts, Profile, Shop},
+    query::OrderState,
+    sales::Sales,
     waiting::{HoldState, WaitingList},
+    warehouse::{Allocation, Shipping, WarehouseStock},
+    webhooks::Webhook,
 };
 use crate::{Buyer, Hold, Item, ItemNumber, Line, Order, OrderId, Stock, Version, record};
 
-/// What can be read.
-#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
-#[non_exhaustive]
-pub enum ReadScope {
-    /// One item.
-    Item(ItemNumber),
-    /// Items, sorted by number.
-    Items(ItemQuery),
-    /// One order.
-    Order(OrderId),
-    /// Orders, in the order of the ledger or its reverse.
-    Orders(OrderQuery),
-    /// One hold.
-    Hold(OrderId),
-    /// Holds or places, sorted by id.
-    Holds(HoldQuery),
-    /// The stock of an item.
-    Stock(ItemNumber),
-    /// The settings of the shop.
-    Shop,
-    /// Entries of the journal.
-    Journal(JournalQuery),
-    /// Sums of orders and returns.
-    Sales(SalesQuery),
-    /// How far the waiting list of an item has come.
-    WaitingList(ItemNumber),
-}
-
-record! {
-    /// Which items to list.
-    #[derive(Hash, Default)]
-    #[non_exhaustive]
-    pub struct ItemQuery: Request {
-        /// Only items of this topic.
-        topic: Option<String>,
-        /// Only items whose title has, for each [word](crate::words()) of this search, a word that starts with it.
-        words: Option<String>,
-        /// Only numbers above this one.
-        after: Option<ItemNumber>,
-        /// The maximum number of items; `None` for all.
-        limit: Option<u32>,
-    }
-    optional {
-        /// Fills in [`ItemDetails::stock`], unless the replica is too old for that. Such a list has one part at most.
-        with_stock: bool = (tag 1, level 6),
-        /// Only the item with this SKU.
-        sku: Option<String> = (tag 2, level 6),
-        /// Only items with this barcode.
-        barcode: Option<String> = (tag 3, level 6),
-        /// Only the variants of this product.
-        product: Option<String> = (tag 4, level 6),
-        /// Only items with these numbers, of which there are at most [`CHUNK`](crate::protocol::CHUNK).
-        numbers: Option<Vec<ItemNumber>> = (tag 5, level 6),
-        /// Whether to list the items that are on sale, the others, or both.
-        on_sale: SaleFilter = (tag 6, level 6),
-        /// Leaves [`ItemDetails::profile`] out, which can be many times as large as the rest.
-        without_profiles: bool = (tag 7, level 6),
-        /// Only tracked items with at most this many units available.
-        max_quantity: Option<u64> = (tag 8, level 6),
-    }
-}
-
-record! {
-    /// Which orders to list.
-    #[derive(Hash)]
-    #[non_exhaustive]
-    pub struct OrderQuery: Request {
-        /// The last order of the previous page.
-        after: Option<Version>,
-        /// The maximum number of orders.
-        limit: u32,
-        /// Whether to begin with the newest.
-        newest_first: bool,
-    }
-    optional {
-        /// Only orders of this customer.
-        customer: Option<String> = (tag 1, level 6),
-        /// Only orders with this item.
-        item: Option<ItemNumber> = (tag 2, level 6),
-        /// Only orders in this state.
-        state: Option<OrderState> = (tag 3, level 6),
-        /// Only orders from this time on, in milliseconds since the Unix epoch.
-        from_ms: Option<u64> = (tag 4, level 6),
-        /// Only orders before this time.
-        to_ms: Option<u64> = (tag 5, level 6),
-    }
-}
-
-record! {
-    /// Which holds to list.
-    #[derive(Hash)]
-    #[non_exhaustive]
-    pub struct HoldQuery: Request {
-        /// Only holds with ids above this one.
-        after: Option<OrderId>,
-        /// The maximum number of holds.
-        limit: u32,
-    }
-    optional {
-        /// Only those of this customer.
-        customer: Option<String> = (tag 1, level 6),
-        /// Only those with this item.
-        item: Option<ItemNumber> = (tag 2, level 6),
-        /// Whether to list holds, places or both.
-        state: HoldFilter = (tag 3, level 6),
-    }
-}
-
-/// Which holds a list has.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-pub enum HoldFilter {
-    /// Holds that have not ended.
-    #[default]
-    Held,
-    /// Places that wait.
-    Waiting,
-    /// Both, and those that have ended and are still remembered.
-    Any,
-}
-
-/// The result of a read, in the variant of its [`ReadScope`].
+/// The result of a read, in the variant of its [`ReadScope`](super::ReadScope).
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Data {
@@ -179,7 +63,7 @@ pub enum Data {
     WaitingList(Option<Box<WaitingList>>),
     /// In place of a page of the journal: its cursor names no entry, as after a restore.
     CursorGone {
-        /// The last entry before it.
+        /// The last entry that the cursor's history shares with this one. [`Cursor::START`] if none is known.
         resume_after: Cursor,
     },
     /// In place of a result that needs an index which is still being built.
@@ -187,8 +71,73 @@ pub enum Data {
         /// How far it is.
         percent: u8,
     },
-    /// In place of a result that needs level 6.
+    /// In place of a result that needs a higher level.
     UpgradeRequired,
+    /// A page of changed items, or `None` if its cursor is from another store or from before a restore.
+    Changes(Option<ChangePage>),
+    /// All subscriptions.
+    #[doc(hidden)]
+    Webhooks(Vec<Webhook>),
+    /// The numbers of items that pass some filters.
+    ItemSummary(ItemSummary),
+}
+
+/// The most topics in an [`ItemSummary`].
+pub const MAX_SUMMARY_TOPICS: usize = 1_000;
+
+record! {
+    /// The numbers of items that pass some filters.
+    #[non_exhaustive]
+    pub struct ItemSummary: Response {
+        /// How many there are.
+        total: u64,
+        /// The [largest](MAX_SUMMARY_TOPICS) of their topics, each with its number of them. Sorted by name.
+        topics: Vec<(Arc<str>, u64)>,
+    }
+    optional {}
+}
+
+record! {
+    /// A page of the feed of changed items.
+    #[non_exhaustive]
+    pub struct ChangePage: Response {
+        /// At most [`CHUNK`](crate::protocol::CHUNK), by the revision of their last change and then by number.
+        items: Vec<ChangedItem>,
+        /// Where to continue.
+        next: ChangeCursor,
+        /// Whether there is more to read now.
+        more: bool,
+    }
+    optional {}
+}
+
+/// An item in the feed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChangedItem {
+    /// The position behind it, which has its number.
+    pub cursor: ChangeCursor,
+    /// `None` if it was withdrawn.
+    pub details: Option<ItemDetails>,
+}
+
+record! {
+    /// What the shop's own system has added to an order or a hold.
+    #[derive(Default)]
+    #[non_exhaustive]
+    pub struct Terms: Response {}
+    optional {
+        /// The shop's own number for the order.
+        reference: Option<Arc<str>> = (tag 1, level 7),
+        /// The prices that the items had, for the lines with a price of their own. Sorted by item.
+        list_costs: Vec<(ItemNumber, u64)> = (tag 2, level 7),
+    }
+}
+
+impl Terms {
+    /// The price that an item had, if its line has another.
+    pub fn list_cost(&self, item_number: ItemNumber) -> Option<u64> {
+        self.list_costs.iter().find(|(number, _)| *number == item_number).map(|(_, cost)| *cost)
+    }
 }
 
 /// Why there is no hold or order to return or to act on.
@@ -219,10 +168,12 @@ record! {
         item: Item,
     }
     optional {
-        /// Its stock at the same revision, if [`ItemQuery::with_stock`] asked for it.
+        /// Its stock at the same revision, if [`ItemQuery::with_stock`](super::ItemQuery::with_stock) asked for it.
         stock: Option<Stock> = (tag 1, level 6),
         /// Its profile, unless that is the default.
         profile: Option<Arc<Profile>> = (tag 2, level 6),
+        /// With `stock`, in a shop that uses shipments or locations.
+        warehouse: Option<Box<WarehouseStock>> = (tag 3, level 7),
     }
 }
 
@@ -244,11 +195,23 @@ record! {
         skus: LineSkus = (tag 2, level 6),
         /// Whether its customer and note were erased.
         erased: bool = (tag 3, level 6),
+        /// The options that its items had.
+        options: LineOptions = (tag 4, level 7),
+        /// The currency of its costs, unless the shop has not had one since.
+        currency: Option<Arc<str>> = (tag 5, level 7),
+        /// Where its units come from, sorted by item. Empty if it is from before the shop used locations.
+        from: Vec<Allocation> = (tag 6, level 7),
+        /// If the shop has shipments.
+        shipping: Option<Box<Shipping>> = (tag 7, level 7),
+        /// Its reference and list prices, if it has any.
+        terms: Option<Arc<Terms>> = (tag 8, level 7),
     }
 }
 
 /// The SKUs of those lines that have one, sorted by item.
 pub type LineSkus = Vec<(ItemNumber, Arc<str>)>;
+/// The options of those lines that have any, sorted by item.
+pub type LineOptions = Vec<(ItemNumber, NamedTexts)>;
 
 record! {
     /// A hold with all that is known of it.
@@ -266,6 +229,14 @@ record! {
         ticket: Option<u64> = (tag 3, level 6),
         /// For a waiting place with a ticket: 1 plus the places before it.
         position: Option<u64> = (tag 4, level 6),
+        /// The options that its items had.
+        options: LineOptions = (tag 5, level 7),
+        /// The currency of its costs, unless the shop has not had one since.
+        currency: Option<Arc<str>> = (tag 6, level 7),
+        /// As [`OrderDetails::from`].
+        from: Vec<Allocation> = (tag 7, level 7),
+        /// As [`OrderDetails::terms`].
+        terms: Option<Arc<Terms>> = (tag 8, level 7),
     }
 }
 
@@ -282,31 +253,6 @@ impl std::ops::Deref for HoldDetails {
     fn deref(&self) -> &Hold {
         &self.hold
     }
-}
-
-/// Which items a list has.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
-pub enum SaleFilter {
-    /// Those that are on sale.
-    #[default]
-    OnSale,
-    /// Those that are not.
-    OffSale,
-    /// Both.
-    Any,
-}
-
-/// What has become of an order.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
-pub enum OrderState {
-    /// Nothing was taken back.
-    Placed,
-    /// Some units were taken back.
-    PartlyReturned,
-    /// All units were taken back.
-    Returned,
-    /// It was cancelled.
-    Cancelled,
 }
 
 impl OrderDetails {

@@ -2,7 +2,11 @@
 
 use std::sync::Arc;
 
-use super::{profile::ProfilePatch, waiting::Wait};
+use super::{
+    locations::{LocationCode, Sourcing},
+    profile::ProfilePatch,
+    waiting::Wait,
+};
 use crate::{Buyer, GuardedLine, ItemNumber, Line, OrderId, Version, record};
 
 record! {
@@ -32,6 +36,8 @@ record! {
         keep_topic: bool = (tag 4, level 6),
         /// The row has no price: an update leaves the cost alone, and a new item is not on sale.
         keep_cost: bool = (tag 5, level 6),
+        /// The units of a new item at distinct locations besides main, which gets `quantity`.
+        elsewhere: Vec<(LocationCode, u64)> = (tag 6, level 7),
     }
 }
 
@@ -61,6 +67,10 @@ record! {
         reason: Option<Arc<str>> = (tag 8, level 6),
         /// Applies only if the item still has these values. Unlike `if_match`, it ignores sales.
         if_unchanged: Option<Box<ItemValues>> = (tag 9, level 6),
+        /// Where `add_quantity` applies. Without it, units come to main, and go as they would for an order.
+        location: Option<LocationCode> = (tag 10, level 7),
+        /// Names the item in place of `item_number`, which is 0 then.
+        sku: Option<Arc<str>> = (tag 11, level 7),
     }
 }
 
@@ -95,6 +105,8 @@ record! {
     optional {
         /// Releases the holds that have the item. Otherwise they can still be bought.
         end_holds: bool = (tag 1, level 6),
+        /// Names the item in place of `item_number`, which is 0 then.
+        sku: Option<Arc<str>> = (tag 2, level 7),
     }
 }
 
@@ -110,7 +122,27 @@ record! {
     optional {
         /// More lines, which name their items by SKU. The limit on lines is for both lists together.
         sku_lines: Vec<SkuLine> = (tag 1, level 6),
+        /// Takes free units although others wait for them, or the item is paused or not open yet. Only for orders.
+        ahead: bool = (tag 2, level 7),
+        /// Where its units may come from, unless that is the default.
+        sourcing: Option<Box<Sourcing>> = (tag 3, level 7),
+        /// Its units leave at once, as at a till, so none are committed. Only for orders.
+        shipped: bool = (tag 4, level 7),
+        /// The shop's own number for the order: 1 to [`MAX_REASON`](super::MAX_REASON) characters. Erasure keeps it.
+        reference: Option<Arc<str>> = (tag 5, level 7),
+        /// Empty, or for each of `lines` and then `sku_lines` the price that replaces the item's. Lines of one item must agree.
+        unit_costs: Vec<Option<u64>> = (tag 6, level 7),
     }
+}
+
+record! {
+    /// A hold, or a place in a waiting list, to make an order of.
+    #[non_exhaustive]
+    pub struct HoldPurchase: Request {
+        /// The hold or place.
+        hold: OrderId,
+    }
+    optional {}
 }
 
 record! {
@@ -148,6 +180,10 @@ record! {
         sku_lines: Vec<SkuLine> = (tag 1, level 6),
         /// Why, for the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reason: Option<Arc<str>> = (tag 2, level 6),
+        /// Where they go. Without it, where they came from.
+        location: Option<LocationCode> = (tag 3, level 7),
+        /// Takes only units that were not shipped. Otherwise shipped ones come first.
+        unshipped: bool = (tag 4, level 7),
     }
 }
 
@@ -170,7 +206,7 @@ record! {
     /// A count of the units on hand, which are the available and the held ones together.
     #[non_exhaustive]
     pub struct StockCount: Request {
-        /// 1 to [`MAX_COUNT_ROWS`](super::MAX_COUNT_ROWS) rows, for distinct items.
+        /// 1 to [`MAX_COUNT_ROWS`](super::MAX_COUNT_ROWS) rows, each for another item or location.
         rows: Vec<CountRow>,
     }
     optional {
@@ -195,6 +231,14 @@ record! {
         if_on_hand: Option<u64> = (tag 1, level 6),
         /// Names the item in place of `item_number`, which is 0 then.
         sku: Option<Arc<str>> = (tag 2, level 6),
+        /// Where they were counted. It is needed if the item has units outside main.
+        location: Option<LocationCode> = (tag 3, level 7),
+        /// Whether `on_hand` is a count of the shelf, which includes committed units.
+        is_shelf: bool = (tag 4, level 7),
+        /// Applies only if the store has this many on the shelf.
+        if_on_shelf: Option<u64> = (tag 5, level 7),
+        /// Adds this to the stock, as [`ItemPatch::add_quantity`] does. `on_hand` and the conditions do not apply then.
+        add_quantity: Option<i64> = (tag 6, level 7),
     }
 }
 

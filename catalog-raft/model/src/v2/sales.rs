@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::profile::NamedTexts;
 use crate::{ItemNumber, record};
 
 /// Sales are summed by quarter hours, since every time zone begins its days on one.
@@ -23,6 +24,8 @@ record! {
         item_limit: u32 = (tag 1, level 6),
         /// How many of the best-selling items to skip.
         item_offset: u32 = (tag 2, level 6),
+        /// The currency whose sales to sum. The default is the shop's, or, if that has none in the periods, the latest that has.
+        currency: Option<Arc<str>> = (tag 3, level 7),
     }
 }
 
@@ -67,6 +70,8 @@ record! {
         title: Option<Arc<str>> = (tag 1, level 6),
         /// Its SKU.
         sku: Option<Arc<str>> = (tag 2, level 6),
+        /// Its options.
+        options: NamedTexts = (tag 3, level 7),
     }
 }
 
@@ -81,5 +86,10 @@ record! {
         /// Whether the limit left out items.
         more: bool,
     }
-    optional {}
+    optional {
+        /// The currency of all amounts.
+        currency: Option<Arc<str>> = (tag 1, level 7),
+        /// Other currencies with sales or returns in the periods. Those are not in the sums.
+        other_currencies: Vec<Arc<str>> = (tag 2, level 7),
+    }
 }

@@ -45,12 +45,15 @@ fn actions_keep_their_bytes_and_their_levels() {
     let purchase = Purchase::new(vec![Line { item_number: 7, quantity: 2 }.into()], Buyer::default());
     let hold =
         NewHold { purchase: purchase.clone(), seconds: 5, replaces: Some(ID), grace_seconds: Some(0), wait: None };
-    let rows = vec![CountRow { item_number: 7, on_hand: 5, if_on_hand: Some(4), sku: None }];
+    let rows = vec![CountRow { if_on_hand: Some(4), ..CountRow::new(7, 5) }];
     let count = StockCount { rows, end_holds: true, reason: Some("a".into()) };
     let actions = [
         (Action::AddItem(row.clone()), "000107016101620102010103010105"),
         (Action::ChangeItem(patch), "010706010301016102030101620302010104020101050301030406020100"),
-        (Action::WithdrawItem(Withdrawal { item_number: 7, if_match: None, end_holds: true }), "02070001010101"),
+        (
+            Action::WithdrawItem(Withdrawal { item_number: 7, if_match: None, end_holds: true, sku: None }),
+            "02070001010101",
+        ),
         (Action::LoadItems { items: vec![] }, "0300"),
         (Action::ImportItems { items: vec![row], existing: Existing::Update }, "0401010701610162010201010301010502"),
         (Action::Buy(purchase), "0501070200000000"),
@@ -62,16 +65,39 @@ fn actions_keep_their_bytes_and_their_levels() {
         (Action::Cancel(Cancellation { order: ID, unless_bought: true, reason: None }), "0b0901010101"),
         (Action::CountStock(count), "0c0107050101020104020101010203010161"),
         (
-            Action::ChangeShop(ShopPatch { name: Some(None), currency: Some(Some("a".into())) }),
+            Action::ChangeShop(ShopPatch {
+                name: Some(None),
+                currency: Some(Some("a".into())),
+                shipments: None,
+                low_stock: None,
+            }),
             "0d0201020100020401010161",
         ),
         (Action::Erase(Erasure::new(vec![ID])), "0e010900"),
-        (Action::Open(Opening { item_number: 7, seed: 5, if_due: true }), "0f0702010105020101"),
+        (Action::Open(Opening { item_number: 7, seed: 5, if_due: true, sku: None }), "0f0702010105020101"),
+        (Action::BuyHoldAhead(HoldPurchase::new(ID)), "100900"),
+        (Action::Ship(Shipment::new(ID, vec![])), "11090000"),
+        (Action::Transfer(Transfer::new("a".into(), "b".into(), vec![])), "12016101620000"),
+        (
+            Action::ChangeLocation(LocationChange { sells: Some(Sells::Never), ..LocationChange::new("a".into()) }),
+            "1301610103020102",
+        ),
+        (Action::ChangeWebhook(Box::new(WebhookChange::new(Some(ID)))), "14010900"),
+        (
+            Action::ReportWebhook(Box::new(WebhookProgress::new(
+                ID,
+                VERSION,
+                VERSION,
+                Position::Journal(CURSOR),
+                Health::default(),
+            ))),
+            "150903040304000304020000",
+        ),
     ];
     variants_keep(&actions);
     assert_eq!(
         actions.each_ref().map(|(action, _)| action.min_level()),
-        [6, 4, 6, 1, 6, 1, 6, 4, 4, 4, 4, 6, 6, 6, 6, 6]
+        [6, 4, 6, 1, 6, 1, 6, 4, 4, 4, 4, 6, 6, 6, 6, 6, 7, 7, 7, 7, 7, 7]
     );
     for (action, _) in actions {
         let back = action.to_legacy().map(Action::from);
@@ -124,7 +150,10 @@ fn outcomes_keep_their_bytes() {
         (Outcome::NoSuchSku { sku: "a".into() }, "220161"),
         (Outcome::NotOnSale { item_number, wanted: 2 }, "230702"),
         (Outcome::RowRefused { index: 1, fault: RowFault::UnknownKey }, "240103"),
-        (Outcome::ShopChanged(Shop { name: Some("a".into()), currency: Some("b".into()) }), "250201030101610203010162"),
+        (
+            Outcome::ShopChanged(Shop { name: Some("a".into()), currency: Some("b".into()), ..Shop::default() }),
+            "250201030101610203010162",
+        ),
         (Outcome::EditConflict { item_number }, "2607"),
         (Outcome::Erased { orders: 1, holds: 2 }, "270102"),
         (
@@ -136,6 +165,16 @@ fn outcomes_keep_their_bytes() {
         (Outcome::TooManyPlaces, "2b"),
         (Outcome::SaleRunning { item_number }, "2c07"),
         (Outcome::Unrecognized(UnrecognizedOutcome::new(false)), "2d0000"),
+        (Outcome::Shipped(cancelled()), "2e090304050000000001010101"),
+        (Outcome::Transferred(Transferred::new(vec![])), "2f0000"),
+        (
+            Outcome::WarehouseCounted(Box::new(WarehouseCount::new(1, 2, 3, STOCK, WarehouseStock::new()))),
+            "300102030203000000",
+        ),
+        (Outcome::WarehouseRefused(WarehouseRefusal::new(WarehouseFault::UnitsCommitted)), "310d00"),
+        (Outcome::Annotated(Box::new(Annotated::new(Outcome::Invalid, Notes::default()))), "320b0000"),
+        (Outcome::WebhookChanged(WebhookChanged::new()), "3300"),
+        (Outcome::WebhookRefused(WebhookRefusal::new(WebhookFault::TooMany)), "340100"),
     ];
     variants_keep(&outcomes);
     for (outcome, _) in outcomes {
@@ -171,6 +210,21 @@ fn reads_keep_their_bytes() {
         (ReadScope::Journal(JournalQuery::new(Some(CURSOR), 5, true)), "0801030402050100"),
         (ReadScope::Sales(SalesQuery::new(vec![0, 5])), "0902000500"),
         (ReadScope::WaitingList(7), "0a07"),
+        (
+            ReadScope::Changes(ChangeQuery::new(Some(ChangeCursor { history: 1, revision: 2, item_number: 3 }), 5)),
+            "0b010102030500",
+        ),
+        (ReadScope::Webhooks, "0c"),
+        (
+            ReadScope::ItemSummary(ItemQuery {
+                fuzzy: true,
+                sort: Some(Sort { field: SortField::Quantity, is_descending: true }),
+                after_key: vec![9],
+                in_stock: true,
+                ..ItemQuery::default()
+            }),
+            "0d00000000040b01010c030102010d0201090e0101",
+        ),
     ]);
     variants_keep(&[
         (Data::Item(None), "0000"),
@@ -187,6 +241,9 @@ fn reads_keep_their_bytes() {
         (Data::CursorGone { resume_after: CURSOR }, "0b030402"),
         (Data::IndexNotReady { percent: 5 }, "0c05"),
         (Data::UpgradeRequired, "0d"),
+        (Data::Changes(None), "0e00"),
+        (Data::Webhooks(vec![]), "0f00"),
+        (Data::ItemSummary(ItemSummary::new(3, vec![("a".into(), 2)])), "10030101610200"),
     ]);
     keeps(&ItemDetails { stock: Some(STOCK), ..item() }, "07016101620102030401010401020300");
 }
@@ -246,8 +303,10 @@ fn profiles_keep_their_bytes() {
 
 #[test]
 fn the_journal_and_waiting_lists_keep_their_bytes() {
-    let tags = ["00", "01", "02", "03", "04", "05", "06", "07", "08", "09"];
-    variants_keep(&EntryKind::ALL.iter().copied().chain([EntryKind::Unrecognized]).zip(tags).collect::<Vec<_>>());
+    let tags = ["00", "01", "02", "03", "04", "05", "06", "07", "08", "09", "0a", "0b"];
+    let mut kinds = [EntryKind::ALL, &[EntryKind::Unrecognized]].concat();
+    kinds[9..].rotate_right(1);
+    variants_keep(&kinds.into_iter().zip(tags).collect::<Vec<_>>());
     use HoldState::*;
     variants_keep(&[Held, Ended, Waiting, SoldOut, TimedOut, Withdrawn].into_iter().zip(tags).collect::<Vec<_>>());
     let line = JournalLine { sku: Some("a".into()), previous_unit_cost: Some(4), ..JournalLine::new(7, 2, -2, 5) };

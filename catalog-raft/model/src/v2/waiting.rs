@@ -36,6 +36,8 @@ record! {
         seed: u64 = (tag 1, level 6),
         /// Does nothing before the item's opening time, which may have been moved meanwhile.
         if_due: bool = (tag 2, level 6),
+        /// Names the item in place of `item_number`, which is 0 then.
+        sku: Option<std::sync::Arc<str>> = (tag 3, level 7),
     }
 }
 
@@ -109,5 +111,7 @@ record! {
         served: u64 = (tag 8, level 6),
         /// Those that became [`HoldState::SoldOut`].
         sold_out: u64 = (tag 9, level 6),
+        /// Whether the item is not on sale. Then the opening waits, and no place is served or sold out.
+        paused: bool = (tag 10, level 7),
     }
 }

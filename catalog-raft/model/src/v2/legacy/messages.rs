@@ -3,7 +3,7 @@
 use super::outcomes::OrderForm;
 use crate::{
     NodeId, Revision, Version, protocol as old,
-    v2::{Answer, Command, FIRST_LEVEL, Outcome, ReadScope, Request, Response, Submitted},
+    v2::{Answer, Command, Data, FIRST_LEVEL, Outcome, ReadScope, Request, Response, Submitted},
 };
 
 impl From<old::Request> for Request {
@@ -78,6 +78,8 @@ pub struct Downgrade {
     held_back: Vec<(usize, u8)>,
     /// The scope of a read that was put in frozen terms.
     scope: Option<Box<ReadScope>>,
+    /// Whether a read was replaced, because the replica could not decode it.
+    is_read_withheld: bool,
 }
 
 impl Downgrade {
@@ -86,7 +88,7 @@ impl Downgrade {
         let levels = commands.iter().map(|command| command.action.min_level()).enumerate();
         let held_back = levels.filter(|(_, needed)| *needed > level).collect();
         commands.retain(|command| command.action.min_level() <= level);
-        Self { held_back, scope: None }
+        Self { held_back, ..Self::default() }
     }
 
     /// Adds [`Outcome::UpgradeRequired`] for each removed command to the answers of the others. `revision` must be committed.
@@ -96,6 +98,29 @@ impl Downgrade {
             answers.insert(at.min(answers.len()), refusal);
         }
         answers
+    }
+
+    /// The request for a replica of `level`, if that could not decode this one. The error would end the whole connection.
+    #[doc(hidden)]
+    pub fn request_for_level(request: &Request, level: u8) -> Option<(Request, Self)> {
+        match *request {
+            Request::Submit { ref commands, wait_ms } if commands.iter().any(|one| one.action.min_level() > level) => {
+                let mut commands = commands.clone();
+                let downgrade = Self::to_level(&mut commands, level);
+                let request = if commands.is_empty() {
+                    Request::Control(old::Request::ReadIndex { wait_ms })
+                } else {
+                    Request::Submit { commands, wait_ms }
+                };
+                Some((request, downgrade))
+            }
+            // Only the revision is needed.
+            Request::Read { ref scope, at, wait_ms } if scope.min_level() > level.max(FIRST_LEVEL) => Some((
+                Request::Read { scope: ReadScope::Shop, at, wait_ms },
+                Self { is_read_withheld: true, ..Self::default() },
+            )),
+            _ => None,
+        }
     }
 
     /// The request for a replica that knows only the frozen types.
@@ -130,6 +155,9 @@ impl Downgrade {
             return Response::Read { revision, data: scope.narrow(data), last };
         }
         let (revision, answers) = match response {
+            Response::Read { revision, last, .. } if self.is_read_withheld => {
+                return Response::Read { revision, data: Data::UpgradeRequired, last };
+            }
             _ if self.held_back.is_empty() => return response,
             Response::Submitted(Submitted { answers, .. }) => {
                 (answers.last().map_or(0, |last| last.version.revision), answers)

@@ -103,6 +103,8 @@ impl Outcome {
             }
             // Of the frozen outcomes with an effect, this one claims the least.
             Self::Unrecognized(outcome) if outcome.took_effect => Old::Loaded(0),
+            Self::Shipped(_) | Self::Transferred(_) | Self::WarehouseCounted(_) | Self::WebhookChanged(_) => Old::Loaded(0),
+            Self::Annotated(annotated) => annotated.outcome.into_legacy(form),
             // No frozen action has these outcomes.
             Self::UpgradeRequired { .. }
             | Self::Counted { .. }
@@ -114,6 +116,8 @@ impl Outcome {
             | Self::EditConflict { .. }
             | Self::Erased { .. }
             | Self::Opened(_)
+            | Self::WarehouseRefused(_)
+            | Self::WebhookRefused(_)
             | Self::AlreadyWaiting { .. }
             | Self::TooManyPlaces
             | Self::Unrecognized(_)

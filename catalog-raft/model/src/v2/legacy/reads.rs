@@ -53,10 +53,18 @@ impl ReadScope {
                 numbers,
                 on_sale,
                 max_quantity,
+                skus,
+                without_attributes: _,
+                // `narrow` refuses these.
+                fuzzy: _,
+                sort: _,
+                after_key: _,
+                in_stock: _,
             }) => {
                 let (after, limit) = if sku.or(barcode).or(product).is_some()
                     || on_sale == SaleFilter::OffSale
                     || max_quantity.is_some()
+                    || skus.is_some()
                 {
                     (Some(MAX_NUMBER), limit)
                 } else if let Some(numbers) = numbers {
@@ -69,7 +77,12 @@ impl ReadScope {
                 Old::Items { topic, words, after, limit }
             }
             // Only the revision is needed.
-            Self::Shop | Self::Journal(_) | Self::Sales(_) => Old::Item(0),
+            Self::Shop
+            | Self::Journal(_)
+            | Self::Sales(_)
+            | Self::Changes(_)
+            | Self::Webhooks
+            | Self::ItemSummary(_) => Old::Item(0),
             Self::Order(id) => Old::FullOrder(id),
             Self::Orders(OrderQuery { after, limit, newest_first: false, .. }) => Old::FullOrders { after, limit },
             Self::Orders(OrderQuery { after, limit, newest_first: true, .. }) => {
@@ -87,6 +100,8 @@ impl ReadScope {
             (Self::Journal(_) | Self::Sales(_) | Self::Items(ItemQuery { max_quantity: Some(_), .. }), _) => {
                 Data::UpgradeRequired
             }
+            (Self::Changes(_) | Self::Webhooks | Self::ItemSummary(_), _) => Data::UpgradeRequired,
+            (Self::Items(query), _) if query.fuzzy || query.sort.is_some() || query.in_stock => Data::UpgradeRequired,
             (Self::Orders(query), _) if query.min_level() > 0 => Data::UpgradeRequired,
             (Self::Holds(query), _) if query.min_level() > 0 => Data::UpgradeRequired,
             (Self::WaitingList(number), Data::Item(item)) => {
@@ -154,6 +169,9 @@ impl Data {
                 | Self::WaitingList(_)
                 | Self::CursorGone { .. }
                 | Self::IndexNotReady { .. }
+                | Self::Changes(_)
+                | Self::Webhooks(_)
+                | Self::ItemSummary(_)
                 | Self::UpgradeRequired,
                 _,
             ) => Old::Item(None),

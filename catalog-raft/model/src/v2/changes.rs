@@ -1,0 +1,60 @@
+//! The feed of changed items: each item once, in the order of its last change.
+
+use std::{fmt, str::FromStr};
+
+use serde::{Deserialize, Serialize};
+
+use crate::{ItemNumber, Revision};
+
+/// A position in the feed. Its text is `c<history>-<revision>-<item>`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct ChangeCursor {
+    /// Tells this store from any other, and from itself after a restore.
+    pub history: u32,
+    /// The revision of the last change of an item.
+    pub revision: Revision,
+    /// That item, or [`ItemNumber::MAX`] for all of the revision.
+    pub item_number: ItemNumber,
+}
+
+impl fmt::Display for ChangeCursor {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "c{:08x}-{}", self.history, self.revision)?;
+        if self.item_number == ItemNumber::MAX { Ok(()) } else { write!(f, "-{}", self.item_number) }
+    }
+}
+
+/// A text that is not a [`ChangeCursor`].
+#[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
+#[error("not a cursor of changed items: use the `next` of a page")]
+pub struct InvalidChangeCursor;
+
+impl FromStr for ChangeCursor {
+    type Err = InvalidChangeCursor;
+
+    fn from_str(text: &str) -> Result<Self, InvalidChangeCursor> {
+        let parse = || {
+            let mut parts = text.strip_prefix('c')?.splitn(3, '-');
+            let (history, revision) = (u32::from_str_radix(parts.next()?, 16).ok()?, parts.next()?.parse().ok()?);
+            let item_number = parts.next().map_or(Ok(ItemNumber::MAX), str::parse).ok()?;
+            Some(Self { history, revision, item_number })
+        };
+        parse().ok_or(InvalidChangeCursor)
+    }
+}
+
+crate::record! {
+    /// Which changed items to list.
+    #[derive(Hash)]
+    #[non_exhaustive]
+    pub struct ChangeQuery: Request {
+        /// Continues behind this position. `None` lists all items.
+        after: Option<ChangeCursor>,
+        /// The maximum number of items. With 0 the page only tells where the feed ends.
+        limit: u32,
+    }
+    optional {
+        /// Leaves the attributes of the items out.
+        without_attributes: bool = (tag 1, level 7),
+    }
+}
