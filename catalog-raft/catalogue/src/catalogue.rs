@@ -3,8 +3,8 @@
 use std::{hint::black_box, io, sync::Arc};
 
 use catalog_model::{
-    Order, Revision, Version,
-    v2::{Action, Answer, Command},
+    ItemNumber, Order, Revision, Version,
+    v2::{Action, Answer, Command, Notes},
 };
 
 use crate::{
@@ -21,7 +21,8 @@ use crate::{
     limits::Limits,
     rows::{self, Hashes, IdempotencyKeys, JournalStart, Meta, RowWrite},
     selling::Selling,
-    waiting::{WaitingCounts, advance::advance},
+    waiting::{WaitingCounts, advance::advance, pause::pause_sales},
+    webhooks,
 };
 
 const HAS_ROW: &str = "a touched item has a row, and rows are never removed";
@@ -31,6 +32,8 @@ const HAS_ROW: &str = "a touched item has a row, and rows are never removed";
 pub struct Applied {
     /// One answer for each command, in order.
     pub answers: Vec<Answer>,
+    /// The notes of those answers that have any, each with its position.
+    pub notes: Vec<(usize, Notes)>,
     /// The event for watchers, or `None` if no item changed.
     pub event: Option<EncodedEvent>,
     /// The orders that the entry placed, in order. They are also in `rows`. The [`Ledger`] must return them from now on.
@@ -43,6 +46,8 @@ pub struct Applied {
     pub waiting: WaitingCounts,
     /// The customer and the version of each order that was erased, so that an index can drop them.
     pub erased: Vec<(Arc<str>, Version)>,
+    /// The items whose sale was paused because the store was restored.
+    pub paused: Vec<ItemNumber>,
 }
 
 /// The catalogue at one revision.
@@ -58,6 +63,7 @@ pub struct Catalogue {
     pub(super) hashes: Hashes,
     pub(super) level: Level,
     pub(super) group: u128,
+    pub(super) parent_group: u128,
 }
 
 impl Default for Catalogue {
@@ -75,8 +81,8 @@ impl Catalogue {
     pub(super) fn with_limits(limits: Limits) -> Self {
         let (view, window, idempotency_keys) = (View::default(), Window::new(limits), IdempotencyKeys::default());
         let selling = Selling { max_holds: limits.holds, max_places: limits.places, ..Selling::default() };
-        let (write_back, orders, hashes, level, group) = Default::default();
-        Self { limits, view, window, idempotency_keys, write_back, selling, orders, hashes, level, group }
+        let (write_back, orders, hashes, level, group, parent_group) = Default::default();
+        Self { limits, view, window, idempotency_keys, write_back, selling, orders, hashes, level, group, parent_group }
     }
 
     /// Applies the entry at `index` by the rules of its `level`. Its leader proposed it at `time_ms`, in milliseconds since the
@@ -110,17 +116,28 @@ impl Catalogue {
             self.selling.journal = JournalStart { since: index, opened_to: Some(0) };
         }
         let mut changes = EntryChanges::new(index, time_ms, level);
+        if self.selling.must_pause_sales && time_ms > 0 {
+            let (view, selling) = (&mut self.view, &mut self.selling);
+            let mut context = Context { view, selling, changes: &mut changes, ledger };
+            pause_sales(&mut context);
+            webhooks::pause_after_restore(&mut context);
+        }
         if level >= Level::Four && time_ms > 0 {
             self.pass_time(&mut changes, ledger)?;
         }
         let mut answers = Vec::with_capacity(commands.len());
-        for (n, command) in (level.first_n(time_ms)..).zip(commands) {
+        let first_n = level.first_n(time_ms, self.group);
+        for (n, command) in (first_n..).zip(commands) {
             changes.version.n = n;
-            answers.push(self.answer(&mut changes, command, ledger)?);
+            let (answer, notes) = self.answer(&mut changes, command, ledger)?;
+            if notes != Notes::default() {
+                changes.notes.push((answers.len(), notes));
+            }
+            answers.push(answer);
         }
         // Raft's own entries have no time to give to a hold or to the journal.
         if level >= Level::Six && (time_ms > 0 || !commands.is_empty()) {
-            changes.version.n = level.first_n(time_ms) + commands.len() as u32;
+            changes.version.n = first_n + commands.len() as u32;
             self.take_steps(&mut changes, ledger)?;
         }
         if self.selling.erased_at > 0 {
@@ -198,8 +215,14 @@ impl Catalogue {
         let remembered = self.window.len() as u64;
         let (horizon, idempotency_keys, clock) = (self.window.horizon(), self.idempotency_keys, self.selling.clock);
         let (orders, hashes, level, group) = (self.orders, self.hashes, self.level, self.group);
-        let Selling { journal, erased_at, .. } = self.selling;
-        Meta { horizon, orders, hashes, remembered, idempotency_keys, clock, level, group, journal, erased_at }
+        let (Selling { journal, erased_at, must_pause_sales, .. }, parent_group) = (&self.selling, self.parent_group);
+        Meta {
+            journal: *journal,
+            erased_at: *erased_at,
+            must_pause_sales: *must_pause_sales,
+            parent_group,
+            ..Meta::new(horizon, orders, hashes, remembered, idempotency_keys, clock, level, group)
+        }
     }
 
     /// Moves a finished index into the catalogue, so that items can be listed by topic and words. If the catalogue has an index
@@ -245,6 +268,14 @@ impl Catalogue {
         }
         changes.rows.extend(changes.placed.iter().map(|order| rows::put_order_id(order)));
         self.orders += changes.placed.iter().filter(|order| !order.lines.is_empty()).count() as u64;
+        for (order, is_left) in &changes.unshipped {
+            let key = rows::version_key(*order);
+            changes.rows.push(if *is_left {
+                rows::put_unshipped(&key)
+            } else {
+                RowWrite::delete(rows::Table::Unshipped, &key)
+            });
+        }
         for (version, row) in &changes.journal {
             changes.selling.change(rows::Table::Journal, &rows::version_key(*version), None, Some(row));
         }
@@ -274,8 +305,8 @@ impl Catalogue {
             "a row of a later level"
         );
         self.view.applied = index;
-        let EntryChanges { placed, rows, ended_holds, waiting, erased, .. } = changes;
-        Applied { answers, event, placed, rows, ended_holds, waiting, erased }
+        let EntryChanges { notes, placed, rows, ended_holds, waiting, erased, paused, .. } = changes;
+        Applied { answers, notes, event, placed, rows, ended_holds, waiting, erased, paused }
     }
 
     /// Updates the hash of each item that the entry touched, and writes the rows of those that did more than sell.
@@ -285,7 +316,7 @@ impl Catalogue {
         let (mut rewritten, mut write) = (rewritten.into_iter().peekable(), RowWrite::of_items());
         let mut event = EventEncoder::new(index, touched.len());
         for item_number in touched {
-            let kept = self.view.kept_mut(item_number).expect(HAS_ROW);
+            let kept = self.view.changed_mut(item_number, index).expect(HAS_ROW);
             write.put_instead(&rows::item_key(item_number), &kept.row);
             let hash = write.hash();
             let old_hash = std::mem::replace(&mut kept.hash, hash);

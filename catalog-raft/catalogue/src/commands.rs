@@ -2,7 +2,9 @@
 
 use std::{io, sync::Arc};
 
-use catalog_model::v2::{Action, Cancellation, Command, ItemPatch, MAX_REASON, Outcome, Return, StockCount};
+use catalog_model::v2::{
+    Action, Cancellation, Command, ItemPatch, MAX_REASON, Opening, Outcome, Return, StockCount, Transfer, Withdrawal,
+};
 
 use crate::{
     context::{Context, Stop},
@@ -10,8 +12,10 @@ use crate::{
     holds::rules as holds,
     idempotency::body::Body,
     items::{count, import, profile_rules, rules as items},
-    orders::{returns, rules as orders},
-    waiting::rules as waiting,
+    orders::{returns, rules as orders, supply::Supply},
+    waiting::{ahead, rules as waiting},
+    warehouse::{location_rules, shipments, transfers},
+    webhooks,
 };
 
 /// Executes a command that was not executed before. `body` is the command's.
@@ -33,15 +37,30 @@ fn reason_of(action: &Action) -> Option<&Arc<str>> {
     match action {
         Action::ChangeItem(ItemPatch { reason, .. })
         | Action::CountStock(StockCount { reason, .. })
+        | Action::Transfer(Transfer { reason, .. })
         | Action::Return(Return { reason, .. })
         | Action::Cancel(Cancellation { reason, .. }) => reason.as_ref(),
         _ => None,
     }
 }
 
+/// The same action by number, if it names its item by SKU.
+fn with_item_number(context: &Context<'_>, action: &Action) -> Result<Option<Action>, Outcome> {
+    let Some(sku) = action.item_sku() else { return Ok(None) };
+    let mut action = action.clone();
+    if let Action::ChangeItem(ItemPatch { item_number, sku: named, .. })
+    | Action::WithdrawItem(Withdrawal { item_number, sku: named, .. })
+    | Action::Open(Opening { item_number, sku: named, .. }) = &mut action
+    {
+        (*item_number, *named) = (context.resolve(sku)?, None);
+    }
+    Ok(Some(action))
+}
+
 #[deny(clippy::wildcard_enum_match_arm)]
 fn decide(context: &mut Context<'_>, command: &Command, body: &Body) -> Result<Outcome, Stop> {
-    match &command.action {
+    let resolved = with_item_number(context, &command.action)?;
+    match resolved.as_ref().unwrap_or(&command.action) {
         Action::AddItem(item) => items::add(context, item),
         Action::ChangeItem(patch) => items::change(context, patch),
         Action::WithdrawItem(withdrawal) => items::withdraw(context, withdrawal),
@@ -50,7 +69,8 @@ fn decide(context: &mut Context<'_>, command: &Command, body: &Body) -> Result<O
         Action::CountStock(count) => count::count(context, count),
         Action::Buy(purchase) => orders::buy(context, command.id, purchase, body),
         Action::Hold(hold) => holds::hold(context, command.id, hold, body),
-        Action::BuyHold { hold } => holds::buy(context, *hold),
+        Action::BuyHold { hold } => holds::buy(context, *hold, Supply::FREE),
+        Action::BuyHoldAhead(purchase) => ahead::buy_hold_or_place(context, purchase.hold),
         Action::ExtendHold { hold, seconds } => holds::extend(context, *hold, *seconds),
         Action::ReleaseHold { hold } => holds::release(context, *hold),
         Action::Return(units) => returns::take_back(context, units, body.lines()),
@@ -58,6 +78,11 @@ fn decide(context: &mut Context<'_>, command: &Command, body: &Body) -> Result<O
         Action::ChangeShop(patch) => Ok(profile_rules::change_shop(context, patch)),
         Action::Erase(ids) => erasure::erase(context, ids),
         Action::Open(opening) => waiting::open(context, opening),
+        Action::Ship(shipment) => shipments::ship(context, shipment, body.lines()),
+        Action::Transfer(transfer) => transfers::transfer(context, transfer),
+        Action::ChangeLocation(change) => location_rules::change(context, change),
+        Action::ChangeWebhook(change) => Ok(webhooks::change(context, command.id, change)?),
+        Action::ReportWebhook(progress) => Ok(webhooks::report(context, progress)?),
         _ => Err(Outcome::Invalid.into()),
     }
 }

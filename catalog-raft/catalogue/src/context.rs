@@ -64,6 +64,6 @@ impl Context<'_> {
         let Some(order) = self.order(hold)? else { return Ok(None) };
         let extras = self.extras(&order)?;
         let is_of_hold = matches!(extras.source, OrderSource::Hold | OrderSource::EndedHold);
-        Ok(is_of_hold.then(|| extras.into_details(order)))
+        Ok(is_of_hold.then(|| extras.into_details(order, &self.selling.shop)))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use catalog_model::{Item, ItemNumber, Order, Revision, Version};
+use catalog_model::{Item, ItemNumber, Order, Revision, Version, v2::Notes};
 
 use crate::{
     level::Level,
@@ -21,6 +21,8 @@ pub(super) struct EntryChanges {
     /// Items that were changed by something else than an order.
     rewritten: Vec<(ItemNumber, Before)>,
     pub placed: Vec<Arc<Order>>,
+    /// See [`Applied::notes`](crate::Applied::notes).
+    pub notes: Vec<(usize, Notes)>,
     /// Records for the dedup window of commands that placed no order, each with its `n`.
     pub others: Vec<(u32, DedupRecord)>,
     /// Records to keep for a day, each with its `n`.
@@ -38,6 +40,9 @@ pub(super) struct EntryChanges {
     pub lists: BTreeMap<ItemNumber, StoredList>,
     pub waiting: WaitingCounts,
     pub erased: Vec<(Arc<str>, Version)>,
+    pub paused: Vec<ItemNumber>,
+    /// The orders that have begun, or ceased, to have units left to ship.
+    pub unshipped: BTreeMap<Version, bool>,
 }
 
 /// The state of an item before the entry, and how it was withdrawn if it was.
@@ -52,7 +57,7 @@ impl EntryChanges {
     pub fn new(index: Revision, time_ms: u64, level: Level) -> Self {
         let version = Version { revision: index, n: 0 };
         let (sold, rewritten, placed, others, idempotency_keys, rows, selling) = Default::default();
-        let (by, reason, journal, lists, waiting, erased) = Default::default();
+        let (by, reason, journal, lists, waiting, erased, paused, unshipped) = Default::default();
         Self {
             version,
             time_ms,
@@ -60,6 +65,7 @@ impl EntryChanges {
             sold,
             rewritten,
             placed,
+            notes: Vec::new(),
             others,
             idempotency_keys,
             rows,
@@ -71,6 +77,8 @@ impl EntryChanges {
             lists,
             waiting,
             erased,
+            paused,
+            unshipped,
         }
     }
 

@@ -4,11 +4,12 @@ use std::io;
 
 use catalog_model::{
     Buyer, OrderId,
-    v2::{Action, Command, Erasure, MAX_ERASED_IDS, Outcome},
+    v2::{Action, Command, Erasure, HoldState, MAX_ERASED_IDS, Outcome},
 };
 
 use crate::{
     context::{Context, Stop},
+    level::Level,
     rows::{OrderExtras, StoredHold, StoredPlace, Table, version_key},
 };
 
@@ -31,6 +32,9 @@ pub(crate) fn note_retry(context: &mut Context<'_>, command: &Command, outcome: 
     let is_erased = match (&command.action, outcome) {
         (Action::Buy(_), Outcome::Placed(order)) => order.erased,
         (Action::Hold(new), Outcome::Held(hold)) => hold.buyer != new.purchase.buyer,
+        (Action::Hold(_), Outcome::NoSuchHold(_)) => {
+            context.selling.waiting.place(command.id).is_some_and(|place| place.erased)
+        }
         (Action::Hold(_), Outcome::AlreadyBought) => {
             context.order_of_hold(command.id)?.is_some_and(|order| order.erased)
         }
@@ -45,7 +49,12 @@ pub(crate) fn note_retry(context: &mut Context<'_>, command: &Command, outcome: 
 fn erase_place(context: &mut Context<'_>, id: OrderId) -> bool {
     let place = context.selling.waiting.place(id).filter(|place| place.buyer != Buyer::default());
     let Some(place) = place.cloned() else { return false };
-    context.put_place(id, Some(StoredPlace { buyer: Buyer::default(), ..place }));
+    let erased = context.changes.level >= Level::Seven;
+    context.put_place(id, Some(StoredPlace { buyer: Buyer::default(), erased, ..place }));
+    // Without its name the place would not keep its customer from joining again, and from getting twice the limit.
+    if erased && place.state == HoldState::Waiting {
+        context.leave(id);
+    }
     true
 }
 

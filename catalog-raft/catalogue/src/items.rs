@@ -1,5 +1,6 @@
 //! Items: their rules, their stock, and how they are kept in memory.
 
+mod changes;
 pub(crate) mod count;
 pub(crate) mod events;
 pub(crate) mod import;
@@ -11,6 +12,7 @@ pub(crate) mod profiles;
 mod query;
 pub(crate) mod range;
 pub(crate) mod rules;
+mod sorted;
 pub(crate) mod stock;
 pub(crate) mod view;
 pub(crate) mod writeback;

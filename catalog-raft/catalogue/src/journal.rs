@@ -1,11 +1,13 @@
-//! Writes the journal, so that the `on_hand_change`s of each item add up to its available and held units.
+//! Writes the journal, so that the `on_hand_change`s of each item add up to its units on hand, in all and at each location.
 //!
 //! An item that is older than the journal gets one opening entry: before its first change, or when a sweep over all items reaches
 //! it. No mark is stored for it. An item has its opening if the sweep has passed it, or if its version is from the journal's time.
 
+use std::sync::Arc;
+
 use catalog_model::{
     Item, ItemNumber, OrderId,
-    v2::{EntryKind, JournalLine},
+    v2::{EntryKind, JournalLine, LocationCode, MAIN},
 };
 
 use crate::{
@@ -13,6 +15,7 @@ use crate::{
     items::stock::stock_of,
     level::Level,
     rows::{JournalRow, JournalStart, StoredEntry},
+    warehouse::locations::main,
 };
 
 impl JournalStart {
@@ -21,12 +24,25 @@ impl JournalStart {
     }
 }
 
+/// Adds a change at a location to a line.
+pub(crate) fn add_change(line: &mut JournalLine, code: &LocationCode, change: i64) {
+    line.on_hand_change += change;
+    match line.locations.iter_mut().find(|(other, _)| other == code) {
+        Some((_, sum)) => *sum += change,
+        None => line.locations.push((code.clone(), change)),
+    }
+}
+
 impl Context<'_> {
     /// Adds an entry for the present command.
-    pub fn journal(&mut self, kind: EntryKind, order: Option<OrderId>, lines: Vec<JournalLine>) {
+    pub fn journal(&mut self, kind: EntryKind, order: Option<OrderId>, mut lines: Vec<JournalLine>) {
         let changes = &mut *self.changes;
         if changes.level < Level::Six {
             return;
+        }
+        // Main alone is not stored, so a shop without locations has the rows of earlier levels.
+        for line in lines.iter_mut().filter(|line| line.locations.iter().all(|(code, _)| **code == *MAIN)) {
+            line.locations = Vec::new();
         }
         let row =
             changes.journal.entry(changes.version).or_insert_with(|| JournalRow::new(changes.time_ms, Vec::new()));
@@ -36,12 +52,17 @@ impl Context<'_> {
         row.entries.push(StoredEntry { kind, order, lines });
     }
 
-    /// Adds an entry about a live item whose units on hand change by `change`.
+    /// Adds an entry about a live item whose units on hand change by `change`, at main.
     pub fn journal_stock(&mut self, kind: EntryKind, item_number: ItemNumber, change: i64) {
+        self.journal_stock_at(kind, item_number, &[(main().clone(), change)]);
+    }
+
+    /// The same with a change at each of some locations.
+    pub fn journal_stock_at(&mut self, kind: EntryKind, item_number: ItemNumber, changes: &[(LocationCode, i64)]) {
         let mut line = self.journal_line(item_number);
-        line.on_hand_change = change;
+        changes.iter().for_each(|(code, change)| add_change(&mut line, code, *change));
         if kind == EntryKind::Adjustment {
-            line.quantity = change.unsigned_abs();
+            line.quantity = line.on_hand_change.unsigned_abs();
         }
         self.journal(kind, None, vec![line]);
     }
@@ -55,16 +76,34 @@ impl Context<'_> {
         }
     }
 
-    fn journal_line(&self, item_number: ItemNumber) -> JournalLine {
+    /// Adds the title and the options of an item to the entry of its withdrawal, for reports.
+    pub fn journal_last_name(&mut self, item: &Item) {
+        let options = self.view.profiles.get(item.item_number).map(|profile| profile.options.clone());
+        let changes = &mut *self.changes;
+        if let Some(row) = changes.journal.get_mut(&changes.version).filter(|_| changes.level >= Level::Seven) {
+            row.withdrawn = Some((item.title.clone(), options.unwrap_or_default()));
+        }
+    }
+
+    /// Adds the reference of a shipment to its entry.
+    pub fn journal_reference(&mut self, reference: &Arc<str>) {
+        if let Some(row) = self.changes.journal.get_mut(&self.changes.version) {
+            row.reference = Some(reference.clone());
+        }
+    }
+
+    /// A line about a live item, without a change.
+    pub fn journal_line(&self, item_number: ItemNumber) -> JournalLine {
         let cost = self.view.item(item_number).expect("the item is live").cost;
         let mut line = JournalLine::new(item_number, self.on_hand(item_number), 0, cost);
         line.sku = self.view.profiles.get(item_number).and_then(|profile| profile.sku.clone());
         line
     }
 
-    /// The available and the held units of an item.
+    /// The free and the held units of an item, at all locations.
     pub fn on_hand(&self, item_number: ItemNumber) -> u64 {
-        stock_of(self.view, self.selling, item_number).map_or(0, |stock| stock.available + stock.held)
+        stock_of(self.view, self.selling, item_number)
+            .map_or(0, |stock| stock.available + stock.held + self.selling.set_aside(item_number))
     }
 
     /// Writes the item's opening entry if it lacks one. This must precede each change of an item or of its units on hand.

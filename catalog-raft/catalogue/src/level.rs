@@ -4,6 +4,7 @@
 //! upgrade decides like those that applied it before. What is stored follows the level too: until the group's level rises, a
 //! program of before the upgrade can read it.
 
+use catalog_model::Version;
 use serde::{Deserialize, Serialize};
 
 /// The rules of an entry, by the number that is in the log. Append-only.
@@ -26,7 +27,9 @@ pub enum Level {
     /// Entries have [`catalog_model::v2`] commands, and rows may have optional fields. Cancelled orders and released holds are
     /// marked, ended holds are kept for three days, live holds count towards a new limit, and the store's time runs while it is idle.
     Six = 6,
-    /// The rules and rows of level 6.
+    /// A pause keeps a waiting list and its opening, and a restore pauses sales. Orders keep their currency and options, and can go
+    /// ahead of a list. Erasure ends places. Versions tell which group made them. Shipments and locations. Subscriptions,
+    /// references, and prices of lines. A withdrawn item keeps its revision.
     Seven = 7,
 }
 
@@ -55,17 +58,27 @@ impl Level {
         }
     }
 
-    /// The `n` of the first command of an entry that was proposed at `time_ms`.
+    /// The `n` of the first command of an entry that was proposed at `time_ms` in `group`.
     ///
-    /// An entity tag consists of a revision and an `n`. In a store that is set up anew, revisions start again at 1. Since `n`
-    /// depends on the time, no tag of the old store is valid in the new one.
-    pub(super) fn first_n(self, time_ms: u64) -> u32 {
+    /// An entity tag consists of a revision and an `n`. In a store that is set up again, revisions start again at 1. Since `n`
+    /// depends on the group, or below level 7 on the time, no tag of the old store is valid in the new one.
+    pub(super) fn first_n(self, time_ms: u64, group: u128) -> u32 {
         /// 2^64 divided by the golden ratio, which maps times close together to values far apart.
         const SPREAD: u64 = 0x9E37_79B9_7F4A_7C15;
+        // 31 bits, so that adding the number of commands cannot overflow.
         match self {
             Self::One => 0,
-            // 31 bits, so that adding the number of commands cannot overflow.
-            _ => (time_ms.wrapping_mul(SPREAD) >> 33) as u32,
+            Self::Two | Self::Three | Self::Four | Self::Five | Self::Six => {
+                (time_ms.wrapping_mul(SPREAD) >> 33) as u32
+            }
+            Self::Seven => (group >> 97) as u32,
         }
     }
+}
+
+/// Whether `group` has made a version, at level 7 or later. Of two unrelated groups, one pair in 65,536 is mistaken.
+pub(crate) fn is_of_group(version: Version, group: u128) -> bool {
+    /// More than the commands and steps of any entry.
+    const MAX_CHANGES: u32 = 1 << 15;
+    group != 0 && version.n.wrapping_sub(Level::Seven.first_n(0, group)) < MAX_CHANGES
 }

@@ -5,12 +5,13 @@
 //! chance. So replicas that apply the same log give the same answers, rows and hashes.
 //!
 //! [`Restore`] makes a catalogue from stored rows. The rules are grouped by subject, in `items`, `orders`, `holds`, `waiting`,
-//! `journal` and `idempotency`.
+//! `warehouse`, `webhooks`, `journal` and `idempotency`.
 //! `commands` picks the rule, each rule works on a `Context`, and [`rows`] knows how its results are stored.
 
 mod catalogue;
 mod commands;
 mod context;
+mod currencies;
 mod entry_changes;
 mod erasure;
 mod holds;
@@ -21,6 +22,7 @@ mod ledger;
 mod level;
 mod limits;
 mod memory;
+mod notes;
 mod orders;
 mod reads;
 pub mod reports;
@@ -33,6 +35,8 @@ mod selling_rows;
 #[cfg(test)]
 mod tests;
 mod waiting;
+mod warehouse;
+mod webhooks;
 
 pub use catalogue::{Applied, Catalogue};
 pub use items::{events::EncodedEvent, index_builder::IndexBuilder, range::ItemRange, view::View};
@@ -40,8 +44,7 @@ pub use ledger::{IdempotencyKeyRow, Ledger};
 pub use level::Level;
 pub use limits::{LASTING_KEYS, LASTS_MS, Limits, WINDOW, WINDOW_RECORDS};
 pub use memory::MemoryStore;
-pub use reads::{find_order, order_details};
 pub use restore::Restore;
 pub use rows::{IdempotencyKeys, Row};
 pub use selling::LONGEST_STEP_MS;
-pub use waiting::WaitingCounts;
+pub use waiting::{WaitingCounts, pause::SalesInBackup};

@@ -11,7 +11,6 @@ use crate::{
     catalogue::{Applied, Catalogue},
     ledger::{IdempotencyKeyRow, Ledger},
     level::Level,
-    reads::find_order,
     reports::{IndexBatch, Reports, Rows, Tables, erased_rows},
     rows::{self, Meta, RowWrite, Table},
 };
@@ -46,7 +45,8 @@ impl MemoryStore {
 
     /// An empty store whose upgrade is not finished.
     pub fn at_level(level: Level) -> Self {
-        Self { catalogue: Catalogue::new(), ledger: MemoryLedger::default(), level }
+        // With this id, the commands of an entry are numbered from 0, so tests can name versions.
+        Self { catalogue: Catalogue { group: 1, ..Catalogue::new() }, ledger: MemoryLedger::default(), level }
     }
 
     /// The state.
@@ -99,7 +99,10 @@ impl MemoryStore {
                 let details = |item| if query.with_stock { catalogue.with_stock(item) } else { item };
                 Data::Items { items: items.into_iter().map(details).collect(), more }
             }
-            ReadScope::Order(id) => Data::Order(find_order(*id, ledger).expect(INTACT)),
+            ReadScope::ItemSummary(query) => {
+                Data::ItemSummary(catalogue.items().summary(query).expect("a catalogue that began empty has its index"))
+            }
+            ReadScope::Order(id) => Data::Order(catalogue.order(*id, ledger).expect(INTACT)),
             ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => {
                 self.reports().read(scope, catalogue.applied(), Some(catalogue.items())).expect(INTACT).1
             }
@@ -108,6 +111,8 @@ impl MemoryStore {
             ReadScope::WaitingList(number) => Data::WaitingList(catalogue.waiting_list(*number)),
             ReadScope::Stock(number) => Data::Stock(catalogue.stock(*number)),
             ReadScope::Shop => Data::Shop(catalogue.shop().clone()),
+            ReadScope::Changes(query) => Data::Changes(catalogue.items().changes(catalogue.group(), query)),
+            ReadScope::Webhooks => Data::Webhooks(catalogue.webhooks().map(|it| it.webhook.clone()).collect()),
             _ => unreachable!("the lint above keeps this match complete"),
         }
     }

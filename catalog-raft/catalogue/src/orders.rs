@@ -1,5 +1,7 @@
 //! Orders: placing, returning and cancelling them, and limits for each customer.
 
 pub(crate) mod customers;
+pub(crate) mod lookup;
 pub(crate) mod returns;
 pub(crate) mod rules;
+pub(crate) mod supply;

@@ -1,10 +1,10 @@
 //! Reads of stock, holds and single orders.
 
-use std::{io, sync::Arc};
+use std::io;
 
 use catalog_model::{
     ItemNumber, Order, OrderId, Stock,
-    v2::{Absence, HoldDetails, ItemDetails, OrderDetails, Shop, WaitingList},
+    v2::{Absence, HoldDetails, ItemDetails, OrderDetails, Shop, WaitingList, WarehouseStock},
 };
 
 use crate::{
@@ -12,13 +12,18 @@ use crate::{
     holds::set::as_answer,
     items::stock::stock_of,
     ledger::Ledger,
-    rows::{OrderExtras, Table, read_value, version_key},
+    rows::{OrderExtras, StoredWebhook, Table, read_value, version_key},
 };
 
 impl Catalogue {
     /// The settings of the shop.
     pub fn shop(&self) -> &Shop {
         &self.selling.shop
+    }
+
+    /// All subscriptions.
+    pub fn webhooks(&self) -> impl Iterator<Item = &StoredWebhook> {
+        self.selling.webhooks.values()
     }
 
     /// The stock of an item.
@@ -29,6 +34,8 @@ impl Catalogue {
     /// An item of this revision, with its stock.
     pub fn with_stock(&self, mut details: ItemDetails) -> ItemDetails {
         details.stock = self.stock(details.item.item_number);
+        let warehouse = self.selling.warehouse_stock(&self.view, details.item.item_number);
+        details.warehouse = (warehouse != WarehouseStock::default()).then(|| Box::new(warehouse));
         details
     }
 
@@ -59,28 +66,20 @@ impl Catalogue {
     /// Holds that have not ended, in order of their ids, from the one after `after` on.
     pub fn holds(&self, after: Option<OrderId>) -> impl Iterator<Item = HoldDetails> {
         let now_ms = self.selling.clock.now_ms;
-        self.selling.holds.live_after(after).map(move |(id, hold)| as_answer(id, hold, now_ms))
+        self.selling.holds.live_after(after).map(move |(id, hold)| as_answer(id, hold, now_ms, self.shop()))
     }
-}
 
-/// An order, or why there is none.
-///
-/// # Errors
-/// The ledger's.
-pub fn find_order(id: OrderId, ledger: &dyn Ledger) -> io::Result<Result<OrderDetails, Absence>> {
-    Ok(match ledger.order(id)? {
-        Some(order) if order.lines.is_empty() => Err(Absence::Cancelled),
-        Some(order) => Ok(order_details(order, ledger)?),
-        None => Err(Absence::Unknown),
-    })
-}
-
-/// Adds what the ledger knows of an order besides its lines.
-///
-/// # Errors
-/// The ledger's.
-pub fn order_details(order: Arc<Order>, ledger: &dyn Ledger) -> io::Result<OrderDetails> {
-    Ok(extras_of(&order, ledger)?.into_details(order))
+    /// An order, or why there is none.
+    ///
+    /// # Errors
+    /// The ledger's.
+    pub fn order(&self, id: OrderId, ledger: &dyn Ledger) -> io::Result<Result<OrderDetails, Absence>> {
+        Ok(match ledger.order(id)? {
+            Some(order) if order.lines.is_empty() => Err(Absence::Cancelled),
+            Some(order) => Ok(extras_of(&order, ledger)?.into_details(order, self.shop())),
+            None => Err(Absence::Unknown),
+        })
+    }
 }
 
 fn extras_of(order: &Order, ledger: &dyn Ledger) -> io::Result<OrderExtras> {

@@ -6,6 +6,7 @@
 
 mod indexer;
 mod journal;
+mod names;
 mod orders;
 mod periods;
 mod postings;
@@ -16,7 +17,7 @@ use std::{cell::Cell, io};
 
 use catalog_model::{
     Revision,
-    v2::{Data, ReadScope},
+    v2::{Data, ReadScope, Shop},
 };
 
 #[cfg(test)]
@@ -70,6 +71,7 @@ pub struct Reports<'a> {
     tables: &'a dyn Tables,
     revision: Revision,
     meta: Meta,
+    shop: Shop,
     progress: Progress,
     pub(crate) bounds: Bounds,
     bytes_read: Cell<usize>,
@@ -80,9 +82,10 @@ pub struct Reports<'a> {
 impl<'a> Reports<'a> {
     /// `revision` and `meta` are those of `tables`.
     pub fn new(tables: &'a dyn Tables, revision: Revision, meta: Meta) -> Self {
-        let (progress, bounds, bytes_read, error) = Default::default();
-        let mut reports = Self { tables, revision, meta, progress, bounds, bytes_read, error };
+        let (shop, progress, bounds, bytes_read, error) = Default::default();
+        let mut reports = Self { tables, revision, meta, shop, progress, bounds, bytes_read, error };
         reports.progress = reports.get(Table::Postings, &postings::PROGRESS_KEY).unwrap_or_default();
+        reports.shop = reports.get(Table::Shop, &[]).unwrap_or_default();
         reports
     }
 
@@ -94,7 +97,9 @@ impl<'a> Reports<'a> {
     /// The disk's; `InvalidData` if a row is damaged; `InvalidInput` for any other scope.
     pub fn read(mut self, scope: &ReadScope, at_least: Revision, items: Option<&View>) -> io::Result<(Revision, Data)> {
         let data = match scope {
-            ReadScope::Orders(query) if !orders::is_filtered(query) => self.order_page(query),
+            ReadScope::Orders(query) if !orders::is_filtered(query) || orders::wants_unshipped(query) => {
+                self.order_page(query)
+            }
             _ if self.meta.level < Level::Six => Data::UpgradeRequired,
             ReadScope::Orders(query) => self.with_index(at_least, |reports| reports.order_page(query)),
             ReadScope::Journal(query) => self.journal(query, at_least),

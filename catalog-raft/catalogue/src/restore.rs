@@ -147,14 +147,21 @@ impl Restore {
             Table::Orders => return self.orders(key, value).map(drop),
             Table::Dedup => return self.dedup(key, value),
             Table::IdempotencyKeys => return self.idempotency_keys(key, value),
-            Table::CustomerOrders | Table::Postings | Table::Sales | Table::OrderIds | Table::IdempotencyKeyIds => {
+            Table::CustomerOrders
+            | Table::Postings
+            | Table::Sales
+            | Table::OrderIds
+            | Table::IdempotencyKeyIds
+            | Table::Unshipped => {
                 return Ok(());
             }
             Table::Profiles => {
                 self.catalogue.view.profiles.set(rows::read_item_key(key)?, Some(rows::read_value(value)?))
             }
             Table::Shop => selling.shop = rows::read_value(value)?,
+            Table::Shelves => selling.shelves.load(rows::read_item_key(key)?, rows::read_value(value)?, &selling.shop),
             Table::Holds => selling.holds.put(rows::read_id_key(key)?, rows::read_value(value)?),
+            Table::Webhooks => drop(selling.webhooks.insert(rows::read_id_key(key)?, rows::read_value(value)?)),
             Table::CustomerLimits => {
                 selling.limits.insert(rows::read_item_key(key)?, rows::read_value(value)?);
             }
@@ -262,7 +269,8 @@ impl Restore {
         catalogue.idempotency_keys = meta.idempotency_keys;
         catalogue.selling.clock = meta.clock;
         (catalogue.selling.journal, catalogue.selling.erased_at) = (meta.journal, meta.erased_at);
-        (catalogue.level, catalogue.group) = (meta.level, meta.group);
+        (catalogue.level, catalogue.group, catalogue.parent_group) = (meta.level, meta.group, meta.parent_group);
+        catalogue.selling.must_pause_sales = meta.must_pause_sales;
         others.extend(idempotency_keys);
         others.sort_by_key(|(version, _)| *version);
         fill(&mut catalogue.window, placed, others)?;
@@ -281,7 +289,7 @@ impl Restore {
                 meta.horizon
             )));
         }
-        catalogue.view.applied = applied;
+        (catalogue.view.applied, catalogue.view.loaded_at) = (applied, applied);
         catalogue.window.restore_horizon(meta.horizon);
         catalogue.hashes = hashes;
         Ok(catalogue)

@@ -11,6 +11,8 @@ mod meta;
 mod table;
 mod values;
 mod waiting;
+mod warehouse;
+mod webhook;
 mod write;
 
 pub use encoding::FORMAT;
@@ -27,6 +29,8 @@ pub use values::{
     read_dedup, read_idempotency_key_id, read_idempotency_keys, read_item, read_order_id, read_orders, read_value,
 };
 pub use waiting::{Claim, Draw, StoredList, StoredPlace, Turn};
+pub use warehouse::{Shelf, Source, StoredShelves};
+pub use webhook::StoredWebhook;
 pub use write::{RowWrite, derived_rows, put_idempotency_key_id, put_item, put_order_id, row_hash};
 
 #[cfg(test)]
@@ -34,4 +38,5 @@ pub(crate) use encoding::decode;
 pub(crate) use encoding::{encode_onto, invalid, misplaced};
 pub(crate) use write::{
     delete_dedup, delete_idempotency_key_id, delete_idempotency_keys, put_dedup, put_idempotency_keys, put_orders,
+    put_unshipped,
 };

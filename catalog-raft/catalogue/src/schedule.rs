@@ -19,15 +19,17 @@ impl Catalogue {
         Some(at_ms.saturating_sub(self.selling.clock.now_ms))
     }
 
-    /// Whether the last entry may have left work to the next: opening entries of the journal, or steps of waiting lists.
+    /// Whether the last entry may have left work to the next: opening entries of the journal, the pause after a restore, or steps of
+    /// waiting lists.
     pub fn has_backlog(&self) -> bool {
         let waiting = &self.selling.waiting;
         self.selling.journal.opened_to.is_some()
+            || self.selling.must_pause_sales
             || !waiting.due.is_empty()
             || waiting.timeouts.first().is_some_and(|(at_ms, _)| *at_ms <= self.selling.clock.now_ms)
     }
 
-    /// The items whose sale should have opened by `time_ms`, in milliseconds since the Unix epoch.
+    /// The items whose sale should have opened by `time_ms`, in milliseconds since the Unix epoch. Paused ones wait.
     pub fn due_to_open(&self, time_ms: u64) -> impl Iterator<Item = ItemNumber> {
         self.view.profiles.opening_by(time_ms)
     }

@@ -1,16 +1,17 @@
-//! The state in memory besides items and remembered commands: holds, waiting lists, limits and settings.
+//! The state in memory besides items and remembered commands: holds, waiting lists, limits, shelves, subscriptions and settings.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use catalog_model::{
-    ItemNumber, OrderId, Revision,
+    CommandId, ItemNumber, OrderId, Revision,
     v2::{Absence, HoldDetails, Shop},
 };
 
 use crate::{
     holds::set::{Holds, as_answer},
-    rows::{Clock, CustomerLimit, JournalStart},
+    rows::{Clock, CustomerLimit, JournalStart, StoredWebhook},
     waiting::set::Waiting,
+    warehouse::shelf_set::Shelves,
 };
 
 /// The most that the store's time goes on from one entry to the next, in milliseconds.
@@ -25,6 +26,8 @@ pub(super) struct Selling {
     /// The items that have, or had, a limit for each customer.
     pub limits: BTreeMap<ItemNumber, CustomerLimit>,
     pub shop: Shop,
+    pub shelves: Shelves,
+    pub webhooks: BTreeMap<CommandId, StoredWebhook>,
     pub voided: Voided,
     /// The most places, counted as the holds are.
     pub max_places: u64,
@@ -32,6 +35,8 @@ pub(super) struct Selling {
     pub journal: JournalStart,
     /// See [`Meta::erased_at`](crate::rows::Meta::erased_at).
     pub erased_at: Revision,
+    /// See [`Meta::must_pause_sales`](crate::rows::Meta::must_pause_sales).
+    pub must_pause_sales: bool,
 }
 
 impl Selling {
@@ -39,8 +44,8 @@ impl Selling {
     pub fn hold_or_place(&self, id: OrderId) -> Option<Result<HoldDetails, Absence>> {
         match self.holds.get(id) {
             Some(hold) if hold.released => Some(Err(Absence::Released)),
-            Some(hold) => Some(Ok(as_answer(id, hold, self.clock.now_ms))),
-            None => self.waiting.details(id),
+            Some(hold) => Some(Ok(as_answer(id, hold, self.clock.now_ms, &self.shop))),
+            None => self.waiting.details(id, &self.shop),
         }
     }
 

@@ -4,6 +4,7 @@ mod counts;
 mod dedup;
 mod erasure;
 mod fates;
+mod feed;
 mod fuzz;
 mod golden;
 mod idempotency_keys;
@@ -11,6 +12,8 @@ mod import;
 mod journal;
 mod level_five;
 mod model;
+mod past_orders;
+mod pauses;
 mod profiles;
 mod random;
 mod reports;
@@ -22,6 +25,9 @@ mod shop;
 mod six_random;
 mod waiting;
 mod waiting_random;
+mod warehouse;
+mod warehouse_random;
+mod webhooks;
 mod writeback;
 
 use std::{collections::BTreeMap, io, sync::Arc};
@@ -35,6 +41,7 @@ use catalog_model::{
 
 use super::{
     Catalogue, EncodedEvent, IdempotencyKeyRow, Ledger, Level, Limits, Restore, Row,
+    reports::{Rows, Tables},
     rows::{self, Hashes, Meta, OrderExtras, OrderSource, RowWrite, Table},
 };
 
@@ -141,6 +148,21 @@ pub(super) fn hash_of_items<'a>(
     rows.map(hash).fold(0, u128::wrapping_add)
 }
 
+impl Tables for Store {
+    fn get(&self, table: Table, key: &[u8]) -> io::Result<Option<Vec<u8>>> {
+        self.selling(table, key)
+    }
+
+    fn scan(&self, table: Table, key: &[u8], backwards: bool) -> Rows<'_> {
+        let is_wanted = |other: &[u8]| if backwards { other <= key } else { other >= key };
+        let mut rows: Vec<_> = self.rows(table).filter(|(other, _)| is_wanted(other)).collect();
+        if backwards {
+            rows.reverse();
+        }
+        Box::new(rows.into_iter().map(|(key, value)| Ok((key[..].into(), value[..].into()))))
+    }
+}
+
 impl Ledger for Store {
     fn order(&self, id: OrderId) -> io::Result<Option<Arc<Order>>> {
         let Some(version) = self.get(Table::OrderIds, &rows::id_key(id)) else {
@@ -192,11 +214,6 @@ fn time_ms(index: Revision) -> u64 {
     1_000 + index
 }
 
-/// The version of the `n`-th command of an entry of the newest level.
-fn nth_version(revision: Revision, n: u32) -> Version {
-    Version { revision, n: Level::NEWEST.first_n(time_ms(revision)) + n }
-}
-
 /// A catalogue and its store.
 struct Replica {
     limits: Limits,
@@ -239,6 +256,11 @@ impl Replica {
 
     fn next(&self) -> Revision {
         self.catalogue.applied() + 1
+    }
+
+    /// The version of the `n`-th command of an entry of the newest level.
+    fn nth_version(&self, revision: Revision, n: u32) -> Version {
+        Version { revision, n: Level::NEWEST.first_n(time_ms(revision), self.catalogue.group()) + n }
     }
 
     /// Has it begin at the first level, and reach the next ones at these revisions.

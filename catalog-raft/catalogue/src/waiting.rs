@@ -1,9 +1,12 @@
 //! Waiting lists: places that become holds, in order, as units become free.
 //!
 //! Commands only join, leave and open (`rules`). The draw, promotions and the end of a list follow at the end of each log entry,
-//! in bounded steps (`advance`). That is safe because nothing else takes an item while anybody waits for it.
+//! in bounded steps (`advance`). That is safe because nothing else takes an item while anybody waits for it, except an order
+//! that the shop puts `ahead`.
 
 pub(crate) mod advance;
+pub(crate) mod ahead;
+pub(crate) mod pause;
 mod queue;
 pub(crate) mod rules;
 pub(crate) mod set;

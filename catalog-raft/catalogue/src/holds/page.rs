@@ -1,9 +1,11 @@
 //! Pages of holds and places.
 
+use std::sync::Arc;
+
 use catalog_model::{
     Buyer, OrderLine,
     protocol::CHUNK,
-    v2::{Data, HoldFilter, HoldQuery, HoldState},
+    v2::{Data, HoldFilter, HoldQuery, HoldState, Terms},
 };
 
 use crate::catalogue::Catalogue;
@@ -17,18 +19,21 @@ impl Catalogue {
         let (holds, waiting) = (&self.selling.holds, &self.selling.waiting);
         let limit = CHUNK.min(query.limit as usize);
         let scan = if *query == HoldQuery::new(query.after, query.limit) { limit + 1 } else { MAX_SCAN };
-        let matches = |buyer: &Buyer, lines: &[OrderLine]| {
-            query.customer.as_deref().is_none_or(|customer| buyer.customer.as_deref() == Some(customer))
+        let matches = |buyer: &Buyer, lines: &[OrderLine], terms: &Option<Arc<Terms>>| {
+            let reference = terms.as_ref().and_then(|terms| terms.reference.as_deref());
+            query.reference.as_deref().is_none_or(|wanted| reference == Some(wanted))
+                && query.customer.as_deref().is_none_or(|customer| buyer.customer.as_deref() == Some(customer))
                 && query.item.is_none_or(|item| lines.iter().any(|line| line.item_number == item))
         };
         let count = |state| if query.state == state || query.state == HoldFilter::Any { scan + 1 } else { 0 };
 
         let live = holds.live_after(query.after).take(count(HoldFilter::Held));
         let ended = holds.ended_after(query.after).take(count(HoldFilter::Any));
-        let mut seen: Vec<_> = live.chain(ended).map(|(id, hold)| (id, matches(&hold.buyer, &hold.lines))).collect();
+        let mut seen: Vec<_> =
+            live.chain(ended).map(|(id, hold)| (id, matches(&hold.buyer, &hold.lines, &hold.terms))).collect();
         seen.extend(waiting.after(query.after).take(count(HoldFilter::Waiting)).map(|(id, place)| {
             let is_listed = place.state == HoldState::Waiting || query.state == HoldFilter::Any;
-            (id, is_listed && matches(&place.buyer, std::slice::from_ref(&place.line)))
+            (id, is_listed && matches(&place.buyer, std::slice::from_ref(&place.line), &place.terms))
         }));
         seen.sort();
 

@@ -10,10 +10,11 @@ use catalog_model::{
 use super::set::SLACK_MS;
 use crate::{
     context::{Context, Stop},
+    currencies::inherited_mark,
     idempotency::body::{Body, unpriced},
     items::stock::Cause,
     level::Level,
-    orders::rules::{self as orders, Supply},
+    orders::{rules as orders, supply::Supply},
     rows::{OrderExtras, OrderSource, StoredHold, Table, id_key},
     waiting::rules::join,
 };
@@ -26,7 +27,11 @@ const SOONER_BELOW_SIX_MS: u64 = (MAX_GRACE_SECONDS as u64 - 60 * 60) * 1000;
 /// Makes a hold, and releases the one that it replaces.
 pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: &Body) -> Result<Outcome, Stop> {
     let NewHold { ref purchase, seconds, replaces, grace_seconds, .. } = *new;
-    if !is_duration(seconds) || grace_seconds.is_some_and(|grace| grace > MAX_GRACE_SECONDS) {
+    if !is_duration(seconds)
+        || purchase.ahead
+        || purchase.shipped
+        || grace_seconds.is_some_and(|grace| grace > MAX_GRACE_SECONDS)
+    {
         return Err(Outcome::Invalid.into());
     }
     if let Some(wait) = new.wait
@@ -42,7 +47,8 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
     }
     let holds = &context.selling.holds;
     let replaced = replaces.and_then(|old| holds.get(old)).filter(|old| !old.has_ended);
-    let lines = orders::check_purchase(context, purchase, body.lines(), Supply::Stock { replaced })?;
+    let (lines, terms) = orders::check_purchase(context, purchase, body.lines(), Supply::Stock { replaced })?;
+    let from = context.allocate(&lines, purchase.sourcing.as_deref(), Supply::Stock { replaced })?;
     // No stock bounds the held units of an untracked item.
     let is_too_many = |line: &OrderLine| {
         holds.held(line.item_number) + line.quantity > MAX_NUMBER && !context.view.is_tracked(line.item_number)
@@ -59,12 +65,17 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
         context.leave(old);
     }
     context.forget_hold_if_full();
-    context.take_stock(&lines, Cause::Hold);
+    context.take_stock(&lines, &from, Cause::Hold);
     context.add_units(purchase.buyer.customer.as_deref(), &lines)?;
     let hold = StoredHold {
         version: context.changes.version,
         time_ms: context.changes.time_ms,
         skus: context.skus_of(&lines).into(),
+        options: context.options_of(&lines).into(),
+        currency_era: None,
+        from: from.into(),
+        sourcing: purchase.sourcing.clone(),
+        terms,
         lines,
         buyer: purchase.buyer.clone(),
         ends_ms: context.end_after(seconds),
@@ -79,24 +90,30 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
     Ok(context.held(id).expect("it was just made"))
 }
 
-/// Makes an order of a hold. Sending it again gives the same order.
-pub(crate) fn buy(context: &mut Context<'_>, id: OrderId) -> Result<Outcome, Stop> {
+/// Makes an order of a hold. Sending it again gives the same order. One that has ended takes its units from `supply`.
+pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, supply: Supply<'_>) -> Result<Outcome, Stop> {
     let Some(hold) = context.selling.holds.get(id).filter(|hold| !hold.released).cloned() else {
         return match context.order_of_hold(id)? {
             Some(order) => Ok(Outcome::Placed(order)),
             None => Err(context.no_such_hold(id)?.into()),
         };
     };
-    let mut source = OrderSource::Hold;
+    context.check_commitment(&hold.lines)?;
+    let (mut source, mut from) = (OrderSource::Hold, hold.from.to_vec());
     if hold.has_ended {
         let customer = hold.buyer.customer.as_deref();
         // Whether all can be had. The prices stay those of the hold.
-        orders::price(context, &unpriced(&hold.lines), &[], Supply::FREE)?;
+        orders::price(context, &unpriced(&hold.lines), &[], hold.sourcing.as_deref(), supply)?;
         if !hold.erased {
             context.check_limits(customer, &hold.lines, None)?;
+            context.check_limits_with_places(customer, &hold.lines, supply)?;
         }
-        context.take_stock(&hold.lines, Cause::Sale);
+        from = context.allocate(&hold.lines, hold.sourcing.as_deref(), supply)?;
+        context.take_stock(&hold.lines, &from, Cause::Sale);
         context.add_units(customer, &hold.lines)?;
+        if matches!(supply, Supply::Ahead) {
+            context.note_overtaking(customer, &hold.lines)?;
+        }
         source = OrderSource::EndedHold;
     } else if context.changes.level >= Level::Six {
         context.add_missed_units(&hold)?;
@@ -108,9 +125,13 @@ pub(crate) fn buy(context: &mut Context<'_>, id: OrderId) -> Result<Outcome, Sto
     context.put_hold(id, None);
     let extras = OrderExtras {
         source,
+        sources: context.commit(&hold.lines, &from, false),
         buyer: hold.buyer,
+        terms: hold.terms,
         skus: hold.skus.into(),
         erased: hold.erased,
+        options: hold.options.into(),
+        currency_era: inherited_mark(&context.selling.shop, hold.version, hold.currency_era),
         ..OrderExtras::default()
     };
     Ok(Outcome::Placed(orders::record(context, id, hold.lines, extras)))
@@ -208,6 +229,10 @@ impl Context<'_> {
         let mark = StoredHold {
             lines: Vec::new(),
             skus: Box::default(),
+            options: Box::default(),
+            from: Box::default(),
+            sourcing: None,
+            terms: None,
             buyer: Buyer::default(),
             ends_ms,
             has_ended: true,
@@ -222,9 +247,7 @@ impl Context<'_> {
     /// Puts the units of a hold back into stock, unless it has ended.
     pub fn give_back(&mut self, id: OrderId) -> io::Result<()> {
         let Some(hold) = self.selling.holds.get(id).filter(|hold| !hold.has_ended).cloned() else { return Ok(()) };
-        for line in &hold.lines {
-            self.move_stock(line.item_number, line.quantity.cast_signed(), Cause::Hold);
-        }
+        self.move_lines(&hold.lines, &hold.from, 1, Cause::Hold);
         self.remove_held_units(&hold)
     }
 

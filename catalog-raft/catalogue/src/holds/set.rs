@@ -7,10 +7,10 @@ use std::{
 
 use catalog_model::{
     Hold, ItemNumber, OrderId,
-    v2::{HoldDetails, MAX_GRACE_SECONDS},
+    v2::{HoldDetails, LocationCode, MAIN, MAX_GRACE_SECONDS, Shop},
 };
 
-use crate::rows::StoredHold;
+use crate::{currencies::currency_of, rows::StoredHold, warehouse::locations::or_main};
 
 /// A hold lasts that much longer than it was asked for, so that one jump of a leader's clock ends none early.
 pub(crate) const SLACK_MS: u64 = 2_000;
@@ -27,6 +27,8 @@ pub(crate) struct Holds {
     ended: BTreeSet<(u64, OrderId)>,
     /// Units in holds that have not ended.
     held: BTreeMap<ItemNumber, u64>,
+    /// Those of them that are not at main.
+    elsewhere: BTreeMap<ItemNumber, BTreeMap<LocationCode, u64>>,
 }
 
 impl Holds {
@@ -47,6 +49,23 @@ impl Holds {
     /// Units of an item in holds.
     pub fn held(&self, item_number: ItemNumber) -> u64 {
         self.held.get(&item_number).copied().unwrap_or(0)
+    }
+
+    /// Those at each location but main that has any.
+    pub fn held_elsewhere(&self, item_number: ItemNumber) -> impl Iterator<Item = (&LocationCode, u64)> {
+        self.elsewhere.get(&item_number).into_iter().flatten().map(|(code, units)| (code, *units))
+    }
+
+    /// Those at one location.
+    pub fn held_at(&self, item_number: ItemNumber, code: &str) -> u64 {
+        let others = self.held_elsewhere(item_number).filter(|(other, _)| code == MAIN || ***other == *code);
+        let units = others.map(|(_, units)| units).sum();
+        if code == MAIN { self.held(item_number) - units } else { units }
+    }
+
+    /// Whether any unit is held at a location other than main.
+    pub fn uses(&self, code: &str) -> bool {
+        self.elsewhere.values().any(|held| held.contains_key(code))
     }
 
     /// When the next one ends, by the store's time.
@@ -98,6 +117,10 @@ impl Holds {
             for line in &hold.lines {
                 *self.held.entry(line.item_number).or_default() += line.quantity;
             }
+            for units in hold.from.iter().filter(|units| *units.location != *MAIN) {
+                *self.elsewhere.entry(units.item_number).or_default().entry(units.location.clone()).or_default() +=
+                    units.quantity;
+            }
             self.live_by_id.insert(id, Box::new(hold));
         }
     }
@@ -117,6 +140,14 @@ impl Holds {
                 self.held.remove(&line.item_number);
             }
         }
+        for units in &hold.from {
+            let Some(held) = self.elsewhere.get_mut(&units.item_number) else { continue };
+            held.entry(units.location.clone()).and_modify(|held| *held -= units.quantity);
+            held.retain(|_, held| *held > 0);
+            if held.is_empty() {
+                self.elsewhere.remove(&units.item_number);
+            }
+        }
         Some(*hold)
     }
 }
@@ -127,18 +158,32 @@ impl StoredHold {
         self.lines.iter().find(|line| line.item_number == item_number).map_or(0, |line| line.quantity)
     }
 
+    /// Those of them at some locations.
+    pub(crate) fn units_at(&self, item_number: ItemNumber, is_wanted: impl Fn(&str) -> bool) -> u64 {
+        if self.from.is_empty() {
+            return if is_wanted(MAIN) { self.units_of(item_number) } else { 0 };
+        }
+        let wanted = self.from.iter().filter(|units| units.item_number == item_number && is_wanted(&units.location));
+        wanted.map(|units| units.quantity).sum()
+    }
+
     fn grace_ends_ms(&self) -> u64 {
         self.ends_ms.saturating_add(u64::from(self.grace_seconds.unwrap_or(MAX_GRACE_SECONDS)) * 1000)
     }
 }
 
 /// A hold as clients see it at `now_ms`.
-pub(crate) fn as_answer(id: OrderId, hold: &StoredHold, now_ms: u64) -> HoldDetails {
+pub(crate) fn as_answer(id: OrderId, hold: &StoredHold, now_ms: u64, shop: &Shop) -> HoldDetails {
     let StoredHold { version, time_ms, ref lines, ref buyer, ends_ms, has_ended, .. } = *hold;
     let left_ms = if has_ended { 0 } else { ends_ms.saturating_sub(now_ms + SLACK_MS) };
     let mut details =
         HoldDetails::new(Hold { id, version, time_ms, lines: lines.clone(), buyer: buyer.clone(), left_ms });
     details.skus = hold.skus.to_vec();
+    details.terms.clone_from(&hold.terms);
+    (details.options, details.currency) = (hold.options.to_vec(), currency_of(shop, version, hold.currency_era));
+    if shop.had_locations_at(version) {
+        details.from = or_main(&hold.from, lines);
+    }
     details.ticket = hold.claim.as_ref().map(|claim| claim.ticket);
     details
 }

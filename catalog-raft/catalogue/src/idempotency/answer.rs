@@ -4,7 +4,7 @@ use std::io;
 
 use catalog_model::{
     KeyOrigin,
-    v2::{Action, Answer, Command, Outcome},
+    v2::{Action, Answer, Command, Notes, Outcome},
 };
 
 use super::{body::Body, repeats};
@@ -15,6 +15,7 @@ use crate::{
     entry_changes::EntryChanges,
     ledger::Ledger,
     level::Level,
+    notes::{further_faults, sku_of_refusal},
     rows::{DedupRecord, Remembered},
 };
 
@@ -25,58 +26,91 @@ impl Catalogue {
         changes: &mut EntryChanges,
         command: &Command,
         ledger: &dyn Ledger,
-    ) -> io::Result<Answer> {
+    ) -> io::Result<(Answer, Notes)> {
+        let (version, body) = (changes.version, Body::of(&command.action));
+        let without_execution = self.answer_without_execution(changes, command, &body, ledger)?;
+        let mut context = Context { view: &mut self.view, selling: &mut self.selling, changes, ledger };
+        if let Some(mut answer) = without_execution {
+            let mut notes = answer.outcome.take_notes();
+            notes.sku = sku_of_refusal(&context, &answer.outcome);
+            notes.replayed = !matches!(
+                answer.outcome,
+                Outcome::KeyReused | Outcome::Cancelled | Outcome::Expired | Outcome::Invalid
+            );
+            return Ok((answer, notes));
+        }
+        let outcome = commands::execute(&mut context, command, &body)?;
+        let mut notes = further_faults(&context, &command.action, &outcome);
+        let sku = sku_of_refusal(&context, &outcome);
+        if notes != Notes::default() && changes.level >= Level::Seven {
+            // The stock may have changed when a retry comes.
+            let mut annotated = outcome.clone();
+            annotated.annotate(notes.clone());
+            self.remember(changes, command, &body, &annotated);
+        } else {
+            self.remember(changes, command, &body, &outcome);
+        }
+        notes.sku = sku;
+        // A hold is bought without a key.
+        notes.replayed = matches!(&outcome, Outcome::Placed(details) if details.order.version != version);
+        Ok((Answer { version, outcome }, notes))
+    }
+
+    /// The answer to a command that is not new.
+    fn answer_without_execution(
+        &mut self,
+        changes: &mut EntryChanges,
+        command: &Command,
+        body: &Body,
+        ledger: &dyn Ledger,
+    ) -> io::Result<Option<Answer>> {
         let version = changes.version;
-        let body = Body::of(&command.action);
-        let (view, selling) = (&mut self.view, &mut self.selling);
-        let mut context = Context { view, selling, changes, ledger };
-        if let Some(outcome) = repeats::of_hold_or_void(&context, command, &body) {
-            return Ok(Answer { version, outcome });
+        let context = Context { view: &mut self.view, selling: &mut self.selling, changes, ledger };
+        if let Some(outcome) = repeats::of_hold_or_void(&context, command, body) {
+            return Ok(Some(Answer { version, outcome }));
         }
         if let Some((first, record)) = self.window.get(command.id) {
-            if !repeats::is_copy(&context, command, &body, record)? {
-                return Ok(Answer { version, outcome: Outcome::KeyReused });
+            if !repeats::is_copy(&context, command, body, record)? {
+                return Ok(Some(Answer { version, outcome: Outcome::KeyReused }));
             }
-            return repeats::answer(&context, command, *first, &record.outcome);
+            return repeats::answer(&context, command, *first, &record.outcome).map(Some);
         }
         let expired = command.issued_at < self.window.horizon();
         // An order with an id that a front end made within the window cannot be older than the window, so the ledger need not be
         // read for it.
         if expired || command.origin == KeyOrigin::Client {
-            if let Some(answer) = repeats::of_ledger(&context, command, &body)? {
-                return Ok(answer);
+            if let Some(answer) = repeats::of_ledger(&context, command, body)? {
+                return Ok(Some(answer));
             }
             if context.changes.level >= Level::Three
                 && let Some((first, of, outcome)) = self.idempotency_keys.first_answer(command.id, ledger)?
             {
                 if of != body.fingerprint() {
-                    return Ok(Answer { version, outcome: Outcome::KeyReused });
+                    return Ok(Some(Answer { version, outcome: Outcome::KeyReused }));
                 }
-                return repeats::answer(&context, command, first, &outcome);
+                return repeats::answer(&context, command, first, &outcome).map(Some);
             }
         }
         if expired {
-            return Ok(Answer { version, outcome: Outcome::Expired });
+            return Ok(Some(Answer { version, outcome: Outcome::Expired }));
         }
         // A correct front end knows only committed revisions. A command from a later one could be executed twice: once its
         // record is forgotten, the command would still not be expired.
         if command.issued_at > version.revision {
-            return Ok(Answer { version, outcome: Outcome::Invalid });
+            return Ok(Some(Answer { version, outcome: Outcome::Invalid }));
         }
-        let outcome = commands::execute(&mut context, command, &body)?;
-        self.remember(changes, command, &body, &outcome);
-        Ok(Answer { version, outcome })
+        Ok(None)
     }
 
     fn remember(&mut self, changes: &mut EntryChanges, command: &Command, body: &Body, outcome: &Outcome) {
         let outcome = match outcome {
             // The order has the hold's id, under which it is found.
-            Outcome::Placed(_) if matches!(command.action, Action::BuyHold { .. }) => return,
+            Outcome::Placed(_) if matches!(command.action, Action::BuyHold { .. } | Action::BuyHoldAhead(_)) => return,
             // There may be room when the client tries again.
             Outcome::TooManyHolds | Outcome::TooManyPlaces => return,
             Outcome::Placed(_) => Remembered::Placed,
             Outcome::Held(_) => Remembered::Held,
-            Outcome::Returned(_) => Remembered::Returned,
+            Outcome::Returned(_) | Outcome::Shipped(_) => Remembered::Returned,
             _ => outcome.into(),
         };
         let record = DedupRecord { id: command.id, fingerprint: body.fingerprint(), outcome };

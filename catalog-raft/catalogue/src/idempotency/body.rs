@@ -1,10 +1,13 @@
 //! The body of a command in a canonical form, by which a repeated command is told from a reused id.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use catalog_model::{
     Buyer, GuardedLine, Line, Order, OrderLine,
-    v2::{Action, SkuLine},
+    v2::{Action, Purchase, SkuLine},
 };
 use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64;
@@ -12,9 +15,10 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::rows::{OrderExtras, encode_onto};
 
 /// The body of a command. Orders that differ only in how their lines are split or sorted have the same body. So have those that
-/// differ in the prices that they allow: what became of an order stays so, whatever its client would pay now.
+/// differ in the prices that they allow: what became of an order stays so, whatever its client would pay now. Nor does
+/// `ahead` count, so the shop's own retry finds an order that an operator has entered under its key.
 pub(crate) struct Body {
-    // The merged lines of an order, hold or return; `None` for other commands.
+    // The merged lines of an order, hold, return or shipment; `None` for other commands.
     lines: Option<Vec<Line>>,
     fingerprint: u64,
 }
@@ -26,6 +30,9 @@ impl Body {
                 let lines = merged(unguarded(&purchase.lines));
                 Self { fingerprint: fingerprint_of_order(&lines, &purchase.buyer), lines: Some(lines) }
                     .with_skus(&purchase.sku_lines)
+                    .with("sourcing", purchase.sourcing.as_ref())
+                    .with("shipped", purchase.shipped.then_some(()))
+                    .with_terms(purchase)
             }
             Action::Hold(hold) => {
                 let lines = merged(unguarded(&hold.purchase.lines));
@@ -34,17 +41,36 @@ impl Body {
                     (None, None) => fingerprint(&base),
                     optional => fingerprint(&(base, optional)),
                 };
-                Self { fingerprint, lines: Some(lines) }.with_skus(&hold.purchase.sku_lines).with("wait", hold.wait)
+                Self { fingerprint, lines: Some(lines) }
+                    .with_skus(&hold.purchase.sku_lines)
+                    .with("wait", hold.wait)
+                    .with("sourcing", hold.purchase.sourcing.as_ref())
+                    .with_terms(&hold.purchase)
             }
             Action::Return(units) => {
                 let lines = merged(units.lines.clone());
                 Self { fingerprint: fingerprint(&("return", units.order, &lines, units.restock)), lines: Some(lines) }
                     .with_skus(&units.sku_lines)
                     .with("reason", units.reason.as_ref())
+                    .with("location", units.location.as_ref())
+                    .with("unshipped", units.unshipped.then_some(()))
+            }
+            Action::Ship(shipment) => {
+                let lines = merged(shipment.lines.clone());
+                let base = ("ship", shipment.order, &lines, &shipment.location, &shipment.reference);
+                Self { fingerprint: fingerprint(&base), lines: Some(lines) }.with_skus(&shipment.sku_lines)
             }
             // Each attempt has another seed.
             Action::Open(opening) => {
                 Self { fingerprint: fingerprint(&("open", opening.item_number, opening.if_due)), lines: None }
+                    .with("sku", opening.sku.as_ref())
+            }
+            // Each attempt has another secret, and may have found another end of the journal.
+            Action::ChangeWebhook(change) => {
+                let mut change = change.clone();
+                change.secret = change.secret.map(|_| Default::default());
+                change.position.take_if(|_| change.is_from_now);
+                Self { fingerprint: fingerprint(&("webhook", change)), lines: None }
             }
             // A retry across an upgrade must have the fingerprint that the earlier release stored.
             other => match other.to_legacy() {
@@ -58,6 +84,13 @@ impl Body {
     fn with(self, name: &str, field: Option<impl Serialize>) -> Self {
         let fingerprint = field.map_or(self.fingerprint, |field| fingerprint(&(name, self.fingerprint, field)));
         Self { fingerprint, ..self }
+    }
+
+    fn with_terms(self, purchase: &Purchase) -> Self {
+        let by_number = purchase.lines.iter().map(|line| (line.item_number, None));
+        let items = by_number.chain(purchase.sku_lines.iter().map(|line| (0, Some(&line.sku))));
+        let costs = (!purchase.unit_costs.is_empty()).then(|| items.zip(&purchase.unit_costs).collect::<BTreeSet<_>>());
+        self.with("reference", purchase.reference.as_ref()).with("unit_costs", costs)
     }
 
     /// Whether `action`, whose body this is, is the one that placed `order`.
@@ -96,7 +129,7 @@ impl Body {
         self.fingerprint
     }
 
-    /// The lines by number of an order, hold or return, one for each item, sorted by item. Empty for other commands.
+    /// The lines by number of an order, hold, return or shipment, one for each item, sorted by item. Empty for other commands.
     pub fn lines(&self) -> &[Line] {
         self.lines.as_deref().unwrap_or_default()
     }

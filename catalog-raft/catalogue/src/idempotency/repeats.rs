@@ -57,12 +57,15 @@ pub(crate) fn answer(
             context.held(hold).map_or_else(|| context.no_such_hold(hold), Ok)?
         }
         Remembered::Returned => {
-            let (Action::Return(Return { order, .. }) | Action::Cancel(Cancellation { order, .. })) = &command.action
-            else {
-                return Err(lacks(command, first));
+            let (order, outcome): (_, fn(_) -> _) = match &command.action {
+                Action::Return(Return { order, .. }) | Action::Cancel(Cancellation { order, .. }) => {
+                    (*order, Outcome::Returned)
+                }
+                Action::Ship(shipment) => (shipment.order, Outcome::Shipped),
+                _ => return Err(lacks(command, first)),
             };
-            let order = context.order(*order)?.ok_or_else(|| lacks(command, first))?;
-            Outcome::Returned(context.extras(&order)?.into_details(order))
+            let order = context.order(order)?.ok_or_else(|| lacks(command, first))?;
+            outcome(context.extras(&order)?.into_details(order, &context.selling.shop))
         }
     };
     Ok(Answer { version: context.changes.version, outcome })
@@ -90,7 +93,7 @@ fn of_order(context: &Context<'_>, order: Arc<Order>) -> io::Result<Answer> {
     // Returns happened after the first answer. Released programs expect the current version for an order with a buyer too.
     let is_as_placed = extras.returned.is_empty() && extras.buyer == Buyer::default() && !extras.erased;
     let version = if is_as_placed { order.version } else { context.changes.version };
-    Ok(Answer { version, outcome: Outcome::Placed(extras.into_details(order)) })
+    Ok(Answer { version, outcome: Outcome::Placed(extras.into_details(order, &context.selling.shop)) })
 }
 
 fn lacks(command: &Command, version: Version) -> io::Error {

@@ -1,66 +1,167 @@
-//! The stock count. It sets the units on hand, and held units are still on the shelf, so they are not made available again.
+//! The stock count. It sets the units on hand at a location. Held units are part of those, so they are not made available again; a
+//! count of the shelf includes committed units too. A row of a batch may add units instead, as a delivery does.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog_model::{
-    MAX_NUMBER, OrderLine,
-    v2::{CountRow, EntryKind, MAX_COUNT_ROWS, Outcome, RowFault, StockCount},
+    ItemNumber, MAX_NUMBER,
+    v2::{
+        CountRow, EntryKind, LocationCode, MAX_COUNT_ROWS, Outcome, RowFault, StockCount, WarehouseCount,
+        WarehouseFault,
+    },
 };
 
-use super::stock::{Cause, stock_of};
-use crate::context::{Context, Stop};
+use super::{
+    rules::adjustment,
+    stock::{Cause, stock_of},
+};
+use crate::{
+    context::{Context, Stop},
+    warehouse::{locations, refusal_of_units},
+};
+
+/// A row that was checked.
+struct Counted<'a> {
+    item_number: ItemNumber,
+    location: &'a LocationCode,
+    on_hand: u64,
+    change: i64,
+}
 
 /// Applies all rows of a count, or none.
 pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Outcome, Stop> {
     if !(1..=MAX_COUNT_ROWS).contains(&count.rows.len()) {
         return Err(Outcome::Invalid.into());
     }
-    let number_of = |row: &CountRow| row.sku.as_ref().map_or(Ok(row.item_number), |sku| context.resolve(sku));
-    let first = number_of(&count.rows[0])?;
-    let (mut deltas, mut counted, mut short) = (Vec::new(), BTreeMap::new(), BTreeMap::new());
-    for (index, row @ &CountRow { on_hand, if_on_hand, .. }) in (0..).zip(&count.rows) {
-        let item_number = number_of(row)?;
-        if let Some(earlier) = counted.insert(item_number, index) {
+    let (mut rows, mut adjustments, mut totals) = (Vec::new(), Vec::new(), BTreeMap::new());
+    let mut positions: BTreeMap<ItemNumber, Vec<(u32, &CountRow)>> = BTreeMap::new();
+    for (index, row) in (0..).zip(&count.rows) {
+        let item_number = row.sku.as_ref().map_or(Ok(row.item_number), |sku| context.resolve(sku))?;
+        let of_item = positions.entry(item_number).or_default();
+        if let Some(&(earlier, _)) = of_item.iter().find(|(_, other)| overlap(row, other)) {
             return Err(Outcome::RowRefused { index, fault: RowFault::Repeats(earlier) }.into());
         }
-        if on_hand > MAX_NUMBER {
-            return Err(Outcome::TooLarge.into());
-        }
-        let stock = stock_of(context.view, context.selling, item_number).ok_or(Outcome::NoSuchItem { item_number })?;
-        let before = stock.available + stock.held;
-        if if_on_hand.is_some_and(|expected| expected != before) {
-            return Err(Outcome::StockChanged { item_number, on_hand: before }.into());
-        }
-        if on_hand < stock.held {
-            if !count.end_holds {
-                return Err(Outcome::BelowHeld { item_number, on_hand, held: stock.held }.into());
-            }
-            short.insert(item_number, on_hand);
-        }
-        if on_hand != before {
-            deltas.push((item_number, on_hand.cast_signed() - before.cast_signed()));
-        }
+        of_item.push((index, row));
+        let change = if let Some(change) = row.add_quantity {
+            let item = context.view.item(item_number).ok_or(Outcome::NoSuchItem { item_number })?;
+            adjustments.push((item_number, adjustment(context, item, change, row.location.as_ref())?));
+            change
+        } else {
+            let counted = check(context, row, item_number, location_of(row), count.end_holds)?;
+            let change = counted.change;
+            rows.push(counted);
+            change
+        };
+        *totals.entry(item_number).or_insert_with(|| context.on_hand(item_number).cast_signed()) += change;
+    }
+    if totals.values().any(|total| total.cast_unsigned() > MAX_NUMBER) {
+        return Err(Outcome::TooLarge.into());
     }
 
-    let mut ended_holds = 0;
-    for id in context.selling.holds.newest_with(&short.keys().copied().collect()) {
-        let holds = &context.selling.holds;
-        let is_short =
-            |line: &OrderLine| short.get(&line.item_number).is_some_and(|units| *units < holds.held(line.item_number));
-        if holds.get(id).is_some_and(|hold| hold.lines.iter().any(is_short)) {
+    let (ended_holds, mut changed) = (end_holds(context, &rows)?, 0);
+    // Somebody has confirmed a single row. The unchanged rows of a batch, such as an hourly sync, would flood the journal.
+    for &Counted { item_number, location, change, .. } in
+        rows.iter().filter(|row| row.change != 0 || count.rows.len() == 1)
+    {
+        context.ensure_opening(item_number);
+        if change != 0 {
+            context.move_stock_at(item_number, location, change, Cause::Count);
+            changed += 1;
+        }
+        context.journal_stock_at(EntryKind::Count, item_number, &[(location.clone(), change)]);
+    }
+    for (item_number, moves) in adjustments.iter().filter(|(_, moves)| !moves.is_empty()) {
+        for (code, change) in moves {
+            context.move_stock_at(*item_number, code, *change, Cause::Adjustment);
+        }
+        context.journal_stock_at(EntryKind::Adjustment, *item_number, moves);
+        changed += 1;
+    }
+    let counted = count.rows.len() as u64;
+    let (&first, _) = positions.iter().find(|(_, rows)| rows[0].0 == 0).expect("there is a first row");
+    let stock = stock_of(context.view, context.selling, first).expect("it was just counted");
+    if !count.rows.iter().any(is_of_warehouse) {
+        return Ok(Outcome::Counted { counted, changed, ended_holds, stock });
+    }
+    let warehouse = context.selling.warehouse_stock(context.view, first);
+    Ok(Outcome::WarehouseCounted(Box::new(WarehouseCount::new(counted, changed, ended_holds, stock, warehouse))))
+}
+
+fn location_of(row: &CountRow) -> &LocationCode {
+    row.location.as_ref().unwrap_or(locations::main())
+}
+
+/// Whether two rows of one item may change the same location. Units that are removed without a location come from any.
+fn overlap(one: &CountRow, other: &CountRow) -> bool {
+    let is_anywhere = |row: &CountRow| row.location.is_none() && row.add_quantity.is_some_and(|change| change < 0);
+    location_of(one) == location_of(other) || is_anywhere(one) || is_anywhere(other)
+}
+
+/// Other rows keep the outcomes that released programs know.
+fn is_of_warehouse(row: &CountRow) -> bool {
+    row.location.is_some() || row.is_shelf || row.if_on_shelf.is_some()
+}
+
+fn check<'a>(
+    context: &Context<'_>,
+    row: &CountRow,
+    item_number: ItemNumber,
+    location: &'a LocationCode,
+    end_holds: bool,
+) -> Result<Counted<'a>, Outcome> {
+    if row.on_hand > MAX_NUMBER {
+        return Err(Outcome::TooLarge);
+    }
+    context.view.item(item_number).ok_or(Outcome::NoSuchItem { item_number })?;
+    let selling = &*context.selling;
+    locations::find(&selling.shop, location)?;
+    let refusal = |fault, units, on_hand, on_shelf| {
+        let mut refusal = refusal_of_units(fault, item_number, row.location.as_ref(), units);
+        (refusal.on_hand, refusal.on_shelf) = (on_hand, on_shelf);
+        Outcome::WarehouseRefused(refusal)
+    };
+    let mut others = selling.stock_everywhere(context.view, item_number).filter(|stock| stock.location != *location);
+    if row.location.is_none() && others.any(|stock| stock.available + stock.held + stock.committed > 0) {
+        return Err(refusal(WarehouseFault::LocationNeeded, 0, 0, 0));
+    }
+    let stock = selling.stock_at(context.view, item_number, location);
+    let (before, held, committed) = (stock.available + stock.held, stock.held, stock.committed);
+    if row.if_on_hand.is_some_and(|seen| seen != before)
+        || row.if_on_shelf.is_some_and(|seen| seen != before + committed)
+    {
+        return Err(if is_of_warehouse(row) {
+            refusal(WarehouseFault::StockChanged, 0, before, before + committed)
+        } else {
+            Outcome::StockChanged { item_number, on_hand: before }
+        });
+    }
+    let Some(on_hand) = row.on_hand.checked_sub(if row.is_shelf { committed } else { 0 }) else {
+        return Err(refusal(WarehouseFault::BelowCommitted, committed, 0, row.on_hand));
+    };
+    if on_hand < held && !end_holds {
+        return Err(if is_of_warehouse(row) {
+            refusal(WarehouseFault::BelowHeld, held, on_hand, on_hand + committed)
+        } else {
+            Outcome::BelowHeld { item_number, on_hand, held }
+        });
+    }
+    Ok(Counted { item_number, location, on_hand, change: on_hand.cast_signed() - before.cast_signed() })
+}
+
+/// Releases the newest holds until the rest fit into what was counted. Returns how many.
+fn end_holds(context: &mut Context<'_>, rows: &[Counted<'_>]) -> Result<u64, Stop> {
+    let is_short = |context: &Context<'_>, row: &Counted<'_>| {
+        row.on_hand < context.selling.stock_at(context.view, row.item_number, row.location).held
+    };
+    let short: Vec<_> = rows.iter().filter(|row| is_short(context, row)).collect();
+    let mut ended = 0;
+    for id in context.selling.holds.newest_with(&short.iter().map(|row| row.item_number).collect::<BTreeSet<_>>()) {
+        let hold = context.selling.holds.get(id).expect("it is live");
+        let has_units = |row: &Counted<'_>| hold.units_at(row.item_number, |code| code == &**row.location) > 0;
+        if short.iter().any(|row| has_units(row) && is_short(context, row)) {
             context.release_hold(id)?;
-            ended_holds += 1;
+            ended += 1;
         }
     }
-    for &(item_number, change) in &deltas {
-        context.move_stock(item_number, change, Cause::Count);
-        context.journal_stock(EntryKind::Count, item_number, change);
-    }
-    // Somebody has confirmed this item's stock. The unchanged rows of a batch, such as an hourly sync, would flood the journal.
-    if deltas.is_empty() && count.rows.len() == 1 {
-        context.ensure_opening(first);
-        context.journal_stock(EntryKind::Count, first, 0);
-    }
-    let stock = stock_of(context.view, context.selling, first).expect("it was just counted");
-    Ok(Outcome::Counted { counted: counted.len() as u64, changed: deltas.len() as u64, ended_holds, stock })
+    Ok(ended)
 }

@@ -63,12 +63,12 @@ impl EventEncoder {
     pub fn rewritten(&mut self, item_number: ItemNumber, before: Before, row: &Row, write: &RowWrite) {
         match (row, before.withdrawn) {
             (Row::Live(item), _) => self.put(write, before.topic.filter(|topic| *topic != item.topic)),
-            (Row::Withdrawn, Some((version, last))) => {
+            (_, Some((version, last))) => {
                 // Watchers know the item under the topic that it had before the entry, if they know it at all.
                 let topic = before.topic.unwrap_or(last);
                 encode_onto(&mut self.encoded, &Change::Withdrawn { item_number, topic, version });
             }
-            (Row::Withdrawn, None) => unreachable!("an item is withdrawn through Draft::withdraws"),
+            (_, None) => unreachable!("an item is withdrawn through Draft::withdraws"),
         }
     }
 

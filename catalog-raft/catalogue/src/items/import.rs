@@ -13,7 +13,7 @@ use catalog_model::{
 use super::{
     profile_rules::ProfileChange,
     profiles::Identifier,
-    rules::{first_profile, insert, is_title, is_topic, replace},
+    rules::{check_first_stock, first_profile, insert, is_title, is_topic, replace},
     view::View,
 };
 use crate::context::{Context, Stop};
@@ -50,6 +50,7 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
                 return Err(Outcome::RowRefused { index, fault: RowFault::UnknownKey }.into());
             }
             None => {
+                check_first_stock(context, row)?;
                 new.push((item_number, row));
                 profiles.extend(first_profile(context, index, item_number, row));
             }
@@ -65,7 +66,7 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
                     index,
                     item_number,
                     profile,
-                    quantity: item.quantity,
+                    moves: Vec::new(),
                 }));
             }
             Some(_) => {}

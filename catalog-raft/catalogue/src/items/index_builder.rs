@@ -5,7 +5,11 @@ use std::collections::BTreeSet;
 use catalog_model::ItemNumber;
 use imbl::Vector;
 
-use crate::{items::index_state::IndexState, items::view::View, search::Index};
+use crate::{
+    items::index_state::IndexState,
+    items::view::View,
+    search::{Index, Lookup},
+};
 
 /// An index built from a frozen view. It can catch up with later views of the same catalogue.
 #[derive(Debug)]
@@ -18,7 +22,7 @@ impl IndexBuilder {
     /// Builds the index of all items of `view`, which may take seconds. `None` if the view has an index already.
     pub fn of(view: View) -> Option<Self> {
         view.index.changed()?;
-        Some(Self { index: Index::of(view.live()), view })
+        Some(Self { index: Index::of(view.live(), &view.profiles), view })
     }
 
     /// An upper bound of the changes that it has to catch up with. Several changes may be of one item.
@@ -32,14 +36,14 @@ impl IndexBuilder {
         let changed: BTreeSet<ItemNumber> = changed.skip(self.seen()).into_iter().collect();
         let mut added = Vec::new();
         for number in changed {
-            match (self.view.item(number), later.item(number)) {
+            match (self.view.described(number), later.described(number)) {
                 (Some(before), Some(now)) => self.index.change(before, now),
                 (Some(before), None) => self.index.remove(before),
-                (None, Some(now)) => added.push(now.clone()),
+                (None, Some(now)) => added.push(now.item.clone()),
                 (None, None) => {}
             }
         }
-        self.index.add(&mut added);
+        self.index.add(&mut added, &later.profiles);
         self.view = later;
     }
 

@@ -6,7 +6,10 @@
 use catalog_model::{Item, ItemNumber};
 use imbl::Vector;
 
-use crate::search::Index;
+use crate::{
+    items::profiles::Profiles,
+    search::{Described, Index},
+};
 
 #[derive(Debug, Clone)]
 pub(crate) enum IndexState {
@@ -46,26 +49,26 @@ impl IndexState {
     }
 
     /// See [`Index::add`].
-    pub fn add(&mut self, items: &mut [Item]) {
+    pub fn add(&mut self, items: &mut [Item], profiles: &Profiles) {
         match self {
-            Self::Ready(index) => index.add(items),
+            Self::Ready(index) => index.add(items, profiles),
             Self::Building(changed) => changed.extend(items.iter().map(|item| item.item_number)),
         }
     }
 
     /// See [`Index::change`].
-    pub fn change(&mut self, before: &Item, now: &Item) {
+    pub fn change(&mut self, before: Described<'_>, now: Described<'_>) {
         match self {
             Self::Ready(index) => index.change(before, now),
-            Self::Building(changed) => changed.push_back(now.item_number),
+            Self::Building(changed) => changed.push_back(now.item.item_number),
         }
     }
 
     /// See [`Index::remove`].
-    pub fn remove(&mut self, item: &Item) {
+    pub fn remove(&mut self, described: Described<'_>) {
         match self {
-            Self::Ready(index) => index.remove(item),
-            Self::Building(changed) => changed.push_back(item.item_number),
+            Self::Ready(index) => index.remove(described),
+            Self::Building(changed) => changed.push_back(described.item.item_number),
         }
     }
 }

@@ -27,17 +27,19 @@ struct Leaf<V> {
     filled: u64,
     /// The values of those slots, in order.
     values: Arc<[V]>,
+    /// The greatest stamp of any of them.
+    stamp: u64,
 }
 
 impl<V> Clone for Leaf<V> {
     fn clone(&self) -> Self {
-        Self { filled: self.filled, values: self.values.clone() }
+        Self { values: self.values.clone(), ..*self }
     }
 }
 
 impl<V> Default for Leaf<V> {
     fn default() -> Self {
-        Self { filled: 0, values: Arc::from([]) }
+        Self { filled: 0, values: Arc::from([]), stamp: 0 }
     }
 }
 
@@ -78,7 +80,7 @@ impl<V: Clone> Leaf<V> {
         if self.filled & bit == 0 {
             let mut values = self.values.to_vec();
             values.insert(index, V::default());
-            *self = Self { filled: self.filled | bit, values: values.into() };
+            *self = Self { filled: self.filled | bit, values: values.into(), stamp: self.stamp };
         }
         &mut Arc::make_mut(&mut self.values)[index]
     }
@@ -138,6 +140,23 @@ impl<V: Clone> Pages<V> {
         self.blocks.get_mut(&block)?.get_mut(page)?.get_mut(slot)
     }
 
+    /// As [`Pages::get_mut`], and notes `stamp`, which must not be below an earlier one, in the value's page and block.
+    pub fn stamp(&mut self, number: ItemNumber, stamp: u64) -> Option<&mut V> {
+        let (block, page, slot) = address(number);
+        let block = self.blocks.get_mut(&block)?;
+        block.stamp = stamp;
+        let page = block.get_mut(page)?;
+        page.stamp = stamp;
+        page.get_mut(slot)
+    }
+
+    /// The values of all pages with at least this stamp.
+    pub fn stamped_since(&self, stamp: u64) -> impl Iterator<Item = (ItemNumber, &V)> {
+        let blocks = self.blocks.iter().filter(move |(_, kept)| kept.stamp >= stamp);
+        let pages = blocks.flat_map(|(block, kept)| kept.numbered(*block)).filter(move |(_, kept)| kept.stamp >= stamp);
+        pages.flat_map(|(page, kept)| kept.numbered(page))
+    }
+
     /// Inserts values, in ascending order of their numbers, which have none yet. Each page is written once.
     pub fn insert(&mut self, values: impl IntoIterator<Item = (ItemNumber, V)>) {
         let mut values = values.into_iter().peekable();
@@ -153,7 +172,7 @@ impl<V: Clone> Pages<V> {
             self.len += all.len() - kept;
             debug_assert_eq!(filled.count_ones() as usize, all.len(), "a number is inserted once");
             all.sort_by_key(|(number, _)| *number);
-            *page = Leaf { filled, values: all.into_iter().map(|(_, value)| value).collect() };
+            *page = Leaf { filled, values: all.into_iter().map(|(_, value)| value).collect(), stamp: page.stamp };
         }
     }
 

@@ -7,14 +7,19 @@ use std::{
 
 use catalog_model::{
     ItemNumber, OrderLine,
-    v2::{EntryKind, LineSkus, MAX_IDENTIFIER, Outcome, Profile, ProfilePatch, RowFault, Shop, ShopPatch},
+    v2::{
+        EntryKind, LineOptions, LineSkus, Location, LocationCode, MAX_FORMER_CURRENCIES, MAX_IDENTIFIER, Outcome,
+        Profile, ProfilePatch, RowFault, Shop, ShopPatch, WarehouseFault, WarehouseRefusal,
+    },
 };
 
 use super::{profiles::Identifier, stock::Cause};
 use crate::{
     context::Context,
+    level::Level,
     rows::{Table, item_key},
     waiting::set::List,
+    warehouse::locations::locations_of,
 };
 
 /// The profile that a row of a command gives an item.
@@ -23,8 +28,8 @@ pub(crate) struct ProfileChange {
     pub index: u32,
     pub item_number: ItemNumber,
     pub profile: Profile,
-    /// The item's quantity after the rest of the command.
-    pub quantity: u64,
+    /// What the rest of the command adds to the item's stock at each location.
+    pub moves: Vec<(LocationCode, i64)>,
 }
 
 impl Context<'_> {
@@ -32,14 +37,26 @@ impl Context<'_> {
     pub fn patched_profile(&self, item_number: ItemNumber, patch: Option<&ProfilePatch>) -> Option<Profile> {
         let (patch, none) = (patch?, Profile::default());
         let before = self.view.profiles.get(item_number).map_or(&none, |profile| profile);
-        Some(before.patched(patch)).filter(|now| now != before)
+        let mut now = before.patched(patch);
+        // A system that sends its rows again after the opening must not close the item.
+        if self.changes.level >= Level::Seven && before.opens_at_ms.is_none() {
+            now.opens_at_ms.take_if(|at_ms| *at_ms <= self.changes.time_ms);
+        }
+        (now != *before).then_some(now)
+    }
+
+    /// Whether the item's profile has the values in `seen`.
+    pub fn has_profile_values(&self, item_number: ItemNumber, seen: &ProfilePatch) -> bool {
+        let none = Profile::default();
+        let profile = self.view.profiles.get(item_number).map_or(&none, |profile| profile);
+        profile.patched(seen) == *profile
     }
 
     /// Checks changes of distinct items by their joint result, so that one command can swap two SKUs.
     pub fn check_profiles(&self, changes: &[ProfileChange]) -> Result<(), Outcome> {
         let changed: BTreeSet<_> = changes.iter().map(|change| change.item_number).collect();
         let mut claimed = BTreeMap::new();
-        for &ProfileChange { index, item_number, ref profile, quantity } in changes {
+        for &ProfileChange { index, item_number, ref profile, ref moves } in changes {
             let refuse = |fault| Err(Outcome::RowRefused { index, fault });
             if !profile.is_well_formed() {
                 return Err(Outcome::Invalid);
@@ -63,9 +80,15 @@ impl Context<'_> {
             {
                 return Err(Outcome::SaleRunning { item_number });
             }
-            let held = self.selling.holds.held(item_number);
-            if !profile.untracked && !self.view.is_tracked(item_number) && quantity < held {
-                return Err(Outcome::BelowHeld { item_number, on_hand: quantity, held });
+            if !profile.untracked && !self.view.is_tracked(item_number) {
+                for Location { code, .. } in locations_of(&self.selling.shop) {
+                    let moved = moves.iter().filter(|(other, _)| other == code).map(|(_, change)| change).sum();
+                    let on_hand = self.selling.available_at(self.view, item_number, code).saturating_add_signed(moved);
+                    let held = self.selling.holds.held_at(item_number, code);
+                    if on_hand < held {
+                        return Err(Outcome::BelowHeld { item_number, on_hand, held });
+                    }
+                }
             }
         }
         Ok(())
@@ -82,8 +105,10 @@ impl Context<'_> {
         let starts_tracking = is_live && !profile.untracked && !self.view.is_tracked(item_number);
         if profile.untracked == self.view.is_tracked(item_number) {
             // Holds take nothing from an untracked item. The units on hand stay the same across the switch.
-            let held = self.selling.holds.held(item_number).cast_signed();
-            self.move_stock(item_number, if profile.untracked { held } else { -held }, Cause::Tracking);
+            for Location { code, .. } in locations_of(&self.selling.shop).to_vec() {
+                let held = self.selling.holds.held_at(item_number, &code).cast_signed();
+                self.move_stock_at(item_number, &code, if profile.untracked { held } else { -held }, Cause::Tracking);
+            }
         }
         let now = (profile != Profile::default()).then(|| Arc::new(profile));
         self.changes.selling.change(
@@ -92,10 +117,18 @@ impl Context<'_> {
             self.view.profiles.get(item_number),
             now.as_ref(),
         );
-        self.view.profiles.set(item_number, now);
+        self.view.set_profile(item_number, now);
         if starts_tracking {
             self.journal_stock(EntryKind::Count, item_number, 0);
         }
+    }
+
+    /// Stores the shop's settings, and returns the outcome of that.
+    pub fn put_shop(&mut self, shop: Shop) -> Outcome {
+        let [before, now] = [&self.selling.shop, &shop].map(|shop| (*shop != Shop::default()).then_some(shop));
+        self.changes.selling.change(Table::Shop, &[], before, now);
+        self.selling.shop = shop.clone();
+        Outcome::ShopChanged(shop)
     }
 
     /// The item that has a SKU now.
@@ -113,20 +146,44 @@ impl Context<'_> {
             .filter_map(|line| Some((line.item_number, self.view.profiles.get(line.item_number)?.sku.clone()?)))
             .collect()
     }
+
+    /// The options that the items of these lines have now. Rows keep them from level 7 on.
+    pub fn options_of(&self, lines: &[OrderLine]) -> LineOptions {
+        let options = |line: &OrderLine| {
+            let profile = self.view.profiles.get(line.item_number).filter(|profile| !profile.options.is_empty())?;
+            Some((line.item_number, profile.options.clone()))
+        };
+        lines.iter().filter(|_| self.changes.level >= Level::Seven).filter_map(options).collect()
+    }
 }
 
-/// Changes the shop's name or currency. No cost is converted.
+/// Changes the shop's settings. No cost is converted.
 pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outcome {
     let mut shop = context.selling.shop.clone();
     shop.name = patch.name.clone().unwrap_or(shop.name);
     shop.currency = patch.currency.clone().unwrap_or(shop.currency);
+    shop.low_stock = patch.low_stock.unwrap_or(shop.low_stock);
     let is_code = |code: &str| code.len() == 3 && code.bytes().all(|byte| byte.is_ascii_uppercase());
     let is_name = |name: &str| (1..=MAX_IDENTIFIER).contains(&name.len());
     if !shop.name.as_deref().is_none_or(is_name) || !shop.currency.as_deref().is_none_or(is_code) {
         return Outcome::Invalid;
     }
-    let [before, now] = [&context.selling.shop, &shop].map(|shop| (*shop != Shop::default()).then_some(shop));
-    context.changes.selling.change(Table::Shop, &[], before, now);
-    context.selling.shop = shop.clone();
-    Outcome::ShopChanged(shop)
+    if let Some(former) = context.selling.shop.currency.clone()
+        && shop.currency.as_ref() != Some(&former)
+        && context.changes.level >= Level::Seven
+    {
+        if shop.former_currencies.len() >= MAX_FORMER_CURRENCIES {
+            return Outcome::TooLarge;
+        }
+        shop.former_currencies.push((context.changes.version, former));
+    }
+    shop.shipments = patch.shipments.unwrap_or(shop.shipments);
+    if context.selling.shop.shipments && !shop.shipments {
+        let mut refusal = WarehouseRefusal::new(WarehouseFault::UnitsCommitted);
+        refusal.units = context.selling.shelves.all_committed();
+        if refusal.units > 0 {
+            return Outcome::WarehouseRefused(refusal);
+        }
+    }
+    context.put_shop(shop)
 }

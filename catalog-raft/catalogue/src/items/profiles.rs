@@ -33,7 +33,7 @@ pub(crate) struct Profiles {
     by_number: OrdMap<ItemNumber, Arc<Profile>>,
     /// One for each [`Identifier`].
     indexes: [OrdSet<(Arc<str>, ItemNumber)>; 4],
-    /// The items whose sale has not opened, by when it will.
+    /// The items whose sale has not opened and is not paused, by when it will.
     openings: OrdSet<(u64, ItemNumber)>,
 }
 
@@ -69,7 +69,9 @@ impl Profiles {
             Some(profile) => self.by_number.insert(item_number, profile.clone()),
             None => self.by_number.remove(&item_number),
         };
-        let opening = |profile: &Option<Arc<Profile>>| Some((profile.as_ref()?.opens_at_ms?, item_number));
+        let opening = |profile: &Option<Arc<Profile>>| {
+            Some((profile.as_ref().filter(|profile| !profile.off_sale)?.opens_at_ms?, item_number))
+        };
         if let Some(old) = opening(&before) {
             self.openings.remove(&old);
         }

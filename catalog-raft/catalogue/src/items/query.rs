@@ -1,15 +1,22 @@
 //! Lists of items by the filters of an [`ItemQuery`].
 
-use std::collections::BTreeSet;
+use std::{
+    cmp::Reverse,
+    collections::{BTreeSet, HashMap},
+    sync::Arc,
+};
 
 use catalog_model::{
     Item, ItemNumber,
-    v2::{ItemDetails, ItemQuery, SaleFilter},
+    v2::{ItemDetails, ItemQuery, ItemSummary, MAX_SUMMARY_TOPICS, SaleFilter},
     words,
 };
+use foldhash::fast::RandomState;
 
-use super::{profiles::Identifier, view::View};
+use super::{profiles::Identifier, sorted::first_sorted, view::View};
 use crate::search::set_of;
+
+type Items<'a> = Box<dyn Iterator<Item = &'a Item> + 'a>;
 
 impl View {
     /// An item with its profile, whether it is on sale or not.
@@ -19,44 +26,91 @@ impl View {
 
     /// As [`View::items`], with all filters of `query`. `limit` counts in place of the query's.
     pub fn query(&self, query: &ItemQuery, limit: usize) -> Option<(Vec<ItemDetails>, bool)> {
-        let after = query.after.unwrap_or(0);
+        let (prefixes, count) = (set_of(query.words.as_deref().unwrap_or_default()), limit.saturating_add(1));
+        let passes = |item: &Item| self.passes(query, item);
+        let found = match query.sort {
+            Some(sort) => {
+                let after = query.after.map(|number| (&query.after_key[..], number));
+                first_sorted(self.candidates(query, &prefixes, 0)?, passes, (sort, after), count)
+            }
+            None => {
+                let candidates = self.candidates(query, &prefixes, query.after.unwrap_or(0))?;
+                candidates.filter(|item| passes(item)).take(count).collect()
+            }
+        };
+        let details = |item: &&Item| match query {
+            ItemQuery { without_profiles: true, .. } => ItemDetails::new((*item).clone()),
+            ItemQuery { without_attributes: true, .. } => strip_attributes(self.with_profile(item)),
+            _ => self.with_profile(item),
+        };
+        Some((found.iter().take(limit).map(details).collect(), found.len() > limit))
+    }
+
+    /// Counts the items that [`View::query`] would list on all pages.
+    pub fn summary(&self, query: &ItemQuery) -> Option<ItemSummary> {
         let prefixes = set_of(query.words.as_deref().unwrap_or_default());
-        let texts = [
-            (Identifier::Sku, &query.sku),
-            (Identifier::Barcode, &query.barcode),
-            (Identifier::Product, &query.product),
-        ];
-        let texts: Vec<_> =
-            texts.into_iter().filter_map(|(identifier, text)| Some((identifier, text.as_deref()?))).collect();
-        let few: Option<Box<dyn Iterator<Item = ItemNumber>>> = match (&query.numbers, texts.first()) {
-            (Some(numbers), _) => Some(Box::new(
-                numbers.iter().copied().filter(|number| *number > after).collect::<BTreeSet<_>>().into_iter(),
-            )),
-            (None, Some(&(identifier, text))) => Some(Box::new(self.profiles.all_with(identifier, text.into(), after))),
-            (None, None) => None,
+        let mut counts = HashMap::<&Arc<str>, u64, RandomState>::default();
+        for item in self.candidates(query, &prefixes, 0)?.filter(|item| self.passes(query, item)) {
+            *counts.entry(&item.topic).or_default() += 1;
+        }
+        let (total, mut topics) = (counts.values().sum(), Vec::from_iter(counts));
+        topics.sort_unstable_by_key(|&(topic, count)| (Reverse(count), topic));
+        topics.truncate(MAX_SUMMARY_TOPICS);
+        topics.sort_unstable();
+        Some(ItemSummary::new(total, topics.into_iter().map(|(topic, count)| (topic.clone(), count)).collect()))
+    }
+
+    /// The items above `after` that pass the filters for which there is an index, in order of their numbers.
+    fn candidates<'a>(
+        &'a self,
+        query: &'a ItemQuery,
+        prefixes: &'a BTreeSet<String>,
+        after: ItemNumber,
+    ) -> Option<Items<'a>> {
+        let topic = query.topic.as_deref();
+        let fuzzy = match &query.words {
+            Some(words) if query.fuzzy => self.index.ready()?.fuzzy(topic, self).find(words),
+            _ => None,
         };
-        let candidates = match few {
-            Some(numbers) => Box::new(
-                numbers
-                    .filter_map(|number| self.item(number))
-                    .filter(|item| has_topic_and_words(item, query.topic.as_deref(), &prefixes)),
-            ),
-            None => self.search(query.topic.as_deref(), &prefixes, after)?,
+        let item = |number| self.item(number);
+        Some(match (self.named(query, after), fuzzy) {
+            (Some(numbers), Some(mut matches)) => {
+                Box::new(numbers.filter(move |number| matches.contains(*number)).filter_map(item))
+            }
+            (Some(numbers), None) => {
+                Box::new(numbers.filter_map(item).filter(move |item| has_topic_and_words(item, topic, prefixes)))
+            }
+            (None, Some(matches)) => Box::new(matches.above(after).filter_map(item)),
+            (None, None) => self.search(topic, prefixes, after)?,
+        })
+    }
+
+    /// The numbers above `after` that a query names, directly or by an identifier. `None` if it names none.
+    fn named(&self, query: &ItemQuery, after: ItemNumber) -> Option<Box<dyn Iterator<Item = ItemNumber> + '_>> {
+        let of_skus: Option<BTreeSet<_>> = query
+            .skus
+            .as_ref()
+            .map(|skus| skus.iter().filter_map(|sku| self.profiles.find(Identifier::Sku, sku)).collect());
+        let numbers: Option<BTreeSet<_>> = query.numbers.as_ref().map(|numbers| numbers.iter().copied().collect());
+        let numbers = match (numbers, of_skus) {
+            (Some(numbers), Some(of_skus)) => Some(&numbers & &of_skus),
+            (numbers, of_skus) => numbers.or(of_skus),
         };
-        let is_low = |item: &&Item| {
-            query.max_quantity.is_none_or(|most| item.quantity <= most && self.is_tracked(item.item_number))
-        };
-        let mut found = candidates.filter(is_low).filter(|item| {
-            let profile = self.profiles.get(item.item_number);
-            let hidden =
-                if profile.is_some_and(|profile| profile.off_sale) { SaleFilter::OnSale } else { SaleFilter::OffSale };
-            let text_of = |identifier: Identifier| Some(&**identifier.of(profile?)?);
-            query.on_sale != hidden && texts.iter().all(|&(identifier, text)| text_of(identifier) == Some(text))
-        });
-        let details =
-            |item: &Item| if query.without_profiles { ItemDetails::new(item.clone()) } else { self.with_profile(item) };
-        let page = found.by_ref().take(limit).map(details).collect();
-        Some((page, found.next().is_some()))
+        if let Some(numbers) = numbers {
+            return Some(Box::new(numbers.into_iter().filter(move |number| *number > after)));
+        }
+        let (identifier, text) = identifiers(query).next()?;
+        Some(Box::new(self.profiles.all_with(identifier, text.into(), after)))
+    }
+
+    /// Whether a candidate passes the other filters.
+    fn passes(&self, query: &ItemQuery, item: &Item) -> bool {
+        let number = item.item_number;
+        let text_of = |identifier: Identifier| Some(&**identifier.of(self.profiles.get(number)?)?);
+        query.max_quantity.is_none_or(|most| item.quantity <= most && self.is_tracked(number))
+            && (!query.in_stock || item.quantity > 0 || !self.is_tracked(number))
+            && (query.on_sale == SaleFilter::Any || self.is_paused(number) == (query.on_sale == SaleFilter::OffSale))
+            && identifiers(query).all(|(identifier, text)| text_of(identifier) == Some(text))
     }
 
     fn with_profile(&self, item: &Item) -> ItemDetails {
@@ -64,6 +118,19 @@ impl View {
         details.profile = self.profiles.get(item.item_number).cloned();
         details
     }
+}
+
+fn identifiers(query: &ItemQuery) -> impl Iterator<Item = (Identifier, &str)> {
+    let texts =
+        [(Identifier::Sku, &query.sku), (Identifier::Barcode, &query.barcode), (Identifier::Product, &query.product)];
+    texts.into_iter().filter_map(|(identifier, text)| Some((identifier, text.as_deref()?)))
+}
+
+pub(super) fn strip_attributes(mut details: ItemDetails) -> ItemDetails {
+    if let Some(profile) = details.profile.as_mut().filter(|profile| !profile.attributes.is_empty()) {
+        Arc::make_mut(profile).attributes = Default::default();
+    }
+    details
 }
 
 /// What the search index would say of one item.

@@ -6,13 +6,15 @@ use std::io;
 
 use catalog_model::{
     Item, ItemNumber, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, Version,
-    v2::{EntryKind, ItemPatch, ItemValues, NewItem, Outcome, Profile, Withdrawal},
+    v2::{EntryKind, ItemPatch, ItemValues, LocationCode, NewItem, Outcome, Profile, WarehouseFault, Withdrawal},
 };
 
 use super::{profile_rules::ProfileChange, stock::Cause, view::View};
 use crate::{
     context::{Context, Stop},
     level::Level,
+    rows::Row,
+    warehouse::{locations, refusal_of_units},
 };
 
 pub(crate) fn add(context: &mut Context<'_>, row: &NewItem) -> Result<Outcome, Stop> {
@@ -27,10 +29,24 @@ pub(crate) fn add(context: &mut Context<'_>, row: &NewItem) -> Result<Outcome, S
     if context.view.was_taken(item_number) {
         return Err(Outcome::NumberTaken { item_number }.into());
     }
+    check_first_stock(context, row)?;
     let profiles = Vec::from_iter(first_profile(context, 0, item_number, row));
     context.check_profiles(&profiles)?;
     insert(context, vec![(item_number, row)], profiles)?;
     Ok(Outcome::Added(context.view.details(item_number).expect("it was just added")))
+}
+
+/// Checks the units that a new item has at other locations than main.
+pub(super) fn check_first_stock(context: &Context<'_>, row: &NewItem) -> Result<(), Outcome> {
+    let mut total = row.quantity;
+    for (at, (code, units)) in row.elsewhere.iter().enumerate() {
+        locations::find(&context.selling.shop, code)?;
+        if code == locations::main() || row.elsewhere[..at].iter().any(|(other, _)| other == code) {
+            return Err(Outcome::Invalid);
+        }
+        total = total.saturating_add(*units);
+    }
+    if total > MAX_NUMBER { Err(Outcome::TooLarge) } else { Ok(()) }
 }
 
 /// The number for an item that is added without one.
@@ -46,7 +62,11 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     let ItemPatch { item_number, ref title, ref topic, cost, add_quantity, if_match, per_customer, .. } = *patch;
     let mut empty = ItemPatch::new(item_number);
     (empty.if_match, empty.reason, empty.if_unchanged) = (if_match, patch.reason.clone(), patch.if_unchanged.clone());
-    if *patch == empty || !title.as_deref().is_none_or(is_title) || !topic.as_deref().is_none_or(is_topic) {
+    if *patch == empty
+        || (patch.location.is_some() && add_quantity.is_none())
+        || !title.as_deref().is_none_or(is_title)
+        || !topic.as_deref().is_none_or(is_topic)
+    {
         return Err(Outcome::Invalid.into());
     }
     if cost.is_some_and(|cost| cost > MAX_NUMBER) {
@@ -56,16 +76,9 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     if patch.if_unchanged.as_ref().is_some_and(|seen| !has_values(context, item, seen)) {
         return Err(Outcome::EditConflict { item_number }.into());
     }
-    let quantity = i128::from(item.quantity) + i128::from(add_quantity.unwrap_or(0));
-    // Held units may all come back into stock.
-    if quantity + i128::from(context.selling.holds.held(item_number)) > i128::from(MAX_NUMBER) {
-        return Err(Outcome::TooLarge.into());
-    }
-    let Ok(quantity) = u64::try_from(quantity) else {
-        return Err(Outcome::BelowZero { item_number, left: item.quantity }.into());
-    };
+    let moves = adjustment(context, item, add_quantity.unwrap_or(0), patch.location.as_ref())?;
     let profile = context.patched_profile(item_number, patch.profile.as_deref());
-    let profile = profile.map(|profile| ProfileChange { index: 0, item_number, profile, quantity });
+    let profile = profile.map(|profile| ProfileChange { index: 0, item_number, profile, moves: moves.clone() });
     context.check_profiles(profile.as_slice())?;
     let changed = Item {
         title: title.as_ref().unwrap_or(&item.title).clone(),
@@ -75,9 +88,11 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
         ..*item
     };
     replace(context, changed);
-    if let Some(change) = add_quantity.filter(|change| *change != 0) {
-        context.move_stock(item_number, change, Cause::Adjustment);
-        context.journal_stock(EntryKind::Adjustment, item_number, change);
+    for (code, change) in &moves {
+        context.move_stock_at(item_number, code, *change, Cause::Adjustment);
+    }
+    if !moves.is_empty() {
+        context.journal_stock_at(EntryKind::Adjustment, item_number, &moves);
     }
     if let Some(change) = profile {
         context.set_profile(item_number, change.profile);
@@ -86,12 +101,36 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     Ok(Outcome::Changed(context.view.details(item_number).expect("it was just changed")))
 }
 
+/// The changes at each location that add `change` to the stock of an item.
+pub(super) fn adjustment(
+    context: &Context<'_>,
+    &Item { item_number, quantity, .. }: &Item,
+    change: i64,
+    location: Option<&LocationCode>,
+) -> Result<Vec<(LocationCode, i64)>, Outcome> {
+    location.map(|code| locations::find(&context.selling.shop, code)).transpose()?;
+    // Held units may all come back into stock.
+    if i128::from(context.most_on_hand(item_number)) + i128::from(change) > i128::from(MAX_NUMBER) {
+        return Err(Outcome::TooLarge);
+    }
+    let left = location.map_or(quantity, |code| context.selling.available_at(context.view, item_number, code));
+    match location {
+        _ if change == 0 => Ok(Vec::new()),
+        Some(_) if left.checked_add_signed(change).is_none() => {
+            Err(Outcome::WarehouseRefused(refusal_of_units(WarehouseFault::BelowZero, item_number, location, left)))
+        }
+        None if left.checked_add_signed(change).is_none() => Err(Outcome::BelowZero { item_number, left }),
+        None if change < 0 => Ok(context.removal(item_number, change.unsigned_abs())),
+        _ => Ok(vec![(location.unwrap_or(locations::main()).clone(), change)]),
+    }
+}
+
 fn has_values(context: &Context<'_>, item: &Item, seen: &ItemValues) -> bool {
     seen.title.as_ref().is_none_or(|title| *title == item.title)
         && seen.topic.as_ref().is_none_or(|topic| *topic == item.topic)
         && seen.cost.is_none_or(|cost| cost == item.cost)
         && seen.per_customer.is_none_or(|limit| limit == context.selling.limit(item.item_number))
-        && context.patched_profile(item.item_number, seen.profile.as_deref()).is_none()
+        && seen.profile.as_deref().is_none_or(|seen| context.has_profile_values(item.item_number, seen))
 }
 
 /// Replaces a live item by one with the same stock.
@@ -109,9 +148,16 @@ pub(crate) fn withdraw(context: &mut Context<'_>, withdrawal: &Withdrawal) -> Re
     let Withdrawal { item_number, if_match, end_holds, .. } = *withdrawal;
     let item = matching(context.view, item_number, if_match)?.clone();
     context.ensure_opening(item_number);
-    context.journal_stock(EntryKind::Withdrawn, item_number, -context.on_hand(item_number).cast_signed());
+    let stocks =
+        context.selling.stock_everywhere(context.view, item_number).filter(|stock| stock.available + stock.held > 0);
+    let changes: Vec<_> = stocks.map(|stock| (stock.location, -(stock.available + stock.held).cast_signed())).collect();
+    context.journal_stock_at(EntryKind::Withdrawn, item_number, &changes);
+    context.journal_last_name(&item);
     context.changes.withdraws(&item);
-    context.view.withdraw(item_number);
+    let knows_when = context.changes.level >= Level::Seven;
+    let row = if knows_when { Row::WithdrawnAt(context.changes.version.revision) } else { Row::Withdrawn };
+    context.view.withdraw(item_number, row);
+    context.clear_shelves(item_number);
     context.set_profile(item_number, Profile::default());
     // The outcome is stored, so below level 6 it must stay what earlier releases store.
     let holds = if context.changes.level >= Level::Six {
@@ -143,7 +189,7 @@ pub(super) fn first_profile(
         // An item without a price must not be free.
         profile.get_or_insert_default().off_sale = true;
     }
-    Some(ProfileChange { index, item_number, profile: profile?, quantity: row.quantity })
+    Some(ProfileChange { index, item_number, profile: profile?, moves: Vec::new() })
 }
 
 /// Adds items whose numbers are distinct and were never taken, and stores checked profiles of these and other items.
@@ -156,7 +202,14 @@ pub(super) fn insert(
     rows.iter().for_each(|(number, _)| context.changes.added(*number));
     context.view.add(rows.iter().map(|(number, row)| item_of(*number, row, context.changes.version)).collect());
     profiles.into_iter().for_each(|change| context.set_profile(change.item_number, change.profile));
-    rows.iter().for_each(|(number, row)| context.journal_stock(EntryKind::Added, *number, row.quantity.cast_signed()));
+    for &(item_number, row) in &rows {
+        let mut changes = vec![(locations::main().clone(), row.quantity.cast_signed())];
+        for (code, units) in row.elsewhere.iter().filter(|(_, units)| *units > 0) {
+            changes
+                .push((code.clone(), context.move_stock_at(item_number, code, units.cast_signed(), Cause::Adjustment)));
+        }
+        context.journal_stock_at(EntryKind::Added, item_number, &changes);
+    }
     context.set_limits(rows.iter().filter_map(|(number, row)| Some((*number, row.per_customer?))))
 }
 

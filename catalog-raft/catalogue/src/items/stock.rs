@@ -1,6 +1,6 @@
 //! The one place where the stock of an item changes.
 
-use catalog_model::{ItemNumber, OrderLine, Stock, v2::Outcome};
+use catalog_model::{ItemNumber, Stock, v2::Outcome};
 
 use crate::{context::Context, items::view::View, level::Level, selling::Selling};
 
@@ -23,12 +23,18 @@ pub(crate) enum Cause {
     Tracking,
 }
 
+impl Cause {
+    /// Whether it leaves an untracked item alone.
+    pub fn is_selling(self) -> bool {
+        matches!(self, Self::Sale | Self::Hold | Self::Return | Self::Cancellation)
+    }
+}
+
 impl Context<'_> {
-    /// Adds `change` to the available units. The caller has checked that the result is in range. A withdrawn item has no stock.
+    /// Adds `change` to the quantity, and so to the units at main. The caller has checked that the result is in range. A withdrawn item has no stock.
     /// Returns the change that was made. Unless it is a sale or a hold, the caller adds it to the journal.
     pub fn move_stock(&mut self, item_number: ItemNumber, change: i64, cause: Cause) -> i64 {
-        let is_selling = matches!(cause, Cause::Sale | Cause::Hold | Cause::Return | Cause::Cancellation);
-        if is_selling && !self.view.is_tracked(item_number) {
+        if cause.is_selling() && !self.view.is_tracked(item_number) {
             return 0;
         }
         self.ensure_opening(item_number);
@@ -56,15 +62,14 @@ impl Context<'_> {
     /// The refusal of a line for which only `left` units can be had.
     pub fn out_of_stock(&self, item_number: ItemNumber, wanted: u64, left: u64) -> Outcome {
         // The outcome is stored, so below level 6 it must stay what earlier releases store.
-        let held = if self.changes.level >= Level::Six { self.selling.holds.held(item_number) } else { 0 };
+        let held = if self.changes.level >= Level::Six { self.selling.held_in_pool(item_number) } else { 0 };
         Outcome::OutOfStock { item_number, wanted, left, held, waiting: self.selling.waiting.count(item_number) }
     }
 
-    /// Takes the units of checked lines out of stock.
-    pub fn take_stock(&mut self, lines: &[OrderLine], cause: Cause) {
-        for line in lines {
-            self.move_stock(line.item_number, -line.quantity.cast_signed(), cause);
-        }
+    /// The free units of an item if all its holds ended.
+    pub fn most_on_hand(&self, item_number: ItemNumber) -> u64 {
+        let quantity = self.view.item(item_number).map_or(0, |item| item.quantity);
+        quantity + self.selling.set_aside(item_number) + self.selling.holds.held(item_number)
     }
 }
 

@@ -2,18 +2,24 @@
 //!
 //! This module keeps the search index in step with the items, and keeps the row of each withdrawn item.
 
-use std::collections::BTreeSet;
+use std::{collections::BTreeSet, sync::Arc};
 
-use catalog_model::{Item, ItemNumber, MAX_NUMBER, Revision};
+use catalog_model::{Item, ItemNumber, MAX_NUMBER, Revision, v2::Profile};
 
 use crate::{
-    items::index_state::IndexState, items::pages::Pages, items::profiles::Profiles, rows::Row, search::set_of,
+    items::index_state::IndexState,
+    items::pages::Pages,
+    items::profiles::{Identifier, Profiles},
+    rows::Row,
+    search::{Described, Lookup, set_of},
 };
 
 /// The items at one revision. A clone takes constant time, never changes, and is read without a lock.
 #[derive(Debug, Clone, Default)]
 pub struct View {
     pub(crate) applied: Revision,
+    /// The revision at which the rows were read from disk. Their pages know only later changes.
+    pub(crate) loaded_at: Revision,
     rows: Pages<ItemSlot>,
     pub(crate) index: IndexState,
     pub(crate) profiles: Profiles,
@@ -115,6 +121,11 @@ impl View {
         self.profiles.get(item_number)?.opens_at_ms
     }
 
+    /// Whether the item is not on sale.
+    pub(crate) fn is_paused(&self, item_number: ItemNumber) -> bool {
+        self.profiles.get(item_number).is_some_and(|profile| profile.off_sale)
+    }
+
     /// Whether the item is live and tracked.
     pub(crate) fn is_stocked(&self, item_number: ItemNumber) -> bool {
         self.item(item_number).is_some() && self.is_tracked(item_number)
@@ -161,7 +172,7 @@ impl View {
 
     /// Adds items, in ascending order of their numbers, which were never taken.
     pub(crate) fn add(&mut self, mut items: Vec<Item>) {
-        self.index.add(&mut items);
+        self.index.add(&mut items, &self.profiles);
         // The rows are not in the state hash yet.
         let row = |item: Item| NewRow { item_number: item.item_number, row: Row::Live(item), hash: 0 };
         self.insert(items.into_iter().map(row).collect());
@@ -186,7 +197,7 @@ impl View {
     pub(crate) fn item_mut(&mut self, item_number: ItemNumber) -> Option<&mut Item> {
         match &mut self.rows.get_mut(item_number)?.row {
             Row::Live(item) => Some(item),
-            Row::Withdrawn => None,
+            Row::Withdrawn | Row::WithdrawnAt(_) => None,
         }
     }
 
@@ -198,17 +209,25 @@ impl View {
             return;
         };
         let before = std::mem::replace(place, item.clone());
-        self.index.change(&before, &item);
+        self.index.change(Described::of(&before, &self.profiles), Described::of(&item, &self.profiles));
     }
 
-    /// Withdraws a live item; its row stays.
-    pub(crate) fn withdraw(&mut self, item_number: ItemNumber) {
+    /// Replaces or removes a profile.
+    pub(crate) fn set_profile(&mut self, item_number: ItemNumber, profile: Option<Arc<Profile>>) {
+        if let Some(item) = self.rows.get(item_number).and_then(|kept| kept.row.live()) {
+            self.index.change(Described::of(item, &self.profiles), Described { item, profile: profile.as_deref() });
+        }
+        self.profiles.set(item_number, profile);
+    }
+
+    /// Withdraws a live item; `row` takes its place.
+    pub(crate) fn withdraw(&mut self, item_number: ItemNumber, row: Row) {
         let Some(kept) = self.rows.get_mut(item_number) else {
             debug_assert!(false, "only live items are withdrawn");
             return;
         };
-        if let Row::Live(item) = std::mem::replace(&mut kept.row, Row::Withdrawn) {
-            self.index.remove(&item);
+        if let Row::Live(item) = std::mem::replace(&mut kept.row, row) {
+            self.index.remove(Described::of(&item, &self.profiles));
             self.live -= 1;
         }
     }
@@ -232,6 +251,27 @@ impl View {
     /// The same, mutable. This copies the row's page if a clone of the view shares it.
     pub(crate) fn kept_mut(&mut self, item_number: ItemNumber) -> Option<&mut ItemSlot> {
         self.rows.get_mut(item_number)
+    }
+
+    /// As [`View::kept_mut`], for a row that has changed at `revision`.
+    pub(crate) fn changed_mut(&mut self, item_number: ItemNumber, revision: Revision) -> Option<&mut ItemSlot> {
+        self.rows.stamp(item_number, revision)
+    }
+
+    /// The revision and the number of at least all rows that have changed at `revision` or later.
+    pub(crate) fn changed_since(&self, revision: Revision) -> impl Iterator<Item = (Revision, ItemNumber)> {
+        let stamp = if revision > self.loaded_at { revision } else { 0 };
+        self.rows.stamped_since(stamp).map(|(item_number, kept)| (kept.row.revision(), item_number))
+    }
+}
+
+impl Lookup for View {
+    fn described(&self, item_number: ItemNumber) -> Option<Described<'_>> {
+        Some(Described::of(self.item(item_number)?, &self.profiles))
+    }
+
+    fn with_barcode(&self, barcode: &str) -> Vec<ItemNumber> {
+        self.profiles.all_with(Identifier::Barcode, barcode.into(), 0).collect()
     }
 }
 

@@ -7,6 +7,7 @@ use std::{collections::BTreeSet, io};
 
 use catalog_model::{ItemNumber, Line, OrderLine, Version, v2::Outcome};
 
+use super::supply::Supply;
 use crate::{
     context::{Context, Stop},
     level::Level,
@@ -29,6 +30,28 @@ impl Context<'_> {
             };
             let freed = replaced.filter(is_counted).map_or(0, |hold| hold.units_of(item_number));
             let has = self.units_of(customer, item_number)?.saturating_sub(freed);
+            if has.saturating_add(quantity) > limit {
+                return Err(Outcome::LimitReached { item_number, limit, has }.into());
+            }
+        }
+        Ok(())
+    }
+
+    /// Refuses units beside a waiting list, such as those of a till, that leave no room under the limit for the customer's place.
+    pub fn check_limits_with_places(
+        &self,
+        customer: Option<&str>,
+        lines: &[OrderLine],
+        supply: Supply<'_>,
+    ) -> Result<(), Stop> {
+        let waiting = &self.selling.waiting;
+        for &OrderLine { item_number, quantity, .. } in
+            lines.iter().filter(|line| supply.waits_for(self, line.item_number))
+        {
+            let (Some(customer), Some(limit)) = (customer, self.selling.limit(item_number)) else { continue };
+            let place = waiting.lists[&item_number].customers.get(customer).and_then(|id| waiting.place(*id));
+            let Some(place) = place else { continue };
+            let has = self.units_of(customer, item_number)?.saturating_add(place.line.quantity);
             if has.saturating_add(quantity) > limit {
                 return Err(Outcome::LimitReached { item_number, limit, has }.into());
             }

@@ -3,36 +3,32 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use catalog_model::{
-    ItemNumber, Line, MAX_NUMBER, Order, OrderId,
-    v2::{Cancellation, EntryKind, JournalLine, Outcome, Return},
+    ItemNumber, Line, MAX_NUMBER, Order,
+    v2::{Cancellation, EntryKind, LocationCode, Outcome, Return},
 };
 
+use super::lookup::{find, journal_line_of, lines_of};
 use crate::{
     context::{Context, Stop},
-    idempotency::body::merged,
     items::stock::Cause,
+    journal::add_change,
     level::Level,
     orders::rules as orders,
-    rows::{OrderExtras, OrderSource, Table, version_key},
+    rows::{OrderExtras, Source},
+    warehouse::{locations, shipments::left_to_ship},
 };
 
 /// Takes back units of an order; without lines, all that are left. `lines` are those by number.
 pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line]) -> Result<Outcome, Stop> {
     let (order, extras) = find(context, units.order)?.ok_or(Outcome::NoSuchOrder)?;
     let left = left_of(&order, &extras);
-    let mut lines = lines.to_vec();
-    for line in &units.sku_lines {
-        let as_bought = extras.skus.iter().find(|(_, sku)| *sku == line.sku);
-        let item_number = as_bought.map_or_else(|| context.resolve(&line.sku), |(number, _)| Ok(*number))?;
-        lines.push(Line { item_number, quantity: line.quantity });
-    }
-    lines = merged(lines);
-    if lines.is_empty() {
+    let mut lines = lines_of(context, &extras, lines, &units.sku_lines)?;
+    units.location.as_ref().map(|code| locations::find(&context.selling.shop, code)).transpose()?;
+    if units.unshipped {
+        lines = left_to_ship(&extras.sources_of(&order), lines)?;
+    } else if lines.is_empty() {
         lines = left.iter().map(|(&item_number, &quantity)| Line { item_number, quantity }).collect();
         lines.retain(|line| line.quantity > 0);
-    }
-    if lines.iter().any(|line| line.quantity == 0) {
-        return Err(Outcome::Invalid.into());
     }
     let too_many = |line: &&Line| left.get(&line.item_number).is_none_or(|left| line.quantity > *left);
     let nothing_left = || order.lines.first().filter(|_| lines.is_empty()).map(|line| line.item_number);
@@ -40,7 +36,7 @@ pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line
         let left = left.get(&item_number).copied().unwrap_or(0);
         return Err(Outcome::NotBought { item_number, left }.into());
     }
-    give_back(context, order, extras, &lines, units.restock, Cause::Return)
+    give_back(context, order, extras, &lines, units, Cause::Return)
 }
 
 /// Takes back all that is left of an order. If there is none, its id becomes void.
@@ -52,7 +48,7 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
         }
         let left = left_of(&order, &extras).into_iter().filter(|(_, quantity)| *quantity > 0);
         let lines: Vec<_> = left.map(|(item_number, quantity)| Line { item_number, quantity }).collect();
-        return give_back(context, order, extras, &lines, true, Cause::Cancellation);
+        return give_back(context, order, extras, &lines, &Return::new(id, Vec::new(), true), Cause::Cancellation);
     }
     // A void id stays void, and has one row in the ledger.
     if context.order(id)?.is_none() {
@@ -67,13 +63,6 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
     Ok(Outcome::Voided)
 }
 
-/// The order with this id, unless the id is void.
-fn find(context: &Context<'_>, id: OrderId) -> Result<Option<(Arc<Order>, OrderExtras)>, Stop> {
-    let Some(order) = context.order(id)? else { return Ok(None) };
-    let extras = context.extras(&order)?;
-    Ok((extras.source != OrderSource::Void).then_some((order, extras)))
-}
-
 /// The units of each item that were bought and not taken back.
 fn left_of(order: &Order, extras: &OrderExtras) -> BTreeMap<ItemNumber, u64> {
     let mut left: BTreeMap<_, _> = order.lines.iter().map(|line| (line.item_number, line.quantity)).collect();
@@ -83,30 +72,67 @@ fn left_of(order: &Order, extras: &OrderExtras) -> BTreeMap<ItemNumber, u64> {
     left
 }
 
+/// Marks units of an item as taken back: first shipped ones, unless `only_committed`, and then committed ones, whose commitment ends.
+/// Returns where they came from.
+fn take_from(
+    context: &mut Context<'_>,
+    sources: &mut [Source],
+    line: &Line,
+    only_committed: bool,
+) -> Vec<(LocationCode, u64)> {
+    let (mut left, mut origins) = (line.quantity, Vec::new());
+    for is_shipped in [true, false].into_iter().skip(only_committed.into()) {
+        for source in sources.iter_mut().filter(|source| source.item_number == line.item_number) {
+            let units = left.min(if is_shipped { source.shipped - source.returned } else { source.committed });
+            if units == 0 {
+                continue;
+            }
+            if is_shipped {
+                source.returned += units;
+            } else {
+                (source.committed, source.cancelled) = (source.committed - units, source.cancelled + units);
+                context.change_shelf(line.item_number, &source.location, 0, -units.cast_signed());
+            }
+            origins.push((source.location.clone(), units));
+            left -= units;
+        }
+    }
+    origins
+}
+
+/// `how` has the options; its lines are not read.
 fn give_back(
     context: &mut Context<'_>,
     order: Arc<Order>,
     extras: OrderExtras,
     lines: &[Line],
-    restock: bool,
+    how: &Return,
     cause: Cause,
 ) -> Result<Outcome, Stop> {
-    for line in lines.iter().filter(|line| restock && context.view.is_tracked(line.item_number)) {
+    // An order of an untracked item took no units, so none come back, even if the item is tracked now.
+    let level = context.changes.level;
+    let restocks = |item_number| how.restock && (level < Level::Seven || !extras.unstocked.contains(&item_number));
+    for line in lines.iter().filter(|line| restocks(line.item_number) && context.view.is_tracked(line.item_number)) {
         // Held units come back some day, and a stock must not exceed what a number can be.
-        let held = context.selling.holds.held(line.item_number);
-        let stock = context.view.item(line.item_number).map_or(0, |item| item.quantity);
-        if stock + held + line.quantity > MAX_NUMBER {
+        if context.most_on_hand(line.item_number) + line.quantity > MAX_NUMBER {
             return Err(Outcome::TooLarge.into());
         }
     }
-    let mut journal = Vec::with_capacity(lines.len());
-    for &Line { item_number, quantity } in lines {
+    let (mut journal, mut sources) = (Vec::with_capacity(lines.len()), extras.sources_of(&order));
+    for line @ &Line { item_number, .. } in lines {
         context.ensure_opening(item_number);
-        let change = if restock { context.move_stock(item_number, quantity.cast_signed(), cause) } else { 0 };
-        let bought = order.lines.iter().find(|line| line.item_number == item_number).expect("it is left of the order");
-        let mut line = JournalLine::new(item_number, quantity, change, bought.unit_cost);
-        line.sku = extras.skus.iter().find(|(number, _)| *number == item_number).map(|(_, sku)| sku.clone());
-        journal.push(line);
+        let mut entry = journal_line_of(&order, &extras, line);
+        for (origin, units) in take_from(context, &mut sources, line, how.unshipped) {
+            let still_there = locations::find(&context.selling.shop, &origin).is_ok().then_some(&origin);
+            let code = how.location.as_ref().or(still_there).unwrap_or(locations::main());
+            let change = if restocks(item_number) {
+                context.move_stock_at(item_number, code, units.cast_signed(), cause)
+            } else {
+                0
+            };
+            add_change(&mut entry, code, change);
+        }
+        journal.push(entry);
     }
     context.remove_bought_units(extras.buyer.customer.as_deref(), order.version, lines)?;
     let mut returned: BTreeMap<_, _> = extras.returned.iter().map(|line| (line.item_number, line.quantity)).collect();
@@ -116,14 +142,16 @@ fn give_back(
     let returned = returned.into_iter().map(|(item_number, quantity)| Line { item_number, quantity }).collect();
     let cancelled = extras.cancelled || (cause == Cause::Cancellation && context.changes.level >= Level::Six);
     let mut now = OrderExtras { returned, cancelled, ..extras.clone() };
+    if !extras.sources.is_empty() {
+        now.sources = sources;
+    }
     if now != extras {
         let kind = if cause == Cause::Cancellation { EntryKind::Cancel } else { EntryKind::Return };
         context.journal(kind, Some(order.id), journal);
         if order.version.revision < context.selling.journal.since {
             now.undated_returns.get_or_insert_with(|| extras.returned.clone());
         }
-        let before = Some(&extras).filter(|extras| **extras != OrderExtras::default());
-        context.changes.selling.change(Table::OrderExtras, &version_key(order.version), before, Some(&now));
+        context.put_extras(order.version, &extras, &now);
     }
-    Ok(Outcome::Returned(now.into_details(order)))
+    Ok(Outcome::Returned(now.into_details(order, &context.selling.shop)))
 }

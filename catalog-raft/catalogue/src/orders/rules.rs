@@ -3,54 +3,61 @@
 use std::sync::Arc;
 
 use catalog_model::{
-    Buyer, GuardedLine, ItemNumber, Line, MAX_BUYER_TEXT, MAX_LINES, MAX_NUMBER, Order, OrderId, OrderLine,
-    v2::{OrderDetails, Outcome, Purchase},
+    Buyer, GuardedLine, Item, ItemNumber, Line, MAX_BUYER_TEXT, MAX_LINES, MAX_NUMBER, Order, OrderId, OrderLine,
+    v2::{MAX_REASON, OrderDetails, Outcome, Purchase, Sourcing, Terms},
 };
 
+use super::supply::Supply;
 use crate::{
     context::{Context, Stop},
     idempotency::body::{Body, merged, unguarded},
     items::stock::Cause,
     level::Level,
-    rows::{OrderExtras, OrderSource, StoredHold, Table, version_key},
+    rows::{OrderExtras, OrderSource, StoredHold},
+    warehouse::{allocation::named, locations::is_pooled},
 };
-
-/// Where the units of a purchase are to come from.
-#[derive(Clone, Copy)]
-pub(crate) enum Supply<'a> {
-    /// From stock now, once `replaced`, a live hold, is released.
-    Stock { replaced: Option<&'a StoredHold> },
-    /// From a waiting list, later.
-    List,
-}
-
-impl Supply<'_> {
-    pub const FREE: Self = Self::Stock { replaced: None };
-}
 
 /// Places an order.
 pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, purchase: &Purchase, body: &Body) -> Result<Outcome, Stop> {
-    let lines = check_purchase(context, purchase, body.lines(), Supply::FREE)?;
-    context.take_stock(&lines, Cause::Sale);
-    context.add_units(purchase.buyer.customer.as_deref(), &lines)?;
+    let (customer, supply) =
+        (purchase.buyer.customer.as_deref(), if purchase.ahead { Supply::Ahead } else { Supply::FREE });
+    let (lines, terms) = check_purchase(context, purchase, body.lines(), supply)?;
+    let from = context.allocate(&lines, purchase.sourcing.as_deref(), supply)?;
+    if !purchase.shipped {
+        context.check_commitment(&lines)?;
+    }
+    context.take_stock(&lines, &from, Cause::Sale);
+    context.add_units(customer, &lines)?;
+    if purchase.ahead {
+        context.note_overtaking(customer, &lines)?;
+    }
     let extras = OrderExtras {
         buyer: purchase.buyer.clone(),
         skus: context.skus_of(&lines),
-        fingerprint: (!purchase.sku_lines.is_empty()).then(|| body.fingerprint()),
+        options: context.options_of(&lines),
+        fingerprint: (!purchase.sku_lines.is_empty()
+            || purchase.sourcing.is_some()
+            || purchase.shipped
+            || terms.is_some())
+        .then(|| body.fingerprint()),
+        sources: context.commit(&lines, &from, purchase.shipped),
+        terms,
         ..OrderExtras::default()
     };
     Ok(Outcome::Placed(record(context, id, lines, extras)))
 }
 
-/// The lines of a purchase with titles and costs, if all of them can be had.
+/// The lines of a purchase with titles and costs, if all of them can be had, and its terms.
 pub(crate) fn check_purchase(
     context: &Context<'_>,
     purchase: &Purchase,
     lines: &[Line],
     supply: Supply<'_>,
-) -> Result<Vec<OrderLine>, Stop> {
+) -> Result<(Vec<OrderLine>, Option<Arc<Terms>>), Stop> {
     if !purchase.sku_lines.is_empty() {
         let mut resolved = Purchase::new(purchase.lines.clone(), purchase.buyer.clone());
+        resolved.sourcing.clone_from(&purchase.sourcing);
+        (resolved.reference, resolved.unit_costs) = (purchase.reference.clone(), purchase.unit_costs.clone());
         for line in &purchase.sku_lines {
             resolved.lines.push(GuardedLine {
                 item_number: context.resolve(&line.sku)?,
@@ -66,10 +73,41 @@ pub(crate) fn check_purchase(
     if !customer.iter().chain(note).all(is_text) {
         return Err(Outcome::Invalid.into());
     }
-    let lines = price(context, lines, &purchase.lines, supply)?;
-    let replaced = if let Supply::Stock { replaced } = supply { replaced } else { None };
-    context.check_limits(customer.as_deref(), &lines, replaced)?;
-    Ok(lines)
+    context.check_sourcing(purchase.sourcing.as_deref())?;
+    let mut lines = price(context, lines, &purchase.lines, purchase.sourcing.as_deref(), supply)?;
+    context.check_limits(customer.as_deref(), &lines, supply.replaced())?;
+    context.check_limits_with_places(customer.as_deref(), &lines, supply)?;
+    let terms = apply_terms(purchase, &mut lines)?;
+    Ok((lines, terms))
+}
+
+/// Gives the lines the prices that the purchase has for them. All its lines are by number.
+fn apply_terms(purchase: &Purchase, lines: &mut [OrderLine]) -> Result<Option<Arc<Terms>>, Outcome> {
+    let Purchase { reference, unit_costs, .. } = purchase;
+    if reference.is_none() && unit_costs.is_empty() {
+        return Ok(None);
+    }
+    if reference.as_ref().is_some_and(|text| !(1..=MAX_REASON).contains(&text.chars().count()))
+        || ![0, purchase.lines.len()].contains(&unit_costs.len())
+    {
+        return Err(Outcome::Invalid);
+    }
+    let mut terms = Terms::new();
+    terms.reference.clone_from(reference);
+    let mut total = 0_u128;
+    for line in lines {
+        let of_item = purchase.lines.iter().zip(unit_costs).filter(|(asked, _)| asked.item_number == line.item_number);
+        let mut costs = of_item.map(|(_, cost)| *cost);
+        let own = costs.next().flatten();
+        if costs.any(|other| other != own) {
+            return Err(Outcome::Invalid);
+        }
+        if let Some(cost) = own {
+            terms.list_costs.push((line.item_number, std::mem::replace(&mut line.unit_cost, cost)));
+        }
+        total += u128::from(line.quantity) * u128::from(line.unit_cost);
+    }
+    if total > u128::from(MAX_NUMBER) { Err(Outcome::TooLarge) } else { Ok(Some(Arc::new(terms))) }
 }
 
 fn check_lines(mut asked: impl ExactSizeIterator<Item = u64>, merged: &[Line]) -> Result<(), Outcome> {
@@ -93,11 +131,12 @@ pub(crate) fn record(
         extras.unstocked.extend(lines.iter().map(|line| line.item_number).filter(|number| !view.is_stocked(*number)));
     }
     if extras != OrderExtras::default() {
-        changes.selling.change(Table::OrderExtras, &version_key(changes.version), None, Some(&extras));
+        context.put_extras(context.changes.version, &OrderExtras::default(), &extras);
     }
+    let Context { changes, selling, .. } = context;
     let order = Arc::new(Order { id, version: changes.version, time_ms: changes.time_ms, lines });
     changes.placed.push(order.clone());
-    extras.into_details(order)
+    extras.into_details(order, &selling.shop)
 }
 
 /// Makes an id void: no order can be placed under it from now on.
@@ -112,6 +151,7 @@ pub(crate) fn price(
     context: &Context<'_>,
     lines: &[Line],
     guards: &[GuardedLine],
+    sourcing: Option<&Sourcing>,
     supply: Supply<'_>,
 ) -> Result<Vec<OrderLine>, Outcome> {
     let view = &*context.view;
@@ -121,23 +161,15 @@ pub(crate) fn price(
     for &Line { item_number, quantity } in lines {
         let item = view.item(item_number).ok_or(Outcome::NoSuchItem { item_number })?;
         let profile = view.profiles.get(item_number);
-        if profile.is_some_and(|profile| profile.off_sale) {
+        let is_ahead = matches!(supply, Supply::Ahead);
+        if profile.is_some_and(|profile| profile.off_sale) && !is_ahead {
             return Err(Outcome::NotOnSale { item_number, wanted: quantity });
         }
-        if let Supply::Stock { replaced } = supply {
-            if let Some(opens_at_ms) = profile.and_then(|profile| profile.opens_at_ms) {
+        if !matches!(supply, Supply::List) {
+            if let Some(opens_at_ms) = profile.and_then(|profile| profile.opens_at_ms).filter(|_| !is_ahead) {
                 return Err(Outcome::NotOpen { item_number, wanted: quantity, opens_at_ms });
             }
-            let left = if context.selling.waiting.count(item_number) > 0 {
-                0
-            } else if profile.is_some_and(|profile| profile.untracked) {
-                u64::MAX
-            } else {
-                item.quantity + replaced.map_or(0, |hold| hold.units_of(item_number))
-            };
-            if left < quantity && short.is_none() {
-                short = Some(context.out_of_stock(item_number, quantity, left));
-            }
+            short = short.or_else(|| shortage(context, item, quantity, sourcing, supply));
         }
         total += u128::from(quantity) * u128::from(item.cost);
         priced.push(OrderLine { item_number, title: item.title.clone(), quantity, unit_cost: item.cost });
@@ -150,6 +182,33 @@ pub(crate) fn price(
         None if total > u128::from(MAX_NUMBER) => Err(Outcome::TooLarge),
         None => Ok(priced),
     }
+}
+
+/// The refusal of a line whose candidates together lack its units.
+pub(crate) fn shortage(
+    context: &Context<'_>,
+    item: &Item,
+    wanted: u64,
+    sourcing: Option<&Sourcing>,
+    supply: Supply<'_>,
+) -> Option<Outcome> {
+    let (item_number, selling) = (item.item_number, &*context.selling);
+    if named(sourcing).is_some() {
+        let codes = context.candidates(sourcing);
+        let left = codes.iter().map(|code| context.free_at(item_number, code, supply)).fold(0, u64::saturating_add);
+        let held = codes.iter().map(|code| selling.holds.held_at(item_number, code)).sum();
+        let waiting = selling.waiting.count(item_number);
+        return (left < wanted).then_some(Outcome::OutOfStock { item_number, wanted, left, held, waiting });
+    }
+    let left = if supply.waits_for(context, item_number) {
+        0
+    } else if context.view.is_tracked(item_number) {
+        let freed = |hold: &StoredHold| hold.units_at(item_number, |code| is_pooled(&selling.shop, code));
+        item.quantity + supply.replaced().map_or(0, freed)
+    } else {
+        u64::MAX
+    };
+    (left < wanted).then(|| context.out_of_stock(item_number, wanted, left))
 }
 
 /// The refusal of a line that costs more than one of the guards of its item allows.

@@ -12,8 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::{
     Reports,
     periods::NewSales,
-    postings::{ItemPosting, PROGRESS_KEY, Term, bucket_of, customer_key},
-    sales::returns_of,
+    postings::{ItemPosting, PROGRESS_KEY, Term, bucket_of, customer_key, reference_row},
     scan::Span,
 };
 use crate::{
@@ -64,7 +63,7 @@ impl Reports<'_> {
                         postings.add_item(ItemPosting { version, item: line.item_number, kind: entry.kind });
                     }
                 }
-                returns_of(&row).for_each(|sale| sales.add(sale));
+                self.returns_of(&row).for_each(|sale| sales.add(sale));
                 returned.extend(self.returned_orders(&row));
             }
             if let Some(order) = order.filter(|order| !order.lines.is_empty()) {
@@ -75,9 +74,10 @@ impl Reports<'_> {
                 }
             }
         }
-        let mut customers = Vec::new();
+        let (mut customers, mut references) = (Vec::new(), Vec::new());
         for (version, extras) in self.values::<OrderExtras>(Table::OrderExtras, span) {
             customers.extend(extras.buyer.customer.map(|customer| customer_key(&customer, version)));
+            references.extend(extras.terms.and_then(|terms| Some(reference_row(terms.reference.as_ref()?, version))));
             if !extras.returned.is_empty() {
                 returned.insert(version);
             }
@@ -88,9 +88,10 @@ impl Reports<'_> {
 
         let mut rows = sales.into_rows(self);
         rows.extend(postings.into_rows());
+        rows.extend(references);
         for order in returned.into_iter().filter_map(self.order_finder()) {
             let version = order.version;
-            let state = self.extras(version).into_details(Arc::new(order)).state();
+            let state = self.extras(version).into_details(Arc::new(order), &self.shop).state();
             rows.push(Term::state(state).row(version, &[version]));
         }
         rows.push(RowWrite::put(Table::Postings, &PROGRESS_KEY, &progress, 40));

@@ -3,7 +3,7 @@
 use catalog_model::{
     Order, OrderLine, Revision, Version,
     protocol::CHUNK,
-    v2::{Cursor, Data, EntryKind, JournalEntry, JournalLine, JournalPage, JournalQuery},
+    v2::{Cursor, Data, EntryKind, JournalEntry, JournalLine, JournalPage, JournalQuery, LocationCode, MAIN},
 };
 
 use super::{
@@ -12,7 +12,12 @@ use super::{
     postings::Term,
     scan::{Scan, Span},
 };
-use crate::rows::{JournalRow, Table, version_key};
+use crate::{
+    currencies::currency_of,
+    level::is_of_group,
+    rows::{JournalRow, Table, id_key, version_key},
+    warehouse::locations::main,
+};
 
 /// What one command left in the journal and in the ledger.
 type Change = (Version, Option<JournalRow>, Option<Order>);
@@ -22,7 +27,9 @@ impl Reports<'_> {
         let after = query.after.unwrap_or(Cursor::START);
         let resume_after = self.last_entry_up_to(after);
         if resume_after != after {
-            return Data::CursorGone { resume_after };
+            // Only this group and the one that it was restored from are known to share the entries before the cursor.
+            let is_related = [self.meta.group, self.meta.parent_group].iter().any(|id| is_of_group(after.version, *id));
+            return Data::CursorGone { resume_after: if is_related { resume_after } else { Cursor::START } };
         }
         let page = |reports: &Self| Data::Journal(reports.journal_page(query));
         let follows_tail = !query.newest_first && after != Cursor::START && self.tail().contains(after.version);
@@ -49,17 +56,30 @@ impl Reports<'_> {
         let (start, limit) = (query.after.unwrap_or(Cursor::START), CHUNK.min(query.limit as usize));
         let (mut entries, mut next) = (Vec::new(), start);
         for entry in candidates.filter(|entry| query.after.is_none_or(|after| span.precedes(after, entry.cursor))) {
+            let cursor = entry.cursor;
             let matches = wants(query, entry.kind)
+                && query.from_ms.is_none_or(|from_ms| from_ms <= entry.time_ms)
+                && query.to_ms.is_none_or(|to_ms| entry.time_ms < to_ms)
                 && query.item.is_none_or(|item| entry.lines.iter().any(|line| line.item_number == item));
-            if (matches && entries.len() == limit) || (next != start && self.is_page_spent()) {
+            let is_there = |line: &JournalLine, code: &LocationCode| {
+                let is_at_main = line.locations.is_empty() && **code == *MAIN;
+                query.item.is_none_or(|item| line.item_number == item)
+                    && (is_at_main || line.locations.iter().any(|(other, _)| other == code))
+            };
+            let found = matches.then(|| self.with_extras(entry)).filter(|entry| {
+                let has_stock = entry.kind != EntryKind::Price;
+                query
+                    .location
+                    .as_ref()
+                    .is_none_or(|code| has_stock && entry.lines.iter().any(|line| is_there(line, code)))
+            });
+            if (found.is_some() && entries.len() == limit) || (next != start && self.is_page_spent()) {
                 return JournalPage::new(entries, next, true);
             }
-            next = entry.cursor;
-            if matches {
-                entries.push(self.with_extras(entry));
-            }
+            next = cursor;
+            entries.extend(found);
         }
-        if !query.newest_first && (query.item.is_some() || !query.kinds.is_empty()) {
+        if !query.newest_first && *query != JournalQuery::new(query.after, query.limit, false) {
             // A consumer of rare entries need not search the same stretch again.
             next = self.last_entry_up_to(Cursor { version: all.end, step: 0 });
         }
@@ -81,25 +101,51 @@ impl Reports<'_> {
                 kinds.map(|kind| self.versions_of_term(Term::kind(*kind), indexed)).reduce(|a, b| span.union(a, b))
             }
         };
-        let Some(versions) = versions else { return Box::new(self.changes(span)) };
+        let Some(versions) = versions else {
+            let in_time = self.orders(span.within(self.indexed_in_time(query.from_ms, query.to_ms)));
+            let orders = span.chain(in_time, self.orders(span.within(self.tail())));
+            return Box::new(span.join(self.journal_rows(span), orders));
+        };
         let mut find = self.order_finder();
         let found =
             versions.map(move |version| (version, self.get(Table::Journal, &version_key(version)), find(version)));
         span.chain(found, self.changes(span.within(self.tail())))
     }
 
-    /// Completes the entry of an order. That takes a lookup, so it is left until the entry has passed the filters.
+    /// Completes an entry. For an order that takes a lookup, so it is left until the entry has passed the filters.
     fn with_extras(&self, mut entry: JournalEntry) -> JournalEntry {
+        let mut mark = None;
         if entry.kind == EntryKind::Order {
             let extras = self.extras(entry.cursor.version);
             for line in &mut entry.lines {
                 line.sku = sku_of(&extras.skus, line.item_number);
+                line.list_cost = extras.terms.as_ref().and_then(|terms| terms.list_cost(line.item_number));
                 if extras.unstocked.contains(&line.item_number) {
                     line.on_hand_change = 0;
                 }
+                let sign = line.on_hand_change.signum();
+                let sources =
+                    extras.sources.iter().filter(|one| one.item_number == line.item_number && one.ordered > 0);
+                line.locations = sources.map(|one| (one.location.clone(), sign * one.ordered.cast_signed())).collect();
             }
-            entry.by = extras.by;
+            (entry.by, mark) = (extras.by, extras.currency_era);
+            entry.reference = extras.terms.and_then(|terms| terms.reference.clone());
+        } else if let Some(order) = entry.order {
+            mark = Some(self.era_of_id(order));
+            if entry.kind != EntryKind::Shipment {
+                let terms = self.get(Table::OrderIds, &id_key(order)).and_then(|version| self.extras(version).terms);
+                entry.reference = terms.and_then(|terms| terms.reference.clone());
+            }
         }
+        let has_locations = self.shop.had_locations_at(entry.cursor.version) && entry.kind != EntryKind::Price;
+        for line in &mut entry.lines {
+            if !has_locations {
+                line.locations.clear();
+            } else if line.locations.is_empty() {
+                line.locations.push((main().clone(), line.on_hand_change));
+            }
+        }
+        entry.currency = currency_of(&self.shop, entry.cursor.version, mark);
         entry
     }
 }
@@ -115,7 +161,7 @@ fn entries_of((version, row, order): Change) -> Vec<JournalEntry> {
             let mut entry = JournalEntry::new(Cursor { version, step }, row.time_ms, stored.kind, stored.lines);
             entry.order = stored.order;
             if stored.kind != EntryKind::Opening {
-                (entry.by, entry.reason) = (row.by.clone(), row.reason.clone());
+                (entry.by, entry.reason, entry.reference) = (row.by.clone(), row.reason.clone(), row.reference.clone());
             }
             entries.push(entry);
         }

@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, sync::Arc};
 use catalog_model::{
     ItemNumber, Order, Version,
     protocol::CHUNK,
-    v2::{Data, EntryKind, LineSkus, OrderDetails, OrderQuery, OrderState, SALES_STEP_MS},
+    v2::{Allocation, Data, EntryKind, Fulfilment, LineSkus, OrderDetails, OrderQuery, OrderState, SALES_STEP_MS},
 };
 
 use super::{
@@ -13,7 +13,11 @@ use super::{
     postings::Term,
     scan::{Scan, Span},
 };
-use crate::rows::{JournalRow, Table, id_key};
+use crate::{
+    currencies::present_era,
+    rows::{JournalRow, Table, id_key},
+    warehouse::locations::or_main,
+};
 
 pub(super) fn is_filtered(query: &OrderQuery) -> bool {
     *query != OrderQuery::new(query.after, query.limit, query.newest_first)
@@ -21,6 +25,27 @@ pub(super) fn is_filtered(query: &OrderQuery) -> bool {
 
 pub(super) fn sku_of(skus: &LineSkus, item: ItemNumber) -> Option<Arc<str>> {
     skus.iter().find(|(number, _)| *number == item).map(|(_, sku)| sku.clone())
+}
+
+/// Whether all that a query can match have units left to ship.
+pub(super) fn wants_unshipped(query: &OrderQuery) -> bool {
+    query.fulfilment.is_some_and(|wanted| wanted != Fulfilment::Shipped)
+}
+
+fn fits_warehouse(details: &OrderDetails, query: &OrderQuery) -> bool {
+    let is_wanted = |units: &Allocation| {
+        query.item.is_none_or(|item| units.item_number == item)
+            && query.location.as_ref().is_none_or(|code| units.location == *code)
+    };
+    let shipping = details.shipping.as_deref();
+    let has_state =
+        |wanted| wanted == Fulfilment::Unshipped || shipping.is_some_and(|shipping| shipping.fulfilment() == wanted);
+    query.fulfilment.is_none_or(has_state)
+        && if wants_unshipped(query) {
+            shipping.is_some_and(|shipping| shipping.to_ship.iter().any(is_wanted))
+        } else {
+            query.location.is_none() || or_main(&details.from, &details.order.lines).iter().any(is_wanted)
+        }
 }
 
 impl Reports<'_> {
@@ -48,11 +73,16 @@ impl Reports<'_> {
     fn matching(&self, order: Order, query: &OrderQuery) -> Option<OrderDetails> {
         // A void id has no line.
         let fits = order.lines.iter().any(|line| query.item.is_none_or(|item| line.item_number == item))
+            && query.id_suffix.is_none_or(|suffix| order.id.0 as u32 == suffix)
             && query.from_ms.is_none_or(|from_ms| from_ms <= order.time_ms)
             && query.to_ms.is_none_or(|to_ms| order.time_ms < to_ms);
-        fits.then(|| self.extras(order.version).into_details(Arc::new(order))).filter(|details| {
+        fits.then(|| self.extras(order.version).into_details(Arc::new(order), &self.shop)).filter(|details| {
             query.customer.as_deref().is_none_or(|customer| details.buyer.customer.as_deref() == Some(customer))
                 && query.state.is_none_or(|state| details.state() == state)
+                && query.reference.as_deref().is_none_or(|wanted| {
+                    details.terms.as_ref().is_some_and(|terms| terms.reference.as_deref() == Some(wanted))
+                })
+                && fits_warehouse(details, query)
         })
     }
 
@@ -62,10 +92,16 @@ impl Reports<'_> {
         if !is_filtered(query) {
             return Box::new(scan(span));
         }
-        let (indexed, tail) = (span.within(self.indexed_in_time(query)), scan(span.within(self.tail())));
-        let versions = match (&query.customer, query.state, query.item) {
-            (Some(customer), ..) => self.versions_of_customer(customer, indexed),
-            (_, Some(state), _) if state != OrderState::Placed => self.versions_of_state(state, indexed),
+        if wants_unshipped(query) {
+            let mut find = self.order_finder();
+            return Box::new(self.rows(Table::Unshipped, &[], span).map(move |(version, _)| (version, find(version))));
+        }
+        let (indexed, tail) =
+            (span.within(self.indexed_in_time(query.from_ms, query.to_ms)), scan(span.within(self.tail())));
+        let versions = match (&query.reference, &query.customer, query.state, query.item) {
+            (Some(reference), ..) => self.versions_of_reference(reference, indexed),
+            (_, Some(customer), ..) => self.versions_of_customer(customer, indexed),
+            (.., Some(state), _) if state != OrderState::Placed => self.versions_of_state(state, indexed),
             (.., Some(item)) => self.versions_of_item(item, &[EntryKind::Order], indexed),
             _ => return span.chain(scan(indexed), tail),
         };
@@ -73,14 +109,15 @@ impl Reports<'_> {
         span.chain(versions.map(move |version| (version, find(version))), tail)
     }
 
-    /// A span with all indexed orders between the query's times.
-    fn indexed_in_time(&self, query: &OrderQuery) -> Span {
-        if query.from_ms.is_none() && query.to_ms.is_none() {
+    /// A span with all indexed orders between two times.
+    pub(super) fn indexed_in_time(&self, from_ms: Option<u64>, to_ms: Option<u64>) -> Span {
+        if from_ms.is_none() && to_ms.is_none() {
             return self.indexed();
         }
-        let quarters =
-            query.from_ms.unwrap_or(0) / SALES_STEP_MS..query.to_ms.unwrap_or(u64::MAX).div_ceil(SALES_STEP_MS);
-        self.summary(quarters).orders.map_or(Span::of_revisions(0..0), |(first, last)| Span::inclusive(first, last))
+        let quarters = from_ms.unwrap_or(0) / SALES_STEP_MS..to_ms.unwrap_or(u64::MAX).div_ceil(SALES_STEP_MS);
+        let eras: Vec<_> = (0..=present_era(&self.shop)).collect();
+        let orders = self.summary(&eras, quarters).orders;
+        orders.map_or(Span::of_revisions(0..0), |(first, last)| Span::inclusive(first, last))
     }
 
     /// A return in the tail may have changed the state of an indexed order.
@@ -94,6 +131,7 @@ impl Reports<'_> {
     }
 
     pub(super) fn returned_orders(&self, row: &JournalRow) -> impl Iterator<Item = Version> {
-        row.entries.iter().filter_map(|entry| self.get(Table::OrderIds, &id_key(entry.order?)))
+        let returns = row.entries.iter().filter(|entry| entry.kind != EntryKind::Shipment);
+        returns.filter_map(|entry| self.get(Table::OrderIds, &id_key(entry.order?)))
     }
 }

@@ -9,7 +9,10 @@ use catalog_model::{
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use super::{Reports, postings::bucket_of};
-use crate::rows::{RowWrite, Table, read_value};
+use crate::{
+    currencies::Era,
+    rows::{RowWrite, Table, read_value},
+};
 
 /// The lengths of periods in quarter hours: one, a day, 16 days. Each divides the next.
 const LENGTHS: [u64; 3] = [1, 96, 16 * 96];
@@ -28,10 +31,12 @@ enum Part {
     Items = 1,
 }
 
-fn key(part: Part, tier: usize, quarter: u64, bucket: u8) -> Key {
+/// The number of a period takes less than six bytes, so the era of its currency has the two before it.
+fn key(part: Part, tier: usize, era: Era, quarter: u64, bucket: u8) -> Key {
     let mut key = [0; 11];
     (key[0], key[1], key[10]) = (part as u8, tier as u8, bucket);
     key[2..10].copy_from_slice(&(quarter / LENGTHS[tier]).to_be_bytes());
+    key[2..4].copy_from_slice(&era.to_be_bytes());
     key
 }
 
@@ -54,6 +59,8 @@ fn cover(mut rest: Quarters) -> Vec<(usize, Quarters)> {
 /// What one line adds to the sales.
 pub(super) struct Sale {
     pub time_ms: u64,
+    /// Of the order's currency.
+    pub era: Era,
     pub item: ItemNumber,
     pub totals: Totals,
     /// The order, unless this is a return.
@@ -75,13 +82,13 @@ impl Summary {
     }
 }
 
-/// The sales of a batch, by quarter hour and bucket.
+/// The sales of a batch, by era, quarter hour and bucket.
 #[derive(Default)]
-pub(super) struct NewSales(BTreeMap<(u64, u8), (Summary, ItemTotals)>);
+pub(super) struct NewSales(BTreeMap<(Era, u64, u8), (Summary, ItemTotals)>);
 
 impl NewSales {
-    pub fn add(&mut self, Sale { time_ms, item, totals, placed }: Sale) {
-        let (summary, items) = self.0.entry((time_ms / SALES_STEP_MS, bucket_of(item))).or_default();
+    pub fn add(&mut self, Sale { time_ms, era, item, totals, placed }: Sale) {
+        let (summary, items) = self.0.entry((era, time_ms / SALES_STEP_MS, bucket_of(item))).or_default();
         *summary = summary.plus(Summary { totals, orders: placed.zip(placed) });
         match items.last_mut() {
             Some((last, sum)) if *last == item => *sum += totals,
@@ -92,12 +99,12 @@ impl NewSales {
     /// The stored rows with these sales added.
     pub fn into_rows(self, reports: &Reports<'_>) -> Vec<RowWrite> {
         let (mut summaries, mut lists) = (BTreeMap::<Key, Summary>::new(), BTreeMap::<Key, ItemTotals>::new());
-        for ((quarter, bucket), (summary, mut items)) in self.0 {
+        for ((era, quarter, bucket), (summary, mut items)) in self.0 {
             sum_by_item(&mut items);
             for tier in 0..LENGTHS.len() {
-                let sum = summaries.entry(key(Part::Summary, tier, quarter, 0)).or_default();
+                let sum = summaries.entry(key(Part::Summary, tier, era, quarter, 0)).or_default();
                 *sum = sum.plus(summary);
-                lists.entry(key(Part::Items, tier, quarter, bucket)).or_default().extend(&items);
+                lists.entry(key(Part::Items, tier, era, quarter, bucket)).or_default().extend(&items);
             }
         }
         let summaries = summaries.into_iter().map(|(key, summary)| {
@@ -124,20 +131,21 @@ fn sum_by_item(items: &mut ItemTotals) {
 }
 
 impl Reports<'_> {
-    /// The indexed sales of a range.
-    pub(super) fn summary(&self, quarters: Quarters) -> Summary {
-        self.periods(Part::Summary, quarters).fold(Summary::default(), Summary::plus)
+    /// The indexed sales of a range, in the currencies of `eras`.
+    pub(super) fn summary(&self, eras: &[Era], quarters: Quarters) -> Summary {
+        let periods = eras.iter().flat_map(|era| self.periods(Part::Summary, *era, quarters.clone()));
+        periods.fold(Summary::default(), Summary::plus)
     }
 
     /// The indexed sales of a range by item. An item may come several times.
-    pub(super) fn item_totals(&self, quarters: Quarters) -> impl Iterator<Item = (ItemNumber, Totals)> {
-        self.periods::<ItemTotals>(Part::Items, quarters).flatten()
+    pub(super) fn item_totals(&self, era: Era, quarters: Quarters) -> impl Iterator<Item = (ItemNumber, Totals)> {
+        self.periods::<ItemTotals>(Part::Items, era, quarters).flatten()
     }
 
-    fn periods<T: DeserializeOwned>(&self, part: Part, quarters: Quarters) -> impl Iterator<Item = T> {
+    fn periods<T: DeserializeOwned>(&self, part: Part, era: Era, quarters: Quarters) -> impl Iterator<Item = T> {
         cover(quarters).into_iter().flat_map(move |(tier, run)| {
-            let end = key(part, tier, run.end, 0);
-            self.tables.scan(Table::Sales, &key(part, tier, run.start, 0), false).map_while(move |row| {
+            let end = key(part, tier, era, run.end, 0);
+            self.tables.scan(Table::Sales, &key(part, tier, era, run.start, 0), false).map_while(move |row| {
                 let (_, value) = self.ok(row).filter(|(key, _)| key[..] < end[..])?;
                 self.ok(read_value(&value))
             })

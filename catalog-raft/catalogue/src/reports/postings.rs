@@ -1,4 +1,4 @@
-//! The inverted indexes: which changes concern an item, a kind of entry, a state or a customer.
+//! The inverted indexes: which changes concern an item, a kind of entry, a state, a customer or a reference.
 
 use std::{io, sync::Arc};
 
@@ -7,7 +7,7 @@ use catalog_model::{
     v2::{EntryKind, OrderState},
 };
 use serde::{Deserialize, Serialize};
-use xxhash_rust::xxh3::xxh3_64;
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::{
     Reports, Tables,
@@ -63,9 +63,22 @@ fn customer_hash(customer: &str) -> [u8; HASH_BYTES] {
     xxh3_64(customer.as_bytes()).to_be_bytes()
 }
 
+/// References share the table of customers, under hashes of their own.
+fn reference_hash(reference: &str) -> [u8; HASH_BYTES] {
+    xxh3_64_with_seed(reference.as_bytes(), 1).to_be_bytes()
+}
+
 pub(super) fn customer_key(customer: &str, order: Version) -> [u8; 20] {
+    key_of(customer_hash(customer), order)
+}
+
+pub(super) fn reference_row(reference: &str, order: Version) -> RowWrite {
+    RowWrite::put(Table::CustomerOrders, &key_of(reference_hash(reference), order), &(), 24)
+}
+
+fn key_of(hash: [u8; HASH_BYTES], order: Version) -> [u8; 20] {
     let mut key = [0; 20];
-    key[..HASH_BYTES].copy_from_slice(&customer_hash(customer));
+    key[..HASH_BYTES].copy_from_slice(&hash);
     key[HASH_BYTES..].copy_from_slice(&version_key(order));
     key
 }
@@ -93,6 +106,14 @@ impl Reports<'_> {
         Box::new(self.rows(Table::CustomerOrders, &customer_hash(customer), span).map(|(version, _)| version))
     }
 
+    pub(super) fn versions_of_reference(&self, reference: &str, span: Span) -> Scan<'_, Version> {
+        Box::new(self.rows(Table::CustomerOrders, &reference_hash(reference), span).map(|(version, _)| version))
+    }
+
+    pub(super) fn postings_of_bucket(&self, bucket: u8, span: Span) -> Scan<'_, ItemPosting> {
+        self.elements(Table::Postings, &Term::bucket(bucket).0, span, |posting: &ItemPosting| posting.version)
+    }
+
     /// Empty `kinds` stand for all. Once the page is spent this yields other items' changes too, so that the page can end at one.
     pub(super) fn versions_of_item<'s>(
         &'s self,
@@ -100,9 +121,7 @@ impl Reports<'_> {
         kinds: &'s [EntryKind],
         span: Span,
     ) -> Scan<'s, Version> {
-        let term = Term::bucket(bucket_of(item));
-        let postings = self.elements(Table::Postings, &term.0, span, |posting: &ItemPosting| posting.version);
-        let wanted = postings.filter(move |posting| {
+        let wanted = self.postings_of_bucket(bucket_of(item), span).filter(move |posting| {
             (posting.item == item && (kinds.is_empty() || kinds.contains(&posting.kind))) || self.is_page_spent()
         });
         let mut last = None;

@@ -1,20 +1,23 @@
 //! Sales by period and by item.
 
-use std::cmp::Reverse;
+use std::{cmp::Reverse, collections::BTreeSet};
 
 use catalog_model::{
-    ItemNumber, Order,
+    ItemNumber, Order, OrderId, Version,
     protocol::CHUNK,
-    v2::{Data, EntryKind, ItemSales, OrderQuery, SALES_STEP_MS, Sales, SalesQuery, Sum, Totals},
+    v2::{EntryKind, ItemSales, SALES_STEP_MS, Sales, SalesQuery, Sum, Totals},
 };
 use foldhash::HashMap;
 
 use super::{
     Reports,
-    orders::sku_of,
     periods::{ItemTotals, Sale},
 };
-use crate::{items::view::View, rows::JournalRow};
+use crate::{
+    currencies::{Era, code_of, era_at, present_era},
+    items::view::View,
+    rows::{JournalRow, Table, id_key},
+};
 
 /// Checks the bounds of a query.
 ///
@@ -32,71 +35,83 @@ fn sum(quantity: u64, unit_cost: u64) -> Sum {
     Sum { units: quantity.into(), amount: u128::from(quantity) * u128::from(unit_cost) }
 }
 
-pub(super) fn returns_of(row: &JournalRow) -> impl Iterator<Item = Sale> {
-    let returns = row.entries.iter().filter(|entry| matches!(entry.kind, EntryKind::Return | EntryKind::Cancel));
-    returns.flat_map(|entry| &entry.lines).map(|line| {
-        let totals = Totals { returned: sum(line.quantity, line.unit_cost), ..Totals::default() };
-        Sale { time_ms: row.time_ms, item: line.item_number, totals, placed: None }
-    })
-}
-
 impl Reports<'_> {
+    /// The era of an order's currency. Only one from after a change of the currency can have a mark, which takes a lookup.
+    pub(super) fn era_of(&self, order: Version) -> Era {
+        match era_at(&self.shop, order) {
+            0 => 0,
+            era => self.extras(order).currency_era.unwrap_or(era),
+        }
+    }
+
+    /// The same, by the order's id.
+    pub(super) fn era_of_id(&self, order: OrderId) -> Era {
+        let version = (present_era(&self.shop) > 0).then(|| self.get(Table::OrderIds, &id_key(order)));
+        version.flatten().map_or(0, |version| self.era_of(version))
+    }
+
+    pub(super) fn returns_of(&self, row: &JournalRow) -> impl Iterator<Item = Sale> {
+        let returns = row.entries.iter().filter(|entry| matches!(entry.kind, EntryKind::Return | EntryKind::Cancel));
+        returns.flat_map(move |entry| {
+            let era = entry.order.map_or(0, |order| self.era_of_id(order));
+            entry.lines.iter().map(move |line| {
+                let totals = Totals { returned: sum(line.quantity, line.unit_cost), ..Totals::default() };
+                Sale { time_ms: row.time_ms, era, item: line.item_number, totals, placed: None }
+            })
+        })
+    }
+
     /// Includes the returns from before the journal, which have no time of their own.
     pub(super) fn sales_of(&self, order: &Order) -> impl Iterator<Item = Sale> {
         let extras = (order.version.revision < self.meta.journal.since).then(|| self.extras(order.version));
         let undated = extras.map(|extras| extras.undated_returns.unwrap_or(extras.returned)).unwrap_or_default();
+        let era = self.era_of(order.version);
         order.lines.iter().map(move |line| {
             let returned =
                 undated.iter().find(|back| back.item_number == line.item_number).map_or(0, |back| back.quantity);
             let totals = Totals { sold: sum(line.quantity, line.unit_cost), returned: sum(returned, line.unit_cost) };
-            Sale { time_ms: order.time_ms, item: line.item_number, totals, placed: Some(order.version) }
+            Sale { time_ms: order.time_ms, era, item: line.item_number, totals, placed: Some(order.version) }
         })
     }
 
     pub(super) fn sales(&self, query: &SalesQuery, items: Option<&View>) -> Sales {
         let bounds: Vec<_> = query.bounds_ms.iter().map(|bound| bound / SALES_STEP_MS).collect();
-        let mut periods: Vec<_> = bounds.windows(2).map(|period| self.summary(period[0]..period[1]).totals).collect();
+        let whole = bounds[0]..bounds[bounds.len() - 1];
+        let mut tail = Vec::new();
+        self.orders(self.tail()).for_each(|(_, order)| tail.extend(self.sales_of(&order)));
+        self.journal_rows(self.tail()).for_each(|(_, row)| tail.extend(self.returns_of(&row)));
+        tail.retain(|sale| whole.contains(&(sale.time_ms / SALES_STEP_MS)));
+
+        let has_sales = |era: &Era| {
+            tail.iter().any(|sale| sale.era == *era) || self.summary(&[*era], whole.clone()).totals != Totals::default()
+        };
+        let code = |era: &Era| code_of(&self.shop, *era);
+        let mut eras: Vec<_> = (0..=present_era(&self.shop)).filter(has_sales).collect();
+        let latest = eras.last().filter(|_| eras.iter().all(|era| code(era) != self.shop.currency));
+        let currency = query.currency.clone().or_else(|| latest.map_or_else(|| self.shop.currency.clone(), code));
+        let others: BTreeSet<_> =
+            eras.extract_if(.., |era| code(era) != currency).filter_map(|era| code(&era)).collect();
+
+        let mut periods: Vec<_> = bounds.windows(2).map(|ends| self.summary(&eras, ends[0]..ends[1]).totals).collect();
         let mut by_item = HashMap::<ItemNumber, Totals>::default();
         let lists_items = query.item_limit > 0;
-        if lists_items && let [start, .., end] = bounds[..] {
-            self.item_totals(start..end).for_each(|(item, totals)| *by_item.entry(item).or_default() += totals);
+        for era in eras.iter().filter(|_| lists_items) {
+            self.item_totals(*era, whole.clone()).for_each(|(item, sums)| *by_item.entry(item).or_default() += sums);
         }
-        let mut add = |sale: Sale| {
-            let period = query.bounds_ms.partition_point(|bound| *bound <= sale.time_ms).checked_sub(1);
-            let Some(totals) = period.and_then(|period| periods.get_mut(period)) else { return };
-            *totals += sale.totals;
+        for sale in tail.iter().filter(|sale| eras.contains(&sale.era)) {
+            periods[query.bounds_ms.partition_point(|bound| *bound <= sale.time_ms) - 1] += sale.totals;
             if lists_items {
                 *by_item.entry(sale.item).or_default() += sale.totals;
             }
-        };
-        self.orders(self.tail()).for_each(|(_, order)| self.sales_of(&order).for_each(&mut add));
-        self.journal_rows(self.tail()).for_each(|(_, row)| returns_of(&row).for_each(&mut add));
+        }
 
         let offset = query.item_offset as usize;
         let count = offset + CHUNK.min(query.item_limit as usize);
         let more = by_item.len() > count;
-        self.bytes_read.set(0);
         let listed = best(by_item.into_iter().collect(), count).into_iter().skip(offset);
-        Sales::new(periods, listed.map(|(item, totals)| self.named(item, totals, items)).collect(), more)
-    }
-
-    /// A withdrawn item is named as in its first order, as far as the bound of a page allows.
-    fn named(&self, item: ItemNumber, totals: Totals, items: Option<&View>) -> ItemSales {
-        let mut sales = ItemSales::new(item, totals);
-        if let Some(details) = items.and_then(|items| items.details(item)) {
-            sales.sku = details.profile.and_then(|profile| profile.sku.clone());
-            sales.title = Some(details.item.title);
-        } else if !self.is_page_spent() {
-            let mut query = OrderQuery::new(None, 1, false);
-            query.item = Some(item);
-            if let Data::Orders { orders, .. } = self.order_page(&query)
-                && let Some(first) = orders.first()
-            {
-                sales.title =
-                    first.order.lines.iter().find(|line| line.item_number == item).map(|line| line.title.clone());
-                sales.sku = sku_of(&first.skus, item);
-            }
-        }
+        let mut sales = Sales::new(periods, listed.map(|(item, totals)| ItemSales::new(item, totals)).collect(), more);
+        self.name_items(&mut sales.items, items);
+        (sales.currency, sales.other_currencies) = (currency, others.into_iter().collect());
         sales
     }
 }

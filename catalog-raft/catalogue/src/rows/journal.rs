@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use catalog_model::{
     ItemNumber, OrderId, Revision, record,
-    v2::{EntryKind, JournalLine},
+    v2::{EntryKind, JournalLine, NamedTexts},
 };
 use serde::{Deserialize, Serialize};
 
@@ -30,6 +30,10 @@ record! {
         by: Option<Arc<str>> = (tag 1, level 6),
         /// The reason that the command gave.
         reason: Option<Arc<str>> = (tag 2, level 6),
+        /// The last title and options of the item that the command withdrew.
+        withdrawn: Option<(Arc<str>, NamedTexts)> = (tag 3, level 7),
+        /// The reference of a shipment.
+        reference: Option<Arc<str>> = (tag 4, level 7),
     }
 }
 

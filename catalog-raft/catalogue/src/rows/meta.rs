@@ -41,6 +41,19 @@ record! {
         journal: JournalStart = (tag 1, level 6),
         /// The revision of the last erasure, or 0. Files with older data must be rewritten.
         erased_at: Revision = (tag 2, level 6),
+        /// Whether the state comes from a backup, and no entry has paused its sales yet.
+        must_pause_sales: bool = (tag 3, level 7),
+        /// The group whose backup this one began with, or 0.
+        parent_group: u128 = (tag 4, level 7),
+    }
+}
+
+impl Meta {
+    /// The same state as the first of a new `group`, whose members all know `level`.
+    #[must_use]
+    pub fn restored(self, level: Level, group: u128) -> Self {
+        let is_marked = level >= Level::Seven;
+        Self { level, group, must_pause_sales: is_marked, parent_group: if is_marked { self.group } else { 0 }, ..self }
     }
 }
 

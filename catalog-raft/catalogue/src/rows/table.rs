@@ -44,6 +44,8 @@ pub enum Access {
     Lookup,
     /// By keys that have a row, or by range.
     Seek,
+    /// Never. Queries scan it, and most rows are deleted soon, so deletions must not pile up.
+    Queue,
 }
 
 /// What a start loads of a table.
@@ -114,12 +116,18 @@ tables! {
     WaitingLists = 14 { name: "waiting_lists", key_length: 8, hash: Some(Selling), access: InMemory, load: All, since: Six }
     /// Place id → [`StoredPlace`](super::StoredPlace).
     Places = 15 { name: "places", key_length: 16, hash: Some(Selling), access: InMemory, load: All, since: Six }
-    /// A hash of a customer and the version of an order → nothing. [`reports`](crate::reports) fills this index and the next two.
+    /// A hash of a customer or of a reference, and the version of an order → nothing. [`reports`](crate::reports) fills this index and the next two.
     CustomerOrders = 16 { name: "customer_orders", key_length: 20, hash: None, access: Seek, load: Nothing, since: Six }
     /// A bucket of items, a kind of entry or a state, and a version → the changes that concern it, from that one on.
     Postings = 17 { name: "postings", key_length: 14, hash: None, access: Seek, load: Nothing, since: Six }
     /// A period → its sales, in total and by item.
     Sales = 18 { name: "sales", key_length: 11, hash: None, access: Seek, load: Nothing, since: Six }
+    /// Item number → [`StoredShelves`](super::StoredShelves).
+    Shelves = 19 { name: "shelves", key_length: 8, hash: Some(Selling), access: InMemory, load: All, since: Seven }
+    /// Version of an order with units left to ship → nothing.
+    Unshipped = 20 { name: "unshipped", key_length: 12, hash: None, access: Queue, load: Nothing, since: Seven }
+    /// Subscription id → [`StoredWebhook`](super::StoredWebhook).
+    Webhooks = 21 { name: "webhooks", key_length: 16, hash: Some(Selling), access: InMemory, load: All, since: Seven }
 }
 
 impl Table {

@@ -10,7 +10,9 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use super::{
     encoding::{decode, invalid},
     waiting::Claim,
+    warehouse::Source,
 };
+use crate::currencies::{Era, currency_of};
 
 /// The value in [`Table::Items`](super::Table::Items). Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,6 +21,8 @@ pub enum Row {
     Live(Item),
     /// The item was withdrawn. Its row stays, so that its number is never given to another item.
     Withdrawn,
+    /// The same from level 7 on, with the revision of the withdrawal.
+    WithdrawnAt(Revision),
 }
 
 impl Row {
@@ -26,7 +30,16 @@ impl Row {
     pub fn live(&self) -> Option<&Item> {
         match self {
             Self::Live(item) => Some(item),
-            Self::Withdrawn => None,
+            Self::Withdrawn | Self::WithdrawnAt(_) => None,
+        }
+    }
+
+    /// The revision of its last change; 0 if that is not known.
+    pub fn revision(&self) -> Revision {
+        match self {
+            Self::Live(item) => item.version.revision,
+            Self::Withdrawn => 0,
+            Self::WithdrawnAt(revision) => *revision,
         }
     }
 }
@@ -52,7 +65,7 @@ pub enum Remembered {
     Other(Box<Outcome>),
     /// A hold was made or extended. A copy of the command gets the hold as it is then.
     Held,
-    /// Units of an order were taken back. A copy of the command gets the order as it is then.
+    /// Units of an order were taken back or shipped. A copy of the command gets the order as it is then.
     Returned,
     /// Any outcome that it cannot. Since level 6.
     Extended(Box<v2::Outcome>),
@@ -94,6 +107,16 @@ record! {
         claim: Option<Box<Claim>> = (tag 4, level 6),
         /// Whether its buyer was erased, so that no limit can apply to it.
         erased: bool = (tag 5, level 6),
+        /// The options that its items had.
+        options: Box<[(ItemNumber, v2::NamedTexts)]> = (tag 6, level 7),
+        /// The era of its prices' currency, if that is not the one of its version.
+        currency_era: Option<Era> = (tag 7, level 7),
+        /// Where its units are, sorted by item, unless all are at main.
+        from: Box<[v2::Allocation]> = (tag 8, level 7),
+        /// Where they may come from, unless that is the default.
+        sourcing: Option<Box<v2::Sourcing>> = (tag 9, level 7),
+        /// Its reference and list prices, if it has any.
+        terms: Option<Arc<v2::Terms>> = (tag 10, level 7),
     }
 }
 
@@ -105,7 +128,7 @@ pub enum OrderSource {
     Stock,
     /// From a hold, which had taken them from stock before.
     Hold,
-    /// From stock, for a hold that had ended.
+    /// From stock, for a hold that had ended, or for a place that went ahead of its list.
     EndedHold,
     /// There are none: the order was cancelled before it was placed.
     Void,
@@ -127,7 +150,7 @@ record! {
         cancelled: bool = (tag 1, level 6),
         /// The SKUs that its items had.
         skus: v2::LineSkus = (tag 2, level 6),
-        /// The fingerprint of a request by SKU, which cannot be computed from the order.
+        /// The fingerprint of a request that cannot be computed from the order.
         fingerprint: Option<u64> = (tag 3, level 6),
         /// The name of the token that placed it.
         by: Option<Arc<str>> = (tag 4, level 6),
@@ -137,6 +160,16 @@ record! {
         undated_returns: Option<Vec<Line>> = (tag 6, level 6),
         /// Whether its buyer was erased. A retry is then recognized by its lines alone.
         erased: bool = (tag 7, level 6),
+        /// The options that its items had.
+        options: v2::LineOptions = (tag 8, level 7),
+        /// The era of its prices' currency, if that is not the one of its version.
+        currency_era: Option<Era> = (tag 9, level 7),
+        /// Sorted by item. Empty if all its units came from main and count as shipped.
+        sources: Vec<Source> = (tag 10, level 7),
+        /// The last references of its shipments.
+        references: Vec<Arc<str>> = (tag 11, level 7),
+        /// Its reference and list prices, if it has any.
+        terms: Option<Arc<v2::Terms>> = (tag 12, level 7),
     }
 }
 
@@ -157,11 +190,15 @@ record! {
 
 impl OrderExtras {
     /// The order together with these extras.
-    pub fn into_details(self, order: Arc<Order>) -> v2::OrderDetails {
+    pub fn into_details(self, order: Arc<Order>, shop: &v2::Shop) -> v2::OrderDetails {
+        let currency = currency_of(shop, order.version, self.currency_era);
+        let (from, shipping) = self.origins_and_shipping(&order, shop);
         let mut details = v2::OrderDetails::new(order, self.buyer, self.returned);
+        (details.from, details.shipping) = (from, shipping);
         details.cancelled = self.cancelled;
         details.skus = self.skus;
-        details.erased = self.erased;
+        (details.erased, details.terms) = (self.erased, self.terms);
+        (details.options, details.currency) = (self.options, currency);
         details
     }
 }

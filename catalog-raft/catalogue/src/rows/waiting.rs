@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use catalog_model::{Buyer, OrderLine, Version, record, v2::HoldState};
+use catalog_model::{
+    Buyer, ItemNumber, OrderLine, Version, record,
+    v2::{HoldState, NamedTexts, Terms},
+};
 use serde::{Deserialize, Serialize};
 
 record! {
@@ -33,7 +36,14 @@ record! {
         /// How long it, or its hold, is remembered after its end, if not as long as possible.
         grace_seconds: Option<u32>,
     }
-    optional {}
+    optional {
+        /// The options that the item had.
+        options: Box<[(ItemNumber, NamedTexts)]> = (tag 1, level 7),
+        /// Whether its buyer was erased.
+        erased: bool = (tag 2, level 7),
+        /// Its reference and list prices, if it has any.
+        terms: Option<Arc<Terms>> = (tag 3, level 7),
+    }
 }
 
 /// Where a place stands in its list.

@@ -10,7 +10,7 @@ use super::{
     encoding::{FORMAT, encode_onto},
     keys::{id_key, item_key, read_revision_key, revision_key, version_key},
     table::Table,
-    values::{DedupRecord, IdempotencyKeyRecords, Row, read_idempotency_keys, read_orders},
+    values::{DedupRecord, IdempotencyKeyRecords, OrderExtras, Row, read_idempotency_keys, read_orders, read_value},
 };
 
 /// The size of most item rows, in bytes.
@@ -159,6 +159,10 @@ pub(crate) fn delete_idempotency_key_id(id: CommandId) -> RowWrite {
     RowWrite::delete(Table::IdempotencyKeyIds, &id_key(id))
 }
 
+pub(crate) fn put_unshipped(key: &[u8]) -> RowWrite {
+    RowWrite::put(Table::Unshipped, key, &(), 16)
+}
+
 /// The index rows that follow from a row of a snapshot.
 ///
 /// # Errors
@@ -174,10 +178,15 @@ pub fn derived_rows(table: Table, key: &[u8], value: &[u8]) -> io::Result<Vec<Ro
                 .map(|(_, record)| put_idempotency_key_id(record.id, revision))
                 .collect()
         }
+        Table::OrderExtras => {
+            Vec::from_iter(read_value::<OrderExtras>(value)?.is_left_to_ship().then(|| put_unshipped(key)))
+        }
         Table::Items
+        | Table::Shelves
+        | Table::Webhooks
+        | Table::Unshipped
         | Table::Profiles
         | Table::Shop
-        | Table::OrderExtras
         | Table::OrderIds
         | Table::Dedup
         | Table::IdempotencyKeyIds

@@ -11,6 +11,12 @@ use catalog_model::ItemNumber;
 
 use super::postings::{Cursor, Page, Postings, WIDTH, numbers};
 
+/// A set that is read forwards.
+pub(super) trait Pages {
+    /// The first page from `page` on that has a number. `page` must not decrease from one call to the next.
+    fn seek(&mut self, page: u64) -> Option<Page>;
+}
+
 /// The union of some sets.
 pub(super) struct Union<'a> {
     cursors: Vec<Cursor<'a>>,
@@ -26,24 +32,6 @@ impl<'a> Union<'a> {
         let mut cursors: Vec<_> = sets.iter().map(|set| set.cursor()).collect();
         let next = cursors.iter_mut().enumerate().filter_map(|(n, cursor)| Some(Reverse((cursor.seek(page)?, n))));
         Self { next: next.collect(), cursors, current: None }
-    }
-
-    /// The first page from `page` on that has a number. `page` must not decrease from one call to the next.
-    fn seek(&mut self, page: u64) -> Option<Page> {
-        if let [cursor] = &mut self.cursors[..] {
-            return cursor.seek(page);
-        }
-        if self.current.is_some_and(|(at, _)| at >= page) {
-            return self.current;
-        }
-        self.skip_to(page);
-        let Reverse(((at, mut bits), _)) = *self.next.peek()?;
-        while let Some(Reverse(((_, more), _))) = self.next.peek().filter(|Reverse(((next, _), _))| *next == at) {
-            bits |= more;
-            self.advance(at + 1);
-        }
-        self.current = Some((at, bits));
-        self.current
     }
 
     fn skip_to(&mut self, page: u64) {
@@ -62,9 +50,28 @@ impl<'a> Union<'a> {
     }
 }
 
+impl Pages for Union<'_> {
+    fn seek(&mut self, page: u64) -> Option<Page> {
+        if let [cursor] = &mut self.cursors[..] {
+            return cursor.seek(page);
+        }
+        if self.current.is_some_and(|(at, _)| at >= page) {
+            return self.current;
+        }
+        self.skip_to(page);
+        let Reverse(((at, mut bits), _)) = *self.next.peek()?;
+        while let Some(Reverse(((_, more), _))) = self.next.peek().filter(|Reverse(((next, _), _))| *next == at) {
+            bits |= more;
+            self.advance(at + 1);
+        }
+        self.current = Some((at, bits));
+        self.current
+    }
+}
+
 /// The numbers above `after` that are in all of `unions`, in order. There must be at least one union. The first should be the
 /// smallest, because it determines how far the others skip.
-pub(super) fn intersection(mut unions: Vec<Union<'_>>, after: ItemNumber) -> impl Iterator<Item = ItemNumber> {
+pub(super) fn intersection(mut unions: Vec<impl Pages>, after: ItemNumber) -> impl Iterator<Item = ItemNumber> {
     let mut from = after / WIDTH;
     let pages = std::iter::from_fn(move || {
         let page = next_page(&mut unions, from)?;
@@ -75,7 +82,7 @@ pub(super) fn intersection(mut unions: Vec<Union<'_>>, after: ItemNumber) -> imp
 }
 
 /// The first page from `page` on with a number that is in all unions.
-fn next_page(unions: &mut [Union<'_>], mut page: u64) -> Option<Page> {
+pub(super) fn next_page(unions: &mut [impl Pages], mut page: u64) -> Option<Page> {
     loop {
         let (mut bits, mut next) = (u64::MAX, page);
         for union in &mut *unions {

@@ -124,7 +124,7 @@ fn take(step: &Step, view: &mut View, model: &mut Model) {
         }
         Step::Withdraw(pick) => {
             let Some(item) = picked(pick, model) else { return };
-            view.withdraw(item.item_number);
+            view.withdraw(item.item_number, Row::Withdrawn);
             model.remove(&item.item_number);
         }
     }
@@ -174,11 +174,11 @@ fn the_last_item_of_nested_prefixes_leaves_all_of_their_sets() {
     for step in [add(1, "baa bab"), add(2, "baaa"), add(3, "b ba")] {
         take(&step, &mut view, &mut model);
     }
-    assert!(["b", "ba"].iter().all(|prefix| index(&view).prefixes.contains_key(*prefix)));
-    view.withdraw(1);
-    view.withdraw(2);
+    assert!(["b", "ba"].iter().all(|prefix| index(&view).titles.prefixes.contains_key(*prefix)));
+    view.withdraw(1, Row::Withdrawn);
+    view.withdraw(2, Row::Withdrawn);
     view.replace(item(3, "another", "x"));
-    assert!(index(&view).prefixes.is_empty());
+    assert!(index(&view).titles.prefixes.is_empty());
     assert_eq!(view.items(None, Some("ba"), None, 10), Some((Vec::new(), false)));
 }
 
@@ -196,10 +196,10 @@ proptest! {
             }
         }
         let again = restored(&model);
-        prop_assert_eq!(sets(&index(&view).words), sets(&index(&again).words), "a restart finds what was found before");
+        prop_assert_eq!(sets(&index(&view).titles.words), sets(&index(&again).titles.words), "a restart finds what was found before");
         prop_assert_eq!(sets(&index(&view).topics), sets(&index(&again).topics));
-        let prefixes = sets(&index(&view).prefixes);
-        for (text, numbers) in sets(&index(&again).prefixes) {
+        let prefixes = sets(&index(&view).titles.prefixes);
+        for (text, numbers) in sets(&index(&again).titles.prefixes) {
             prop_assert_eq!(&prefixes[&text], &numbers);
         }
         for (text, numbers) in prefixes {
@@ -232,7 +232,7 @@ proptest! {
         }
         made.install(&mut view);
         let again = restored(&model);
-        prop_assert_eq!(sets(&index(&view).words), sets(&index(&again).words));
+        prop_assert_eq!(sets(&index(&view).titles.words), sets(&index(&again).titles.words));
         prop_assert_eq!(sets(&index(&view).topics), sets(&index(&again).topics));
         for query in ["a", "b 1", "aa"] {
             prop_assert_eq!(view.items(None, Some(query), None, 1000), again.items(None, Some(query), None, 1000));

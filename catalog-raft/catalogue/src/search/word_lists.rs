@@ -3,10 +3,13 @@
 
 use std::{collections::HashMap, sync::Arc};
 
-use catalog_model::{Item, words};
+use catalog_model::words;
 use foldhash::fast::RandomState;
 
-use super::postings::{Page, merged, page_of};
+use super::{
+    postings::{Page, merged, page_of},
+    terms::Described,
+};
 
 type Lists = HashMap<Arc<str>, Vec<Page>, RandomState>;
 
@@ -15,6 +18,7 @@ type Lists = HashMap<Arc<str>, Vec<Page>, RandomState>;
 pub(super) struct WordLists {
     words: Lists,
     topics: Lists,
+    terms: Lists,
 }
 
 /// A word or a topic, and the distinct pages of its items in ascending order.
@@ -25,12 +29,14 @@ pub(super) struct Entry {
 }
 
 impl WordLists {
-    pub fn add(&mut self, item: &Item) {
+    pub fn add(&mut self, described: Described<'_>) {
+        let item = described.item;
         let page = page_of(item.item_number);
         add(&mut self.topics, &item.topic, || item.topic.clone(), page);
         for word in words(&item.title) {
             add(&mut self.words, &word, || Arc::from(&*word), page);
         }
+        described.each_term(|term| add(&mut self.terms, term, || term.into(), page));
     }
 
     /// The shared text of a topic, if an earlier item has it.
@@ -38,9 +44,9 @@ impl WordLists {
         self.topics.get_key_value(topic).map(|(topic, _)| topic)
     }
 
-    /// The topics and the words, each sorted by text.
-    pub fn into_entries(self) -> [Vec<Entry>; 2] {
-        [self.topics, self.words].map(|lists| {
+    /// The topics, the words and the terms, each sorted by text.
+    pub fn into_entries(self) -> [Vec<Entry>; 3] {
+        [self.topics, self.words, self.terms].map(|lists| {
             let entries =
                 lists.into_iter().map(|(text, pages)| (sort_key(&text), Entry { text, pages: merged(pages) }));
             let mut entries: Vec<_> = entries.collect();

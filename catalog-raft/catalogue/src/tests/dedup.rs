@@ -2,7 +2,7 @@
 
 use catalog_model::{Command, KeyOrigin, Outcome};
 
-use super::{Limits, Replica, add, change, client, command, nth_version, order, withdraw};
+use super::{Limits, Replica, add, change, client, command, order, withdraw};
 
 #[test]
 fn a_repeated_command_gets_its_first_answer_and_changes_nothing() {
@@ -45,7 +45,7 @@ fn an_id_with_another_body_is_refused() {
     for other in [order(&[(1, 1)]), order(&[(1, 1), (2, 3)]), withdraw(1)] {
         let revision = replica.next();
         let refused = replica.one(command(1, other.clone()));
-        assert_eq!((refused.version, refused.outcome), (nth_version(revision, 0), Outcome::KeyReused));
+        assert_eq!((refused.version, refused.outcome), (replica.nth_version(revision, 0), Outcome::KeyReused));
         replica.idle(30);
         // By now the window has forgotten the id, and only the ledger knows it.
         let born = replica.catalogue.applied();

@@ -6,6 +6,7 @@ use catalog_model::{
 };
 
 use super::{
+    Level,
     selling::limit,
     shop::{Shop, buy, edit_profile, hold, join},
 };
@@ -17,7 +18,12 @@ fn has_name(shop: &Shop) -> bool {
 
 #[test]
 fn no_row_keeps_the_name_and_everything_still_works() {
+    [Level::Six, Level::Seven].into_iter().for_each(erase_at);
+}
+
+fn erase_at(level: Level) {
     let mut shop = Shop::new(&[9, 1]);
+    shop.set_level(level);
     shop.ok(limit(1, Some(3)));
     let (order, ended) = (shop.ok(buy(&[(1, 1)])), shop.ok(hold(&[(1, 1)])));
     shop.pass(40);
@@ -33,8 +39,8 @@ fn no_row_keeps_the_name_and_everything_still_works() {
     assert_eq!(shop.act(erase), Outcome::Erased { orders: 0, holds: 0 });
     shop.ok(Action::Return(Return::new(order, Vec::new(), true)));
     shop.ok(Action::ReleaseHold { hold: live });
-    for hold in [ended, place] {
-        assert!(matches!(shop.act(Action::BuyHold { hold }), Outcome::Placed(order) if order.erased));
+    for (hold, is_kept) in [(ended, true), (place, level == Level::Six)] {
+        assert_eq!(matches!(shop.act(Action::BuyHold { hold }), Outcome::Placed(order) if order.erased), is_kept);
     }
     assert!(!has_name(&shop));
     shop.ok(buy(&[(1, 2)]));

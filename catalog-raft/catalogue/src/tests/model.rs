@@ -38,10 +38,17 @@ impl Model {
         Self { limits, items, orders, horizon: 0, level: None, age_ms: 0, time_ms: 0, executed }
     }
 
-    pub fn apply(&mut self, index: Revision, time_ms: u64, level: Level, commands: &[Command]) -> Vec<Answer> {
+    pub fn apply(
+        &mut self,
+        index: Revision,
+        time_ms: u64,
+        level: Level,
+        group: u128,
+        commands: &[Command],
+    ) -> Vec<Answer> {
         let mut answers = Vec::new();
         self.level = Some(level);
-        for (n, command) in (level.first_n(time_ms)..).zip(commands) {
+        for (n, command) in (level.first_n(time_ms, group)..).zip(commands) {
             answers.push(self.answer(Version { revision: index, n }, time_ms, command));
         }
         if level >= Level::Three && !commands.is_empty() {

@@ -8,7 +8,7 @@ use catalog_model::{
 };
 use proptest::{array::uniform2, collection::vec, option, prelude::*};
 
-use super::{Limits, Replica, Store, event, model::Model, nth_version, time_ms};
+use super::{Limits, Replica, Store, event, model::Model, time_ms};
 
 const LIMITS: Limits =
     Limits { revisions: 8, records: 12, lasts_ms: 25, idempotency_key_count: 9, holds: 5, places: 0, steps: 500 };
@@ -31,12 +31,18 @@ enum Step {
     Idle(u64),
 }
 
+/// Later levels number their commands by the group, which is not known before the log is applied.
+fn version_at_level_six(revision: u64, n: u32) -> catalog_model::Version {
+    catalog_model::Version { revision, n: super::Level::Six.first_n(time_ms(revision), 0) + n }
+}
+
 fn actions() -> impl Strategy<Value = Action> {
     let number = || 1..6_u64;
     let text = || prop::sample::select(vec!["a", "b", "c d"]).prop_map(|text| text.into());
     let amount = || prop_oneof![8 => 0..9_u64, 1 => MAX_NUMBER - 3..MAX_NUMBER + 2];
     let delta = prop_oneof![8 => -6..9_i64, 1 => Just(i64::MIN), 1 => Just(i64::MAX), 1 => Just(1 << 53)];
-    let if_match = || option::weighted(0.1, (0..30_u64, 0..3_u32).prop_map(|(revision, n)| nth_version(revision, n)));
+    let if_match =
+        || option::weighted(0.1, (0..30_u64, 0..3_u32).prop_map(|(revision, n)| version_at_level_six(revision, n)));
     let line = (number(), amount()).prop_map(|(item_number, quantity)| Line { item_number, quantity });
     let new_item = (number(), text(), text(), 0..9_u64, 0..30_u64)
         .prop_map(|(item_number, title, topic, cost, quantity)| NewItem { item_number, title, topic, cost, quantity });
@@ -169,15 +175,16 @@ proptest! {
     #![proptest_config(ProptestConfig::with_cases(400))]
 
     #[test]
-    fn the_catalogue_does_what_the_model_does(log in logs(), upgraded in uniform2(0..40_u64)) {
-        let mut replica = Replica { upgraded, ..Replica::new(LIMITS) };
+    fn the_catalogue_does_what_the_model_does(log in logs(), upgraded in uniform2(0..40_u64), is_newest: bool) {
+        let newest = if is_newest { super::Level::NEWEST } else { super::Level::Six };
+        let mut replica = Replica { upgraded, newest, ..Replica::new(LIMITS) };
         let mut model = Model::new(LIMITS);
         let mut mirror = BTreeMap::new();
         for commands in &log {
             let (index, level) = (replica.next(), replica.level());
             let applied = replica.entry(commands);
             watch(&mut mirror, &event(&applied).map_or(Vec::new(), |event| event.changes));
-            prop_assert_eq!(applied.answers, model.apply(index, time_ms(index), level, commands), "entry {}", index);
+            prop_assert_eq!(applied.answers, model.apply(index, time_ms(index), level, replica.catalogue.group(), commands), "entry {}", index);
             let (items, more) = replica.catalogue.items().items(None, None, None, 99).unwrap();
             prop_assert!(!more && items.len() as u64 == replica.catalogue.items().len());
             prop_assert_eq!(&items, &model.items.values().flatten().cloned().collect::<Vec<_>>());

@@ -2,22 +2,26 @@
 
 mod history;
 
-use std::{cmp::Reverse, collections::BTreeMap};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use catalog_model::{
     Version,
     v2::{
-        Cursor, Data, EntryKind, JournalEntry, JournalQuery, OrderDetails, OrderQuery, OrderState, ReadScope,
-        SALES_STEP_MS, SalesQuery, Totals,
+        Action, Cursor, Data, EntryKind, JournalEntry, JournalQuery, NewItem, OrderDetails, OrderQuery, OrderState,
+        ReadScope, SALES_STEP_MS, SalesQuery, Totals, Withdrawal,
     },
 };
 use proptest::{collection::vec, option, prelude::*, sample, test_runner::RngSeed};
 
-use self::history::{CUSTOMERS, History, ITEMS, Step, steps, times};
+use self::history::{CURRENCIES, CUSTOMERS, History, ITEMS, Step, steps, times};
 use crate::{
     Level,
     reports::{Bounds, check_sales_query},
     rows::Table,
+    tests::shop,
 };
 
 /// All pages, and their number.
@@ -51,10 +55,10 @@ fn all_entries(history: &History, mut query: JournalQuery) -> (Vec<JournalEntry>
 }
 
 prop_compose! {
-    fn histories()(before in steps(0..25), since in steps(1..60), page in sample::select(&[1, 900, 1 << 20][..]), batch in 1..900_usize) -> History {
+    fn histories()(before in steps(0..25), since in steps(1..60), page in sample::select(&[1, 900, 1 << 20][..]), batch in 1..900_usize, level in sample::select(&[Level::Six, Level::Seven, Level::Seven][..])) -> History {
         let mut history = History::new(Level::Five, Bounds { page, batch, tail: usize::MAX });
         history.run(&before);
-        history.upgrade();
+        history.upgrade(level);
         history.run(&since);
         history
     }
@@ -83,9 +87,10 @@ prop_compose! {
         (limit, newest_first) in (1..6_u32, any::<bool>()),
         item in option::of(sample::select(ITEMS)),
         kinds in vec(sample::select(EntryKind::ALL), 0..4),
+        (from_ms, to_ms) in (option::weighted(0.3, times()), option::weighted(0.3, times())),
     ) -> JournalQuery {
         let mut query = JournalQuery::new(None, limit, newest_first);
-        (query.item, query.kinds) = (item, kinds);
+        (query.item, query.kinds, query.from_ms, query.to_ms) = (item, kinds, from_ms, to_ms);
         query
     }
 }
@@ -114,6 +119,9 @@ fn checked_journal(history: &History) -> Vec<JournalEntry> {
         assert_eq!(lines.map(|line| line.on_hand_change).sum::<i64>(), on_hand.cast_signed(), "item {item}");
     }
     assert!(all.iter().all(|entry| entry.by.is_none() == (entry.kind == EntryKind::Opening)));
+    for (entry, order) in all.iter().filter_map(|entry| Some((entry, entry.order?))) {
+        assert_eq!(entry.currency.as_deref(), history.currency_of(order));
+    }
     all
 }
 
@@ -121,6 +129,7 @@ fn check_journal(history: &History, all: &[JournalEntry], query: &JournalQuery) 
     let mut expected = all.to_vec();
     expected.retain(|entry| {
         (query.kinds.is_empty() || query.kinds.contains(&entry.kind))
+            && (query.from_ms.unwrap_or(0)..query.to_ms.unwrap_or(u64::MAX)).contains(&entry.time_ms)
             && query.item.is_none_or(|item| entry.lines.iter().any(|line| line.item_number == item))
     });
     let (found, _, next) = all_entries(history, query.clone());
@@ -133,37 +142,48 @@ fn check_journal(history: &History, all: &[JournalEntry], query: &JournalQuery) 
 }
 
 fn check_gone_cursors(history: &History, all: &[JournalEntry]) {
-    let near = all.iter().map(|entry| entry.cursor).flat_map(|Cursor { version, step }| {
-        [Cursor { version, step: step + 1 }, Cursor { version: Version { n: 0, ..version }, step }]
-    });
-    let last = Cursor { version: Version { revision: u64::MAX, n: u32::MAX }, step: u32::MAX };
-    for cursor in near.chain([last]) {
-        let resume_after = all.iter().map(|entry| entry.cursor).rfind(|at| *at <= cursor).unwrap_or(Cursor::START);
-        let data = history.read(ReadScope::Journal(JournalQuery::new(Some(cursor), 1, false)));
-        assert_eq!(data == Data::CursorGone { resume_after }, resume_after != cursor, "{cursor}: {data:?}");
+    let is_marked = history.store.level >= Level::Seven;
+    let resume = |cursor| match history.read(ReadScope::Journal(JournalQuery::new(Some(cursor), 1, false))) {
+        Data::CursorGone { resume_after } => resume_after,
+        _ => cursor,
+    };
+    for &JournalEntry { cursor: Cursor { version, step }, .. } in all {
+        let later = Version { revision: version.revision + 1_000, ..version };
+        for lost in [Cursor { version, step: step + 1 }, Cursor { version: later, step }] {
+            let before = all.iter().map(|entry| entry.cursor).rfind(|at| *at <= lost).unwrap();
+            // Below level 7 a cursor does not tell whose it is.
+            assert_eq!(resume(lost), if is_marked || before == lost { before } else { Cursor::START }, "{lost}");
+        }
+        let of_another_store = Cursor { version: Version { n: version.n ^ (1 << 30), ..version }, step };
+        assert_eq!(resume(of_another_store), Cursor::START);
     }
 }
 
-fn check_sales(history: &History, times: &[u64], limit: u32, offset: u32) {
+fn check_sales(history: &History, times: &[u64], limit: u32, offset: u32, currency: Option<&str>) {
     let mut query = SalesQuery::new(times.iter().map(|time| time / SALES_STEP_MS * SALES_STEP_MS).collect());
     query.bounds_ms.sort_unstable();
-    (query.item_limit, query.item_offset) = (limit, offset);
+    (query.item_limit, query.item_offset, query.currency) = (limit, offset, currency.map(Into::into));
+    let Data::Sales(sales) = history.read(ReadScope::Sales(query.clone())) else { panic!() };
+    assert!(currency.is_none() || sales.currency == query.currency);
+    let mut others = BTreeSet::new();
     let (mut periods, mut items) = (vec![Totals::default(); times.len() - 1], BTreeMap::<_, Totals>::new());
     for (period, bounds) in periods.iter_mut().zip(query.bounds_ms.windows(2)) {
-        for (_, item, totals) in history.sales.iter().filter(|sale| (bounds[0]..bounds[1]).contains(&sale.0)) {
+        for (_, item, totals, order) in history.sales.iter().filter(|sale| (bounds[0]..bounds[1]).contains(&sale.0)) {
+            if history.currency_of(*order) != sales.currency.as_deref() {
+                others.extend(history.currency_of(*order));
+                continue;
+            }
             *period += *totals;
             *items.entry(*item).or_default() += *totals;
         }
     }
     let mut items: Vec<_> = items.into_iter().collect();
     items.sort_by_key(|(_, totals)| Reverse(totals.sold.units as i128 - totals.returned.units as i128));
-    let Data::Sales(sales) = history.read(ReadScope::Sales(query)) else { panic!() };
+    assert!(sales.other_currencies.iter().map(|code| &**code).eq(others));
     assert_eq!((sales.periods, sales.more), (periods, items.len() > (limit + offset) as usize));
     let listed: Vec<_> = sales.items.iter().map(|item| (item.item_number, item.totals)).collect();
     assert_eq!(listed, items.into_iter().skip(offset as usize).take(limit as usize).collect::<Vec<_>>());
-    if history.bounds.page == 1 << 20 {
-        assert!(sales.items.iter().all(|item| item.title.is_some()), "withdrawn items have titles too");
-    }
+    assert!(sales.items.iter().all(|item| item.title.is_some()), "withdrawn items have titles too");
 }
 
 proptest! {
@@ -184,9 +204,9 @@ proptest! {
     }
 
     #[test]
-    fn sales_equal_what_the_outcomes_said(mut history in histories(), queries in vec((vec(times(), 2..5), 1..6_u32, 0..3_u32), 10)) {
+    fn sales_equal_what_the_outcomes_said(mut history in histories(), queries in vec((vec(times(), 2..5), 1..6_u32, 0..3_u32, option::of(sample::select(CURRENCIES))), 10)) {
         history.as_the_index_fills(|history| {
-            queries.iter().for_each(|(times, limit, offset)| check_sales(history, times, *limit, *offset));
+            queries.iter().for_each(|(times, limit, offset, code)| check_sales(history, times, *limit, *offset, *code));
         });
     }
 }
@@ -231,7 +251,7 @@ fn a_query_needs_level_six_and_an_index_that_has_reached_its_revision() {
     (0..4).for_each(|_| history.run(&buys(1, 1, "ada", 1)));
     let sales = ReadScope::Sales(SalesQuery::new(vec![0, SALES_STEP_MS]));
     assert_eq!((history.read(sales.clone()), history.index()), (Data::UpgradeRequired, false));
-    history.upgrade();
+    history.upgrade(Level::Six);
     assert!(history.index() && history.index());
     assert_eq!(history.read(sales.clone()), Data::IndexNotReady { percent: 40 });
     assert_eq!(checked_journal(&history).len(), ITEMS.len(), "the journal itself needs no index");
@@ -241,12 +261,35 @@ fn a_query_needs_level_six_and_an_index_that_has_reached_its_revision() {
 }
 
 #[test]
+fn every_withdrawn_item_has_its_last_name() {
+    for level in [Level::Six, Level::Seven] {
+        let mut history = History::new(level, Bounds { page: 1, ..Bounds::default() });
+        for item in 1_000..1_400 {
+            let buy = || shop::buy(&[(item, 1)]);
+            let rename = |title: &str| shop::edit(item, |patch| patch.title = Some(title.into()));
+            let add = Action::AddItem(NewItem::new(Some(item), "first".into(), "t".into(), 1, 9));
+            let withdraw = Action::WithdrawItem(Withdrawal::new(item, None));
+            [add, buy(), rename("sold"), buy(), rename("last"), withdraw].into_iter().for_each(|one| history.push(one));
+            history.run(&[]);
+        }
+        // Below level 7 a withdrawal did not keep the title.
+        let title = if level == Level::Seven { "last" } else { "sold" };
+        let mut query = SalesQuery::new(vec![0, 99 * 96 * SALES_STEP_MS]);
+        query.item_limit = 500;
+        history.as_the_index_fills(|history| {
+            let Data::Sales(sales) = history.read(ReadScope::Sales(query.clone())) else { panic!() };
+            assert_eq!(sales.items.iter().filter(|item| item.title.as_deref() == Some(title)).count(), 400);
+        });
+    }
+}
+
+#[test]
 fn amounts_can_exceed_64_bits() {
     let mut history = History::new(Level::Six, Bounds::default());
     history.run(&[Step::Price { item: 1, cost: 1 << 53 }]);
     history.run(&buys(2100, 1, "ada", 1));
     assert!(history.sales.iter().map(|sale| sale.2.sold.amount).sum::<u128>() > u64::MAX.into());
-    history.as_the_index_fills(|history| check_sales(history, &[0, u64::MAX], 1, 0));
+    history.as_the_index_fills(|history| check_sales(history, &[0, u64::MAX], 1, 0, None));
 }
 
 #[test]

@@ -2,7 +2,7 @@
 
 use catalog_model::{Action, Change, Command, Item, MAX_LINES, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, NewItem, Outcome};
 
-use super::{Level, Replica, add, change, command, event, nth_version, order, withdraw};
+use super::{Level, Replica, add, change, command, event, order, withdraw};
 
 #[test]
 fn an_order_takes_stock_and_stands_in_the_ledger() {
@@ -110,13 +110,15 @@ fn an_entry_of_the_first_level_gives_no_number_above_the_last() {
 /// A store that is set up anew has the same revisions again, at other times.
 #[test]
 fn no_version_of_a_store_is_one_of_the_next() {
-    let versions = |from| (0..4_096).map(move |n| Level::NEWEST.first_n(from) + n);
+    let versions = |from| (0..4_096).map(move |n| Level::Six.first_n(from, 0) + n);
     let now = 1_790_000_000_000;
     let old: std::collections::HashSet<_> = versions(now).collect();
     for later in (1..60_000).chain([3_600_000, 86_400_000, 31_536_000_000]) {
-        let overlaps = [Level::NEWEST.first_n(now + later), Level::NEWEST.first_n(now + later) + 4_095];
+        let overlaps = [Level::Six.first_n(now + later, 0), Level::Six.first_n(now + later, 0) + 4_095];
         assert!(overlaps.iter().all(|place| !old.contains(place)), "{later} ms later");
     }
+    let [one, other] = [1, 2].map(|id| Replica::new(super::Limits::default()).one(command(id, add(None, "t"))).version);
+    assert!(one.revision == other.revision && one.n.abs_diff(other.n) > 4_096, "at level 7, also at the same time");
 }
 
 #[test]
@@ -149,7 +151,7 @@ fn a_change_is_all_or_nothing() {
         add_quantity,
         if_match,
     };
-    let other = Some(nth_version(1, 1));
+    let other = Some(replica.nth_version(1, 1));
     for (action, refusal) in [
         (refused(None, Some(-6), None), Outcome::BelowZero { item_number: 1, left: 5 }),
         (refused(None, Some(i64::MIN), None), Outcome::BelowZero { item_number: 1, left: 5 }),
@@ -175,7 +177,7 @@ fn a_change_is_all_or_nothing() {
         panic!("not changed")
     };
     assert_eq!((&*item.title, &*item.topic, item.cost, item.quantity), ("New", "u", 7, 0));
-    assert_eq!(item.version, nth_version(replica.catalogue.applied(), 0));
+    assert_eq!(item.version, replica.nth_version(replica.catalogue.applied(), 0));
 }
 
 #[test]
@@ -217,7 +219,7 @@ fn an_event_tells_one_change_an_item_by_number() {
     let actions = actions.into_iter().chain([add(Some(8), "w"), withdraw(8), change(3, -99)]);
     let commands: Vec<_> = (1..).zip(actions).map(|(id, action)| command(id, action)).collect();
     let applied = replica.entry(&commands);
-    let at = |n| nth_version(2, n);
+    let at = |n| replica.nth_version(2, n);
     let item = |n, topic: &str, quantity, version| Item {
         item_number: n,
         title: format!("Book {n}").into(),

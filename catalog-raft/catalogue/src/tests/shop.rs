@@ -1,10 +1,10 @@
-//! A store for tests of the rules of level 6. It restarts from its rows after every entry.
+//! A store for tests of the rules from level 6 on. It restarts from its rows after every entry.
 
 use catalog_model::{
     CommandId, KeyOrigin, OrderId,
     v2::{
-        Absence, Action, Command, CountRow, HoldDetails, ItemPatch, NewHold, Opening, Outcome, ProfilePatch,
-        StockCount, Wait,
+        Absence, Action, Command, CountRow, HoldDetails, HoldPurchase, ItemPatch, NewHold, Opening, Outcome,
+        ProfilePatch, ShopPatch, StockCount, Wait,
     },
 };
 
@@ -12,7 +12,7 @@ use super::{Level, Replica, selling::purchase};
 
 pub(super) struct Shop {
     pub replica: Replica,
-    now_ms: u64,
+    pub now_ms: u64,
 }
 
 impl Shop {
@@ -111,4 +111,20 @@ pub(super) fn open(item_number: u64, seed: u64) -> Action {
     let mut opening = Opening::new(item_number);
     opening.seed = seed;
     Action::Open(opening)
+}
+
+pub(super) fn buy_ahead(customer: &str, lines: &[(u64, u64)]) -> Action {
+    let mut purchase = catalog_model::v2::Purchase::from(purchase(lines, Some(customer)));
+    purchase.ahead = true;
+    Action::Buy(purchase)
+}
+
+pub(super) fn buy_place(id: OrderId) -> Action {
+    Action::BuyHoldAhead(HoldPurchase::new(id))
+}
+
+pub(super) fn set_currency(code: &str) -> Action {
+    let mut patch = ShopPatch::default();
+    patch.currency = Some(Some(code.into()));
+    Action::ChangeShop(patch)
 }

@@ -17,17 +17,17 @@ use super::{
     shop::{Shop, buy, edit, edit_profile, hold, hold_with, join, open},
 };
 
-const LATER_MS: u64 = 1_800_000_000_000;
+pub(super) const LATER_MS: u64 = 1_800_000_000_000;
 
-fn wait(customer: &str, quantity: u64) -> Action {
+pub(super) fn wait(customer: &str, quantity: u64) -> Action {
     join(customer, (1, quantity), Wait::new(10, None))
 }
 
-fn schedule(at_ms: Option<u64>) -> Action {
+pub(super) fn schedule(at_ms: Option<u64>) -> Action {
     edit_profile(1, |profile| profile.opens_at_ms = Some(at_ms))
 }
 
-fn states<const N: usize>(shop: &Shop, ids: [CommandId; N]) -> [HoldState; N] {
+pub(super) fn states<const N: usize>(shop: &Shop, ids: [CommandId; N]) -> [HoldState; N] {
     ids.map(|id| shop.hold(id).unwrap().state())
 }
 

@@ -1,4 +1,4 @@
-//! Random histories of all commands across the rise to level 6, one step of background work at a time. They check the properties of
+//! Random histories of all commands across the rises to levels 6 and 7, one step of background work at a time. They check the properties of
 //! waiting lists, the sums of the journal, and that a replica which restarts after each entry decides like one that never does.
 
 use std::collections::BTreeMap;
@@ -15,7 +15,7 @@ use super::{
     Level, Limits, Replica, add, change,
     journal::history,
     selling::limit,
-    shop::{buy, count, edit, edit_profile, hold_with, join, open},
+    shop::{buy, buy_ahead, buy_place, count, edit, edit_profile, hold_with, join, open},
 };
 
 /// The kind of command, its item, a number, and how far back the command is that it refers to.
@@ -23,7 +23,7 @@ type Step = (u8, u64, u64, usize);
 
 const ITEMS: [u64; 2] = [3, 4];
 
-fn action((kind, item, number, _): Step, earlier: CommandId) -> Action {
+fn action((kind, item, number, _): Step, earlier: CommandId, now_ms: u64) -> Action {
     let (line, flag) = ((item, 1 + number % 3), number > 2);
     match kind {
         0..=13 => join(&format!("c{kind}"), line, Wait::new(1 + number as u32, (kind == 0).then_some(2))),
@@ -37,12 +37,16 @@ fn action((kind, item, number, _): Step, earlier: CommandId) -> Action {
         27 => change(item, number.cast_signed() - 2).into(),
         28 => count(&[(item, number)], flag),
         29 => limit(item, flag.then_some(number)).into(),
-        30..=31 => edit_profile(item, |profile| profile.opens_at_ms = Some(flag.then_some(5))),
+        30..=31 => {
+            edit_profile(item, |profile| profile.opens_at_ms = Some(flag.then_some(now_ms + number * 500 - 2_000)))
+        }
         32..=33 => open(item, number),
         34 => edit_profile(item, |profile| profile.tracked = Some(flag)),
         35 => edit_profile(item, |profile| profile.on_sale = Some(flag)),
         36 if number == 0 => Action::WithdrawItem(Withdrawal::new(item, None)),
         36 => edit(item, |patch| patch.cost = Some(number)),
+        37 if flag => buy_place(earlier),
+        37 => buy_ahead(&format!("c{}", 1 + number), &[line]),
         _ => Action::Erase(Erasure::new((0..9).map(|back| CommandId(earlier.0.saturating_sub(back))).collect())),
     }
 }
@@ -75,6 +79,7 @@ fn check_list(
     };
     let profile = catalogue.items().details(item).unwrap().profile.unwrap_or_default();
     let (free, ever) = if profile.untracked { (9, 9) } else { (stock.available, stock.available + stock.held) };
+    let is_level_seven = catalogue.level() == Level::Seven;
     assert_eq!(list.waiting, waiting.len() as u64);
     for (id, hold) in now {
         let (was, wanted) = (before.get(id), hold.lines[0].quantity);
@@ -87,7 +92,7 @@ fn check_list(
             Some(HoldState::Waiting) => {
                 assert!(hold.ticket.is_none_or(|ticket| ticket > list.called) && wanted <= list.max_quantity);
                 if !catalogue.has_backlog() && list.state != SaleState::Scheduled {
-                    assert!(wanted <= ever, "it waits in vain");
+                    assert!(wanted <= ever || (is_level_seven && profile.off_sale), "it waits in vain");
                     assert!(hold.position.unwrap() > 1 || wanted > free || profile.off_sale, "a unit is idle");
                 }
             }
@@ -100,7 +105,7 @@ fn check_list(
     }
 }
 
-fn run(rise: usize, entries: &[Vec<Step>]) {
+fn run([six, seven]: [usize; 2], entries: &[Vec<Step>]) {
     let limits = Limits { revisions: 10, records: 100, steps: 1, places: 12, ..Limits::default() };
     let [mut steady, mut restarting] = [(); 2].map(|()| {
         let mut replica = Replica { newest: Level::Five, ..Replica::new(limits) };
@@ -109,7 +114,13 @@ fn run(rise: usize, entries: &[Vec<Step>]) {
     });
     let mut sent: Vec<Command> = Vec::new();
     for (at, steps) in entries.iter().enumerate() {
-        let level = if at < rise { Level::Five } else { Level::Six };
+        let level = if at < six {
+            Level::Five
+        } else if at < seven {
+            Level::Six
+        } else {
+            Level::Seven
+        };
         (steady.newest, restarting.newest) = (level, level);
         let before = ITEMS.map(|item| {
             let version = steady.catalogue.items().item(item).map(|item| item.version);
@@ -118,8 +129,8 @@ fn run(rise: usize, entries: &[Vec<Step>]) {
         let first = sent.len();
         for &step in steps {
             let earlier = sent.len().saturating_sub(step.3);
-            let action = action(step, CommandId(earlier as u128));
-            if step.0 > 38 {
+            let action = action(step, CommandId(earlier as u128), steady.next() * 1_000);
+            if step.0 > 39 {
                 sent.extend(sent.get(earlier).cloned());
             } else if action.min_level() <= level as u8 {
                 sent.push(Command::new(CommandId(sent.len() as u128), KeyOrigin::Client, steady.next() - 1, action));
@@ -129,11 +140,16 @@ fn run(rise: usize, entries: &[Vec<Step>]) {
             [&mut steady, &mut restarting].map(|replica| replica.apply(replica.next() * 1_000, &sent[first..]));
         assert_eq!((&one.answers, one.rows, one.event), (&other.answers, other.rows, other.event));
         restarting.catalogue = restarting.store.restore(limits).unwrap();
-        for (item, holds, list, version) in before.into_iter().filter(|_| level == Level::Six) {
+        for (item, holds, list, version) in before.into_iter().filter(|_| level >= Level::Six) {
             check_journal(&steady, item);
             check_list(&steady, item, &holds, &holds_of(&steady, &sent, item));
             if let (Some(was), Some(now)) = (list, steady.catalogue.waiting_list(item)) {
                 let is_announced = steady.catalogue.items().item(item).map(|item| item.version) != version;
+                let stays_paused =
+                    was.paused && now.paused && steps.iter().all(|step| ![35, 37, 40, 41, 42, 43].contains(&step.0));
+                if stays_paused && level == Level::Seven {
+                    assert_eq!((now.sold_out, now.served), (was.sold_out, was.served), "during a pause");
+                }
                 assert!(now.called >= was.called && (now == was || is_announced), "{was:?}, then {now:?}");
             }
         }
@@ -145,9 +161,9 @@ proptest! {
 
     #[test]
     fn lists_are_fair_and_the_journal_adds_up(
-        rise in 0..12_usize,
-        entries in vec(vec((0..43_u8, 3..5_u64, 0..9_u64, 1..14_usize), 0..5), 10..70),
+        rises in (0..12_usize, 0..40_usize),
+        entries in vec(vec((0..44_u8, 3..5_u64, 0..9_u64, 1..14_usize), 0..5), 10..70),
     ) {
-        run(rise, &entries);
+        run(rises.into(), &entries);
     }
 }

@@ -7,7 +7,9 @@ use xxhash_rust::xxh3::xxh3_128_with_seed;
 
 use crate::{
     context::Context,
+    currencies::inherited_mark,
     items::stock::Cause,
+    orders::supply::Supply,
     rows::{Claim, Draw, StoredHold, StoredList, StoredPlace, Table, Turn, item_key},
 };
 
@@ -98,6 +100,8 @@ fn end_last(context: &mut Context<'_>, item_number: ItemNumber) -> io::Result<bo
     if context.view.item(item_number).is_none() {
         context.end_place(id, HoldState::Withdrawn);
         context.changes.waiting.withdrawn += 1;
+    } else if context.is_list_paused(item_number) {
+        return Ok(false);
     } else if list.early == 0 && wanted > context.units_for_list(item_number).1 {
         sell_out(context, item_number, id);
     } else {
@@ -119,7 +123,8 @@ fn promote(context: &mut Context<'_>, id: OrderId, ticket: u64) -> io::Result<()
     // Each hold has its own version, so that a count which ends the newest holds ends those with the highest tickets.
     context.changes.version.n += 1;
     context.forget_hold_if_full();
-    context.take_stock(&lines, Cause::Hold);
+    let from = context.allocate(&lines, None, Supply::List).expect("an order that may be split is never refused");
+    context.take_stock(&lines, &from, Cause::Hold);
     context.add_units(place.buyer.customer.as_deref(), &lines)?;
     let hold = StoredHold {
         version: context.changes.version,
@@ -133,6 +138,11 @@ fn promote(context: &mut Context<'_>, id: OrderId, ticket: u64) -> io::Result<()
         released: false,
         grace_seconds: place.grace_seconds,
         skus: place.sku.map(|sku| (item_number, sku)).into_iter().collect(),
+        options: place.options,
+        from: from.into(),
+        sourcing: None,
+        terms: place.terms,
+        currency_era: inherited_mark(&context.selling.shop, place.version, None),
         claim: Some(Box::new(Claim { ticket, seconds: place.seconds, latest_end_ms: None })),
     };
     context.put_hold(id, Some(hold));
@@ -145,9 +155,8 @@ impl Context<'_> {
     /// The units that a place could have now, and if all holds came back.
     pub(super) fn units_for_list(&self, item_number: ItemNumber) -> (u64, u64) {
         let Some(item) = self.view.item(item_number) else { return (0, 0) };
-        let held = self.selling.holds.held(item_number);
+        let held = self.selling.held_in_pool(item_number);
         let available = if self.view.is_tracked(item_number) { item.quantity } else { MAX_NUMBER.saturating_sub(held) };
-        let is_paused = self.view.profiles.get(item_number).is_some_and(|profile| profile.off_sale);
-        (if is_paused { 0 } else { available }, available + held)
+        (if self.view.is_paused(item_number) { 0 } else { available }, available + held)
     }
 }

@@ -1,7 +1,9 @@
 //! The commands of waiting lists: join, leave and open.
 
+use std::io;
+
 use catalog_model::{
-    Buyer, ItemNumber, MAX_HOLD_SECONDS, OrderId,
+    Buyer, ItemNumber, MAX_HOLD_SECONDS, OrderId, OrderLine,
     v2::{HoldState, MAX_GRACE_SECONDS, MAX_WAIT_SECONDS, NewHold, Opening, Outcome, Profile, Wait},
 };
 
@@ -9,14 +11,15 @@ use super::set::List;
 use crate::{
     context::{Context, Stop},
     idempotency::body::Body,
-    orders::rules::{Supply, check_purchase},
+    level::Level,
+    orders::{rules::check_purchase, supply::Supply},
     rows::{Draw, StoredPlace, Table, Turn, id_key},
 };
 
 /// Makes a place, or returns `None` if there is no need to wait.
 ///
 /// The customer's limit is checked here, and counted when the place becomes a hold. In between the customer cannot get other units:
-/// there is one place for each, and nothing else takes the item.
+/// there is one place for each, and only an order ahead of the list takes the item.
 pub(crate) fn join(
     context: &mut Context<'_>,
     id: OrderId,
@@ -25,14 +28,16 @@ pub(crate) fn join(
     body: &Body,
 ) -> Result<Option<Outcome>, Stop> {
     let is_valid = new.replaces.is_none()
+        && new.purchase.sourcing.is_none()
         && (1..=MAX_HOLD_SECONDS).contains(&wait.claim_seconds)
         && wait.wait_seconds.is_none_or(|seconds| (1..=MAX_WAIT_SECONDS).contains(&seconds));
     let customer = new.purchase.buyer.customer.as_ref().filter(|_| is_valid).ok_or(Outcome::Invalid)?;
-    let lines = check_purchase(context, &new.purchase, body.lines(), Supply::List)?;
+    let (lines, terms) = check_purchase(context, &new.purchase, body.lines(), Supply::List)?;
     let sku = context.skus_of(&lines).pop().map(|(_, sku)| sku);
+    let options = context.options_of(&lines).into();
     let [line] = lines.try_into().map_err(|_| Outcome::Invalid)?;
     let (item_number, waiting) = (line.item_number, &context.selling.waiting);
-    if waiting.lists.get(&item_number).is_some_and(|list| list.customers.contains(customer)) {
+    if waiting.lists.get(&item_number).is_some_and(|list| list.customers.contains_key(customer)) {
         return Err(Outcome::AlreadyWaiting { item_number }.into());
     }
     let is_early = context.view.opens_at_ms(item_number).is_some();
@@ -65,6 +70,9 @@ pub(crate) fn join(
         seconds: new.seconds,
         claim_seconds: wait.claim_seconds.min(new.seconds),
         grace_seconds: new.grace_seconds,
+        options,
+        erased: false,
+        terms,
     };
     context.put_place(id, Some(place));
     context.changes.waiting.joined += 1;
@@ -87,8 +95,9 @@ fn make_room(context: &mut Context<'_>) -> Result<(), Outcome> {
 /// Opens a sale. Removing the opening time in the same step is what prevents a second draw.
 pub(crate) fn open(context: &mut Context<'_>, opening: &Opening) -> Result<Outcome, Stop> {
     let (item_number, time_ms) = (opening.item_number, context.changes.time_ms);
+    let is_due = |at_ms| at_ms <= time_ms && !context.is_list_paused(item_number);
     if let Some(profile) = context.view.profiles.get(item_number)
-        && profile.opens_at_ms.is_some_and(|at_ms| !opening.if_due || at_ms <= time_ms)
+        && profile.opens_at_ms.is_some_and(|at_ms| !opening.if_due || is_due(at_ms))
     {
         let mut profile = Profile::clone(profile);
         profile.opens_at_ms = None;
@@ -101,10 +110,18 @@ pub(crate) fn open(context: &mut Context<'_>, opening: &Opening) -> Result<Outco
         context.changes.waiting.openings += 1;
     }
     let progress = context.selling.waiting.progress(context.view, item_number);
-    Ok(Outcome::Opened(progress.ok_or(Outcome::NoSuchItem { item_number })?))
+    let mut progress = progress.ok_or(Outcome::NoSuchItem { item_number })?;
+    // The outcome is stored, so below level 7 it must stay what earlier releases store.
+    progress.paused = context.is_list_paused(item_number);
+    Ok(Outcome::Opened(progress))
 }
 
 impl Context<'_> {
+    /// Whether a pause keeps the list of an item as it is. Below level 7 it only stops promotions.
+    pub(super) fn is_list_paused(&self, item_number: ItemNumber) -> bool {
+        self.changes.level >= Level::Seven && self.view.is_paused(item_number)
+    }
+
     /// Ends a place at its customer's request. Returns whether there was one to end.
     pub fn leave(&mut self, id: OrderId) -> bool {
         let place = self.selling.waiting.place(id).filter(|place| place.state != HoldState::Ended);
@@ -112,6 +129,24 @@ impl Context<'_> {
         self.changes.waiting.left += u64::from(place.state == HoldState::Waiting);
         self.end_place(id, HoldState::Ended);
         true
+    }
+
+    /// Keeps the lists right after units were sold ahead of them. Their customer's own place ends if it would exceed the limit: that
+    /// is checked only when a place joins.
+    pub fn note_overtaking(&mut self, customer: Option<&str>, lines: &[OrderLine]) -> io::Result<()> {
+        for &OrderLine { item_number, .. } in lines {
+            let waiting = &mut self.selling.waiting;
+            waiting.wake(item_number);
+            let own = customer.and_then(|customer| waiting.lists.get(&item_number)?.customers.get(customer).copied());
+            let Some(id) = own else { continue };
+            let line = waiting.place(id).expect("it is in a list").line.clone();
+            match self.check_limits(customer, &[line], None) {
+                Ok(()) => {}
+                Err(Stop::Refused(_)) => _ = self.leave(id),
+                Err(Stop::Disk(error)) => return Err(error),
+            }
+        }
+        Ok(())
     }
 
     /// Takes a place out of its list, and remembers why for its grace period.

@@ -8,11 +8,12 @@ use std::{
 
 use catalog_model::{
     Hold, ItemNumber, OrderId,
-    v2::{Absence, HoldDetails, HoldState, SaleState, WaitingList},
+    v2::{Absence, HoldDetails, HoldState, SaleState, Shop, WaitingList},
 };
 
 use super::queue::Queue;
 use crate::{
+    currencies::currency_of,
     items::view::View,
     rows::{StoredList, StoredPlace, Turn},
 };
@@ -39,7 +40,7 @@ pub(crate) struct List {
     /// The number of early places.
     pub early: usize,
     pub by_quantity: BTreeSet<(u64, Turn)>,
-    pub customers: BTreeSet<Arc<str>>,
+    pub customers: BTreeMap<Arc<str>, OrderId>,
 }
 
 impl List {
@@ -97,7 +98,7 @@ impl Waiting {
             list.queue.insert(place.turn, id);
             list.early += usize::from(matches!(place.turn, Turn::Early(_)));
             list.by_quantity.insert((place.line.quantity, place.turn));
-            list.customers.extend(place.buyer.customer.clone());
+            list.customers.extend(place.buyer.customer.clone().map(|customer| (customer, id)));
         } else {
             self.ended.extend(deadline);
         }
@@ -124,15 +125,18 @@ impl Waiting {
     }
 
     /// A place as clients see it, if there is one.
-    pub fn details(&self, id: OrderId) -> Option<Result<HoldDetails, Absence>> {
-        let &StoredPlace { version, time_ms, ref line, ref sku, ref buyer, turn, state, .. } = self.place(id)?;
+    pub fn details(&self, id: OrderId, shop: &Shop) -> Option<Result<HoldDetails, Absence>> {
+        let &StoredPlace { version, time_ms, ref line, ref sku, ref buyer, turn, state, ref options, .. } =
+            self.place(id)?;
         if state == HoldState::Ended {
             return Some(Err(Absence::Released));
         }
         let hold = Hold { id, version, time_ms, lines: vec![line.clone()], buyer: buyer.clone(), left_ms: 0 };
         let mut details = HoldDetails::new(hold);
         details.skus.extend(sku.clone().map(|sku| (line.item_number, sku)));
+        (details.options, details.currency) = (options.to_vec(), currency_of(shop, version, None));
         details.place = Some(state);
+        details.terms.clone_from(&self.place(id)?.terms);
         if let Turn::Ticket(ticket) = turn {
             details.ticket = Some(ticket);
             details.position = (state == HoldState::Waiting).then(|| self.lists[&line.item_number].position(ticket));
@@ -155,6 +159,7 @@ impl Waiting {
         };
         let next = list.head().map(|(ticket, _)| ticket).or(draw.map(|draw| draw.next_ticket));
         progress.called = next.map_or(last_ticket, |ticket| ticket - 1);
+        progress.paused = view.is_paused(item_number);
         progress.waiting = list.queue.len() as u64;
         progress.max_quantity = list.by_quantity.last().map_or(0, |(quantity, _)| *quantity);
         (progress.joined, progress.served, progress.sold_out) = (joined, served, sold_out);

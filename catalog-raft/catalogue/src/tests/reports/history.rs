@@ -21,6 +21,7 @@ use crate::{
 /// The first and the last share a bucket.
 pub const ITEMS: &[ItemNumber] = &[1, 2, 3, 252];
 pub const CUSTOMERS: &[&str] = &["ada", "bob", "eve"];
+pub const CURRENCIES: &[&str] = &["EUR", "JPY"];
 
 /// `back` names the command so many before this one.
 #[derive(Debug, Clone)]
@@ -52,6 +53,8 @@ pub enum Step {
         cost: u64,
     },
     Count,
+    /// Left out below level 7.
+    Currency(&'static str),
     Withdraw,
     /// Applies the commands so far as one entry.
     Commit {
@@ -79,6 +82,7 @@ pub fn steps(count: Range<usize>) -> impl Strategy<Value = Vec<Step>> {
         3 => back().prop_map(|back| Step::Erase { back }),
         3 => (item(), 1..99_u64).prop_map(|(item, cost)| Step::Price { item, cost }),
         2 => Just(Step::Count),
+        3 => select(CURRENCIES).prop_map(Step::Currency),
         1 => Just(Step::Withdraw),
         20 => times().prop_map(|time_ms| Step::Commit { time_ms }),
         6 => Just(Step::Index),
@@ -89,8 +93,10 @@ pub fn steps(count: Range<usize>) -> impl Strategy<Value = Vec<Step>> {
 pub struct History {
     pub store: MemoryStore,
     pub bounds: Bounds,
-    /// Time, item and sums of each line sold or returned, taken from the outcomes alone.
-    pub sales: Vec<(u64, ItemNumber, Totals)>,
+    /// Time, item, sums and order of each line sold or returned, taken from the outcomes alone.
+    pub sales: Vec<(u64, ItemNumber, Totals, OrderId)>,
+    /// Each currency with the id of the command that set it.
+    currencies: Vec<(CommandId, &'static str)>,
     /// The units of each order and item that were returned so far.
     returned: BTreeMap<(OrderId, ItemNumber), u64>,
     pending: Vec<Command>,
@@ -107,17 +113,25 @@ impl std::fmt::Debug for History {
 impl History {
     pub fn new(level: Level, bounds: Bounds) -> Self {
         assert_eq!(bucket_of(ITEMS[0]), bucket_of(ITEMS[3]));
-        let (sales, returned, pending, steps) = Default::default();
-        let mut history =
-            Self { store: MemoryStore::at_level(level), bounds, sales, returned, pending, next_id: 100, steps };
+        let (sales, currencies, returned, pending, steps) = Default::default();
+        let mut history = Self {
+            store: MemoryStore::at_level(level),
+            bounds,
+            sales,
+            currencies,
+            returned,
+            pending,
+            next_id: 100,
+            steps,
+        };
         let items = ITEMS.iter().map(|&item| NewItem::new(Some(item), "Title".into(), "t".into(), item, 5000));
         history.push(Action::LoadItems { items: items.collect() });
         history.commit(1);
         history
     }
 
-    pub fn upgrade(&mut self) {
-        self.store.level = Level::Six;
+    pub fn upgrade(&mut self, level: Level) {
+        self.store.level = level;
         self.commit(1);
     }
 
@@ -145,6 +159,11 @@ impl History {
                 Action::ChangeItem(patch)
             }
             Step::Count => shop::count(&[(1, 70), (2, 80)], true),
+            Step::Currency(_) if self.store.level < Level::Seven => return,
+            Step::Currency(code) => {
+                self.currencies.push((id(0), code));
+                shop::set_currency(code)
+            }
             Step::Withdraw => Action::WithdrawItem(Withdrawal::new(3, None)),
             Step::Commit { time_ms } => return self.commit(time_ms),
             Step::Index => {
@@ -155,7 +174,7 @@ impl History {
         self.push(action);
     }
 
-    fn push(&mut self, action: Action) {
+    pub fn push(&mut self, action: Action) {
         let mut command = Command::new(CommandId(self.next_id), KeyOrigin::Made, 0, action);
         command.by = Some("till".into());
         self.pending.push(command);
@@ -165,9 +184,9 @@ impl History {
     fn commit(&mut self, time_ms: u64) {
         let applied = self.store.apply(time_ms, std::mem::take(&mut self.pending));
         let sum = |units: u64, cost: u64| Sum { units: units.into(), amount: (units * cost).into() };
-        for line in applied.placed.iter().flat_map(|order| &order.lines) {
+        for (id, line) in applied.placed.iter().flat_map(|order| order.lines.iter().map(|line| (order.id, line))) {
             let sold = sum(line.quantity, line.unit_cost);
-            self.sales.push((time_ms, line.item_number, Totals { sold, ..Totals::default() }));
+            self.sales.push((time_ms, line.item_number, Totals { sold, ..Totals::default() }, id));
         }
         for answer in applied.answers {
             let Outcome::Returned(OrderDetails { order, returned, .. }) = answer.outcome else { continue };
@@ -176,10 +195,20 @@ impl History {
                 let units = quantity - self.returned.insert((order.id, item_number), quantity).unwrap_or(0);
                 let cost = order.lines.iter().find(|line| line.item_number == item_number).unwrap().unit_cost;
                 if units > 0 {
-                    self.sales.push((time_ms, item_number, Totals { returned: sum(units, cost), ..Totals::default() }));
+                    self.sales.push((
+                        time_ms,
+                        item_number,
+                        Totals { returned: sum(units, cost), ..Totals::default() },
+                        order.id,
+                    ));
                 }
             }
         }
+    }
+
+    /// The currency of an order. Its id is that of the command which priced it, and ids rise.
+    pub fn currency_of(&self, order: OrderId) -> Option<&'static str> {
+        self.currencies.iter().rfind(|(id, _)| *id < order).or(self.currencies.first()).map(|(_, code)| *code)
     }
 
     pub fn reports(&self) -> Reports<'_> {

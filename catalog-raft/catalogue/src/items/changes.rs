@@ -1,0 +1,48 @@
+//! The feed of changed items.
+//!
+//! No list is kept in this order, since each sale would have to move its item. A page scans the items instead, and skips each run
+//! of 64 or 4,096 in which nothing has changed since its cursor.
+
+use std::collections::BinaryHeap;
+
+use catalog_model::{
+    ItemNumber,
+    protocol::CHUNK,
+    v2::{ChangeCursor, ChangePage, ChangeQuery, ChangedItem},
+};
+
+use super::{query::strip_attributes, view::View};
+
+impl View {
+    /// A page of the feed of the store whose id is `group`. `None` if the cursor is not one of this store up to this revision.
+    pub fn changes(&self, group: u128, query: &ChangeQuery) -> Option<ChangePage> {
+        let history = group as u32;
+        let after = query.after.unwrap_or(ChangeCursor { history, revision: 0, item_number: 0 });
+        if after.history != history || after.revision > self.applied {
+            return None;
+        }
+        let end = ChangeCursor { history, revision: self.applied, item_number: ItemNumber::MAX };
+        let limit = CHUNK.min(query.limit as usize);
+        if limit == 0 {
+            return Some(ChangePage::new(Vec::new(), end, false));
+        }
+        let since = after.revision + u64::from(after.item_number == ItemNumber::MAX);
+        let mut first = BinaryHeap::with_capacity(limit + 1);
+        for key in self.changed_since(since).filter(|key| *key > (after.revision, after.item_number)) {
+            if first.len() <= limit {
+                first.push(key);
+            } else if let Some(mut last) = first.peek_mut().filter(|last| key < **last) {
+                *last = key;
+            }
+        }
+        let more = first.len() > limit;
+        let changed = |(revision, item_number)| {
+            let details = self.details(item_number);
+            let details = if query.without_attributes { details.map(strip_attributes) } else { details };
+            ChangedItem { cursor: ChangeCursor { history, revision, item_number }, details }
+        };
+        let items: Vec<_> = first.into_sorted_vec().into_iter().take(limit).map(changed).collect();
+        let next = items.last().filter(|_| more).map_or(end, |last| last.cursor);
+        Some(ChangePage::new(items, next, more))
+    }
+}

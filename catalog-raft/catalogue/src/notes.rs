@@ -1,0 +1,93 @@
+//! The notes on a refusal: what a shop needs to show it without asking again.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use catalog_model::{
+    Line,
+    outcomes::{Reveals, facts},
+    v2::{Action, NewHold, Notes, Outcome, Purchase, ShortLine},
+};
+
+use crate::{
+    context::Context,
+    idempotency::body::{merged, unguarded, unpriced},
+    orders::{rules::shortage, supply::Supply},
+};
+
+/// The other faults of a command that has just been refused for its first. It has changed nothing, so they can still be seen.
+pub(crate) fn further_faults(context: &Context<'_>, action: &Action, outcome: &Outcome) -> Notes {
+    let mut notes = Notes::default();
+    match outcome {
+        Outcome::OutOfStock { .. } => notes.short = several(short_lines(context, action)),
+        Outcome::NoSuchSku { .. } => notes.unknown_skus = several(unknown_skus(context, action)),
+        _ => {}
+    }
+    notes
+}
+
+/// The SKU of the item that a refusal is about.
+pub(crate) fn sku_of_refusal(context: &Context<'_>, outcome: &Outcome) -> Option<Arc<str>> {
+    let facts = facts(outcome);
+    let (Some(_), Reveals::Item(item_number)) = (facts.refusal, facts.reveals) else { return None };
+    context.view.profiles.get(item_number)?.sku.clone()
+}
+
+/// The outcome itself names a single fault.
+fn several<T>(faults: Vec<T>) -> Vec<T> {
+    if faults.len() > 1 { faults } else { Vec::new() }
+}
+
+fn short_lines(context: &Context<'_>, action: &Action) -> Vec<ShortLine> {
+    let holds = &context.selling.holds;
+    let of_purchase = |purchase: &Purchase| {
+        let by_sku = purchase
+            .sku_lines
+            .iter()
+            .filter_map(|line| Some(Line { item_number: context.resolve(&line.sku).ok()?, quantity: line.quantity }));
+        merged(unguarded(&purchase.lines).into_iter().chain(by_sku).collect())
+    };
+    let of_hold = |id| {
+        let hold = holds.get(id)?;
+        Some((unpriced(&hold.lines), hold.sourcing.as_deref()))
+    };
+    let supply = match action {
+        Action::Hold(hold) => {
+            Supply::Stock { replaced: hold.replaces.and_then(|old| holds.get(old)).filter(|old| !old.has_ended) }
+        }
+        _ if action.goes_ahead() => Supply::Ahead,
+        _ => Supply::FREE,
+    };
+    let found = match action {
+        // A sold-out item is asked for most often, and alone.
+        _ if action.line_count() == 1 => None,
+        Action::Buy(purchase) | Action::Hold(NewHold { purchase, .. }) => {
+            Some((of_purchase(purchase), purchase.sourcing.as_deref()))
+        }
+        Action::BuyHold { hold } => of_hold(*hold),
+        Action::BuyHoldAhead(purchase) => of_hold(purchase.hold),
+        _ => None,
+    };
+    let (lines, sourcing) = found.unwrap_or_default();
+    let short = |Line { item_number, quantity }| {
+        let refusal = shortage(context, context.view.item(item_number)?, quantity, sourcing, supply)?;
+        let Outcome::OutOfStock { wanted, left, .. } = refusal else { return None };
+        let sku = context.view.profiles.get(item_number).and_then(|profile| profile.sku.clone());
+        Some(ShortLine { item_number, sku, wanted, left })
+    };
+    lines.into_iter().filter_map(short).collect()
+}
+
+/// Returns and shipments are left out: they also know the SKUs that their order had.
+fn unknown_skus(context: &Context<'_>, action: &Action) -> Vec<Arc<str>> {
+    let named: Vec<_> = match action {
+        Action::Buy(purchase) | Action::Hold(NewHold { purchase, .. }) => {
+            purchase.sku_lines.iter().map(|line| &line.sku).collect()
+        }
+        Action::Transfer(transfer) => transfer.sku_lines.iter().map(|line| &line.sku).collect(),
+        Action::CountStock(count) => count.rows.iter().filter_map(|row| row.sku.as_ref()).collect(),
+        _ => Vec::new(),
+    };
+    let mut seen = BTreeSet::new();
+    let is_unknown = |sku: &&Arc<str>| matches!(context.resolve(sku), Err(Outcome::NoSuchSku { .. }));
+    named.into_iter().filter(is_unknown).filter(|sku| seen.insert(*sku)).cloned().collect()
+}

@@ -1,0 +1,44 @@
+//! What is stored of locations and shipments. Units at main are what the totals leave, so a shop without either stores nothing.
+
+use catalog_model::{ItemNumber, record, v2::LocationCode};
+use serde::{Deserialize, Serialize};
+
+record! {
+    /// An item with units outside main, or with committed ones, in [`Table::Shelves`](super::Table::Shelves).
+    #[derive(Default)]
+    pub struct StoredShelves: Row {
+        /// Sorted by location. None is empty.
+        shelves: Box<[Shelf]>,
+    }
+    optional {}
+}
+
+/// The units of an item at one location, besides held ones.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Shelf {
+    /// The location.
+    pub location: LocationCode,
+    /// Free units. Always 0 for main.
+    pub available: u64,
+    /// Units that are sold and not shipped.
+    pub committed: u64,
+}
+
+/// What became of the units of one line of an order at one location.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Source {
+    /// The item.
+    pub item_number: ItemNumber,
+    /// The location.
+    pub location: LocationCode,
+    /// The units that the order took when it was placed. This is part of its journal entry, so it stays if a shipment moves them.
+    pub ordered: u64,
+    /// Units that are left to ship.
+    pub committed: u64,
+    /// Units that have left.
+    pub shipped: u64,
+    /// Those of them that were taken back.
+    pub returned: u64,
+    /// Units that were taken back before they left.
+    pub cancelled: u64,
+}

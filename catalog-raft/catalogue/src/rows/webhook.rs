@@ -1,0 +1,20 @@
+//! The stored subscriptions.
+
+use catalog_model::{
+    record,
+    v2::{Secret, Webhook},
+};
+
+record! {
+    /// A subscription in [`Table::Webhooks`](super::Table::Webhooks).
+    pub struct StoredWebhook: Row {
+        /// What clients see of it.
+        webhook: Webhook,
+        /// The key that signs its deliveries.
+        secret: Secret,
+    }
+    optional {
+        /// The key before the last rotation, and until when it signs too, in milliseconds since the Unix epoch.
+        previous: Option<(Secret, u64)> = (tag 1, level 7),
+    }
+}

@@ -1,0 +1,137 @@
+//! Words, each with the set of its items, found whole or by a prefix.
+//!
+//! The words with a common prefix are neighbours in a sorted map, and a search reads the union of their sets. A prefix of more
+//! than [`MANY_WORDS`] words has a set of its own, so a search reads at most that many sets for a word, however short it is.
+
+use std::{
+    collections::BTreeSet,
+    ops::Bound::{Included, Unbounded},
+    sync::Arc,
+};
+
+use catalog_model::{ItemNumber, MAX_QUERY};
+use imbl::OrdMap;
+
+use super::{
+    postings::{Page, Postings, merged, packed, page_of},
+    word_lists::Entry,
+};
+
+/// A prefix of more words than this has a set of its own. Tests have few words, and need such prefixes.
+const MANY_WORDS: usize = if cfg!(test) { 3 } else { 512 };
+
+pub(super) type Sets = OrdMap<Arc<str>, Postings>;
+
+/// Every item is in the set of each of its words, and of each common prefix of these. No set is empty.
+#[derive(Debug, Clone, Default)]
+pub(super) struct Dictionary {
+    pub words: Sets,
+    /// The sets of prefixes that have, or once had, more than [`MANY_WORDS`] words. A set stays until it is empty. If a prefix is
+    /// here, all shorter ones are too.
+    pub prefixes: Sets,
+}
+
+impl Dictionary {
+    /// The sets whose union is the items that have a word with this prefix.
+    pub fn with_prefix(&self, prefix: &str) -> Vec<&Postings> {
+        match self.prefixes.get(prefix) {
+            Some(set) => vec![set],
+            None => self.words_with_prefix(prefix).collect(),
+        }
+    }
+
+    fn words_with_prefix<'a>(&'a self, prefix: &str) -> impl Iterator<Item = &'a Postings> {
+        let from = self.words.range::<_, str>((Included(prefix), Unbounded));
+        from.take_while(move |(word, _)| word.starts_with(prefix)).map(|(_, set)| set)
+    }
+
+    /// The characters that follow `prefix` in some word.
+    pub fn continuations(&self, prefix: &str) -> impl Iterator<Item = char> {
+        let first_from = move |least: char| {
+            let bound = format!("{prefix}{least}");
+            let (word, _) = self.words.range::<_, str>((Included(&*bound), Unbounded)).next()?;
+            word.strip_prefix(prefix)?.chars().next()
+        };
+        std::iter::successors(first_from('\0'), move |last| first_from((*last..=char::MAX).nth(1)?))
+    }
+
+    /// Adds sorted words.
+    pub fn add(&mut self, words: &[Entry]) {
+        add(&mut self.words, words);
+        self.add_to_prefixes(words, 0);
+    }
+
+    /// Adds the items of `words` to the sets of their common prefixes longer than `length`. The words must be sorted and have
+    /// the same first `length` bytes.
+    fn add_to_prefixes(&mut self, words: &[Entry], length: usize) {
+        let mut rest = words;
+        while let [Entry { text, .. }, others @ ..] = rest {
+            let Some(prefix) = text[length..].chars().next().map(|next| &text[..length + next.len_utf8()]) else {
+                rest = others;
+                continue;
+            };
+            let same;
+            (same, rest) = rest.split_at(rest.partition_point(|word| word.text.starts_with(prefix)));
+            if let Some(set) = self.prefixes.get_mut(prefix) {
+                set.add(&merged(same.iter().flat_map(|word| &word.pages).copied().collect()));
+            } else if prefix.len() <= MAX_QUERY && self.words_with_prefix(prefix).nth(MANY_WORDS).is_some() {
+                let pages: Vec<Page> = self.words_with_prefix(prefix).flat_map(Postings::pages).collect();
+                self.prefixes.insert(prefix.into(), Postings::of(&merged(pages)));
+            } else {
+                continue;
+            }
+            self.add_to_prefixes(same, prefix.len());
+        }
+    }
+
+    /// Moves an item from its `old` words to its `new` ones.
+    pub fn change(&mut self, number: ItemNumber, old: &BTreeSet<String>, new: &BTreeSet<String>) {
+        self.remove_words(number, old, new);
+        let added = new.difference(old).map(|word| Entry { text: word.as_str().into(), pages: vec![page_of(number)] });
+        self.add(&added.collect::<Vec<_>>());
+    }
+
+    /// Removes an item from the words that are in `old` and not in `new`, and from the prefixes that only these words have.
+    fn remove_words(&mut self, number: ItemNumber, old: &BTreeSet<String>, new: &BTreeSet<String>) {
+        // Collect all prefixes before removing the item from the first: a set that becomes empty is deleted, and would end the
+        // search for longer prefixes.
+        let mut left = BTreeSet::new();
+        for word in old.difference(new) {
+            remove(&mut self.words, word, number);
+            for (end, _) in word.char_indices().skip(1).chain([(word.len(), ' ')]) {
+                let prefix = &word[..end];
+                if !self.prefixes.contains_key(prefix) {
+                    break;
+                }
+                let after = new.range::<str, _>((Included(prefix), Unbounded)).next();
+                if after.is_none_or(|word| !word.starts_with(prefix)) {
+                    left.insert(prefix);
+                }
+            }
+        }
+        for prefix in left {
+            remove(&mut self.prefixes, prefix, number);
+        }
+    }
+}
+
+pub(super) fn add(sets: &mut Sets, entries: &[Entry]) {
+    if sets.is_empty() {
+        *sets = packed(entries.iter().map(|entry| (entry.text.clone(), Postings::of(&entry.pages))));
+        return;
+    }
+    for entry in entries {
+        match sets.get_mut(&entry.text) {
+            Some(set) => set.add(&entry.pages),
+            None => drop(sets.insert(entry.text.clone(), Postings::of(&entry.pages))),
+        }
+    }
+}
+
+pub(super) fn remove(sets: &mut Sets, text: &str, number: ItemNumber) {
+    let Some(set) = sets.get_mut(text) else { return };
+    set.remove(number);
+    if set.is_empty() {
+        sets.remove(text);
+    }
+}

@@ -1,0 +1,125 @@
+//! The texts of an item that a fuzzy search covers, and the terms under which it is indexed for that.
+
+use std::{borrow::Cow, collections::BTreeSet};
+
+use catalog_model::{Item, v2::Profile, words};
+
+use crate::items::profiles::Profiles;
+
+/// The attributes that are searched.
+const VENDOR_NAMES: [&str; 2] = ["vendor", "brand"];
+
+/// An item with its profile.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Described<'a> {
+    pub item: &'a Item,
+    pub profile: Option<&'a Profile>,
+}
+
+impl<'a> Described<'a> {
+    pub fn of(item: &'a Item, profiles: &'a Profiles) -> Self {
+        Self { item, profile: profiles.get(item.item_number).map(|profile| &**profile) }
+    }
+
+    /// The title, and then the other texts. Barcodes have an index of their own.
+    pub(super) fn texts(self) -> impl Iterator<Item = &'a str> {
+        let of_profile = self.profile.into_iter().flat_map(|profile| {
+            let is_vendor = |name: &str| VENDOR_NAMES.iter().any(|known| name.eq_ignore_ascii_case(known));
+            let vendors = profile.attributes.iter().filter(move |(name, _)| is_vendor(name));
+            profile.sku.iter().chain(vendors.chain(&profile.options).map(|(_, value)| value))
+        });
+        [&self.item.title, &self.item.topic].into_iter().chain(of_profile).map(|text| &**text)
+    }
+
+    /// Calls `take` with the [`pieces`] of all words, and for unspaced text with their [`pairs`] instead. It leaves out the
+    /// plain words of the title, which are indexed anyway, and may repeat a term.
+    pub(super) fn each_term(self, mut take: impl FnMut(&str)) {
+        for (at, text) in self.texts().enumerate() {
+            for word in words(text) {
+                for (script, piece) in pieces(&transliterated(&word)) {
+                    match script {
+                        Script::Unspaced => pairs(piece).for_each(&mut take),
+                        _ if at == 0 && piece == word => {}
+                        _ => take(piece),
+                    }
+                }
+            }
+        }
+    }
+
+    pub(super) fn terms(self) -> BTreeSet<String> {
+        let mut terms = BTreeSet::new();
+        self.each_term(|term| _ = terms.insert(term.to_owned()));
+        terms
+    }
+
+    /// Whether one of the texts has `joined`, if what stands between its words is left out.
+    pub(super) fn contains(self, joined: &str) -> bool {
+        let mut all = String::new();
+        self.texts().any(|text| {
+            all.clear();
+            words(text).for_each(|word| all.push_str(&transliterated(&word)));
+            all.contains(joined)
+        })
+    }
+}
+
+/// A word in which Latin letters such as ł, ø and æ are ASCII. Other alphabets stay, because their readers type them.
+pub(super) fn transliterated(word: &str) -> Cow<'_, str> {
+    let is_latin = |c: char| matches!(c, '\u{c0}'..='\u{2af}' | '\u{1e00}'..='\u{1eff}');
+    if word.is_ascii() || !word.contains(is_latin) {
+        return word.into();
+    }
+    let mut plain = String::with_capacity(word.len());
+    for c in word.chars() {
+        match deunicode::deunicode_char(c).filter(|ascii| is_latin(c) && ascii.bytes().all(|b| b.is_ascii_alphabetic()))
+        {
+            Some(ascii) if !ascii.is_empty() => plain.push_str(&ascii.to_ascii_lowercase()),
+            _ => plain.push(c),
+        }
+    }
+    plain.into()
+}
+
+/// A kind of characters.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Script {
+    Digits,
+    Letters,
+    /// Written without spaces between words.
+    Unspaced,
+}
+
+fn script_of(c: char) -> Script {
+    match c {
+        '0'..='9' => Script::Digits,
+        // Thai and Lao, Myanmar, Hangul jamo, Khmer; kana and Han; Hangul syllables; rare Han.
+        '\u{e00}'..='\u{eff}'
+        | '\u{1000}'..='\u{109f}'
+        | '\u{1100}'..='\u{11ff}'
+        | '\u{1780}'..='\u{17ff}'
+        | '\u{3000}'..='\u{9fff}'
+        | '\u{ac00}'..='\u{d7ff}'
+        | '\u{f900}'..='\u{faff}'
+        | '\u{20000}'..='\u{3ffff}' => Script::Unspaced,
+        _ => Script::Letters,
+    }
+}
+
+/// Splits a word where its kind of characters changes: `iphone15` is `iphone` and `15`.
+pub(super) fn pieces(mut word: &str) -> impl Iterator<Item = (Script, &str)> {
+    std::iter::from_fn(move || {
+        let (script, piece) = (script_of(word.chars().next()?), word);
+        let end = word.find(|c| script_of(c) != script).unwrap_or(word.len());
+        word = &word[end..];
+        Some((script, &piece[..end]))
+    })
+}
+
+/// Each character with the next, and the last one alone. So every character begins a pair.
+pub(super) fn pairs(text: &str) -> impl Iterator<Item = &str> {
+    text.char_indices().map(|(at, _)| {
+        let rest = &text[at..];
+        &rest[..rest.char_indices().nth(2).map_or(rest.len(), |(end, _)| end)]
+    })
+}

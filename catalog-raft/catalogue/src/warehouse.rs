@@ -1,0 +1,34 @@
+//! Locations and shipments: where units are, which of them an order gets, and when they leave.
+
+pub(crate) mod allocation;
+pub(crate) mod location_rules;
+pub(crate) mod locations;
+pub(crate) mod shelf_set;
+pub(crate) mod shelves;
+pub(crate) mod shipments;
+pub(crate) mod sources;
+pub(crate) mod transfers;
+
+use catalog_model::{
+    ItemNumber,
+    v2::{LocationCode, Outcome, WarehouseFault, WarehouseRefusal},
+};
+
+/// A refusal that concerns a location.
+pub(crate) fn refusal_at(fault: WarehouseFault, location: &LocationCode) -> Outcome {
+    let mut refusal = WarehouseRefusal::new(fault);
+    refusal.location = Some(location.clone());
+    Outcome::WarehouseRefused(refusal)
+}
+
+/// A refusal that concerns some units of an item.
+pub(crate) fn refusal_of_units(
+    fault: WarehouseFault,
+    item_number: ItemNumber,
+    location: Option<&LocationCode>,
+    units: u64,
+) -> WarehouseRefusal {
+    let mut refusal = WarehouseRefusal::new(fault);
+    (refusal.item_number, refusal.location, refusal.units) = (Some(item_number), location.cloned(), units);
+    refusal
+}

@@ -1,0 +1,124 @@
+//! Which locations give the units of an order or a hold.
+
+use catalog_model::{
+    ItemNumber, Line, OrderLine,
+    v2::{Allocation, LocationCode, MAIN, MAX_LOCATIONS, Outcome, Sells, Sourcing, WarehouseFault},
+};
+
+use super::{
+    locations::{self, is_pooled, locations_of},
+    refusal_at, refusal_of_units,
+};
+use crate::{context::Context, idempotency::body::unpriced, items::stock::Cause, orders::supply::Supply};
+
+/// Takes all lines from the first candidate that has them. Otherwise, with `split`, each line from the first that has it, or from each
+/// in turn. The candidates together must have every line.
+fn allocate(
+    lines: &[Line],
+    candidates: &[&LocationCode],
+    split: bool,
+    free: impl Fn(ItemNumber, &LocationCode) -> u64,
+) -> Result<Vec<Allocation>, Outcome> {
+    let has = |code: &LocationCode, line: &Line| free(line.item_number, code) >= line.quantity;
+    let whole = candidates.iter().find(|code| lines.iter().all(|line| has(code, line)));
+    if whole.is_none() && !split {
+        let line = lines.iter().find(|line| !has(candidates[0], line)).expect("it lacks one");
+        let refusal = refusal_of_units(WarehouseFault::CannotFill, line.item_number, None, line.quantity);
+        return Err(Outcome::WarehouseRefused(refusal));
+    }
+    let mut allocations = Vec::with_capacity(lines.len());
+    for line @ &Line { item_number, quantity } in lines {
+        let single = whole.or_else(|| candidates.iter().find(|code| has(code, line)));
+        let mut left = quantity;
+        for &code in single.map_or(candidates, std::slice::from_ref) {
+            let quantity = left.min(free(item_number, code));
+            allocations.extend((quantity > 0).then(|| Allocation { item_number, location: code.clone(), quantity }));
+            left -= quantity;
+        }
+        debug_assert_eq!(left, 0, "the stock was checked");
+    }
+    Ok(allocations)
+}
+
+/// The locations that a request names, if any.
+pub(crate) fn named(sourcing: Option<&Sourcing>) -> Option<&[LocationCode]> {
+    sourcing.map(|sourcing| &sourcing.locations[..]).filter(|codes| !codes.is_empty())
+}
+
+impl Context<'_> {
+    /// Checks the locations that a new order or hold names.
+    pub fn check_sourcing(&self, sourcing: Option<&Sourcing>) -> Result<(), Outcome> {
+        let codes = named(sourcing).unwrap_or_default();
+        for (at, code) in codes.iter().enumerate() {
+            if at >= MAX_LOCATIONS || codes[..at].contains(code) {
+                return Err(Outcome::Invalid);
+            }
+            if locations::find(&self.selling.shop, code)?.sells == Sells::Never {
+                return Err(refusal_at(WarehouseFault::NeverSells, code));
+            }
+        }
+        Ok(())
+    }
+
+    /// The locations to ask, in order. Some of those that an ended hold names may no longer sell.
+    pub fn candidates<'a>(&'a self, sourcing: Option<&'a Sourcing>) -> Vec<&'a LocationCode> {
+        let shop = &self.selling.shop;
+        match named(sourcing) {
+            Some(codes) => {
+                let found = codes.iter().filter_map(|code| locations::find(shop, code).ok());
+                found.filter(|location| location.sells != Sells::Never).map(|location| &location.code).collect()
+            }
+            None => locations_of(shop).iter().filter(|one| one.sells == Sells::Always).map(|one| &one.code).collect(),
+        }
+    }
+
+    /// The units of an item that an order can have from a location.
+    pub fn free_at(&self, item_number: ItemNumber, code: &LocationCode, supply: Supply<'_>) -> u64 {
+        if supply.waits_for(self, item_number) && is_pooled(&self.selling.shop, code) {
+            0
+        } else if self.view.is_tracked(item_number) {
+            let freed = supply.replaced().map_or(0, |hold| hold.units_at(item_number, |at| at == &**code));
+            self.selling.available_at(self.view, item_number, code) + freed
+        } else {
+            u64::MAX
+        }
+    }
+
+    /// Where checked lines come from. Empty if all come from main.
+    pub fn allocate(
+        &self,
+        lines: &[OrderLine],
+        sourcing: Option<&Sourcing>,
+        supply: Supply<'_>,
+    ) -> Result<Vec<Allocation>, Outcome> {
+        if self.selling.shop.locations.len() <= 1 {
+            return Ok(Vec::new());
+        }
+        let split = sourcing.is_none_or(|sourcing| !sourcing.no_split);
+        let free = |item_number, code: &_| self.free_at(item_number, code, supply);
+        let from = allocate(&unpriced(lines), &self.candidates(sourcing), split, free)?;
+        Ok(if from.iter().all(|units| *units.location == *MAIN) { Vec::new() } else { from })
+    }
+
+    /// The changes that remove units of an item's quantity as an order would.
+    pub fn removal(&self, item_number: ItemNumber, quantity: u64) -> Vec<(LocationCode, i64)> {
+        let free = |item_number, code: &LocationCode| self.selling.available_at(self.view, item_number, code);
+        let from = allocate(&[Line { item_number, quantity }], &self.candidates(None), true, free);
+        from.into_iter().flatten().map(|units| (units.location, -units.quantity.cast_signed())).collect()
+    }
+
+    /// Takes the units of checked lines out of stock, from where they are allocated.
+    pub fn take_stock(&mut self, lines: &[OrderLine], from: &[Allocation], cause: Cause) {
+        self.move_lines(lines, from, -1, cause);
+    }
+
+    /// Adds the units of lines, times `sign`, to the stock where they are allocated.
+    pub fn move_lines(&mut self, lines: &[OrderLine], from: &[Allocation], sign: i64, cause: Cause) {
+        for line in lines.iter().filter(|_| from.is_empty()) {
+            self.move_stock(line.item_number, sign * line.quantity.cast_signed(), cause);
+        }
+        for units in from {
+            self.move_stock_at(units.item_number, &units.location, sign * units.quantity.cast_signed(), cause);
+        }
+    }
+}

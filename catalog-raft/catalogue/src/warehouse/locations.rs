@@ -1,0 +1,47 @@
+//! The locations of a shop.
+
+use std::sync::LazyLock;
+
+use catalog_model::{
+    OrderLine,
+    v2::{Allocation, Location, LocationCode, MAIN, Outcome, Sells, Shop, WarehouseFault, is_location_code},
+};
+
+use super::refusal_at;
+
+/// The locations of a shop that has never changed one.
+static DEFAULT: LazyLock<[Location; 1]> = LazyLock::new(|| [Location::with_code(MAIN.into())]);
+
+/// The code of main.
+pub(crate) fn main() -> &'static LocationCode {
+    &DEFAULT[0].code
+}
+
+/// All locations, in the order in which an order asks them.
+pub(crate) fn locations_of(shop: &Shop) -> &[Location] {
+    if shop.locations.is_empty() { &*DEFAULT } else { &shop.locations }
+}
+
+/// The location with a code, or the refusal.
+pub(crate) fn find<'a>(shop: &'a Shop, code: &LocationCode) -> Result<&'a Location, Outcome> {
+    match locations_of(shop).iter().find(|location| location.code == *code) {
+        Some(location) => Ok(location),
+        None if is_location_code(code) => Err(refusal_at(WarehouseFault::NoSuchLocation, code)),
+        None => Err(Outcome::Invalid),
+    }
+}
+
+/// Whether the free units at a location count in the quantities of items.
+pub(crate) fn is_pooled(shop: &Shop, code: &str) -> bool {
+    code == MAIN || shop.location(code).is_some_and(|location| location.sells == Sells::Always)
+}
+
+/// The allocations of lines, given what is stored of them: nothing if all are at main.
+pub(crate) fn or_main(from: &[Allocation], lines: &[OrderLine]) -> Vec<Allocation> {
+    let at_main = |line: &OrderLine| Allocation {
+        item_number: line.item_number,
+        location: main().clone(),
+        quantity: line.quantity,
+    };
+    if from.is_empty() { lines.iter().map(at_main).collect() } else { from.to_vec() }
+}

@@ -1,0 +1,47 @@
+//! How free units move between locations.
+
+use catalog_model::{
+    Line, MAX_LINES,
+    v2::{EntryKind, Outcome, Transfer, Transferred, WarehouseFault},
+};
+
+use super::{locations, refusal_of_units};
+use crate::{
+    context::{Context, Stop},
+    idempotency::body::merged,
+    items::stock::Cause,
+    journal::add_change,
+};
+
+/// Moves all lines or none.
+pub(crate) fn transfer(context: &mut Context<'_>, transfer: &Transfer) -> Result<Outcome, Stop> {
+    let Transfer { from, to, .. } = transfer;
+    let mut lines = transfer.lines.clone();
+    for line in &transfer.sku_lines {
+        lines.push(Line { item_number: context.resolve(&line.sku)?, quantity: line.quantity });
+    }
+    if from == to || !(1..=MAX_LINES).contains(&lines.len()) || lines.iter().any(|line| line.quantity == 0) {
+        return Err(Outcome::Invalid.into());
+    }
+    [from, to].into_iter().try_for_each(|code| locations::find(&context.selling.shop, code).map(drop))?;
+    let lines = merged(lines);
+    for &Line { item_number, quantity } in &lines {
+        context.view.item(item_number).ok_or(Outcome::NoSuchItem { item_number })?;
+        let free = context.selling.available_at(context.view, item_number, from);
+        if free < quantity {
+            let refusal = refusal_of_units(WarehouseFault::BelowZero, item_number, Some(from), free);
+            return Err(Outcome::WarehouseRefused(refusal).into());
+        }
+    }
+    let mut journal = Vec::with_capacity(lines.len());
+    for &Line { item_number, quantity } in &lines {
+        let mut entry = context.journal_line(item_number);
+        entry.quantity = quantity;
+        for (code, change) in [(from, -quantity.cast_signed()), (to, quantity.cast_signed())] {
+            add_change(&mut entry, code, context.move_stock_at(item_number, code, change, Cause::Adjustment));
+        }
+        journal.push(entry);
+    }
+    context.journal(EntryKind::Transfer, None, journal);
+    Ok(Outcome::Transferred(Transferred::new(lines)))
+}

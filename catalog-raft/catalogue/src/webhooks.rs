@@ -1,0 +1,131 @@
+//! The rules of subscriptions. The leader sends their events outside `apply`, and reports here how far it has come.
+
+use catalog_model::{
+    CommandId,
+    v2::{
+        Health, MAX_WEBHOOK_BATCH, MAX_WEBHOOK_URL, MAX_WEBHOOKS, Outcome, PausedBy, Position, SECRET_OVERLAP_MS,
+        Webhook, WebhookChange, WebhookChanged, WebhookFault, WebhookProgress, WebhookRefusal,
+    },
+};
+
+use crate::{
+    context::Context,
+    rows::{StoredWebhook, Table, id_key},
+};
+
+fn refusal(fault: WebhookFault) -> Outcome {
+    Outcome::WebhookRefused(WebhookRefusal::new(fault))
+}
+
+/// Adds, changes or removes a subscription. A new one has the id of its command.
+pub(crate) fn change(
+    context: &mut Context<'_>,
+    command: CommandId,
+    change: &WebhookChange,
+) -> Result<Outcome, Outcome> {
+    let (version, time_ms) = (context.changes.version, context.changes.time_ms);
+    let mut stored = match change.id {
+        Some(id) => context.selling.webhooks.get(&id).cloned().ok_or(refusal(WebhookFault::NoSuchWebhook))?,
+        None => add(context, command, change)?,
+    };
+    let mut changed = WebhookChanged::new();
+    if change.remove {
+        put(context, stored.webhook.id, None);
+        return Ok(Outcome::WebhookChanged(changed));
+    }
+    let webhook = &mut stored.webhook;
+    if let Some(position) = change.position {
+        if std::mem::discriminant(&position) != std::mem::discriminant(&webhook.position) {
+            return Err(refusal(WebhookFault::OtherSource));
+        }
+        (webhook.position, webhook.epoch, webhook.health.pending_since_ms) = (position, version, None);
+    }
+    webhook.url = change.url.clone().unwrap_or(webhook.url.clone());
+    webhook.types = change.types.clone().unwrap_or(webhook.types.clone());
+    webhook.batch = change.batch.unwrap_or(webhook.batch);
+    if !(1..=MAX_WEBHOOK_URL).contains(&webhook.url.len()) || !(1..=MAX_WEBHOOK_BATCH).contains(&webhook.batch) {
+        return Err(Outcome::Invalid);
+    }
+    if !webhook.position.fits(&webhook.types) {
+        return Err(refusal(WebhookFault::OtherSource));
+    }
+    if let Some(paused) = change.paused {
+        webhook.paused_by = paused.then_some(PausedBy::Operator);
+        webhook.health.failing_since_ms = None;
+    }
+    if change.test {
+        webhook.test = Some((version, None));
+    } else {
+        webhook.version = version;
+    }
+    if let Some(secret) = change.secret.filter(|_| change.id.is_some()) {
+        stored.previous = Some((stored.secret, time_ms + SECRET_OVERLAP_MS));
+        stored.secret = secret;
+    }
+    (changed.webhook, changed.secret) = (Some(Box::new(stored.webhook.clone())), change.secret);
+    put(context, stored.webhook.id, Some(stored));
+    Ok(Outcome::WebhookChanged(changed))
+}
+
+fn add(context: &Context<'_>, id: CommandId, change: &WebhookChange) -> Result<StoredWebhook, Outcome> {
+    let (Some(url), Some(types), Some(position), Some(secret)) =
+        (change.url.clone(), change.types.clone(), change.position, change.secret)
+    else {
+        return Err(Outcome::Invalid);
+    };
+    // Its key is remembered for a day, and the subscription for longer.
+    if context.selling.webhooks.contains_key(&id) {
+        return Err(Outcome::KeyReused);
+    }
+    if context.selling.webhooks.len() >= MAX_WEBHOOKS {
+        return Err(refusal(WebhookFault::TooMany));
+    }
+    let version = context.changes.version;
+    Ok(StoredWebhook::new(Webhook::new(id, url, types, 1, position, version, version), secret))
+}
+
+/// Stores a leader's report, as far as no later request has outdated it. The position never goes back: the report may be a late one
+/// of an earlier leader.
+pub(crate) fn report(context: &mut Context<'_>, progress: &WebhookProgress) -> Result<Outcome, Outcome> {
+    let mut stored = context.selling.webhooks.get(&progress.id).cloned().ok_or(refusal(WebhookFault::NoSuchWebhook))?;
+    let webhook = &mut stored.webhook;
+    if progress.epoch == webhook.epoch && progress.position.fits(&webhook.types) {
+        webhook.position = webhook.position.max(progress.position);
+        if progress.told_restore {
+            webhook.restored_at_ms = None;
+        }
+    }
+    if progress.version == webhook.version {
+        webhook.health = progress.health.clone();
+        if progress.is_gone {
+            webhook.paused_by.get_or_insert(PausedBy::Receiver);
+        }
+    }
+    if let (Some((asked, result)), Some((answered, attempt))) = (&mut webhook.test, &progress.test)
+        && asked == answered
+    {
+        *result = Some(attempt.clone());
+    }
+    put(context, progress.id, Some(stored));
+    Ok(Outcome::WebhookChanged(WebhookChanged::new()))
+}
+
+/// Pauses all subscriptions of a restored store. Their receivers may know changes that it has lost, so items are all sent again.
+pub(crate) fn pause_after_restore(context: &mut Context<'_>) {
+    for (id, mut stored) in context.selling.webhooks.clone() {
+        let webhook = &mut stored.webhook;
+        (webhook.paused_by, webhook.restored_at_ms) = (Some(PausedBy::Restore), Some(context.changes.time_ms));
+        (webhook.epoch, webhook.version) = (context.changes.version, context.changes.version);
+        (webhook.health, webhook.test) = (Health::default(), None);
+        if let Position::Items(cursor) = &mut webhook.position {
+            *cursor = None;
+        }
+        put(context, id, Some(stored));
+    }
+}
+
+fn put(context: &mut Context<'_>, id: CommandId, now: Option<StoredWebhook>) {
+    let before = context.selling.webhooks.remove(&id);
+    context.changes.selling.change(Table::Webhooks, &id_key(id), before.as_ref(), now.as_ref());
+    context.selling.webhooks.extend(now.map(|stored| (id, stored)));
+}
