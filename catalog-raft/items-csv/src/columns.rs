@@ -4,8 +4,8 @@
 pub const COLUMNS: [&str; 5] = ["item_number", "title", "topic", "cost", "quantity"];
 
 /// The columns that an export appends if they are in use, after `held` and `per_customer`.
-pub const PROFILE_COLUMNS: [&str; 8] =
-    ["sku", "barcode", "product", "options", "source_id", "attributes", "tracked", "on_sale"];
+pub const PROFILE_COLUMNS: [&str; 9] =
+    ["sku", "barcode", "product", "options", "source_id", "attributes", "tracked", "on_sale", "opens_at"];
 
 /// A column that the reader knows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,10 +21,12 @@ pub enum Column {
     /// The sum of `Quantity` and `Held`, which it can replace.
     OnHand,
     PerCustomer,
+    /// Of `Cost`.
+    Currency,
 }
 
 impl Column {
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 9] = [
         Self::ItemNumber,
         Self::Title,
         Self::Topic,
@@ -33,6 +35,7 @@ impl Column {
         Self::Held,
         Self::OnHand,
         Self::PerCustomer,
+        Self::Currency,
     ];
 
     pub fn name(self) -> &'static str {
@@ -41,6 +44,7 @@ impl Column {
             Self::Held => "held",
             Self::OnHand => "on_hand",
             Self::PerCustomer => "per_customer",
+            Self::Currency => "currency",
         }
     }
 }

@@ -1,25 +1,29 @@
 //! Turns the rows of a sheet into entries: what the file says of each item.
 
+mod locations;
 mod numbers;
+mod options;
+mod prices;
+mod switches;
 mod texts;
 mod variants;
 
-use std::{collections::HashMap, sync::Arc};
+use std::{
+    collections::{HashMap, HashSet},
+    sync::Arc,
+};
 
-use catalog_model::v2::{MAX_OPTION_BYTES, Profile, ProfilePatch};
+use catalog_model::v2::{MAX_OPTION_BYTES, Profile, ProfilePatch, Sells};
 use money::Currency;
 
-use self::numbers::Separators;
-pub(crate) use self::numbers::has_quantity;
+use self::{locations::RowJoiner, numbers::Separators};
 use crate::{
-    Faults, Sheet,
+    AllLocations, Faults, Sheet, Unreadable,
     field::Field,
-    formats::Rule,
-    header::plain,
     mapping::Mapping,
     notes::Notes,
     remarks::{Remarks, shown},
-    table::Line,
+    table::{Kind, Line},
     values,
 };
 
@@ -43,11 +47,15 @@ pub struct Entry {
     pub(crate) topic: Option<Arc<str>>,
     pub(crate) cost: Option<u64>,
     pub(crate) on_hand: Option<u64>,
+    /// The parts of `on_hand` at each location, by its name, and by its code after [`Entries::place`].
+    pub(crate) locations: Vec<(Arc<str>, Option<u64>)>,
     pub(crate) in_stock: Option<bool>,
     pub(crate) per_customer: Option<Option<u64>>,
     pub(crate) profile: ProfilePatch,
     /// The SKU that it gets if it is new and the file has none.
     pub(crate) default_sku: Option<Arc<str>>,
+    /// Whether its source id is made of names, which can change: its handle or title, and its options.
+    pub(crate) has_derived_id: bool,
 }
 
 impl Entry {
@@ -61,9 +69,9 @@ impl Entry {
         self.profile.sku.as_ref().unwrap_or(&self.default_sku).as_deref()
     }
 
-    /// Whether the file marks it as not on sale or not tracked.
+    /// Whether the file marks it as not on sale, not open yet, or not tracked.
     pub fn has_switch_off(&self) -> bool {
-        [self.profile.on_sale, self.profile.tracked].contains(&Some(false))
+        [self.profile.on_sale, self.profile.tracked].contains(&Some(false)) || self.profile.opens_at_ms.is_some()
     }
 
     /// The kind and value of its key.
@@ -81,6 +89,9 @@ pub struct Entries {
     /// What the reader decided, each a sentence.
     pub notes: Vec<String>,
     pub(crate) is_partial: bool,
+    pub(crate) is_shelf: bool,
+    /// What the file says of its locations, by their names.
+    pub(crate) sells: HashMap<String, Sells>,
 }
 
 /// A row that is an item.
@@ -93,12 +104,21 @@ struct Variant<'a> {
     is_orphan: bool,
 }
 
+impl Variant<'_> {
+    /// Whether it inherits from another row.
+    fn is_child(&self) -> bool {
+        !std::ptr::eq(self.line, self.parent)
+    }
+}
+
 struct Reader<'a> {
     mapping: &'a Mapping,
     pricing: Pricing,
     separators: Separators,
     notes: Notes,
     remarks: Remarks,
+    /// If titles are the keys: those of several rows.
+    repeated_titles: HashSet<&'a str>,
 }
 
 impl Sheet {
@@ -107,26 +127,101 @@ impl Sheet {
     /// # Errors
     /// The rows that are wrong.
     pub fn entries(self, pricing: Pricing) -> Result<Entries, Faults> {
-        let (mut notes, mut faults) = (Notes::default(), Faults::default());
-        let variants = variants::find(&self.mapping, &self.lines, &mut notes);
+        use Field::*;
+        let (mapping, header) = (&self.mapping, self.header.0);
+        let mut notes = Notes::default();
+        let variants = self.variants(&mut notes)?;
+        mapping.check_doubts(header, &self.lines)?;
+        if !mapping.has_any(&[Title, Cost, Price, SalePrice, LocalPrice]) && !mapping.has_stock() {
+            let why = format!(
+                "there is no title, price or stock: add --column title=COLUMN, price=COLUMN or quantity=COLUMN; the columns are: {}",
+                mapping.found()
+            );
+            return Err(Unreadable { line: header, why }.into());
+        }
+        let warning = prices::check_currency(&self, &variants, pricing)?;
+        let mut reader = self.reader(pricing, Separators::of(&self, &variants)?, notes, &variants);
+        let (mut entries, mut keys, mut faults) =
+            (Vec::with_capacity(variants.len()), HashMap::new(), Faults::default());
+        let mut joiner =
+            mapping.all_locations.filter(|_| mapping.location_columns.is_empty()).map(|_| RowJoiner::default());
+        for variant in variants {
+            let mut add = |entry| {
+                let first =
+                    if let Some(joiner) = &mut joiner { joiner.join(&mut entries, entry)? } else { Some(entry) };
+                first.iter().try_for_each(|entry| claim_keys(entry, mapping.is_title_key, &mut keys))?;
+                entries.extend(first);
+                Ok(())
+            };
+            reader.entry(variant).and_then(&mut add).unwrap_or_else(|why| faults.add(variant.line.number, why));
+        }
+        for entry in &mut entries {
+            entry.locations.retain(|(_, units)| units.is_some() && mapping.all_locations == Some(AllLocations::Each));
+        }
+        let sells = mapping.location_columns.iter().map(|location| (location.name.clone(), location.sells)).collect();
+        let notes = warning.into_iter().chain(reader.notes.sentences()).chain(reader.remarks.sentences()).collect();
+        if faults.count > 0 {
+            Err(faults)
+        } else {
+            Ok(Entries { entries, notes, is_partial: self.is_partial(), is_shelf: mapping.is_shelf, sells })
+        }
+    }
+
+    /// Reads only what identifies each item, for [`find_items`](crate::find_items).
+    ///
+    /// # Errors
+    /// The rows whose keys are wrong.
+    pub fn keys(self) -> Result<Vec<Entry>, Faults> {
+        let variants = self.variants(&mut Notes::default())?;
+        let mut reader = self.reader(Pricing::FormOnly, Separators::default(), Notes::default(), &variants);
+        let (mut entries, mut faults) = (Vec::with_capacity(variants.len()), Faults::default());
+        for variant in variants {
+            let mut entry = Entry { line: variant.line.number, ..Entry::default() };
+            match reader.identify(variant, &mut entry) {
+                Ok(()) => entries.push(entry),
+                Err(why) => faults.add(entry.line, why),
+            }
+        }
+        if faults.count > 0 { Err(faults) } else { Ok(entries) }
+    }
+
+    /// The rows that are items, if all of them are intact.
+    fn variants(&self, notes: &mut Notes) -> Result<Vec<Variant<'_>>, Faults> {
+        let (variants, mut faults) = (variants::find(&self.mapping, &self.lines, notes)?, Faults::default());
         for Variant { line, .. } in &variants {
             self.check_shape(line).unwrap_or_else(|why| faults.add(line.number, why));
         }
-        if faults.count > 0 {
-            return Err(faults);
-        }
-        numbers::check_currency(&self, &variants, pricing)?;
-        let separators = Separators::of(&self, &variants)?;
-        let mut reader = Reader { mapping: &self.mapping, pricing, separators, notes, remarks: Remarks::default() };
-        let (mut entries, mut keys) = (Vec::with_capacity(variants.len()), HashMap::new());
-        for variant in variants {
-            match reader.entry(variant).and_then(|entry| claim_keys(&entry, &mut keys).map(|()| entry)) {
-                Ok(entry) => entries.push(entry),
-                Err(why) => faults.add(variant.line.number, why),
-            }
-        }
-        let notes = reader.notes.sentences().chain(reader.remarks.sentences()).collect();
-        if faults.count > 0 { Err(faults) } else { Ok(Entries { entries, notes, is_partial: self.is_partial() }) }
+        if faults.count > 0 { Err(faults) } else { self.check_formulas(&variants).map(|()| variants) }
+    }
+
+    fn reader<'a>(
+        &'a self,
+        pricing: Pricing,
+        separators: Separators,
+        notes: Notes,
+        variants: &[Variant<'a>],
+    ) -> Reader<'a> {
+        let (mapping, mut seen) = (&self.mapping, HashSet::new());
+        let titles = variants.iter().filter(|_| mapping.is_title_key).map(|one| mapping.text(one.line, Field::Title));
+        let repeated_titles = titles.filter(|title| !seen.insert(*title)).collect();
+        Reader { mapping, pricing, separators, notes, remarks: Remarks::default(), repeated_titles }
+    }
+
+    /// Refuses a formula without a value in a column that is read. It would pass for an empty cell or for 0.
+    fn check_formulas(&self, variants: &[Variant<'_>]) -> Result<(), Faults> {
+        let used = self.mapping.used();
+        let lines = variants.iter().flat_map(|variant| [variant.parent, variant.line]);
+        let mut cells = lines.flat_map(|line| line.cells.iter().map(|cell| (line.number, cell)));
+        let Some((line, cell)) = cells.find(|(_, cell)| cell.kind == Kind::Uncomputed && used.contains(&cell.column))
+        else {
+            return Ok(());
+        };
+        let why = format!(
+            "the cell {}{line} ({}) has a formula without a stored value: open the file in a spreadsheet, and save it",
+            column_letters(cell.column),
+            shown(&self.mapping.names[cell.column])
+        );
+        Err(Unreadable { line, why }.into())
     }
 
     /// Refuses a row whose cells may have slipped into other columns, as after an unquoted `12,50`.
@@ -146,13 +241,25 @@ impl Sheet {
     }
 }
 
-fn claim_keys(entry: &Entry, lines: &mut HashMap<(&'static str, String), u64>) -> Result<(), String> {
+/// The name of a column in a spreadsheet: A to Z, AA, and so on.
+fn column_letters(column: usize) -> String {
+    let last = char::from(b'A' + (column % 26) as u8);
+    if column < 26 { last.to_string() } else { format!("{}{last}", column_letters(column / 26 - 1)) }
+}
+
+fn claim_keys(
+    entry: &Entry,
+    is_title_key: bool,
+    lines: &mut HashMap<(&'static str, String), u64>,
+) -> Result<(), String> {
     const ADVICE: &str = "give each row its own, or name a column that has one with --column source_id=COLUMN";
     let key = entry.key().ok_or_else(|| format!("the row has no key (item number, id or SKU): {ADVICE}"))?;
     let beside_number = entry.item_number.and(entry.source_id()).map(|id| ("source_id", id.to_owned()));
     for key in [key].into_iter().chain(beside_number) {
         if let Some(first) = lines.get(&key) {
-            return Err(format!("duplicate {} {}, first on line {first}: {ADVICE}", key.0, shown(&key.1)));
+            let title = entry.title.as_deref().filter(|_| is_title_key);
+            let (kind, value) = title.map_or((key.0, &*key.1), |title| ("title", title));
+            return Err(format!("duplicate {kind} {}, first on line {first}: {ADVICE}", shown(value)));
         }
         lines.insert(key, entry.line);
     }
@@ -164,8 +271,11 @@ impl Reader<'_> {
         let (mapping, line) = (self.mapping, variant.line);
         let mut entry = Entry { line: line.number, ..Entry::default() };
         self.identify(variant, &mut entry)?;
-        entry.cost = self.cost(line)?;
+        entry.cost = self.cost(variant)?;
         entry.on_hand = self.on_hand(line)?;
+        if mapping.all_locations.is_some() {
+            self.read_locations(line, &mut entry)?;
+        }
         if !mapping.has(Field::Title) {
             if entry.cost.is_none() && entry.on_hand.is_none() {
                 self.notes.add("rows without a value, which change nothing", line.number);
@@ -176,75 +286,11 @@ impl Reader<'_> {
         if mapping.has(Field::PerCustomer) {
             entry.per_customer = Some(values::limit(mapping.text(line, Field::PerCustomer).as_bytes())?);
         }
-        entry.in_stock = self.flag(line, Field::InStock)?;
-        let shares_stock = mapping.text(line, Field::Quantity).eq_ignore_ascii_case("parent")
-            || mapping.has(Field::Type) && has_quantity(mapping.text(variant.parent, Field::Quantity));
-        if entry.on_hand.is_none() && shares_stock {
-            self.notes.add("variants that share their parent's stock, and need a count of their own", line.number);
-            entry.in_stock = Some(false);
-        }
-        if matches!(&*plain(mapping.text(line, Field::Backorders)), "continue" | "true" | "1" | "notify") {
-            self.notes.add("rows that allow backorders, which the store does not take", line.number);
-        }
-        entry.profile.tracked = self.tracked(line)?;
-        entry.profile.on_sale = self.on_sale(variant)?;
-        if entry.cost.is_none() && mapping.has_any(&[Field::Price, Field::Cost]) {
-            self.notes.add("rows without a price, not on sale", line.number);
-            entry.profile.on_sale = Some(false);
-        }
+        self.read_tracking(variant, &mut entry)?;
+        self.read_visibility(variant, &mut entry)?;
         if !Profile::default().patched(&entry.profile).is_well_formed() {
             return Err(format!("options need distinct names, and at most {MAX_OPTION_BYTES} bytes in all"));
         }
         Ok(entry)
-    }
-
-    fn tracked(&self, line: &Line) -> Result<Option<bool>, String> {
-        if self.mapping.follows(Rule::TrackerName) && self.mapping.has(Field::Tracked) {
-            return Ok(Some(self.flag(line, Field::Tracked).map_or(true, |flag| flag == Some(true))));
-        }
-        if self.flag(line, Field::TrackedByDefault)? == Some(true) {
-            Ok(Some(true))
-        } else {
-            self.flag(line, Field::Tracked)
-        }
-    }
-
-    /// An item is on sale if neither its row nor its product's says otherwise.
-    fn on_sale(&mut self, variant: Variant<'_>) -> Result<Option<bool>, String> {
-        let mut on_sale = None;
-        for line in [variant.line, variant.parent] {
-            for (field, wanted) in [(Field::OnSale, true), (Field::Status, true), (Field::Archived, false)] {
-                if let Some(flag) = self.flag(line, field)? {
-                    on_sale = Some(on_sale != Some(false) && flag == wanted);
-                }
-            }
-        }
-        if on_sale == Some(false) {
-            self.notes.add("drafts and unpublished rows, not on sale", variant.line.number);
-        }
-        Ok(on_sale.filter(|on_sale| !(*on_sale && variant.is_orphan)))
-    }
-
-    fn flag(&self, line: &Line, field: Field) -> Result<Option<bool>, String> {
-        // Spreadsheets translate TRUE and FALSE when they save a file.
-        const YES: &str = "true yes y x wahr vrai verdadero vero waar ja active enabled published publish unlisted visible instock \
-                           available limitedavailability lowstock preorder backorder onbackorder availablefororder buildtoorder";
-        const NO: &str = "false no n falsch faux falso onwaar nein inactive disabled draft archived private pending unpublished \
-                          hidden outofstock soldout unavailable discontinued";
-        let Some(cell) = self.mapping.cell(line, field) else { return Ok(None) };
-        let word = plain(cell.text());
-        match cell.text().trim_start_matches('\'').trim_end_matches(".0") {
-            "1" => Ok(Some(true)),
-            "0" => Ok(Some(false)),
-            // WooCommerce's draft and pending, and Magento's disabled.
-            "-1" | "2" if field == Field::OnSale => Ok(Some(false)),
-            _ if field == Field::OnSale && word == "outofstock" || word == "inherit" => Ok(None),
-            _ if YES.split(' ').any(|known| known == word) => Ok(Some(true)),
-            _ if NO.split(' ').any(|known| known == word) => Ok(Some(false)),
-            _ => {
-                let skip = field.name().map(|name| format!(", or skip the column with --column {name}="));
-                Err(format!("{}: write true or false{}", self.mapping.quote(cell), skip.unwrap_or_default()))
-            }
-        }
     }
 }

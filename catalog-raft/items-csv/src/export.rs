@@ -2,7 +2,9 @@
 
 use std::sync::Arc;
 
-use catalog_model::v2::{NamedTexts, Profile};
+use catalog_model::v2::{Location, LocationStock, MAIN, NamedTexts, Profile, Sells};
+use jiff::Timestamp;
+use money::Currency;
 
 use crate::{
     COLUMNS, For,
@@ -30,16 +32,50 @@ pub struct StoredItem {
     pub per_customer: Option<u64>,
     /// Its identifiers, texts and switches.
     pub profile: Profile,
+    /// Units that are sold and not shipped.
+    pub committed: u64,
+    /// Its stock at each location, if the store has any.
+    pub locations: Vec<LocationStock>,
+}
+
+impl StoredItem {
+    /// Its units on hand, or on the shelf, at one location or at all.
+    pub fn units(&self, location: Option<&str>, is_shelf: bool) -> u64 {
+        let sum = |free: u64, held: u64, committed: u64| free + held + if is_shelf { committed } else { 0 };
+        if self.locations.is_empty() && location.is_none_or(|code| code == MAIN) {
+            return sum(self.quantity, self.held, self.committed);
+        }
+        let there = self.locations.iter().filter(|there| location.is_none_or(|code| *there.location == *code));
+        there.map(|there| sum(there.available, there.held, there.committed)).sum()
+    }
 }
 
 /// The columns of an export beyond the five that it always has.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ExportColumns {
     stock: bool,
     profile: [bool; PROFILE_COLUMNS.len()],
+    currency: Option<Currency>,
+    locations: Vec<Location>,
 }
 
 impl ExportColumns {
+    /// The columns of a store with this currency. Without it, another store could not tell what the costs mean.
+    pub fn new(currency: Option<Currency>) -> Self {
+        Self { currency, ..Self::default() }
+    }
+
+    /// All columns, for a writer that cannot see the items first.
+    pub fn all(currency: Option<Currency>) -> Self {
+        Self { stock: true, profile: [true; PROFILE_COLUMNS.len()], currency, locations: Vec::new() }
+    }
+
+    /// Adds a column for each location, if there are several.
+    #[must_use]
+    pub fn with_locations(self, locations: Vec<Location>) -> Self {
+        Self { locations: if locations.len() > 1 { locations } else { Vec::new() }, ..self }
+    }
+
     /// Adds the columns that this item needs.
     pub fn include(&mut self, StoredItem { held, per_customer, profile, .. }: &StoredItem) {
         self.stock |= *held > 0 || per_customer.is_some();
@@ -52,6 +88,7 @@ impl ExportColumns {
             !profile.attributes.is_empty(),
             profile.untracked,
             profile.off_sale,
+            profile.opens_at_ms.is_some(),
         ];
         self.profile = std::array::from_fn(|at| self.profile[at] || needed[at]);
     }
@@ -59,7 +96,14 @@ impl ExportColumns {
     /// Writes the header.
     pub fn write_header(&self, to: &mut Vec<u8>, reader: For) {
         let stock = ["held", "per_customer"].into_iter().filter(|_| self.stock);
-        let names: Vec<_> = COLUMNS.into_iter().chain(stock).chain(self.in_use(PROFILE_COLUMNS)).collect();
+        let currency = self.currency.map(|_| "currency");
+        let name = |Location { code, sells, .. }: &Location| match sells {
+            Sells::Always => format!("on_hand:{code}"),
+            other => format!("on_hand:{code}:{}", other.name()),
+        };
+        let locations: Vec<_> = self.locations.iter().map(name).collect();
+        let names = COLUMNS.into_iter().chain(stock).chain(self.in_use(PROFILE_COLUMNS)).chain(currency);
+        let names: Vec<_> = names.chain(locations.iter().map(String::as_str)).collect();
         write_names(to, reader, &names);
     }
 
@@ -77,6 +121,12 @@ impl ExportColumns {
                     write_text(&mut rest, &cell, "");
                 }
             }
+        }
+        if let Some(currency) = self.currency {
+            rest.extend(format!(",{currency}").bytes());
+        }
+        for location in &self.locations {
+            rest.extend(format!(",{}", item.units(Some(&location.code), false)).bytes());
         }
         write_cells(to, reader, item.item_number, [&item.title, &item.topic], &String::from_utf8_lossy(&rest));
     }
@@ -97,15 +147,18 @@ fn cells(profile: &Profile, reader: For) -> [String; PROFILE_COLUMNS.len()] {
         object(&profile.attributes),
         (!profile.untracked).to_string(),
         (!profile.off_sale).to_string(),
+        profile.opens_at_ms.and_then(time).unwrap_or_default(),
     ]
+}
+
+fn time(time_ms: u64) -> Option<String> {
+    Some(Timestamp::from_millisecond(time_ms.try_into().ok()?).ok()?.to_string())
 }
 
 /// An apostrophe protects what our reader would alter, and what a spreadsheet may take for a formula, number or date.
 fn identifier(text: &str, reader: For) -> String {
-    let is_altered = text.starts_with('\'')
-        || text.starts_with("=\"")
-        || values::is_destroyed(text)
-        || values::is_empty(text.as_bytes());
+    let is_altered =
+        text.starts_with('\'') || text.starts_with("=\"") || values::is_destroyed(text) || values::looks_damaged(text);
     let is_converted = !text.starts_with(char::is_alphabetic) || text.ends_with(|c: char| c.is_ascii_digit());
     if is_altered || reader == For::Spreadsheets && is_converted { format!("'{text}") } else { text.to_owned() }
 }

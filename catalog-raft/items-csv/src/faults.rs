@@ -12,6 +12,21 @@ pub struct Unreadable {
     pub why: String,
 }
 
+/// Options of the import that would settle an error.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Remedy {
+    /// The arguments to add.
+    pub arguments: Vec<String>,
+    /// When they are the right ones: `if the file has no prices`.
+    pub condition: String,
+}
+
+impl Remedy {
+    pub(crate) fn new(option: &str, value: impl Into<String>, condition: impl Into<String>) -> Self {
+        Self { arguments: vec![option.to_owned(), value.into()], condition: condition.into() }
+    }
+}
+
 /// The errors of a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Faults {
@@ -21,15 +36,22 @@ pub struct Faults {
     pub count: u64,
     /// Whether reading stopped before the end of the file.
     pub cut_short: bool,
+    /// If the file may be right, and only the user can say how to read it: the choices.
+    pub remedies: Vec<Remedy>,
 }
 
 impl From<Unreadable> for Faults {
     fn from(Unreadable { line, why }: Unreadable) -> Self {
-        Self { first: vec![(line, why)], count: 1, cut_short: false }
+        Self { first: vec![(line, why)], count: 1, ..Self::default() }
     }
 }
 
 impl Faults {
+    /// A question to the user, with its possible answers.
+    pub(crate) fn question(line: u64, why: String, remedies: Vec<Remedy>) -> Self {
+        Self { remedies, ..Unreadable { line, why }.into() }
+    }
+
     /// Adds an error.
     pub fn add(&mut self, line: u64, why: String) {
         self.count += 1;

@@ -17,6 +17,8 @@ pub enum Field {
     /// The selling price in major units.
     Price,
     SalePrice,
+    /// Whether the sale price applies.
+    SaleActive,
     SaleStart,
     SaleEnd,
     Currency,
@@ -55,10 +57,26 @@ pub enum Field {
     Facets,
     /// A row with a value here translates another row.
     StoreView,
+    /// Product, variant or image.
+    RowKind,
+    /// A row with a value here is a part of the bundle that has its handle.
+    Component,
+    /// Added to the price of the variant's product.
+    Surcharge,
+    /// Taken from the price, in percent or as an amount.
+    Discount,
+    DiscountMode,
+    /// `Color=Red|Size=M`.
+    OptionList,
+    /// Variations that have no rows of their own.
+    Choices,
+    /// Whether the other system lists the item online. One that it hides can still be bought there.
+    Hidden,
+    OpensAt,
 }
 
 /// The fields that `--column` can name.
-pub const NAMES: [(Field, &str); 24] = {
+pub const NAMES: [(Field, &str); 28] = {
     use Field::*;
     [
         (ItemNumber, "item_number"),
@@ -71,6 +89,7 @@ pub const NAMES: [(Field, &str); 24] = {
         (Cost, "cost"),
         (Price, "price"),
         (SalePrice, "sale_price"),
+        (SaleActive, "sale_active"),
         (SaleStart, "sale_start"),
         (SaleEnd, "sale_end"),
         (Currency, "currency"),
@@ -81,6 +100,9 @@ pub const NAMES: [(Field, &str); 24] = {
         (Tracked, "tracked"),
         (InStock, "in_stock"),
         (OnSale, "on_sale"),
+        (Status, "status"),
+        (Archived, "hidden"),
+        (OpensAt, "opens_at"),
         (Location, "location"),
         (Type, "type"),
         (Options, "options"),

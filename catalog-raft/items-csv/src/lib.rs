@@ -5,7 +5,8 @@
 //! with a store. To add a format, declare it in `formats.rs`.
 //!
 //! The reader accepts what has only one meaning: several separators, UTF-16, titles above the header, empty rows. It
-//! refuses what is ambiguous, with the line, the cause and the remedy: unmatched quotes, decimals, other encodings.
+//! refuses what is ambiguous, with the line, the cause and the remedy: unmatched quotes, decimals, other encodings. It never
+//! guesses about prices, stock or what is on sale: see `mapping/doubts.rs`.
 //!
 //! Rows are split here because CSV libraries accept unmatched quotes.
 
@@ -14,11 +15,15 @@ mod entries;
 mod export;
 mod faults;
 mod field;
+mod flags;
 mod formats;
 mod header;
+mod images;
+mod location_codes;
 mod mapping;
 mod notes;
 mod options;
+mod outline;
 mod plan;
 mod record;
 mod remarks;
@@ -34,11 +39,14 @@ pub use columns::COLUMNS;
 pub use encoding_rs::Encoding;
 pub use entries::{Entries, Entry, Pricing};
 pub use export::{ExportColumns, StoredItem};
-pub use faults::{Faults, TOLD, Unreadable};
+pub use faults::{Faults, Remedy, TOLD, Unreadable};
 pub use field::ColumnChoice;
 pub use money::Currency;
-pub use options::Options;
-pub use plan::{Count, Plan, Step};
+pub use notes::WARNING;
+pub use options::{AllLocations, Options};
+pub use outline::Outline;
+pub use plan::{Count, Plan, Step, find_items, loose_key};
 pub use rows::{Found, Row, Rows};
 pub use sheet::Sheet;
+pub use values::check_cost_currency;
 pub use write::{For, write_header, write_row, write_spreadsheet_text};

@@ -1,15 +1,19 @@
 //! Decides what each column means, from the format's declaration and the user's choices.
 
+mod doubts;
+mod generic;
 mod locations;
+mod looks;
 
 use std::collections::BTreeMap;
 
 use catalog_model::v2::MAX_NAMED_TEXTS;
 
+pub use self::locations::LocationColumns;
 use crate::{
-    ColumnChoice, Options,
+    AllLocations, ColumnChoice, Faults, Options, Outline, Unreadable,
     field::{Field, Target},
-    formats::{FORMATS, Format, Rule, Variants},
+    formats::{FORMATS, Format, Rule, UNREADABLE, Variants, woocommerce},
     header::plain,
     remarks::{COST_AND_PRICE, shown},
     table::{Cell, Line},
@@ -29,12 +33,26 @@ pub struct Mapping {
     pub names: Vec<String>,
     normalized: Vec<String>,
     pub fields: BTreeMap<Field, usize>,
-    /// Columns that give the topic where its own is empty.
-    pub other_topics: Vec<usize>,
+    /// Further columns for a field, which give its value where the first is empty.
+    fallbacks: BTreeMap<Field, Vec<usize>>,
     /// Each option, with the column of its value.
     pub options: Vec<(OptionName, usize)>,
     pub attributes: BTreeMap<String, Vec<usize>>,
+    /// The fields that the user has named a column for, or none.
+    chosen: Vec<Field>,
+    /// Whether titles identify the items, because nothing else does.
+    pub is_title_key: bool,
+    /// Whether item numbers have leading zeros, which only a SKU can keep.
+    pub are_numbers_codes: bool,
+    /// What becomes of all locations, unless one was picked.
+    pub all_locations: Option<AllLocations>,
+    /// With that: the locations that have columns of their own.
+    pub location_columns: Vec<LocationColumns>,
+    /// Whether the units were counted on the shelf, where sold ones lie until they are shipped.
+    pub is_shelf: bool,
     location: Option<String>,
+    /// The warning about stock at other locations.
+    left_out: Option<String>,
 }
 
 /// The currency in a column's name, as in `Price (EUR)` or `Price €`.
@@ -53,26 +71,76 @@ pub fn normalize(name: &str) -> String {
 }
 
 impl Mapping {
-    /// Also removes the rows of other locations.
-    pub fn new(names: Vec<String>, lines: &mut Vec<Line>, options: &Options) -> Result<Self, String> {
-        let normalized: Vec<_> = names.iter().map(|name| normalize(name)).collect();
-        let has = |names: &&str| names.split('|').any(|name| normalized.contains(&plain(name)));
-        let format =
-            FORMATS.into_iter().find(|format| format.signature.iter().all(has)).expect("the last one fits always");
-        let (fields, other_topics, attributes) = Default::default();
-        let mut mapping =
-            Self { format, names, normalized, fields, other_topics, options: Vec::new(), attributes, location: None };
-        let is_chosen = |field| options.columns.iter().any(|choice| choice.target == Target::Field(field));
-        mapping.declare(is_chosen)?;
-        if format.signature.is_empty() {
-            mapping.disambiguate(lines, options.location.is_some());
+    /// Also removes the rows of other locations. `header` is the line of the names.
+    pub fn new(
+        names: Vec<String>,
+        header: u64,
+        lines: &mut Vec<Line>,
+        options: &Options,
+        outline: &mut Outline,
+    ) -> Result<Self, Faults> {
+        let refuse = |why| Faults::from(Unreadable { line: header, why });
+        let mut normalized: Vec<_> = names.iter().map(|name| normalize(name)).collect();
+        let recognise = |normalized: &[String]| {
+            let fitting = FORMATS.into_iter().find(|format| Format::fits(format.signature, normalized));
+            fitting.expect("the last one fits always")
+        };
+        let mut format = recognise(&normalized);
+        if (format.is_generic()
+            || format.variants == Variants::NamedParent && !normalized.contains(&plain("Regular price")))
+            && let Some(english) = woocommerce::translate(&names, &normalized, lines)
+        {
+            (format, normalized) = (recognise(&english), english);
         }
-        for choice in &options.columns {
-            mapping.choose(choice, is_chosen)?;
+        if let Some((_, what)) = UNREADABLE.iter().find(|(signature, _)| Format::fits(signature, &normalized))
+            && options.columns.is_empty()
+        {
+            return Err(refuse(format!("this is {what}")));
         }
-        mapping.locate(lines, options.location.as_deref(), is_chosen)?;
-        mapping.check(is_chosen).map_err(|why| format!("{why}; the columns are: {}", mapping.found()))?;
+        let field_of =
+            |choice: &ColumnChoice| if let Target::Field(field) = choice.target { Some(field) } else { None };
+        let mut mapping = Self {
+            format,
+            names,
+            normalized,
+            fields: BTreeMap::new(),
+            fallbacks: BTreeMap::new(),
+            options: Vec::new(),
+            attributes: BTreeMap::new(),
+            chosen: options.columns.iter().filter_map(field_of).collect(),
+            is_title_key: false,
+            are_numbers_codes: false,
+            all_locations: None,
+            location_columns: Vec::new(),
+            is_shelf: false,
+            location: None,
+            left_out: None,
+        };
+        mapping.declare().map_err(refuse)?;
+        if format.is_generic() {
+            mapping.disambiguate(lines, options).map_err(refuse)?;
+        }
+        options.columns.iter().try_for_each(|choice| mapping.choose(choice)).map_err(refuse)?;
+        // A question about locations or keys is easier to answer with what is known so far.
+        mapping.fill_in(outline);
+        let located = mapping.locate(lines, options);
+        located.map_err(|(why, remedies)| Faults::question(header, why, remedies))?;
+        mapping.is_shelf |=
+            mapping.fields.get(&Field::OnHand).is_some_and(|column| mapping.normalized[*column] == "onshelf");
+        mapping.find_key(lines).map_err(|why| refuse(format!("{why}; the columns are: {}", mapping.found())))?;
+        mapping.limit_if_partial();
+        mapping.fill_in(outline);
         Ok(mapping)
+    }
+
+    fn fill_in(&self, outline: &mut Outline) {
+        let fields = self.fields.iter().filter_map(|(field, column)| Some((field.name()?.to_owned(), *column)));
+        let attributes = self.attributes.iter().map(|(name, columns)| (format!("attribute:{name}"), columns[0]));
+        (outline.format, outline.meanings) = (Some(self.format.name), fields.chain(attributes).collect());
+    }
+
+    fn is_chosen(&self, field: Field) -> bool {
+        self.chosen.contains(&field)
     }
 
     pub fn follows(&self, rule: Rule) -> bool {
@@ -87,13 +155,19 @@ impl Mapping {
         fields.iter().any(|field| self.has(*field))
     }
 
+    pub fn has_stock(&self) -> bool {
+        self.has_any(&[Field::Quantity, Field::OnHand, Field::NewQuantity]) || !self.location_columns.is_empty()
+    }
+
     pub fn has_options(&self) -> bool {
-        !self.options.is_empty() || self.has_any(&[Field::Variation, Field::OptionValues, Field::Options])
+        !self.options.is_empty()
+            || self.has_any(&[Field::Variation, Field::OptionValues, Field::OptionList, Field::Options])
     }
 
     /// A cell with a visible value.
     pub fn cell<'a>(&self, line: &'a Line, field: Field) -> Option<&'a Cell> {
-        line.cell(*self.fields.get(&field)?).filter(|cell| !cell.text().is_empty())
+        let filled = |column: &usize| line.cell(*column).filter(|cell| !cell.text().is_empty());
+        filled(self.fields.get(&field)?).or_else(|| self.fallbacks.get(&field)?.iter().find_map(filled))
     }
 
     pub fn text<'a>(&self, line: &'a Line, field: Field) -> &'a str {
@@ -105,14 +179,19 @@ impl Mapping {
         format!("{} is \"{}\"", shown(&self.names[cell.column]), shown(cell.text()))
     }
 
+    /// Whether a cell is in a column with this name.
+    pub fn is_in(&self, cell: &Cell, name: &str) -> bool {
+        self.normalized[cell.column] == plain(name)
+    }
+
     /// The columns with any of these names, in the order of the names.
     fn find(&self, names: &str) -> Vec<usize> {
         let named = |name: String| (0..self.names.len()).filter(move |column| self.normalized[*column] == name);
         names.split('|').map(plain).flat_map(named).collect()
     }
 
-    fn declare(&mut self, is_chosen: impl Fn(Field) -> bool) -> Result<(), String> {
-        for &(field, names) in self.format.fields.iter().filter(|(field, _)| !is_chosen(*field)) {
+    fn declare(&mut self) -> Result<(), String> {
+        for &(field, names) in self.format.fields.iter().filter(|(field, _)| !self.chosen.contains(field)) {
             let columns = self.find(names);
             let Some((&first, others)) = columns.split_first() else { continue };
             if let Some(second) = others.first().filter(|second| self.normalized[**second] == self.normalized[first]) {
@@ -122,8 +201,9 @@ impl Mapping {
                 return Err(format!("the column {name} is there twice: remove one{}", choose.unwrap_or_default()));
             }
             self.fields.insert(field, first);
-            if field == Field::Topic {
-                self.other_topics = others.to_vec();
+            // In a table of no known system, two prices compete.
+            if field == Field::Topic || matches!(field, Field::Title | Field::Price) && !self.format.is_generic() {
+                self.fallbacks.insert(field, others.to_vec());
             }
         }
         for (attribute, names) in self.format.attributes {
@@ -136,36 +216,15 @@ impl Mapping {
         }
         let Some(patterns) = self.format.numbered_options else { return Ok(()) };
         for number in 1..=MAX_NAMED_TEXTS.min(self.names.len()) {
-            let [name, value] =
-                patterns.map(|name| self.find(&name.replace('#', &number.to_string())).first().copied());
+            let word = ["one", "two", "three"].get(number - 1).map_or_else(|| number.to_string(), ToString::to_string);
+            let [name, value] = patterns.map(|name| {
+                let spellings = [name.replace('#', &number.to_string()), name.replace('#', &word)];
+                self.find(&spellings.join("|")).first().copied()
+            });
             let name = name.map_or(OptionName::Fixed(String::new()), OptionName::Column);
             self.options.extend(value.map(|value| (name, value)));
         }
         Ok(())
-    }
-
-    /// Settles the names that mean different things in different people's tables.
-    fn disambiguate(&mut self, lines: &[Line], wants_location: bool) {
-        if self.fields.get(&Field::Product) == self.fields.get(&Field::Title) {
-            self.fields.remove(&Field::Product);
-        }
-        let is_count = |text: &str| text.contains(|c: char| c.is_ascii_digit()) && !matches!(text, "0" | "1");
-        if lines.iter().any(|line| is_count(self.text(line, Field::InStock)))
-            && let Some(column) = self.fields.remove(&Field::InStock)
-        {
-            self.fields.entry(Field::Quantity).or_insert(column);
-        }
-        // In a list of products that names each once, a location is a shelf.
-        let mut keys = std::collections::HashSet::new();
-        let key =
-            |line| [Field::ItemNumber, Field::SourceId, Field::Sku, Field::Barcode].map(|field| self.text(line, field));
-        if self.has(Field::Location)
-            && self.has(Field::Title)
-            && !wants_location
-            && lines.iter().all(|line| keys.insert(key(line)))
-        {
-            self.fields.remove(&Field::Location);
-        }
     }
 
     fn column_of(&self, choice: &ColumnChoice) -> Result<usize, String> {
@@ -182,12 +241,13 @@ impl Mapping {
         }
     }
 
-    fn choose(&mut self, choice: &ColumnChoice, is_chosen: impl Fn(Field) -> bool) -> Result<(), String> {
+    fn choose(&mut self, choice: &ColumnChoice) -> Result<(), String> {
         use Field::*;
         let column = (!choice.column.is_empty()).then(|| self.column_of(choice)).transpose()?;
         // A column loses its usual meaning, except that a title or barcode can serve as a key too.
         let is_key = matches!(choice.target, Target::Field(Sku | SourceId | Product));
-        self.fields.retain(|field, at| Some(*at) != column || is_chosen(*field) || is_key && *field != ItemNumber);
+        self.fields
+            .retain(|field, at| Some(*at) != column || self.chosen.contains(field) || is_key && *field != ItemNumber);
         match (&choice.target, column) {
             (Target::Field(field), Some(column)) => {
                 let rivals: &[Field] = match field {
@@ -213,46 +273,58 @@ impl Mapping {
         Ok(())
     }
 
-    fn check(&mut self, is_chosen: impl Fn(Field) -> bool) -> Result<(), &'static str> {
+    /// Makes sure that something identifies the items: their barcodes or their titles, if nothing else.
+    fn find_key(&mut self, lines: &[Line]) -> Result<(), &'static str> {
         use Field::*;
-        let has_price = self.has_any(&[Cost, Price, SalePrice, LocalPrice]);
-        let has_stock = self.has_any(&[Quantity, OnHand, NewQuantity]);
         let has_handle = self.has(Product) && self.format.variants != Variants::NamedParent;
-        if !self.has_any(&[ItemNumber, SourceId, Sku]) && !has_handle {
-            let barcode = self.fields.get(&Barcode).ok_or(
-                "no column identifies the items: add --column sku=COLUMN, and likewise title, price and quantity where they have \
-                 other names; without a header, give positions, as in --column sku=1",
-            )?;
-            self.fields.insert(Sku, *barcode);
+        let has_values = |field| self.has(field) && (lines.is_empty() || self.is_filled(field, lines));
+        let keys: &[_] = if self.follows(Rule::TitleIsKey) { &[SourceId] } else { &[ItemNumber, SourceId, Sku] };
+        if has_handle || self.follows(Rule::Exact) || keys.iter().any(|field| has_values(*field)) {
+            return Ok(());
         }
-        if !has_price && !is_chosen(Price) && !self.find("cost").is_empty() && (self.has(Title) || !has_stock) {
-            return Err(
-                "there is no price, and without all of item_number,title,topic,cost,quantity, cost is what the shop pays: \
-                        add --column price=COLUMN for prices such as 12.50, --column cost=cost for prices such as 1250, or \
-                        --column price= for none",
-            );
-        }
-        if !self.has(Title) {
-            if !has_price && !has_stock {
+        let is_complete = !self.has(Title) || lines.iter().all(|line| self.cell(line, Barcode).is_some());
+        match self.fields.get(&Barcode).filter(|_| is_complete) {
+            Some(&barcode) => _ = self.fields.insert(Sku, barcode),
+            None if self.has(Title) => self.is_title_key = true,
+            None if self.has_any(keys) => {}
+            None => {
                 return Err(
-                    "there is no title, price or stock: add --column title=COLUMN, price=COLUMN or quantity=COLUMN",
+                    "no column identifies the items: add --column sku=COLUMN, and likewise title, price and quantity where they \
+                     have other names; without a header, give positions, as in --column sku=1",
                 );
             }
-            // Such a file is applied without being asked to update, so it changes only stock and prices.
-            let others = [Barcode, Topic, PerCustomer, Tracked, InStock, OnSale, Status, Archived, Attributes];
-            self.fields.retain(|field, _| !others.contains(field));
-            self.attributes.clear();
-            self.other_topics.clear();
         }
         Ok(())
     }
 
-    fn unused(&self) -> impl Iterator<Item = usize> {
-        let mut used: Vec<usize> =
-            self.fields.values().chain(self.attributes.values().flatten()).chain(&self.other_topics).copied().collect();
+    fn is_filled(&self, field: Field, lines: &[Line]) -> bool {
+        lines.iter().any(|line| self.cell(line, field).is_some())
+    }
+
+    /// A file without titles is applied without being asked to update, so it changes only stock and prices.
+    fn limit_if_partial(&mut self) {
+        use Field::*;
+        if !self.has(Title) {
+            let others = [Barcode, Topic, PerCustomer, Tracked, InStock, OnSale, Status, Archived, OpensAt, Attributes];
+            self.fields.retain(|field, _| !others.contains(field));
+            self.attributes.clear();
+        }
+    }
+
+    /// The columns that are read.
+    pub fn used(&self) -> Vec<usize> {
+        let fallbacks = self.fallbacks.iter().filter(|(field, _)| self.has(**field)).flat_map(|(_, columns)| columns);
+        let mut used: Vec<_> =
+            self.fields.values().chain(self.attributes.values().flatten()).chain(fallbacks).copied().collect();
+        used.extend(self.location_columns.iter().flat_map(|location| &location.columns));
         for (name, value) in &self.options {
             used.extend([*value, if let OptionName::Column(column) = name { *column } else { *value }]);
         }
+        used
+    }
+
+    fn unused(&self) -> impl Iterator<Item = usize> {
+        let used = self.used();
         (0..self.names.len()).filter(move |column| !used.contains(column))
     }
 
@@ -274,7 +346,7 @@ impl Mapping {
     /// What was recognised, each a sentence.
     pub fn describe(&self) -> Vec<String> {
         let mut sentences = vec![format!("read as {}", self.format.name)];
-        let is_guessed = self.format.signature.is_empty();
+        let is_guessed = self.format.is_generic();
         if is_guessed {
             let pair =
                 |(field, column): (&Field, &usize)| Some(format!("{}={}", field.name()?, shown(&self.names[*column])));
@@ -283,6 +355,13 @@ impl Mapping {
         sentences.extend(
             self.location.iter().filter(|name| !name.is_empty()).map(|name| format!("the location is {}", shown(name))),
         );
+        sentences.extend(self.left_out.clone());
+        if self.is_title_key {
+            sentences.push(
+                "titles identify the items, so a later file with a changed title adds an item; --column sku=COLUMN names a better key"
+                    .to_owned(),
+            );
+        }
         let skipped = self.list(self.unused(), if is_guessed { 40 } else { 5 });
         if !skipped.is_empty() {
             sentences.push(format!("columns that were skipped: {skipped}"));
@@ -290,7 +369,7 @@ impl Mapping {
         if self.follows(Rule::Exact) && self.has(Field::Cost) && !self.find("price").is_empty() {
             sentences.push(COST_AND_PRICE.to_owned());
         }
-        if self.has(Field::Held) && self.has(Field::Quantity) {
+        if self.has(Field::Held) && self.has(Field::Quantity) && self.location_columns.is_empty() {
             sentences
                 .push("the units on hand of each item are its quantity plus held; no holds are created".to_owned());
         }

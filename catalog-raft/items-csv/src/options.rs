@@ -16,6 +16,17 @@ pub struct Options {
     pub decimal: Option<Decimal>,
     /// The location whose stock counts.
     pub location: Option<String>,
+    /// What to do with all locations instead.
+    pub locations: Option<AllLocations>,
     /// The sheet of a workbook.
     pub sheet: Option<String>,
+}
+
+/// How a file's stock at several locations comes in.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum AllLocations {
+    /// Each at the store's location of that name.
+    Each,
+    /// Added up.
+    Sum,
 }

@@ -4,9 +4,11 @@ mod keys;
 
 use catalog_model::{
     Existing,
-    v2::{MAX_NAMED_TEXTS, NewItem, Profile, ProfilePatch},
+    v2::{LocationCode, MAIN, MAX_NAMED_TEXTS, NewItem, Profile, ProfilePatch},
 };
+use jiff::Timestamp;
 
+pub use self::keys::{find_items, loose_key};
 use crate::{Entries, Entry, Faults, StoredItem, notes::Notes};
 
 const DEFAULT_TOPIC: &str = "Other";
@@ -29,8 +31,12 @@ pub struct Count<'a> {
     pub line: u64,
     /// The item.
     pub before: &'a StoredItem,
-    /// The units on hand in the file.
+    /// The units in the file: on hand, or on the shelf if the file counts that.
     pub on_hand: u64,
+    /// The same in the store.
+    pub stored: u64,
+    /// Where, if the file says so.
+    pub location: Option<LocationCode>,
 }
 
 /// What an import does: first the counts, then the releases, then the steps, each in order.
@@ -55,14 +61,14 @@ pub struct Plan<'a> {
 }
 
 impl<'a> Plan<'a> {
-    /// `store` must have at least the items that share a number, source id or SKU with an entry.
+    /// `store` must have at least the items that share a number, a source id or the [`loose_key`] of a SKU with an entry.
     ///
     /// # Errors
     /// The rows that conflict with the store.
     pub fn new(file: Entries, store: &'a [StoredItem], existing: Existing, sets_stock: bool) -> Result<Self, Faults> {
         let index = keys::Index::of(store);
-        let mut rows = index.match_all(file.entries, file.is_partial, existing)?;
         let (mut plan, mut notes) = (Self::default(), Notes::default());
+        let mut rows = index.match_all(file.entries, file.is_partial, existing, &mut notes)?;
         if existing != Existing::Update {
             plan.kept = rows.extract_if(.., |(_, item)| item.is_some()).count() as u64;
         }
@@ -83,7 +89,7 @@ impl<'a> Plan<'a> {
                     if sets_stock && !file.is_partial && entry.on_hand.is_some() {
                         entry.profile.tracked.get_or_insert(true);
                     }
-                    plan.counts.extend(count(&entry, item, sets_stock, &mut notes));
+                    plan.counts.extend(count(&entry, item, sets_stock, file.is_shelf, &mut notes));
                     update(entry, item, &mut notes)
                 }
             };
@@ -96,6 +102,11 @@ impl<'a> Plan<'a> {
         plan.steps.sort_by_key(|step| step.row.item_number.is_none());
         plan.notes = notes.sentences().collect();
         Ok(plan)
+    }
+
+    /// The number of existing items that get another price.
+    pub fn changed_prices(&self) -> u64 {
+        self.steps.iter().filter(|step| step.before.is_some() && !step.row.keep_cost).count() as u64
     }
 }
 
@@ -112,12 +123,12 @@ fn addition(entry: Entry, notes: &mut Notes) -> NewItem {
     let mut profile = Profile::default().patched(&entry.profile);
     profile.untracked = !entry.profile.tracked.unwrap_or(entry.on_hand.is_some() || entry.in_stock == Some(false));
     if profile.untracked {
-        notes.add("new items whose stock is not tracked, so they never run out", entry.line);
+        notes.warn("new items whose stock is not tracked, so they never run out", entry.line);
     } else if entry.on_hand.is_none() {
-        notes.add("new items without a quantity, tracked at 0", entry.line);
+        notes.warn("new items without a quantity, tracked at 0", entry.line);
     }
     if entry.cost.is_none() && !std::mem::replace(&mut profile.off_sale, true) {
-        notes.add("new items without a price, not on sale (--column price=COLUMN names the prices)", entry.line);
+        notes.warn("new items without a price, not on sale (--column price=COLUMN names the prices)", entry.line);
     }
     if entry.topic.is_none() {
         notes.add("new items without a topic, put under Other", entry.line);
@@ -125,22 +136,51 @@ fn addition(entry: Entry, notes: &mut Notes) -> NewItem {
     let (title, topic) = (entry.title.unwrap_or_default(), entry.topic.unwrap_or_else(|| DEFAULT_TOPIC.into()));
     let mut row = NewItem::new(entry.item_number, title, topic, entry.cost.unwrap_or(0), entry.on_hand.unwrap_or(0));
     row.per_customer = entry.per_customer.filter(Option::is_some);
+    row.elsewhere = entry
+        .locations
+        .into_iter()
+        .filter_map(|(code, units)| Some((code, units?)))
+        .filter(|(code, units)| **code != *MAIN && *units > 0)
+        .collect();
+    row.quantity -= row.elsewhere.iter().map(|(_, units)| units).sum::<u64>();
     row.profile = difference(&Profile::default(), &profile);
     row
 }
 
-fn count<'a>(entry: &Entry, before: &'a StoredItem, sets_stock: bool, notes: &mut Notes) -> Option<Count<'a>> {
-    let (line, units) = (entry.line, before.quantity + before.held);
-    if entry.on_hand.is_none() && entry.in_stock == Some(units == 0 && !before.profile.untracked) {
-        notes.add("existing items whose availability differs, left alone because the row has no quantity", line);
+fn count<'a>(
+    entry: &Entry,
+    before: &'a StoredItem,
+    sets_stock: bool,
+    is_shelf: bool,
+    notes: &mut Notes,
+) -> Vec<Count<'a>> {
+    let line = entry.line;
+    if entry.on_hand.is_none() && entry.in_stock == Some(before.units(None, false) == 0 && !before.profile.untracked) {
+        notes.warn("existing items whose availability differs, left alone because the row has no quantity", line);
     }
-    let on_hand = entry.on_hand.filter(|on_hand| *on_hand != units)?;
+    let whole = entry.locations.is_empty().then_some((None, entry.on_hand));
+    let parts = entry.locations.iter().map(|(code, units)| (Some(code.clone()), *units)).chain(whole);
+    let counts = parts.filter_map(|(location, on_hand)| {
+        Some(Count { line, before, on_hand: on_hand?, stored: before.units(location.as_deref(), is_shelf), location })
+    });
+    let counts: Vec<_> = counts.filter(|count| count.on_hand != count.stored).collect();
+    if counts.is_empty() {
+        return counts;
+    }
     if !sets_stock {
         notes.add("existing items that keep their stock (--stock set takes the file's)", line);
-    } else if before.profile.untracked && entry.profile.tracked != Some(true) {
-        notes.add("counted items that stay untracked, so they never run out", line);
+        return Vec::new();
     }
-    sets_stock.then_some(Count { line, before, on_hand })
+    if before.profile.untracked && entry.profile.tracked != Some(true) {
+        notes.warn("counted items that stay untracked, so they never run out", line);
+    }
+    if before.committed > 0 && !is_shelf {
+        notes.warn(
+            "counted items with units that are sold and not shipped (if the count has those, name its column on_shelf)",
+            line,
+        );
+    }
+    counts
 }
 
 /// A row that changes nothing.
@@ -159,6 +199,19 @@ fn update(entry: Entry, item: &StoredItem, notes: &mut Notes) -> Option<NewItem>
         if entry.cost > Some(0) && entry.profile.on_sale.is_none() {
             notes.add("items that get their first price, but are still not on sale", entry.line);
         }
+    }
+    if item.profile.off_sale && !profile.off_sale {
+        // A restore pauses limited sales, and the file of another system knows nothing of that.
+        notes.warn(
+            "existing items that go on sale, which resumes a paused sale (--column on_sale= keeps them as they are)",
+            entry.line,
+        );
+    }
+    let is_past = |at_ms: u64| at_ms.cast_signed() <= Timestamp::now().as_millisecond();
+    if profile.opens_at_ms != item.profile.opens_at_ms && profile.opens_at_ms.is_some_and(is_past) {
+        // An old file must not open a sale that was postponed since.
+        notes.add("opening times that have passed, not used", entry.line);
+        profile.opens_at_ms = item.profile.opens_at_ms;
     }
     let same = unchanged(item);
     let mut row = same.clone();
@@ -189,6 +242,7 @@ fn difference(before: &Profile, after: &Profile) -> Option<Box<ProfilePatch>> {
     patch.source_id = changed(&before.source_id, &after.source_id);
     patch.tracked = changed(&!before.untracked, &!after.untracked);
     patch.on_sale = changed(&!before.off_sale, &!after.off_sale);
+    patch.opens_at_ms = changed(&before.opens_at_ms, &after.opens_at_ms);
     let removed = before.attributes.iter().filter(|(name, _)| after.attributes.iter().all(|(other, _)| other != name));
     let set = after.attributes.iter().filter(|pair| !before.attributes.contains(pair));
     patch.attributes.extend(removed.map(|(name, _)| (name.clone(), None)));

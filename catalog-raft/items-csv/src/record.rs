@@ -155,7 +155,8 @@ impl Record {
             let value = self.get(index);
             if self.is_quoted(index) {
                 ends_in_backslash |= value.ends_with(b"\\");
-                if self.swallows_rows(index, separator) {
+                // An export marks a text that only looks so.
+                if !value.starts_with(b"'") && swallows_rows(value, separator) {
                     return Some("a quote opens here and is not closed in its row: close it, or write it as \"\"");
                 }
                 continue;
@@ -167,21 +168,19 @@ impl Record {
         }
         (ends_in_backslash && has_stray).then_some(BACKSLASH)
     }
+}
 
-    /// Whether a quoted value contains the end of one row and the start of another. It does if it has all numbers of a
-    /// row.
-    fn swallows_rows(&self, index: usize, separator: u8) -> bool {
-        let value = self.get(index);
-        let is_break = |byte: &u8| matches!(byte, b'\r' | b'\n');
-        let (Some(first), Some(last)) = (value.iter().position(is_break), value.iter().rposition(is_break)) else {
-            return false;
-        };
-        let behind = value[..first].split(|byte| *byte == separator).skip(1);
-        let before = value[last + 1..].split(|byte| *byte == separator).rev().skip(1);
-        let is_number = |text: &&[u8]| {
-            let text = text.trim_ascii();
-            !text.is_empty() && text.iter().all(u8::is_ascii_digit)
-        };
-        behind.chain(before).filter(is_number).count() >= 3
-    }
+/// Whether a quoted value contains the end of one row and the start of another. It does if it has all numbers of a row.
+pub fn swallows_rows(value: &[u8], separator: u8) -> bool {
+    let is_break = |byte: &u8| matches!(byte, b'\r' | b'\n');
+    let (Some(first), Some(last)) = (value.iter().position(is_break), value.iter().rposition(is_break)) else {
+        return false;
+    };
+    let behind = value[..first].split(|byte| *byte == separator).skip(1);
+    let before = value[last + 1..].split(|byte| *byte == separator).rev().skip(1);
+    let is_number = |text: &&[u8]| {
+        let text = text.trim_ascii();
+        !text.is_empty() && text.iter().all(u8::is_ascii_digit)
+    };
+    behind.chain(before).filter(is_number).count() >= 3
 }

@@ -68,7 +68,7 @@ impl Remarks {
     /// All warnings, each a sentence.
     pub fn sentences(&self) -> Vec<String> {
         const WHAT: [&str; 3] = [
-            "an apostrophe before = + - or @ only marks text for spreadsheets, and was removed",
+            "an apostrophe before = + - @ or # only marks text for spreadsheets, and was removed",
             "the text contains \u{fffd}, so a character was lost earlier",
             "the text looks as if it was decoded with another encoding before, as in CafÃ© for Café",
         ];
@@ -83,11 +83,16 @@ impl Remarks {
 
 /// Shortens a text for a message, and escapes everything that could control a terminal.
 pub fn shown(text: &str) -> String {
+    escaped(&text.chars().take(40).collect::<String>())
+}
+
+/// The same without shortening.
+pub fn escaped(text: &str) -> String {
     let is_obeyed = |c: char| {
         c.is_control() || matches!(c, '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
     };
     let mut shown = String::new();
-    for c in text.chars().take(40) {
+    for c in text.chars() {
         if is_obeyed(c) { shown.extend(c.escape_unicode()) } else { shown.push(c) }
     }
     shown

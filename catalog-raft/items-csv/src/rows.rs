@@ -10,7 +10,7 @@ use crate::{
     faults::Unreadable,
     header::{self, Header},
     record::Record,
-    remarks::Remarks,
+    remarks::{Remarks, shown},
     split::Split,
     values,
 };
@@ -47,6 +47,7 @@ pub struct Rows<R> {
     record: Record,
     remarks: Remarks,
     per_customer: Option<u64>,
+    currency: Option<String>,
 }
 
 impl<R: Read> Rows<R> {
@@ -58,7 +59,7 @@ impl<R: Read> Rows<R> {
         let mut split = Split::new(source)?;
         let header = header::find(&mut split)?;
         let remarks = Remarks::of(&header);
-        Ok(Self { split, header, record: Record::default(), remarks, per_customer: None })
+        Ok(Self { split, header, record: Record::default(), remarks, per_customer: None, currency: None })
     }
 
     /// The next row. Skips empty ones.
@@ -85,7 +86,9 @@ impl<R: Read> Rows<R> {
     /// Whether the file has columns, such as `sku`, that only [`crate::Sheet`] reads.
     pub fn has_profiles(&self) -> bool {
         let known = PROFILE_COLUMNS.map(header::plain);
-        self.header.others.iter().any(|name| known.contains(&header::plain(name)))
+        self.header.others.iter().any(|name| {
+            known.contains(&header::plain(name)) || name.starts_with("on_hand:") || name.starts_with("on_shelf")
+        })
     }
 
     /// Whether the file has the column `per_customer`.
@@ -96,6 +99,11 @@ impl<R: Read> Rows<R> {
     /// The limit for each customer in the last valid row, if it has one.
     pub fn per_customer(&self) -> Option<u64> {
         self.per_customer
+    }
+
+    /// The currency that the rows so far name for their costs.
+    pub fn currency(&self) -> Option<&str> {
+        self.currency.as_deref()
     }
 
     /// Warnings about what was skipped or looks damaged, each a sentence.
@@ -145,6 +153,10 @@ impl<R: Read> Rows<R> {
             quantity: or_fault(on_hand(cell), &mut faults),
         };
         let per_customer = or_fault(values::limit(cell(Column::PerCustomer).unwrap_or_default()), &mut faults);
+        let code = String::from_utf8_lossy(cell(Column::Currency).unwrap_or_default().trim_ascii());
+        if !code.is_empty() && !self.currency.get_or_insert_with(|| code.to_string()).eq_ignore_ascii_case(&code) {
+            faults.push(format!("currency is \"{}\", unlike in the rows above: convert the cost", shown(&code)));
+        }
         if !faults.is_empty() {
             return Err(faults.join("; "));
         }

@@ -5,7 +5,7 @@ use std::{borrow::Cow, cmp::Reverse, collections::HashSet, io::Read, sync::LazyL
 use money::Decimal;
 
 use crate::{
-    COLUMNS, ColumnChoice, Options, Unreadable,
+    COLUMNS, ColumnChoice, Faults, Options, Outline, Unreadable,
     field::{Field, Target},
     formats::{FORMATS, Rule},
     header::{MAX_ABOVE, plain},
@@ -33,26 +33,39 @@ impl Sheet {
     ///
     /// # Errors
     /// If it is no table, or a column is missing or ambiguous.
-    pub fn open(source: impl Read, options: &Options) -> Result<Self, Unreadable> {
+    pub fn open(source: impl Read, options: &Options) -> Result<Self, Faults> {
+        Self::open_outlined(source, options, &mut Outline::default())
+    }
+
+    /// As [`Sheet::open`], and fills in `outline` as far as it gets.
+    ///
+    /// # Errors
+    /// As [`Sheet::open`].
+    pub fn open_outlined(source: impl Read, options: &Options, outline: &mut Outline) -> Result<Self, Faults> {
         let chosen: Vec<_> = options.columns.iter().filter(|choice| !choice.column.is_empty()).collect();
         let named: Vec<_> =
             chosen.iter().filter(|one| one.position().is_none()).map(|one| normalize(&one.column)).collect();
         let score = |line: &Line| {
             let names: HashSet<_> =
                 line.cells.iter().filter(|cell| cell.raw.len() < 1024).map(|cell| normalize(cell.text())).collect();
-            names.iter().filter(|name| KNOWN_NAMES.contains(*name) || named.contains(name)).count()
+            let known = names.iter().filter(|name| KNOWN_NAMES.contains(*name) || named.contains(name)).count();
+            // Values such as "visible" and "parent" are names of columns too, but a header has hardly any numbers.
+            let numbers = line.cells.iter().filter(|cell| cell.text().parse::<f64>().is_ok()).count();
+            if known > numbers { known } else { known.min(1) }
         };
         let (Table { mut lines, .. }, sheet_note) = table(source, options, score)?;
         // A single known word may as well be a title above the header, or a value.
         let rank = |at: &usize| (score(&lines[*at]).max(1), lines[*at].width().min(2), Reverse(*at));
         let Some(above) = (0..lines.len().min(MAX_ABOVE + 1)).max_by_key(rank) else {
-            return Err(Unreadable { line: 1, why: format!("the file is empty: the header is {}", COLUMNS.join(",")) });
+            return Err(
+                Unreadable { line: 1, why: format!("the file is empty: the header is {}", COLUMNS.join(",")) }.into()
+            );
         };
         let first = &lines[above];
         let has_header = chosen.is_empty() || !named.is_empty() || is_header(first, &chosen, score(first));
         let header = (first.number, first.fields);
         let mut notes = Vec::from_iter(sheet_note);
-        let names = if has_header {
+        let names: Vec<_> = if has_header {
             let names = (0..first.width()).map(|column| first.text(column).to_owned()).collect();
             notes.extend((above > 0).then(|| format!("lines above the header were skipped: {above}")));
             lines.drain(..=above);
@@ -62,7 +75,8 @@ impl Sheet {
             let width = first.fields.or_else(|| lines.iter().map(Line::width).max());
             (1..=width.unwrap_or(0)).map(|position| position.to_string()).collect()
         };
-        let mapping = Mapping::new(names, &mut lines, options).map_err(|why| Unreadable { line: header.0, why })?;
+        *outline = Outline::of(&names, &lines);
+        let mapping = Mapping::new(names, header.0, &mut lines, options, outline)?;
         notes.splice(..0, mapping.describe());
         Ok(Self { lines, mapping, header, decimal: options.decimal, notes })
     }
@@ -77,9 +91,19 @@ impl Sheet {
         self.mapping.has_any(&[Field::Price, Field::SalePrice, Field::LocalPrice])
     }
 
+    /// Whether it names the currency of its amounts.
+    pub fn has_currency(&self) -> bool {
+        self.mapping.has(Field::Currency)
+    }
+
     /// Whether it has quantities.
     pub fn has_stock(&self) -> bool {
-        self.mapping.has_any(&[Field::Quantity, Field::OnHand, Field::NewQuantity])
+        self.mapping.has_stock()
+    }
+
+    /// Whether those were counted on the shelf, with the units that are sold and not shipped.
+    pub fn is_shelf(&self) -> bool {
+        self.mapping.is_shelf
     }
 
     /// Whether it has no titles, and so can only change existing items.
@@ -105,7 +129,7 @@ fn is_header(first: &Line, chosen: &[&ColumnChoice], score: usize) -> bool {
         chosen.iter().filter(|one| matches!(one.target, Target::Field(Price | Cost | Quantity | OnHand | ItemNumber)));
     let cells: Vec<_> = numeric.filter_map(|one| Some(first.text(one.position()?))).collect();
     let is_word = |text: &&str| !text.is_empty() && !text.contains(|c: char| c.is_ascii_digit());
-    if cells.is_empty() { score > 1 } else { cells.iter().all(is_word) }
+    score > 1 || !cells.is_empty() && cells.iter().all(is_word)
 }
 
 fn table(
@@ -123,7 +147,8 @@ fn table(
     if let Some(found) = workbook::read(&bytes, options.sheet.as_deref(), has_items).map_err(refuse)? {
         return Ok(found);
     }
-    let decoded: Option<Cow<'_, str>> = match options.encoding.map(|encoding| encoding.decode(&bytes)) {
+    let encoding = options.encoding.or_else(|| feed::encoding_of(&bytes));
+    let decoded: Option<Cow<'_, str>> = match encoding.map(|encoding| encoding.decode(&bytes)) {
         Some((_, used, true)) => {
             return Err(refuse(format!("the file is not in {}: name another --encoding", used.name())));
         }

@@ -9,7 +9,7 @@ use crate::{Unreadable, values::is_blank};
 /// The maximum size of a file, and of its cells in memory.
 pub const MAX_BYTES: usize = 2 << 30;
 /// The maximum number of columns, as in spreadsheets.
-const MAX_COLUMNS: usize = 16_384;
+pub const MAX_COLUMNS: usize = 16_384;
 
 /// How the file wrote a value.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -19,6 +19,8 @@ pub enum Kind {
     /// A typed number. Its text has a decimal point, whatever the file's locale.
     Number,
     Date,
+    /// A formula whose value was not stored.
+    Uncomputed,
 }
 
 /// A cell that is not empty.

@@ -2,8 +2,13 @@
 
 use catalog_model::MAX_NUMBER;
 use encoding_rs::WINDOWS_1252;
+use money::Currency;
 
-use crate::remarks::{Remark, shown};
+use crate::{
+    notes::WARNING,
+    record::swallows_rows,
+    remarks::{Remark, shown},
+};
 
 /// Whether a character is invisible.
 pub fn is_blank(c: char) -> bool {
@@ -15,14 +20,39 @@ pub fn is_formula(text: &str) -> bool {
     text.starts_with(['\t', '\r', '\n']) || text.trim_start().starts_with(['=', '+', '-', '@', '＝', '＋', '－', '＠'])
 }
 
+/// Whether the reader would refuse this text as a sign of a damaged file, unless an apostrophe stands before it.
+pub fn looks_damaged(text: &str) -> bool {
+    let trimmed = text.trim_matches(is_blank);
+    is_error(trimmed) || trimmed.is_empty() && !text.is_empty() || swallows_rows(text.as_bytes(), b',')
+}
+
 /// Whether the reader would remove an apostrophe from the start of this text.
 pub fn is_marked(text: &str) -> bool {
-    text.starts_with('\'') && is_formula(text.trim_start_matches('\''))
+    let rest = text.trim_start_matches('\'');
+    text.starts_with('\'') && (is_formula(rest) || looks_damaged(rest))
 }
 
 /// Whether a spreadsheet wrote this in place of a value.
 pub fn is_error(text: &str) -> bool {
-    ["#NAME?", "#REF!", "#VALUE!", "#DIV/0!", "#N/A", "#NULL!", "#NUM!"].contains(&text)
+    ["#NAME?", "#REF!", "#VALUE!", "#DIV/0!", "#N/A", "#NULL!", "#NUM!", "#SPILL!", "#CALC!"].contains(&text)
+}
+
+/// Compares the currency that a file names for its costs with the store's. Returns a warning if the store has none.
+///
+/// # Errors
+/// If they differ: the same number is another amount in each.
+pub fn check_cost_currency(code: &str, store: Option<Currency>) -> Result<Option<String>, String> {
+    let code = Currency::from_code(code).map_or_else(|| shown(code), |currency| currency.to_string());
+    match store {
+        None => Ok(Some(format!(
+            "{WARNING}the costs are in {code}, and the store has no currency: run catalogctl currency {code}"
+        ))),
+        Some(currency) if currency.has_sign(&code) => Ok(None),
+        Some(currency) => Err(format!(
+            "the file has costs in {code}, and the store sells in {currency}: convert them and change the column currency, or run \
+             catalogctl currency {code}"
+        )),
+    }
 }
 
 /// Whether a spreadsheet has destroyed an identifier, as in `9.78E+12`.

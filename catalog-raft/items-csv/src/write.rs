@@ -2,7 +2,7 @@
 
 use crate::{
     columns::COLUMNS,
-    values::{is_formula, is_marked},
+    values::{is_formula, is_marked, looks_damaged},
 };
 
 /// The reader of the file.
@@ -35,7 +35,7 @@ pub fn write_row(to: &mut Vec<u8>, reader: For, item_number: u64, texts: [&str; 
 pub(crate) fn write_cells(to: &mut Vec<u8>, reader: For, item_number: u64, [title, topic]: [&str; 2], rest: &str) {
     to.extend(format!("{item_number},").bytes());
     for text in [title, topic] {
-        let is_escaped = is_marked(text) || reader == For::Spreadsheets && is_formula(text);
+        let is_escaped = is_marked(text) || looks_damaged(text) || reader == For::Spreadsheets && is_formula(text);
         write_text(to, text, if is_escaped { "'" } else { "" });
         to.push(b',');
     }

@@ -1,19 +1,18 @@
-//! Reads the identifiers, options, title, topic and attributes of a row.
+//! Reads the identifiers, title, topic and attributes of a row.
 
-use std::{fmt, sync::Arc};
+use std::{borrow::Cow, sync::Arc};
 
 use catalog_model::{
     MAX_TITLE, MAX_TOPIC,
     v2::{MAX_IDENTIFIER, NamedTexts},
 };
-use serde::de::{Deserializer, MapAccess, Visitor};
+use quick_xml::escape::unescape;
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::{Entry, Reader, Variant};
 use crate::{
     field::Field,
     formats::{Rule, Variants},
-    mapping::OptionName,
     table::{Cell, Kind, Line},
     values,
 };
@@ -28,20 +27,38 @@ impl Reader<'_> {
         if let Some(cell) = mapping.cell(line, Field::ItemNumber) {
             let hint = |why| format!("{why}; if these are your own codes, add --column sku={}", cell.column + 1);
             entry.item_number = Some(values::number("item_number", cell.raw.as_bytes(), 1).map_err(hint)?);
+            entry.default_sku = mapping.are_numbers_codes.then(|| cell.text().into());
         }
         let sku = self.identifier(line, Field::Sku)?;
         let mut source_id = self.identifier(line, Field::SourceId)?;
         let product =
             self.identifier(if style == Variants::RowAbove { variant.parent } else { line }, Field::Product)?;
         // The attributes of a simple product describe it, and are no choice.
-        let options =
+        let mut options =
             if style == Variants::NamedParent && product.is_none() { Vec::new() } else { self.options(variant)? };
-        if mapping.follows(Rule::IdIsSku) {
+        let is_product_row = mapping.follows(Rule::ProductRow) && !variant.is_child() && !variant.is_orphan;
+        if is_product_row && !std::mem::take(&mut options).is_empty() || mapping.cell(line, Field::Choices).is_some() {
+            self.notes.warn(
+                "products whose variations have no rows, each one item with one price and one stock",
+                line.number,
+            );
+        }
+        if mapping.follows(Rule::IdIsSku) && source_id.is_some() {
             entry.default_sku.clone_from(&source_id);
         }
         let prefers_handle = matches!(style, Variants::SameHandle | Variants::RowAbove) && mapping.has_options();
-        if source_id.is_none() && (prefers_handle || sku.is_none() && entry.item_number.is_none()) {
+        if mapping.is_title_key {
+            let title = mapping.text(line, Field::Title);
+            let mut parts = options.clone();
+            parts.extend(sku.clone().filter(|_| self.repeated_titles.contains(title)).map(|sku| ("".into(), sku)));
+            (source_id, entry.has_derived_id) = ((!title.is_empty()).then(|| variant_id(title, &parts)), true);
+        } else if source_id.is_none() && (prefers_handle || sku.is_none() && entry.item_number.is_none()) {
             source_id = product.as_deref().map(|handle| variant_id(handle, &options));
+            entry.has_derived_id = source_id.is_some();
+        }
+        // After the id was made of them: stores keep those of earlier imports.
+        for (_, value) in options.iter_mut().filter(|(_, value)| value.contains('&')) {
+            *value = self.without_entities(value).into();
         }
         let profile = &mut entry.profile;
         let can_clear = mapping.has(Field::SourceId) && entry.item_number.is_some();
@@ -91,6 +108,12 @@ impl Reader<'_> {
         let rows = if options.is_empty() { [variant.line, variant.parent] } else { [variant.parent, variant.line] };
         let Some(cell) = rows.into_iter().find_map(|row| mapping.cell(row, Field::Title)) else { return Ok(None) };
         let (title, options) = (self.text("title", cell, entry.line)?, options.join(" / "));
+        // In a text feed, who wrote the title stands before it.
+        let content =
+            title.split_once(':').filter(|(source, _)| matches!(*source, "" | "default" | "trained_algorithmic_media"));
+        let content =
+            content.filter(|_| mapping.is_in(cell, "structured_title")).map(|(_, text)| text.trim_matches('"'));
+        let title = self.without_entities(content.unwrap_or(&title)).into_owned();
         let title = if options.is_empty() || title.ends_with(&format!(" - {options}")) {
             title
         } else {
@@ -104,12 +127,12 @@ impl Reader<'_> {
 
     fn topic(&mut self, Variant { line, parent, .. }: Variant<'_>) -> Result<Option<Arc<str>>, String> {
         let mapping = self.mapping;
-        let columns = mapping.fields.get(&Field::Topic).into_iter().chain(&mapping.other_topics);
-        let cell = columns
-            .flat_map(|column| [line.cell(*column), parent.cell(*column)])
-            .flatten()
-            .find(|cell| !cell.text().is_empty());
-        let text = cell.map(|cell| self.text("topic", cell, line.number)).transpose()?;
+        let cell = mapping.cell(line, Field::Topic).or(mapping.cell(parent, Field::Topic));
+        let mut text = cell.map(|cell| self.text("topic", cell, line.number)).transpose()?;
+        if let (Some(list), Some(separator)) = (&mut text, mapping.format.topic_separator) {
+            let is_single = cell.is_some_and(|cell| mapping.is_in(cell, "Reporting Category"));
+            *list = category_name(if is_single { list } else { first_of(list, separator) }).to_owned();
+        }
         let facet =
             mapping.text(parent, Field::Facets).split('|').find_map(|facet| facet.trim().strip_prefix("category:"));
         let Some(topic) = text.as_deref().or(facet).filter(|topic| !topic.is_empty()) else { return Ok(None) };
@@ -119,7 +142,7 @@ impl Reader<'_> {
             }
             self.notes.add("topics that are too long, shortened", line.number);
         }
-        Ok(Some(self.unescaped(prefix(topic, MAX_TOPIC))))
+        Ok(Some(prefix(&self.unescaped(&self.without_entities(topic)), MAX_TOPIC).into()))
     }
 
     fn text(&mut self, name: &str, cell: &Cell, line: u64) -> Result<String, String> {
@@ -128,7 +151,7 @@ impl Reader<'_> {
         values::text(name, text.as_bytes(), true, usize::MAX, |remark| self.remarks.add(remark, line))
     }
 
-    fn check_no_date(&self, cell: &Cell) -> Result<(), String> {
+    pub(super) fn check_no_date(&self, cell: &Cell) -> Result<(), String> {
         if cell.kind == Kind::Date {
             return Err(format!("{}: format the column as text, and enter the value again", self.mapping.quote(cell)));
         }
@@ -139,7 +162,22 @@ impl Reader<'_> {
         if cell.kind == Kind::Quoted && self.mapping.follows(Rule::Exact) { &cell.raw } else { cell.text() }
     }
 
-    fn unescaped(&self, text: &str) -> Arc<str> {
+    /// Shops that keep their texts as HTML export `&amp;` for `&`.
+    fn without_entities<'a>(&self, text: &'a str) -> Cow<'a, str> {
+        let mut parts = text.split('&');
+        let first = parts.next().unwrap_or_default();
+        if first == text || self.mapping.follows(Rule::Exact) {
+            return text.into();
+        }
+        let decoded = parts.map(|part| {
+            let (name, rest) = part.split_once(';').unwrap_or_default();
+            let entity = if name == "nbsp" { " ".to_owned() } else { format!("&{name};") };
+            unescape(&entity).map_or_else(|_| format!("&{part}"), |character| format!("{character}{rest}"))
+        });
+        (first.to_owned() + &decoded.collect::<String>()).into()
+    }
+
+    pub(super) fn unescaped(&self, text: &str) -> Arc<str> {
         if !self.mapping.follows(Rule::Backslashes) {
             return text.into();
         }
@@ -163,45 +201,20 @@ impl Reader<'_> {
         }
         Ok((!text.is_empty()).then(|| bounded(text)))
     }
+}
 
-    fn options(&self, Variant { line, parent, .. }: Variant<'_>) -> Result<NamedTexts, String> {
-        let mapping = self.mapping;
-        let names = mapping.text(parent, Field::OptionNames).split('|').chain(std::iter::repeat(""));
-        let mut pairs: Vec<_> = names.zip(mapping.text(line, Field::OptionValues).split('|')).collect();
-        for (name, column) in &mapping.options {
-            line.cell(*column).map_or(Ok(()), |cell| self.check_no_date(cell))?;
-            let name = match name {
-                OptionName::Fixed(name) => name,
-                OptionName::Column(column) if line.text(*column).is_empty() => parent.text(*column),
-                OptionName::Column(column) => line.text(*column),
-            };
-            pairs.push((name, line.text(*column)));
-        }
-        pairs.retain(|(_, value)| !value.trim().is_empty() && !value.eq_ignore_ascii_case(mapping.format.no_option));
-        let variation = mapping.text(line, Field::Variation);
-        if pairs.is_empty() && !matches!(variation, "" | "Regular") {
-            pairs.push(("Variation", variation));
-        }
-        let mut options = self.object(line, Field::Options)?;
-        for (name, value) in pairs {
-            let name = if name.trim().is_empty() {
-                format!("Option {}", options.len() + 1).into()
-            } else {
-                name.trim().into()
-            };
-            options.push((name, self.unescaped(if values::is_marked(value) { &value[1..] } else { value.trim() })));
-        }
-        Ok(options)
-    }
+/// The first element of a list. A separator within one has a backslash before it, or ends an entity such as `&amp;`.
+fn first_of(list: &str, separator: char) -> &str {
+    let is_within = |start: &str| start.ends_with('\\') || start.ends_with("&amp");
+    list.match_indices(separator).map(|(at, _)| &list[..at]).find(|start| !is_within(start)).unwrap_or(list)
+}
 
-    fn object(&self, line: &Line, field: Field) -> Result<NamedTexts, String> {
-        let Some(cell) = self.mapping.cell(line, field) else { return Ok(Vec::new()) };
-        let mut json = serde_json::Deserializer::from_str(cell.text());
-        json.deserialize_map(InOrder).and_then(|texts| json.end().map(|()| texts)).map_err(|_| {
-            let (cell, name) = (self.mapping.quote(cell), field.name().unwrap_or_default());
-            format!("{cell}: write it as in {{\"Size\":\"M\"}}, or skip the column with --column {name}=")
-        })
-    }
+/// Without the slash before Squarespace's paths, and the token of 24 characters that Square adds to names that repeat.
+fn category_name(text: &str) -> &str {
+    let is_token =
+        |token: &str| token.len() == 24 && token.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit());
+    let parts = text.trim().strip_suffix(')').and_then(|text| text.rsplit_once(" ("));
+    parts.filter(|(_, token)| is_token(token)).map_or(text, |(name, _)| name).trim().trim_start_matches('/')
 }
 
 /// `shirt/Blue/L`. Stores keep these, so the form must never change. Option names are left out, because stock files
@@ -221,19 +234,4 @@ fn bounded(text: &str) -> Arc<str> {
 
 fn prefix(text: &str, max_bytes: usize) -> &str {
     (0..=max_bytes.min(text.len())).rev().find_map(|end| text.get(..end)).unwrap_or_default()
-}
-
-/// Reads a JSON object of texts without sorting it.
-struct InOrder;
-
-impl<'de> Visitor<'de> for InOrder {
-    type Value = NamedTexts;
-
-    fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("an object of texts")
-    }
-
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<NamedTexts, A::Error> {
-        std::iter::from_fn(|| map.next_entry().transpose()).collect()
-    }
 }

@@ -3,17 +3,37 @@
 use std::collections::{HashMap, HashSet};
 
 use super::Variant;
-use crate::{field::Field, formats::Variants, mapping::Mapping, notes::Notes, table::Line};
+use crate::{
+    Unreadable,
+    field::Field,
+    formats::{Rule, Variants},
+    header::plain,
+    mapping::Mapping,
+    notes::Notes,
+    table::Line,
+};
 
-pub(super) fn find<'a>(mapping: &Mapping, lines: &'a [Line], notes: &mut Notes) -> Vec<Variant<'a>> {
+const PARENTS: &str = "parents of variants, which are not items";
+const BUNDLES: &str = "bundles and groups, which are not items";
+const IMAGES: &str = "image rows, which are not items";
+const TOTALS: &str = "total totals grandtotal subtotal sum summe gesamt gesamtsumme zwischensumme totale totaal totaux somme suma \
+                      razem итого всего 合计 合計 합계";
+
+pub(super) fn find<'a>(
+    mapping: &Mapping,
+    lines: &'a [Line],
+    notes: &mut Notes,
+) -> Result<Vec<Variant<'a>>, Unreadable> {
     let text = |line: &'a Line, field| mapping.text(line, field).trim_start_matches('\'');
-    let has_title = |line| !text(line, Field::Title).is_empty();
+    let kind = |line| plain(text(line, Field::RowKind));
+    let has_title = |line| !text(line, Field::Title).is_empty() && kind(line) != "variant";
     let is_variant = |line| {
         [Field::Sku, Field::Price, Field::Cost, Field::Quantity].into_iter().any(|field| !text(line, field).is_empty())
             || mapping.options.iter().any(|(_, column)| !line.text(*column).is_empty())
+            || kind(line) == "variant"
     };
     let style = mapping.format.variants;
-    let (mut parents, mut with_variants) = (HashMap::new(), HashSet::new());
+    let (mut parents, mut with_variants, mut bundles) = (HashMap::new(), HashSet::new(), HashSet::new());
     // Backwards, so that the first row wins.
     for line in lines.iter().rev() {
         if style == Variants::SameHandle {
@@ -23,10 +43,18 @@ pub(super) fn find<'a>(mapping: &Mapping, lines: &'a [Line], notes: &mut Notes) 
             parents.insert(text(line, Field::Sku).to_owned(), line);
             parents.insert(format!("id:{}", text(line, Field::SourceId)), line);
         }
+        bundles.extend(mapping.cell(line, Field::Component).map(|_| text(line, Field::Product)));
     }
     let (mut variants, mut above) = (Vec::new(), None);
     for line in lines {
-        let handle = text(line, Field::Product);
+        let (handle, kind) = (text(line, Field::Product), kind(line));
+        if matches!(&*kind, "sku" | "rule") {
+            let why = format!(
+                "this is {}, whose variants and rules cannot be read: export in the current format",
+                mapping.format.name
+            );
+            return Err(Unreadable { line: line.number, why });
+        }
         above = has_title(line).then_some(line).or(above);
         let parent = match style {
             Variants::RowAbove => above,
@@ -35,12 +63,16 @@ pub(super) fn find<'a>(mapping: &Mapping, lines: &'a [Line], notes: &mut Notes) 
         };
         let is_whole_product =
             parent.is_some_and(|parent| std::ptr::eq(parent, line)) && !with_variants.contains(handle);
-        if let Some(what) = no_item(text(line, Field::Type)) {
+        if let Some(what) = no_item(text(line, Field::Type)).or(bundles.contains(handle).then_some(BUNDLES)) {
             notes.add(what, line.number);
         } else if !text(line, Field::StoreView).is_empty() {
             notes.add("rows for a store view, which are not items", line.number);
-        } else if style == Variants::SameHandle && !is_variant(line) && !is_whole_product {
-            notes.add("image rows, which are not items", line.number);
+        } else if matches!(&*kind, "image" | "video" | "media")
+            || style == Variants::SameHandle && !is_variant(line) && !is_whole_product
+        {
+            notes.add(IMAGES, line.number);
+        } else if mapping.format.is_generic() && !variants.is_empty() && is_total(mapping, line) {
+            notes.add("total rows, which are not items", line.number);
         } else {
             if parent.is_none() && mapping.has(Field::Title) {
                 notes.add("variants whose product is not in the file", line.number);
@@ -48,16 +80,33 @@ pub(super) fn find<'a>(mapping: &Mapping, lines: &'a [Line], notes: &mut Notes) 
             variants.push(Variant { line, parent: parent.unwrap_or(line), is_orphan: parent.is_none() });
         }
     }
-    variants
+    if mapping.follows(Rule::ProductRow) {
+        let parents: HashSet<_> = variants.iter().filter(|one| one.is_child()).map(|one| one.parent.number).collect();
+        variants
+            .extract_if(.., |one| parents.contains(&one.line.number))
+            .for_each(|one| notes.add(PARENTS, one.line.number));
+    }
+    Ok(variants)
 }
 
 fn no_item(types: &str) -> Option<&'static str> {
     types.split(',').find_map(|name| match &*name.trim().to_lowercase() {
-        "variable" | "variable-subscription" | "configurable" | "parent" => {
-            Some("parents of variants, which are not items")
-        }
-        "grouped" | "bundle" | "composite" | "woosb" | "yith_bundle" => Some("bundles and groups, which are not items"),
+        "variable" | "variable-subscription" | "configurable" | "parent" => Some(PARENTS),
+        "grouped" | "bundle" | "composite" | "woosb" | "yith_bundle" => Some(BUNDLES),
         "external" => Some("links to other shops, which are not items"),
         _ => None,
     })
+}
+
+/// Whether the only text in a row is a word such as "Total". An item of that name has a SKU or a topic besides.
+fn is_total(mapping: &Mapping, line: &Line) -> bool {
+    let names = [Field::ItemNumber, Field::SourceId, Field::Sku, Field::Barcode, Field::Title, Field::Topic];
+    let is_text = |column: usize, text: &str| {
+        names.iter().any(|field| mapping.fields.get(field) == Some(&column))
+            || !text.contains(|c: char| c.is_ascii_digit())
+    };
+    let mut texts = line.cells.iter().filter(|cell| !cell.text().is_empty() && is_text(cell.column, cell.text()));
+    let (Some(only), None) = (texts.next(), texts.next()) else { return false };
+    let word = plain(only.text());
+    TOTALS.split_whitespace().any(|total| total == word)
 }

@@ -1,17 +1,126 @@
-//! Picks one location from a file that has rows or columns for several.
+//! Finds the locations of a file that has rows or columns for several, and picks one or takes all.
 
 use std::collections::BTreeMap;
 
+use catalog_model::v2::Sells;
+
 use super::Mapping;
-use crate::{entries::has_quantity, field::Field, formats::Locations, header::plain, remarks::shown, table::Line};
+use super::looks::amount;
+use crate::{
+    AllLocations, Options, Remedy,
+    field::Field,
+    flags::has_quantity,
+    formats::Locations,
+    header::plain,
+    notes::WARNING,
+    remarks::{escaped, shown},
+    table::Line,
+};
+
+/// Why no location can be picked, and the choices.
+type Undecided = (String, Vec<Remedy>);
+
+/// A location that has its stock in columns.
+#[derive(Debug)]
+pub struct LocationColumns {
+    pub name: String,
+    /// As our own files say it.
+    pub sells: Sells,
+    /// The first with a value counts.
+    pub columns: Vec<usize>,
+}
 
 impl Mapping {
-    pub(super) fn locate(
-        &mut self,
-        lines: &mut Vec<Line>,
-        wanted: Option<&str>,
-        is_chosen: impl Fn(Field) -> bool,
-    ) -> Result<(), String> {
+    pub(super) fn locate(&mut self, lines: &mut Vec<Line>, options: &Options) -> Result<(), Undecided> {
+        let own = self.own_columns().map_err(|why| (why, Vec::new()))?;
+        if !own.is_empty() {
+            return self.take_own_columns(own, options);
+        }
+        match options.locations {
+            Some(how) => self.take_all(lines, how),
+            None => self.pick_one(lines, options.location.as_deref()),
+        }
+    }
+
+    /// Our own columns, such as `on_hand:berlin` and `on_hand:returns:never`.
+    fn own_columns(&mut self) -> Result<Vec<LocationColumns>, String> {
+        let mut found: Vec<LocationColumns> = Vec::new();
+        for column in self.unused().collect::<Vec<_>>() {
+            let Some((figure @ ("on_hand" | "on_shelf"), rest)) = self.names[column].split_once(':') else { continue };
+            let (name, sells) = rest.split_once(':').unwrap_or((rest, Sells::Always.name()));
+            let sells = Sells::ALL.into_iter().find(|known| known.name() == sells);
+            let is_odd = !found.is_empty() && self.is_shelf != (figure == "on_shelf")
+                || found.iter().any(|one| one.name == name);
+            let Some(sells) = sells.filter(|_| !is_odd) else {
+                return Err(format!(
+                    "the column {} does not fit: give each location one column, on_hand:CODE or on_shelf:CODE in all, with \
+                     :when-named or :never after it if it does not sell always",
+                    shown(&self.names[column])
+                ));
+            };
+            self.is_shelf = figure == "on_shelf";
+            found.push(LocationColumns { name: name.to_owned(), sells, columns: vec![column] });
+        }
+        Ok(found)
+    }
+
+    fn take_own_columns(&mut self, mut own: Vec<LocationColumns>, options: &Options) -> Result<(), Undecided> {
+        self.all_locations = options.locations.or(Some(AllLocations::Each));
+        if let Some(wanted) = &options.location {
+            self.location = pick(&own.iter().map(|one| (&*one.name, true)).collect(), Some(wanted))?;
+            own.retain(|one| Some(&one.name) == self.location.as_ref());
+            self.fields.retain(|field, _| !matches!(field, Field::Quantity | Field::Held | Field::OnHand));
+            self.all_locations = Some(AllLocations::Sum);
+        }
+        self.location_columns = own;
+        self.chosen.push(Field::Quantity);
+        Ok(())
+    }
+
+    fn take_all(&mut self, lines: &[Line], how: AllLocations) -> Result<(), Undecided> {
+        self.all_locations = Some(how);
+        if self.has(Field::Location) {
+            return Ok(());
+        }
+        let mut columns = self.local_columns();
+        columns.sort_by_key(|(_, field, _)| *field != Field::NewQuantity);
+        for (name, field, column) in columns {
+            let differs = |line: &Line| {
+                amount(line.text(column)).is_some_and(|price| Some(price) != amount(self.text(line, Field::Price)))
+            };
+            if field == Field::LocalPrice && !self.is_chosen(Field::Price) && lines.iter().any(differs) {
+                let base = self.fields.get(&Field::Price).map(|column| &self.names[*column]);
+                let remedy = base.map(|base| {
+                    Remedy::new("--column", format!("price={base}"), "for the prices of no single location")
+                });
+                let why = format!(
+                    "\"{}\" has prices of its own, and an item has one price: say which with --column",
+                    shown(&name)
+                );
+                return Err((why, Vec::from_iter(remedy)));
+            }
+            if matches!(field, Field::Quantity | Field::NewQuantity) {
+                match self.location_columns.iter_mut().find(|one| one.name == name) {
+                    Some(known) => known.columns.push(column),
+                    None => self.location_columns.push(LocationColumns {
+                        name,
+                        sells: Sells::Always,
+                        columns: vec![column],
+                    }),
+                }
+            }
+        }
+        if self.location_columns.is_empty() {
+            return Err((
+                "the file has no locations: leave out --locations, or add --column location=COLUMN".to_owned(),
+                Vec::new(),
+            ));
+        }
+        self.chosen.push(Field::Quantity);
+        Ok(())
+    }
+
+    fn pick_one(&mut self, lines: &mut Vec<Line>, wanted: Option<&str>) -> Result<(), Undecided> {
         // Whether each location has values.
         let mut locations = BTreeMap::<&str, bool>::new();
         if self.has(Field::Location) {
@@ -21,14 +130,24 @@ impl Mapping {
                 *locations.entry(self.text(line, Field::Location)).or_default() |= has_value;
             }
             self.location = pick(&locations, wanted)?;
-            lines.retain(|line| self.location.as_ref().is_none_or(|name| name == self.text(line, Field::Location)));
+            let is_elsewhere =
+                |line: &mut Line| self.location.as_ref().is_some_and(|name| name != self.text(line, Field::Location));
+            let others: Vec<_> = lines.extract_if(.., is_elsewhere).collect();
+            let count = |line| self.cell(line, Field::Quantity).or(self.cell(line, Field::OnHand));
+            let units = sum(others.iter().filter_map(count).map(|cell| cell.text()));
+            self.left_out = (!others.is_empty()).then(|| {
+                format!(
+                    "{WARNING}left out, because they are at other locations: rows: {}, units: {units}",
+                    others.len()
+                )
+            });
             return Ok(());
         }
         let mut columns = self.local_columns();
         columns.retain(|(_, field, _)| match field {
-            Field::LocalPrice => !is_chosen(Field::Price) && !is_chosen(Field::Cost),
-            Field::Status => !is_chosen(Field::OnSale),
-            _ => !is_chosen(Field::Quantity),
+            Field::LocalPrice => !self.is_chosen(Field::Price) && !self.is_chosen(Field::Cost),
+            Field::Status => !self.is_chosen(Field::OnSale),
+            _ => !self.is_chosen(Field::Quantity),
         });
         for (name, field, column) in &columns {
             *locations.entry(name).or_default() |=
@@ -37,6 +156,15 @@ impl Mapping {
         self.location = pick(&locations, wanted)?;
         let picked = columns.iter().filter(|(name, ..)| Some(name) == self.location.as_ref());
         self.fields.extend(picked.map(|(_, field, column)| (*field, *column)));
+        let others =
+            columns.iter().filter(|(name, field, _)| *field == Field::Quantity && Some(name) != self.location.as_ref());
+        let units = sum(others.flat_map(|(.., column)| lines.iter().map(|line| line.text(*column))));
+        self.left_out =
+            (units > 0).then(|| format!("{WARNING}left out, because they are at other locations: units: {units}"));
+        // A location without any value is still the file's column for stock.
+        if self.location.is_none() && !columns.is_empty() {
+            self.chosen.push(Field::Quantity);
+        }
         Ok(())
     }
 
@@ -70,7 +198,13 @@ impl Mapping {
     }
 }
 
-fn pick(locations: &BTreeMap<&str, bool>, wanted: Option<&str>) -> Result<Option<String>, String> {
+/// The units in some cells. Negative ones count as 0, as they do in an import.
+fn sum<'a>(cells: impl Iterator<Item = &'a str>) -> u64 {
+    let positive = cells.filter(|text| !text.trim_start_matches('\'').starts_with(['-', '−']));
+    positive.filter_map(amount).map(|units| units / 10_000).fold(0, u64::saturating_add)
+}
+
+fn pick(locations: &BTreeMap<&str, bool>, wanted: Option<&str>) -> Result<Option<String>, Undecided> {
     let names = || locations.keys().take(100).map(|name| format!("\"{}\"", shown(name))).collect::<Vec<_>>().join(", ");
     let is_candidate = |name: &&&str| match wanted {
         Some(wanted) if locations.contains_key(wanted) => **name == wanted,
@@ -80,10 +214,25 @@ fn pick(locations: &BTreeMap<&str, bool>, wanted: Option<&str>) -> Result<Option
     match (&locations.keys().filter(is_candidate).collect::<Vec<_>>()[..], wanted) {
         ([name], _) => Ok(Some((**name).to_owned())),
         ([], None) => Ok(None),
-        ([], Some(_)) if locations.is_empty() => Err("the file has no locations: leave out --location".to_owned()),
-        ([], Some(wanted)) => {
-            Err(format!("there is no location \"{}\": give --location one of {}", shown(wanted), names()))
+        ([], Some(_)) if locations.is_empty() => {
+            Err(("the file has no locations: leave out --location".to_owned(), Vec::new()))
         }
-        _ => Err(format!("several locations have values: add --location with one of {}", names())),
+        ([], Some(wanted)) => {
+            Err((format!("there is no location \"{}\": give --location one of {}", shown(wanted), names()), Vec::new()))
+        }
+        (several, _) => {
+            let remedy = |name: &&&str| {
+                Remedy::new("--location", escaped(name), format!("for the stock at \"{}\"", shown(name)))
+            };
+            let all = [("all", "to keep the stock of each location"), ("sum", "to add them up")];
+            let all = all.map(|(how, condition)| Remedy::new("--locations", how, condition));
+            let remedies =
+                all.into_iter().chain(several.iter().take(10).map(remedy)).filter(|_| wanted.is_none()).collect();
+            let why = format!(
+                "several locations have values: add --locations all, --locations sum, or --location with one of {}",
+                names()
+            );
+            Err((why, remedies))
+        }
     }
 }

@@ -1,11 +1,14 @@
 //! Matches entries with items by their keys, and decides who gets a SKU that several ask for.
 
-use std::{collections::HashMap, sync::Arc};
+use std::{
+    collections::{HashMap, HashSet},
+    sync::Arc,
+};
 
 use catalog_model::{Existing, v2::ProfilePatch};
 
 use super::{Plan, Step, unchanged};
-use crate::{Entry, Faults, StoredItem, remarks::shown};
+use crate::{Entry, Faults, StoredItem, notes::Notes, remarks::shown, values::is_blank};
 
 /// An entry, and its item if it has one.
 type Matched<'a> = (Entry, Option<&'a StoredItem>);
@@ -14,11 +17,58 @@ pub(super) struct Index<'a> {
     numbers: HashMap<u64, &'a StoredItem>,
     source_ids: HashMap<&'a str, &'a StoredItem>,
     skus: HashMap<&'a str, &'a StoredItem>,
+    /// By [`loose_key`].
+    similar_skus: HashMap<String, Vec<&'a StoredItem>>,
+}
+
+/// The keys of all rows of a file.
+struct Claims {
+    source_ids: HashSet<Arc<str>>,
+    /// How many rows have each SKU.
+    skus: HashMap<String, usize>,
+}
+
+impl Claims {
+    fn of(entries: &[Entry]) -> Self {
+        let mut skus = HashMap::<_, usize>::new();
+        entries.iter().filter_map(Entry::sku).for_each(|sku| *skus.entry(sku.to_owned()).or_default() += 1);
+        Self { source_ids: entries.iter().filter_map(|entry| entry.profile.source_id.clone()?).collect(), skus }
+    }
+}
+
+/// What SKUs have in common that differ only in case, or in spaces around them.
+pub fn loose_key(sku: &str) -> String {
+    sku.trim_matches(is_blank).to_lowercase()
+}
+
+/// The line and the key of each entry that has no item.
+type Unmatched = Vec<(u64, String)>;
+
+/// The items of some entries, and the entries that have none.
+///
+/// # Errors
+/// The entries whose keys point at different items.
+pub fn find_items<'a>(entries: &[Entry], store: &'a [StoredItem]) -> Result<(Vec<&'a StoredItem>, Unmatched), Faults> {
+    let (index, claims) = (Index::of(store), Claims::of(entries));
+    let (mut found, mut unknown, mut faults) = (Vec::new(), Vec::new(), Faults::default());
+    for entry in entries {
+        match index.find(entry, &claims, true) {
+            Ok(Some(item)) => found.push(item),
+            Ok(None) => unknown.push((entry.line, entry.key().unwrap_or_default().1)),
+            Err(why) => faults.add(entry.line, why),
+        }
+    }
+    if faults.count > 0 { Err(faults) } else { Ok((found, unknown)) }
 }
 
 impl<'a> Index<'a> {
     pub fn of(store: &'a [StoredItem]) -> Self {
+        let mut similar_skus = HashMap::<_, Vec<_>>::new();
+        for (sku, item) in store.iter().filter_map(|item| Some((item.profile.sku.as_deref()?, item))) {
+            similar_skus.entry(loose_key(sku)).or_default().push(item);
+        }
         Self {
+            similar_skus,
             numbers: store.iter().map(|item| (item.item_number, item)).collect(),
             source_ids: store.iter().filter_map(|item| Some((item.profile.source_id.as_deref()?, item))).collect(),
             skus: store.iter().filter_map(|item| Some((item.profile.sku.as_deref()?, item))).collect(),
@@ -30,10 +80,24 @@ impl<'a> Index<'a> {
         entries: Vec<Entry>,
         is_partial: bool,
         existing: Existing,
+        notes: &mut Notes,
     ) -> Result<Vec<Matched<'a>>, Faults> {
         let (mut faults, mut lines, mut rows) = (Faults::default(), HashMap::new(), Vec::with_capacity(entries.len()));
-        for entry in entries {
-            let item = self.find(&entry, is_partial);
+        let claims = Claims::of(&entries);
+        for mut entry in entries {
+            let item = self.find(&entry, &claims, is_partial);
+            match (&item, entry.sku()) {
+                (Ok(Some(item)), Some(sku)) if entry.item_number.is_none() && is_padded(item, sku) => {
+                    notes.add("rows that were matched although the store's SKU has spaces around it", entry.line);
+                    entry.profile.sku = None;
+                }
+                (Ok(None), Some(sku))
+                    if !self.skus.contains_key(sku) && self.similar_skus.contains_key(&loose_key(sku)) =>
+                {
+                    notes.warn("rows that match no item, although one has almost the same SKU", entry.line);
+                }
+                _ => {}
+            }
             let fault = match item.as_ref().map(|item| item.map(|item| item.item_number)) {
                 Err(why) => Some(why.clone()),
                 Ok(Some(n)) if existing == Existing::Refuse => {
@@ -53,13 +117,33 @@ impl<'a> Index<'a> {
         if faults.count > 0 { Err(faults) } else { Ok(rows) }
     }
 
-    fn find(&self, entry: &Entry, is_partial: bool) -> Result<Option<&'a StoredItem>, String> {
+    /// The item with a SKU. Files lose the spaces around one, so those do not count unless they tell two items apart.
+    fn with_sku(&self, sku: &str, claims: &Claims) -> Option<&'a StoredItem> {
+        self.skus.get(sku).copied().or_else(|| {
+            let is_claimed =
+                |item: &StoredItem| item.profile.sku.as_deref().is_some_and(|own| claims.skus.contains_key(own));
+            let mut padded = self.similar_skus.get(&loose_key(sku))?.iter().filter(|item| is_padded(item, sku));
+            padded.next().copied().filter(|item| padded.next().is_none() && !is_claimed(item))
+        })
+    }
+
+    fn find(&self, entry: &Entry, claims: &Claims, is_partial: bool) -> Result<Option<&'a StoredItem>, String> {
         let by_id = entry.source_id().and_then(|id| self.source_ids.get(id).copied());
-        let by_sku = entry.sku().and_then(|sku| self.skus.get(sku).copied());
+        let by_sku = entry.sku().and_then(|sku| self.with_sku(sku, claims));
+        // A new item would have the stock of the old one a second time.
+        let is_same = |item: &&StoredItem| {
+            let is_only_row = entry.sku().is_some_and(|sku| claims.skus[sku] == 1);
+            match &item.profile.source_id {
+                // Items that were entered by SKU have no id that could contradict it.
+                None => is_partial || is_only_row,
+                Some(id) => {
+                    entry.has_derived_id && is_only_row && !claims.source_ids.contains(id) && is_renamed(entry, item)
+                }
+            }
+        };
         let item = match (entry.item_number, entry.source_id()) {
             (Some(number), _) => self.numbers.get(&number).copied(),
-            // Items that were entered by SKU have no id that could contradict it.
-            (None, Some(_)) => by_id.or(by_sku.filter(|item| is_partial && item.profile.source_id.is_none())),
+            (None, Some(_)) => by_id.or(by_sku.filter(is_same)),
             (None, None) => by_sku,
         };
         let is_other = |other: &&StoredItem| item.is_none_or(|item| item.item_number != other.item_number);
@@ -119,4 +203,13 @@ impl<'a> Index<'a> {
             }
         }
     }
+}
+
+fn is_padded(item: &StoredItem, sku: &str) -> bool {
+    item.profile.sku.as_deref().is_some_and(|own| own != sku && own.trim_matches(is_blank) == sku)
+}
+
+/// Whether an entry with the SKU of an item differs from it in its options or in its handle, but not in both.
+fn is_renamed(entry: &Entry, item: &StoredItem) -> bool {
+    entry.profile.product.clone().flatten() == item.profile.product || entry.title.as_deref() == Some(&item.title)
 }

@@ -2,14 +2,28 @@
 
 use std::collections::HashMap;
 
+use encoding_rs::{Encoding, UTF_8, UTF_16BE, UTF_16LE};
 use quick_xml::{Reader, escape::unescape, events::Event};
 
 use super::{Cell, Kind, Line, Table};
-use crate::{Unreadable, remarks::shown};
+use crate::{Unreadable, remarks::escaped};
 
 pub fn is_feed(bytes: &[u8]) -> bool {
     let start = bytes.strip_prefix(b"\xEF\xBB\xBF").unwrap_or(bytes).trim_ascii_start();
-    ["<?xml", "<rss", "<feed"].iter().any(|tag| start.starts_with(tag.as_bytes()))
+    ["<?xml", "<rss", "<feed", "<rdf:", "<!--", "<!DOCTYPE"].iter().any(|tag| start.starts_with(tag.as_bytes()))
+}
+
+/// The encoding of a feed that is not in UTF-8, by its first bytes or its declaration.
+pub fn encoding_of(bytes: &[u8]) -> Option<&'static Encoding> {
+    let start = &bytes[..bytes.len().min(200)];
+    let wide =
+        [UTF_16LE, UTF_16BE].into_iter().find(|wide| is_feed(wide.decode(start).0.as_bytes()) && start.contains(&0));
+    if wide.is_some() || !is_feed(start) || std::str::from_utf8(bytes).is_ok() {
+        return wide;
+    }
+    let declaration = String::from_utf8_lossy(start);
+    let label = declaration.split_once("encoding=")?.1.split(['"', '\'']).nth(1)?;
+    Encoding::for_label_no_replacement(label.as_bytes()).filter(|declared| *declared != UTF_8)
 }
 
 pub fn read(bytes: &[u8]) -> Result<Table, Unreadable> {
@@ -20,13 +34,14 @@ pub fn read(bytes: &[u8]) -> Result<Table, Unreadable> {
     let (mut line, mut counted, mut depth) = (1, 0, 0_usize);
     // The depth of the open item, and its row.
     let mut item: Option<(usize, Line)> = None;
-    let mut text = String::new();
+    // The text of the open column, and the part of it that is in a child `content`.
+    let (mut text, mut content) = (String::new(), 0..0);
     loop {
         let position = (reader.buffer_position() as usize).clamp(counted, xml.len());
         line += xml.as_bytes()[counted..position].iter().filter(|byte| **byte == b'\n').count() as u64;
         counted = position;
         let damaged =
-            |why: &str| Unreadable { line, why: format!("the XML is damaged ({}): export it again", shown(why)) };
+            |why: &str| Unreadable { line, why: format!("the XML is damaged ({}): export it again", escaped(why)) };
         match reader.read_event().map_err(|error| damaged(&error.to_string()))? {
             Event::Start(tag) => {
                 depth += 1;
@@ -34,6 +49,9 @@ pub fn read(bytes: &[u8]) -> Result<Table, Unreadable> {
                     item = Some((depth, Line { number: line, ..Line::default() }));
                 } else if item.as_ref().is_none_or(|(at, _)| depth == at + 1) {
                     text.clear();
+                    content = 0..0;
+                } else if tag.local_name().as_ref() == "content" {
+                    content = text.len()..text.len();
                 }
             }
             Event::Text(part) => text.push_str(&part),
@@ -47,7 +65,9 @@ pub fn read(bytes: &[u8]) -> Result<Table, Unreadable> {
                 if let Some((_, row)) = item.as_mut().filter(|(at, _)| depth == at + 1) {
                     let next = columns.len();
                     let column = *columns.entry(tag.local_name().as_ref().to_owned()).or_insert(next);
-                    let cell = Cell { column, raw: text.trim().into(), kind: Kind::Quoted };
+                    // Google's `structured_title` also says who wrote it.
+                    let value = if content.is_empty() { &text[..] } else { &text[content.clone()] };
+                    let cell = Cell { column, raw: value.trim().into(), kind: Kind::Quoted };
                     match row.cells.binary_search_by_key(&column, |cell| cell.column) {
                         // Atom has an `id` of its own beside the product's.
                         Ok(at) if tag.name().as_ref().ends_with(":id") => row.cells[at] = cell,
@@ -56,6 +76,8 @@ pub fn read(bytes: &[u8]) -> Result<Table, Unreadable> {
                     }
                 } else if let Some((_, row)) = item.take_if(|(at, _)| *at == depth) {
                     table.push(row)?;
+                } else if tag.local_name().as_ref() == "content" {
+                    content.end = text.len();
                 }
                 depth = depth.saturating_sub(1);
             }

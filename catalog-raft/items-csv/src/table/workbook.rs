@@ -9,11 +9,13 @@ use calamine::{Data, Ods, Reader, SheetType, SheetVisible, Sheets, Xlsx};
 use quick_xml::events::{BytesStart, Event};
 use zip::ZipArchive;
 
-use super::{Cell, Kind, Line, Table};
-use crate::remarks::shown;
+use super::{Cell, Kind, Line, MAX_COLUMNS, Table};
+use crate::remarks::{escaped, shown};
 
 /// The maximum size of an unpacked workbook.
 const MAX_UNPACKED: u64 = 256 << 20;
+/// The maximum size of the cells in memory. A few bytes can repeat a long shared text in any number of cells.
+const MAX_CELL_BYTES: usize = 512 << 20;
 
 type Fallible<T> = Result<T, Box<dyn Error>>;
 type Workbook<'a> = Sheets<Cursor<&'a [u8]>>;
@@ -26,15 +28,15 @@ pub fn read(
     has_items: impl Fn(&Table) -> bool,
 ) -> Result<Option<(Table, Option<String>)>, String> {
     let damaged = |error: Box<dyn Error>| {
-        format!("the workbook cannot be read ({}): save it again, or as CSV", shown(&error.to_string()))
+        format!("the workbook cannot be read ({}): save it again, or as CSV", escaped(&error.to_string()))
     };
-    let Some(mut workbook) = open(bytes).map_err(damaged)? else { return Ok(None) };
+    let Some((mut workbook, is_stale)) = open(bytes).map_err(damaged)? else { return Ok(None) };
     let sheets = workbook.sheets_metadata().to_vec();
     let names = sheets.iter().map(|sheet| shown(&sheet.name)).collect::<Vec<_>>().join(", ");
-    let mut chosen: Option<(Table, &str)> = None;
+    let (mut chosen, mut room): (Option<(Table, &str)>, _) = (None, MAX_CELL_BYTES);
     for sheet in sheets.iter().filter(|sheet| sheet.typ == SheetType::WorkSheet) {
         if wanted.map_or(sheet.visible == SheetVisible::Visible, |name| name == sheet.name) {
-            let table = cells(&mut workbook, &sheet.name).map_err(damaged)?;
+            let table = cells(&mut workbook, &sheet.name, is_stale, &mut room).map_err(damaged)?;
             let is_found = has_items(&table);
             if is_found || chosen.as_ref().is_none_or(|(first, _)| first.lines.is_empty()) {
                 chosen = Some((table, &sheet.name));
@@ -49,10 +51,12 @@ pub fn read(
     Ok(Some((table, (sheets.len() > 1 && wanted.is_none()).then_some(note))))
 }
 
-fn open(bytes: &[u8]) -> Fallible<Option<Workbook<'_>>> {
-    let Some(Ok(mut archive)) = bytes.starts_with(b"PK").then(|| ZipArchive::new(Cursor::new(bytes))) else {
+/// The workbook, and whether it asks to be recalculated. Then the zeros that it stores for formulas are placeholders.
+fn open(bytes: &[u8]) -> Fallible<Option<(Workbook<'_>, bool)>> {
+    if !bytes.starts_with(b"PK\x03\x04") {
         return Ok(None);
-    };
+    }
+    let mut archive = ZipArchive::new(Cursor::new(bytes)).map_err(|_| "it is damaged or cut off")?;
     let is_ods = archive.index_for_name("content.xml").is_some();
     if !is_ods && archive.index_for_name("[Content_Types].xml").is_none() {
         return Ok(None);
@@ -61,17 +65,20 @@ fn open(bytes: &[u8]) -> Fallible<Option<Workbook<'_>>> {
     for index in 0..archive.len() {
         // The sizes that an archive states may be wrong.
         let mut part = archive.by_index(index)?.take(left + 1);
-        let expanded = expanded_size(&mut part, is_ods);
+        let expanded = expanded_size(&mut part);
         io::copy(&mut part, &mut io::sink())?;
         let size = (left + 1 - part.limit()).max(expanded);
         left = left.checked_sub(size).ok_or_else(|| format!("it unpacks to more than {} MiB", MAX_UNPACKED >> 20))?;
     }
+    let mut settings = String::new();
+    let is_stale = archive.by_name("xl/workbook.xml").is_ok_and(|mut part| part.read_to_string(&mut settings).is_ok())
+        && ["fullCalcOnLoad=\"1\"", "fullCalcOnLoad=\"true\""].iter().any(|setting| settings.contains(setting));
     let bytes = Cursor::new(bytes);
-    Ok(Some(if is_ods { Sheets::Ods(Ods::new(bytes)?) } else { Sheets::Xlsx(Xlsx::new(bytes)?) }))
+    Ok(Some((if is_ods { Sheets::Ods(Ods::new(bytes)?) } else { Sheets::Xlsx(Xlsx::new(bytes)?) }, is_stale)))
 }
 
 /// The memory that counts in a part claim: calamine reserves room for shared strings, and expands repeated cells.
-fn expanded_size(part: impl Read, is_ods: bool) -> u64 {
+fn expanded_size(part: impl Read) -> u64 {
     const CELL: f64 = size_of::<Data>() as f64;
     let count = |tag: &BytesStart<'_>, name: &str| {
         let value = tag.try_get_attribute(name).ok().flatten();
@@ -84,7 +91,8 @@ fn expanded_size(part: impl Read, is_ods: bool) -> u64 {
         buffer.clear();
         match reader.read_event_into(&mut buffer) {
             Ok(Event::Start(tag) | Event::Empty(tag)) => match tag.local_name().as_ref() {
-                _ if !is_ods => return (count(&tag, "uniqueCount") * CELL) as u64,
+                "sst" => return (count(&tag, "uniqueCount") * CELL) as u64,
+                "worksheet" => return 0,
                 "table" => (size, row, width, area) = (size + area, 0.0, 0.0, 0.0),
                 "table-row" => {
                     rows = count(&tag, "table:number-rows-repeated");
@@ -110,27 +118,38 @@ fn expanded_size(part: impl Read, is_ods: bool) -> u64 {
     }
 }
 
-fn cells(workbook: &mut Workbook<'_>, sheet: &str) -> Fallible<Table> {
+/// `room` is what is left of [`MAX_CELL_BYTES`].
+fn cells(workbook: &mut Workbook<'_>, sheet: &str, is_stale: bool, room: &mut usize) -> Fallible<Table> {
     let (mut table, mut line) = (Table::default(), Line::default());
-    let mut add = |(row, column): (u32, u32), data: &Data| {
+    let mut add = |(row, column): (u32, u32), value: Option<(String, Kind)>| {
         let number = u64::from(row) + 1;
         if number != line.number {
             table.push(std::mem::replace(&mut line, Line { number, ..Line::default() })).map_err(|at| at.why)?;
         }
-        line.cells.extend(value(data).map(|(raw, kind)| Cell { column: column as usize, raw: raw.into(), kind }));
-        Ok::<_, String>(())
+        let Some((raw, kind)) = value else { return Ok(()) };
+        let too_large = || format!("its cells take more than {} MiB", MAX_CELL_BYTES >> 20);
+        *room = room.checked_sub(size_of::<Line>() + raw.len()).ok_or_else(too_large)?;
+        if line.cells.len() == MAX_COLUMNS {
+            return Err(format!("a row has more than {MAX_COLUMNS} cells"));
+        }
+        line.cells.push(Cell { column: column as usize, raw: raw.into(), kind });
+        Ok(())
     };
     if let Sheets::Xlsx(workbook) = workbook {
         // Cell by cell, because a range takes memory for all empty cells up to the last stray one.
         let mut reader = workbook.worksheet_cells_reader(sheet)?;
-        while let Some(cell) = reader.next_cell()? {
-            add(cell.get_position(), &cell.get_value().clone().into())?;
+        while let Some(cell) = reader.next_cell_with_formula_metadata()? {
+            let data = Data::from(cell.value);
+            let is_placeholder = data == Data::Empty || is_stale && matches!(data, Data::Float(0.0) | Data::Int(0));
+            let uncomputed =
+                (cell.formula.is_some() && is_placeholder).then(|| ("(a formula)".to_owned(), Kind::Uncomputed));
+            add(cell.pos, uncomputed.or_else(|| value(&data)))?;
         }
     } else {
         let range = workbook.worksheet_range(sheet)?;
         let (top, left) = range.start().unwrap_or_default();
         for (row, column, data) in range.used_cells() {
-            add((top + row as u32, left + column as u32), data)?;
+            add((top + row as u32, left + column as u32), value(data))?;
         }
     }
     table.push(line).map_err(|at| at.why)?;

@@ -2,7 +2,7 @@
 
 use items_csv::{Encoding, Options};
 
-use crate::{Shop, says};
+use crate::{Shop, gives, says};
 
 pub const SHOPIFY: &str = "\
 Handle,Title,Type,Status,Option1 Name,Option1 Value,Variant SKU,Variant Inventory Tracker,Variant Inventory Qty,Variant Price,Image Src
@@ -28,17 +28,6 @@ pub const FEED: &str =
     "<rss><channel><title>Shop</title><item><g:id>K1</g:id><title>Salt &amp; <![CDATA[Pepper]]></title>
 <g:shipping><g:price>4.90 EUR</g:price></g:shipping><g:price>15.00 EUR</g:price><link>x</link>
 <g:availability>out_of_stock</g:availability></item></channel></rss>";
-
-/// A second import must change nothing.
-#[track_caller]
-fn gives(file: &str, note: &str, rows: &[&str]) {
-    let mut shop = Shop::default();
-    says(&shop.import(file).unwrap(), note);
-    assert_eq!(shop.rows(), rows);
-    let revision = shop.revision();
-    shop.import(file).unwrap();
-    assert_eq!(shop.revision(), revision);
-}
 
 #[test]
 fn shop_systems_need_no_options() {
@@ -75,7 +64,7 @@ fn other_tables_are_read_by_names_or_choices() {
     );
     gives("item_number,title,topic,cost,quantity,price\n1,a,t,5,1,9\n", "both cost and price", &["a|t||5|1"]);
     gives(
-        &format!("sku,name,price,description\nA,a,1,{}\n", "x".repeat(70_000)),
+        format!("sku,name,price,description\nA,a,1,{}\n", "x".repeat(70_000)),
         "too long",
         &["a|Other|A|100|untracked"],
     );
@@ -111,7 +100,7 @@ fn what_could_be_misread_is_refused() {
         ("sku,name,price,currency\nA,a,5,JPY\n", "prices in JPY"),
         ("sku,name,price,price\nA,a,5,6\n", "twice"),
         ("sku,name\nA,a\nA,b\n", "duplicate"),
-        ("sku,name\n,a\n", "no key"),
+        ("sku,name\nA,b\n,a\n", "no key"),
         ("sku,name\n9.78E+12,a\n", "damaged"),
         (&SQUARE.replace("2.50,", "2.50,1"), "--location"),
         (FEED.trim_end_matches("</rss>"), "cut off"),

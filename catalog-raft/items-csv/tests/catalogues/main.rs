@@ -1,7 +1,10 @@
 //! The files of shop systems, imported into the real state machine.
 
+mod doubts;
 mod formats;
 mod properties;
+mod systems;
+mod tables;
 mod updates;
 mod workbooks;
 
@@ -40,12 +43,19 @@ impl Shop {
 
     /// Updates items and sets their stock, with each row in a batch of its own. Returns the notes.
     fn import_with(&mut self, file: impl AsRef<[u8]>, options: &Options) -> Result<String, String> {
-        let (items, wrong) = (self.items(), |faults: Faults| faults.lines("file"));
-        let sheet = Sheet::open(file.as_ref(), options).map_err(|at| at.why)?;
+        self.try_import(file.as_ref(), options).map_err(|faults| {
+            let remedies = faults.remedies.iter().map(|remedy| format!("\n{}", remedy.arguments.join(" ")));
+            faults.lines("file") + &remedies.collect::<String>()
+        })
+    }
+
+    fn try_import(&mut self, file: &[u8], options: &Options) -> Result<String, Faults> {
+        let items = self.items();
+        let sheet = Sheet::open(file, options)?;
         let mut notes = sheet.notes().to_vec();
-        let entries = sheet.entries(Pricing::Store(Currency::from_code("EUR"))).map_err(wrong)?;
+        let entries = sheet.entries(Pricing::Store(Currency::from_code("EUR")))?;
         notes.extend(entries.notes.clone());
-        let plan = Plan::new(entries, &items, Existing::Update, true).map_err(wrong)?;
+        let plan = Plan::new(entries, &items, Existing::Update, true)?;
         for count in plan.counts {
             let mut patch = ItemPatch::new(count.before.item_number);
             patch.add_quantity = Some(count.on_hand as i64 - count.before.quantity as i64);
@@ -72,6 +82,8 @@ impl Shop {
             cost: details.item.cost,
             quantity: details.item.quantity,
             held: 0,
+            committed: 0,
+            locations: Vec::new(),
             per_customer: catalogue.stock(details.item.item_number).unwrap().per_customer,
             profile: details.profile.as_deref().cloned().unwrap_or_default(),
         })
@@ -95,4 +107,15 @@ impl Shop {
 #[track_caller]
 fn says(text: &str, words: &str) {
     assert!(text.contains(words), "{words:?} is not in:\n{text}");
+}
+
+/// Checks a first import, and that a second one changes nothing.
+#[track_caller]
+fn gives(file: impl AsRef<[u8]>, note: &str, rows: &[&str]) {
+    let mut shop = Shop::default();
+    says(&shop.import(&file).unwrap(), note);
+    assert_eq!(shop.rows(), rows);
+    let revision = shop.revision();
+    shop.import(&file).unwrap();
+    assert_eq!(shop.revision(), revision);
 }

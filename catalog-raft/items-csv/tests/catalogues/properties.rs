@@ -2,7 +2,7 @@
 
 use catalog_model::v2::Profile;
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
-use items_csv::{ExportColumns, For, Options, Sheet, StoredItem};
+use items_csv::{Currency, ExportColumns, For, Options, Sheet, StoredItem};
 use money::Decimal;
 use proptest::{
     collection::{btree_map, vec},
@@ -12,7 +12,7 @@ use proptest::{
     test_runner::RngSeed,
 };
 
-use crate::{Shop, formats::*, says};
+use crate::{Shop, formats::*, says, systems::*};
 
 fn written(cents: u64, [thousands, decimal]: [&str; 2], is_short: bool) -> String {
     let mut whole = (cents / 100).to_string();
@@ -29,17 +29,28 @@ fn items() -> impl Strategy<Value = Vec<StoredItem>> {
         btree_map(TEXT, TEXT, 0..3)
             .prop_map(|texts| texts.into_iter().map(|(name, value)| (name.into(), value.into())).collect::<Vec<_>>())
     };
-    let rest = (TEXT, option::of(TEXT), named(), named(), any::<[bool; 4]>(), 0..=1_u64 << 53, option::of(1..9_u64));
+    let rest = (
+        TEXT,
+        option::of(TEXT),
+        named(),
+        named(),
+        any::<[bool; 4]>(),
+        0..=1_u64 << 53,
+        option::of(1..9_u64),
+        option::of(1..1_u64 << 47),
+    );
     btree_map(TEXT, rest, 0..4).prop_map(|rows| {
         let mut items = Vec::new();
-        for (item_number, (id, (title, barcode, options, attributes, flags, cost, per_customer))) in (3..).zip(rows) {
+        for (item_number, (id, (title, barcode, options, attributes, flags, cost, per_customer, opens_at_ms))) in
+            (3..).zip(rows)
+        {
             let mut profile = Profile::default();
             [profile.sku, profile.source_id] = [flags[0], flags[1]].map(|has| has.then(|| id.as_str().into()));
             profile.barcode = barcode.map(Into::into);
             profile.product = profile.barcode.clone();
             (profile.options, profile.attributes) = (options.into_iter().rev().collect(), attributes);
-            (profile.untracked, profile.off_sale) = (flags[2], flags[3]);
-            let (title, topic) = (format!("{title}x"), format!("x{title}"));
+            (profile.untracked, profile.off_sale, profile.opens_at_ms) = (flags[2], flags[3], opens_at_ms);
+            let topic = title.chars().rev().collect();
             items.push(StoredItem {
                 item_number,
                 title,
@@ -47,6 +58,8 @@ fn items() -> impl Strategy<Value = Vec<StoredItem>> {
                 cost,
                 quantity: cost / 2,
                 held: 0,
+                committed: 0,
+                locations: Vec::new(),
                 per_customer,
                 profile,
             });
@@ -79,7 +92,7 @@ proptest! {
 
     #[test]
     fn an_export_imports_as_the_same_catalogue(items in items(), reader in select(&[For::Programs, For::Spreadsheets])) {
-        let (mut columns, mut file) = (ExportColumns::default(), Vec::new());
+        let (mut columns, mut file) = (ExportColumns::new(Currency::from_code("EUR")), Vec::new());
         items.iter().for_each(|item| columns.include(item));
         columns.write_header(&mut file, reader);
         items.iter().for_each(|item| columns.write_row(&mut file, reader, item));
@@ -112,10 +125,14 @@ proptest! {
 fn fuzz_catalogues() {
     const OWN: &str =
         "item_number,title,topic,cost,quantity,options,attributes\n1,a,t,1,1,{\"a\":\"b\"},{\"c\":\"d\"}\n";
-    fuzz("catalogues", (select(&[SHOPIFY, WOO, SQUARE, FEED, OWN]), spoilings()), |(good, spoilings)| {
-        let (mut shop, bad) = (Shop::with(good), spoil(good.into(), &spoilings));
-        frugal(paid_by(bad.len()), || drop(Sheet::open(&bad[..], &Options::default())));
-        let message = shop.import(&bad).unwrap_or_else(|why| why);
-        assert!(!message.contains(|c: char| c.is_control() && c != '\n'), "{message:?}");
-    });
+    fuzz(
+        "catalogues",
+        (select(&[SHOPIFY, WOO, SQUARE, FEED, OWN, WIX, SQUARESPACE, BIGCOMMERCE, LIGHTSPEED, EBAY]), spoilings()),
+        |(good, spoilings)| {
+            let (mut shop, bad) = (Shop::with(good), spoil(good.into(), &spoilings));
+            frugal(paid_by(bad.len()), || drop(Sheet::open(&bad[..], &Options::default())));
+            let message = shop.import(&bad).unwrap_or_else(|why| why);
+            assert!(!message.contains(|c: char| c.is_control() && c != '\n'), "{message:?}");
+        },
+    );
 }

@@ -31,18 +31,23 @@ fn ods(price: &str, repeats: u32) -> Vec<u8> {
 }
 
 fn xlsx(price: &str, strings: u64) -> Vec<u8> {
+    xlsx_with(&format!("<c><v>{price}</v></c>"), &format!("<sst uniqueCount='{strings}'></sst>"))
+}
+
+/// `cells` begin in the column of the price.
+fn xlsx_with(cells: &str, strings: &str) -> Vec<u8> {
     const TYPES: &str = "http://schemas.openxmlformats.org/officeDocument/2006/relationships";
     let link = |kind, to| {
         format!("<Relationships><Relationship Id='r1' Type='{TYPES}/{kind}' Target='{to}'/></Relationships>")
     };
     let [sku, name, title, a] = ["SKU", "Name", "Price", "A"].map(|text| format!("<c t='str'><v>{text}</v></c>"));
-    let rows = format!("<row r='2'>{sku}{name}{title}</row><row r='3'>{a}{a}<c><v>{price}</v></c></row>");
+    let rows = format!("<row r='2'>{sku}{name}{title}<c t='str'><v>Notes</v></c></row><row r='3'>{a}{a}{cells}</row>");
     archive(&[
         ("[Content_Types].xml", "<Types/>"),
         ("_rels/.rels", &link("officeDocument", "xl/workbook.xml")),
         ("xl/_rels/workbook.xml.rels", &link("worksheet", "worksheets/s.xml")),
         ("xl/workbook.xml", "<workbook><sheets><sheet name='s' r:id='r1'/></sheets></workbook>"),
-        ("xl/sharedStrings.xml", &format!("<sst uniqueCount='{strings}'></sst>")),
+        ("xl/sharedStrings.xml", strings),
         ("xl/worksheets/s.xml", &format!("<worksheet><sheetData>{rows}</sheetData></worksheet>")),
     ])
 }
@@ -61,4 +66,32 @@ fn workbooks_are_read_exactly_and_within_limits() {
     ] {
         says(&Shop::default().import(file).unwrap_err(), why);
     }
+}
+
+#[test]
+fn only_the_cells_that_are_read_must_have_values() {
+    let file = xlsx_with("<c><v>2</v></c><c t='e'><v>#SPILL!</v></c>", "<sst/>");
+    assert_eq!(Shop::with(file).rows(), ["A|Other|A|200|untracked"]);
+    let refusal = Shop::default().import(xlsx_with("<c><f>1+1</f><v></v></c>", "<sst/>")).unwrap_err();
+    ["C3", "save"].iter().for_each(|words| says(&refusal, words));
+}
+
+#[test]
+fn damaged_workbooks_are_refused_with_little_memory() {
+    let whole = xlsx("1", 0);
+    let cut_in_table = archive(&[
+        ("mimetype", "application/vnd.oasis.opendocument.spreadsheet"),
+        ("META-INF/manifest.xml", "<m/>"),
+        ("content.xml", "<office:document-content><table:table table:name='s'><table:table-row>"),
+    ]);
+    let long_text = format!("<sst><si><t>{}</t></si></sst>", "x".repeat(1 << 20));
+    for (file, why) in [
+        (whole[..whole.len() / 2].to_vec(), "damaged"),
+        (cut_in_table, "cannot be read"),
+        (xlsx_with(&"<c t='s'><v>0</v></c>".repeat(16_000), &long_text), "512 MiB"),
+    ] {
+        says(&fuzzing::frugal(700 << 20, || Shop::default().import(&file)).unwrap_err(), why);
+    }
+    let huge_count = xlsx_with("<c><v>2</v></c>", "<sst count='1' uniqueCount='999999999999'></sst>");
+    fuzzing::frugal(64 << 20, || drop(Shop::default().import(&huge_count)));
 }

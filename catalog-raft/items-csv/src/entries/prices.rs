@@ -1,0 +1,166 @@
+//! Reads what a buyer pays: the price, or the sale price if that applies, with surcharges and discounts.
+
+use catalog_model::MAX_NUMBER;
+use money::{Currency, Decimal, PriceError, split_price};
+
+use super::{
+    Pricing, Reader, Variant,
+    numbers::{PRICES, cells, separator},
+};
+use crate::{
+    Sheet, Unreadable,
+    field::Field,
+    formats::Rule,
+    header::plain,
+    mapping::currency_in,
+    remarks::shown,
+    table::{Cell, Line},
+    values,
+};
+
+/// The most decimals of any currency.
+const MAX_DECIMALS: u8 = 4;
+/// 100 percent, with [`MAX_DECIMALS`].
+const WHOLE: i128 = 1_000_000;
+
+/// Refuses prices if the store has no currency, or the file names another one anywhere. Returns a warning about costs.
+pub(super) fn check_currency(
+    sheet: &Sheet,
+    variants: &[Variant<'_>],
+    pricing: Pricing,
+) -> Result<Option<String>, Unreadable> {
+    let Pricing::Store(currency) = pricing else { return Ok(None) };
+    let named = cells(sheet, variants, &[Field::Currency]).map(|(line, cell)| (line, cell.text()));
+    let Some((first, _)) = cells(sheet, variants, &PRICES).next() else {
+        return named.filter(|_| sheet.mapping.has(Field::Cost)).try_fold(None, |_, (line, code)| {
+            values::check_cost_currency(code, currency).map_err(|why| Unreadable { line, why })
+        });
+    };
+    let names = PRICES.iter().filter_map(|field| currency_in(&sheet.mapping.names[*sheet.mapping.fields.get(field)?]));
+    let in_prices =
+        cells(sheet, variants, &PRICES).flat_map(|(line, cell)| split_price(cell.text()).0.map(|sign| (line, sign)));
+    let in_prices =
+        in_prices.filter(|(_, sign)| Currency::from_code(sign).is_some() || sign.parse().is_ok_and(money::is_symbol));
+    let mut signs = names.map(|sign| (sheet.header.0, sign)).chain(named).chain(in_prices);
+    let code = |sign| Currency::from_code(sign).map(Currency::code);
+    let Some(currency) = currency else {
+        let code = signs.find_map(|(_, sign)| code(sign)).unwrap_or("CODE, such as USD or EUR");
+        let why = format!("the file has prices, and the store has no currency yet: run catalogctl currency {code}");
+        return Err(Unreadable { line: first, why });
+    };
+    let Some((line, sign)) = signs.find(|(_, sign)| !currency.has_sign(sign)) else { return Ok(None) };
+    let (code, sign) = (code(sign).unwrap_or("CODE"), shown(sign));
+    let why = format!(
+        "the file has prices in {sign}, and the store sells in {currency}: convert them, or run catalogctl currency {code}"
+    );
+    Err(Unreadable { line, why })
+}
+
+impl Reader<'_> {
+    /// What a buyer pays, in minor units.
+    pub(super) fn cost(&mut self, variant: Variant<'_>) -> Result<Option<u64>, String> {
+        let (mapping, line) = (self.mapping, variant.line);
+        if mapping.cell(line, Field::Cost).is_some() || mapping.has(Field::Cost) && mapping.follows(Rule::Exact) {
+            return values::number("cost", mapping.text(line, Field::Cost).as_bytes(), 0).map(Some);
+        }
+        if mapping.text(variant.parent, Field::Type).eq_ignore_ascii_case("auction") {
+            self.notes.add("auctions, whose bids are no prices", line.number);
+            return Ok(None);
+        }
+        let inherits = mapping.follows(Rule::ProductRow) && mapping.cell(line, Field::Price).is_none();
+        let priced = if inherits { variant.parent } else { line };
+        let is_local = mapping.cell(line, Field::LocalPrice).is_some();
+        let regular = self.price(priced, if is_local { Field::LocalPrice } else { Field::Price })?;
+        let regular = regular.map(|price| self.adjusted(price, variant)).transpose()?;
+        let own_sale = self.price(line, Field::SalePrice)?;
+        let mut sale = own_sale;
+        if mapping.follows(Rule::ProductRow) && own_sale.is_none_or(|sale| sale == 0) {
+            let of_product = self.price(variant.parent, Field::SalePrice)?.filter(|sale| *sale > 0);
+            if of_product.is_some() && !inherits {
+                self.notes.warn(
+                    "variants with a price of their own, which their product's sale price does not change",
+                    line.number,
+                );
+            }
+            sale = of_product.filter(|_| inherits);
+        }
+        if mapping.has(Field::SaleActive) && self.flag(line, Field::SaleActive)? != Some(true) {
+            sale = None;
+        }
+        let cost = sale.map_or(regular, |sale| self.sale_or_regular(sale, regular, line));
+        if cost == Some(0) {
+            self.notes.warn("rows with a price of 0, which are free", line.number);
+        }
+        Ok(cost)
+    }
+
+    fn sale_or_regular(&mut self, sale: u64, regular: Option<u64>, line: &Line) -> Option<u64> {
+        let mapping = self.mapping;
+        if sale == 0 {
+            self.notes.add("sale prices of 0, not used", line.number);
+        } else if mapping.cell(line, Field::SaleStart).or(mapping.cell(line, Field::SaleEnd)).is_some() {
+            self.notes.warn("sale prices with dates, not used", line.number);
+        } else if mapping.follows(Rule::LowerPriceWins) && regular.is_some_and(|regular| (1..sale).contains(&regular)) {
+            self.notes.warn("sale prices above the regular price, not used", line.number);
+        } else {
+            self.notes.warn("sale prices without dates, taken as the price", line.number);
+            return Some(sale);
+        }
+        regular
+    }
+
+    /// A price with the variant's surcharge, less its product's discount.
+    fn adjusted(&mut self, price: u64, Variant { line, parent, .. }: Variant<'_>) -> Result<u64, String> {
+        let (mapping, mut price) = (self.mapping, i128::from(price));
+        if let Some(cell) = mapping.cell(line, Field::Surcharge) {
+            let text = cell.text().trim_start_matches('\'');
+            price += match text.strip_prefix(['-', '−']) {
+                Some(reduction) => -i128::from(self.amount(cell, reduction)?),
+                None => self.amount(cell, text)?.into(),
+            };
+        }
+        if let Some(cell) = mapping.cell(parent, Field::Discount) {
+            let percent =
+                money::scaled(cell.text(), separator(cell, self.separators.prices), MAX_DECIMALS).map(i128::from);
+            let before = price;
+            price = match (&*plain(mapping.text(parent, Field::DiscountMode)), percent) {
+                (_, Ok(0)) => price,
+                ("amount", _) => price - i128::from(self.amount(cell, cell.text())?),
+                ("percent", Ok(percent @ ..=WHOLE)) => (price * (WHOLE - percent) + WHOLE / 2).div_euclid(WHOLE),
+                _ => {
+                    return Err(format!(
+                        "{}, which is neither an AMOUNT nor a PERCENT of the price",
+                        mapping.quote(cell)
+                    ));
+                }
+            };
+            if price != before {
+                self.notes.warn("discounts, taken from the price", line.number);
+            }
+        }
+        let price = u64::try_from(price).ok().filter(|price| *price <= MAX_NUMBER);
+        price.ok_or_else(|| "with its surcharge and discount, the price is below 0 or too large".to_owned())
+    }
+
+    fn price(&self, line: &Line, field: Field) -> Result<Option<u64>, String> {
+        // Square's word for a price that is entered at the till.
+        let cell = self.mapping.cell(line, field).filter(|cell| !cell.text().eq_ignore_ascii_case("variable"));
+        cell.map(|cell| self.amount(cell, cell.text().trim_start_matches('\''))).transpose()
+    }
+
+    /// The minor units of `text`, which is from `cell`.
+    fn amount(&self, cell: &Cell, text: &str) -> Result<u64, String> {
+        let decimal = separator(cell, self.separators.prices);
+        let amount = match (self.pricing, split_price(text)) {
+            (Pricing::Store(Some(currency)), _) => currency.parse_with(text, decimal),
+            (_, ([before, _], _)) if before.contains(['-', '−', '(']) => Err(PriceError::Malformed),
+            (_, (_, number)) => money::scaled(number, decimal, MAX_DECIMALS),
+        };
+        amount.map_err(|error| match (self.mapping.quote(cell), error) {
+            (cell, PriceError::Malformed) if decimal == Some(Decimal::Comma) => {
+                format!("{cell}, which is not an amount such as 12,50")
+            }
+            (cell, error) => format!("{cell}, which {error}"),
+        })
+    }
+}

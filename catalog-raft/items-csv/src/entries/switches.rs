@@ -1,0 +1,102 @@
+//! Reads whether an item is tracked, whether it is on sale, and when its sale opens.
+
+use jiff::Timestamp;
+
+use super::{Entry, Reader, Variant};
+use crate::{
+    field::Field,
+    flags::{flag, has_quantity, is_sold_out},
+    formats::Rule,
+    header::plain,
+    table::Line,
+};
+
+impl Reader<'_> {
+    pub(super) fn read_tracking(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), String> {
+        let (mapping, Variant { line, parent, .. }) = (self.mapping, variant);
+        let quantity = mapping.text(line, Field::Quantity);
+        entry.in_stock = if is_sold_out(quantity) { Some(false) } else { self.flag(line, Field::InStock)? };
+        entry.profile.tracked = self.tracked(variant)?;
+        let has_parents = mapping.has_any(&[Field::Type, Field::RowKind]);
+        let shares_stock = quantity.eq_ignore_ascii_case("parent")
+            || has_parents && quantity.is_empty() && has_quantity(mapping.text(parent, Field::Quantity))
+            || mapping.follows(Rule::TrackingLevel)
+                && variant.is_child()
+                && mapping.text(parent, Field::Tracked) == "product";
+        if shares_stock && entry.profile.tracked != Some(false) {
+            self.notes.warn("variants that share their parent's stock, and need a count of their own", line.number);
+            (entry.on_hand, entry.in_stock) = (None, Some(false));
+        }
+        if matches!(&*plain(mapping.text(line, Field::Backorders)), "continue" | "true" | "1" | "notify") {
+            self.notes.add("rows that allow backorders, which the store does not take", line.number);
+        }
+        Ok(())
+    }
+
+    fn tracked(&self, Variant { line, parent, .. }: Variant<'_>) -> Result<Option<bool>, String> {
+        if self.mapping.follows(Rule::TrackingLevel) {
+            return Ok(self.mapping.cell(parent, Field::Tracked).map(|level| plain(level.text()) != "none"));
+        }
+        if self.mapping.follows(Rule::TrackerName) && self.mapping.has(Field::Tracked) {
+            return Ok(Some(self.flag(line, Field::Tracked).map_or(true, |flag| flag == Some(true))));
+        }
+        if self.flag(line, Field::TrackedByDefault)? == Some(true) {
+            Ok(Some(true))
+        } else {
+            self.flag(line, Field::Tracked)
+        }
+    }
+
+    /// An item is on sale if it has a price, and neither its row nor its product's says otherwise.
+    pub(super) fn read_visibility(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), String> {
+        let (mapping, mut on_sale, mut is_hidden) = (self.mapping, None, false);
+        for line in [variant.line, variant.parent] {
+            for (field, wanted) in [(Field::OnSale, true), (Field::Status, true), (Field::Archived, false)] {
+                if let Some(flag) = self.flag(line, field)? {
+                    on_sale = Some(on_sale != Some(false) && flag == wanted);
+                }
+            }
+            match &*plain(mapping.text(line, Field::Hidden)) {
+                "unavailable" => on_sale = Some(false),
+                "hidden" => is_hidden = true,
+                _ => {}
+            }
+        }
+        if on_sale == Some(false) {
+            self.notes.add("drafts and unpublished rows, not on sale", entry.line);
+        } else if is_hidden {
+            self.notes.warn(
+                "rows that are hidden in the other shop but can be bought there, and are listed here",
+                entry.line,
+            );
+        }
+        entry.profile.on_sale = on_sale.filter(|on_sale| !(*on_sale && variant.is_orphan));
+        if entry.cost.is_none() && mapping.has_any(&[Field::Price, Field::Cost]) {
+            self.notes.warn("rows without a price, not on sale", entry.line);
+            entry.profile.on_sale = Some(false);
+        }
+        // An empty cell says nothing: to remove an opening time would open the sale, which cannot be undone.
+        if let Some(cell) = mapping.cell(variant.line, Field::OpensAt) {
+            let time_ms = cell.text().parse::<Timestamp>().ok().and_then(|time| time.as_millisecond().try_into().ok());
+            let wrong =
+                || format!("{}: write a time with its zone, as text, such as 2030-12-01T18:00Z", mapping.quote(cell));
+            entry.profile.opens_at_ms = Some(Some(time_ms.ok_or_else(wrong)?));
+        }
+        Ok(())
+    }
+
+    pub(super) fn flag(&self, line: &Line, field: Field) -> Result<Option<bool>, String> {
+        let Some(cell) = self.mapping.cell(line, field) else { return Ok(None) };
+        let is_visibility = matches!(field, Field::OnSale | Field::Status);
+        match (cell.text().trim_start_matches('\'').trim_end_matches(".0"), &*plain(cell.text())) {
+            // WooCommerce's draft and pending, and Magento's disabled.
+            ("-1" | "2", _) if is_visibility => Ok(Some(false)),
+            (_, "outofstock") if is_visibility => Ok(None),
+            (_, "inherit") => Ok(None),
+            _ => flag(cell.text()).map(Some).ok_or_else(|| {
+                let skip = field.name().map(|name| format!(", or skip the column with --column {name}="));
+                format!("{}: write true or false{}", self.mapping.quote(cell), skip.unwrap_or_default())
+            }),
+        }
+    }
+}

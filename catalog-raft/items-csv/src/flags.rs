@@ -1,0 +1,31 @@
+//! Words for yes and no, as shop systems write them and spreadsheets translate them.
+
+use crate::header::plain;
+
+const YES: &str = "true yes y x wahr vrai verdadero vero waar ja oui si sí sì sim tak да active enabled published publish unlisted \
+                   visible live instock available limitedavailability lowstock preorder backorder onbackorder availablefororder \
+                   buildtoorder";
+const NO: &str = "false no n falsch faux falso onwaar nein nee non não nie нет inactive disabled draft archived private pending \
+                  unpublished hidden outofstock soldout unavailable discontinued";
+
+/// `None` if the text is neither.
+pub fn flag(text: &str) -> Option<bool> {
+    let word = plain(text);
+    match text.trim_start_matches('\'').trim_end_matches(".0") {
+        "1" => Some(true),
+        "0" => Some(false),
+        _ if YES.split_whitespace().any(|known| known == word) => Some(true),
+        _ => NO.split_whitespace().any(|known| known == word).then_some(false),
+    }
+}
+
+/// Whether a cell for a quantity says `OutOfStock` instead.
+pub fn is_sold_out(text: &str) -> bool {
+    !text.starts_with(|c: char| c.is_ascii_digit()) && matches!(&*plain(text), "outofstock" | "soldout")
+}
+
+/// Whether a cell is neither empty nor a system's word for "no count here".
+pub fn has_quantity(text: &str) -> bool {
+    let is_word = || matches!(&*plain(text), "notstocked" | "parent" | "unlimited" | "instock") || is_sold_out(text);
+    text.starts_with(|c: char| c.is_ascii_digit()) || !text.is_empty() && !is_word()
+}

@@ -1,0 +1,86 @@
+//! Settles the names that mean different things in different people's tables.
+
+use std::collections::HashSet;
+
+use super::Mapping;
+use crate::{Options, field::Field, formats::woocommerce, table::Line};
+
+/// A number with more digits is another system's id. As an item number it would make all later ones as long.
+const MAX_NUMBER_DIGITS: usize = 9;
+
+impl Mapping {
+    pub(super) fn disambiguate(&mut self, lines: &[Line], options: &Options) -> Result<(), String> {
+        if self.fields.get(&Field::Product) == self.fields.get(&Field::Title) {
+            self.fields.remove(&Field::Product);
+        }
+        self.settle_in_stock(lines);
+        self.settle_on_sale();
+        self.settle_item_numbers(lines);
+        if options.location.is_none() && options.locations.is_none() {
+            self.settle_location(lines);
+        }
+        let Some(types) = woocommerce::type_column(self.names.len(), lines).filter(|_| !self.is_chosen(Field::Type))
+        else {
+            return Ok(());
+        };
+        // Otherwise the parents of variants would be items.
+        self.fields.insert(Field::Type, types);
+        if self.has_any(&[Field::Price, Field::Quantity]) || !options.columns.is_empty() {
+            return Ok(());
+        }
+        Err("this is a WooCommerce product export whose columns are not recognised: export all columns, or export in English"
+            .to_owned())
+    }
+
+    /// Numbers are counts, even if all are 0 or 1. Only beside another count are those a flag.
+    fn settle_in_stock(&mut self, lines: &[Line]) {
+        let has_count = self.has_any(&[Field::Quantity, Field::OnHand]) || self.is_chosen(Field::Quantity);
+        let is_count =
+            |text: &str| text.contains(|c: char| c.is_ascii_digit()) && !(has_count && matches!(text, "0" | "1"));
+        if lines.iter().any(|line| is_count(self.text(line, Field::InStock)))
+            && let Some(column) = self.fields.remove(&Field::InStock)
+            && !has_count
+        {
+            self.fields.insert(Field::Quantity, column);
+        }
+    }
+
+    /// `On Sale` means "listed" here, and "reduced" in many other systems. Where that stays open, the column is skipped and so
+    /// raises a doubt.
+    fn settle_on_sale(&mut self) {
+        let Some(&column) = self.find("on_sale").first() else { return };
+        let has_visibility = self.has_any(&[Field::OnSale, Field::Status]) || self.is_chosen(Field::OnSale);
+        if self.has(Field::SalePrice) || self.is_chosen(Field::SalePrice) {
+            if has_visibility && !self.is_chosen(Field::SaleActive) {
+                self.fields.entry(Field::SaleActive).or_insert(column);
+            }
+        } else if self.names[column] == "on_sale" && !self.is_chosen(Field::OnSale) {
+            self.fields.entry(Field::OnSale).or_insert(column);
+        }
+    }
+
+    fn settle_item_numbers(&mut self, lines: &[Line]) {
+        let Some(&column) = self.fields.get(&Field::ItemNumber) else { return };
+        let mut numbers = lines.iter().map(|line| line.text(column));
+        self.are_numbers_codes = numbers.clone().any(|text| text.starts_with('0'));
+        if self.names[column] != "item_number"
+            && self.has(Field::Title)
+            && !self.has(Field::SourceId)
+            && numbers.any(|text| text.len() > MAX_NUMBER_DIGITS && text.bytes().all(|byte| byte.is_ascii_digit()))
+        {
+            self.fields.remove(&Field::ItemNumber);
+            self.fields.insert(Field::SourceId, column);
+        }
+    }
+
+    /// In a list of products that names each once, a location is a shelf.
+    fn settle_location(&mut self, lines: &[Line]) {
+        let ids = [Field::ItemNumber, Field::SourceId, Field::Sku, Field::Barcode];
+        let key_fields = if self.has_any(&ids) { &ids[..] } else { &[Field::Title] };
+        let key = |line| key_fields.iter().map(|field| self.text(line, *field)).collect::<Vec<_>>();
+        let mut keys = HashSet::new();
+        if self.has(Field::Location) && self.has(Field::Title) && lines.iter().all(|line| keys.insert(key(line))) {
+            self.fields.remove(&Field::Location);
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! What a skipped column looks like, by its name and by its values. This never gives a column a meaning: it only makes the
+//! import ask.
+
+use std::collections::HashSet;
+
+use money::{Decimal, split_price};
+
+use crate::{
+    flags::{flag, has_quantity},
+    formats::Concern,
+    header::plain,
+};
+
+// A stem of five or more bytes counts anywhere in a name, a shorter one only as a whole word.
+const PRICE: &str = "price prices preis prix precio prezzo preço preco prijs pris cena cijena цена ціна hinta fiyat harga tarif \
+                     retail pvp vk 价格 價格 価格 가격 售价 ราคา";
+const SALE_PRICE: &str = "sale special discount reduced promo offer deal clearance angebot aktion rabatt rebaj oferta offerta \
+                          soldé remise sconto korting desconto";
+const STOCK: &str = "stock qty qoh soh quantit inventor inventar onhand onshelf availab units count bestand lager menge anzahl stück vorrat \
+                     vorrätig cantidad existenc disponib giacenz voorraad aantal estoque quantidade ilość antal stok остат количеств \
+                     库存 庫存 在庫 재고 数量";
+const VISIBILITY: &str = "visib publish active enabled status online listed live show display onsale forsale sellable sichtbar aktiv \
+                          veröffentlicht activo actif attivo publié publicado pubblicato actief zichtbaar estado état stato";
+const INVISIBILITY: &str =
+    "hidden hide inactive disabled archiv draft discontinued deleted unpublished invisible versteckt inaktiv oculto";
+
+/// These make a column something else, whatever else its name has: `Cost price`, `Minimum stock`, `Tax status`.
+const QUALIFIERS: &str = "id ids code sku no nr location warehouse date time updated created min minimum minimal mindest max maximum \
+                          low reorder restock threshold alert safety shipping versand image video meta metafield metafields label url \
+                          note notes policy tracker tracking track tracked manage type class condition seo google";
+const NO_SELLING_PRICE: &str = "cost costs purchase buying supply supplier wholesale trade compare strikethrough msrp rrp mrp uvp list \
+                                old was original previous total value per einkauf ek achat compra costo coste inkoop";
+const NO_COUNT: &str = "sold sales ordered order incoming committed reserved unavailable pack package case box per step increment value \
+                        review reviews view views word page pages keeping country discount account measure";
+const NO_VISIBILITY: &str = "tax stock inventory order payment sync name price attribute option";
+/// Names of numbers and flags that are neither price, stock nor visibility.
+const OTHER: &str = "number num ref reference ean upc gtin isbn asin barcode mpn model row line index weight gewicht peso poids gram grams \
+                     kg lb lbs oz length width height depth size volume dimension cm mm year jahr month day days age edition version \
+                     position sort rank rating score tax taxable vat mwst iva tva featured gift new virtual downloadable download \
+                     digital fragile organic vegan margin markup profit category brand vendor manufacturer attribute option variant \
+                     limit parent zip phone aisle bin shelf individually backorders allow preorder adult bundle identifier watchers bids";
+
+/// Whether a name has one of these stems.
+fn has(name: &str, stems: &str) -> bool {
+    // `minQty` and `Min. qty` have the same words.
+    let mut spaced = String::new();
+    for c in name.chars() {
+        if c.is_uppercase() && spaced.ends_with(char::is_lowercase) {
+            spaced.push(' ');
+        }
+        spaced.push(c);
+    }
+    let (words, whole): (Vec<_>, _) = (spaced.split(|c: char| !c.is_alphabetic()).map(plain).collect(), plain(name));
+    stems
+        .split_whitespace()
+        .any(|stem| if stem.len() > 4 { whole.contains(stem) } else { words.iter().any(|word| word == stem) })
+}
+
+/// Whether a column's name speaks of a concern.
+pub fn is_named(name: &str, concern: Concern) -> bool {
+    !has(name, QUALIFIERS)
+        && match concern {
+            Concern::Price => has(name, PRICE) && !has(name, NO_SELLING_PRICE) && !has(name, SALE_PRICE),
+            Concern::SalePrice => has(name, SALE_PRICE) && !has(name, NO_SELLING_PRICE),
+            Concern::Stock => has(name, STOCK) && !has(name, NO_COUNT) && !has(name, PRICE),
+            Concern::Visibility => (has(name, VISIBILITY) || hides(name)) && !has(name, NO_VISIBILITY),
+        }
+}
+
+/// Whether a yes in a column of this name would take an item off sale.
+pub fn hides(name: &str) -> bool {
+    has(name, INVISIBILITY)
+}
+
+/// Whether a name tells nothing about its column.
+pub fn is_unknown(name: &str) -> bool {
+    let known = [PRICE, SALE_PRICE, STOCK, VISIBILITY, INVISIBILITY, QUALIFIERS, NO_SELLING_PRICE, NO_COUNT, OTHER];
+    name != "#" && !known.iter().any(|stems| has(name, stems))
+}
+
+/// A cell's number in ten-thousandths, whatever its currency, unit or sign.
+pub fn amount(text: &str) -> Option<u64> {
+    let (signs, digits) = split_price(text.trim_start_matches(['\'', '-', '−']));
+    let digits = Some(digits).filter(|_| signs.iter().all(|sign| sign.chars().count() <= 4 && !sign.contains('-')))?;
+    money::scaled(digits, Decimal::shown_by(digits).or(Some(Decimal::Point)), 4).ok()
+}
+
+/// Whether most of a column's values could be those of a concern.
+pub fn has_values_of(values: &[&str], concern: Concern) -> bool {
+    /// No shop has ten million of an item, but ids and barcodes are that large.
+    const MAX_COUNT: u64 = 10_000_000 * 10_000;
+    let fits = |text: &&&str| match concern {
+        Concern::Price | Concern::SalePrice => amount(text).is_some(),
+        Concern::Stock => {
+            !has_quantity(text) || amount(text).is_some_and(|units| units % 10_000 == 0 && units < MAX_COUNT)
+        }
+        Concern::Visibility => flag(text).is_some(),
+    };
+    values.iter().filter(fits).count() * 2 > values.len()
+}
+
+/// Whether a column has only a few different values, as one of states does.
+pub fn has_few_values(values: &[&str]) -> bool {
+    let mut seen = HashSet::new();
+    values.iter().all(|text| {
+        seen.insert(text);
+        seen.len() <= 4
+    })
+}
