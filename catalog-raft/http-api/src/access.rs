@@ -21,6 +21,8 @@ pub enum Access {
     Edit,
     /// The right `operate`.
     Operate,
+    /// The rights `operate` and `read`: a subscription sends what they can read to any allowed address.
+    Webhooks,
 }
 
 /// A kind of server.

@@ -30,7 +30,7 @@ pub trait Backend: Send + Sync {
     /// The name of a replica, for `X-Served-By`.
     fn replica_name(&self, id: NodeId) -> &str;
 
-    /// Submits a command.
+    /// Submits a command. Its outcome may have notes.
     fn write<'a>(&'a self, action: Action, key: &'a Key, by: Author, deadline: Instant) -> BoxFuture<'a, Decided>;
 
     /// Submits independent orders, and returns their results in the same order.
@@ -59,6 +59,16 @@ pub trait Backend: Send + Sync {
         Box::pin(ready(Ok(work())))
     }
 
+    /// Why the layout does not let webhooks call a URL, as far as that can be told without asking for its address.
+    fn webhook_refusal(&self, _url: &str) -> Option<String> {
+        None
+    }
+
+    /// The origins from which the layout lets the page load pictures.
+    fn image_origins(&self) -> &[String] {
+        &[]
+    }
+
     /// Answers from the server's own state.
     fn local(self: Arc<Self>, endpoint: LocalEndpoint, call: Call) -> BoxFuture<'static, Handled>;
 }
@@ -76,6 +86,10 @@ impl Author {
         command
     }
 }
+
+/// The gate adds it to a request that may buy but not edit, as an extension.
+#[derive(Debug, Clone, Copy)]
+pub struct WithoutEdit;
 
 /// Produces the body of a page.
 pub type Render = Box<dyn FnOnce() -> Bytes + Send>;
@@ -99,6 +113,10 @@ pub enum LocalEndpoint {
     Cluster,
     /// `/openapi.json`, at front ends.
     OpenApi,
+    /// `/v1/items:preview`, at front ends.
+    Preview,
+    /// `/v1/items:export`, at front ends.
+    Export,
 }
 
 /// How recent a read must be.

@@ -1,6 +1,10 @@
 //! What a server has learnt about a write: its answer, or why there is none.
 
-use catalog_model::{NodeId, protocol::Refusal, v2::Answer};
+use catalog_model::{
+    NodeId,
+    protocol::Refusal,
+    v2::{Answer, Outcome},
+};
 use serde::{Deserialize, Serialize};
 
 /// The result of a write.
@@ -13,6 +17,26 @@ pub struct Placed {
     pub leader: NodeId,
     /// The outcome.
     pub answer: Answer,
+}
+
+impl Placed {
+    /// Whether the command may have been refused for the revision at which it was made.
+    pub fn is_untimely(&self) -> bool {
+        matches!(self.answer.outcome, Outcome::Expired | Outcome::Invalid)
+    }
+
+    /// The result for a command that was made before the store was reset or restored. Its revision means nothing there, and that is
+    /// no fault of the client: a retry gets a new one.
+    ///
+    /// # Errors
+    /// If it [is untimely](Self::is_untimely).
+    pub fn after_reset(self) -> Decided {
+        if self.is_untimely() {
+            Err(NotPlaced::Unavailable("the store was just reset or restored".to_owned()))
+        } else {
+            Ok(self)
+        }
+    }
 }
 
 /// Why there is no answer. All but `Unknown` mean that this attempt did not and will not place the order; an earlier one under the same

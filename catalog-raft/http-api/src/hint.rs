@@ -35,6 +35,12 @@ static AVAILABLE: LazyLock<&str> = LazyLock::new(|| {
     }
 });
 
+/// The systemd unit of a server: `catalog-raft@2` for `catalog-2`.
+pub fn unit(node: &str) -> String {
+    let (kind, id) = node.rsplit_once('-').unwrap_or((node, "1"));
+    format!("{}@{id}", if kind == "catalog" { "catalog-raft" } else { kind })
+}
+
 /// See [`TOOL`].
 #[derive(Debug, Clone, Copy)]
 pub struct Tool;

@@ -4,25 +4,30 @@
 mod conditions;
 mod count;
 mod import;
+mod name;
 mod parse;
 mod profile;
 mod query;
+mod sorting;
 #[cfg(test)]
 mod tests;
 
 use bytes::Bytes;
 use catalog_model::{
     Event, Item, Revision,
-    v2::{ItemDetails, Outcome},
+    v2::{ItemDetails, Sort},
 };
 
 pub use conditions::Conditions;
 pub use count::{parse_count, parse_counts};
 pub use import::parse_import;
-pub(crate) use import::{row_fault, row_refused, rows_taken};
+pub(crate) use import::{keys_taken, row_fault, row_refused, rows_taken};
+pub use name::no_such_item;
+pub(crate) use name::{ItemName, no_such_sku};
 pub use parse::{check_encoding, parse_change, parse_content_type, parse_if_match, parse_new_item, tags_match};
+pub(crate) use query::parse_attributes;
 pub(crate) use query::parse_max_quantity;
-pub use query::{ItemPage, parse_page};
+pub use query::{ItemPage, MAX_SKUS, parse_list, parse_page};
 
 pub use crate::{
     body::MAX_IMPORT_BODY,
@@ -41,14 +46,13 @@ pub fn etag(item: &Item) -> String {
 }
 
 /// The body of a page. `more` says whether there are further items.
-pub fn page_json(items: &[ItemDetails], more: bool, revision: Revision) -> Bytes {
-    to_bytes(&page(items, more, revision))
+pub fn page_json(items: &[ItemDetails], sort: Option<Sort>, more: bool, revision: Revision) -> Bytes {
+    to_bytes(&page(items, sort, more, revision))
 }
 
-pub(crate) fn page(items: impl IntoIterator<Item: Into<json::Item>>, more: bool, revision: Revision) -> json::ItemPage {
-    let items: Vec<json::Item> = items.into_iter().map(Into::into).collect();
-    let next = items.last().filter(|_| more).map(|last| last.item_number.to_string());
-    json::ItemPage { items, next, revision }
+pub(crate) fn page(items: &[ItemDetails], sort: Option<Sort>, more: bool, revision: Revision) -> json::ItemPage {
+    let next = items.last().filter(|_| more).map(|last| sorting::cursor(sort, &last.item));
+    json::ItemPage { items: items.iter().map(Into::into).collect(), next, revision }
 }
 
 /// The data of a watch event.
@@ -59,12 +63,6 @@ pub fn event_json(event: &Event) -> Bytes {
 /// Without spare capacity, because caches keep these bytes.
 fn to_bytes(document: &impl serde::Serialize) -> Bytes {
     json::to_vec(document).into_boxed_slice().into()
-}
-
-/// The problem for an unknown item number.
-pub fn no_such_item(item_number: u64) -> Problem {
-    Problem::of(&Outcome::NoSuchItem { item_number }, format!("there is no item {item_number}"))
-        .with("item_number", item_number)
 }
 
 /// The problem for a value of an item that is out of range.

@@ -6,9 +6,11 @@ use tokio::time::Instant;
 use crate::{
     backend::{Backend, Origin, Read, ReadOptions},
     json::schema::kind_names,
+    locations::parse_code,
     page::{is_newest_first, parse_after, parse_limit, parse_number},
     problem::{Problem, bad_request},
     response::Refused,
+    time::{Period, to_millis},
 };
 
 /// `parameter` looks up a query parameter.
@@ -19,6 +21,9 @@ pub fn parse_query<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Result<Jo
     let after = parse_after(parameter("after"), |text| text.parse().ok())?;
     let mut query = JournalQuery::new(after, parse_limit(parameter("limit"))?, is_newest_first(parameter("order"))?);
     query.item = parameter("item").map(parse_number).transpose()?;
+    query.location = parameter("location").map(parse_code).transpose().map_err(bad_request)?;
+    let Period { from, to, .. } = Period::parse(parameter("from"), parameter("to"), parameter("zone"))?;
+    (query.from_ms, query.to_ms) = (from.map(to_millis), to.map(to_millis));
     if let Some(list) = parameter("kind") {
         query.kinds = list.split(',').map(parse_kind).collect::<Result<_, _>>()?;
         query.kinds.sort_unstable();
@@ -51,9 +56,12 @@ pub async fn read_page(
 }
 
 fn cursor_gone(resume_after: Cursor) -> Problem {
-    let detail = format!(
-        "this cursor names no entry, as after a restore from a backup: discard the entries that you read after \
-         {resume_after}, and resume there"
-    );
+    let advice = if resume_after == Cursor::START {
+        "it may be from another store or another restore: discard all entries that you read, and start from the beginning"
+            .to_owned()
+    } else {
+        format!("discard the entries that you read after {resume_after}, and resume there")
+    };
+    let detail = format!("this cursor names no entry, as after a restore from a backup; {advice}");
     Problem::new(410, "cursor-gone", detail).with("resume_after", resume_after.to_string())
 }

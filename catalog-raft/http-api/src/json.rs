@@ -4,24 +4,31 @@
 //! `Option`, so that a client can read both during an upgrade.
 
 mod access;
+mod changes;
 mod customers;
 mod holds;
 mod items;
 mod journal;
+mod movements;
 mod orders;
+mod preview;
 mod problem;
 mod profile;
 mod sales;
 pub mod schema;
 mod shop;
 mod stock;
+mod summary;
 mod time;
 mod waiting;
+mod warehouse;
 mod watch;
+mod webhooks;
 
 pub use self::{
-    access::*, customers::*, holds::*, items::*, journal::*, orders::*, problem::*, profile::Options, sales::*,
-    shop::*, stock::*, time::Time, waiting::*, watch::*,
+    access::*, changes::*, customers::*, holds::*, items::*, journal::*, movements::*, orders::*, preview::*,
+    problem::*, profile::Options, sales::*, shop::*, stock::*, summary::*, time::Time, waiting::*, warehouse::*,
+    watch::*, webhooks::*,
 };
 pub use crate::number::Integer;
 

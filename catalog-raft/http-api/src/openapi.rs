@@ -34,8 +34,10 @@ use crate::{
         (name = "items", description = "The catalogue and its stock."),
         (name = "orders", description = "Orders, returns and cancellations."),
         (name = "holds", description = "Units that are kept for a customer who is about to pay."),
+        (name = "warehouse", description = "Locations, transfers and shipments."),
         (name = "reports", description = "The journal of all movements, and sales."),
         (name = "changes", description = "Changes of items as they happen."),
+        (name = "webhooks", description = "Subscriptions, by which the store calls other systems."),
         (name = "server", description = "The cluster, health, metrics, and this document."),
     ),
     components(schemas(
@@ -59,6 +61,30 @@ pub fn document() -> openapi::OpenApi {
         document.paths.add_path_operation(&route.path, vec![route.method.clone()], complete(route));
     }
     document
+}
+
+/// Lists the values of each enum as `x-extensible-enum`. Generated clients refuse a value that `enum` lacks, and later versions
+/// add some.
+pub fn open_enums(document: &mut openapi::OpenApi) {
+    fn open(schema: &mut RefOr<openapi::Schema>) {
+        match schema {
+            RefOr::T(openapi::Schema::Object(object)) => {
+                object.properties.values_mut().for_each(open);
+                // What has a default is a choice of the client.
+                if let Some(values) = object.enum_values.take_if(|_| object.default.is_none()) {
+                    object.extensions.get_or_insert_default().insert("x-extensible-enum".to_owned(), values.into());
+                }
+            }
+            RefOr::T(openapi::Schema::Array(array)) => {
+                if let openapi::schema::ArrayItems::RefOrSchema(items) = &mut array.items {
+                    open(items);
+                }
+            }
+            RefOr::T(openapi::Schema::OneOf(choices)) => choices.items.iter_mut().for_each(open),
+            _ => {}
+        }
+    }
+    document.components.iter_mut().flat_map(|components| components.schemas.values_mut()).for_each(open);
 }
 
 fn complete(route: &Route) -> Operation {
@@ -122,6 +148,7 @@ fn describe_access(access: Access) -> Option<&'static str> {
         Access::Buy | Access::UndoSale => "`buy`",
         Access::Edit => "`edit`",
         Access::Operate => "`operate`",
+        Access::Webhooks => "`operate` and `read`",
     })
 }
 

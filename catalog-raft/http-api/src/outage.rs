@@ -2,7 +2,7 @@
 
 use std::net::{IpAddr, SocketAddr};
 
-use crate::hint::TOOL;
+use crate::hint::{TOOL, unit};
 
 /// One server.
 #[derive(Debug, Clone, Copy)]
@@ -16,8 +16,8 @@ pub struct Server<'a> {
 }
 
 /// Why nothing can be bought, in one sentence; `None` if orders work. `is_led` says whether a majority of the catalogs
-/// agrees on a leader.
-pub fn explain(servers: &[Server<'_>], is_led: bool) -> Option<String> {
+/// agrees on a leader, and `is_installed` whether the servers are services, even on loopback.
+pub fn explain(servers: &[Server<'_>], is_led: bool, is_installed: bool) -> Option<String> {
     let of_kind = |kind: &str| servers.iter().filter(|server| server.name.starts_with(kind)).copied().collect();
     let (catalogs, orders): (Vec<_>, Vec<_>) = (of_kind("catalog-"), of_kind("order-"));
     let (all, needed) = (catalogs.len(), catalogs.len() / 2 + 1);
@@ -37,7 +37,7 @@ pub fn explain(servers: &[Server<'_>], is_led: bool) -> Option<String> {
     } else {
         return None;
     };
-    Some(format!("nothing can be bought: {what}; {}", start(&lost)))
+    Some(format!("nothing can be bought: {what}; {}", start(&lost, is_installed)))
 }
 
 fn down<'a>(of: &[Server<'a>]) -> Vec<Server<'a>> {
@@ -45,16 +45,17 @@ fn down<'a>(of: &[Server<'a>]) -> Vec<Server<'a>> {
 }
 
 /// How to start these servers.
-fn start(down: &[Server<'_>]) -> String {
+pub fn start(down: &[Server<'_>], is_installed: bool) -> String {
     let names: Vec<&str> = down.iter().map(|server| server.name).collect();
     let names = names.join(", ");
     let Some(elsewhere) = down.iter().find(|server| !is_here(server.address)) else {
-        return format!("{TOOL} up starts {names}");
+        let units: Vec<_> = down.iter().map(|server| unit(server.name)).collect();
+        let command = if is_installed { format!("systemctl start {}", units.join(" ")) } else { format!("{TOOL} up") };
+        return format!("{command} starts {names}");
     };
-    let (kind, id) = elsewhere.name.rsplit_once('-').unwrap_or((elsewhere.name, "1"));
-    let unit = if kind == "catalog" { "catalog-raft" } else { kind };
     format!(
-        "start {names} on their own machines, with systemd as in `systemctl start {unit}@{id}` at {}",
+        "start {names} on their own machines, with systemd as in `systemctl start {}` at {}",
+        unit(elsewhere.name),
         elsewhere.address
     )
 }
@@ -77,7 +78,7 @@ mod tests {
             address: &address,
             answers: !name.ends_with('!'),
         };
-        explain(&names.to_owned().leak().split(' ').map(server).collect::<Vec<_>>(), is_led)
+        explain(&names.to_owned().leak().split(' ').map(server).collect::<Vec<_>>(), is_led, false)
     }
 
     #[test]
@@ -109,5 +110,7 @@ mod tests {
         let elsewhere =
             told("catalog-1! catalog-2! catalog-3 order-1 frontend-1", "10.1.0.11", false).expect("no quorum");
         assert!(elsewhere.contains("`systemctl start catalog-raft@1` at 10.1.0.11:1"), "{elsewhere}");
+        let down = ["catalog-4", "order-1"].map(|name| Server { name, address: "127.0.0.1:1", answers: false });
+        assert_eq!(start(&down, true), "systemctl start catalog-raft@4 order@1 starts catalog-4, order-1");
     }
 }

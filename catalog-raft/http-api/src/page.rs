@@ -2,11 +2,12 @@
 
 use catalog_model::{
     ItemNumber, MAX_BUYER_TEXT, MAX_NUMBER, OrderId, Version,
-    v2::{HoldQuery, OrderQuery, OrderState},
+    v2::{Fulfilment, HoldQuery, MAX_REASON, OrderQuery, OrderState},
 };
 
 use crate::{
     body::optional_text,
+    locations::parse_code,
     problem::{Problem, bad_request},
     time::{Period, to_millis},
 };
@@ -20,8 +21,12 @@ pub const DEFAULT_PAGE: u32 = 100;
 pub fn parse_order_search<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Result<OrderQuery, Problem> {
     let mut query = parse_order_query(parameter("limit"), parameter("after"), parameter("order"))?;
     query.customer = parse_customer(parameter("customer"))?;
+    query.reference = parse_reference(parameter("reference"))?;
+    query.id_suffix = parameter("id_suffix").map(parse_id_suffix).transpose()?;
     query.item = parameter("item").map(parse_number).transpose()?;
     query.state = parameter("state").map(parse_order_state).transpose()?;
+    query.fulfilment = parameter("fulfilment").map(parse_fulfilment).transpose()?;
+    query.location = parameter("location").map(parse_code).transpose().map_err(bad_request)?;
     let Period { from, to, .. } = Period::parse(parameter("from"), parameter("to"), parameter("zone"))?;
     (query.from_ms, query.to_ms) = (from.map(to_millis), to.map(to_millis));
     Ok(query)
@@ -30,6 +35,27 @@ pub fn parse_order_search<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Re
 pub(crate) fn parse_customer(text: Option<&str>) -> Result<Option<String>, Problem> {
     optional_text("customer", text.map(Into::into), MAX_BUYER_TEXT).map_err(bad_request)?;
     Ok(text.map(Into::into))
+}
+
+pub(crate) fn parse_reference(text: Option<&str>) -> Result<Option<String>, Problem> {
+    optional_text("reference", text.map(Into::into), MAX_REASON).map_err(bad_request)?;
+    Ok(text.map(Into::into))
+}
+
+fn parse_id_suffix(text: &str) -> Result<u32, Problem> {
+    let bytes = hex::FromHex::from_hex(text);
+    bytes
+        .map(u32::from_be_bytes)
+        .map_err(|_| bad_request("id_suffix must be the last eight characters of an order's id"))
+}
+
+fn parse_fulfilment(text: &str) -> Result<Fulfilment, Problem> {
+    match text {
+        "unshipped" => Ok(Fulfilment::Unshipped),
+        "partly-shipped" => Ok(Fulfilment::PartlyShipped),
+        "shipped" => Ok(Fulfilment::Shipped),
+        _ => Err(bad_request("fulfilment must be unshipped, partly-shipped or shipped")),
+    }
 }
 
 fn parse_order_state(text: &str) -> Result<OrderState, Problem> {

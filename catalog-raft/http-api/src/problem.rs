@@ -80,7 +80,7 @@ impl Problem {
     }
 
     /// The code in words: `Out of stock`.
-    fn title(&self) -> String {
+    pub(crate) fn title(&self) -> String {
         let mut title = self.code.replace('-', " ");
         if let Some(first) = title.get_mut(..1) {
             first.make_ascii_uppercase();

@@ -7,10 +7,11 @@ use catalog_model::{
 
 use crate::{
     decided::NotPlaced,
-    items::{no_such_item, row_fault, row_refused, rows_taken},
+    items::{no_such_item, no_such_sku, row_fault, row_refused, rows_taken},
     key::Key,
     problem::Problem,
     time::rfc3339,
+    warehouse, webhooks,
 };
 
 /// Why a server cannot report the result of a command that took effect.
@@ -26,9 +27,8 @@ pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
         Outcome::RowsTaken { count, rows } => rows_taken(*count, rows),
         Outcome::NoSuchItem { item_number } => no_such_item(*item_number),
         Outcome::RowRefused { index, fault } => row_refused(*index, *fault),
-        Outcome::NoSuchSku { sku } => {
-            Problem::of(outcome, format!("there is no item with the SKU {sku:?}")).with("sku", &**sku)
-        }
+        Outcome::NoSuchSku { sku } => no_such_sku(sku),
+        Outcome::WebhookRefused(refusal) => webhooks::problem_of(refusal.fault),
         Outcome::NotOnSale { item_number, .. } => {
             Problem::of(outcome, format!("item {item_number} is not on sale")).with("item_number", *item_number)
         }
@@ -140,6 +140,7 @@ pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
             let detail = format!("item {item_number} has {on_hand} on hand now, and nothing was done: count again");
             Problem::of(outcome, detail).with("item_number", *item_number).with("on_hand", *on_hand)
         }
+        Outcome::WarehouseRefused(refusal) => warehouse::problem_of(refusal),
         Outcome::UpgradeRequired { .. } => upgrade_required(),
         _ => Problem::of(outcome, invalid().detail),
     })
@@ -173,7 +174,8 @@ pub(crate) fn already_bought() -> Problem {
     Problem::of(&Outcome::AlreadyBought, "the hold has become an order")
 }
 
-pub(crate) fn upgrade_required() -> Problem {
+/// The refusal of what not all replicas can do yet.
+pub fn upgrade_required() -> Problem {
     let detail = "this request needs a finished upgrade, and nothing was done: upgrade all servers, run \
                   `catalogctl upgrade finish`, and send it again";
     Problem::of(&Outcome::UpgradeRequired { level: 0 }, detail)

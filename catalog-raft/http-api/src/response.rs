@@ -28,6 +28,8 @@ pub const SERVED_BY: HeaderName = HeaderName::from_static("x-served-by");
 pub const CACHE_STATUS: HeaderName = HeaderName::from_static("cache-status");
 /// `Idempotency-Key`
 pub const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
+/// `Idempotent-Replayed`
+pub const REPLAYED: HeaderName = HeaderName::from_static("idempotent-replayed");
 /// `X-Min-Revision`
 pub const MIN_REVISION: HeaderName = HeaderName::from_static("x-min-revision");
 /// `Cache-Control` of reads. Caches on the way must revalidate, because nobody tells them about changes.

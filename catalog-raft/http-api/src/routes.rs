@@ -4,16 +4,21 @@
 //! `routes()` with its [`Access`].
 
 mod access;
+mod changes;
 mod customers;
+mod files;
 mod holds;
 mod items;
 mod local;
 mod orders;
+mod problems;
 mod reports;
 mod shop;
 mod stock;
 mod submit;
 mod waiting;
+mod warehouse;
+mod webhooks;
 
 use std::{future::ready, sync::LazyLock};
 
@@ -43,13 +48,18 @@ const ALL_SERVERS: &[Server] = &[Server::Frontend, Server::Order, Server::Replic
 pub(crate) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
     [
         items::routes(),
+        changes::routes(),
+        files::routes(),
         stock::routes(),
         shop::routes(),
         orders::routes(),
         customers::routes(),
         holds::routes(),
         waiting::routes(),
+        warehouse::routes(),
         reports::routes(),
+        webhooks::routes(),
+        problems::routes(),
         access::routes(),
         local::routes(),
     ]
@@ -170,15 +180,20 @@ pub fn access(method: &Method, path: &str) -> Access {
     }
 }
 
-/// As [`access`], with regard to the query: a list with items that are not on sale needs `read`.
+/// As [`access`], with regard to the query: a list with items that are not on sale needs `read`, and an order ahead of a
+/// waiting list needs `edit`.
 pub fn access_with_query(method: &Method, uri: &Uri) -> Access {
     // Every value counts, because servers differ in which of several they use.
     let mut query = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
     match access(method, uri.path()) {
         Access::Browse
-            if uri.path() == "/v1/items" && query.any(|(name, value)| name == "on_sale" && value != "true") =>
+            if matches!(uri.path(), "/v1/items" | "/v1/items:summary")
+                && query.any(|(name, value)| name == "on_sale" && value != "true") =>
         {
             Access::Read
+        }
+        Access::Buy if *method == Method::POST && query.any(|(name, value)| name == "ahead" && value != "false") => {
+            Access::Edit
         }
         access => access,
     }

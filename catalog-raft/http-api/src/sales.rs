@@ -6,9 +6,10 @@ use catalog_model::{
     v2::{ItemSales, SALES_STEP_MS, Sales, SalesQuery, Totals},
 };
 use jiff::{SignedDuration, Timestamp, ToSpan, civil::Date, tz::TimeZone};
+use money::Currency;
 
 use crate::{
-    json::{SalesGrouping, SalesReport, SalesRow, SalesTotals},
+    json::{Options, SalesGrouping, SalesReport, SalesRow, SalesTotals},
     page::{digits, parse_limit},
     problem::{Problem, bad_request},
     time::{Period, end_of, rfc3339, start_of, to_millis},
@@ -41,7 +42,7 @@ impl SalesRequest {
         let (days, bounds_ms) = split_into_days(from, to, &zone)?;
 
         let (limit, offset) = (parameter("limit"), parameter("offset"));
-        let (by, query) = match parameter("by") {
+        let (by, mut query) = match parameter("by") {
             None | Some("day") if limit.or(offset).is_some() => {
                 return Err(bad_request("limit and offset need by=item: choose days with from and to"));
             }
@@ -55,6 +56,8 @@ impl SalesRequest {
             }
             Some(_) => return Err(bad_request("by must be day or item")),
         };
+        let code = |text| Currency::from_code(text).ok_or_else(|| bad_request("currency must be an ISO 4217 code"));
+        query.currency = parameter("currency").map(code).transpose()?.map(|currency| currency.code().into());
         Ok(Self { query, by, days, zone })
     }
 
@@ -65,6 +68,7 @@ impl SalesRequest {
             item_number: Some(item.item_number),
             title: item.title.as_deref().map(Into::into),
             sku: item.sku.as_deref().map(Into::into),
+            options: (&item.options).into(),
             ..row(item.totals)
         };
         let (rows, more) = match self.by {
@@ -83,13 +87,15 @@ impl SalesRequest {
             total: total.into(),
             more,
             revision,
+            currency: sales.currency.as_deref().map(Into::into),
+            other_currencies: sales.other_currencies.iter().map(ToString::to_string).collect(),
         }
     }
 }
 
 fn row(totals: Totals) -> SalesRow {
     let SalesTotals { sold, returned, net } = totals.into();
-    SalesRow { day: None, item_number: None, title: None, sku: None, sold, returned, net }
+    SalesRow { day: None, item_number: None, title: None, sku: None, options: Options::default(), sold, returned, net }
 }
 
 /// The days that a period touches, and their bounds within it.

@@ -5,6 +5,7 @@ mod lines;
 mod parse;
 mod waiting;
 
+pub(crate) use self::lines::unpriced_lines;
 pub use self::{
     documents::{
         batch_answer, cancellation_of, hold_of, hold_page, hold_refusal, order_of, order_page, refusal, return_of,

@@ -8,26 +8,25 @@ use axum::{
     extract::{FromRequest, Request},
     http::{
         HeaderMap, Method, Uri,
-        header::{ACCEPT, CONTENT_TYPE, EXPECT, HeaderName, IF_MATCH, IF_NONE_MATCH},
+        header::{ACCEPT, CONTENT_TYPE, EXPECT, HeaderName, IF_MATCH, IF_NONE_MATCH, WWW_AUTHENTICATE},
     },
 };
 use bytes::Bytes;
-use catalog_model::{CommandId, ItemNumber, Revision};
+use catalog_model::{CommandId, Revision, v2::Action};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use tokio::time::{Instant, timeout_at};
 
 use crate::{
     access::Server,
-    backend::{Author, Backend, ReadOptions},
+    backend::{Author, Backend, ReadOptions, WithoutEdit},
     body::MAX_BODY,
-    items::{self, Conditions},
+    items::{self, Conditions, ItemName},
     key::{Key, parse_id},
-    path,
     problem::{Problem, bad_request, too_large},
     response::{EVENT_STREAM, IDEMPOTENCY_KEY, MIN_REVISION, Refused},
 };
 
-/// How much of a refused body is read, in bytes.
+/// How much of a refused body is read beyond its limit, in bytes.
 const MAX_DISCARDED: usize = 16 << 20;
 
 /// A request for a handler.
@@ -41,6 +40,7 @@ pub struct Call {
     deadline: Instant,
     query: Vec<(String, String)>,
     author: Author,
+    is_without_edit: bool,
 }
 
 /// The query parameters that a route accepts. It is the state of the route's handler.
@@ -83,7 +83,18 @@ impl Call {
         }
         let (body, deadline) = (Mutex::new(body), backend.deadline());
         let author = head.extensions.remove().unwrap_or_default();
-        Self { backend, method: head.method, uri: head.uri, headers: head.headers, body, deadline, query, author }
+        let is_without_edit = head.extensions.get::<WithoutEdit>().is_some();
+        Self {
+            backend,
+            method: head.method,
+            uri: head.uri,
+            headers: head.headers,
+            body,
+            deadline,
+            query,
+            author,
+            is_without_edit,
+        }
     }
 
     /// Refuses query parameters that the route does not declare, and repeated ones.
@@ -97,7 +108,8 @@ impl Call {
                 // Released versions of catalogctl recognise this refusal by its first words.
                 return Err(bad_request(format!("there is no argument {name:?} here; known are: {known}")));
             }
-            if server != Server::Replica && self.query[..index].iter().any(|(earlier, _)| earlier == name) {
+            let may_repeat = server == Server::Replica || name == "sku" || name == "column";
+            if !may_repeat && self.query[..index].iter().any(|(earlier, _)| earlier == name) {
                 return Err(bad_request(format!("duplicate parameter {name}")));
             }
         }
@@ -106,6 +118,21 @@ impl Call {
 
     pub(crate) fn author(&self) -> Author {
         self.author.clone()
+    }
+
+    /// Refuses what needs the right `edit` because of its body, which the gate has not seen.
+    pub(crate) fn check_right(&self, action: &Action) -> Result<(), Refused> {
+        if !(self.is_without_edit && action.sets_prices()) {
+            return Ok(());
+        }
+        let refuse = |status, code| {
+            let detail = "a line with unit_cost needs a token that may edit, and nothing was done";
+            Refused::from(Problem::new(status, code, detail).with("right", "edit"))
+        };
+        Err(match self.author.0 {
+            Some(_) => refuse(403, "not-permitted"),
+            None => refuse(401, "token-needed").with(WWW_AUTHENTICATE, "Bearer"),
+        })
     }
 
     /// The method.
@@ -119,10 +146,8 @@ impl Call {
     }
 
     /// The `{n}` of `/v1/items/{n}`. An invalid one is 404.
-    pub(crate) fn item_number(&self) -> Result<ItemNumber, Problem> {
-        let segment = self.resource();
-        let number = path::decode(segment).and_then(|text| items::parse_number(&text).ok());
-        number.ok_or_else(|| Problem::new(404, "no-such-item", format!("there is no item {segment:?}")))
+    pub(crate) fn item(&self) -> Result<ItemName, Problem> {
+        ItemName::parse(self.resource())
     }
 
     /// The `{id}` of `/v1/orders/{id}` and `/v1/holds/{id}`.
@@ -131,13 +156,28 @@ impl Call {
     }
 
     /// axum's `Path` would let malformed percent-encoding pass.
-    fn resource(&self) -> &str {
+    pub(crate) fn resource(&self) -> &str {
         self.path().split('/').nth(3).unwrap_or_default()
     }
 
     /// The time by which it must be answered.
     pub fn deadline(&self) -> Instant {
         self.deadline
+    }
+
+    /// Moves the deadline, for a body that is too large to arrive within the usual one.
+    pub fn set_deadline(&mut self, deadline: Instant) {
+        self.deadline = deadline;
+    }
+
+    /// See [`Backend::image_origins`].
+    pub fn image_origins(&self) -> &[String] {
+        self.backend.image_origins()
+    }
+
+    /// All query parameters, in their order.
+    pub fn query_pairs(&self) -> &[(String, String)] {
+        &self.query
     }
 
     /// Refuses methods that are not in the list.
@@ -208,6 +248,11 @@ impl Call {
         self.query.iter().find(|(known, _)| known == name).map(|(_, value)| value.as_str())
     }
 
+    /// All values of a query parameter.
+    pub(crate) fn query_all(&self, name: &str) -> Vec<&str> {
+        self.query.iter().filter(|(known, _)| known == name).map(|(_, value)| value.as_str()).collect()
+    }
+
     /// A boolean query parameter; false if it is absent.
     pub(crate) fn flag(&self, name: &str) -> Result<bool, Problem> {
         let value = self.query(name).map_or(Ok(false), str::parse);
@@ -243,14 +288,14 @@ impl Call {
         if self.body_mut().size_hint().lower() > most as u64 {
             // A client that sent `Expect: 100-continue` has not sent the body yet.
             if !self.headers.contains_key(EXPECT) {
-                self.discard().await;
+                self.discard(most + MAX_DISCARDED).await;
             }
             return Err(too_large(most).into());
         }
         match timeout_at(self.deadline, Limited::new(self.body_mut(), most).collect()).await {
             Ok(Ok(body)) => Ok(body.to_bytes()),
             Ok(Err(error)) if error.is::<LengthLimitError>() => {
-                self.discard().await;
+                self.discard(MAX_DISCARDED).await;
                 Err(too_large(most).into())
             }
             Ok(Err(_)) => Err(bad_request("the body is incomplete").into()),
@@ -262,10 +307,10 @@ impl Call {
         self.body.get_mut().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Reads the rest of a refused body, up to a limit and until the deadline. If the connection were closed while the
+    /// Reads the rest of a refused body, up to `left` bytes and until the deadline. If the connection were closed while the
     /// client sends, it would report a broken connection instead of the error.
-    async fn discard(&mut self) {
-        let (mut left, deadline) = (MAX_DISCARDED, self.deadline);
+    async fn discard(&mut self, mut left: usize) {
+        let deadline = self.deadline;
         let rest = async {
             while let Some(Ok(frame)) = self.body_mut().frame().await {
                 let length = frame.data_ref().map_or(0, Bytes::len);

@@ -1,7 +1,7 @@
 //! Validates stock counts.
 
 use catalog_model::{
-    ItemNumber,
+    ItemNumber, MAX_NUMBER,
     v2::{Action, CountRow, MAX_COUNT_ROWS, MAX_REASON, StockCount},
 };
 
@@ -13,6 +13,7 @@ use super::{
 use crate::{
     body::{MAX_BATCH_BODY, MAX_BODY, check_identifier, optional_text, parse},
     json::{self, Integer},
+    locations::optional_code,
     problem::{Problem, bad_request},
 };
 
@@ -21,8 +22,32 @@ use crate::{
 /// # Errors
 /// 413 or 400 if the body is malformed, 422 if a value is out of range.
 pub fn parse_count(item_number: ItemNumber, body: &[u8]) -> Result<Action, Problem> {
-    let json::StockCount { on_hand, if_on_hand, end_holds, reason } = parse("a stock count", MAX_BODY, body)?;
-    action(vec![row(item_number, &on_hand, if_on_hand)?], end_holds, reason)
+    let json::StockCount { on_hand, on_shelf, if_on_hand, if_on_shelf, location, end_holds, reason } =
+        parse("a stock count", MAX_BODY, body)?;
+    let count = json::StockRow {
+        item_number: None,
+        sku: None,
+        add_quantity: None,
+        on_hand,
+        on_shelf,
+        if_on_hand,
+        if_on_shelf,
+        location,
+    };
+    check_shape(&count)?;
+    action(vec![row(item_number, count)?], end_holds, reason)
+}
+
+fn check_shape(count: &json::StockRow) -> Result<(), Problem> {
+    if count.add_quantity.is_some() {
+        let is_count =
+            [&count.on_hand, &count.on_shelf, &count.if_on_hand, &count.if_on_shelf].iter().any(|it| it.is_some());
+        if is_count { Err(bad_request("give either add_quantity or a count with its condition")) } else { Ok(()) }
+    } else if count.on_hand.is_some() == count.on_shelf.is_some() {
+        Err(bad_request("give either on_hand or on_shelf"))
+    } else {
+        Ok(())
+    }
 }
 
 /// Parses a [`json::StockBatch`].
@@ -34,18 +59,29 @@ pub fn parse_counts(body: &[u8]) -> Result<Action, Problem> {
     if let Some(index) = counts.iter().position(|count| count.item_number.is_some() == count.sku.is_some()) {
         return Err(of_row(index, bad_request("give either item_number or sku")));
     }
-    let check = |item_number: Option<ItemNumber>, count: json::StockRow| {
+    for (index, count) in counts.iter().enumerate() {
+        check_shape(count).map_err(|problem| of_row(index, problem))?;
+    }
+    let check = |_, count: json::StockRow| {
         count.sku.as_ref().map_or(Ok(()), |sku| check_identifier("sku", sku)).map_err(invalid)?;
-        let mut row = row(item_number.unwrap_or(0), &count.on_hand, count.if_on_hand)?;
-        row.sku = count.sku.map(Into::into);
-        Ok(row)
+        let item_number = count.item_number.as_ref().map(|number| in_range("item_number", number, 1)).transpose()?;
+        row(item_number.unwrap_or(0), count)
     };
-    action(check_rows(counts, MAX_COUNT_ROWS, |count| count.item_number.clone(), check)?, end_holds, reason)
+    // An item may come once for each location. The store finds a pair that repeats.
+    let unique = |count: &json::StockRow| count.item_number.clone().filter(|_| count.location.is_none());
+    action(check_rows(counts, MAX_COUNT_ROWS, unique, check)?, end_holds, reason)
 }
 
-fn row(item_number: ItemNumber, on_hand: &Integer, if_on_hand: Option<Integer>) -> Result<CountRow, Problem> {
-    let mut row = CountRow::new(item_number, in_range("on_hand", on_hand, 0)?);
-    row.if_on_hand = if_on_hand.map(|expected| in_range("if_on_hand", &expected, 0)).transpose()?;
+fn row(item_number: ItemNumber, count: json::StockRow) -> Result<CountRow, Problem> {
+    let units = |name, units: Option<Integer>| units.map(|units| in_range(name, &units, 0)).transpose();
+    let (on_hand, on_shelf) = (units("on_hand", count.on_hand)?, units("on_shelf", count.on_shelf)?);
+    let mut row = CountRow::new(item_number, on_hand.or(on_shelf).unwrap_or(0));
+    (row.if_on_hand, row.if_on_shelf) =
+        (units("if_on_hand", count.if_on_hand)?, units("if_on_shelf", count.if_on_shelf)?);
+    (row.sku, row.is_shelf) = (count.sku.map(Into::into), on_shelf.is_some());
+    row.location = optional_code(count.location.as_deref())?;
+    let out_of_range = || invalid(format!("add_quantity must be an integer from -{MAX_NUMBER} to {MAX_NUMBER}"));
+    row.add_quantity = count.add_quantity.map(|change| change.signed().ok_or_else(out_of_range)).transpose()?;
     Ok(row)
 }
 

@@ -17,6 +17,7 @@ use super::{
 use crate::{
     body::{MAX_BATCH_BODY, parse},
     json::{ImportBatch, ImportRow, Integer, ProblemRow},
+    locations::first_stock,
     problem::{Problem, bad_request, too_large},
 };
 
@@ -30,7 +31,9 @@ const DEFAULT_TOPIC: &str = "Other";
 /// `count` is their number.
 pub fn parse_import(body: &[u8]) -> Result<Action, Problem> {
     let ImportBatch { items, existing } = parse("a batch of items", MAX_IMPORT_BODY, body)?;
-    if body.len() > MAX_BATCH_BODY && items.iter().all(|row| row.profile() == ProfilePatch::default()) {
+    if body.len() > MAX_BATCH_BODY
+        && items.iter().all(|row| row.profile() == ProfilePatch::default() && row.locations.is_none())
+    {
         return Err(too_large(MAX_BATCH_BODY));
     }
     for (index, row) in items.iter().enumerate() {
@@ -56,6 +59,7 @@ fn item_of(item_number: Option<ItemNumber>, row: ImportRow) -> Result<NewItem, P
     [item.keep_title, item.keep_topic, item.keep_cost] = absent;
     item.per_customer = row.per_customer.map(nullable_limit).transpose()?;
     item.profile = check_profile(profile)?;
+    item.elsewhere = first_stock(row.locations)?;
     Ok(item)
 }
 
@@ -91,8 +95,10 @@ pub(super) fn check_rows<R, T>(
     match bad.first() {
         None => Ok(items),
         Some(ProblemRow { index, why, .. }) => {
+            let (verb, them) = if bad.len() == 1 { ("is", "it") } else { ("are", "them") };
+            let rows = if count == 1 { "row" } else { "rows" };
             let detail = format!(
-                "row {index}: {why}; {} of {count} rows are wrong, and nothing was done: correct them",
+                "row {index}: {why}; {} of {count} {rows} {verb} wrong, and nothing was done: correct {them}",
                 bad.len()
             );
             Err(naming(Problem::new(422, "invalid", detail), bad.len() as u64, &bad[..bad.len().min(MAX_NAMED_ROWS)]))
@@ -124,6 +130,25 @@ pub(crate) fn rows_taken(count: u64, rows: &[TakenRow]) -> Problem {
         count,
         &rows.iter().map(named).collect::<Vec<_>>(),
     )
+}
+
+/// As [`rows_taken`]. If the first of them has a SKU or a source id as its key, another number would not help.
+pub(crate) fn keys_taken(count: u64, taken: &[TakenRow], rows: &[NewItem]) -> Problem {
+    let problem = rows_taken(count, taken);
+    let Some(first) = taken.first() else { return problem };
+    let row = rows.get(first.index as usize).filter(|row| row.item_number.is_none());
+    let (name, key) = match row.and_then(|row| row.profile.as_deref()) {
+        Some(ProfilePatch { source_id: Some(Some(id)), .. }) => ("source_id", id),
+        Some(ProfilePatch { sku: Some(Some(sku)), .. }) => ("sku", sku),
+        _ => return problem,
+    };
+    let others = if count > 1 { format!(" ({} more rows have this problem)", count - 1) } else { String::new() };
+    let detail = format!(
+        "row {}: item {} has the {name} {key:?} already{others}; nothing was done: set existing to keep or update",
+        first.index, first.item_number
+    );
+    let problem = Problem { detail, ..problem };
+    if name == "sku" { problem.with("sku", &**key) } else { problem }
 }
 
 /// The problem of a batch with a row that does not fit the catalogue.

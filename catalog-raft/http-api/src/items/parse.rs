@@ -9,6 +9,7 @@ use super::{invalid, profile::check_profile};
 use crate::{
     body::{MAX_BODY, optional_text, parse},
     json::{self, Integer},
+    locations::{first_stock, optional_code},
     problem::{Problem, bad_request},
 };
 
@@ -43,6 +44,7 @@ fn new_item(body: json::NewItem) -> Result<NewItem, Problem> {
     );
     item.per_customer = body.per_customer.map(|limit| in_range("per_customer", &limit, 1).map(Some)).transpose()?;
     item.profile = profile;
+    item.elsewhere = first_stock(body.locations)?;
     Ok(item)
 }
 
@@ -62,6 +64,10 @@ pub fn parse_change(item_number: ItemNumber, if_match: Option<Version>, body: &[
     patch.per_customer = body.per_customer.map(nullable_limit).transpose()?;
     if patch == ItemPatch::new(item_number) {
         return Err(bad_request("nothing to change: give title, topic, cost, add_quantity or another member"));
+    }
+    patch.location = optional_code(body.location.as_deref())?;
+    if patch.location.is_some() && patch.add_quantity.is_none() {
+        return Err(invalid("location says where add_quantity applies: give that too, or leave it out".to_owned()));
     }
     patch.if_match = if_match;
     patch.reason = optional_text("reason", body.reason, MAX_REASON).map_err(invalid)?;

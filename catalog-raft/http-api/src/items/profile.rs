@@ -1,6 +1,6 @@
 //! Validates the identifiers, options and attributes in a request.
 
-use catalog_model::v2::{MAX_ATTRIBUTE_BYTES, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, Profile, ProfilePatch};
+use catalog_model::v2::{MAX_ATTRIBUTE_BYTES, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, NamedTexts, Profile, ProfilePatch};
 
 use super::invalid;
 use crate::{body::check_identifier, problem::Problem};
@@ -16,7 +16,7 @@ pub(super) fn check_profile(patch: ProfilePatch) -> Result<Option<Box<ProfilePat
         text.as_ref().map_or(Ok(()), |text| check_identifier(name, text)).map_err(invalid)?;
     }
     if !profile.is_well_formed() {
-        return Err(beyond_limits("options", MAX_OPTION_BYTES));
+        return Err(beyond_limits("options", MAX_OPTION_BYTES, &profile.options));
     }
     // Removals go into the log too, so there may be no more than an item can have.
     let removed = patch.attributes.iter().filter(|(_, value)| value.is_none()).map(|(name, _)| name.len());
@@ -24,13 +24,17 @@ pub(super) fn check_profile(patch: ProfilePatch) -> Result<Option<Box<ProfilePat
         || removed.clone().count() > MAX_NAMED_TEXTS
         || removed.sum::<usize>() > MAX_ATTRIBUTE_BYTES
     {
-        return Err(beyond_limits("attributes", MAX_ATTRIBUTE_BYTES));
+        return Err(beyond_limits("attributes", MAX_ATTRIBUTE_BYTES, &profile.attributes));
     }
     Ok(Some(Box::new(patch)))
 }
 
-fn beyond_limits(name: &str, max_bytes: usize) -> Problem {
+fn beyond_limits(name: &str, max_bytes: usize, texts: &NamedTexts) -> Problem {
+    let sizes = texts.iter().map(|(name, value)| (name.len() + value.len(), name));
+    let longest = sizes.clone().max().filter(|_| sizes.map(|(bytes, _)| bytes).sum::<usize>() > max_bytes);
+    let advice =
+        longest.map(|(bytes, name)| format!(": shorten \"{name:.40}\", which has {bytes}")).unwrap_or_default();
     invalid(format!(
-        "{name} must have at most {MAX_NAMED_TEXTS} distinct, non-empty names, and {max_bytes} bytes in all"
+        "{name} must have at most {MAX_NAMED_TEXTS} distinct, non-empty names, and {max_bytes} bytes in all{advice}"
     ))
 }

@@ -5,12 +5,18 @@ use catalog_model::{
     v2::{ItemQuery, SaleFilter},
 };
 
-use super::parse_number;
+use super::{
+    parse_number,
+    sorting::{parse_cursor, parse_sort},
+};
 use crate::{
     body::check_identifier,
     page::{DEFAULT_PAGE, MAX_PAGE, digits, parse_after, parse_limit},
     problem::{Problem, bad_request},
 };
+
+/// The most SKUs in one query.
+pub const MAX_SKUS: usize = 200;
 
 /// The query parameters of `GET /v1/items`, as text.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -21,7 +27,7 @@ pub struct ItemPage<'a> {
     pub q: Option<&'a str>,
     /// The maximum number of items.
     pub limit: Option<&'a str>,
-    /// Only numbers above this one.
+    /// `next` of the previous page.
     pub after: Option<&'a str>,
     /// Only the item with this SKU.
     pub sku: Option<&'a str>,
@@ -33,16 +39,22 @@ pub struct ItemPage<'a> {
     pub numbers: Option<&'a str>,
     /// `true`, `false` or `any`.
     pub on_sale: Option<&'a str>,
+    /// `prefix` or `fuzzy`.
+    pub matching: Option<&'a str>,
+    /// `title`, `cost` or `quantity`, with `-` before it to reverse the order.
+    pub sort: Option<&'a str>,
 }
 
 impl<'a> ItemPage<'a> {
     /// The names of the parameters.
-    pub const NAMES: [&'static str; 9] =
-        ["topic", "q", "limit", "after", "sku", "barcode", "product", "numbers", "on_sale"];
+    pub const NAMES: [&'static str; 11] =
+        ["topic", "q", "limit", "after", "sku", "barcode", "product", "numbers", "on_sale", "match", "sort"];
 
     /// Takes values in the order of [`ItemPage::NAMES`].
-    pub fn new([topic, q, limit, after, sku, barcode, product, numbers, on_sale]: [Option<&'a str>; 9]) -> Self {
-        Self { topic, q, limit, after, sku, barcode, product, numbers, on_sale }
+    pub fn new(
+        [topic, q, limit, after, sku, barcode, product, numbers, on_sale, matching, sort]: [Option<&'a str>; 11],
+    ) -> Self {
+        Self { topic, q, limit, after, sku, barcode, product, numbers, on_sale, matching, sort }
     }
 }
 
@@ -57,7 +69,12 @@ pub fn parse_page(page: ItemPage<'_>) -> Result<ItemQuery, Problem> {
         (Some(numbers), None) => DEFAULT_PAGE.max(numbers.len() as u32),
         (_, limit) => parse_limit(limit)?,
     };
-    let after = parse_after(page.after, |text| digits(text).filter(|number| *number <= MAX_NUMBER))?;
+    let sort = page.sort.map(parse_sort).transpose()?;
+    let cursor = |text: &str| match sort {
+        Some(sort) => parse_cursor(sort, text),
+        None => digits(text).filter(|number| *number <= MAX_NUMBER).map(|number| (number, Vec::new())),
+    };
+    let (after, after_key) = parse_after(page.after, cursor)?.unzip();
     if page.topic.is_some_and(|topic| topic.len() > MAX_TOPIC) {
         return Err(bad_request(format!("topic is longer than {MAX_TOPIC} bytes")));
     }
@@ -67,6 +84,12 @@ pub fn parse_page(page: ItemPage<'_>) -> Result<ItemQuery, Problem> {
     query.barcode = identifier("barcode", page.barcode)?;
     query.product = identifier("product", page.product)?;
     query.numbers = numbers;
+    (query.sort, query.after_key) = (sort, after_key.unwrap_or_default());
+    query.fuzzy = match page.matching {
+        None | Some("prefix") => false,
+        Some("fuzzy") => page.q.is_some(),
+        Some(_) => return Err(bad_request("match must be prefix or fuzzy")),
+    };
     query.on_sale = match page.on_sale {
         None | Some("true") => SaleFilter::OnSale,
         Some("false") => SaleFilter::OffSale,
@@ -74,6 +97,35 @@ pub fn parse_page(page: ItemPage<'_>) -> Result<ItemQuery, Problem> {
         Some(_) => return Err(bad_request("on_sale must be true, false or any")),
     };
     Ok(query)
+}
+
+/// As [`parse_page`], with all values of `sku` in place of that in `page`, and with the parameter `attributes`.
+///
+/// # Errors
+/// 400 with what is wrong.
+pub fn parse_list(page: ItemPage<'_>, skus: &[&str], attributes: Option<&str>) -> Result<ItemQuery, Problem> {
+    if skus.len() > MAX_SKUS {
+        return Err(bad_request(format!("sku can be given at most {MAX_SKUS} times: ask for the rest separately")));
+    }
+    let mut query = parse_page(ItemPage { sku: skus.first().copied().filter(|_| skus.len() == 1), ..page })?;
+    query.without_attributes = !parse_attributes(attributes)?;
+    if skus.len() > 1 {
+        skus.iter().try_for_each(|sku| check_identifier("sku", sku)).map_err(bad_request)?;
+        // Sorted, so that one cache entry serves every order of them.
+        let mut skus = skus.to_vec();
+        skus.sort_unstable();
+        skus.dedup();
+        if page.limit.is_none() {
+            query.limit = query.limit.max(Some(skus.len() as u32));
+        }
+        query.skus = Some(skus.into_iter().map(Into::into).collect());
+    }
+    Ok(query)
+}
+
+/// Whether items are to have their attributes.
+pub(crate) fn parse_attributes(text: Option<&str>) -> Result<bool, Problem> {
+    text.map_or(Ok(true), str::parse).map_err(|_| bad_request("attributes must be true or false"))
 }
 
 pub(crate) fn parse_max_quantity(text: &str) -> Result<u64, Problem> {

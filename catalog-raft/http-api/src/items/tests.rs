@@ -26,13 +26,15 @@ fn items_and_pages_are_exact() {
     assert_eq!(item_json(&ItemDetails::new(item())), expected);
     assert_eq!(etag(&item()), "\"41.3\"");
     let page = format!(r#"{{"items":[{expected}],"next":"4","revision":44}}"#);
-    assert_eq!(page_json(&[ItemDetails::new(item())], true, 44), page);
-    assert_eq!(page_json(&[], false, 44), r#"{"items":[],"next":null,"revision":44}"#);
+    assert_eq!(page_json(&[ItemDetails::new(item())], None, true, 44), page);
+    assert_eq!(page_json(&[], None, false, 44), r#"{"items":[],"next":null,"revision":44}"#);
 }
 
 #[test]
 fn stock_is_exact() {
-    let stock = |per_customer| to_bytes(&json::Stock::new(Stock { available: 98, held: 2, per_customer }, 41));
+    let stock = |per_customer| {
+        to_bytes(&json::Stock::new(Stock { available: 98, held: 2, per_customer }, &Default::default(), 41))
+    };
     assert_eq!(stock(None), r#"{"available":98,"held":2,"on_hand":100,"revision":41}"#);
     assert_eq!(stock(Some(4)), r#"{"available":98,"held":2,"on_hand":100,"per_customer":4,"revision":41}"#);
 }

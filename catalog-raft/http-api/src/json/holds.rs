@@ -45,6 +45,18 @@ pub struct NewHold {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<u32>, minimum = 1, maximum = 2592000)]
     pub wait_seconds: Option<Integer>,
+    /// The locations that may give the units, in order of preference. By default those that sell always, by priority.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<schema::LocationCode>>, min_items = 1, max_items = 100)]
+    pub locations: Option<Vec<String>>,
+    /// If false, all lines must come from one location.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = true)]
+    pub split: Option<bool>,
+    /// Your own number for the order. Orders can be found by it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Reference>)]
+    pub reference: Option<String>,
 }
 
 /// An extension of a hold.
@@ -97,6 +109,14 @@ pub struct Hold {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, nullable = false)]
     pub ticket: Option<u64>,
+    /// The currency in whose minor units its prices are. Absent until the shop has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub currency: Option<String>,
+    /// Your own number for the order. Orders can be found by it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Reference)]
+    pub reference: Option<String>,
 }
 
 /// `held` and `ended` are holds. `waiting` is a place in a waiting list, and the others are places that got no units.

@@ -9,9 +9,9 @@ use catalog_model::{
 use serde::{Deserialize, Serialize};
 use utoipa::{ToSchema, openapi::ObjectBuilder};
 
-use super::{Integer, Options, Time, profile::with_profile, schema};
+use super::{Integer, LocationStock, Options, Stock, Time, UnitsAt, profile::with_profile, schema};
 use crate::{
-    object::{nullable, objects, optional_object},
+    object::{nullable, objects, optional_object, optional_objects},
     time::rfc3339,
 };
 
@@ -75,7 +75,7 @@ pub struct Item {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub held: Option<u64>,
-    /// With `stock=true`: `quantity` plus `held`.
+    /// With `stock=true`: `quantity` plus `held` plus `set_aside`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub on_hand: Option<u64>,
@@ -83,12 +83,27 @@ pub struct Item {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Quantity)]
     pub per_customer: Option<u64>,
+    /// With `stock=true`: units that are sold and not shipped, if the shop has shipments.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub committed: Option<u64>,
+    /// With `stock=true`: `on_hand` plus `committed`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub on_shelf: Option<u64>,
+    /// With `stock=true`: free units at locations that do not sell always, if the shop has locations.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub set_aside: Option<u64>,
+    /// With `stock=true`: the stock at each of them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub locations: Vec<LocationStock>,
 }
 
 /// A page of items.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ItemPage {
-    /// Sorted by number.
+    /// Sorted by number, or as `sort` says.
     #[schema(max_items = 1000)]
     pub items: Vec<Item>,
     /// The `after` of the next page; null on the last page.
@@ -124,6 +139,10 @@ with_profile! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Quantity>)]
         pub per_customer: Option<Integer>,
+        /// The units of a new item at other locations than `main`, which gets `quantity`.
+        #[serde(default, deserialize_with = "optional_objects", skip_serializing_if = "Option::is_none")]
+        #[schema(max_items = 99)]
+        pub locations: Option<Vec<UnitsAt>>,
     }
 }
 
@@ -162,6 +181,10 @@ with_profile! {
         /// Applies the change only if the item still has these values. Unlike `If-Match`, it ignores sales.
         #[serde(default, deserialize_with = "optional_object", skip_serializing_if = "Option::is_none")]
         pub if_unchanged: Option<Box<ItemValues>>,
+        /// Where `add_quantity` applies. Without it, units come to `main`, and go as they would for an order.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schema(value_type = Option<schema::LocationCode>)]
+        pub location: Option<String>,
     }
 }
 
@@ -234,6 +257,10 @@ with_profile! {
         #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Quantity>)]
         pub per_customer: Option<Option<Integer>>,
+        /// The units of a new item at other locations than `main`, which gets `quantity`.
+        #[serde(default, deserialize_with = "optional_objects", skip_serializing_if = "Option::is_none")]
+        #[schema(max_items = 99)]
+        pub locations: Option<Vec<UnitsAt>>,
     }
 }
 
@@ -271,6 +298,14 @@ impl Item {
         self.on_sale.unwrap_or(true)
     }
 
+    /// The item with this stock. Its quantity is replaced too, so that all units are from one moment.
+    #[must_use]
+    pub fn with_stock(self, stock: Stock) -> Self {
+        let Stock { available, held, on_hand, committed, on_shelf, set_aside, locations, per_customer, .. } = stock;
+        let (held, on_hand) = (Some(held), on_hand.or(Some(available + held)));
+        Self { quantity: available, held, on_hand, committed, on_shelf, set_aside, locations, per_customer, ..self }
+    }
+
     /// Its profile, as the store has it.
     pub fn profile(&self) -> Profile {
         let mut profile = Profile::default();
@@ -302,10 +337,10 @@ impl From<&catalog_model::Item> for Item {
 }
 
 impl From<&ItemDetails> for Item {
-    fn from(ItemDetails { item, stock, profile, .. }: &ItemDetails) -> Self {
+    fn from(ItemDetails { item, stock, profile, warehouse, .. }: &ItemDetails) -> Self {
         let none = Profile::default();
         let profile = profile.as_deref().unwrap_or(&none);
-        Self {
+        let document = Self {
             sku: profile.sku.as_deref().map(Into::into),
             barcode: profile.barcode.as_deref().map(Into::into),
             product: profile.product.as_deref().map(Into::into),
@@ -315,10 +350,13 @@ impl From<&ItemDetails> for Item {
             tracked: profile.untracked.then_some(false),
             on_sale: profile.off_sale.then_some(false),
             opens_at: profile.opens_at_ms.map(rfc3339),
-            held: stock.map(|stock| stock.held),
-            on_hand: stock.map(|stock| stock.available + stock.held),
-            per_customer: stock.and_then(|stock| stock.per_customer),
             ..Self::from(item)
+        };
+        match stock {
+            Some(stock) => {
+                document.with_stock(Stock::new(*stock, warehouse.as_deref().unwrap_or(&Default::default()), 0))
+            }
+            None => document,
         }
     }
 }

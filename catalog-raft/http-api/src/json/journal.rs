@@ -4,7 +4,7 @@ use catalog_model::v2;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::schema;
+use super::{ChangeAt, schema};
 use crate::time::rfc3339;
 
 /// A page of the journal.
@@ -47,9 +47,17 @@ pub struct JournalEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub reason: Option<String>,
-    /// Sorted by item number. An entry without an `order` has one.
+    /// Sorted by item number. An entry without an `order` has one, unless it is a transfer.
     #[schema(max_items = 100)]
     pub lines: Vec<JournalLine>,
+    /// The currency in whose minor units its prices are. Absent until the shop has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub currency: Option<String>,
+    /// The reference of a shipment, or else that of the order.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub reference: Option<String>,
 }
 
 /// What an entry says of one item.
@@ -58,9 +66,9 @@ pub struct JournalLine {
     /// The item.
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: u64,
-    /// The units that were sold, returned, adjusted or withdrawn. For other kinds, the units on hand afterwards.
+    /// The units that were sold, returned, shipped, moved, adjusted or withdrawn. For other kinds, the units on hand afterwards.
     pub quantity: u64,
-    /// The change of available plus held units.
+    /// The change of the units on hand, at all locations.
     pub on_hand_change: i64,
     /// The price in the order, or else the item's.
     #[schema(value_type = schema::Number)]
@@ -73,6 +81,13 @@ pub struct JournalLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
+    /// The locations concerned. Absent for a price, and before the shop had locations, which means `main`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub locations: Vec<ChangeAt>,
+    /// In an order: the price that the item had, if the line was given its own `unit_cost`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Number)]
+    pub list_cost: Option<u64>,
 }
 
 /// How far a stream of the journal has come.
@@ -91,6 +106,12 @@ impl From<&v2::JournalEntry> for JournalEntry {
             on_hand_change: line.on_hand_change,
             unit_cost: line.unit_cost,
             previous_unit_cost: line.previous_unit_cost,
+            list_cost: line.list_cost,
+            locations: line
+                .locations
+                .iter()
+                .map(|(code, change)| ChangeAt { location: code.to_string(), on_hand_change: *change })
+                .collect(),
             sku: line.sku.as_deref().map(Into::into),
         };
         Self {
@@ -100,7 +121,9 @@ impl From<&v2::JournalEntry> for JournalEntry {
             order: entry.order.map(|id| id.to_string()),
             by: entry.by.as_deref().map(Into::into),
             reason: entry.reason.as_deref().map(Into::into),
+            reference: entry.reference.as_deref().map(Into::into),
             lines: entry.lines.iter().map(line).collect(),
+            currency: entry.currency.as_deref().map(Into::into),
         }
     }
 }

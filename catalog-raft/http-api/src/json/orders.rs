@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{Integer, Problem, schema};
+use super::{Fulfilment, Integer, Options, Problem, UnitsAt, UnitsToShip, schema};
 use crate::object::{objects, optional_objects};
 
 /// An order to place.
@@ -22,6 +22,22 @@ pub struct NewOrder {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::BuyerText>)]
     pub note: Option<String>,
+    /// The locations that may give the units, in order of preference. By default those that sell always, by priority.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<schema::LocationCode>>, min_items = 1, max_items = 100)]
+    pub locations: Option<Vec<String>>,
+    /// If false, all lines must come from one location.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = true)]
+    pub split: Option<bool>,
+    /// If true, the units leave at once, as at a till, and are not left to ship.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = false)]
+    pub shipped: Option<bool>,
+    /// Your own number for the order. Orders can be found by it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Reference>)]
+    pub reference: Option<String>,
 }
 
 /// A line of a new order or hold.
@@ -43,6 +59,10 @@ pub struct NewLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub max_unit_cost: Option<Integer>,
+    /// The price to charge in place of the item's, as with a coupon. Needs the right `edit`. Lines of one item must agree.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub unit_cost: Option<Integer>,
 }
 
 /// An order.
@@ -83,6 +103,29 @@ pub struct Order {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub erased: Option<bool>,
+    /// The currency in whose minor units its prices are. Absent until the shop has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub currency: Option<String>,
+    /// How much was shipped, if the shop has shipments.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub fulfilment: Option<Fulfilment>,
+    /// With `fulfilment`: the units that were shipped, also if they came back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub shipped: Option<Vec<UnitsOfItem>>,
+    /// With `fulfilment`: the units that are left to ship.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub to_ship: Option<Vec<UnitsToShip>>,
+    /// The last 20 references of its shipments.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub references: Vec<String>,
+    /// Your own number for the order. Orders can be found by it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Reference)]
+    pub reference: Option<String>,
 }
 
 /// A line of an order or hold.
@@ -103,6 +146,17 @@ pub struct OrderLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
+    /// Its options at the time, if it had any.
+    #[serde(default, skip_serializing_if = "Options::is_empty")]
+    #[schema(value_type = schema::Options)]
+    pub options: Options,
+    /// Where its units come from. Absent if it is from before the shop had locations.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub from: Vec<UnitsAt>,
+    /// The price that the item had, if the line was given its own `unit_cost`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Number)]
+    pub list_cost: Option<u64>,
 }
 
 /// A page of orders.
@@ -147,9 +201,17 @@ pub struct NewReturn {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Reason>)]
     pub reason: Option<String>,
+    /// Where the units go. By default where they came from.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::LocationCode>)]
+    pub location: Option<String>,
+    /// Takes only units that were not shipped. Otherwise shipped ones come first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = false)]
+    pub unshipped: Option<bool>,
 }
 
-/// A line of a return.
+/// A line of a return, a shipment or a transfer.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReturnLine {
@@ -223,6 +285,22 @@ pub struct OrderBatchEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Key>)]
     pub idempotency_key: Option<String>,
+    /// The locations that may give the units, in order of preference. By default those that sell always, by priority.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Vec<schema::LocationCode>>, min_items = 1, max_items = 100)]
+    pub locations: Option<Vec<String>>,
+    /// If false, all lines must come from one location.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = true)]
+    pub split: Option<bool>,
+    /// If true, the units leave at once, as at a till, and are not left to ship.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = false)]
+    pub shipped: Option<bool>,
+    /// Your own number for the order. Orders can be found by it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Reference>)]
+    pub reference: Option<String>,
 }
 
 /// The results of a batch of orders.

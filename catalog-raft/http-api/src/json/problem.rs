@@ -7,12 +7,13 @@ use utoipa::{
 };
 
 use super::schema;
+use crate::problem_types::PROBLEM_TYPES;
 
 /// An error (RFC 9457). Which further members it has depends on its `type`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Problem {
     /// `/problems/<code>`: stable, for programs.
-    #[schema(format = "uri-reference", examples("/problems/out-of-stock"))]
+    #[schema(schema_with = problem_type)]
     pub r#type: String,
     /// The code in words.
     pub title: String,
@@ -25,10 +26,18 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: Option<u64>,
-    /// The SKU that no item has.
+    /// Its SKU, or the SKU that no item has.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
+    /// All SKUs of the request that no item has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub skus: Option<Vec<String>>,
+    /// With `out-of-stock`: every line that is short.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub lines: Option<Vec<ShortLine>>,
     /// The position of the refused row of a batch, from 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -121,6 +130,22 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 100, nullable = false)]
     pub items: Option<Vec<ProblemRow>>,
+    /// The location concerned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::LocationCode)]
+    pub location: Option<String>,
+    /// Units that are sold and not shipped.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub committed: Option<u64>,
+    /// As `on_hand`, with the committed units.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub on_shelf: Option<u64>,
+    /// With `below-committed`: the oldest 20 orders that have the units.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub orders: Option<Vec<String>>,
 }
 
 /// A refused row of a batch.
@@ -133,6 +158,49 @@ pub struct ProblemRow {
     pub item_number: serde_json::Number,
     /// `taken`, `withdrawn`, or a sentence.
     pub why: String,
+}
+
+/// A line that asks for more units than can be had.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ShortLine {
+    /// The item.
+    #[schema(value_type = schema::ItemNumber)]
+    pub item_number: u64,
+    /// Its SKU, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Identifier)]
+    pub sku: Option<String>,
+    /// Units that were ordered.
+    #[schema(value_type = schema::Number)]
+    pub wanted: u64,
+    /// Units that are left.
+    #[schema(value_type = schema::Number)]
+    pub left: u64,
+}
+
+impl From<&catalog_model::v2::ShortLine> for ShortLine {
+    fn from(line: &catalog_model::v2::ShortLine) -> Self {
+        let sku = line.sku.as_deref().map(Into::into);
+        Self { item_number: line.item_number, sku, wanted: line.wanted, left: line.left }
+    }
+}
+
+/// What a type of problem means.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ProblemType {
+    /// `/problems/<code>`.
+    pub r#type: String,
+    /// The code in words.
+    pub title: String,
+    /// The HTTP status that it comes with.
+    pub status: u16,
+    /// What is wrong, and what to do.
+    pub description: String,
+}
+
+fn problem_type() -> ObjectBuilder {
+    let types = PROBLEM_TYPES.iter().map(|(code, ..)| format!("/problems/{code}"));
+    schema::string().enum_values(Some(types)).description(Some("Stable, for programs. A GET of it describes it."))
 }
 
 fn right() -> ObjectBuilder {

@@ -101,6 +101,16 @@ impl Options {
         self.0.is_empty()
     }
 
+    /// A title with the values that it does not end in already: `Shirt - Blue / M`.
+    pub fn added_to(&self, title: &str) -> String {
+        let values: Vec<&str> = self.0.iter().map(|(_, value)| value.as_str()).collect();
+        let ends_with_them = |separator| title.ends_with(&format!(" {}", values.join(separator)));
+        if values.is_empty() || [" / ", ", "].into_iter().any(ends_with_them) {
+            return title.to_owned();
+        }
+        format!("{title} - {}", values.join(" / "))
+    }
+
     pub(super) fn to_texts(&self) -> NamedTexts {
         self.0.iter().map(|(name, value)| (name.as_str().into(), value.as_str().into())).collect()
     }

@@ -4,7 +4,7 @@ use catalog_model::v2::{Sum, Totals};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::schema;
+use super::{Options, schema};
 
 /// The sales of a period.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -29,6 +29,13 @@ pub struct SalesReport {
     /// The revision that was read.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
+    /// The currency in whose minor units all amounts are. Absent until the shop has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub currency: Option<String>,
+    /// Other currencies with sales or returns in the period. Each has a report of its own.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub other_currencies: Vec<String>,
 }
 
 /// What a row of a report stands for.
@@ -52,7 +59,7 @@ pub struct SalesRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: Option<u64>,
-    /// The item's title, if it is still known.
+    /// The item's last title.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub title: Option<String>,
@@ -60,6 +67,10 @@ pub struct SalesRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
+    /// The item's options, if it has any.
+    #[serde(default, skip_serializing_if = "Options::is_empty")]
+    #[schema(value_type = schema::Options)]
+    pub options: Options,
     /// Orders.
     pub sold: SalesSum,
     /// Returns and cancellations.

@@ -2,7 +2,7 @@
 
 use catalog_model::{
     MAX_BUYER_TEXT, MAX_NUMBER, MAX_TITLE, MAX_TOPIC,
-    v2::{MAX_IDENTIFIER, MAX_NAMED_TEXTS, MAX_REASON},
+    v2::{MAX_IDENTIFIER, MAX_LOCATION_CODE, MAX_NAMED_TEXTS, MAX_REASON},
 };
 use utoipa::{
     PartialSchema, ToSchema,
@@ -50,10 +50,14 @@ schemas! {
     Key = text(255).pattern(Some(r#"^([!#-~][!-~]*|"([!#-~]|[!-~]{2,})?)$"#));
     /// Why, for the journal: 1 to 255 characters. It is kept for ever, so leave personal data out.
     Reason = text(MAX_REASON);
+    /// The shop's own number for an order: 1 to 255 characters. Erasure keeps it, so leave personal data out.
+    Reference = text(MAX_REASON);
     /// A position in the journal. Store it as text, and do not compare or build cursors.
     Cursor = string();
     /// What an entry of the journal records. Later versions may add kinds.
     EntryKind = one_of(&kind_names());
+    /// The code of a location: 1 to 64 small letters, digits, `-` and `_`.
+    LocationCode = text(MAX_LOCATION_CODE).pattern(Some("^[a-z0-9][a-z0-9_-]*$"));
     /// A comma-separated list of entity tags, or `*`.
     EntityTags = string().pattern(Some(r#"^(\*|(W/)?"[^"]*"( *, *(W/)?"[^"]*")*)$"#));
 }

@@ -1,11 +1,13 @@
 //! Documents of `/v1/shop`.
 
+use std::collections::BTreeMap;
+
 use catalog_model::v2;
 use money::Currency;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::schema;
+use super::{Integer, schema};
 use crate::object::nullable;
 
 /// The settings of the shop. Those that are not set are left out.
@@ -23,6 +25,20 @@ pub struct Shop {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub decimals: Option<u32>,
+    /// The decimals of each currency that the shop had before, by its code. Older orders are in these.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub former_currencies: BTreeMap<String, u32>,
+    /// True if the units of new orders stay committed until they are shipped.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub shipments: Option<bool>,
+    /// The available units at which the page calls an item low. Without it, that is 5.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Number)]
+    pub low_stock: Option<u64>,
+    /// The origins from which the page loads pictures. They are set in the layout of this front end.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub image_origins: Vec<String>,
 }
 
 /// A change of the shop's settings, with at least one member. Null removes a setting.
@@ -38,13 +54,26 @@ pub struct ShopChange {
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<String>, pattern = "^[A-Za-z]{3}$")]
     pub currency: Option<Option<String>>,
+    /// Turns shipments on or off. They cannot be turned off while units are committed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shipments: Option<bool>,
+    /// The available units at which the page calls an item low. With 0, only what is sold out is.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub low_stock: Option<Option<Integer>>,
 }
 
 impl From<&v2::Shop> for Shop {
     fn from(shop: &v2::Shop) -> Self {
         let code = shop.currency.as_deref();
+        let former = shop.former_currencies.iter().filter(|(_, former)| Some(&**former) != code);
+        let former = former.filter_map(|(_, former)| Currency::from_code(former));
         Self {
+            former_currencies: former.map(|currency| (currency.to_string(), currency.decimals().into())).collect(),
             name: shop.name.as_deref().map(Into::into),
+            shipments: shop.shipments.then_some(true),
+            low_stock: shop.low_stock,
+            image_origins: Vec::new(),
             currency: code.map(Into::into),
             decimals: code.and_then(Currency::from_code).map(|currency| currency.decimals().into()),
         }

@@ -1,13 +1,14 @@
 //! Documents of stock and stock counts.
 
+use catalog_model::v2::WarehouseStock;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{Integer, schema};
+use super::{Integer, LocationStock, schema};
 use crate::object::objects;
 
 /// The stock of an item.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Stock {
     /// Units that can be bought now.
     #[schema(value_type = schema::Number)]
@@ -15,10 +16,25 @@ pub struct Stock {
     /// Units in holds.
     #[schema(value_type = schema::Number)]
     pub held: u64,
-    /// `available` plus `held`.
+    /// `available` plus `held` plus `set_aside`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(required = true, nullable = false)]
     pub on_hand: Option<u64>,
+    /// Units that are sold and not shipped, if the shop has shipments.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub committed: Option<u64>,
+    /// `on_hand` plus `committed`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub on_shelf: Option<u64>,
+    /// Free units at locations that do not sell always, if the shop has locations.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub set_aside: Option<u64>,
+    /// The stock at each of them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub locations: Vec<LocationStock>,
     /// The limit for each customer, if there is one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Quantity)]
@@ -34,19 +50,44 @@ pub struct Stock {
 
 impl Stock {
     /// The document for `stock` at `revision`.
-    pub fn new(stock: catalog_model::Stock, revision: u64) -> Self {
+    pub fn new(stock: catalog_model::Stock, warehouse: &WarehouseStock, revision: u64) -> Self {
         let catalog_model::Stock { available, held, per_customer } = stock;
-        Self { available, held, on_hand: Some(available + held), per_customer, ended_holds: None, revision }
+        let on_hand = available + held + warehouse.set_aside;
+        Self {
+            available,
+            held,
+            on_hand: Some(on_hand),
+            committed: warehouse.committed,
+            on_shelf: warehouse.committed.map(|committed| on_hand + committed),
+            set_aside: (!warehouse.locations.is_empty()).then_some(warehouse.set_aside),
+            locations: LocationStock::all(warehouse),
+            per_customer,
+            ended_holds: None,
+            revision,
+        }
     }
 }
 
 /// A count of one item.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StockCount {
-    /// The units that were counted, including those in holds.
-    #[schema(value_type = schema::Number)]
-    pub on_hand: Integer,
+    /// The units that were counted, including those in holds. Give either this or `on_shelf`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub on_hand: Option<Integer>,
+    /// The same, including those that are sold and not shipped.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub on_shelf: Option<Integer>,
+    /// Applies the count only if the store still has this many on the shelf.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub if_on_shelf: Option<Integer>,
+    /// Where they were counted. Needed if the item has units outside `main`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::LocationCode>)]
+    pub location: Option<String>,
     /// Applies the count only if the store still has this many on hand.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
@@ -65,7 +106,7 @@ pub struct StockCount {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StockBatch {
-    /// Rows for distinct items.
+    /// Each row is for another item or location.
     #[serde(deserialize_with = "objects")]
     #[schema(min_items = 1, max_items = 1000)]
     pub counts: Vec<StockRow>,
@@ -91,13 +132,30 @@ pub struct StockRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Identifier)]
     pub sku: Option<String>,
-    /// The units that were counted, including those in holds.
-    #[schema(value_type = schema::Number)]
-    pub on_hand: Integer,
+    /// The units that were counted, including those in holds. Give either this or `on_shelf`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub on_hand: Option<Integer>,
+    /// The same, including those that are sold and not shipped.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub on_shelf: Option<Integer>,
+    /// Applies the count only if the store still has this many on the shelf.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub if_on_shelf: Option<Integer>,
+    /// Where they were counted. Needed if the item has units outside `main`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::LocationCode>)]
+    pub location: Option<String>,
     /// Applies the count only if the store still has this many on hand.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub if_on_hand: Option<Integer>,
+    /// In place of a count: units that have arrived, or that have gone if it is negative.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::QuantityChange>)]
+    pub add_quantity: Option<Integer>,
 }
 
 /// The result of a batch of counts.

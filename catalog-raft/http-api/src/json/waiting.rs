@@ -33,6 +33,10 @@ pub struct WaitingList {
     pub served: u64,
     /// Those that ended as `sold-out`.
     pub sold_out: u64,
+    /// True while the item is not on sale. Then the opening waits, and no place is served or sold out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub paused: Option<bool>,
 }
 
 /// `scheduled` before the opening, `drawing` while early places get their tickets, and otherwise `open`.

@@ -34,6 +34,9 @@ pub(super) fn components() -> Vec<(String, RefOr<Header>)> {
         header.extensions.get_or_insert_default().insert("required".to_owned(), true.into());
         components.push((name.to_owned(), RefOr::T(header)));
     }
+    let mut replayed = Header::new(string());
+    replayed.description = Some("`true` if an earlier attempt had this outcome, and this one did nothing.".to_owned());
+    components.push(("Idempotent-Replayed".to_owned(), RefOr::T(replayed)));
     components
 }
 
@@ -54,6 +57,7 @@ pub(super) fn complete(route: &Route, status: &str, response: &mut Response) {
         (has_revision, "X-Served-By"),
         (has_revision && !route.is_write(), "Cache-Status"),
         (reaches_store && takes_key(route), "Idempotency-Key"),
+        (has_revision && route.is_write(), "Idempotent-Replayed"),
         (matches!(status, "201" | "202"), "Location"),
         (status == "401", "WWW-Authenticate"),
         (matches!(status, "429" | "503"), "Retry-After"),

@@ -5,13 +5,13 @@ use serde_json::json;
 use utoipa::{
     IntoParams,
     openapi::{
-        ObjectBuilder, Ref, Required, SchemaFormat, Type,
+        ArrayBuilder, ObjectBuilder, OneOfBuilder, Ref, Required, SchemaFormat, Type,
         path::{Parameter, ParameterBuilder, ParameterIn},
     },
 };
 
 use crate::{
-    items::{DEFAULT_PAGE, MAX_PAGE},
+    items::{MAX_PAGE, MAX_SKUS},
     json::schema::{integer, one_of, string},
 };
 
@@ -31,20 +31,47 @@ macro_rules! parameters {
 }
 
 parameters! {
-    /// The item's number.
-    ItemNumber = Path("n", named("ItemNumber"), 1);
+    /// The item's number, or `sku:` and its SKU, percent-encoded.
+    ItemNumber = Path("n", number_or_sku(), 1);
+    /// The subscription's id.
+    WebhookId = Path("id", named("Key"), "0198c5e0-0000-7000-8000-000000000003");
+    /// The last part of the problem's `type`.
+    ProblemCode = Path("code", string(), "out-of-stock");
     /// The order's id, or the `Idempotency-Key` that it was placed with, percent-encoded.
     OrderId = Path("id", named("Key"), "0198c5e0-0000-7000-8000-000000000001");
     /// The hold's id, or the `Idempotency-Key` that it was made with, percent-encoded.
     HoldId = Path("id", named("Key"), "0198c5e0-0000-7000-8000-000000000002");
+    /// The location's code.
+    LocationCode = Path("code", named("LocationCode"), "berlin");
 
+    /// Makes `quantity`, and with `stock=true` the other figures, those of this location. Such pages are not cached.
+    StockAt = Query("location", named("LocationCode"));
+    /// Only those that concern this location. With `fulfilment=unshipped`: orders with units left to ship there.
+    AtLocation = Query("location", named("LocationCode"));
+    /// `unshipped` lists all orders with something left to ship, also those that are partly shipped.
+    InFulfilment = Query("fulfilment", named("Fulfilment"));
     /// Only items of this topic. At most 256 bytes.
     Topic = Query("topic", string().max_length(Some(MAX_TOPIC)));
     /// Only titles in which each of these words begins a word. Case and accents do not matter. At most 256 bytes and
     /// 32 words.
     Search = Query("q", string().max_length(Some(256)));
-    /// Only the item with this SKU.
-    Sku = Query("sku", named("Identifier"));
+    /// `fuzzy` also finds plurals, words that are joined or divided, words inside text without spaces, parts of SKUs, barcodes,
+    /// topics, vendors and options. In a word that matches nothing it corrects one typo.
+    Matching = Query("match", one_of(&["prefix", "fuzzy"]));
+    /// What to sort by; `-` reverses it. Each page reads all items that match.
+    SortItems = Query("sort", one_of(&["title", "-title", "cost", "-cost", "quantity", "-quantity"]));
+    /// Only items that have units available, or are not tracked.
+    InStock = Query("in_stock", flag());
+    /// Only orders whose id ends in these eight hexadecimal digits. There is no index for that, so pages may be empty.
+    IdSuffix = Query("id_suffix", string().pattern(Some("^[0-9a-fA-F]{8}$")));
+    /// Only the items with these SKUs: repeat it for up to 200. Without `limit` all are in one page, of one revision.
+    Sku = Query("sku", ArrayBuilder::new().items(named("Identifier")).max_items(Some(MAX_SKUS)));
+    /// `false` leaves out `attributes`, which can be most of an item.
+    WithAttributes = Query("attributes", flag());
+    /// Only those with this `reference`, compared exactly.
+    WithReference = Query("reference", named("Reference"));
+    /// `next` of the previous page. Without it, all items are listed.
+    AfterChange = Query("after", string());
     /// Only items with this barcode.
     Barcode = Query("barcode", named("Identifier"));
     /// Only the variants of this product.
@@ -75,10 +102,11 @@ parameters! {
     Offset = Query("offset", integer(0).maximum(Some(u32::MAX)));
     /// `next` of the previous page, or the `cursor` of an entry.
     AfterCursor = Query("after", named("Cursor"));
-    /// The size of the page.
-    Limit = Query("limit", integer(1).format(None).maximum(Some(MAX_PAGE)).default(Some(DEFAULT_PAGE.into())));
-    /// Only numbers above this one: `next` of the previous page.
-    AfterItem = Query("after", integer(0).maximum(Some(MAX_NUMBER)));
+    /// The size of the page; 100 if it is left out.
+    // Generated clients would always send a `default`, also where no limit applies.
+    Limit = Query("limit", integer(1).format(None).maximum(Some(MAX_PAGE)));
+    /// `next` of the previous page. Without `sort` it is a number, and only greater ones are listed.
+    AfterItem = Query("after", number_or_cursor());
     /// `next` of the previous page, which was requested in the same `order`.
     AfterOrder = Query("after", string().pattern(Some(r"^[0-9]+\.[0-9]+$")));
     /// Only ids above this one: `next` of the previous page.
@@ -95,6 +123,28 @@ parameters! {
     SortOrder = Query("order", one_of(&["oldest", "newest"]).default(Some("oldest".into())));
     /// Adds `held`, `on_hand` and `per_customer` to each item. Such pages are not cached.
     WithStock = Query("stock", flag());
+    /// Takes free units although others wait for them, or the item is paused or not open yet. Needs the right `edit`.
+    Ahead = Query("ahead", flag());
+    /// The currency whose sales to sum. The default is the shop's, or, if that has none in the period, the latest that has.
+    SalesCurrency = Query("currency", string().pattern(Some("^[A-Za-z]{3}$")));
+    /// What a column means: `title=Bezeichnung`, by position `title=2`, or `title=` for none. May be repeated.
+    FileColumn = Query("column", ArrayBuilder::new().items(string()));
+    /// The encoding of a file that is not Unicode, such as `windows-1252`.
+    FileEncoding = Query("encoding", string());
+    /// The decimal separator, if the file does not show it.
+    FileDecimal = Query("decimal", one_of(&["point", "comma"]));
+    /// The name of the location whose stock counts, if the file has several.
+    FileLocation = Query("location", string());
+    /// Keeps the stock of each location of the file, or adds them up.
+    FileLocations = Query("locations", one_of(&["all", "sum"]));
+    /// The sheet of a workbook.
+    FileSheet = Query("sheet", string());
+    /// What to do with rows whose item exists. The default is `refuse`, and `update` for a file without titles.
+    ExistingItems = Query("existing", one_of(&["refuse", "keep", "update"]));
+    /// What to do with the stock of existing items. The default is `keep`, and `set` for a file without titles.
+    ExistingStock = Query("stock", one_of(&["keep", "set"]));
+    /// `spreadsheets` protects text that one would take for a formula, a number or a date.
+    ExportFor = Query("for", one_of(&["programs", "spreadsheets"]));
     /// Also ends the holds that contain the item.
     EndHolds = Query("end_holds", flag());
     /// `linearizable` shows every write that was acknowledged anywhere before the read began. Otherwise a read shows all
@@ -127,6 +177,16 @@ fn parameter(location: ParameterIn, name: &str, description: &str) -> ParameterB
 
 fn named(schema: &str) -> Ref {
     Ref::from_schema_name(schema)
+}
+
+fn number_or_sku() -> OneOfBuilder {
+    OneOfBuilder::new().item(named("ItemNumber")).item(string().pattern(Some("^sku:.+$")))
+}
+
+fn number_or_cursor() -> OneOfBuilder {
+    OneOfBuilder::new()
+        .item(integer(0).maximum(Some(MAX_NUMBER)))
+        .item(string().pattern(Some(r"^-?(title|cost|quantity)\.")))
 }
 
 fn flag() -> ObjectBuilder {

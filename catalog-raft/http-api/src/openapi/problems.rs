@@ -20,7 +20,9 @@ pub(crate) const UNAVAILABLE: &str = "`unavailable`: no majority of the replicas
 pub(crate) const INDEX_NOT_READY: &str = "`index-not-ready`: the replica is indexing older orders, and is `percent` \
     done. `unavailable`: no majority of the replicas, or none that is new enough. Retry.";
 
-pub(crate) const NO_SUCH_ITEM: &str = "`no-such-item`: there is no item with this `item_number` or `sku`.";
+pub(crate) const NO_SUCH_ITEM: &str = "`no-such-item`: there is no item with this `item_number` or `sku`. \
+    `no-such-location`, if the request names a `location`.";
+pub(crate) const NO_SUCH_LOCATION: &str = "`no-such-location`: there is no `location` with this code.";
 pub(crate) const NO_SUCH_ORDER: &str = "`no-such-order`, with `cancelled` if the id was cancelled before it was used.";
 pub(crate) const NO_SUCH_HOLD: &str = "`no-such-hold`. `cancelled`, `released`, `ended` or `order` say what became of \
     the hold. Without them the store does not know.";
@@ -33,13 +35,16 @@ pub(crate) const ITEM_CONFLICT: &str = "`sku-taken`, `source-id-taken`: `item_nu
     `upgrade-required`: a member needs `catalogctl upgrade finish` first.";
 pub(crate) const CHANGED_SINCE: &str = "`changed-since`: the condition does not hold. `etag` is the current tag.";
 pub(crate) const NOT_COUNTED: &str = "`below-held`: more units of `item_number` are `held` than were counted. \
-    `stock-changed`: `on_hand` differs from `if_on_hand`. `upgrade-required`: run `catalogctl upgrade finish` first.";
+    `stock-changed`: `on_hand` differs from `if_on_hand`, or `on_shelf` from `if_on_shelf`. `below-committed`: the `orders` have \
+    more units `committed` than were counted. `location-needed`: the item has units outside `main`. \
+    `upgrade-required`: run `catalogctl upgrade finish` first.";
 pub(crate) const ALREADY_BOUGHT: &str = "`already-bought`: the hold has become `order`.";
 pub(crate) const NOT_HELD: &str = "`still-waiting`: it is a place in a waiting list. `not-served`: it was one, and \
     ended without units.";
 pub(crate) const NOT_SOLD: &str = "Nothing was bought or held. `out-of-stock`: fewer units of `item_number` are `left` \
-    than `wanted`; `held` ones may come back, first to those who are `waiting`. \
+    than `wanted`, and `lines` has every short line; `held` ones may come back, first to those who are `waiting`. \
     `price-changed`: its `cost` is above `max_unit_cost`. `limit-reached`: the customer `has` so many, \
     and can have `limit`. `cancelled`: the order was cancelled before it came. `already-bought`: the hold has become \
     `order`. `not-on-sale`: `item_number` is not on sale. `not-open`: its sale opens at `opens_at`. \
+    `cannot-fill`: without `split`, no location has all lines. `never-sells`: the `location` does not sell. \
     `upgrade-required`: an option needs `catalogctl upgrade finish` first.";

@@ -26,7 +26,8 @@ pub(super) fn routes() -> Vec<Route> {
 
 /// Erases a customer from orders, holds and waiting lists
 ///
-/// Removes `customer` and `note` from up to 500 orders and 500 holds. Lines and amounts stay. Repeat the request while `more`
+/// Removes `customer` and `note` from up to 500 orders and 500 holds. Lines and amounts stay, and places that
+/// still wait end. Repeat the request while `more`
 /// is true; it is always safe to retry. Replicas then rewrite their files, even if nothing was found.
 #[utoipa::path(
     post, path = "/v1/customers:erase", operation_id = "eraseCustomer", tag = "orders",

@@ -1,7 +1,7 @@
 //! `/v1/holds`: keeps units for a customer who is about to pay.
 
 use axum::{http::StatusCode, response::IntoResponse};
-use catalog_model::v2::{Absence, Action, Data, HoldFilter, HoldQuery, Outcome, ReadScope};
+use catalog_model::v2::{Absence, Action, Data, HoldFilter, HoldPurchase, HoldQuery, Outcome, ReadScope};
 use utoipa_axum::routes;
 
 use super::{
@@ -14,7 +14,7 @@ use crate::{
     body::check_no_body,
     json::{Hold, HoldChange, HoldPage, HoldState, NewHold, Order},
     openapi::{parameters::*, problems::*},
-    page::{parse_customer, parse_hold_query, parse_number},
+    page::{parse_customer, parse_hold_query, parse_number, parse_reference},
     problem::{Problem, bad_request},
     refusals::absent_hold,
     response::{self, Handled, Refused},
@@ -37,7 +37,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// A filtered page may be short or empty and still have a `next`.
 #[utoipa::path(
     get, path = "/v1/holds", operation_id = "listHolds", tag = "holds",
-    params(Limit, AfterHold, Consistency, MinRevision, HoldCustomer, HoldItem, HoldStates),
+    params(Limit, AfterHold, Consistency, MinRevision, HoldCustomer, HoldItem, HoldStates, WithReference),
     responses((status = 200, description = "The page.", body = HoldPage), (status = 409, description = UPGRADE_REQUIRED)),
 )]
 async fn list(call: Call) -> Handled {
@@ -55,6 +55,7 @@ async fn list(call: Call) -> Handled {
 fn query_of(call: &Call) -> Result<HoldQuery, Problem> {
     let mut query = parse_hold_query(call.query("limit"), call.query("after"))?;
     query.customer = parse_customer(call.query("customer"))?;
+    query.reference = parse_reference(call.query("reference"))?;
     query.item = call.query("item").map(parse_number).transpose()?;
     query.state = match call.query("state") {
         None | Some("held") => HoldFilter::Held,
@@ -97,9 +98,9 @@ async fn get(call: Call) -> Handled {
     post, path = "/v1/holds", operation_id = "holdUnits", tag = "holds",
     params(IdempotencyKey),
     request_body(content = NewHold, example = json!({
-        "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50}],
+        "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45}],
         "seconds": 600, "customer": "ada", "note": "A gift", "replaces": "ada-19", "grace_seconds": 3600,
-        "wait": false, "claim_seconds": 60, "wait_seconds": 3600,
+        "wait": false, "claim_seconds": 60, "wait_seconds": 3600, "locations": ["main"], "split": true, "reference": "SO-1042",
     })),
     responses(
         (status = 200, description = "For a retry with `wait`: the place has ended without units.", body = Hold),
@@ -166,9 +167,11 @@ async fn release(call: Call) -> Handled {
 ///
 /// Safe to retry: there is only one order. A hold that has ended can be bought during its grace period. It then takes
 /// its units from stock again, or gets 409 `out-of-stock`. The request has no body, or `{}`.
+///
+/// With `ahead`, a place in a waiting list can be bought too, at the price of joining.
 #[utoipa::path(
     post, path = "/v1/holds/{id}/order", operation_id = "buyHold", tag = "holds",
-    params(HoldId),
+    params(HoldId, Ahead),
     responses(
         (status = 201, description = "The order. A retry shows its current `state`.", body = Order),
         (status = 404, description = format!("{NO_SUCH_HOLD} {NO_SUCH_ITEM}")),
@@ -178,5 +181,7 @@ async fn release(call: Call) -> Handled {
 async fn buy(mut call: Call) -> Handled {
     let hold = call.id()?;
     check_no_body(&call.body().await?)?;
-    call.write(Action::BuyHold { hold }, None, placed).await
+    let action =
+        if call.flag("ahead")? { Action::BuyHoldAhead(HoldPurchase::new(hold)) } else { Action::BuyHold { hold } };
+    call.write(action, None, placed).await
 }

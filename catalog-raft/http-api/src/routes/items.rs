@@ -1,12 +1,13 @@
 //! `/v1/items`: lists, reads, adds, changes and withdraws items.
 
+mod at_location;
 mod conditional;
 
 use axum::{
     http::{StatusCode, header::ETAG},
     response::Response,
 };
-use catalog_model::v2::{Action, Data, ItemDetails, Outcome, ReadScope, Withdrawal};
+use catalog_model::v2::{Action, Data, ItemDetails, ItemQuery, Outcome, ReadScope, Withdrawal};
 use utoipa_axum::routes;
 
 use super::{
@@ -16,9 +17,10 @@ use super::{
 use crate::{
     backend::{Read, request::Call},
     body::{MAX_BODY, MAX_IMPORT_BODY},
-    items::{self, no_such_item},
-    json::{ImportBatch, Imported, Item, ItemChange, ItemPage, NewItem},
+    items::{self, ItemName, keys_taken},
+    json::{ImportBatch, Imported, Item, ItemChange, ItemPage, ItemSummary, NewItem},
     openapi::{parameters::*, problems::*},
+    problem::Problem,
     refusals::{import_refusal, item_refusal, refusal, upgrade_required},
     response::{self, Handled, Refused},
 };
@@ -26,6 +28,7 @@ use crate::{
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::new(Access::Browse, FRONTEND_AND_REPLICA, routes!(list)),
+        Route::new(Access::Browse, FRONTEND, routes!(summary)),
         Route::new(Access::Edit, FRONTEND, routes!(add)),
         Route::new(Access::Edit, FRONTEND, routes!(import)),
         Route::new(Access::Browse, FRONTEND_AND_REPLICA, routes!(get)),
@@ -34,24 +37,29 @@ pub(super) fn routes() -> Vec<Route> {
     ]
 }
 
-/// Lists or searches items, sorted by number
+/// Lists or searches items
+///
+/// They are sorted by number, or as `sort` says. Paging neither repeats nor skips an item whose sorted value stays the same.
 #[utoipa::path(
     get, path = "/v1/items", operation_id = "listItems", tag = "items",
     params(
         Topic, Search, Limit, AfterItem, Consistency, MinRevision, WithStock, Sku, Barcode, Product, Numbers, OnSale,
-        MaxQuantity,
+        MaxQuantity, StockAt, WithAttributes, Matching, SortItems, InStock,
     ),
     responses(
         (status = 200, description = "The page.", body = ItemPage),
+        (status = 404, description = NO_SUCH_LOCATION),
         (status = 409, description = UPGRADE_REQUIRED),
     ),
 )]
 async fn list(call: Call) -> Handled {
     let with_stock = call.flag("stock")?;
-    let mut query = items::parse_page(items::ItemPage::new(items::ItemPage::NAMES.map(|name| call.query(name))))?;
+    let mut query = parse_query(&call)?;
     query.with_stock = with_stock;
-    query.max_quantity = call.query("max_quantity").map(items::parse_max_quantity).transpose()?;
-    let scope = ReadScope::Items(query);
+    if let Some(code) = call.query("location") {
+        return at_location::list(&call, query, code).await;
+    }
+    let (sort, scope) = (query.sort, ReadScope::Items(query));
     if !with_stock && let Some(cached) = call.backend.cached(&scope, call.read_options()?, call.deadline()) {
         return cached.await;
     }
@@ -61,7 +69,35 @@ async fn list(call: Call) -> Handled {
     if with_stock && items.iter().any(|item| item.stock.is_none()) {
         return Err(upgrade_required().into());
     }
-    call.page_response(origin, items.len(), move |revision| items::page(&items, more, revision)).await
+    call.page_response(origin, items.len(), move |revision| items::page(&items, sort, more, revision)).await
+}
+
+fn parse_query(call: &Call) -> Result<ItemQuery, Problem> {
+    let page = items::ItemPage::new(items::ItemPage::NAMES.map(|name| call.query(name)));
+    let mut query = items::parse_list(page, &call.query_all("sku"), call.query("attributes"))?;
+    query.max_quantity = call.query("max_quantity").map(items::parse_max_quantity).transpose()?;
+    query.in_stock = call.flag("in_stock")?;
+    Ok(query)
+}
+
+/// Counts the items that a list would have, in all and by topic
+///
+/// It reads every item that matches, and is not cached.
+#[utoipa::path(
+    get, path = "/v1/items:summary", operation_id = "countItems", tag = "items",
+    params(Topic, Search, Matching, Product, OnSale, MaxQuantity, InStock, Consistency, MinRevision),
+    responses(
+        (status = 200, description = "The numbers.", body = ItemSummary),
+        (status = 409, description = UPGRADE_REQUIRED),
+    ),
+)]
+async fn summary(call: Call) -> Handled {
+    let Read { data: Data::ItemSummary(summary), origin } =
+        call.read(ReadScope::ItemSummary(parse_query(&call)?)).await?
+    else {
+        return Err(Refused::unexpected_data());
+    };
+    call.page_response(origin, summary.topics.len(), move |revision| ItemSummary::new(&summary, revision)).await
 }
 
 /// Returns an item, even if it is not on sale
@@ -76,15 +112,18 @@ async fn list(call: Call) -> Handled {
     ),
 )]
 async fn get(call: Call) -> Handled {
-    let (number, conditions) = (call.item_number()?, call.read_conditions()?);
-    let scope = ReadScope::Item(number);
-    let response = if let Some(cached) = call.backend.cached(&scope, call.read_options()?, call.deadline()) {
+    let (name, conditions) = (call.item()?, call.read_conditions()?);
+    let scope = ReadScope::Item(name.number());
+    let response = if let ItemName::Sku(_) = name {
+        let (item, origin) = call.find(&name).await?;
+        call.read_response(origin, item.as_ref().map(with_etag).ok_or_else(|| name.unknown()))
+    } else if let Some(cached) = call.backend.cached(&scope, call.read_options()?, call.deadline()) {
         cached.await?
     } else {
         let Read { data: Data::Item(item), origin } = call.read(scope).await? else {
             return Err(Refused::unexpected_data());
         };
-        call.read_response(origin, item.as_ref().map(with_etag).ok_or_else(|| no_such_item(number)))
+        call.read_response(origin, item.as_ref().map(with_etag).ok_or_else(|| name.unknown()))
     };
     conditional::read(&call, &conditions, response)
 }
@@ -97,10 +136,11 @@ async fn get(call: Call) -> Handled {
         "item_number": 8, "title": "Paxos Made Live", "topic": "Consensus", "cost": 40, "quantity": 3, "per_customer": 2,
         "sku": "PAXOS-PB", "barcode": "0012345678905", "product": "paxos", "options": {"Binding": "Paperback"},
         "source_id": "4711", "attributes": {"vendor": "Ada"}, "tracked": true, "on_sale": true,
-        "opens_at": "2030-12-01T09:00:00Z",
+        "opens_at": "2030-12-01T09:00:00Z", "locations": [{"location": "berlin", "quantity": 2}],
     })),
     responses(
         (status = 201, description = "The new item.", body = Item, headers(("ETag"))),
+        (status = 404, description = NO_SUCH_LOCATION),
         (status = 409, description = format!("{NUMBER_TAKEN} {ITEM_CONFLICT}")),
     ),
 )]
@@ -121,6 +161,7 @@ async fn add(mut call: Call) -> Handled {
         "item_number": 101, "title": "Chains", "topic": "Replication", "cost": 15, "quantity": 5, "per_customer": 2,
         "sku": "CHAINS-PB", "barcode": "0012345678912", "product": "chains", "options": {"Binding": "Paperback"},
         "source_id": "4712", "attributes": {"vendor": "Ada"}, "tracked": true, "on_sale": true, "opens_at": null,
+        "locations": [{"location": "berlin", "quantity": 2}],
     }]})),
     responses(
         (status = 200, description = "All rows were applied, at one revision.", body = Imported),
@@ -130,11 +171,13 @@ async fn add(mut call: Call) -> Handled {
 )]
 async fn import(mut call: Call) -> Handled {
     let action = items::parse_import(&call.json_body(MAX_IMPORT_BODY).await?)?;
-    call.write(action, Some(&call.key()?), |answer| {
-        let Outcome::Imported { added, updated, kept } = answer.outcome else {
-            return Err(import_refusal(&answer.outcome));
-        };
-        Ok(ok(&Imported { added, updated, kept, revision: answer.version.revision }))
+    let rows = if let Action::ImportItems { items, .. } = &action { items.clone() } else { Vec::new() };
+    call.write(action, Some(&call.key()?), |answer| match answer.outcome {
+        Outcome::Imported { added, updated, kept } => {
+            Ok(ok(&Imported { added, updated, kept, revision: answer.version.revision }))
+        }
+        Outcome::RowsTaken { count, rows: ref taken } => Err(keys_taken(count, taken, &rows)),
+        ref other => Err(import_refusal(other)),
     })
     .await
 }
@@ -147,7 +190,7 @@ async fn import(mut call: Call) -> Handled {
         "title": "Paxos Made Simple", "topic": "Consensus", "cost": 25, "add_quantity": -1, "per_customer": 40,
         "sku": "PAXOS-HC", "barcode": null, "product": "paxos", "options": {"Binding": "Hardcover"},
         "source_id": "4713", "attributes": {"vendor": "Ada", "image": null}, "tracked": true, "on_sale": true,
-        "opens_at": null, "reason": "Water damage", "if_unchanged": {"barcode": null},
+        "opens_at": null, "reason": "Water damage", "if_unchanged": {"barcode": null}, "location": "main",
     })),
     responses(
         (status = 200, description = "The item as it is now.", body = Item, headers(("ETag"))),
@@ -158,9 +201,9 @@ async fn import(mut call: Call) -> Handled {
     ),
 )]
 async fn change(mut call: Call) -> Handled {
-    let (number, conditions) = (call.item_number()?, call.conditions()?);
+    let (name, conditions) = (call.item()?, call.conditions()?);
     let body = call.json_body(MAX_BODY).await?;
-    let action = |if_match| items::parse_change(number, if_match, &body);
+    let action = |if_match| Ok(name.apply_to(items::parse_change(name.number(), if_match, &body)?));
     conditional::write(&call, &conditions, action, |answer| {
         let Outcome::Changed(changed) = &answer.outcome else { return Err(item_refusal(&answer.outcome)) };
         Ok(with_etag(changed))
@@ -183,11 +226,11 @@ async fn change(mut call: Call) -> Handled {
     ),
 )]
 async fn withdraw(call: Call) -> Handled {
-    let (number, conditions, end_holds) = (call.item_number()?, call.conditions()?, call.flag("end_holds")?);
+    let (name, conditions, end_holds) = (call.item()?, call.conditions()?, call.flag("end_holds")?);
     let action = |if_match| {
-        let mut withdrawal = Withdrawal::new(number, if_match);
+        let mut withdrawal = Withdrawal::new(name.number(), if_match);
         withdrawal.end_holds = end_holds;
-        Ok(Action::WithdrawItem(withdrawal))
+        Ok(name.apply_to(Action::WithdrawItem(withdrawal)))
     };
     conditional::write(&call, &conditions, action, |answer| {
         let Outcome::Withdrawn { live_holds, ended_holds } = answer.outcome else {

@@ -3,7 +3,7 @@
 use axum::http::header::RETRY_AFTER;
 use catalog_model::{
     KeyOrigin,
-    v2::{Answer, Data, ReadScope},
+    v2::{Action, Answer, Data, ReadScope},
 };
 use utoipa_axum::routes;
 
@@ -42,6 +42,7 @@ pub(super) fn routes() -> Vec<Route> {
     get, path = "/v1/orders", operation_id = "listOrders", tag = "orders",
     params(
         Limit, AfterOrder, SortOrder, Consistency, MinRevision, OrderCustomer, WithItem, InState, FromTime, ToTime, Zone,
+        InFulfilment, AtLocation, WithReference, IdSuffix,
     ),
     responses(
         (status = 200, description = "The page.", body = OrderPage),
@@ -78,12 +79,13 @@ async fn get(call: Call) -> Handled {
 /// Places an order: all lines or none
 ///
 /// The order's id is the `Idempotency-Key` if that is a UUID, and is derived from it otherwise. To sell one order to
-/// each customer, put the customer into the key: `drop-17.ada`.
+/// each customer, derive the key from the sale and the customer by a keyed hash.
 #[utoipa::path(
     post, path = "/v1/orders", operation_id = "placeOrder", tag = "orders",
-    params(IdempotencyKey),
+    params(IdempotencyKey, Ahead),
     request_body(content = NewOrder, example = json!({
-        "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50}], "customer": "ada", "note": "A gift",
+        "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45}], "customer": "ada", "note": "A gift",
+        "locations": ["main"], "split": true, "shipped": false, "reference": "SO-1042",
     })),
     responses(
         (status = 201, description = "The order. A retry shows its current `state`.", body = Order),
@@ -93,7 +95,11 @@ async fn get(call: Call) -> Handled {
 )]
 async fn place(mut call: Call) -> Handled {
     let (key, body) = (call.key()?, call.body().await?);
-    call.write(selling::parse_purchase(call.content_type(), &body)?, Some(&key), placed).await
+    let mut action = selling::parse_purchase(call.content_type(), &body)?;
+    if let Action::Buy(purchase) = &mut action {
+        purchase.ahead = call.flag("ahead")?;
+    }
+    call.write(action, Some(&key), placed).await
 }
 
 pub(super) fn placed(answer: &Answer) -> Draft {
@@ -109,8 +115,8 @@ pub(super) fn placed(answer: &Answer) -> Draft {
     post, path = "/v1/orders:batch", operation_id = "placeOrders", tag = "orders",
     params(IdempotencyKey),
     request_body(content = OrderBatch, example = json!({"orders": [{
-        "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50}],
-        "customer": "ada", "note": "A gift", "idempotency_key": "ada-18",
+        "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45}],
+        "customer": "ada", "note": "A gift", "idempotency_key": "ada-18", "locations": ["main"], "split": true, "shipped": false, "reference": "SO-1042",
     }]})),
     responses((status = 200, description = "The result of each order.", body = OrderBatchAnswer, headers(
         ("X-Revision" = u64, description = "The newest revision of an outcome, if there is one."),
@@ -123,6 +129,7 @@ async fn place_many(mut call: Call) -> Handled {
     let key = Some(call.key()?).filter(|key| key.origin == KeyOrigin::Client);
     let body = call.body_within(MAX_BATCH_BODY).await?;
     let orders = selling::parse_purchases(key.as_ref(), call.content_type(), &body)?;
+    orders.iter().try_for_each(|(_, action)| call.check_right(action))?;
     let results = call.backend.write_all(orders, call.author(), call.deadline()).await;
     let needs_retry = results.iter().any(|(_, decided)| decided.is_err());
     let leader = results.iter().find_map(|(_, decided)| Some(decided.as_ref().ok()?.leader));
@@ -149,10 +156,11 @@ async fn place_many(mut call: Call) -> Handled {
     params(OrderId, IdempotencyKey),
     request_body(content = Option<NewReturn>, example = json!({
         "lines": [{"item_number": 1, "quantity": 1}], "restock": true, "reason": "Too small",
+        "location": "main", "unshipped": false,
     })),
     responses(
         (status = 200, description = "The order as it is now.", body = Order),
-        (status = 404, description = "`no-such-order`, or `no-such-item` for an unknown `sku`."),
+        (status = 404, description = "`no-such-order`, `no-such-location`, or `no-such-item` for an unknown `sku`."),
         (status = 409, description = "`not-bought`: only so many units of `item_number` are `left` of the order. \
             `upgrade-required`: `sku` and `reason` need `catalogctl upgrade finish` first."),
     ),

@@ -35,7 +35,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// about once a second when there is no `entry`. `problem` ends the stream, in place of a 409 or 410 that came too late.
 #[utoipa::path(
     get, path = "/v1/journal", operation_id = "readJournal", tag = "reports",
-    params(AfterCursor, Limit, WithItem, EntryKinds, SortOrder, Consistency, MinRevision, LastCursor),
+    params(AfterCursor, Limit, WithItem, EntryKinds, SortOrder, Consistency, MinRevision, LastCursor, FromTime, ToTime, Zone, AtLocation),
     responses(
         (status = 200, description = "The page, or the stream.", body = JournalPage, headers(
             ("Vary"),
@@ -46,7 +46,7 @@ pub(super) fn routes() -> Vec<Route> {
         )),
         (status = 409, description = UPGRADE_REQUIRED),
         (status = 410, description = "`cursor-gone`: the cursor names no entry, as after a restore. Discard what was \
-            read after `resume_after`, and resume there."),
+            read after `resume_after`, and resume there. `0-0-0` is the beginning."),
         (status = 503, description = INDEX_NOT_READY),
     ),
 )]
@@ -72,10 +72,10 @@ async fn journal(call: Call) -> Handled {
 /// Sums the units and money that were sold and returned
 ///
 /// The period has at most 1,000 days. By default it ends today and has 30. Times must be whole quarter hours. A return
-/// or cancellation counts on its own day, at the prices of its order.
+/// or cancellation counts on its own day, at the prices of its order. A report is of one currency.
 #[utoipa::path(
     get, path = "/v1/sales", operation_id = "getSales", tag = "reports",
-    params(FromTime, ToTime, Zone, GroupBy, Limit, Offset, Consistency, MinRevision),
+    params(FromTime, ToTime, Zone, GroupBy, Limit, Offset, Consistency, MinRevision, SalesCurrency),
     responses(
         (status = 200, description = "The report.", body = SalesReport),
         (status = 409, description = UPGRADE_REQUIRED),

@@ -1,8 +1,11 @@
-//! `/v1/shop`: the name and the currency of the shop.
+//! `/v1/shop`: the settings of the shop.
 
 use std::sync::Arc;
 
-use catalog_model::v2::{Action, Data, Outcome, ReadScope, ShopPatch};
+use catalog_model::{
+    MAX_NUMBER,
+    v2::{self, Action, Data, MAX_FORMER_CURRENCIES, Outcome, ReadScope, ShopPatch},
+};
 use money::Currency;
 use utoipa_axum::routes;
 
@@ -10,7 +13,7 @@ use super::{Access, FRONTEND, Route, submit::ok};
 use crate::{
     backend::{Read, request::Call},
     body::{MAX_BODY, check_identifier, parse},
-    json::{Shop, ShopChange},
+    json::{Integer, Shop, ShopChange},
     openapi::{parameters::*, problems::*},
     problem::{Problem, bad_request},
     refusals::refusal,
@@ -21,7 +24,7 @@ pub(super) fn routes() -> Vec<Route> {
     vec![Route::new(Access::Browse, FRONTEND, routes!(get)), Route::new(Access::Edit, FRONTEND, routes!(change))]
 }
 
-/// Returns the name and the currency of the shop
+/// Returns the settings of the shop
 #[utoipa::path(
     get, path = "/v1/shop", operation_id = "getShop", tag = "items",
     params(Consistency, MinRevision),
@@ -31,34 +34,42 @@ async fn get(call: Call) -> Handled {
     let Read { data: Data::Shop(shop), origin } = call.read(ReadScope::Shop).await? else {
         return Err(Refused::unexpected_data());
     };
-    Ok(call.read_response(origin, Ok(ok(&Shop::from(&shop)))))
+    Ok(call.read_response(origin, Ok(ok(&document(&call, &shop)))))
 }
 
-/// Changes the name or the currency of the shop
+/// Changes the settings of the shop
 ///
-/// No cost is converted: 1250 reads as 12.50 in EUR, and as 1250 in JPY.
+/// No cost is converted: 1250 reads as 12.50 in EUR, and as 1250 in JPY. Orders and holds keep the currency in which they
+/// were made.
 #[utoipa::path(
     patch, path = "/v1/shop", operation_id = "changeShop", tag = "items",
     params(IdempotencyKey),
-    request_body(content = ShopChange, example = json!({"name": "Ada's Books", "currency": "EUR"})),
+    request_body(content = ShopChange, example = json!({"name": "Ada's Books", "currency": "EUR", "shipments": false, "low_stock": 2})),
     responses(
         (status = 200, description = "The settings after the change.", body = Shop),
-        (status = 409, description = UPGRADE_REQUIRED),
+        (status = 409, description = format!("`units-committed`: `committed` units are left to ship. {UPGRADE_REQUIRED}")),
     ),
 )]
 async fn change(mut call: Call) -> Handled {
     let action = parse_change(&call.json_body(MAX_BODY).await?)?;
-    call.write(action, Some(&call.key()?), |answer| {
-        let Outcome::ShopChanged(shop) = &answer.outcome else { return Err(refusal(&answer.outcome)) };
-        Ok(ok(&Shop::from(shop)))
+    call.write(action, Some(&call.key()?), |answer| match &answer.outcome {
+        Outcome::ShopChanged(shop) => Ok(ok(&document(&call, shop))),
+        outcome @ Outcome::TooLarge => {
+            Err(Problem::of(outcome, format!("the currency can be changed only {MAX_FORMER_CURRENCIES} times")))
+        }
+        outcome => Err(refusal(outcome)),
     })
     .await
+}
+
+fn document(call: &Call, shop: &v2::Shop) -> Shop {
+    Shop { image_origins: call.image_origins().to_vec(), ..shop.into() }
 }
 
 fn parse_change(body: &[u8]) -> Result<Action, Problem> {
     let change: ShopChange = parse("a change of the shop", MAX_BODY, body)?;
     if change == ShopChange::default() {
-        return Err(bad_request("nothing to change: give name or currency"));
+        return Err(bad_request("nothing to change: give name, currency, shipments or low_stock"));
     }
     let invalid = |detail: String| Problem::new(422, "invalid", detail);
     let name = |name: String| check_identifier("name", &name).map(|()| Arc::from(name)).map_err(invalid);
@@ -69,5 +80,10 @@ fn parse_change(body: &[u8]) -> Result<Action, Problem> {
     let mut patch = ShopPatch::default();
     patch.name = change.name.map(|to| to.map(name).transpose()).transpose()?;
     patch.currency = change.currency.map(|to| to.map(code).transpose()).transpose()?;
+    patch.shipments = change.shipments;
+    let units = |units: Integer| {
+        units.at_least(0).ok_or_else(|| invalid(format!("low_stock must be an integer from 0 to {MAX_NUMBER}")))
+    };
+    patch.low_stock = change.low_stock.map(|to| to.map(units).transpose()).transpose()?;
     Ok(Action::ChangeShop(patch))
 }

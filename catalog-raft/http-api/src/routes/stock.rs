@@ -1,18 +1,25 @@
 //! Reads and counts the stock of items.
 
-use catalog_model::v2::{Data, Outcome, ReadScope};
+use axum::response::Response;
+use catalog_model::v2::{
+    Action, Data, Fulfilment, OrderQuery, Outcome, ReadScope, WarehouseCount, WarehouseFault, WarehouseRefusal,
+    WarehouseStock,
+};
 use utoipa_axum::routes;
 
 use super::{Access, FRONTEND, Route, submit::ok};
 use crate::{
     backend::{Read, ReadOptions, request::Call},
     body::{MAX_BATCH_BODY, MAX_BODY},
-    items::{no_such_item, parse_count, parse_counts},
+    items::{ItemName, parse_count, parse_counts},
     json::{Counted, Stock, StockBatch, StockCount},
     openapi::{parameters::*, problems::*},
     refusals::refusal,
     response::{Handled, Refused},
 };
+
+/// The most orders that `below-committed` names.
+const MAX_NAMED_ORDERS: u32 = 20;
 
 pub(super) fn routes() -> Vec<Route> {
     vec![
@@ -31,22 +38,74 @@ pub(super) fn routes() -> Vec<Route> {
     responses((status = 200, description = "The stock.", body = Stock), (status = 404, description = NO_SUCH_ITEM)),
 )]
 async fn get(call: Call) -> Handled {
-    let number = call.item_number()?;
-    let options = ReadOptions { linearizable: true, min_revision: 0 };
-    let read = call.backend.read(ReadScope::Stock(number), options, call.deadline()).await?;
-    let Read { data: Data::Stock(stock), origin } = read else { return Err(Refused::unexpected_data()) };
-    let draft = stock.map(|stock| ok(&Stock::new(stock, origin.revision))).ok_or_else(|| no_such_item(number));
-    Ok(call.read_response(origin, draft))
+    let name = call.item()?;
+    let read = |scope| call.backend.read(scope, ReadOptions { linearizable: true, min_revision: 0 }, call.deadline());
+    let mut query = name.query();
+    (query.with_stock, query.without_profiles) = (true, true);
+    let Read { data: Data::Items { mut items, .. }, mut origin } = read(ReadScope::Items(query)).await? else {
+        return Err(Refused::unexpected_data());
+    };
+    let (mut stock, warehouse) = items.pop().map(|item| (item.stock, item.warehouse)).unwrap_or_default();
+    // A replica below level 6 has no stock in its lists.
+    if let (None, ItemName::Number(number)) = (stock, &name) {
+        let Read { data: Data::Stock(found), origin: later } = read(ReadScope::Stock(*number)).await? else {
+            return Err(Refused::unexpected_data());
+        };
+        (stock, origin) = (found, later);
+    }
+    let document = stock.map(|stock| Stock::new(stock, &warehouse.unwrap_or_default(), origin.revision));
+    Ok(call.read_response(origin, document.as_ref().map(ok).ok_or_else(|| name.unknown())))
+}
+
+/// Submits a count. `document` is its response.
+async fn submit(call: &Call, action: Action, document: fn(WarehouseCount, u64) -> Response) -> Handled {
+    let key = call.key()?;
+    let decided = call.backend.write(action, &key, call.author(), call.deadline()).await;
+    let orders = match decided.as_ref().map(|placed| (placed.answer.version, placed.answer.outcome.plain())) {
+        Ok((version, Outcome::WarehouseRefused(why))) if why.fault == WarehouseFault::BelowCommitted => {
+            committed_orders(call, why, version.revision).await
+        }
+        _ => None,
+    };
+    Ok(call.write_response(decided, Some(&key), |answer| {
+        let count = match answer.outcome {
+            Outcome::WarehouseCounted(ref count) => (**count).clone(),
+            Outcome::Counted { counted, changed, ended_holds, stock } => {
+                WarehouseCount::new(counted, changed, ended_holds, stock, WarehouseStock::default())
+            }
+            ref other => {
+                return Err(orders.into_iter().fold(refusal(other), |problem, ids| problem.with("orders", ids)));
+            }
+        };
+        Ok(document(count, answer.version.revision))
+    }))
+}
+
+/// The ids of the oldest orders that have the units of a refusal left to ship, if they can be read.
+async fn committed_orders(call: &Call, refusal: &WarehouseRefusal, min_revision: u64) -> Option<Vec<String>> {
+    let mut query = OrderQuery::new(None, MAX_NAMED_ORDERS, false);
+    (query.fulfilment, query.item) = (Some(Fulfilment::Unshipped), refusal.item_number);
+    query.location.clone_from(&refusal.location);
+    let (options, mut ids) = (ReadOptions { linearizable: false, min_revision }, Vec::new());
+    loop {
+        let read = call.backend.read(ReadScope::Orders(query.clone()), options, call.deadline()).await.ok()?;
+        let Data::Orders { orders, resume, .. } = read.data else { return None };
+        ids.extend(orders.iter().map(|details| details.order.id.to_string()));
+        (query.after, query.limit) = (resume, MAX_NAMED_ORDERS - ids.len() as u32);
+        if resume.is_none() || query.limit == 0 {
+            return Some(ids);
+        }
+    }
 }
 
 /// Sets the units on hand of an item
 ///
-/// Held units are part of the count, and the rest becomes available.
+/// Held units are part of the count, and the rest becomes available. `on_shelf` includes units that are sold and not shipped too.
 #[utoipa::path(
     put, path = "/v1/items/{n}/stock", operation_id = "countStock", tag = "items",
     params(ItemNumber, IdempotencyKey),
     request_body(content = StockCount, example = json!({
-        "on_hand": 98, "if_on_hand": 100, "end_holds": false, "reason": "Two were damaged",
+        "on_hand": 98, "if_on_hand": 100, "if_on_shelf": 100, "end_holds": false, "reason": "Two were damaged", "location": "main",
     })),
     responses(
         (status = 200, description = "The stock after the count.", body = Stock),
@@ -55,34 +114,32 @@ async fn get(call: Call) -> Handled {
     ),
 )]
 async fn count(mut call: Call) -> Handled {
-    let action = parse_count(call.item_number()?, &call.json_body(MAX_BODY).await?)?;
-    call.write(action, Some(&call.key()?), |answer| {
-        let Outcome::Counted { stock, ended_holds, .. } = answer.outcome else { return Err(refusal(&answer.outcome)) };
-        Ok(ok(&Stock { ended_holds: Some(ended_holds), ..Stock::new(stock, answer.version.revision) }))
+    let name = call.item()?;
+    let action = name.apply_to(parse_count(name.number(), &call.json_body(MAX_BODY).await?)?);
+    submit(&call, action, |count, revision| {
+        ok(&Stock { ended_holds: Some(count.ended_holds), ..Stock::new(count.stock, &count.warehouse, revision) })
     })
     .await
 }
 
-/// Sets the units on hand of many items: all rows or none
+/// Counts many items, or adds to their stock: all rows or none
 #[utoipa::path(
     post, path = "/v1/stock:batch", operation_id = "countStocks", tag = "items",
     params(IdempotencyKey),
     request_body(content = StockBatch, example = json!({
-        "counts": [{"item_number": 1, "on_hand": 98, "if_on_hand": 100}], "end_holds": false, "reason": "Stocktake",
+        "counts": [{"item_number": 1, "on_hand": 98, "if_on_hand": 100, "if_on_shelf": 100, "location": "main"}, {"item_number": 3, "add_quantity": 12}],
+        "end_holds": false, "reason": "Stocktake",
     })),
     responses(
         (status = 200, description = "All rows were applied, at one revision.", body = Counted),
         (status = 404, description = NO_SUCH_ITEM),
-        (status = 409, description = NOT_COUNTED),
+        (status = 409, description = format!("{NOT_COUNTED} `below-zero`: a row takes more units than are `left`.")),
     ),
 )]
 async fn count_many(mut call: Call) -> Handled {
     let action = parse_counts(&call.json_body(MAX_BATCH_BODY).await?)?;
-    call.write(action, Some(&call.key()?), |answer| {
-        let Outcome::Counted { counted, changed, ended_holds, .. } = answer.outcome else {
-            return Err(refusal(&answer.outcome));
-        };
-        Ok(ok(&Counted { counted, changed, ended_holds, revision: answer.version.revision }))
+    submit(&call, action, |WarehouseCount { counted, changed, ended_holds, .. }, revision| {
+        ok(&Counted { counted, changed, ended_holds, revision })
     })
     .await
 }

@@ -8,17 +8,21 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use bytes::Bytes;
-use catalog_model::v2::{Action, Answer, ReadScope};
+use catalog_model::{
+    KeyOrigin,
+    v2::{Action, Answer, Data, ItemDetails, ReadScope},
+};
 use serde::Serialize;
 
 use crate::{
-    backend::{Decided, Origin, Read, request::Call},
-    items::parse_content_type,
+    backend::{Decided, Origin, Placed, Read, request::Call},
+    items::{ItemName, parse_content_type},
     json,
     key::Key,
+    notes::with_notes,
     problem::Problem,
     refusals::{not_placed, not_settled},
-    response::{self, CACHE_STATUS, Handled, IDEMPOTENCY_KEY, NO_CACHE, NO_STORE, Refused},
+    response::{self, CACHE_STATUS, Handled, IDEMPOTENCY_KEY, NO_CACHE, NO_STORE, REPLAYED, Refused},
 };
 
 /// A response or an error, still without the common headers.
@@ -47,26 +51,32 @@ impl Call {
         key: Option<&Key>,
         draft: impl FnOnce(&Answer) -> Draft,
     ) -> Handled {
+        self.check_right(&action)?;
         let decided = match key {
             Some(key) => self.backend.write(action, key, self.author(), self.deadline()).await,
             None => self.backend.write(action, &Key::made(), self.author(), self.deadline()).await,
         };
-        Ok(self.write_response(&decided, key, draft))
+        Ok(self.write_response(decided, key, draft))
     }
 
     pub(super) fn write_response(
         &self,
-        decided: &Decided,
+        mut decided: Decided,
         key: Option<&Key>,
         draft: impl FnOnce(&Answer) -> Draft,
     ) -> Response {
-        let draft = match decided {
-            Ok(placed) => draft(&placed.answer),
+        let notes = decided.as_mut().map(|placed| placed.answer.outcome.take_notes()).unwrap_or_default();
+        let draft = match &decided {
+            Ok(Placed { answer, .. }) => draft(answer).map_err(|problem| with_notes(problem, &answer.outcome, &notes)),
             Err(why) => Err(key.map_or_else(|| not_settled(why), |key| not_placed(why, key))),
         };
         let mut response = draft.map_err(Refused::from).into_response();
         if let Some(key) = key {
             response::put(&mut response, IDEMPOTENCY_KEY, &key.text);
+        }
+        // Under a key that this server has just made, only the store itself can have retried.
+        if notes.replayed && key.is_none_or(|key| key.origin == KeyOrigin::Client) {
+            response::put(&mut response, REPLAYED, "true");
         }
         if let Ok(placed) = decided {
             response::from_state(
@@ -77,6 +87,15 @@ impl Call {
         }
         response.headers_mut().insert(CACHE_CONTROL, NO_STORE);
         response
+    }
+
+    /// The item with this name, if there is one.
+    pub(super) async fn find(&self, name: &ItemName) -> Result<(Option<ItemDetails>, Origin), Refused> {
+        let Read { data: Data::Items { mut items, .. }, origin } = self.read(ReadScope::Items(name.query())).await?
+        else {
+            return Err(Refused::unexpected_data());
+        };
+        Ok((items.pop(), origin))
     }
 
     /// Reads a state as recent as the request asks for.

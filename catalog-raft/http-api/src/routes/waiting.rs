@@ -11,7 +11,7 @@ use super::{Access, FRONTEND, FRONTEND_AND_REPLICA, Route, submit::ok};
 use crate::{
     backend::{Read, request::Call},
     body::check_no_body,
-    items::no_such_item,
+    items::{ItemName, no_such_item},
     json::WaitingList,
     openapi::{parameters::*, problems::*},
     refusals::refusal,
@@ -40,7 +40,13 @@ pub(super) fn routes() -> Vec<Route> {
     ),
 )]
 async fn get(call: Call) -> Handled {
-    let number = call.item_number()?;
+    let number = match call.item()? {
+        ItemName::Number(number) => number,
+        name => match call.find(&name).await? {
+            (Some(details), _) => details.item.item_number,
+            (None, origin) => return Ok(call.read_response(origin, Err(name.unknown()))),
+        },
+    };
     let scope = ReadScope::WaitingList(number);
     let response = if let Some(cached) = call.backend.cached(&scope, call.read_options()?, call.deadline()) {
         cached.await?
@@ -74,9 +80,9 @@ fn with_etag(list: &v2::WaitingList) -> Response {
     ),
 )]
 async fn open(mut call: Call) -> Handled {
-    let opening = Opening::new(call.item_number()?);
+    let name = call.item()?;
     check_no_body(&call.body().await?)?;
-    call.write(Action::Open(opening), None, |answer| {
+    call.write(name.apply_to(Action::Open(Opening::new(name.number()))), None, |answer| {
         let Outcome::Opened(list) = &answer.outcome else { return Err(refusal(&answer.outcome)) };
         Ok(ok(&WaitingList::from(&**list)))
     })

@@ -2,7 +2,9 @@
 
 use catalog_model::{
     Line, MAX_NUMBER, OrderId, OrderLine, Revision,
-    v2::{HoldDetails, HoldState, LineSkus, OrderDetails, OrderState, Outcome},
+    v2::{
+        Allocation, Fulfilment, HoldDetails, HoldState, LineOptions, LineSkus, OrderDetails, OrderState, Outcome, Terms,
+    },
 };
 
 use super::invalid;
@@ -10,6 +12,7 @@ use crate::{
     backend::Decided,
     json,
     key::Key,
+    notes::with_notes,
     problem::Problem,
     refusals::{already_bought, not_placed, refusal_of},
     time::rfc3339,
@@ -72,7 +75,11 @@ pub fn batch_answer(results: Vec<(Key, Decided)>) -> json::OrderBatchAnswer {
     let answers = results.iter().filter_map(|(_, decided)| decided.as_ref().ok());
     let revision = answers.map(|placed| placed.answer.version.revision).max().unwrap_or(0);
     let entry = |(key, decided): (Key, Decided)| {
-        let order = decided.map_err(|why| not_placed(&why, &key)).and_then(|placed| order_of(&placed.answer.outcome));
+        let order = decided.map_err(|why| not_placed(&why, &key)).and_then(|placed| {
+            let mut outcome = placed.answer.outcome;
+            let notes = outcome.take_notes();
+            order_of(&outcome).map_err(|problem| with_notes(problem, &outcome, &notes))
+        });
         let (status, order, problem) = match order {
             Ok(order) => (201, Some(order), None),
             Err(problem) => (problem.status, None, Some(problem.value())),
@@ -86,9 +93,25 @@ impl From<&OrderDetails> for json::Order {
     fn from(details: &OrderDetails) -> Self {
         let OrderDetails { order, buyer, returned, .. } = details;
         let units = |&Line { item_number, quantity }| json::UnitsOfItem { item_number, quantity };
+        let to_ship = |&Allocation { item_number, ref location, quantity }| json::UnitsToShip {
+            item_number,
+            quantity,
+            location: location.to_string(),
+        };
+        let shipping = details.shipping.as_deref();
         Self {
+            fulfilment: shipping.map(|shipping| match shipping.fulfilment() {
+                Fulfilment::Unshipped => json::Fulfilment::Unshipped,
+                Fulfilment::PartlyShipped => json::Fulfilment::PartlyShipped,
+                Fulfilment::Shipped => json::Fulfilment::Shipped,
+            }),
+            shipped: shipping.map(|shipping| shipping.shipped.iter().map(units).collect()),
+            to_ship: shipping.map(|shipping| shipping.to_ship.iter().map(to_ship).collect()),
+            references: shipping.iter().flat_map(|shipping| &shipping.references).map(ToString::to_string).collect(),
             id: order.id.to_string(),
-            lines: lines_of(&order.lines, &details.skus),
+            lines: lines_of(&order.lines, &details.skus, &details.options, &details.from, details.terms.as_deref()),
+            reference: reference_of(details.terms.as_deref()),
+            currency: details.currency.as_deref().map(Into::into),
             total: order.total(),
             revision: order.version.revision,
             time: rfc3339(order.time_ms),
@@ -110,7 +133,9 @@ impl From<&HoldDetails> for json::Hold {
     fn from(hold: &HoldDetails) -> Self {
         Self {
             id: hold.id.to_string(),
-            lines: lines_of(&hold.lines, &hold.skus),
+            lines: lines_of(&hold.lines, &hold.skus, &hold.options, &hold.from, hold.terms.as_deref()),
+            reference: reference_of(hold.terms.as_deref()),
+            currency: hold.currency.as_deref().map(Into::into),
             total: hold.total(),
             // Rounded up, because a hold with 0 seconds left has ended.
             seconds_left: hold.left_ms.div_ceil(1000),
@@ -138,11 +163,28 @@ fn state_of(hold: &HoldDetails) -> json::HoldState {
     }
 }
 
-fn lines_of(lines: &[OrderLine], skus: &LineSkus) -> Vec<json::OrderLine> {
+fn reference_of(terms: Option<&Terms>) -> Option<String> {
+    terms?.reference.as_deref().map(Into::into)
+}
+
+fn lines_of(
+    lines: &[OrderLine],
+    skus: &LineSkus,
+    options: &LineOptions,
+    from: &[Allocation],
+    terms: Option<&Terms>,
+) -> Vec<json::OrderLine> {
     let document = |line: &OrderLine| {
         let OrderLine { item_number, quantity, unit_cost, .. } = *line;
         let sku = skus.binary_search_by_key(&item_number, |(number, _)| *number).ok().map(|at| skus[at].1.to_string());
-        json::OrderLine { item_number, title: (*line.title).to_owned(), quantity, unit_cost, sku }
+        let options = options.iter().find(|(number, _)| *number == item_number).map(|(_, texts)| texts.into());
+        let (title, options) = ((*line.title).to_owned(), options.unwrap_or_default());
+        let from = from.iter().filter(|units| units.item_number == item_number);
+        let from = from
+            .map(|units| json::UnitsAt { location: units.location.to_string(), quantity: units.quantity })
+            .collect();
+        let list_cost = terms.and_then(|terms| terms.list_cost(item_number));
+        json::OrderLine { item_number, title, quantity, unit_cost, sku, options, from, list_cost }
     };
     lines.iter().map(document).collect()
 }

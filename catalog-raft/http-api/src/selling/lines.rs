@@ -1,34 +1,63 @@
 //! Lines of orders, holds and returns as clients send them, and who buys.
 
 use catalog_model::{
-    Buyer, GuardedLine, MAX_BUYER_TEXT, MAX_LINES, MAX_NUMBER,
-    v2::{Purchase, SkuLine},
+    Buyer, GuardedLine, Line, MAX_BUYER_TEXT, MAX_LINES, MAX_NUMBER,
+    v2::{MAX_REASON, Purchase, SkuLine},
 };
 
 use super::invalid;
 use crate::{
     body::{check_identifier, optional_text},
-    json::NewLine,
+    json::{NewLine, NewOrder, ReturnLine},
+    locations::sourcing,
     problem::{Problem, bad_request},
 };
 
 /// Checks what is bought or held, and for whom. `what` it is, is named when the number of lines is wrong.
-pub(super) fn purchase(
-    what: &str,
-    lines: Vec<NewLine>,
-    customer: Option<String>,
-    note: Option<String>,
-) -> Result<Purchase, Problem> {
+pub(super) fn purchase(what: &str, order: NewOrder) -> Result<Purchase, Problem> {
+    let NewOrder { mut lines, customer, note, locations, split, shipped, reference } = order;
+    // The command has the lines by number first.
+    lines.sort_by_key(|line| line.sku.is_some());
+    let unit_costs = unit_costs(&lines)?;
     let (lines, sku_lines) = check_lines(what, lines.into_iter())?;
     let buyer_text = |name, text| optional_text(name, text, MAX_BUYER_TEXT).map_err(invalid);
     let buyer = Buyer { customer: buyer_text("customer", customer)?, note: buyer_text("note", note)? };
     let mut purchase = Purchase::new(lines, buyer);
-    purchase.sku_lines = sku_lines;
+    (purchase.sku_lines, purchase.shipped) = (sku_lines, shipped == Some(true));
+    purchase.sourcing = sourcing(locations, split).map_err(invalid)?;
+    purchase.reference = optional_text("reference", reference, MAX_REASON).map_err(invalid)?;
+    purchase.unit_costs = unit_costs;
     Ok(purchase)
 }
 
+/// The lines' own prices, if any has one.
+fn unit_costs(lines: &[NewLine]) -> Result<Vec<Option<u64>>, Problem> {
+    if lines.len() > MAX_LINES || lines.iter().all(|line| line.unit_cost.is_none()) {
+        return Ok(Vec::new());
+    }
+    let cost_of = |line: &NewLine| {
+        let mut of_item =
+            lines.iter().filter(|other| (&other.item_number, &other.sku) == (&line.item_number, &line.sku));
+        if of_item.any(|other| other.unit_cost != line.unit_cost) {
+            return Err(invalid("an order has one price for each item: give all its lines the same unit_cost"));
+        }
+        let out_of_range = || invalid(format!("unit_cost must be an integer from 0 to {MAX_NUMBER}"));
+        line.unit_cost.as_ref().map(|cost| cost.at_least(0).ok_or_else(out_of_range)).transpose()
+    };
+    lines.iter().map(cost_of).collect()
+}
+
+/// As [`check_lines`], for lines without prices.
+pub(crate) fn unpriced_lines(what: &str, lines: Vec<ReturnLine>) -> Result<(Vec<Line>, Vec<SkuLine>), Problem> {
+    let unguarded =
+        |ReturnLine { item_number, sku, quantity }| NewLine { item_number, sku, quantity, ..NewLine::default() };
+    let (lines, sku_lines) = check_lines(what, lines.into_iter().map(unguarded))?;
+    let lines = lines.into_iter().map(|GuardedLine { item_number, quantity, .. }| Line { item_number, quantity });
+    Ok((lines.collect(), sku_lines))
+}
+
 /// Checks the numbers of lines, and how many there are. Returns the lines by number and those by SKU.
-pub(super) fn check_lines(
+fn check_lines(
     what: &str,
     raw: impl ExactSizeIterator<Item = NewLine>,
 ) -> Result<(Vec<GuardedLine>, Vec<SkuLine>), Problem> {

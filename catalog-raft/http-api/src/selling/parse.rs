@@ -5,7 +5,7 @@
 use std::ops::RangeInclusive;
 
 use catalog_model::{
-    GuardedLine, Line, MAX_HOLD_SECONDS, OrderId,
+    Line, MAX_HOLD_SECONDS, OrderId,
     v2::{
         Action, Cancellation, DEFAULT_CLAIM_SECONDS, MAX_GRACE_SECONDS, MAX_REASON, MAX_WAIT_SECONDS, NewHold, Return,
         SkuLine, Wait,
@@ -15,13 +15,14 @@ use serde::de::DeserializeOwned;
 
 use super::{
     invalid,
-    lines::{check_lines, purchase},
+    lines::{purchase, unpriced_lines},
 };
 use crate::{
     body::{self, MAX_BATCH_BODY, MAX_BODY},
     items::parse_content_type,
     json::{self, Integer},
     key::Key,
+    locations::optional_code,
     problem::{Problem, bad_request},
 };
 
@@ -32,8 +33,7 @@ const DEFAULT_SECONDS: u32 = 600;
 
 /// Parses a [`json::NewOrder`].
 pub fn parse_purchase(content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
-    let json::NewOrder { lines, customer, note } = parse("an order", content_type, body)?;
-    purchase("an order", lines, customer, note).map(Action::Buy)
+    purchase("an order", parse("an order", content_type, body)?).map(Action::Buy)
 }
 
 /// Parses a [`json::OrderBatch`]. Orders without a key get one that is derived from `batch_key`, or else a new one. An
@@ -48,10 +48,26 @@ pub fn parse_purchases(
     if !(1..=MAX_ORDERS).contains(&orders.len()) {
         return Err(invalid(format!("a request has 1 to {MAX_ORDERS} orders, not {}", orders.len())));
     }
-    let one = |index: usize, json::OrderBatchEntry { lines, customer, note, idempotency_key }| {
+    let one = |index: usize,
+               json::OrderBatchEntry {
+                   lines,
+                   customer,
+                   note,
+                   idempotency_key,
+                   locations,
+                   split,
+                   shipped,
+                   reference,
+               }| {
         let key = idempotency_key.or_else(|| batch_key.map(|key| format!("{}.{index}", key.id)));
         let key = Key::of_header(key.as_deref().map(str::as_bytes)).map_err(|error| bad_request(error.to_string()))?;
-        Ok::<_, Problem>((key, Action::Buy(purchase("an order", lines, customer, note)?)))
+        Ok::<_, Problem>((
+            key,
+            Action::Buy(purchase(
+                "an order",
+                json::NewOrder { lines, customer, note, locations, split, shipped, reference },
+            )?),
+        ))
     };
     let orders = orders.into_iter().enumerate();
     orders.map(|(index, order)| one(index, order).map_err(|problem| problem.of_order(index))).collect()
@@ -61,9 +77,13 @@ pub fn parse_purchases(
 pub fn parse_hold(content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
     let new = parse("a hold", content_type, body)?;
     let wait = wait_of(&new)?;
-    let json::NewHold { lines, seconds, customer, note, replaces, grace_seconds, .. } = new;
+    let json::NewHold { lines, seconds, customer, note, replaces, grace_seconds, locations, split, reference, .. } =
+        new;
     let seconds = seconds.map_or(Ok(DEFAULT_SECONDS), |seconds| within("seconds", &seconds, 1..=MAX_HOLD_SECONDS))?;
-    let mut hold = NewHold::new(purchase("a hold", lines, customer, note)?, seconds);
+    let mut hold = NewHold::new(
+        purchase("a hold", json::NewOrder { lines, customer, note, locations, split, shipped: None, reference })?,
+        seconds,
+    );
     hold.replaces = replaces.as_deref().map(OrderId::from_key).transpose().map_err(|_| {
         bad_request("replaces must be the id of a hold or its Idempotency-Key: 1 to 255 visible ASCII characters")
     })?;
@@ -91,6 +111,11 @@ fn wait_of(hold: &json::NewHold) -> Result<Option<Wait>, Problem> {
     if hold.replaces.is_some() {
         return Err(invalid("wait cannot be combined with replaces: keep the other hold, or release it first"));
     }
+    if hold.locations.is_some() || hold.split == Some(false) {
+        return Err(invalid(
+            "wait cannot be combined with locations or split: a list is served from all locations that sell always",
+        ));
+    }
     Ok(Some(Wait::new(claim_seconds.unwrap_or(DEFAULT_CLAIM_SECONDS), wait_seconds)))
 }
 
@@ -102,11 +127,12 @@ pub fn parse_extension(hold: OrderId, content_type: Option<&str>, body: &[u8]) -
 
 /// Parses an optional [`json::NewReturn`].
 pub fn parse_return(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
-    let json::NewReturn { lines, restock, reason } =
+    let json::NewReturn { lines, restock, reason, location, unshipped } =
         if body.is_empty() { json::NewReturn::default() } else { parse("a return", content_type, body)? };
     let (lines, sku_lines) = lines.map(returned_lines).transpose()?.unwrap_or_default();
     let mut units = Return::new(order, lines, restock.unwrap_or(true));
-    units.sku_lines = sku_lines;
+    (units.sku_lines, units.unshipped) = (sku_lines, unshipped == Some(true));
+    units.location = optional_code(location.as_deref())?;
     units.reason = body::optional_text("reason", reason, MAX_REASON).map_err(invalid)?;
     Ok(Action::Return(units))
 }
@@ -118,15 +144,7 @@ fn returned_lines(lines: Vec<json::ReturnLine>) -> Result<(Vec<Line>, Vec<SkuLin
             "lines is empty, and nothing was done: leave it out to take back all that is left of the order",
         ));
     }
-    let unguarded = |json::ReturnLine { item_number, sku, quantity }| json::NewLine {
-        item_number,
-        sku,
-        quantity,
-        max_unit_cost: None,
-    };
-    let (lines, sku_lines) = check_lines("a return", lines.into_iter().map(unguarded))?;
-    let lines = lines.into_iter().map(|GuardedLine { item_number, quantity, .. }| Line { item_number, quantity });
-    Ok((lines.collect(), sku_lines))
+    unpriced_lines("a return", lines)
 }
 
 /// Parses an optional [`json::Cancellation`]. This route has never required a content type.

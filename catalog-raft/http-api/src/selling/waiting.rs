@@ -29,6 +29,7 @@ impl From<&WaitingList> for json::WaitingList {
             joined: list.joined,
             served: list.served,
             sold_out: list.sold_out,
+            paused: list.paused.then_some(true),
         }
     }
 }

@@ -46,13 +46,13 @@ pub(super) async fn write(
     loop {
         let decided = call.backend.write(action(if_match)?, &key, call.author(), call.deadline()).await;
         if let Ok(placed) = &decided
-            && let Outcome::ChangedSince { version } = placed.answer.outcome
+            && let Outcome::ChangedSince { version } = *placed.answer.outcome.plain()
             && conditions.hold_for(version)
         {
             key.id = CommandId::from_key(&format!("{}/{version}", key.id)).expect("digits and hyphens are a key");
             if_match = Some(version);
         } else {
-            return Ok(call.write_response(&decided, Some(&key), draft));
+            return Ok(call.write_response(decided, Some(&key), draft));
         }
     }
 }

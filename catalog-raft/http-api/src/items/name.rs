@@ -1,0 +1,77 @@
+//! The item in a path: its number, or `sku:` and its SKU.
+
+use std::sync::Arc;
+
+use catalog_model::{
+    ItemNumber,
+    v2::{Action, ItemPatch, ItemQuery, Notes, Opening, Outcome, SaleFilter, Withdrawal},
+};
+
+use crate::{body::check_identifier, notes::with_notes, page::parse_number, path, problem::Problem};
+
+/// How a request names one item.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ItemName {
+    Number(ItemNumber),
+    Sku(Arc<str>),
+}
+
+impl ItemName {
+    /// An invalid segment is 404.
+    pub fn parse(segment: &str) -> Result<Self, Problem> {
+        let name = path::decode(segment).and_then(|text| match text.strip_prefix("sku:") {
+            Some(sku) => check_identifier("sku", sku).ok().map(|()| Self::Sku(sku.into())),
+            None => parse_number(&text).ok().map(Self::Number),
+        });
+        name.ok_or_else(|| Problem::new(404, "no-such-item", format!("there is no item {segment:?}")))
+    }
+
+    /// The number for a command, which is 0 beside a SKU.
+    pub fn number(&self) -> ItemNumber {
+        if let Self::Number(number) = self { *number } else { 0 }
+    }
+
+    /// Adds the SKU to an action with [`ItemName::number`]. The store resolves it, so a retry finds its first outcome even if the
+    /// SKU has gone.
+    pub fn apply_to(&self, mut action: Action) -> Action {
+        let Self::Sku(name) = self else { return action };
+        match &mut action {
+            Action::ChangeItem(ItemPatch { sku, .. })
+            | Action::WithdrawItem(Withdrawal { sku, .. })
+            | Action::Open(Opening { sku, .. }) => *sku = Some(name.clone()),
+            Action::CountStock(count) => count.rows.iter_mut().for_each(|row| row.sku = Some(name.clone())),
+            _ => {}
+        }
+        action
+    }
+
+    /// The list with only this item, on sale or not.
+    pub fn query(&self) -> ItemQuery {
+        let mut query = ItemQuery::new(None, None, None, Some(1));
+        query.on_sale = SaleFilter::Any;
+        match self {
+            Self::Number(number) => query.numbers = Some(vec![*number]),
+            Self::Sku(sku) => query.sku = Some(sku.to_string()),
+        }
+        query
+    }
+
+    /// The 404 if there is no such item.
+    pub fn unknown(&self) -> Problem {
+        match self {
+            Self::Number(number) => no_such_item(*number),
+            Self::Sku(sku) => with_notes(no_such_sku(sku), &Outcome::NoSuchSku { sku: sku.clone() }, &Notes::default()),
+        }
+    }
+}
+
+/// The problem for an unknown item number.
+pub fn no_such_item(item_number: u64) -> Problem {
+    Problem::of(&Outcome::NoSuchItem { item_number }, format!("there is no item {item_number}"))
+        .with("item_number", item_number)
+}
+
+pub(crate) fn no_such_sku(sku: &Arc<str>) -> Problem {
+    Problem::of(&Outcome::NoSuchSku { sku: sku.clone() }, format!("there is no item with the SKU {sku:?}"))
+        .with("sku", &**sku)
+}

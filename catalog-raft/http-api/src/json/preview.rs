@@ -1,0 +1,103 @@
+//! Documents of `/v1/items:preview`.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use serde_json::value::RawValue;
+use utoipa::ToSchema;
+
+/// CSV, .xlsx, .ods or an XML feed, of at most 32 MiB.
+#[derive(Debug, ToSchema)]
+#[schema(value_type = String, format = Binary)]
+pub struct ItemFile(pub Vec<u8>);
+
+/// How a file was read, and what importing it would do.
+#[derive(Debug, Clone, Default, Serialize, Deserialize, ToSchema)]
+pub struct ImportPreview {
+    /// What kind of file it is, such as `a Shopify export`. Absent if its columns were not understood.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub format: Option<String>,
+    /// Its columns.
+    pub columns: Vec<PreviewColumn>,
+    /// The position of the column, from 1, for each field or `attribute:NAME` that has one.
+    pub meanings: BTreeMap<String, u64>,
+    /// The first 20 errors. With any, nothing can be imported.
+    pub errors: Vec<PreviewError>,
+    /// How many errors there are.
+    pub error_count: u64,
+    /// If the file can be read in several ways: these.
+    pub choices: Vec<PreviewChoice>,
+    /// What was decided about prices, stock and what is on sale.
+    pub warnings: Vec<String>,
+    /// What else was decided or skipped.
+    pub notes: Vec<String>,
+    /// The origins of its pictures.
+    pub image_origins: Vec<String>,
+    /// Items that would be new.
+    pub added: u64,
+    /// Items that would change.
+    pub updated: u64,
+    /// Items that would stay as they are.
+    pub kept: u64,
+    /// The first 200 additions, the first 200 changes and the first 200 counts.
+    pub rows: Vec<PreviewRow>,
+    /// What carries the import out.
+    pub requests: Vec<PreviewRequest>,
+}
+
+/// A column of a file.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PreviewColumn {
+    /// Its heading.
+    pub name: String,
+    /// The start of its first value.
+    pub example: String,
+}
+
+/// What is wrong in a file.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PreviewError {
+    /// The line.
+    pub line: u64,
+    /// The cause, and what to do.
+    pub detail: String,
+}
+
+/// One way to read a file.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PreviewChoice {
+    /// When it is the right one.
+    pub condition: String,
+    /// The parameter to add to the query.
+    pub parameter: String,
+    /// Its value.
+    pub value: String,
+}
+
+/// What a row of a file would do.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PreviewRow {
+    /// Its line.
+    pub line: u64,
+    /// `add`, `update` or `count`.
+    pub action: String,
+    /// The title of its item.
+    pub title: String,
+    /// The values, in words.
+    pub detail: String,
+}
+
+/// A request to this API.
+#[derive(Debug, Clone, Serialize, Deserialize, ToSchema)]
+pub struct PreviewRequest {
+    /// Its method.
+    pub method: String,
+    /// Its path.
+    pub path: String,
+    /// Its body.
+    #[schema(value_type = Object)]
+    pub body: Box<RawValue>,
+    /// The line of each row in the body.
+    pub lines: Vec<u64>,
+}

@@ -1,0 +1,55 @@
+//! Lists items with the stock of one location.
+
+use catalog_model::v2::{Data, ItemDetails, ItemQuery, ReadScope, SortField};
+
+use crate::{
+    backend::{Read, request::Call},
+    items,
+    locations::parse_code,
+    problem::bad_request,
+    refusals::upgrade_required,
+    response::{Handled, Refused},
+    routes::warehouse::read_locations,
+    warehouse::no_such_location,
+};
+
+pub(super) async fn list(call: &Call, mut query: ItemQuery, code: &str) -> Handled {
+    let code = parse_code(code).map_err(bad_request)?;
+    let sort = query.sort;
+    let pooled = [
+        ("max_quantity", query.max_quantity.is_some()),
+        ("in_stock", query.in_stock),
+        ("sort=quantity", sort.is_some_and(|sort| sort.field == SortField::Quantity)),
+    ];
+    if let Some((name, _)) = pooled.iter().find(|(_, is_given)| *is_given) {
+        let detail = format!("{name} is about all locations that sell always: leave it out, or leave out location");
+        return Err(bad_request(detail).into());
+    }
+    if !read_locations(call).await?.0.iter().any(|location| location.code == code) {
+        return Err(no_such_location(&code).into());
+    }
+    let with_stock = std::mem::replace(&mut query.with_stock, true);
+    let Read { data: Data::Items { items, more }, origin } = call.read(ReadScope::Items(query)).await? else {
+        return Err(Refused::unexpected_data());
+    };
+    if items.iter().any(|item| item.stock.is_none()) {
+        return Err(upgrade_required().into());
+    }
+    let narrowed = move |mut details: ItemDetails| {
+        if let (Some(stock), Some(warehouse)) = (&mut details.stock, &mut details.warehouse)
+            && !warehouse.locations.is_empty()
+        {
+            let there = warehouse.locations.drain(..).find(|there| there.location == code);
+            let (available, held, committed) =
+                there.map_or((0, 0, 0), |there| (there.available, there.held, there.committed));
+            (details.item.quantity, stock.available, stock.held) = (available, available, held);
+            (warehouse.set_aside, warehouse.committed) = (0, warehouse.committed.map(|_| committed));
+        }
+        details.stock = details.stock.filter(|_| with_stock);
+        details
+    };
+    call.page_response(origin, items.len(), move |revision| {
+        items::page(&items.into_iter().map(narrowed).collect::<Vec<_>>(), sort, more, revision)
+    })
+    .await
+}

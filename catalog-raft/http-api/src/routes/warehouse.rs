@@ -1,0 +1,144 @@
+//! Locations, transfers and shipments.
+
+use axum::http::StatusCode;
+use catalog_model::{
+    Line,
+    v2::{self, Action, Data, Outcome, ReadScope},
+};
+use utoipa_axum::routes;
+
+use super::{Access, FRONTEND, Route, submit::ok};
+use crate::{
+    backend::{Origin, Read, request::Call},
+    body::MAX_BODY,
+    json::{Location, LocationChange, LocationList, NewShipment, NewTransfer, Order, Transfer, UnitsOfItem},
+    locations::{of_shop, parse_code},
+    openapi::{parameters::*, problems::*},
+    problem::Problem,
+    refusals::refusal,
+    response::{self, Handled, Refused},
+    warehouse::{parse_location, parse_shipment, parse_transfer},
+};
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::new(Access::Browse, FRONTEND, routes!(list)),
+        Route::new(Access::Edit, FRONTEND, routes!(put)),
+        Route::new(Access::Edit, FRONTEND, routes!(remove)),
+        Route::new(Access::Edit, FRONTEND, routes!(transfer)),
+        Route::new(Access::Edit, FRONTEND, routes!(ship)),
+    ]
+}
+
+/// All locations, by priority.
+pub(super) async fn read_locations(call: &Call) -> Result<(Vec<v2::Location>, Origin), Refused> {
+    let Read { data: Data::Shop(shop), origin } = call.read(ReadScope::Shop).await? else {
+        return Err(Refused::unexpected_data());
+    };
+    Ok((of_shop(&shop), origin))
+}
+
+/// Lists the locations, in the order in which an order asks them
+#[utoipa::path(
+    get, path = "/v1/locations", operation_id = "listLocations", tag = "warehouse",
+    params(Consistency, MinRevision),
+    responses((status = 200, description = "All locations.", body = LocationList)),
+)]
+async fn list(call: Call) -> Handled {
+    let (locations, origin) = read_locations(&call).await?;
+    let list = LocationList { locations: locations.iter().map(Into::into).collect(), revision: origin.revision };
+    Ok(call.read_response(origin, Ok(ok(&list))))
+}
+
+/// Adds a location, or changes its settings
+#[utoipa::path(
+    put, path = "/v1/locations/{code}", operation_id = "putLocation", tag = "warehouse",
+    params(LocationCode, IdempotencyKey),
+    request_body(content = LocationChange, example = json!({"name": "Berlin shop", "priority": 2, "sells": "when-named"})),
+    responses(
+        (status = 200, description = "The location as it is now.", body = Location),
+        (status = 409, description = format!("`location-in-use`: `sells` cannot change to or from `always` while it has units, \
+            and never for `main`. `code-used`: a removed location had the code. `too-many-locations`. {UPGRADE_REQUIRED}")),
+    ),
+)]
+async fn put(mut call: Call) -> Handled {
+    let body = call.json_body(MAX_BODY).await?;
+    let action = parse_location(call.resource(), &body)?;
+    call.write(action, Some(&call.key()?), |answer| {
+        let location =
+            if let Outcome::ShopChanged(shop) = &answer.outcome { shop.location(call.resource()) } else { None };
+        location.map(|location| ok(&Location::from(location))).ok_or_else(|| refusal(&answer.outcome))
+    })
+    .await
+}
+
+/// Removes an empty location. Its code is never used again
+#[utoipa::path(
+    delete, path = "/v1/locations/{code}", operation_id = "removeLocation", tag = "warehouse",
+    params(LocationCode, IdempotencyKey),
+    responses(
+        (status = 204, description = "Removed."),
+        (status = 404, description = NO_SUCH_LOCATION),
+        (status = 409, description = format!("`location-in-use`: it has free, held or committed units, or is `main`. {UPGRADE_REQUIRED}")),
+    ),
+)]
+async fn remove(call: Call) -> Handled {
+    let code = parse_code(call.resource()).map_err(|why| Problem::new(404, "no-such-location", why))?;
+    let mut change = v2::LocationChange::new(code);
+    change.remove = true;
+    call.write(Action::ChangeLocation(change), Some(&call.key()?), |answer| match &answer.outcome {
+        Outcome::ShopChanged(_) => Ok(response::empty(StatusCode::NO_CONTENT)),
+        outcome => Err(refusal(outcome)),
+    })
+    .await
+}
+
+/// Moves free units from one location to another: all lines or none
+#[utoipa::path(
+    post, path = "/v1/transfers", operation_id = "transferUnits", tag = "warehouse",
+    params(IdempotencyKey),
+    request_body(content = NewTransfer, example = json!({
+        "from": "main", "to": "berlin", "lines": [{"item_number": 1, "quantity": 5}], "reason": "Van 3",
+    })),
+    responses(
+        (status = 200, description = "The units were moved.", body = Transfer),
+        (status = 404, description = NO_SUCH_ITEM),
+        (status = 409, description = format!("`below-zero`: only so many free units of `item_number` are `left`. {UPGRADE_REQUIRED}")),
+    ),
+)]
+async fn transfer(mut call: Call) -> Handled {
+    let transfer = parse_transfer(&call.json_body(MAX_BODY).await?)?;
+    let (from, to) = (transfer.from.to_string(), transfer.to.to_string());
+    call.write(Action::Transfer(transfer), Some(&call.key()?), |answer| {
+        let Outcome::Transferred(moved) = &answer.outcome else { return Err(refusal(&answer.outcome)) };
+        let lines = moved.lines.iter().map(|&Line { item_number, quantity }| UnitsOfItem { item_number, quantity });
+        Ok(ok(&Transfer { from, to, lines: lines.collect(), revision: answer.version.revision }))
+    })
+    .await
+}
+
+/// Ships units of an order: all that are named or none
+///
+/// Without `lines`, or without a body, all that are left to ship.
+#[utoipa::path(
+    post, path = "/v1/orders/{id}/shipments", operation_id = "shipUnits", tag = "warehouse",
+    params(OrderId, IdempotencyKey),
+    request_body(content = Option<NewShipment>, example = json!({
+        "lines": [{"item_number": 1, "quantity": 1}], "location": "main", "reference": "1Z999",
+    })),
+    responses(
+        (status = 200, description = "The order as it is now.", body = Order),
+        (status = 404, description = "`no-such-order`, `no-such-location`, or `no-such-item` for an unknown `sku`."),
+        (status = 409, description = format!("`not-bought`: only so many units of `item_number` are `left` to ship. \
+            `below-zero`: the `location` has too few free ones. `shipments-off`: the shop has no shipments. {UPGRADE_REQUIRED}")),
+    ),
+)]
+async fn ship(mut call: Call) -> Handled {
+    let (id, key, body) = (call.id()?, call.key()?, call.body().await?);
+    let action = parse_shipment(id, call.content_type(), &body)?;
+    call.write(action, Some(&key), |answer| match &answer.outcome {
+        Outcome::Shipped(order) => Ok(ok(&Order::from(order))),
+        outcome => Err(refusal(outcome)),
+    })
+    .await
+}

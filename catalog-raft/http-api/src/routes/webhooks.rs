@@ -1,0 +1,287 @@
+//! `/v1/webhooks`: subscriptions. The leader sends their events.
+
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use base64::{Engine, engine::general_purpose::STANDARD};
+use catalog_model::{
+    CommandId,
+    v2::{
+        self, Action, Answer, ChangeQuery, Cursor, Data, JournalQuery, Outcome, Position, ReadScope, Secret,
+        WebhookFault,
+    },
+};
+use jiff::Timestamp;
+use tokio::time::{Instant, sleep};
+use utoipa_axum::routes;
+
+use super::{
+    Access, FRONTEND, Route,
+    changes::read_changes,
+    submit::{Draft, created, ok},
+};
+use crate::{
+    backend::{Origin, Read, ReadOptions, request::Call},
+    body::{MAX_BODY, check_no_body, parse},
+    journal::read_page,
+    json::{NewWebhook, Webhook, WebhookAttempt, WebhookChange, WebhookList, WebhookSeek},
+    key::Key,
+    openapi::{parameters::*, problems::*},
+    problem::{Problem, bad_request},
+    refusals::{not_settled, refusal},
+    response::{self, Handled, Refused},
+    time::to_millis,
+    webhooks::{parse_position, problem_of, set, start_of},
+};
+
+const LATEST: ReadOptions = ReadOptions { linearizable: true, min_revision: 0 };
+/// A test event may have to wait for a delivery that hangs, and may hang itself.
+const TEST_TIMEOUT: Duration = Duration::from_secs(35);
+const TEST_POLL: Duration = Duration::from_millis(50);
+
+const NO_SUCH_WEBHOOK: &str = "`no-such-webhook`.";
+const CURSOR_GONE: &str = "`cursor-gone`: `after` is from another store, or from before a restore.";
+const NOT_ALLOWED: &str = "`address-not-allowed`: `detail` has the line that the layout needs. `invalid`: a value is out \
+    of range. `key-reused`, `expired`: as for other writes.";
+
+pub(super) fn routes() -> Vec<Route> {
+    [
+        routes!(list),
+        routes!(add),
+        routes!(get),
+        routes!(change),
+        routes!(remove),
+        routes!(seek),
+        routes!(test),
+        routes!(rotate),
+    ]
+    .map(|route| Route::new(Access::Webhooks, FRONTEND, route))
+    .into()
+}
+
+fn id_of(call: &Call) -> Result<CommandId, Problem> {
+    call.id().map_err(|_| problem_of(WebhookFault::NoSuchWebhook))
+}
+
+fn document(webhook: &v2::Webhook) -> Webhook {
+    Webhook::at(webhook, to_millis(Timestamp::now()))
+}
+
+async fn read_all(call: &Call, options: ReadOptions, deadline: Instant) -> Result<(Vec<v2::Webhook>, Origin), Refused> {
+    let read = call.backend.read(ReadScope::Webhooks, options, deadline).await?;
+    let Read { data: Data::Webhooks(webhooks), origin } = read.ready()? else { return Err(Refused::unexpected_data()) };
+    Ok((webhooks, origin))
+}
+
+fn find(webhooks: Vec<v2::Webhook>, id: CommandId) -> Result<v2::Webhook, Problem> {
+    webhooks.into_iter().find(|webhook| webhook.id == id).ok_or_else(|| problem_of(WebhookFault::NoSuchWebhook))
+}
+
+/// The subscription after a command, with the secret that this made.
+fn changed(answer: &Answer) -> Draft {
+    let Outcome::WebhookChanged(changed) = &answer.outcome else { return Err(refusal(&answer.outcome)) };
+    let Some(webhook) = &changed.webhook else { return Ok(response::empty(StatusCode::NO_CONTENT)) };
+    let secret = changed.secret.map(|Secret(key)| format!("whsec_{}", STANDARD.encode(key)));
+    Ok(ok(&Webhook { secret, ..document(webhook) }))
+}
+
+fn check_address(call: &Call, change: &v2::WebhookChange) -> Result<(), Refused> {
+    let refusal = change.url.as_deref().and_then(|url| call.backend.webhook_refusal(url));
+    refusal.map_or(Ok(()), |why| Err(Refused::new(422, "address-not-allowed", why)))
+}
+
+async fn submit(call: &Call, change: v2::WebhookChange) -> Handled {
+    call.write(Action::ChangeWebhook(Box::new(change)), Some(&call.key()?), changed).await
+}
+
+/// Gives a command the position that `after` names, once that is known to exist.
+async fn locate(call: &Call, change: &mut v2::WebhookChange, after: &str, start: Position) -> Result<(), Refused> {
+    let named = parse_position(after, start)?;
+    let end = match named.unwrap_or(start) {
+        Position::Journal(cursor) => {
+            let query = JournalQuery::new(named.map(|_| cursor), 1, named.is_none());
+            let (page, _) = read_page(&*call.backend, &query, LATEST, call.deadline()).await?;
+            Position::Journal(page.entries.first().map_or(Cursor::START, |entry| entry.cursor))
+        }
+        Position::Items(cursor) => {
+            Position::Items(Some(read_changes(call, ChangeQuery::new(cursor, 0), LATEST).await?.0.next))
+        }
+    };
+    (change.position, change.is_from_now) = (Some(named.unwrap_or(end)), named.is_none());
+    Ok(())
+}
+
+/// Lists the subscriptions, without their secrets
+#[utoipa::path(
+    get, path = "/v1/webhooks", operation_id = "listWebhooks", tag = "webhooks",
+    params(Consistency, MinRevision),
+    responses((status = 200, description = "All of them.", body = WebhookList), (status = 409, description = UPGRADE_REQUIRED)),
+)]
+async fn list(call: Call) -> Handled {
+    let (webhooks, origin) = read_all(&call, call.read_options()?, call.deadline()).await?;
+    let list = WebhookList { webhooks: webhooks.iter().map(document).collect(), revision: origin.revision };
+    Ok(call.read_response(origin, Ok(ok(&list))))
+}
+
+/// Returns a subscription, without its secret
+#[utoipa::path(
+    get, path = "/v1/webhooks/{id}", operation_id = "getWebhook", tag = "webhooks",
+    params(WebhookId, Consistency, MinRevision),
+    responses(
+        (status = 200, description = "The subscription.", body = Webhook),
+        (status = 404, description = NO_SUCH_WEBHOOK),
+        (status = 409, description = UPGRADE_REQUIRED),
+    ),
+)]
+async fn get(call: Call) -> Handled {
+    let id = id_of(&call)?;
+    let (webhooks, origin) = read_all(&call, call.read_options()?, call.deadline()).await?;
+    Ok(call.read_response(origin, find(webhooks, id).map(|webhook| ok(&document(&webhook)))))
+}
+
+/// Subscribes a URL to events
+///
+/// They are sent at least once, in commit order, and signed as Standard Webhooks describes.
+#[utoipa::path(
+    post, path = "/v1/webhooks", operation_id = "addWebhook", tag = "webhooks",
+    params(IdempotencyKey),
+    request_body(content = NewWebhook, example = json!({
+        "url": "https://erp.example/hook", "types": ["order.*"], "after": "now", "batch": 1,
+    })),
+    responses(
+        (status = 201, description = "The subscription, with its `secret`.", body = Webhook),
+        (status = 409, description = format!("`too-many-webhooks`. {UPGRADE_REQUIRED}")),
+        (status = 410, description = CURSOR_GONE),
+        (status = 422, description = NOT_ALLOWED),
+    ),
+)]
+async fn add(mut call: Call) -> Handled {
+    let NewWebhook { url, types, after, batch } = parse("a subscription", MAX_BODY, &call.json_body(MAX_BODY).await?)?;
+    let mut change = v2::WebhookChange::new(None);
+    set(&mut change, WebhookChange { url: Some(url), types: Some(types), batch, paused: None })?;
+    check_address(&call, &change)?;
+    let start = start_of(change.types.as_deref().unwrap_or_default());
+    locate(&call, &mut change, after.as_deref().unwrap_or("now"), start).await?;
+    change.secret = Some(Secret::default());
+    let key = call.key()?;
+    let location = format!("/v1/webhooks/{}", key.id);
+    call.write(Action::ChangeWebhook(Box::new(change)), Some(&key), |answer| Ok(created(changed(answer)?, &location)))
+        .await
+}
+
+/// Changes, pauses or resumes a subscription
+#[utoipa::path(
+    patch, path = "/v1/webhooks/{id}", operation_id = "changeWebhook", tag = "webhooks",
+    params(WebhookId, IdempotencyKey),
+    request_body(content = WebhookChange, example = json!({
+        "url": "https://erp.example/hook", "types": ["order.placed", "order.cancelled"], "batch": 100, "paused": false,
+    })),
+    responses(
+        (status = 200, description = "The subscription as it is now.", body = Webhook),
+        (status = 404, description = NO_SUCH_WEBHOOK),
+        (status = 409, description = UPGRADE_REQUIRED),
+        (status = 422, description = NOT_ALLOWED),
+    ),
+)]
+async fn change(mut call: Call) -> Handled {
+    let mut change = v2::WebhookChange::new(Some(id_of(&call)?));
+    let settings: WebhookChange = parse("a change of a subscription", MAX_BODY, &call.json_body(MAX_BODY).await?)?;
+    if settings == WebhookChange::default() {
+        return Err(bad_request("nothing to change: give url, types, batch or paused").into());
+    }
+    set(&mut change, settings)?;
+    check_address(&call, &change)?;
+    submit(&call, change).await
+}
+
+/// Removes a subscription
+#[utoipa::path(
+    delete, path = "/v1/webhooks/{id}", operation_id = "removeWebhook", tag = "webhooks",
+    params(WebhookId, IdempotencyKey),
+    responses(
+        (status = 204, description = "Removed."),
+        (status = 404, description = NO_SUCH_WEBHOOK),
+        (status = 409, description = UPGRADE_REQUIRED),
+    ),
+)]
+async fn remove(call: Call) -> Handled {
+    let mut change = v2::WebhookChange::new(Some(id_of(&call)?));
+    change.remove = true;
+    submit(&call, change).await
+}
+
+/// Replays or skips events
+#[utoipa::path(
+    post, path = "/v1/webhooks/{id}/seek", operation_id = "seekWebhook", tag = "webhooks",
+    params(WebhookId, IdempotencyKey),
+    request_body(content = WebhookSeek, example = json!({"after": "start"})),
+    responses(
+        (status = 200, description = "The subscription as it is now.", body = Webhook),
+        (status = 404, description = NO_SUCH_WEBHOOK),
+        (status = 409, description = UPGRADE_REQUIRED),
+        (status = 410, description = CURSOR_GONE),
+    ),
+)]
+async fn seek(mut call: Call) -> Handled {
+    let (id, key) = (id_of(&call)?, call.key()?);
+    let WebhookSeek { after } = parse("a position", MAX_BODY, &call.json_body(MAX_BODY).await?)?;
+    let webhook = find(read_all(&call, LATEST, call.deadline()).await?.0, id)?;
+    let mut change = v2::WebhookChange::new(Some(id));
+    locate(&call, &mut change, &after, start_of(&webhook.types)).await?;
+    call.write(Action::ChangeWebhook(Box::new(change)), Some(&key), changed).await
+}
+
+/// Makes a new secret. The old one signs too, for a day
+#[utoipa::path(
+    post, path = "/v1/webhooks/{id}/rotate", operation_id = "rotateWebhookSecret", tag = "webhooks",
+    params(WebhookId, IdempotencyKey),
+    responses(
+        (status = 200, description = "The subscription, with its new `secret`.", body = Webhook),
+        (status = 404, description = NO_SUCH_WEBHOOK),
+        (status = 409, description = UPGRADE_REQUIRED),
+    ),
+)]
+async fn rotate(mut call: Call) -> Handled {
+    let mut change = v2::WebhookChange::new(Some(id_of(&call)?));
+    check_no_body(&call.body().await?)?;
+    change.secret = Some(Secret::default());
+    submit(&call, change).await
+}
+
+/// Sends one event of the type `webhook.test`, even if the subscription is paused
+///
+/// It takes up to 35 seconds. The response has the receiver's status, never its body.
+#[utoipa::path(
+    post, path = "/v1/webhooks/{id}/test", operation_id = "testWebhook", tag = "webhooks",
+    params(WebhookId),
+    responses(
+        (status = 200, description = "What became of the event. It has an `error` if it failed.", body = WebhookAttempt),
+        (status = 404, description = NO_SUCH_WEBHOOK),
+        (status = 409, description = UPGRADE_REQUIRED),
+    ),
+)]
+async fn test(mut call: Call) -> Handled {
+    let id = id_of(&call)?;
+    check_no_body(&call.body().await?)?;
+    let mut change = v2::WebhookChange::new(Some(id));
+    change.test = true;
+    let decided =
+        call.backend.write(Action::ChangeWebhook(Box::new(change)), &Key::made(), call.author(), call.deadline()).await;
+    let asked = decided.map_err(|why| not_settled(&why))?.answer;
+    if !asked.outcome.took_effect() {
+        return Err(refusal(asked.outcome.plain()).into());
+    }
+    // Only replicas have the secret, so the leader sends the event and reports through the log.
+    let (options, until) =
+        (ReadOptions { linearizable: false, min_revision: asked.version.revision }, Instant::now() + TEST_TIMEOUT);
+    while Instant::now() < until {
+        sleep(TEST_POLL).await;
+        let (webhooks, origin) = read_all(&call, options, call.backend.deadline()).await?;
+        if let Some((_, Some(attempt))) = &find(webhooks, id)?.test {
+            let mut response = ok(&WebhookAttempt::from(attempt));
+            response::from_state(&mut response, origin.revision, call.backend.replica_name(origin.replica));
+            return Ok(response);
+        }
+    }
+    Err(Refused::new(503, "unavailable", "the leader has not reported on the test event in time: try again"))
+}

@@ -1,0 +1,153 @@
+//! Validates requests about locations, transfers and shipments, and words their refusals.
+
+use catalog_model::{
+    OrderId,
+    v2::{
+        Action, LocationChange, MAIN, MAX_LOCATION_CODES, MAX_LOCATIONS, MAX_REASON, Outcome, Shipment, Transfer,
+        WarehouseFault, WarehouseRefusal,
+    },
+};
+
+use crate::{
+    body::{self, MAX_BODY, check_identifier, optional_text},
+    items::parse_content_type,
+    json,
+    locations::{invalid, optional_code, parse_code},
+    problem::Problem,
+    selling::unpriced_lines,
+};
+
+const MAX_PRIORITY: u64 = 1_000_000;
+
+/// Parses a [`json::LocationChange`].
+///
+/// # Errors
+/// 413 or 400 if the body is malformed, 422 if a value is out of range.
+pub fn parse_location(code: &str, body: &[u8]) -> Result<Action, Problem> {
+    let json::LocationChange { name, priority, sells } = body::parse("a location", MAX_BODY, body)?;
+    let mut change = LocationChange::new(parse_code(code).map_err(invalid)?);
+    name.as_deref().map_or(Ok(()), |name| check_identifier("name", name)).map_err(invalid)?;
+    let in_range = |priority: json::Integer| {
+        let priority =
+            priority.at_least(0).filter(|priority| *priority <= MAX_PRIORITY).map(|priority| priority as u32);
+        priority.ok_or_else(|| invalid(format!("priority must be an integer from 0 to {MAX_PRIORITY}")))
+    };
+    (change.name, change.sells) = (name.map(Into::into), sells.map(Into::into));
+    change.priority = priority.map(in_range).transpose()?;
+    Ok(Action::ChangeLocation(change))
+}
+
+/// Parses a [`json::NewTransfer`].
+///
+/// # Errors
+/// As [`parse_location`].
+pub fn parse_transfer(body: &[u8]) -> Result<Transfer, Problem> {
+    let json::NewTransfer { from, to, lines, reason } = body::parse("a transfer", MAX_BODY, body)?;
+    if from == to {
+        return Err(invalid("from and to must be different locations"));
+    }
+    let (lines, sku_lines) = unpriced_lines("a transfer", lines).map_err(|problem| match problem.status {
+        422 => invalid(problem.detail),
+        _ => problem,
+    })?;
+    let mut transfer = Transfer::new(parse_code(&from).map_err(invalid)?, parse_code(&to).map_err(invalid)?, lines);
+    transfer.sku_lines = sku_lines;
+    transfer.reason = optional_text("reason", reason, MAX_REASON).map_err(invalid)?;
+    Ok(transfer)
+}
+
+/// Parses an optional [`json::NewShipment`].
+///
+/// # Errors
+/// As [`parse_location`], and 415.
+pub fn parse_shipment(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
+    let mut shipment = Shipment::new(order, Vec::new());
+    if !body.is_empty() {
+        parse_content_type(content_type)?;
+        let json::NewShipment { lines, location, reference } = body::parse("a shipment", MAX_BODY, body)?;
+        (shipment.lines, shipment.sku_lines) =
+            lines.map(|lines| unpriced_lines("a shipment", lines)).transpose()?.unwrap_or_default();
+        shipment.location = optional_code(location.as_deref())?;
+        shipment.reference = optional_text("reference", reference, MAX_REASON).map_err(invalid)?;
+    }
+    Ok(Action::Ship(shipment))
+}
+
+/// The 404 for a location.
+pub(crate) fn no_such_location(code: &str) -> Problem {
+    let mut refusal = WarehouseRefusal::new(WarehouseFault::NoSuchLocation);
+    refusal.location = Some(code.into());
+    problem_of(&refusal)
+}
+
+#[deny(clippy::wildcard_enum_match_arm)]
+pub(crate) fn problem_of(refusal: &WarehouseRefusal) -> Problem {
+    use WarehouseFault::*;
+    let &WarehouseRefusal { fault, ref location, item_number, units, on_hand, on_shelf, .. } = refusal;
+    let code = location.as_deref().unwrap_or(MAIN);
+    let item = format!(
+        "item {}{}",
+        item_number.unwrap_or(0),
+        location.as_ref().map_or_else(String::new, |code| format!(" at {code}"))
+    );
+    let (detail, members): (_, &[_]) = match fault {
+        NoSuchLocation => (format!("there is no location {code}: GET /v1/locations lists them"), &[]),
+        CodeUsed => {
+            (format!("{code} was the code of a location that is removed, and is never reused: choose another"), &[])
+        }
+        TooManyLocations => (
+            format!(
+                "a shop has at most {MAX_LOCATIONS} locations, and {MAX_LOCATION_CODES} with those that it has removed"
+            ),
+            &[],
+        ),
+        LocationInUse if code == MAIN => ("main cannot be removed, and always sells".to_owned(), &[]),
+        LocationInUse => {
+            (format!("{code} has free, held or committed units, and nothing was done: move or ship them first"), &[])
+        }
+        NeverSells => (format!("{code} never sells: name another location, or move the units first"), &[]),
+        LocationNeeded => {
+            (format!("{item} has units outside main, and nothing was done: say which location was counted"), &[])
+        }
+        CannotFill => {
+            ("no single location has all lines, and nothing was done: allow a split, or order less".to_owned(), &[])
+        }
+        BelowZero => (format!("{item}: only {units} free, and nothing was done"), &[("left", units)]),
+        BelowHeld => (
+            format!(
+                "{item}: {on_hand} unsold counted, but {units} held, and nothing was done: count held units too, or send end_holds to \
+                 end the newest holds"
+            ),
+            &[("on_hand", on_hand), ("held", units)],
+        ),
+        BelowCommitted => (
+            format!(
+                "{item}: {on_shelf} counted, but {units} sold and not shipped, and nothing was done: record the shipments that have \
+                 left, ship from elsewhere, or take the missing units back from their orders"
+            ),
+            &[("on_shelf", on_shelf), ("committed", units)],
+        ),
+        StockChanged => (
+            format!("{item} has {on_hand} on hand and {on_shelf} on the shelf now, and nothing was done: count again"),
+            &[("on_hand", on_hand), ("on_shelf", on_shelf)],
+        ),
+        NotLeftToShip => {
+            (format!("{item}: {units} left of the order to ship, and nothing was done"), &[("left", units)])
+        }
+        ShipmentsOff => {
+            ("the shop has no shipments, so all orders count as shipped: turn them on in its settings".to_owned(), &[])
+        }
+        UnitsCommitted => (
+            format!(
+                "units that are sold and not shipped: {units}; ship or cancel their orders before you turn shipments off"
+            ),
+            &[("committed", units)],
+        ),
+        _ => ("the request does not fit the locations, and nothing was done".to_owned(), &[]),
+    };
+    let mut problem = Problem::of(&Outcome::WarehouseRefused(refusal.clone()), detail);
+    problem.members.extend(members.iter().map(|(name, units)| ((*name).to_owned(), (*units).into())));
+    problem.members.extend(item_number.map(|number| ("item_number".to_owned(), number.into())));
+    problem.members.extend(location.as_deref().map(|code| ("location".to_owned(), code.into())));
+    problem
+}

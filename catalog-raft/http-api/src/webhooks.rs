@@ -1,0 +1,82 @@
+//! Validates the settings of subscriptions, and words their refusals.
+
+use std::sync::Arc;
+
+use catalog_model::v2::{
+    Cursor, EVENT_TYPES, ITEM_CHANGED, MAX_WEBHOOK_BATCH, MAX_WEBHOOK_URL, MAX_WEBHOOKS, Outcome, Position,
+    WebhookChange, WebhookFault, WebhookRefusal, kinds_of_types,
+};
+
+use crate::{json, problem::Problem};
+
+fn invalid(detail: impl Into<String>) -> Problem {
+    Problem::new(422, "invalid", detail)
+}
+
+/// Checks settings, and puts them into a command.
+pub(crate) fn set(change: &mut WebhookChange, settings: json::WebhookChange) -> Result<(), Problem> {
+    let json::WebhookChange { url, types, batch, paused } = settings;
+    if url.as_ref().is_some_and(|url| !(1..=MAX_WEBHOOK_URL).contains(&url.len())) {
+        return Err(invalid(format!("url must be 1 to {MAX_WEBHOOK_URL} bytes long")));
+    }
+    if batch.is_some_and(|batch| !(1..=MAX_WEBHOOK_BATCH).contains(&batch)) {
+        return Err(invalid(format!("batch must be from 1 to {MAX_WEBHOOK_BATCH}")));
+    }
+    (change.url, change.batch, change.paused) = (url.map(Into::into), batch, paused);
+    change.types = types.map(check_types).transpose()?;
+    Ok(())
+}
+
+fn check_types(types: Vec<String>) -> Result<Vec<Arc<str>>, Problem> {
+    let mut types: Vec<Arc<str>> = types.into_iter().map(Into::into).collect();
+    types.sort_unstable();
+    types.dedup();
+    let is_unknown =
+        |name: &&Arc<str>| ***name != *ITEM_CHANGED && kinds_of_types(std::slice::from_ref(name)).is_empty();
+    if types.is_empty() || types.iter().any(|name| is_unknown(&name)) {
+        let wrong =
+            types.iter().find(is_unknown).map_or("types is empty".to_owned(), |name| format!("{name:.60?} is no type"));
+        let known: Vec<_> = EVENT_TYPES.iter().map(|(_, name)| *name).collect();
+        return Err(invalid(format!(
+            "{wrong}: choose from {}, a family such as order.*, * or {ITEM_CHANGED}",
+            known.join(", ")
+        )));
+    }
+    if !start_of(&types).fits(&types) {
+        return Err(invalid(format!("{ITEM_CHANGED} cannot be combined with other types: add a second subscription")));
+    }
+    Ok(types)
+}
+
+/// The position before all events of these types.
+pub(crate) fn start_of(types: &[Arc<str>]) -> Position {
+    if types.iter().any(|name| **name == *ITEM_CHANGED) {
+        Position::Items(None)
+    } else {
+        Position::Journal(Cursor::START)
+    }
+}
+
+/// Reads `after` for a subscription that begins at `start`. `None` stands for now.
+pub(crate) fn parse_position(text: &str, start: Position) -> Result<Option<Position>, Problem> {
+    let (position, source) = match (text, start) {
+        ("now", _) => return Ok(None),
+        ("start", _) => return Ok(Some(start)),
+        (_, Position::Journal(_)) => (text.parse().ok().map(Position::Journal), "/v1/journal"),
+        (_, Position::Items(_)) => (text.parse().ok().map(Some).map(Position::Items), "/v1/items:changes"),
+    };
+    position.map(Some).ok_or_else(|| invalid(format!("after must be now, start, or a cursor of {source}")))
+}
+
+#[deny(clippy::wildcard_enum_match_arm)]
+pub(crate) fn problem_of(fault: WebhookFault) -> Problem {
+    let detail = match fault {
+        WebhookFault::NoSuchWebhook => "there is no subscription with this id".to_owned(),
+        WebhookFault::TooMany => format!("there are {MAX_WEBHOOKS} subscriptions, and nothing was done: remove one"),
+        WebhookFault::OtherSource => {
+            format!("a subscription cannot change between {ITEM_CHANGED} and the journal's types: add another")
+        }
+        _ => "the subscription cannot be changed like that".to_owned(),
+    };
+    Problem::of(&Outcome::WebhookRefused(WebhookRefusal::new(fault)), detail)
+}
