@@ -21,7 +21,7 @@ use order_link::{
     NotPlaced,
     v2::{Placed, parts_by_lines},
 };
-use server_kit::server::LOG_MESSAGE_BYTES;
+use server_kit::{http::trace, server::LOG_MESSAGE_BYTES};
 use tokio::{
     sync::mpsc,
     time::{Instant, sleep},
@@ -126,6 +126,7 @@ impl Checkout {
         if count == 0 {
             return Vec::new();
         }
+        commands.iter().for_each(|command| trace::note_command(command.id));
         let not_placed = match self.batcher.run_weighing(count, commands, deadline).await {
             Ok(results) => {
                 results.iter().for_each(|result| self.results.count(result));
@@ -180,19 +181,21 @@ impl Submitter {
 
     async fn submit(&self, commands: Vec<Command>, deadline: Instant) -> Vec<Result<Placed, NotPlaced>> {
         let (count, group) = (commands.len(), self.catalog.group());
-        match self.catalog.submit_v2(commands, deadline).await {
+        match self.catalog.submit_with_notes(commands, deadline).await {
             Ok(submitted) => {
                 let leader = submitted.leader;
                 let newest = submitted.answers.iter().map(|answer| answer.version.revision).max();
                 newest.into_iter().for_each(|revision| self.seen.note(group, revision));
-                let sales = submitted.answers.iter().filter_map(|answer| match &answer.outcome {
+                let sales = submitted.answers.iter().filter_map(|answer| match answer.outcome.plain() {
                     Outcome::Placed(details) => Some(details.order.clone()),
                     _ => None,
                 });
                 if let Err(unlogged) = self.sold.try_send(sales.collect()) {
                     log(&unlogged.into_inner());
                 }
-                submitted.answers.into_iter().map(|answer| Ok(Placed { leader, answer })).collect()
+                let is_other_store = self.catalog.group() != group;
+                let placed = submitted.answers.into_iter().map(|answer| Placed { leader, answer });
+                placed.map(|placed| if is_other_store { placed.after_reset() } else { Ok(placed) }).collect()
             }
             Err(error) => vec![Err(Refusal::from(error).into()); count],
         }

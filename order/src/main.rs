@@ -6,7 +6,10 @@ use anyhow::Context;
 use cluster_config::Layout;
 use server_kit::{
     security::Security,
-    server::{Args, bind, check, check_config, ended, raise_file_limit, runtime, start_log, terminated},
+    server::{
+        Args, bind, check, check_config, ended, notify_listening, permanent, raise_file_limit, runtime, start_log,
+        terminated,
+    },
 };
 
 /// Threads give back what others have allocated, all the time, and libc spent a tenth of the processors on that under load.
@@ -23,9 +26,11 @@ fn run() -> anyhow::Result<()> {
     let args = Args::of_process("order");
     let layout = Layout::load(&args.config)?;
     let node = layout.orders.iter().find(|node| node.id == args.instance);
-    let node = node.with_context(|| {
-        format!("layout {} has no order server {}; choose another with -i", args.config, args.instance)
-    })?;
+    let node = node
+        .with_context(|| {
+            format!("layout {} has no order server {}; choose another with -i", args.config, args.instance)
+        })
+        .map_err(permanent)?;
     if args.check_config {
         return check_config(&layout, &node.name);
     }
@@ -35,8 +40,10 @@ fn run() -> anyhow::Result<()> {
     let _log = start_log(&args, &node.name, layout.log_format)?;
     let security = Security::start(&layout, &node.name, &args.run_dir)?;
     raise_file_limit();
+    server_kit::memory::watch_limit();
     runtime(&layout)?.block_on(async {
         let listener = bind(&layout, &node.listen).await?;
+        notify_listening();
         tracing::info!(address = %node.address, "{} is listening", node.name);
         order::server::run(&layout, &node.name, security.clone(), listener, terminated()).await;
         anyhow::Ok(())

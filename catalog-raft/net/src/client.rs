@@ -236,6 +236,18 @@ impl CatalogClient {
     /// # Errors
     /// As [`CatalogClient::submit`].
     pub async fn submit_v2(&self, commands: Vec<v2::Command>, deadline: Instant) -> Result<v2::Submitted, Error> {
+        let mut submitted = self.submit_with_notes(commands, deadline).await?;
+        submitted.answers.iter_mut().for_each(|answer| drop(answer.outcome.take_notes()));
+        Ok(submitted)
+    }
+
+    /// As [`CatalogClient::submit_v2`], but outcomes keep their notes.
+    #[doc(hidden)]
+    pub async fn submit_with_notes(
+        &self,
+        commands: Vec<v2::Command>,
+        deadline: Instant,
+    ) -> Result<v2::Submitted, Error> {
         let count = commands.len();
         if !(1..=MAX_SUBMIT).contains(&count) {
             return Err(Error::Refused(Refusal::Invalid(format!(

@@ -8,12 +8,14 @@ pub mod client;
 pub mod deliveries;
 pub mod frame;
 pub mod histogram;
+mod resolver;
 #[cfg_attr(feature = "simulation", path = "simulated.rs")]
 mod sockets;
 mod stream;
 mod transport;
 pub mod watch;
 
-pub use sockets::{TcpListener, TcpStream, connect, detect_dead_peer};
+pub use resolver::resolve;
+pub use sockets::{TcpListener, TcpStream, connect, detect_dead_peer, resolve_ahead};
 pub use stream::{OwnedReadHalf, OwnedWriteHalf, Stream, send};
 pub use transport::{Port, Transport, is_certificate_error, is_refusal_by_peer};

@@ -15,6 +15,9 @@ pub async fn connect(address: &str) -> io::Result<TcpStream> {
     TcpStream::connect(address).await
 }
 
+/// Does nothing: simulated names resolve at once.
+pub async fn resolve_ahead(_address: &str) {}
+
 /// Does nothing: the simulated network has no acknowledgement timeout.
 ///
 /// # Errors

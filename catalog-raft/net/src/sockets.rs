@@ -2,16 +2,18 @@
 
 use std::{io, net::SocketAddr, time::Duration};
 
+use tokio::net::TcpSocket;
 pub use tokio::net::{
     TcpListener, TcpStream,
     tcp::{OwnedReadHalf, OwnedWriteHalf},
 };
-use tokio::net::{TcpSocket, lookup_host};
+
+use crate::resolver::resolve;
 
 /// How long sent data may stay unacknowledged. That is enough for two retransmissions within a data centre.
 const ACKNOWLEDGED: Duration = Duration::from_millis(500);
 
-/// Connects to `host:port`. The host is resolved on each call.
+/// Connects to `host:port`.
 ///
 /// The default ports of the servers are in the range of ephemeral ports. The socket reuses its address so that a server
 /// can still listen on the port that this connection got.
@@ -20,13 +22,18 @@ const ACKNOWLEDGED: Duration = Duration::from_millis(500);
 /// An error of the socket.
 pub async fn connect(address: &str) -> io::Result<TcpStream> {
     let mut failed = io::Error::new(io::ErrorKind::InvalidInput, format!("{address} resolves to nothing"));
-    for at in lookup_host(address).await? {
+    for at in resolve(address).await? {
         match connect_by(socket_for(at)?, at).await {
             Ok(stream) => return Ok(stream),
             Err(error) => failed = error,
         }
     }
     Err(failed)
+}
+
+/// Looks up the host of `host:port`, so that a later [`connect`] does not wait for the name service. A failure is logged.
+pub async fn resolve_ahead(address: &str) {
+    let _ = resolve(address).await;
 }
 
 fn socket_for(peer: SocketAddr) -> io::Result<TcpSocket> {

@@ -24,8 +24,6 @@ use tokio::{
 pub const SHORT_PAGE: usize = 100;
 /// Reads that may wait or run. One more is refused.
 const MAX_QUEUED: usize = 256;
-/// The `nice` value of the threads.
-const LOW_PRIORITY: i32 = 10;
 /// While the commit rate is high, a thread works for one part in so many of the time.
 const SHARE: u32 = 8;
 /// How much earlier idle time counts as rest, so that occasional reads never wait.
@@ -37,21 +35,28 @@ const HIGH_RATE: f64 = 50.0;
 /// The shortest time over which the rate is measured.
 const RATE_WINDOW: Duration = Duration::from_millis(100);
 
-/// Whether a read is expensive: a search, a long list, a list of what is low or not on sale, for which there is no index, or
-/// orders, the journal and sales, which come from the disk.
+/// Whether a read is expensive: a search, a long list, a count, a list that is sorted or filtered without an index, or
+/// orders, the journal and sales, which come from the disk. So is the feed of changed items, which may scan them all.
 pub fn is_bulk(scope: &ReadScope) -> bool {
     match scope {
+        ReadScope::Items(query) if query.fuzzy => true,
         ReadScope::Items(query) => match &query.numbers {
             Some(numbers) => numbers.len() > SHORT_PAGE,
-            None if query.sku.is_some() => false,
+            None if query.sku.is_some() || query.skus.is_some() => false,
             None => {
                 query.words.is_some()
+                    || query.sort.is_some()
+                    || query.in_stock
                     || query.max_quantity.is_some()
                     || query.on_sale == SaleFilter::OffSale
                     || query.limit.is_none_or(|limit| limit as usize > SHORT_PAGE)
             }
         },
-        ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => true,
+        ReadScope::Orders(_)
+        | ReadScope::Journal(_)
+        | ReadScope::Sales(_)
+        | ReadScope::Changes(_)
+        | ReadScope::ItemSummary(_) => true,
         _ => false,
     }
 }
@@ -137,7 +142,7 @@ impl BulkPool {
 
 fn serve(queue: &Mutex<mpsc::Receiver<Job>>, revision: impl Fn() -> Revision) {
     // If the system refuses, the rests still bound the work.
-    let _ = rustix::process::setpriority_process(Some(rustix::thread::gettid()), LOW_PRIORITY);
+    crate::priority::lower();
     let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).recv();
     let cpu_time = || Duration::try_from(clock_gettime(ClockId::ThreadCPUTime)).unwrap_or_default();
     let (mut rate, mut rested_at, mut used) = (CommitRate::new(revision()), Instant::now(), cpu_time());

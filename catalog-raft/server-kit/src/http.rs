@@ -12,6 +12,7 @@ mod revocation;
 mod rights;
 #[cfg(test)]
 mod tests;
+pub mod trace;
 
 use std::{convert::Infallible, error::Error, future::Future, net::SocketAddr, sync::Arc, time::Duration};
 

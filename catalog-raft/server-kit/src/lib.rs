@@ -1,12 +1,15 @@
 //! What all servers and programs of the store share: arguments, log, listeners, HTTP connections, rights, metrics, and printing.
 
+pub mod archive_status;
 pub mod arguments;
 pub mod bulk;
 pub mod http;
 mod log_file;
+pub mod memory;
 pub mod metrics;
 pub mod output;
 pub mod port;
+pub mod priority;
 pub mod security;
 pub mod server;
 pub mod table;

@@ -7,6 +7,7 @@ mod reload;
 pub mod report;
 pub mod retired;
 pub mod token_file;
+mod token_report;
 pub(crate) mod tokens;
 pub mod transport;
 
@@ -59,6 +60,9 @@ impl Security {
     /// Which file cannot be used, and what to do.
     pub fn start(layout: &Layout, node: &str, run_dir: &Path) -> anyhow::Result<Arc<Self>> {
         if layout.tls.is_none() && layout.roles.is_none() {
+            if audit::uses_stdout() {
+                tracing::warn!("--audit-stdout writes nothing: the audit log needs [tls] or [roles] in the layout");
+            }
             return Ok(Arc::default());
         }
         if layout.roles.is_some() && !layout.is_tls_only() {
@@ -72,7 +76,7 @@ impl Security {
         }
         let security = Arc::new(Self {
             transport: transport::of(layout, node)?,
-            tokens: layout.roles.as_ref().map(Tokens::load).transpose()?,
+            tokens: layout.roles.as_ref().map(Tokens::load).transpose().map_err(crate::server::permanent)?,
             audit: Audit::start(run_dir, node)?,
             retired: Retired::of(layout),
             ..Self::default()
@@ -112,11 +116,14 @@ impl Security {
         self.requests.write(server, page);
         self.reloads.write(server, page);
         report::write(self, server, page);
+        token_report::write(self.tokens.as_ref(), server, page);
         page.counter(
             &format!("{server}_audit_lost_total"),
             "Audit lines that could not be written.",
             self.audit.lost(),
         );
+        let help = "Log messages that were dropped because the log file or standard error did not keep up.";
+        page.counter(&format!("{server}_log_lost_total"), help, crate::server::lost_log_messages());
     }
 
     /// Why other servers refuse this one's certificate now. Connections that are open hide that until they break.

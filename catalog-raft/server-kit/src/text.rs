@@ -31,6 +31,13 @@ pub fn shell_word(word: &str) -> String {
     }
 }
 
+/// A list of numbers for a message: `1, 4, 9`, or its start and how many follow.
+pub fn first_of(numbers: &[u64]) -> String {
+    const SHOWN: usize = 100;
+    let first = numbers.iter().take(SHOWN).map(u64::to_string).collect::<Vec<_>>().join(", ");
+    if numbers.len() > SHOWN { format!("{first} and {} more", numbers.len() - SHOWN) } else { first }
+}
+
 /// A whole number for people: `1,000,000`.
 pub fn grouped(number: u64) -> String {
     let digits = number.to_string();

@@ -9,6 +9,7 @@ fn a_log_has_time_level_thread_and_fields_keeps_panics_and_is_rotated() {
     let run_dir = folder.path().join("run");
     let path = run_dir.join("order-1.log");
     let args = Args {
+        audit_stdout: false,
         config: "4".into(),
         instance: 1,
         run_dir: run_dir.clone(),

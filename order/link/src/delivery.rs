@@ -13,6 +13,7 @@ use catalog_model::{
     Version,
     encoding::encode,
     v2::{Answer, Command, FIRST_LEVEL, Outcome},
+    wire::NEWEST_LEVEL,
 };
 use futures::{StreamExt, future::join_all, stream::FuturesUnordered};
 use tokio::time::{Instant, sleep_until};
@@ -154,13 +155,13 @@ impl Delivery {
         self.next_try = None;
         let excluded: Vec<bool> = self.under_way.iter().zip(&self.failed).map(|(a, b)| *a || *b).collect();
         let server = self.servers.choose(self.turn, &excluded)?;
-        let is_legacy = self.servers.is_legacy(server);
-        if is_legacy {
+        let known = self.servers.level(server);
+        if known < NEWEST_LEVEL {
             self.refuse_unsupported();
         }
         let mut sent = Vec::with_capacity(self.items.len());
         for (i, (item, result)) in self.items.iter().zip(&mut self.results).enumerate() {
-            if is_legacy && item.command.action.min_level() >= FIRST_LEVEL {
+            if known < NEWEST_LEVEL && item.command.action.min_level() > known {
                 continue;
             }
             if result.is_none() && item.tries.begin() {
@@ -180,7 +181,8 @@ impl Delivery {
         let wait = timeout - HEARD_BEFORE.min(timeout / 4);
         let wait_ms = u32::try_from(wait.as_millis()).unwrap_or(u32::MAX);
         let commands = sent.iter().map(|&i| &self.items[i].command);
-        let body = if is_legacy {
+        let level = commands.clone().map(|command| command.action.min_level()).fold(known.min(FIRST_LEVEL), u8::max);
+        let body = if level < FIRST_LEVEL {
             encode(&PlaceBatch { commands: commands.filter_map(Command::to_legacy).collect(), wait_ms })
         } else {
             Batch::encode(&PlaceBatch { commands: commands.collect(), wait_ms })
@@ -188,17 +190,16 @@ impl Delivery {
         let servers = self.servers.clone();
         self.under_way[server] = true;
         self.next_try = Some(now + REISSUE_AFTER);
-        Some(async move { (server, sent, servers.post(server, body.into(), is_legacy, timeout).await) })
+        Some(async move { (server, sent, servers.post(server, body.into(), level, timeout).await) })
     }
 
-    /// Ends the commands that need level 6 if no live server knows it. Waiting for one would hold up the orders behind them.
+    /// Ends the commands whose level no live server knows. Waiting for one would hold up the orders behind them.
     fn refuse_unsupported(&mut self) {
-        if (0..self.servers.len()).any(|i| self.servers.is_live(i) && !self.servers.is_legacy(i)) {
-            return;
-        }
+        let live = (0..self.servers.len()).filter(|i| self.servers.is_live(*i));
+        let known = live.map(|i| self.servers.level(i)).fold(FIRST_LEVEL - 1, u8::max);
         for (Item { command, tries }, result) in self.items.iter().zip(&mut self.results) {
             let level = command.action.min_level();
-            if result.is_none() && level >= FIRST_LEVEL {
+            if result.is_none() && level > known {
                 let version = Version { revision: command.issued_at, n: 0 };
                 let answer = Answer { version, outcome: Outcome::UpgradeRequired { level } };
                 *result = Some(if tries.may_have_effect() {

@@ -36,7 +36,7 @@ pub(crate) enum Failure {
     /// It may have got the request.
     #[error("{0}")]
     Lost(String),
-    /// The server did nothing, because it does not know the v2 encoding.
+    /// The server did nothing, because it cannot decode the batch.
     #[error("it runs an earlier release")]
     Encoding,
 }

@@ -68,7 +68,7 @@ pub struct Placed {
 
 /// Cuts a batch, in order, into parts of at most [`MAX_BATCH_LINES`] lines; an order is never cut.
 pub fn parts_by_lines<T>(items: Vec<T>, command: impl Fn(&T) -> &Command) -> Vec<Vec<T>> {
-    v2::split(items, |item| Action::from(command(item).action.clone()).answered_lines())
+    v2::split(items, MAX_BATCH_LINES, |item| Action::from(command(item).action.clone()).answered_lines())
 }
 
 /// The codes of refusals that all servers count.

@@ -94,6 +94,16 @@ impl Orders {
     /// # Errors
     /// As [`Orders::place`].
     pub async fn place_v2(&self, command: v2::Command, deadline: Instant) -> Result<crate::v2::Placed, NotPlaced> {
+        without_notes(self.place_with_notes(command, deadline).await)
+    }
+
+    /// As [`Orders::place_v2`], but the outcome keeps its notes.
+    #[doc(hidden)]
+    pub async fn place_with_notes(
+        &self,
+        command: v2::Command,
+        deadline: Instant,
+    ) -> Result<crate::v2::Placed, NotPlaced> {
         self.place_group([command], deadline).await.pop().unwrap_or(Err(NotPlaced::Unknown))
     }
 
@@ -124,6 +134,16 @@ impl Orders {
 
     /// As [`Orders::place_all`], for [`v2`] commands.
     pub async fn place_all_v2(
+        &self,
+        commands: Vec<v2::Command>,
+        deadline: Instant,
+    ) -> Vec<Result<crate::v2::Placed, NotPlaced>> {
+        self.place_all_with_notes(commands, deadline).await.into_iter().map(without_notes).collect()
+    }
+
+    /// As [`Orders::place_all_v2`], but outcomes keep their notes.
+    #[doc(hidden)]
+    pub async fn place_all_with_notes(
         &self,
         commands: Vec<v2::Command>,
         deadline: Instant,
@@ -161,4 +181,11 @@ impl Orders {
     pub async fn close(&self) {
         self.0.batcher.close().await;
     }
+}
+
+fn without_notes(mut result: Result<crate::v2::Placed, NotPlaced>) -> Result<crate::v2::Placed, NotPlaced> {
+    if let Ok(placed) = &mut result {
+        placed.answer.outcome.take_notes();
+    }
+    result
 }

@@ -9,7 +9,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use catalog_model::encoding::decode;
+use catalog_model::{encoding::decode, v2::FIRST_LEVEL};
 use catalog_net::{Transport, deliveries::Deliveries};
 use hyper::StatusCode;
 use tokio::time::Instant;
@@ -24,8 +24,8 @@ use crate::{
 const HEALTH_EVERY: Duration = Duration::from_millis(250);
 /// How long a server may take to answer that.
 const HEALTH_TIMEOUT: Duration = Duration::from_millis(500);
-/// How long a server that has refused the v2 encoding gets the frozen one, before it is tried again.
-const LEGACY_FOR: Duration = Duration::from_secs(1);
+/// How long a server that could not decode a batch gets only commands of lower levels, before it is tried again.
+const OUTDATED_FOR: Duration = Duration::from_secs(1);
 
 /// Why a server takes no orders.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -45,8 +45,8 @@ struct Entry {
     trouble: Mutex<Option<Trouble>>,
     /// Whether the log has a certificate error since it was last live.
     has_logged_certificate: AtomicBool,
-    /// When it last refused the v2 encoding.
-    refused_v2: Mutex<Option<Instant>>,
+    /// When it last refused a batch, and the highest level that it may know.
+    outdated: Mutex<Option<(Instant, u8)>>,
 }
 
 /// All order servers of the layout.
@@ -65,7 +65,7 @@ impl Servers {
             live: Mutex::new(None),
             trouble: Mutex::new(not_asked()),
             has_logged_certificate: AtomicBool::new(false),
-            refused_v2: Mutex::new(None),
+            outdated: Mutex::new(None),
             server,
         };
         let entries = servers.into_iter().map(entry).collect();
@@ -93,13 +93,10 @@ impl Servers {
         *self.entries[index].live.lock().unwrap_or_else(PoisonError::into_inner) == Some(true)
     }
 
-    /// Whether a server is known to understand only the frozen types.
-    pub(crate) fn is_legacy(&self, index: usize) -> bool {
-        self.entries[index]
-            .refused_v2
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .is_some_and(|at| at.elapsed() < LEGACY_FOR)
+    /// The highest level that a server may know. Below [`FIRST_LEVEL`] it understands only the frozen types.
+    pub(crate) fn level(&self, index: usize) -> u8 {
+        let outdated = *self.entries[index].outdated.lock().unwrap_or_else(PoisonError::into_inner);
+        outdated.filter(|(at, _)| at.elapsed() < OUTDATED_FOR).map_or(u8::MAX, |(_, level)| level)
     }
 
     pub(crate) fn view(&self) -> Vec<(Server, bool)> {
@@ -146,18 +143,19 @@ impl Servers {
         }
     }
 
-    /// Sends one batch to one server.
+    /// Sends one batch to one server. `level` is what it takes to decode it.
     pub(crate) async fn post(
         &self,
         index: usize,
         body: Bytes,
-        is_legacy: bool,
+        level: u8,
         timeout: Duration,
     ) -> Result<Vec<Result<Placed, NotPlaced>>, Failure> {
-        let begun = Instant::now();
+        let (begun, is_legacy) = (Instant::now(), level < FIRST_LEVEL);
         let exchanged = self.http.post(&self.entries[index].server, BATCH_PATH, body, timeout).await;
         if !is_legacy && matches!(exchanged, Ok((StatusCode::BAD_REQUEST, _))) {
-            *self.entries[index].refused_v2.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+            *self.entries[index].outdated.lock().unwrap_or_else(PoisonError::into_inner) =
+                Some((Instant::now(), level - 1));
             return Err(Failure::Encoding);
         }
         let answered = matches!(exchanged, Ok((StatusCode::OK, _)));

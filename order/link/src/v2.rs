@@ -111,18 +111,19 @@ pub(crate) fn decode_results(body: &[u8]) -> io::Result<Vec<Result<Placed, NotPl
 
 /// Cuts a batch, in order, into parts whose answers have at most [`MAX_BATCH_LINES`] lines.
 pub fn parts_by_lines<T>(items: Vec<T>, command: impl Fn(&T) -> &Command) -> Vec<Vec<T>> {
-    split(items, |item| command(item).action.answered_lines())
+    // These lines come back with their SKUs and options, so fewer fit into an answer.
+    split(items, MAX_BATCH_LINES * 3 / 4, |item| command(item).action.answered_lines())
 }
 
-pub(crate) fn split<T>(items: Vec<T>, lines_of: impl Fn(&T) -> usize) -> Vec<Vec<T>> {
-    if !items.is_empty() && items.iter().map(&lines_of).sum::<usize>() <= MAX_BATCH_LINES {
+pub(crate) fn split<T>(items: Vec<T>, max_lines: usize, lines_of: impl Fn(&T) -> usize) -> Vec<Vec<T>> {
+    if !items.is_empty() && items.iter().map(&lines_of).sum::<usize>() <= max_lines {
         return vec![items];
     }
     let (mut parts, mut lines) = (Vec::new(), usize::MAX);
     for item in items {
         let more = lines_of(&item);
         lines = lines.saturating_add(more);
-        if lines > MAX_BATCH_LINES {
+        if lines > max_lines {
             parts.push(Vec::new());
             lines = more;
         }

@@ -64,6 +64,8 @@ impl Backend for Shop {
             | LocalEndpoint::Watch
             | LocalEndpoint::Journal
             | LocalEndpoint::Cluster
+            | LocalEndpoint::Preview
+            | LocalEndpoint::Export
             | LocalEndpoint::OpenApi => Err(Refused::not_found()),
         }))
     }

@@ -43,6 +43,15 @@ pub(super) async fn place(
     }
     // Only front ends may name the authors of their commands. The gate names every other sender.
     if let Some(Extension(Author(name))) = author {
+        // This route needs only the right to buy. A front end has checked the rights of its own clients.
+        if batch.commands.iter().any(|command| command.action.goes_ahead()) {
+            let detail = "an order ahead of a waiting list needs the right edit: send it to /v1/orders?ahead=true";
+            return Err(Refused::new(403, "not-permitted", detail));
+        }
+        if batch.commands.iter().any(|command| command.action.sets_prices()) {
+            let detail = "a line with its own price needs the right edit: send it to /v1/orders";
+            return Err(Refused::new(403, "not-permitted", detail));
+        }
         batch.commands.iter_mut().for_each(|command| command.by.clone_from(&name));
     }
     let wait = Duration::from_millis(batch.wait_ms.into()).min(shop.deadline);

@@ -20,7 +20,7 @@ use catalog_model::{
     frame::{MAX_PAYLOAD, put_frame},
     protocol::{self, Envelope},
     v2::{self, Data, Request, Response, legacy::Downgrade},
-    wire::decode_response,
+    wire::{NEWEST_LEVEL, decode_response},
 };
 use tokio::{
     sync::{Notify, oneshot},
@@ -118,8 +118,11 @@ impl Connection {
             state.next_id += 1;
             state.next_id
         };
-        let (kind, payload, downgrade) = if self.newest_level.is_some() {
-            (v2::REQUEST, encode(&Envelope { id, body: request }), Downgrade::default())
+        let (kind, payload, downgrade) = if let Some(level) = self.newest_level {
+            match (level < NEWEST_LEVEL).then(|| Downgrade::request_for_level(request, level)).flatten() {
+                Some((body, downgrade)) => (v2::REQUEST, encode(&Envelope { id, body }), downgrade),
+                None => (v2::REQUEST, encode(&Envelope { id, body: request }), Downgrade::default()),
+            }
         } else {
             let (body, downgrade) = Downgrade::request(request.clone());
             (protocol::REQUEST, encode(&Envelope { id, body }), downgrade)

@@ -14,7 +14,7 @@ use super::{Shared, link::ReplicaLink, links::bit, members::members_of, newest::
 /// The time between two checks of a replica.
 const INTERVAL: Duration = Duration::from_millis(250);
 /// The time between two checks while a request waits for a leader.
-const FAST_INTERVAL: Duration = Duration::from_millis(50);
+const FAST_INTERVAL: Duration = Duration::from_millis(20);
 /// How long connecting may take, and then the answer.
 const TIMEOUT: Duration = Duration::from_millis(500);
 /// The pause after a replica did not send the members of the group.

@@ -15,11 +15,13 @@ use super::{Error, Shared, connection::NotSent, millis_until, pause_between_trie
 /// How long an attempt may spend on connecting before it tries another replica.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 /// If a request has no answer after this time, all replicas are asked who leads.
-const SLOW_ANSWER: Duration = Duration::from_millis(300);
+const SLOW_ANSWER: Duration = Duration::from_millis(100);
 /// The pause between two such checks.
-const PROBE_PAUSE: Duration = Duration::from_millis(50);
+const PROBE_PAUSE: Duration = Duration::from_millis(25);
 /// How many redirects in a row are followed without a pause.
 const MAX_REDIRECTS: u32 = 3;
+/// No attempt starts with less time left: a late refusal would turn "nothing was done" into an unknown outcome.
+const MIN_WAIT_MS: u32 = 50;
 
 /// The leader, as far as known.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
@@ -79,8 +81,14 @@ pub(super) async fn control(
 /// [`Error::Refused`] only if no attempt can have taken effect; otherwise [`Error::Unknown`].
 pub(super) async fn ask(shared: &Shared, request: &mut Request, deadline: Instant) -> Result<Response, Error> {
     let mut search = LeaderSearch::new(shared, deadline);
+    let min_wait = MIN_WAIT_MS.min(millis_until(deadline) / 4);
     while Instant::now() < deadline {
-        set_wait(request, millis_until(deadline));
+        let wait = millis_until(deadline);
+        if wait < min_wait {
+            sleep_until(deadline).await;
+            break;
+        }
+        set_wait(request, wait);
         let started = Instant::now();
         let tried = search.attempt(request).await;
         if let Request::Submit { .. } = request {

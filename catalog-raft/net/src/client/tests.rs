@@ -183,6 +183,21 @@ async fn unreachable_leaders_mean_refused_and_silent_ones_unknown() {
 }
 
 #[tokio::test]
+async fn no_attempt_starts_just_before_the_deadline() {
+    let waits = Arc::new(Mutex::new(Vec::new()));
+    let seen = waits.clone();
+    let replica = FakeReplica::start(1, move |request| {
+        let Request::Submit { wait_ms, .. } = request else { return Reply::status(1, 1, None) };
+        seen.lock().unwrap().push(wait_ms);
+        refused(Refusal::NotLeader { leader: None })
+    })
+    .await;
+    CatalogClient::new(options(&[&replica])).submit(vec![order()], within(2.0)).await.unwrap_err();
+    let waits = waits.lock().unwrap();
+    assert!(waits.len() > 1 && waits.iter().all(|wait| *wait >= 50), "{waits:?}");
+}
+
+#[tokio::test]
 async fn a_silent_leader_is_left_for_the_next_one() {
     // It leads in term 1 and then stops answering.
     let stopped = FakeReplica::start(1, |_| Reply::Silence).await;

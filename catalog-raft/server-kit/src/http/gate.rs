@@ -9,11 +9,11 @@ use std::{
     time::Duration,
 };
 
-use cluster_config::Layout;
+use cluster_config::{Layout, Right};
 use cluster_tls::Principal;
 use futures::{FutureExt, TryFutureExt, future::Either};
 use http_api::{
-    backend::Author,
+    backend::{Author, WithoutEdit},
     problem::Problem,
     routes::{self, Access},
 };
@@ -35,6 +35,7 @@ use super::{
     origins::{Decision, FETCHED_AHEAD, FOREIGN_PAGE, Origins},
     refusal,
     rights::{ACCESS_PATH, Caller, Credential, NOT_PERMITTED, RATE_EXCEEDED, TOKEN_NEEDED},
+    trace,
 };
 use crate::security::{
     Security,
@@ -120,16 +121,21 @@ impl Gate {
                 Decision::Refuse(problem) => (None, Err(gate.refuse(&request, &problem))),
             };
             let routed = |request| service.call(request).map_ok(|answer| answer.map(EitherBody::Left));
+            let traced = trace::Headers::of(request.headers());
+            let ids = gate.0.log_requests.then(|| traced.ids());
             let answering = match admitted {
+                Ok(None) if ids.is_some() => Either::Right(trace::scope(ids, routed(request)).boxed()),
                 Ok(None) => Either::Left(routed(request)),
                 Ok(Some(line)) => {
                     let is_batch = gate.0.servers_route == Some(request.uri().path());
-                    Either::Right(gate.clone().audited(*line, is_batch, routed(request)).boxed())
+                    Either::Right(gate.clone().audited(*line, is_batch, trace::scope(ids, routed(request))).boxed())
                 }
                 Err(answer) => {
-                    if gate.0.log_requests {
+                    if let Some(ids) = ids {
                         tracing::info!(
                             status = answer.status().as_u16(),
+                            request = ids.request,
+                            traceparent = ids.traceparent,
                             "{} {}",
                             request.method(),
                             http_api::redact::target(request.uri())
@@ -143,6 +149,7 @@ impl Gate {
                 }
             };
             answering.map_ok(move |mut answer| {
+                traced.echo(answer.headers_mut());
                 if is_shared {
                     share(answer.headers_mut(), reader);
                 }
@@ -183,13 +190,18 @@ impl Gate {
         // A front end has audited the returns and cancellations in its batches. Other senders have not.
         let is_foreign_batch = self.0.servers_route == Some(path)
             && !matches!(credential, Credential::Certificate(Principal::Frontend(_)));
-        let is_audited = is_foreign_batch || matches!(access, Access::Edit | Access::Operate | Access::UndoSale);
+        let is_audited = is_foreign_batch
+            || matches!(access, Access::Edit | Access::Operate | Access::UndoSale)
+            || (access == Access::Webhooks && !request.method().is_safe());
         let line = is_audited.then(|| Box::new(credential.actor(caller.from).does(&what())));
         if let Some(tokens) = tokens {
             if path == ACCESS_PATH {
                 request.extensions_mut().insert(credential.permissions(tokens));
             } else if is_audited || (access == Access::Buy && self.0.servers_route != Some(path)) {
                 request.extensions_mut().insert(Author(credential.name()));
+                if access == Access::Buy && !credential.may(Right::Edit) && !tokens.anyone_may(Right::Edit) {
+                    request.extensions_mut().insert(WithoutEdit);
+                }
             }
         }
         Ok(line)

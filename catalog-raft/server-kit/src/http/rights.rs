@@ -77,7 +77,7 @@ impl Credential {
         Permissions { tokens_required: true, name: self.name().as_deref().map(Into::into), rights }
     }
 
-    fn may(&self, right: Right) -> bool {
+    pub fn may(&self, right: Right) -> bool {
         match self {
             Self::None | Self::UnknownToken => false,
             Self::Token(known) => known.token.may(right),
@@ -96,6 +96,9 @@ impl Credential {
         caller: &Caller,
         request: &Request<B>,
     ) -> Result<(), Problem> {
+        if let Self::Token(known) = self {
+            known.count_request();
+        }
         let (path, headers) = (request.uri().path(), request.headers());
         let is_local =
             || caller.from.ip().to_canonical().is_loopback() && !PROXIED.iter().any(|name| headers.contains_key(*name));
@@ -108,6 +111,8 @@ impl Credential {
             Access::Public => return Ok(()),
             Access::Monitor if is_local() => return Ok(()),
             Access::Monitor | Access::Operate => Right::Operate,
+            Access::Webhooks if has(Right::Operate) => Right::Read,
+            Access::Webhooks => Right::Operate,
             Access::Browse => Right::Browse,
             Access::ReadById if has(Right::Buy) => Right::Buy,
             Access::Read | Access::ReadById => Right::Read,

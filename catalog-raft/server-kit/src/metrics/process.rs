@@ -1,4 +1,4 @@
-//! The standard `process_*` metrics. Only `/proc/self` is read: the systemd units hide the rest of `/proc`.
+//! The standard `process_*` metrics. Of `/proc` only `/proc/self` is read: the systemd units hide the rest.
 
 use std::{
     fs,
@@ -14,6 +14,7 @@ use rustix::{
 };
 
 use super::{Exposition, gauge};
+use crate::memory::Usage;
 
 /// Computed once, because any change looks like a restart.
 static STARTED: OnceLock<Duration> = OnceLock::new();
@@ -25,8 +26,13 @@ pub(crate) fn write(page: &mut Exposition<'_>) {
     let cpu = ConstCounter::new(clock(ClockId::ProcessCPUTime).as_secs_f64());
     page.single("process_cpu_seconds_total", "User and system CPU time.", Some(cpu));
     let open = fs::read_dir("/proc/self/fd").ok().map(|files| files.count() as u64);
+    let (resident, usage) = (field(24).map(|pages| pages * page_size() as u64), Usage::now());
+    let help = "The memory limit of the cgroup that is closest to its limit. It is infinite if there is none.";
+    page.number("process_memory_limit_bytes", help, usage.map_or(f64::INFINITY, |usage| usage.limit as f64));
+    let used = usage.map(|usage| usage.used).or(resident);
     for (name, help, value) in [
-        ("process_resident_memory_bytes", "Resident memory.", field(24).map(|pages| pages * page_size() as u64)),
+        ("process_memory_used_bytes", "Memory that counts against that limit, without the page cache.", used),
+        ("process_resident_memory_bytes", "Resident memory.", resident),
         ("process_virtual_memory_bytes", "Virtual memory.", field(23)),
         ("process_open_fds", "Open file descriptors.", open),
         ("process_max_fds", "The limit of open file descriptors.", getrlimit(Resource::Nofile).current),

@@ -5,7 +5,13 @@
 mod change;
 mod file;
 
-use std::{io, net::SocketAddr, path::Path, time::SystemTime};
+use std::{
+    io,
+    net::SocketAddr,
+    path::Path,
+    sync::atomic::{AtomicBool, Ordering::Relaxed},
+    time::SystemTime,
+};
 
 use catalog_model::Revision;
 use serde::Serialize;
@@ -18,6 +24,21 @@ use crate::text::shown_json;
 
 /// The most characters that a line repeats of what a stranger has sent.
 const MAX_QUOTED: usize = 300;
+/// The names of the two logs.
+const ACTS: &str = "audit";
+const REFUSALS: &str = "audit-refused";
+
+/// A setting of the process, as standard output is.
+static USES_STDOUT: AtomicBool = AtomicBool::new(false);
+
+/// Has the audit log that is started after this go to standard output.
+pub(crate) fn use_stdout() {
+    USES_STDOUT.store(true, Relaxed);
+}
+
+pub(super) fn uses_stdout() -> bool {
+    USES_STDOUT.load(Relaxed)
+}
 
 /// Who does something.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -74,6 +95,9 @@ pub struct Line {
 struct Stamped<'a> {
     time: String,
     server: &'a str,
+    /// Tells the two logs apart on standard output, and from other lines of a container.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    log: Option<&'a str>,
     #[serde(flatten)]
     line: Line,
 }
@@ -88,8 +112,14 @@ pub struct Audit {
 
 impl Audit {
     pub(super) fn start(run_dir: &Path, server: &str) -> io::Result<Self> {
-        let file = |kind: &str| AuditFile::start(run_dir.join(format!("{server}.{kind}.jsonl"))).map(Some);
-        Ok(Self { server: server.to_owned(), acts: file("audit")?, refusals: file("audit-refused")? })
+        let file = |log: &str| {
+            if uses_stdout() {
+                AuditFile::stdout()
+            } else {
+                AuditFile::start(run_dir.join(format!("{server}.{log}.jsonl")))
+            }
+        };
+        Ok(Self { server: server.to_owned(), acts: Some(file(ACTS)?), refusals: Some(file(REFUSALS)?) })
     }
 
     /// Whether lines are written.
@@ -99,13 +129,13 @@ impl Audit {
 
     /// Notes something that was permitted.
     pub fn act(&self, line: Line) {
-        self.write(self.acts.as_ref(), line);
+        self.write(self.acts.as_ref(), ACTS, line);
     }
 
     /// Notes a refusal for want of rights.
     pub fn refusal(&self, actor: &Actor, what: &str, status: Option<u16>, why: &str) {
         let why = Some(why.chars().take(MAX_QUOTED).collect());
-        self.write(self.refusals.as_ref(), Line { status, done: Some(false), why, ..actor.does(what) });
+        self.write(self.refusals.as_ref(), REFUSALS, Line { status, done: Some(false), why, ..actor.does(what) });
     }
 
     /// How many lines were lost.
@@ -118,11 +148,12 @@ impl Audit {
         self.acts.iter().chain(&self.refusals).for_each(AuditFile::finish);
     }
 
-    fn write(&self, file: Option<&AuditFile>, line: Line) {
+    fn write(&self, file: Option<&AuditFile>, log: &str, line: Line) {
         let Some(file) = file else { return };
         let time = humantime::format_rfc3339_millis(SystemTime::now()).to_string();
         let json =
-            serde_json::to_string(&Stamped { time, server: &self.server, line }).expect("text and numbers are JSON");
+            serde_json::to_string(&Stamped { time, server: &self.server, log: uses_stdout().then_some(log), line })
+                .expect("text and numbers are JSON");
         file.append(format!("{}\n", shown_json(&json)));
     }
 }

@@ -5,7 +5,7 @@ use std::time::{Duration, SystemTime};
 use cluster_config::{Layout, Right};
 use cluster_tls::{Certificate, CertificateKind};
 
-use super::{Security, token_file, tokens::Tokens};
+use super::{Security, token_file, token_report, tokens::Tokens};
 use crate::metrics::Exposition;
 
 /// The warning about `anyone = ["read"]`.
@@ -75,6 +75,8 @@ pub struct Report {
     pub authorities: Vec<Trusted>,
     /// Its certificates that are due for renewal, and when they end.
     pub expiring: Vec<(CertificateKind, SystemTime)>,
+    /// The labels of its tokens that are due for rotation, and when they end.
+    pub expiring_tokens: Vec<(String, SystemTime)>,
     /// Whether anyone may read orders.
     pub orders_public: bool,
 }
@@ -108,12 +110,20 @@ impl Report {
                 .map(|left| (CertificateKind::Cluster, SystemTime::now() + left))
                 .collect()
         };
+        let expiring_token = |labels| {
+            let (_, ends) = samples(metrics, "token_expiry_timestamp_seconds").find(|(of, _)| *of == labels)?;
+            Some((
+                label(labels, "token")?,
+                SystemTime::UNIX_EPOCH.checked_add(Duration::try_from_secs_f64(ends).ok()?)?,
+            ))
+        };
         let trusted = |labels| Some(Trusted { name: label(labels, "authority")?, sha256: label(labels, "sha256")? });
         Self {
             failing: raised("reload_failing").filter_map(|labels| label(labels, "file")).collect(),
             tokens: raised("tokens_info").find_map(|labels| label(labels, "digest")),
             authorities: raised("trusted_authority_info").filter_map(trusted).collect(),
             expiring,
+            expiring_tokens: raised("token_expiring").filter_map(expiring_token).collect(),
             orders_public: raised("orders_public").next().is_some(),
         }
     }
@@ -134,6 +144,13 @@ pub fn warnings(layout: Option<&Layout>, reports: &[(&str, Report)]) -> Vec<Warn
     for (node, report) in reports {
         let texts = report.expiring.iter().map(|(kind, ends)| kind.expiry_warning(node, *ends));
         warnings.extend(texts.map(|text| Warning { nodes: vec![(*node).to_owned()], text }));
+    }
+    let expiring: std::collections::BTreeSet<_> =
+        reports.iter().flat_map(|(_, report)| &report.expiring_tokens).collect();
+    for token in expiring {
+        let nodes = reports.iter().filter(|(_, report)| report.expiring_tokens.contains(token));
+        let nodes = nodes.map(|(node, _)| (*node).to_owned()).collect();
+        warnings.push(Warning { nodes, text: token_report::warning(&token.0, token.1) });
     }
     let mut warn = |applies: &dyn Fn(&Report) -> bool, text: &str| {
         let nodes: Vec<_> =

@@ -6,7 +6,7 @@ use std::{
     io::ErrorKind,
     num::NonZeroU32,
     path::Path,
-    time::SystemTime,
+    time::{Duration, SystemTime},
 };
 
 use anyhow::{Context, ensure};
@@ -20,6 +20,8 @@ use crate::text::shown;
 
 /// The longest name of a token, in characters.
 const MAX_NAME: usize = 64;
+/// Ends the name of a token that [`rotate`] has replaced.
+pub const OLD: &str = ".old";
 /// Stands in for the last token: servers take an empty file for an accident.
 const NO_TOKENS: &str = "# Tokens are added by catalogctl token add.";
 
@@ -122,34 +124,100 @@ pub fn add(
     expires: Option<SystemTime>,
 ) -> anyhow::Result<String> {
     check_name(name)?;
-    let secret = hex::encode(rand::random::<[u8; 32]>());
+    let secret = new_secret();
     change(path, |tokens, tables| {
         let is_new = tokens.iter().all(|token| token.name != name);
         ensure!(is_new, "there is a token {name} already: choose another name, or run catalogctl token remove {name}");
-        let mut table = Table::from_iter([("name", name), ("sha256", &sha256(secret.as_bytes()))]);
-        table["can"] = value(BTreeSet::from_iter(can).iter().map(ToString::to_string).collect::<Array>());
-        if let Some(rate) = rate {
-            table["rate"] = value(i64::from(rate.get()));
-        }
-        if let Some(expires) = expires {
-            table["expires"] = value(timestamp(expires));
-        }
-        tables.push(table);
+        tables.push(table(name, &secret, &can.iter().copied().collect(), rate, expires));
         Ok(())
     })?;
     Ok(secret)
 }
 
-/// Removes a token.
+fn new_secret() -> String {
+    hex::encode(rand::random::<[u8; 32]>())
+}
+
+fn table(
+    name: &str,
+    secret: &str,
+    can: &BTreeSet<Right>,
+    rate: Option<NonZeroU32>,
+    expires: Option<SystemTime>,
+) -> Table {
+    let mut table = Table::from_iter([("name", name), ("sha256", &sha256(secret.as_bytes()))]);
+    table["can"] = value(can.iter().map(ToString::to_string).collect::<Array>());
+    if let Some(rate) = rate {
+        table["rate"] = value(i64::from(rate.get()));
+    }
+    if let Some(expires) = expires {
+        table["expires"] = value(timestamp(expires));
+    }
+    table
+}
+
+/// Gives `name` a new secret with the same rights and rate. The old one stays as `NAME.old` for `overlap`, but no longer than it
+/// would have. Returns the new secret, and when the old one expires.
+///
+/// # Errors
+/// If there is no such token, an earlier overlap has not ended, an expiry would be dropped, or the file cannot be changed.
+pub fn rotate(
+    path: &Path,
+    name: &str,
+    overlap: Duration,
+    expires: Option<SystemTime>,
+) -> anyhow::Result<(String, String)> {
+    ensure!(!name.ends_with(OLD), "{name} is rotated already: name the token that has replaced it");
+    let (secret, old_name) = (new_secret(), format!("{name}{OLD}"));
+    let mut ends = SystemTime::now() + overlap;
+    change(path, |tokens, tables| {
+        let at = position(tokens, name)?;
+        let old = &tokens[at];
+        check_name(&old_name).context("the name is too long to rotate: add a token with a shorter one")?;
+        ensure!(
+            old.expires.is_none() || expires.is_some(),
+            "{name} expires: say with --expires when the new token does"
+        );
+        let earlier = position(tokens, &old_name).ok();
+        ensure!(
+            earlier.is_none_or(|earlier| tokens[earlier].has_expired()),
+            "the token before it is still accepted: wait until it expires, or run catalogctl token remove {old_name}"
+        );
+        ends = old.expires.map_or(ends, |own| own.min(ends));
+        let renamed = tables.get_mut(at).context("each token has a table")?;
+        renamed["name"] = value(&old_name);
+        renamed["expires"] = value(timestamp(ends));
+        tables.push(table(name, &secret, &old.can, old.rate, expires));
+        if let Some(earlier) = earlier {
+            tables.remove(earlier);
+        }
+        Ok(())
+    })?;
+    Ok((secret, timestamp(ends)))
+}
+
+/// Removes a token, and the one that it has replaced. Returns their names.
 ///
 /// # Errors
 /// If there is none of this name, or the file cannot be changed.
-pub fn remove(path: &Path, name: &str) -> anyhow::Result<()> {
+pub fn remove(path: &Path, name: &str) -> anyhow::Result<Vec<String>> {
+    let mut removed = Vec::new();
     change(path, |tokens, tables| {
-        let at = tokens.iter().position(|token| token.name == name);
-        tables.remove(at.with_context(|| format!("there is no token {name}: see catalogctl token list"))?);
+        position(tokens, name)?;
+        for (at, token) in tokens.iter().enumerate().rev() {
+            if token.name == name || token.name.strip_suffix(OLD) == Some(name) {
+                tables.remove(at);
+                removed.push(token.name.clone());
+            }
+        }
         Ok(())
-    })
+    })?;
+    Ok(removed)
+}
+
+fn position(tokens: &[Token], name: &str) -> anyhow::Result<usize> {
+    let at = tokens.iter().position(|token| token.name == name);
+    at.with_context(|| format!("there is no token {name}: see catalogctl token list"))
 }
 
 /// Edits the file and keeps its comments.
@@ -216,6 +284,25 @@ mod tests {
         for wrong in ["", "90", "0s", "2001-01-01", "2100-02-30", "2100-01-31T18:00:00+02:00", "99999y", "später"] {
             assert!(parse_expiry(wrong).is_err(), "{wrong}");
         }
+    }
+
+    #[test]
+    fn a_rotation_never_extends_a_token_and_drops_only_an_expired_one() {
+        let folder = tempfile::tempdir().unwrap();
+        let (path, hour) = (&folder.path().join("tokens.toml"), Duration::from_secs(3600));
+        let (soon, rate) = (SystemTime::now() + hour, NonZeroU32::new(5));
+        add(path, "till", &[Right::Buy], rate, Some(soon)).unwrap();
+        let (second, _) = rotate(path, "till", Duration::ZERO, Some(soon)).unwrap();
+        let (third, ends) = rotate(path, "till", 24 * hour, Some(soon)).unwrap();
+        assert_eq!(ends, timestamp(soon));
+        let tokens = read(path).unwrap();
+        let kept: Vec<_> = tokens.iter().map(|token| (&*token.name, token.sha256.clone())).collect();
+        assert_eq!(kept, [("till.old", sha256(second.as_bytes())), ("till", sha256(third.as_bytes()))]);
+        assert!(tokens.iter().all(|token| token.can == [Right::Buy].into() && token.rate == rate));
+        for name in ["till", "till.old", "missing"] {
+            assert!(rotate(path, name, hour, Some(soon)).is_err(), "{name}");
+        }
+        assert_eq!(read(path).unwrap(), tokens);
     }
 
     #[test]

@@ -4,7 +4,7 @@ use std::{
     collections::{BTreeSet, HashMap},
     sync::{
         Arc, Mutex, PoisonError, RwLock,
-        atomic::{AtomicBool, Ordering::Relaxed},
+        atomic::{AtomicBool, AtomicU64, Ordering::Relaxed},
     },
     time::Duration,
 };
@@ -38,6 +38,9 @@ pub(crate) struct KnownToken {
     pub token: Token,
     /// Until when the requests so far would have taken at its rate.
     used_until: Mutex<Instant>,
+    requests: AtomicU64,
+    /// Kept only for a token that expires.
+    last_used: Mutex<Option<Instant>>,
     /// Whether the file no longer has it, or has it with other settings.
     is_replaced: AtomicBool,
 }
@@ -86,6 +89,10 @@ impl Tokens {
         self.roles.anyone.iter().any(|held| held.includes(right))
     }
 
+    pub fn all(&self) -> Vec<Arc<KnownToken>> {
+        self.known.read().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
+    }
+
     pub fn digest(&self) -> String {
         token_file::digest(self.known.read().unwrap_or_else(PoisonError::into_inner).values().map(|known| &known.token))
     }
@@ -99,7 +106,29 @@ impl Tokens {
 
 impl KnownToken {
     fn new(token: Token) -> Self {
-        Self { token, used_until: Mutex::new(Instant::now()), is_replaced: AtomicBool::new(false) }
+        Self {
+            token,
+            used_until: Mutex::new(Instant::now()),
+            requests: AtomicU64::new(0),
+            last_used: Mutex::default(),
+            is_replaced: AtomicBool::new(false),
+        }
+    }
+
+    /// Counts a request, whether it is permitted or not.
+    pub fn count_request(&self) {
+        self.requests.fetch_add(1, Relaxed);
+        if self.token.expires.is_some() {
+            *self.last_used.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+        }
+    }
+
+    pub fn requests(&self) -> u64 {
+        self.requests.load(Relaxed)
+    }
+
+    pub fn was_used_within(&self, time: Duration) -> bool {
+        self.last_used.lock().unwrap_or_else(PoisonError::into_inner).is_some_and(|at| at.elapsed() <= time)
     }
 
     /// Returns once it was removed or changed, or has expired.

@@ -16,7 +16,7 @@ use crate::{
 /// # Errors
 /// Which file cannot be used, and what to do.
 pub fn check_config(layout: &Layout, node: &str) -> anyhow::Result<()> {
-    super::log_filter()?;
+    super::log::log_filter()?;
     let mut checked = vec!["layout"];
     if let Some(configs) = transport::of(layout, node)?.credentials().map(|credentials| credentials.configs()) {
         // The running server may still have a valid one, which a restart would lose.

@@ -25,6 +25,8 @@ use crate::text::{shown, shown_lines};
 pub(super) struct Entry {
     pub format: LogFormat,
     pub server: String,
+    /// Whether each line begins with its priority in the journal.
+    pub has_priority: bool,
 }
 
 impl<S, N> FormatEvent<S, N> for Entry
@@ -33,6 +35,17 @@ where
     N: for<'a> FormatFields<'a> + 'static,
 {
     fn format_event(&self, _: &FmtContext<'_, S, N>, mut log: Writer<'_>, event: &Event<'_>) -> fmt::Result {
+        if !self.has_priority {
+            return self.write(log, event);
+        }
+        let mut text = String::new();
+        self.write(Writer::new(&mut text), event)?;
+        log.write_str(&super::systemd::with_priority(*event.metadata().level(), &text))
+    }
+}
+
+impl Entry {
+    fn write(&self, mut log: Writer<'_>, event: &Event<'_>) -> fmt::Result {
         if self.format == LogFormat::Json {
             return super::json::write(&mut log, &self.server, event);
         }

@@ -4,7 +4,7 @@
 
 use std::cell::RefCell;
 
-use catalog_model::v2::{Action, Answer, Command, CountRow, NewItem, ProfilePatch};
+use catalog_model::v2::{Action, Answer, Command, CountRow, NewItem, ProfilePatch, Sells, SkuLine};
 use http_api::json::ItemChange;
 use serde_json::{Value, json};
 
@@ -70,14 +70,14 @@ pub fn describe(action: &Action) -> Option<Value> {
             (per_customer, profile) = (item.per_customer, item.profile.as_deref());
             json!({
                 "item_number": item.item_number, "title": item.title, "topic": item.topic, "cost": item.cost,
-                "quantity": item.quantity,
+                "quantity": item.quantity, "locations": (!item.elsewhere.is_empty()).then_some(&item.elsewhere),
             })
         }
         Action::ChangeItem(patch) => {
             (per_customer, profile) = (patch.per_customer, patch.profile.as_deref());
             json!({
                 "item_number": patch.item_number, "title": patch.title, "topic": patch.topic, "cost": patch.cost,
-                "add_quantity": patch.add_quantity, "reason": patch.reason,
+                "add_quantity": patch.add_quantity, "location": patch.location, "reason": patch.reason,
             })
         }
         Action::WithdrawItem(item) => {
@@ -91,12 +91,28 @@ pub fn describe(action: &Action) -> Option<Value> {
             let counts: Value = count.rows.iter().map(describe_count).collect();
             json!({"counts": counts, "end_holds": count.end_holds.then_some(true), "reason": count.reason})
         }
-        Action::Return(units) => {
-            let by_sku = units.sku_lines.iter().map(|line| json!({"sku": line.sku, "quantity": line.quantity}));
-            let lines: Vec<_> = units.lines.iter().map(|line| json!(line)).chain(by_sku).collect();
-            let returned = if lines.is_empty() { json!("all") } else { json!(lines) };
-            json!({"order": units.order.to_string(), "returned": returned, "restock": units.restock, "reason": units.reason})
-        }
+        Action::Return(units) => json!({
+            "order": units.order.to_string(), "returned": describe_lines(&units.lines, &units.sku_lines), "restock": units.restock,
+            "reason": units.reason, "location": units.location, "unshipped": units.unshipped.then_some(true),
+        }),
+        Action::Ship(shipment) => json!({
+            "order": shipment.order.to_string(), "shipped": describe_lines(&shipment.lines, &shipment.sku_lines),
+            "location": shipment.location,
+        }),
+        Action::Transfer(transfer) => json!({
+            "from": transfer.from, "to": transfer.to, "lines": describe_lines(&transfer.lines, &transfer.sku_lines),
+            "reason": transfer.reason,
+        }),
+        Action::ChangeLocation(change) => json!({
+            "location": change.code, "name": change.name, "priority": change.priority, "sells": change.sells.map(Sells::name),
+            "removed": change.remove.then_some(true),
+        }),
+        // The path and the query of a URL may be a credential.
+        Action::ChangeWebhook(change) => json!({
+            "webhook": change.id.map(|id| id.to_string()), "host": change.url.as_deref().and_then(|url| url.split(['/', '?', '#']).nth(2)),
+            "types": change.types, "batch": change.batch, "paused": change.paused, "after": change.position.map(|at| at.to_string()),
+            "new_secret": change.secret.map(|_| true), "test": change.test.then_some(true), "removed": change.remove.then_some(true),
+        }),
         Action::Erase(erasure) => json!({"erased": erasure.ids.len()}),
         Action::Cancel(cancel) => json!({
             "order": cancel.order.to_string(), "cancelled": true, "unless_bought": cancel.unless_bought.then_some(true),
@@ -104,16 +120,28 @@ pub fn describe(action: &Action) -> Option<Value> {
         }),
         Action::ChangeShop(patch) => {
             let settings = [("name", &patch.name), ("currency", &patch.currency)].into_iter();
-            return Some(settings.filter_map(|(name, to)| Some((name, json!(to.as_ref()?)))).collect());
+            let settings = settings.filter_map(|(name, to)| Some((name, json!(to.as_ref()?))));
+            return Some(settings.chain(patch.shipments.map(|on| ("shipments", json!(on)))).collect());
         }
+        Action::Buy(purchase) if purchase.ahead => {
+            let by_number =
+                purchase.lines.iter().map(|line| json!({"item_number": line.item_number, "quantity": line.quantity}));
+            let by_sku = purchase.sku_lines.iter().map(|line| json!({"sku": line.sku, "quantity": line.quantity}));
+            json!({"lines": by_number.chain(by_sku).collect::<Vec<_>>(), "ahead": true})
+        }
+        Action::BuyHoldAhead(purchase) => json!({"order": purchase.hold.to_string(), "ahead": true}),
         Action::Buy(_)
         | Action::Hold(_)
         | Action::BuyHold { .. }
         | Action::ExtendHold { .. }
+        | Action::ReportWebhook(_)
         | Action::ReleaseHold { .. } => return None,
         _ => json!({}),
     };
     change.as_object_mut()?.retain(|_, value| !value.is_null());
+    if let Some(sku) = action.item_sku() {
+        change["item_number"] = format!("sku:{sku}").into();
+    }
     // Here null has a meaning: it removes the limit.
     if let Some(limit) = per_customer {
         change["per_customer"] = json!(limit);
@@ -133,11 +161,22 @@ fn describe_profile(patch: &ProfilePatch) -> Value {
     members
 }
 
+fn describe_lines(lines: &[catalog_model::Line], sku_lines: &[SkuLine]) -> Value {
+    let by_sku = sku_lines.iter().map(|line| json!({"sku": line.sku, "quantity": line.quantity}));
+    let lines: Vec<_> = lines.iter().map(|line| json!(line)).chain(by_sku).collect();
+    if lines.is_empty() { json!("all") } else { json!(lines) }
+}
+
 fn describe_count(row: &CountRow) -> Value {
-    match &row.sku {
-        Some(sku) => json!({"sku": sku, "on_hand": row.on_hand}),
-        None => json!({"item_number": row.item_number, "on_hand": row.on_hand}),
+    let mut count = row.sku.as_ref().map_or_else(|| json!({"item_number": row.item_number}), |sku| json!({"sku": sku}));
+    match row.add_quantity {
+        Some(change) => count["add_quantity"] = change.into(),
+        None => count[if row.is_shelf { "on_shelf" } else { "on_hand" }] = row.on_hand.into(),
     }
+    if let Some(code) = &row.location {
+        count["location"] = json!(code);
+    }
+    count
 }
 
 /// What a row of an import is matched by.

@@ -1,8 +1,8 @@
-//! Appends lines to a file on a thread of its own, and counts those that are lost. The writer of the ordinary log hides its errors.
+//! Appends lines to a file or standard output on a thread of its own, and counts those that are lost. The writer of the ordinary log hides its errors.
 
 use std::{
     io::{self, Write},
-    path::{Path, PathBuf},
+    path::PathBuf,
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering::Relaxed},
@@ -38,9 +38,18 @@ struct Counts {
 
 impl AuditFile {
     pub fn start(path: PathBuf) -> io::Result<Self> {
+        Self::writing_to(path.display().to_string(), LogFile::new(path, FILE_BYTES, 0o640))
+    }
+
+    /// Lines of two logs do not mix: `write_all` holds the lock of standard output.
+    pub fn stdout() -> io::Result<Self> {
+        Self::writing_to("standard output".to_owned(), io::stdout())
+    }
+
+    fn writing_to(name: String, file: impl Write + Send + 'static) -> io::Result<Self> {
         let ((queue, lines), counts) = (sync_channel(QUEUE), Arc::<Counts>::default());
         let shared = counts.clone();
-        thread::Builder::new().name("audit".to_owned()).spawn(move || write_all(&path, &lines, &shared))?;
+        thread::Builder::new().name("audit".to_owned()).spawn(move || write_all(&name, file, &lines, &shared))?;
         Ok(Self { queue, counts })
     }
 
@@ -65,14 +74,13 @@ impl AuditFile {
     }
 }
 
-fn write_all(path: &Path, lines: &Receiver<String>, counts: &Counts) {
-    let mut file = LogFile::new(path.to_owned(), FILE_BYTES, 0o640);
+fn write_all(name: &str, mut file: impl Write, lines: &Receiver<String>, counts: &Counts) {
     let mut is_failing = false;
     while let Ok(first) = lines.recv() {
         let batch: Vec<_> = [first].into_iter().chain(lines.try_iter()).take(TOGETHER).collect();
         let written = file.write_all(batch.concat().as_bytes());
         if let (Err(error), false) = (&written, is_failing) {
-            tracing::warn!("audit lines are lost until {} can be written: {error}", path.display());
+            tracing::warn!("audit lines are lost until {name} can be written: {error}");
         }
         is_failing = written.is_err();
         (if is_failing { &counts.lost } else { &counts.written }).fetch_add(batch.len() as u64, Relaxed);

@@ -1,0 +1,131 @@
+//! The memory of a server: has the allocator return what is freed, and warns before the limit of the cgroup is reached. At that limit
+//! the kernel kills the process without a word.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    thread,
+    time::Duration,
+};
+
+/// The options of jemalloc, which the servers allocate with. Without its own thread it returns freed memory only while the
+/// program keeps allocating, so a server at rest would keep a third more than it needs.
+#[allow(unsafe_code, reason = "jemalloc declares this symbol as a weak `const char *`, and reads a C string from it")]
+#[unsafe(export_name = "malloc_conf")]
+#[used]
+static ALLOCATOR_OPTIONS: &u8 = &b"background_thread:true,max_background_threads:1,dirty_decay_ms:1000\0"[0];
+
+/// The percentages of the limit at which a warning is logged, and below which the next one is possible.
+const WARN_AT: u64 = 80;
+const CLEAR_AT: u64 = 70;
+/// The pause between two checks with a limit, and without: one may be set later.
+const CHECK: Duration = Duration::from_millis(250);
+const CHECK_UNLIMITED: Duration = Duration::from_secs(10);
+/// Version 1 of cgroups reports a number beyond this for no limit.
+const UNLIMITED: u64 = 1 << 62;
+
+/// The bytes that are left below the memory limit around this process, if there is one.
+pub fn headroom() -> Option<u64> {
+    Usage::now().map(|usage| usage.limit.saturating_sub(usage.used))
+}
+
+/// Bytes of a cgroup with a limit.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Usage {
+    /// Without the page cache, which the kernel can reclaim.
+    pub used: u64,
+    pub limit: u64,
+}
+
+impl Usage {
+    /// Of the cgroup around this process that is closest to its limit; `None` if none has a limit.
+    pub fn now() -> Option<Self> {
+        Self::read(&fs::read_to_string("/proc/self/cgroup").ok()?, Path::new("/sys/fs/cgroup"))
+    }
+
+    fn read(memberships: &str, root: &Path) -> Option<Self> {
+        let of_line = |line: &str| {
+            let (controllers, path) = line.split_once(':')?.1.split_once(':')?;
+            let (root, limit, counted): (PathBuf, _, _) = match controllers {
+                "" => (root.to_owned(), "memory.max", ["anon", "shmem"]),
+                "memory" => (root.join("memory"), "memory.limit_in_bytes", ["total_rss", "total_shmem"]),
+                _ => return None,
+            };
+            // A container may see only the lower part of its path, mounted as the root.
+            let folders = Path::new(path.trim_start_matches('/')).ancestors().map(|above| root.join(above));
+            folders.filter_map(|folder| Self::of_folder(&folder, limit, counted)).max_by_key(|usage| usage.percent())
+        };
+        memberships.lines().find_map(of_line)
+    }
+
+    fn of_folder(folder: &Path, limit: &str, counted: [&str; 2]) -> Option<Self> {
+        let limit = fs::read_to_string(folder.join(limit)).ok()?.trim().parse().ok();
+        let limit = limit.filter(|limit| (1..UNLIMITED).contains(limit))?;
+        let stat = fs::read_to_string(folder.join("memory.stat")).ok()?;
+        let figures = stat.lines().filter_map(|line| line.split_once(' ')).filter(|(name, _)| counted.contains(name));
+        Some(Self { used: figures.filter_map(|(_, bytes)| bytes.parse::<u64>().ok()).sum(), limit })
+    }
+
+    fn percent(self) -> u64 {
+        self.used.saturating_mul(100) / self.limit
+    }
+}
+
+/// Logs a warning whenever the memory in use comes near the limit, from a thread of its own.
+pub fn watch_limit() {
+    if let Err(error) = thread::Builder::new().name("memory".to_owned()).spawn(keep_checking) {
+        tracing::warn!("the memory limit is not watched: {error}");
+    }
+}
+
+fn keep_checking() {
+    let mut is_logged = false;
+    loop {
+        let usage = Usage::now();
+        let percent = usage.map_or(0, Usage::percent);
+        if let Some(Usage { used, limit }) = usage.filter(|_| percent >= WARN_AT && !is_logged) {
+            let [used, limit] = [used, limit].map(|bytes| bytes >> 20);
+            tracing::warn!(
+                "{used} MiB of memory are in use, {percent} % of the limit of {limit} MiB at which this server is killed: raise the limit"
+            );
+        }
+        is_logged = percent >= if is_logged { CLEAR_AT } else { WARN_AT };
+        thread::sleep(if usage.is_some() { CHECK } else { CHECK_UNLIMITED });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn usage(memberships: &str, files: &[(&str, &str)]) -> Option<(u64, u64)> {
+        let root = tempfile::tempdir().unwrap();
+        for (path, text) in files {
+            let path = root.path().join(path);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, text).unwrap();
+        }
+        Usage::read(memberships, root.path()).map(|usage| (usage.used, usage.limit))
+    }
+
+    #[test]
+    fn the_tightest_limit_counts_without_the_page_cache() {
+        let files = [
+            ("shop/replica/memory.max", "1000\n"),
+            ("shop/replica/memory.stat", "anon 100\nfile 800\nshmem 5\nanon_thp 50\n"),
+            ("shop/memory.max", "2000\n"),
+            ("shop/memory.stat", "anon 1700\n"),
+        ];
+        assert_eq!(usage("0::/shop/replica\n", &files[..2]), Some((105, 1000)));
+        assert_eq!(usage("0::/shop/replica\n", &files), Some((1700, 2000)));
+        assert_eq!(usage("0::/\n", &[("memory.max", "max\n"), ("memory.stat", "anon 1\n")]), None);
+    }
+
+    #[test]
+    fn a_container_with_version_1_finds_its_limit_at_the_root() {
+        let (memberships, stat) =
+            ("5:cpu:/\n4:memory:/docker/abc\n0::/\n", ("memory/memory.stat", "rss 1\ntotal_rss 70\n"));
+        assert_eq!(usage(memberships, &[("memory/memory.limit_in_bytes", "96\n"), stat]), Some((70, 96)));
+        assert_eq!(usage(memberships, &[("memory/memory.limit_in_bytes", "9223372036854771712\n"), stat]), None);
+    }
+}
