@@ -7,8 +7,9 @@ use std::{
 };
 
 use catalog_model::{NodeId, Revision};
+use catalogue::{SalesInBackup, rows::Meta};
 
-use crate::{Header, Reader};
+use crate::{Header, History, Reader};
 
 /// Term and index.
 type LogId = (u64, u64);
@@ -29,6 +30,8 @@ pub struct Contents {
     pub last_write: Option<String>,
     /// The peer address of each replica, by name. They identify the cluster, whose name is not in the file.
     pub replicas: BTreeMap<String, String>,
+    /// The history that it belongs to.
+    pub history: History,
 }
 
 impl Contents {
@@ -45,15 +48,45 @@ impl Contents {
 /// # Errors
 /// The file's; `InvalidData` when it is damaged.
 pub fn check(file: impl Read) -> io::Result<Contents> {
-    let mut reader = Reader::new(file)?;
+    check_with_sales(file).map(|(contents, _)| contents)
+}
+
+/// As [`check`], and finds the sales that a restore pauses.
+///
+/// # Errors
+/// As [`check`].
+pub fn check_with_sales(file: impl Read) -> io::Result<(Contents, SalesInBackup)> {
+    let (mut reader, mut sales) = (Reader::new(file)?, SalesInBackup::default());
     let header: Header<LogId, Members> = Header::decode(reader.header())?;
-    reader.verify(header.state.hashes)?;
+    reader.verify_with(header.state.hashes, |table, key, value| sales.row(table, key, value))?;
+    Ok((contents(header), sales))
+}
+
+/// What the header of a snapshot or backup says. The rest is not read.
+///
+/// # Errors
+/// The file's; `InvalidData` when the header is damaged, or of a later release.
+pub fn peek(file: impl Read) -> io::Result<Contents> {
+    Ok(contents(Header::decode(Reader::new(file)?.header())?))
+}
+
+/// The revision of a snapshot or backup, and the counts and hashes in its header.
+///
+/// # Errors
+/// As [`peek`].
+pub fn peek_state(file: impl Read) -> io::Result<(Revision, Meta)> {
+    let header: Header<LogId, Members> = Header::decode(Reader::new(file)?.header())?;
+    Ok((header.last_log_id.map_or(0, |(_, index)| index), header.state))
+}
+
+fn contents(header: Header<LogId, Members>) -> Contents {
     let time_ms = header.state.clock.time_ms.max(header.state.idempotency_keys.time_ms);
     let time = (1..=LAST_TIME_MS).contains(&time_ms).then(|| UNIX_EPOCH + Duration::from_millis(time_ms));
-    Ok(Contents {
+    Contents {
+        history: History::new(header.state.group, header.membership.1.values().map(|(.., disk)| *disk)),
         revision: header.last_log_id.map_or(0, |(_, index)| index),
         orders: header.state.orders,
         last_write: time.map(|time| humantime::format_rfc3339_seconds(time).to_string()),
         replicas: header.membership.1.into_values().map(|(name, address, _)| (name, address)).collect(),
-    })
+    }
 }

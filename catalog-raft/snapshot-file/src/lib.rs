@@ -2,14 +2,19 @@
 //!
 //! A file is a sequence of frames, in the format of the peer ports: one [`HEADER`], any number of [`ROWS`], one [`TRAILER`]. The
 //! trailer has the number of rows and the hash of the items' rows as they are in the file; they may lack what later orders changed.
+//! A backup may be compressed as a whole.
 
 mod check;
+mod compression;
 mod header;
+mod history;
 mod reader;
 
 pub use self::{
-    check::{Contents, check},
+    check::{Contents, check, check_with_sales, peek, peek_state},
+    compression::{BackupWriter, Compressor, compressor, decompressor},
     header::Header,
+    history::History,
     reader::{Reader, Rows},
 };
 

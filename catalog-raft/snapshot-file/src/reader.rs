@@ -9,7 +9,7 @@ use catalog_model::{
 };
 use catalogue::rows::{Hashes, Table};
 
-use crate::{HEADER, OLDEST_FORMAT, ROWS, TRAILER};
+use crate::{HEADER, OLDEST_FORMAT, ROWS, TRAILER, compression::Content};
 
 /// Reads a snapshot file.
 #[derive(Debug)]
@@ -35,12 +35,13 @@ impl<R: Read> Reader<R> {
     /// # Errors
     /// The file's; `InvalidData` when it does not begin with one.
     pub fn new(file: R) -> io::Result<Self> {
-        let mut frames = Frames { file, buffer: BytesMut::new(), at: 0 };
+        let mut frames = Frames { file: Content::of(file)?, buffer: BytesMut::new(), at: 0 };
         match frames.next() {
             Ok(Some(Frame { kind: HEADER, payload })) => {
                 Ok(Self { frames, header: payload, items: None, rows: 0, done: false })
             }
             Err(error) if error.kind() != io::ErrorKind::InvalidData => Err(error),
+            Err(error) if matches!(frames.file, Content::Compressed(_)) => Err(error),
             _ => Err(io::Error::new(io::ErrorKind::InvalidData, "does not begin like a snapshot or backup")),
         }
     }
@@ -97,12 +98,22 @@ impl<R: Read> Reader<R> {
     /// # Errors
     /// `InvalidData` when the file is damaged.
     pub fn verify(&mut self, claimed: Hashes) -> io::Result<()> {
+        self.verify_with(claimed, |_, _, _| Ok(()))
+    }
+
+    /// The same, and shows each row to `inspect`.
+    pub(crate) fn verify_with(
+        &mut self,
+        claimed: Hashes,
+        mut inspect: impl FnMut(Table, &[u8], &[u8]) -> io::Result<()>,
+    ) -> io::Result<()> {
         let mut hashes = Hashes::default();
         while let Some(rows) = self.next_rows()? {
             let table = rows.table;
             for row in rows {
                 let (key, value) = row?;
                 hashes.add(table, &key, &value);
+                inspect(table, &key, &value)?;
             }
         }
         // What later orders changed in the rows of items is in the header's hash only.
@@ -133,9 +144,9 @@ impl Iterator for Rows {
 
 #[derive(Debug)]
 struct Frames<R> {
-    file: R,
+    file: Content<R>,
     buffer: BytesMut,
-    /// Where the next frame begins.
+    /// Where the next frame begins in the plain content.
     at: u64,
 }
 
@@ -148,7 +159,7 @@ impl<R: Read> Frames<R> {
                 return Ok(Some(frame));
             }
             let mut bytes = [0; 64 << 10];
-            match self.file.read(&mut bytes)? {
+            match self.read(&mut bytes)? {
                 0 if self.buffer.is_empty() => return Ok(None),
                 0 => return Err(damaged(self.at, "the rest is missing")),
                 read => self.buffer.extend_from_slice(&bytes[..read]),
@@ -157,7 +168,11 @@ impl<R: Read> Frames<R> {
     }
 
     fn is_at_end(&mut self) -> io::Result<bool> {
-        Ok(self.buffer.is_empty() && self.file.read(&mut [0])? == 0)
+        Ok(self.buffer.is_empty() && self.read(&mut [0])? == 0)
+    }
+
+    fn read(&mut self, bytes: &mut [u8]) -> io::Result<usize> {
+        self.file.read(bytes)?.map_err(|why| damaged(self.at, &why))
     }
 }
 

@@ -1,0 +1,132 @@
+//! Encrypts objects in the age format. Writing needs only public keys.
+
+use std::{
+    fmt,
+    io::{self, Read, Write},
+    path::PathBuf,
+    sync::Arc,
+};
+
+use age::{DecryptError, Decryptor, Encryptor, IdentityFile};
+use anyhow::{Context, bail, ensure};
+
+/// The public keys that objects are encrypted to. Without any, they are not encrypted.
+#[derive(Clone, Default)]
+pub struct Recipients(Vec<Arc<dyn age::Recipient + Send + Sync>>);
+
+impl fmt::Debug for Recipients {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} recipients", self.0.len())
+    }
+}
+
+impl Recipients {
+    /// Reads keys such as `age-keygen` prints them, with or without `-pq`.
+    ///
+    /// # Errors
+    /// Names the key that is none. Also if the two kinds are mixed.
+    #[expect(deprecated, reason = "X25519 is not post-quantum, but it is what age-keygen makes by default")]
+    pub fn parse(keys: &[String]) -> anyhow::Result<Self> {
+        let mut all = Self::default();
+        for key in keys {
+            all.0.push(match (key.parse::<age::x25519::Recipient>(), key.parse::<age::pq::Recipient>()) {
+                (Ok(key), _) => Arc::new(key),
+                (_, Ok(key)) => Arc::new(key),
+                _ => bail!("the recipient {key} is not a public key: copy it from age-keygen"),
+            });
+        }
+        all.encrypt(&mut io::sink(), |_| Ok(())).context("these recipients cannot be used together")?;
+        Ok(all)
+    }
+
+    /// Whether there are any.
+    pub fn encrypts(&self) -> bool {
+        !self.0.is_empty()
+    }
+
+    /// Sends to `output` what `write` writes, encrypted.
+    ///
+    /// # Errors
+    /// Those of `write` and of `output`.
+    pub fn encrypt(
+        &self,
+        output: &mut dyn Write,
+        write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
+    ) -> io::Result<()> {
+        if !self.encrypts() {
+            return write(output);
+        }
+        let keys = self.0.iter().map(|key| key.as_ref() as &dyn age::Recipient);
+        let mut writer = Encryptor::with_recipients(keys).map_err(io::Error::other)?.wrap_output(output)?;
+        write(&mut writer)?;
+        writer.finish().map(drop)
+    }
+}
+
+/// Private keys.
+#[derive(Default)]
+pub struct Identities(Vec<Box<dyn age::Identity + Send + Sync>>);
+
+impl fmt::Debug for Identities {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} identities", self.0.len())
+    }
+}
+
+impl Identities {
+    /// Reads files such as `age-keygen` writes them.
+    ///
+    /// # Errors
+    /// Names the file that has no key.
+    pub fn load(files: &[PathBuf]) -> anyhow::Result<Self> {
+        let mut all = Vec::new();
+        for file in files {
+            let unusable = || format!("{} has no private key: name the file that age-keygen wrote", file.display());
+            let text = std::fs::read(file).with_context(|| format!("{} cannot be read", file.display()))?;
+            let keys = IdentityFile::from_buffer(&text[..]).with_context(unusable)?.into_identities();
+            let keys = keys.with_context(unusable)?;
+            ensure!(!keys.is_empty(), unusable());
+            all.extend(keys);
+        }
+        Ok(Self(all))
+    }
+
+    /// Reads an object, and decrypts it if `is_encrypted`.
+    ///
+    /// # Errors
+    /// `PermissionDenied` if no key fits; `InvalidData` if the object is damaged.
+    pub fn decrypt<'a>(&self, input: impl Read + 'a, is_encrypted: bool) -> io::Result<Box<dyn Read + 'a>> {
+        if !is_encrypted {
+            return Ok(Box::new(input));
+        }
+        let locked = |why| io::Error::new(io::ErrorKind::PermissionDenied, why);
+        if self.0.is_empty() {
+            return Err(locked("it is encrypted: name the file of the private key with --identity"));
+        }
+        let keys = self.0.iter().map(|key| key.as_ref() as &dyn age::Identity);
+        match Decryptor::new(input).and_then(|decryptor| decryptor.decrypt(keys)) {
+            Ok(reader) => Ok(Box::new(reader)),
+            Err(DecryptError::NoMatchingKeys) => Err(locked(
+                "it is encrypted to another key: give --identity for each key that the layout's `recipients` have had",
+            )),
+            Err(error) => Err(io::Error::new(io::ErrorKind::InvalidData, error.to_string())),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_post_quantum_key_works_but_not_beside_a_classic_one() {
+        let key = age::pq::Identity::generate();
+        let mut keys = vec![key.to_public().to_string()];
+        let (mut object, mut text) = (Vec::new(), String::new());
+        Recipients::parse(&keys).unwrap().encrypt(&mut object, |output| output.write_all(b"Ada")).unwrap();
+        Identities(vec![Box::new(key)]).decrypt(&object[..], true).unwrap().read_to_string(&mut text).unwrap();
+        assert_eq!(text, "Ada");
+        keys.push("age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p".to_owned());
+        assert!(Recipients::parse(&keys).unwrap_err().to_string().contains("together"));
+    }
+}

@@ -1,0 +1,112 @@
+//! A segment: consecutive entries of the log. Stored, it is a version byte and bincode, in a zstd frame with a checksum.
+
+use std::io::{self, Read, Write};
+
+use bytes::Bytes;
+use catalog_model::{
+    Revision,
+    encoding::{decode, encode},
+};
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    encryption::{Identities, Recipients},
+    names::{HistoryId, SegmentName},
+};
+
+/// The version of the stored bytes.
+const VERSION: u8 = 1;
+/// Twice what a replica can send. It bounds the memory that a damaged object takes.
+const MAX_BYTES: u64 = 64 << 20;
+
+/// Consecutive committed entries.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Segment {
+    /// Their history.
+    pub history: HistoryId,
+    /// The first revision.
+    pub first: Revision,
+    /// The last revision.
+    pub last: Revision,
+    /// The greatest time of the entries, in milliseconds since the Unix epoch; 0 if none has a time.
+    pub time_ms: u64,
+    /// Whether one of them erases a customer.
+    pub has_erasure: bool,
+    /// The state hash at `last`, if the replica was at that revision.
+    pub state_hash: Option<u128>,
+    /// The entries, as replicas store them.
+    pub entries: Vec<Bytes>,
+}
+
+impl Segment {
+    fn name(&self, is_encrypted: bool) -> SegmentName {
+        let Self { history, first, last, time_ms, has_erasure, .. } = *self;
+        SegmentName { history, first, last, time_ms, has_erasure, is_encrypted }
+    }
+
+    /// The name and the content of its object.
+    ///
+    /// # Errors
+    /// Memory is short.
+    pub fn pack(&self, recipients: &Recipients) -> io::Result<(SegmentName, Vec<u8>)> {
+        let mut object = Vec::new();
+        recipients.encrypt(&mut object, |output| {
+            let mut writer = snapshot_file::compressor(output)?;
+            writer.write_all(&[VERSION])?;
+            writer.write_all(&encode(self))?;
+            writer.finish().map(drop)
+        })?;
+        Ok((self.name(recipients.encrypts()), object))
+    }
+
+    /// The reverse of [`Segment::pack`].
+    ///
+    /// # Errors
+    /// The object is damaged, is not what its name says, or needs another key.
+    pub fn unpack(name: &SegmentName, object: &[u8], identities: &Identities) -> io::Result<Self> {
+        let invalid = |why: String| io::Error::new(io::ErrorKind::InvalidData, why);
+        let mut bytes = Vec::new();
+        let input = identities.decrypt(object, name.is_encrypted)?;
+        let read = snapshot_file::decompressor(input)?.take(MAX_BYTES).read_to_end(&mut bytes);
+        read.map_err(|error| invalid(format!("it is damaged: {error}")))?;
+        let segment: Self = match bytes.split_first() {
+            Some((&VERSION, rest)) => decode(rest)?,
+            Some((version, _)) => return Err(invalid(format!("it is of version {version}: use a newer release"))),
+            None => return Err(invalid("it is empty".to_owned())),
+        };
+        if segment.name(name.is_encrypted) != *name || segment.entries.len() as u64 != name.last - name.first + 1 {
+            let Self { history, first, last, .. } = segment;
+            return Err(invalid(format!("it is another segment: revisions {first} to {last} of history {history}")));
+        }
+        Ok(segment)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn segment() -> Segment {
+        let (history, entries) = (HistoryId::of(9).unwrap(), vec![Bytes::from("one"), Bytes::from("two")]);
+        Segment { history, first: 4, last: 5, time_ms: 77, has_erasure: true, state_hash: Some(3), entries }
+    }
+
+    #[test]
+    fn a_segment_keeps_its_bytes() {
+        assert_eq!(encode(&segment()), b"\x09\x04\x05\x4d\x01\x01\x03\x02\x03one\x03two");
+    }
+
+    #[test]
+    fn no_flipped_bit_and_no_cut_gives_other_entries() {
+        let (name, object) = segment().pack(&Recipients::default()).unwrap();
+        let unpack = |object: &[u8]| Segment::unpack(&name, object, &Identities::default()).ok();
+        assert_eq!(unpack(&object), Some(segment()));
+        for bit in 0..object.len() * 8 {
+            let mut damaged = object.clone();
+            damaged[bit / 8] ^= 1 << (bit % 8);
+            // Some bits of a zstd header do not change the content.
+            assert!(unpack(&damaged).is_none_or(|read| read == segment()), "bit {bit}");
+            assert_eq!(unpack(&object[..bit / 8]), None);
+        }
+    }
+}

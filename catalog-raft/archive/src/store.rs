@@ -1,0 +1,183 @@
+//! Where objects are kept: a folder or a bucket. An object appears whole or not at all, and is never replaced.
+
+mod credentials;
+mod folder;
+mod object;
+mod s3;
+
+use std::{fmt, io::Write};
+
+use anyhow::Context;
+use bytes::Bytes;
+use cluster_config::ArchiveUrl;
+
+pub use self::object::Object;
+use self::{
+    folder::{Draft, Folder},
+    s3::{Multipart, S3},
+};
+
+/// A folder or a bucket.
+#[derive(Debug)]
+pub struct Store {
+    url: ArchiveUrl,
+    backend: Backend,
+}
+
+#[derive(Debug)]
+enum Backend {
+    Folder(Folder),
+    S3(Box<S3>),
+}
+
+impl Store {
+    /// The store at `url`. A bucket's endpoint and credentials come from the environment. This sends no request.
+    ///
+    /// # Errors
+    /// Says which setting is missing or wrong.
+    pub fn open(url: &ArchiveUrl) -> anyhow::Result<Self> {
+        let backend = match url {
+            ArchiveUrl::Folder(path) => Backend::Folder(Folder::new(path)),
+            ArchiveUrl::S3 { bucket, prefix } => Backend::S3(Box::new(S3::new(bucket, prefix)?)),
+        };
+        Ok(Self { url: url.clone(), backend })
+    }
+
+    /// Makes a folder ready for writing: creates it, and removes the drafts that killed archivers left. A bucket must exist.
+    ///
+    /// # Errors
+    /// The folder's.
+    pub async fn prepare(&self) -> anyhow::Result<()> {
+        match &self.backend {
+            Backend::Folder(folder) => folder.prepare().await.with_context(|| format!("{self} cannot be written")),
+            Backend::S3(_) => Ok(()),
+        }
+    }
+
+    /// The names of the folders at the top.
+    ///
+    /// # Errors
+    /// The store's, also if it does not exist.
+    pub async fn folders(&self) -> anyhow::Result<Vec<String>> {
+        let listed = match &self.backend {
+            Backend::Folder(folder) => folder.folders().await,
+            Backend::S3(s3) => s3.folders().await,
+        };
+        listed.with_context(|| format!("{self} cannot be read"))
+    }
+
+    /// The objects below `folder` whose keys sort after `after` and before `before`, in that order.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn list(&self, folder: &str, after: &str, before: Option<&str>) -> anyhow::Result<Vec<Object>> {
+        let listed = match &self.backend {
+            Backend::Folder(root) => root.list(folder, after, before).await,
+            Backend::S3(s3) => s3.list(folder, after, before).await,
+        };
+        listed.with_context(|| format!("{self} cannot be read"))
+    }
+
+    /// Writes an object to `output`.
+    ///
+    /// # Errors
+    /// The store's, or that of `output`.
+    pub async fn read(&self, key: &str, output: &mut (impl Write + Send)) -> anyhow::Result<()> {
+        let read = match &self.backend {
+            Backend::Folder(folder) => folder.read(key, output),
+            Backend::S3(s3) => s3.read(key, output).await,
+        };
+        read.with_context(|| format!("{self}/{key} cannot be copied"))
+    }
+
+    /// Creates an object durably. If it exists, it stays as it is, which is no error.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn create(&self, key: &str, content: Bytes) -> anyhow::Result<()> {
+        let created = match &self.backend {
+            Backend::Folder(folder) => folder.create(key, content).await,
+            Backend::S3(s3) => s3.create(key, content).await,
+        };
+        created.with_context(|| format!("{self} cannot be written"))
+    }
+
+    /// As [`Store::create`], for an object that is too large for memory.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn upload(&self, key: &str) -> anyhow::Result<Upload<'_>> {
+        let parts = match &self.backend {
+            Backend::Folder(folder) => folder.draft(key).await.map(Parts::Folder),
+            Backend::S3(s3) => s3.multipart(key).await.map(Parts::S3),
+        };
+        Ok(Upload { store: self, parts: parts.with_context(|| format!("{self} cannot be written"))? })
+    }
+
+    /// Deletes an object, if it exists.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn delete(&self, key: &str) -> anyhow::Result<()> {
+        let deleted = match &self.backend {
+            Backend::Folder(folder) => folder.delete(key).await,
+            Backend::S3(s3) => s3.delete(key).await,
+        };
+        deleted.with_context(|| format!("{self}/{key} cannot be deleted"))
+    }
+}
+
+impl fmt::Display for Store {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.url.fmt(f)
+    }
+}
+
+/// An object that is being written. It exists only after [`Upload::finish`].
+#[derive(Debug)]
+pub struct Upload<'a> {
+    store: &'a Store,
+    parts: Parts<'a>,
+}
+
+#[derive(Debug)]
+enum Parts<'a> {
+    Folder(Draft),
+    S3(Multipart<'a>),
+}
+
+impl Upload<'_> {
+    /// The size of each part but the last. S3 takes 10,000 parts of at least 5 MiB, so an object can have 78 GiB.
+    pub const PART_BYTES: usize = 8 << 20;
+
+    /// Appends a part.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn write(&mut self, part: Bytes) -> anyhow::Result<()> {
+        let written = match &mut self.parts {
+            Parts::Folder(draft) => draft.write(part).await,
+            Parts::S3(multipart) => multipart.write(part).await,
+        };
+        written.with_context(|| format!("{} cannot be written", self.store))
+    }
+
+    /// Creates the object.
+    ///
+    /// # Errors
+    /// The store's.
+    pub async fn finish(self) -> anyhow::Result<()> {
+        let finished = match self.parts {
+            Parts::Folder(draft) => draft.finish().await,
+            Parts::S3(multipart) => multipart.finish().await,
+        };
+        finished.with_context(|| format!("{} cannot be written", self.store))
+    }
+
+    /// Discards the parts, as far as that is possible.
+    pub async fn abort(self) {
+        if let Parts::S3(multipart) = self.parts {
+            multipart.abort().await;
+        }
+    }
+}

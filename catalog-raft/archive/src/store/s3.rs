@@ -1,0 +1,296 @@
+//! Objects in a bucket of S3, or of a server that speaks its protocol.
+
+use std::{io::Write, time::Duration};
+
+use anyhow::{Context, anyhow, bail, ensure};
+use bytes::Bytes;
+use jiff::Timestamp;
+use reqwest::{Certificate, Client, RequestBuilder, Response, StatusCode, Url, header, redirect};
+use rusty_s3::{
+    Bucket, Credentials, S3Action, UrlStyle,
+    actions::{CompleteMultipartUploadResponse, CreateMultipartUpload, ListObjectsV2, ListObjectsV2Response},
+};
+use tokio::time::{sleep, timeout};
+
+use super::{
+    credentials::{self, variable},
+    object::Object,
+};
+
+/// How long a signature is valid. It allows for a clock that is behind.
+const VALID: Duration = Duration::from_secs(15 * 60);
+/// How long a request may take until its response begins, beside the time for its body.
+const TIMEOUT: Duration = Duration::from_secs(15);
+/// The slowest upload that does not time out.
+const MIN_BYTES_PER_SECOND: u64 = 64 << 10;
+/// The pauses before the retries of a request.
+const RETRY_PAUSES: [Duration; 2] = [Duration::from_millis(100), Duration::from_secs(1)];
+
+/// The part of a bucket below a prefix.
+#[derive(Debug)]
+pub(super) struct S3 {
+    http: Client,
+    bucket: Bucket,
+    /// Empty, or with a slash at its end.
+    prefix: String,
+}
+
+impl S3 {
+    pub fn new(name: &str, prefix: &str) -> anyhow::Result<Self> {
+        credentials::current()?;
+        let region = variable("AWS_REGION").or_else(|| variable("AWS_DEFAULT_REGION"));
+        let region = region.unwrap_or_else(|| "us-east-1".to_owned());
+        let custom = variable("AWS_ENDPOINT_URL_S3").or_else(|| variable("AWS_ENDPOINT_URL"));
+        // The certificate of S3 does not cover a bucket's name with dots.
+        let style = if custom.is_some() || name.contains('.') { UrlStyle::Path } else { UrlStyle::VirtualHost };
+        let endpoint = custom.unwrap_or_else(|| format!("https://s3.{region}.amazonaws.com"));
+        let wrong = || format!("`{endpoint}` is no endpoint: set AWS_ENDPOINT_URL as in https://s3.example.com");
+        let url = Url::parse(&endpoint).with_context(wrong)?;
+        let http = client(url.scheme() == "https")?;
+        let bucket = Bucket::new(url, style, name.to_owned(), region).map_err(|_| anyhow!(wrong()))?;
+        Ok(Self { http, bucket, prefix: if prefix.is_empty() { String::new() } else { format!("{prefix}/") } })
+    }
+
+    /// Sends a request with a body of `bytes`, and retries after a failure that may pass. Only a conditional request may get 412.
+    async fn send(&self, bytes: usize, request: impl Fn(&Credentials) -> RequestBuilder) -> anyhow::Result<Response> {
+        let limit = TIMEOUT + Duration::from_secs(bytes as u64 / MIN_BYTES_PER_SECOND);
+        let server = self.bucket.base_url().origin().ascii_serialization();
+        let mut pauses = RETRY_PAUSES.into_iter();
+        loop {
+            let failure = match timeout(limit, request(&credentials::current()?).send()).await {
+                Ok(Ok(response)) => match response.status() {
+                    status if status.is_success() || status == StatusCode::PRECONDITION_FAILED => return Ok(response),
+                    // 409: another archiver is creating the same object.
+                    status if status.is_server_error() || matches!(status.as_u16(), 408 | 409 | 429) => {
+                        refusal(response).await
+                    }
+                    _ => return Err(refusal(response).await),
+                },
+                Ok(Err(error)) => hide_url(error).context(format!("no response from {server}")),
+                Err(_) => anyhow!("no response from {server} within {} s", limit.as_secs()),
+            };
+            sleep(pauses.next().ok_or(failure)?).await;
+        }
+    }
+
+    /// Calls `take` with each page of a listing, while that returns true.
+    async fn pages(
+        &self,
+        query: &[(&str, String)],
+        mut take: impl FnMut(ListObjectsV2Response) -> anyhow::Result<bool>,
+    ) -> anyhow::Result<()> {
+        let mut token: Option<String> = None;
+        loop {
+            let response = self.send(0, |credentials| {
+                let mut action = self.bucket.list_objects_v2(Some(credentials));
+                query.iter().for_each(|(name, value)| action.query_mut().insert(*name, value.as_str()));
+                token.iter().for_each(|token| action.with_continuation_token(token.as_str()));
+                self.http.get(action.sign(VALID))
+            });
+            let page = ListObjectsV2::parse_response(&text(response.await?).await?);
+            let mut page = page.context("the response is no listing of S3: check AWS_ENDPOINT_URL")?;
+            token = page.next_continuation_token.take();
+            if !take(page)? || token.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
+    pub async fn folders(&self) -> anyhow::Result<Vec<String>> {
+        let mut names = Vec::new();
+        self.pages(&[("prefix", self.prefix.clone()), ("delimiter", "/".to_owned())], |page| {
+            let found = page.common_prefixes.iter().filter_map(|found| found.prefix.strip_prefix(&self.prefix));
+            names.extend(found.map(|name| name.trim_end_matches('/').to_owned()));
+            Ok(true)
+        })
+        .await?;
+        Ok(names)
+    }
+
+    pub async fn list(&self, folder: &str, after: &str, before: Option<&str>) -> anyhow::Result<Vec<Object>> {
+        let mut query = vec![("prefix", self.path(folder))];
+        query.extend((!after.is_empty()).then(|| ("start-after", self.path(after))));
+        let mut objects = Vec::new();
+        self.pages(&query, |page| {
+            for found in page.contents {
+                let Some(key) = found.key.strip_prefix(&self.prefix) else { continue };
+                if before.is_some_and(|before| key >= before) {
+                    return Ok(false);
+                }
+                let modified: Timestamp = found.last_modified.context("the listing has no times")?.parse()?;
+                objects.push(Object {
+                    key: key.to_owned(),
+                    bytes: found.size.unwrap_or(0),
+                    modified: modified.try_into()?,
+                });
+            }
+            Ok(true)
+        })
+        .await?;
+        Ok(objects)
+    }
+
+    /// Resumes a download that breaks, as long as each attempt gets further.
+    pub async fn read(&self, key: &str, output: &mut impl Write) -> anyhow::Result<()> {
+        let (path, mut received) = (self.path(key), 0);
+        loop {
+            let from = received;
+            let response = self.send(0, |credentials| {
+                let request = self.http.get(self.bucket.get_object(Some(credentials), &path).sign(VALID));
+                if from == 0 { request } else { request.header(header::RANGE, format!("bytes={from}-")) }
+            });
+            let mut response = response.await?;
+            ensure!(from == 0 || response.status() == StatusCode::PARTIAL_CONTENT, "the download cannot be resumed");
+            let failure = loop {
+                match timeout(TIMEOUT, response.chunk()).await {
+                    Ok(Ok(Some(chunk))) => {
+                        output.write_all(&chunk)?;
+                        received += chunk.len();
+                    }
+                    Ok(Ok(None)) => return Ok(()),
+                    Ok(Err(error)) => break hide_url(error),
+                    Err(_) => break anyhow!("the download has stalled"),
+                }
+            };
+            ensure!(received > from, failure);
+        }
+    }
+
+    pub async fn create(&self, key: &str, content: Bytes) -> anyhow::Result<()> {
+        let path = self.path(key);
+        let response = self.send(content.len(), |credentials| {
+            let url = if_absent(self.bucket.put_object(Some(credentials), &path));
+            self.http.put(url).header(header::IF_NONE_MATCH, "*").body(content.clone())
+        });
+        response.await.map(drop)
+    }
+
+    pub async fn multipart(&self, key: &str) -> anyhow::Result<Multipart<'_>> {
+        let path = self.path(key);
+        let response = self.send(0, |credentials| {
+            let url = self.bucket.create_multipart_upload(Some(credentials), &path).sign(VALID);
+            self.http.post(url).header(header::CONTENT_LENGTH, 0)
+        });
+        let id = CreateMultipartUpload::parse_response(&text(response.await?).await?)?.upload_id().to_owned();
+        Ok(Multipart { s3: self, path, id, etags: Vec::new() })
+    }
+
+    pub async fn delete(&self, key: &str) -> anyhow::Result<()> {
+        let path = self.path(key);
+        let request =
+            |credentials: &_| self.http.delete(self.bucket.delete_object(Some(credentials), &path).sign(VALID));
+        self.send(0, request).await.map(drop)
+    }
+
+    fn path(&self, key: &str) -> String {
+        format!("{}{key}", self.prefix)
+    }
+}
+
+/// An upload in parts.
+#[derive(Debug)]
+pub(super) struct Multipart<'a> {
+    s3: &'a S3,
+    path: String,
+    id: String,
+    etags: Vec<String>,
+}
+
+impl Multipart<'_> {
+    pub async fn write(&mut self, part: Bytes) -> anyhow::Result<()> {
+        let (S3 { http, bucket, .. }, number) = (self.s3, u16::try_from(self.etags.len() + 1)?);
+        let response = self.s3.send(part.len(), |credentials| {
+            http.put(bucket.upload_part(Some(credentials), &self.path, number, &self.id).sign(VALID)).body(part.clone())
+        });
+        let etag = response.await?.headers().get(header::ETAG).context("a part got no ETag")?.to_str()?.to_owned();
+        self.etags.push(etag);
+        Ok(())
+    }
+
+    pub async fn finish(self) -> anyhow::Result<()> {
+        let completed = self.complete().await;
+        if !matches!(completed, Ok(true)) {
+            self.abort().await;
+        }
+        completed.map(drop)
+    }
+
+    /// Returns false if the object exists already.
+    async fn complete(&self) -> anyhow::Result<bool> {
+        let S3 { http, bucket, .. } = self.s3;
+        let response = self.s3.send(0, |credentials| {
+            let etags = self.etags.iter().map(String::as_str);
+            let action = bucket.complete_multipart_upload(Some(credentials), &self.path, &self.id, etags);
+            http.post(if_absent(action.clone())).header(header::IF_NONE_MATCH, "*").body(action.body())
+        });
+        let response = response.await?;
+        if response.status() == StatusCode::PRECONDITION_FAILED {
+            return Ok(false);
+        }
+        // This request can fail after it has sent status 200.
+        let body = text(response).await?;
+        if CompleteMultipartUploadResponse::parse(body.trim()).is_err() {
+            bail!("the upload was not completed: {}", element(&body, "Message"));
+        }
+        Ok(true)
+    }
+
+    pub async fn abort(self) {
+        let S3 { http, bucket, .. } = self.s3;
+        let request = |credentials: &_| {
+            http.delete(bucket.abort_multipart_upload(Some(credentials), &self.path, &self.id).sign(VALID))
+        };
+        // If this fails, a lifecycle rule of the bucket removes the parts.
+        let _ = self.s3.send(0, request).await;
+    }
+}
+
+fn client(is_https: bool) -> anyhow::Result<Client> {
+    // A signature is valid for one host only.
+    let client = Client::builder().redirect(redirect::Policy::none());
+    let authorities = match variable("AWS_CA_BUNDLE") {
+        // The system's are not read then, and a container has none.
+        _ if !is_https => Vec::new(),
+        Some(file) => {
+            let pem = std::fs::read(&file).with_context(|| format!("AWS_CA_BUNDLE: {file} cannot be read"))?;
+            let found = Certificate::from_pem_bundle(&pem).ok().filter(|found| !found.is_empty());
+            found.with_context(|| format!("AWS_CA_BUNDLE: {file} has no certificate in PEM form"))?
+        }
+        None => return client.build().context("no authorities to trust: name a file of them with AWS_CA_BUNDLE"),
+    };
+    Ok(client.tls_certs_only(authorities).build()?)
+}
+
+/// Signs a request that has the header `If-None-Match: *`.
+fn if_absent<'a>(mut action: impl S3Action<'a>) -> Url {
+    action.headers_mut().insert("if-none-match", "*");
+    action.sign(VALID)
+}
+
+async fn text(response: Response) -> anyhow::Result<String> {
+    timeout(TIMEOUT * 4, response.text()).await.context("the response has stalled")?.map_err(hide_url)
+}
+
+/// A signed URL is a credential, and must not reach a log.
+fn hide_url(error: reqwest::Error) -> anyhow::Error {
+    error.without_url().into()
+}
+
+async fn refusal(response: Response) -> anyhow::Error {
+    let status = response.status();
+    let body = text(response).await.unwrap_or_default();
+    let code = element(&body, "Code");
+    let advice = match (code, status.as_u16()) {
+        ("NoSuchBucket", _) => "; create the bucket, or correct the URL",
+        ("AuthorizationQueryParametersError", _) | (_, 301 | 307) => "; set AWS_REGION to the bucket's region",
+        (_, 401 | 403) => "; check the credentials, their permissions, and this machine's clock",
+        _ => "",
+    };
+    anyhow!("{status}, {code}: {}{advice}", element(&body, "Message").trim_end_matches('.'))
+}
+
+/// The text of an element in an error of S3.
+fn element<'a>(xml: &'a str, name: &str) -> &'a str {
+    let found = xml.split_once(&format!("<{name}>")).and_then(|(_, rest)| rest.split_once('<'));
+    found.map_or("-", |(text, _)| text)
+}
