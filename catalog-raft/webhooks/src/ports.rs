@@ -1,0 +1,81 @@
+//! What the sender needs from its replica and from the network.
+
+use std::{sync::atomic::AtomicU64, time::Duration};
+
+use bytes::Bytes;
+use catalog_model::{
+    CommandId, Revision,
+    v2::{Data, ReadScope, Secret, Webhook, WebhookProgress},
+};
+use tokio::sync::watch;
+
+/// A subscription with its keys.
+#[derive(Debug, Clone)]
+pub struct Subscription {
+    /// Its settings and stored progress.
+    pub webhook: Webhook,
+    /// The keys that sign now, the newest first.
+    pub secrets: Vec<Secret>,
+}
+
+/// The replica that leads.
+pub trait Store: Send + Sync + 'static {
+    /// The ids of all subscriptions.
+    fn ids(&self) -> Vec<CommandId>;
+
+    /// One of them, as it is now.
+    fn subscription(&self, id: CommandId) -> Option<Subscription>;
+
+    /// The applied revision.
+    fn revisions(&self) -> watch::Receiver<Revision>;
+
+    /// Reads a page of the journal or of changed items, or `None` if that is not possible now. It may block.
+    fn read(&self, scope: &ReadScope) -> Option<Data>;
+
+    /// Commits reports, and returns whether that is known to have happened.
+    fn report(&self, reports: Vec<WebhookProgress>) -> impl Future<Output = bool> + Send;
+
+    /// Milliseconds since the Unix epoch.
+    fn now_ms(&self) -> u64;
+
+    /// Where attempts are counted.
+    fn counters(&self) -> &Counters;
+}
+
+/// Counts since the replica started.
+#[derive(Debug, Default)]
+pub struct Counters {
+    /// Requests that a receiver accepted.
+    pub delivered: AtomicU64,
+    /// Requests that failed.
+    pub failed: AtomicU64,
+    /// Events in the accepted requests.
+    pub events: AtomicU64,
+}
+
+/// A signed POST.
+#[derive(Debug, Clone)]
+pub struct Request {
+    /// The `webhook-id`, `webhook-timestamp` and `webhook-signature`.
+    pub headers: [(&'static str, String); 3],
+    /// JSON.
+    pub body: Bytes,
+}
+
+/// What matters of a response.
+#[derive(Debug, Clone, Copy)]
+pub struct Reply {
+    /// Its status.
+    pub status: u16,
+    /// Its `Retry-After`.
+    pub retry_after: Option<Duration>,
+}
+
+/// The connection of one subscription to its receiver.
+pub trait Transport: Clone + Send + Sync + 'static {
+    /// Sends a request. The caller limits the time.
+    ///
+    /// # Errors
+    /// Why there is no response.
+    fn post(&mut self, url: &str, request: Request) -> impl Future<Output = Result<Reply, String>> + Send;
+}

@@ -1,0 +1,60 @@
+//! Keeps a worker for each subscription, and stores their progress.
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use catalog_model::{CommandId, v2::WebhookProgress};
+use tokio::{
+    sync::watch,
+    task::JoinSet,
+    time::{Instant, sleep},
+};
+
+use crate::{
+    ports::{Store, Transport},
+    worker::{Worker, stored_progress},
+};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const REPORT_INTERVAL: Duration = Duration::from_secs(1);
+
+struct Running {
+    progress: watch::Receiver<WebhookProgress>,
+    reported: WebhookProgress,
+}
+
+/// Sends events until it is dropped, which ends all requests.
+pub async fn run<S: Store>(store: Arc<S>, transport: impl Transport) {
+    let (mut workers, mut running) = (JoinSet::new(), BTreeMap::<CommandId, Running>::new());
+    let mut reported_at = Instant::now();
+    loop {
+        while workers.try_join_next().is_some() {}
+        running.retain(|_, worker| worker.progress.has_changed().is_ok());
+        for id in store.ids() {
+            if !running.contains_key(&id)
+                && let Some(subscription) = store.subscription(id)
+            {
+                let reported = stored_progress(&subscription.webhook);
+                let (published, progress) = watch::channel(reported.clone());
+                workers.spawn(Worker::new(store.clone(), transport.clone(), published).run());
+                running.insert(id, Running { progress, reported });
+            }
+        }
+        let is_due = reported_at.elapsed() >= REPORT_INTERVAL;
+        let news = |worker: &Running| {
+            let progress = worker.progress.borrow();
+            // A client waits for the result of a test.
+            (*progress != worker.reported && (is_due || progress.test != worker.reported.test))
+                .then(|| progress.clone())
+        };
+        let reports: Vec<_> = running.values().filter_map(news).collect();
+        if !reports.is_empty() {
+            reported_at = Instant::now();
+            if store.report(reports.clone()).await {
+                for report in reports {
+                    running.entry(report.id).and_modify(|worker| worker.reported = report);
+                }
+            }
+        }
+        sleep(POLL_INTERVAL).await;
+    }
+}

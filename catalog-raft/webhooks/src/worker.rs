@@ -1,0 +1,214 @@
+//! Delivers the events of one subscription, in order and one request at a time.
+
+use std::{
+    sync::{Arc, atomic::Ordering::Relaxed},
+    time::Duration,
+};
+
+use catalog_model::v2::{Attempt, Position, Webhook, WebhookProgress};
+use tokio::{
+    sync::watch,
+    task::spawn_blocking,
+    time::{Instant, sleep_until, timeout, timeout_at},
+};
+
+use crate::{
+    backoff,
+    events::{self, Event, Message},
+    ports::{Store, Subscription, Transport},
+    signature::sign,
+};
+
+/// How long a receiver may take.
+const TIMEOUT: Duration = Duration::from_secs(15);
+/// A worker that has caught up looks at most this often. A busy store commits far more often, and batches would be tiny.
+const PACE: Duration = Duration::from_millis(25);
+/// It looks at least this often, because a read may have to be repeated without a commit.
+const IDLE: Duration = Duration::from_secs(1);
+/// The longest description of a failure, in characters. It goes into the log.
+const MAX_ERROR: usize = 500;
+
+/// The progress that the state has of a subscription.
+pub(crate) fn stored_progress(webhook: &Webhook) -> WebhookProgress {
+    WebhookProgress::new(webhook.id, webhook.epoch, webhook.version, webhook.position, webhook.health.clone())
+}
+
+pub(crate) struct Worker<S, T> {
+    store: Arc<S>,
+    transport: T,
+    progress: WebhookProgress,
+    published: watch::Sender<WebhookProgress>,
+    /// The events behind the position that were read, and where reading continues.
+    queue: Vec<Event>,
+    read_to: Position,
+    has_more: bool,
+    /// The start of the queue, once it has been sent.
+    message: Option<Message>,
+    failures: u32,
+    retry_at: Option<Instant>,
+}
+
+impl<S: Store, T: Transport> Worker<S, T> {
+    pub fn new(store: Arc<S>, transport: T, published: watch::Sender<WebhookProgress>) -> Self {
+        let progress = published.borrow().clone();
+        let (read_to, queue) = (progress.position, Vec::new());
+        Self {
+            store,
+            transport,
+            progress,
+            published,
+            queue,
+            read_to,
+            has_more: false,
+            message: None,
+            failures: 0,
+            retry_at: None,
+        }
+    }
+
+    /// Runs until the subscription is removed.
+    pub async fn run(mut self) {
+        let mut revisions = self.store.revisions();
+        loop {
+            revisions.mark_unchanged();
+            let began = Instant::now();
+            let Some(subscription) = self.store.subscription(self.progress.id) else { return };
+            let is_busy = self.step(&subscription).await;
+            self.published.send_replace(self.progress.clone());
+            if !is_busy {
+                let until = self.retry_at.filter(|at| *at > began).map_or(began + IDLE, |at| at.min(began + IDLE));
+                let _ = timeout_at(until, revisions.changed()).await;
+                sleep_until(began + PACE).await;
+            }
+        }
+    }
+
+    /// Returns whether there is more to do at once.
+    async fn step(&mut self, subscription: &Subscription) -> bool {
+        let webhook = &subscription.webhook;
+        self.adopt(webhook);
+        if let Some((asked, None)) = webhook.test
+            && self.progress.test.as_ref().is_none_or(|(answered, _)| *answered != asked)
+        {
+            let message = Message::of(&[Event::test(webhook, asked, self.store.now_ms())], webhook.batch);
+            self.progress.test = Some((asked, self.send(subscription, &message).await.0));
+            return true;
+        }
+        if self.queue.is_empty() {
+            self.fill(webhook).await;
+        }
+        let is_paused = webhook.paused_by.is_some() || self.progress.is_gone;
+        if self.queue.is_empty() || is_paused || self.retry_at.is_some_and(|at| Instant::now() < at) {
+            return self.queue.is_empty() && self.has_more;
+        }
+        // The lag must show while the receiver hangs.
+        self.published.send_replace(self.progress.clone());
+        self.deliver(subscription).await;
+        !self.queue.is_empty() || self.has_more
+    }
+
+    /// Takes over what requests have changed. Only a seek moves the position, so other changes repeat no event.
+    fn adopt(&mut self, webhook: &Webhook) {
+        if webhook.version == self.progress.version {
+            return;
+        }
+        let mut progress = stored_progress(webhook);
+        if webhook.epoch == self.progress.epoch {
+            (progress.position, progress.told_restore) = (self.progress.position, self.progress.told_restore);
+        }
+        progress.test = self.progress.test.take();
+        (self.read_to, self.progress) = (progress.position, progress);
+        (self.queue, self.message, self.failures, self.retry_at) = (Vec::new(), None, 0, None);
+    }
+
+    async fn fill(&mut self, webhook: &Webhook) {
+        self.has_more = false;
+        if let Some(at_ms) = webhook.restored_at_ms.filter(|_| !self.progress.told_restore) {
+            (self.queue, self.has_more) = (vec![Event::restored(self.progress.position, at_ms)], true);
+            return self.note_lag();
+        }
+        let (store, scope) = (self.store.clone(), events::scope(webhook, self.read_to));
+        let read = move || store.read(&scope).map_or(Ok(None), |data| events::page(data, store.now_ms()));
+        match spawn_blocking(read).await.unwrap_or(Ok(None)) {
+            Ok(Some(page)) => {
+                (self.queue, self.read_to, self.has_more) = (page.events, page.next, page.more);
+                // The end of the feed moves with every commit, also with that of a report, so it is not worth one.
+                if self.queue.is_empty() && matches!(page.next, Position::Journal(_)) {
+                    self.progress.position = page.next;
+                }
+                self.note_lag();
+            }
+            Ok(None) => {}
+            Err(why) if self.progress.health.failing_since_ms.is_none() => {
+                self.note_failure(Attempt { at_ms: self.store.now_ms(), status: None, error: Some(why.into()) });
+            }
+            Err(_) => {}
+        }
+    }
+
+    async fn deliver(&mut self, subscription: &Subscription) {
+        let message = self.message.get_or_insert_with(|| Message::of(&self.queue, subscription.webhook.batch)).clone();
+        let (attempt, retry_after) = self.send(subscription, &message).await;
+        let counters = self.store.counters();
+        if attempt.error.is_some() {
+            counters.failed.fetch_add(1, Relaxed);
+            self.failures += 1;
+            self.retry_at = Some(Instant::now() + backoff::wait(self.failures, retry_after));
+            self.progress.is_gone = attempt.status == Some(410);
+            return self.note_failure(attempt);
+        }
+        counters.delivered.fetch_add(1, Relaxed);
+        counters.events.fetch_add(message.count as u64, Relaxed);
+        let reached = self.queue.drain(..message.count).next_back().and_then(|last| last.position);
+        match reached {
+            Some(_) if self.queue.is_empty() => self.progress.position = self.read_to,
+            Some(position) => self.progress.position = position,
+            None => self.progress.told_restore = true,
+        }
+        if self.progress.health.failing_since_ms.take().is_some() {
+            tracing::info!("webhook {} delivers again", self.progress.id);
+        }
+        (self.message, self.failures, self.retry_at) = (None, 0, None);
+        self.note_lag();
+    }
+
+    async fn send(&mut self, subscription: &Subscription, message: &Message) -> (Attempt, Option<Duration>) {
+        let request = sign(&message.id, message.body.clone(), self.store.now_ms(), &subscription.secrets);
+        let reply = timeout(TIMEOUT, self.transport.post(&subscription.webhook.url, request)).await;
+        let reply = reply.unwrap_or_else(|_| Err(format!("no response within {} s", TIMEOUT.as_secs())));
+        let error = match reply.as_ref().map(|reply| reply.status) {
+            Ok(200..=299) => None,
+            Ok(status @ 300..=399) => Some(format!("status {status}: redirects are not followed, so change the URL")),
+            Ok(status) => Some(format!("status {status}")),
+            Err(why) => Some(why.chars().take(MAX_ERROR).collect()),
+        };
+        let reply = reply.ok();
+        let attempt = Attempt {
+            at_ms: self.store.now_ms(),
+            status: reply.map(|reply| reply.status),
+            error: error.map(Into::into),
+        };
+        (attempt, reply.and_then(|reply| reply.retry_after))
+    }
+
+    fn note_failure(&mut self, attempt: Attempt) {
+        let (id, why) = (self.progress.id, attempt.error.as_deref().unwrap_or_default());
+        if self.progress.is_gone {
+            tracing::warn!("webhook {id} is paused, because its receiver has answered 410");
+        } else if self.progress.health.failing_since_ms.is_none() {
+            tracing::warn!("webhook {id} fails, and is retried: {why}");
+        }
+        self.progress.health.failing_since_ms.get_or_insert(attempt.at_ms);
+        self.progress.health.last_failure = Some(attempt);
+    }
+
+    fn note_lag(&mut self) {
+        let since = &mut self.progress.health.pending_since_ms;
+        *since = match (self.queue.first(), self.read_to) {
+            (None, _) => since.filter(|_| self.has_more),
+            (Some(first), Position::Journal(_)) => Some(first.time_ms),
+            // A changed item has only the time at which it was read, so this is how long the worker has been behind.
+            (Some(first), Position::Items(_)) => since.or(Some(first.time_ms)),
+        };
+    }
+}
