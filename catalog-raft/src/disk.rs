@@ -3,6 +3,7 @@
 mod archive;
 pub mod codec;
 pub mod db;
+mod folder;
 mod fragments;
 pub mod keys;
 mod lock;
@@ -15,6 +16,7 @@ pub mod scrub;
 mod space;
 pub mod start;
 mod sync;
+mod syncs;
 
 #[cfg(test)]
 mod fatal_tests;
@@ -22,9 +24,11 @@ mod fatal_tests;
 mod full_disk_tests;
 
 pub use db::{Db, fatal, is_full_disk_error};
-pub use lock::is_in_use;
+pub use folder::check_writable;
+pub use lock::{DATABASE_FOLDER, FILE as LOCK, is_in_use};
 pub use mutex::lock_beside_writes;
 pub use open_error::OpenError;
 pub use space::{FILE as RESERVE, Space};
 pub use start::Start;
 pub use sync::sync_dir;
+pub use syncs::{Stall, Syncs};

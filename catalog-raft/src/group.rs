@@ -1,8 +1,13 @@
 //! This replica as a member of its group: it proposes commands, answers reads, changes the members, hands the leadership over, and
 //! checks its disk and state against the other replicas.
 
+pub mod archive_feed;
+pub mod archive_progress;
 pub mod backlog;
 pub mod backups;
+pub mod clocks;
+pub mod deliveries;
+pub mod disk_check;
 pub mod founding;
 pub mod handover;
 pub mod hold_clock;
@@ -13,6 +18,7 @@ pub mod notes;
 pub mod programs;
 pub mod proposals;
 pub mod reads;
+pub mod rest;
 pub mod scrubber;
 pub mod snapshots;
 pub mod upgrade;

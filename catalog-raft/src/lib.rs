@@ -8,11 +8,13 @@ pub mod disk;
 #[path = "../model/src/golden.rs"]
 mod golden;
 pub mod group;
+pub mod hosted;
 pub mod log;
 pub mod metrics;
 pub mod metrics_page;
 pub mod network;
 pub mod raft;
+pub mod recover;
 pub mod replica;
 pub mod rescue;
 pub mod restore;
@@ -20,3 +22,4 @@ pub mod seed;
 pub mod serve;
 pub mod state;
 pub mod threads;
+mod work_folder;

@@ -1,14 +1,18 @@
 //! The program `catalog-raft`: reads the arguments and the layout, starts logging, and runs the replica.
 
-use std::{path::PathBuf, process::ExitCode, time::Duration};
+use std::{
+    path::PathBuf,
+    process::ExitCode,
+    time::{Duration, SystemTime},
+};
 
 use anyhow::{Context, ensure};
 use catalog_raft::{
-    replica,
+    hosted, recover, replica,
     rescue::{self, Rescued},
     restore,
 };
-use cluster_config::Layout;
+use cluster_config::{CatalogNode, Layout};
 use server_kit::{arguments, server};
 
 /// How long blocking tasks may take once the replica is down.
@@ -28,6 +32,8 @@ static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 struct Args {
     #[command(flatten)]
     server: server::Args,
+    #[command(flatten)]
+    pod: Pod,
     /// Only checks and stages a backup, or - for standard input. It is restored when all replicas start with empty folders.
     #[arg(long, value_name = "BACKUP", conflicts_with_all = ["check", "check_config"])]
     restore: Option<PathBuf>,
@@ -35,31 +41,54 @@ struct Args {
     /// status 3 if the backup was written, but the folder is damaged and writes may be missing.
     #[arg(long, num_args = 2, value_names = ["FOLDER", "BACKUP"], conflicts_with_all = ["check", "check_config", "restore"])]
     rescue: Option<Vec<PathBuf>>,
+    /// Only writes a backup from the archive at URL, s3://BUCKET/PREFIX or file:///FOLDER. It changes nothing else.
+    #[arg(long, num_args = 2, value_names = ["URL", "BACKUP"], conflicts_with_all = ["check", "check_config", "restore", "rescue"])]
+    recover: Option<Vec<String>>,
+    #[command(flatten)]
+    recovery: recover::Options,
+}
+
+/// Options for replicas that all start with the same command, as in a StatefulSet.
+#[derive(Debug, clap::Args)]
+struct Pod {
+    /// Instead of -i: runs the replica whose peer address is at this host. If its disk is lost, it waits until the layout gives
+    /// the host a new id, and then replaces its predecessor.
+    #[arg(long, env = "CATALOG_STORE_HOST")]
+    host: Option<String>,
+    /// Allows a new store in spite of `allow_new_store = false`, if the replica starts before this time: 2030-01-31T18:00:00Z.
+    #[arg(long, env = "CATALOG_STORE_NEW_STORE_UNTIL", value_name = "TIME", value_parser = humantime::parse_rfc3339)]
+    new_store_until: Option<SystemTime>,
 }
 
 fn main() -> ExitCode {
     server_kit::version::set_commit(option_env!("CATALOG_STORE_COMMIT"));
-    let Args { server: args, restore, rescue } = arguments::of_process();
+    let Args { server: args, pod, restore, rescue, recover, recovery } = arguments::of_process();
+    if let Some([url, file]) = recover.as_deref() {
+        return server::ended("catalog-raft", recover::recover(url, file.as_ref(), &recovery));
+    }
     let result = match rescue.as_deref() {
         Some([folder, file]) => match rescue::rescue(folder, file) {
             Ok(Rescued::Incomplete) => return ExitCode::from(INCOMPLETE),
             rescued => rescued.map(drop),
         },
-        _ => run(args, restore),
+        _ => run(args, pod, restore),
     };
     server::ended("catalog-raft", result)
 }
 
-fn run(args: server::Args, restore: Option<PathBuf>) -> anyhow::Result<()> {
-    let layout = Layout::load(&args.config)?;
-    let node = layout.catalogs.iter().find(|node| node.id == args.instance).cloned();
-    ensure!(
-        !layout.retired.contains(&args.instance),
-        "catalog-{} is retired in layout {}: another replica has its place, or it was removed, and its id is never used again",
-        args.instance,
-        args.config
-    );
-    let node = node.with_context(|| format!("layout {} has no catalog {}", args.config, args.instance))?;
+fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>) -> anyhow::Result<()> {
+    let mut layout = Layout::load(&args.config)?;
+    if let Some(host) = pod.host.as_deref().filter(|_| restore.is_none() && !args.check && !args.check_config) {
+        let waiting = hosted::wait_for_usable_id(&args.config, host, &args.run_dir);
+        let runtime = server::blocking_runtime(&layout)?;
+        let usable = runtime.block_on(waiting);
+        runtime.shutdown_background();
+        let Some(usable) = usable? else { return Ok(()) };
+        layout = usable;
+    }
+    layout.allows_new_store |= pod.new_store_until.is_some_and(|until| SystemTime::now() < until);
+    let node = pod.host.as_deref().map_or_else(|| instance(&layout, &args), |host| hosted::find(&layout, host));
+    let node = node.map_err(server::permanent)?;
     if let Some(backup) = restore {
         return restore::lay_ready(&layout, &node, &args.run_dir, &backup);
     }
@@ -84,12 +113,29 @@ fn run(args: server::Args, restore: Option<PathBuf>) -> anyhow::Result<()> {
         std::process::abort();
     }));
     server::raise_file_limit();
+    server_kit::memory::watch_limit();
     let runtime = server::blocking_runtime(&layout)?;
+    if pod.host.is_some() {
+        // The replica reports unusable certificates itself.
+        runtime.spawn(hosted::take_place(layout.clone(), node.clone()));
+    }
     let result = runtime.block_on(replica::run(layout, node, &args.run_dir));
     if let Err(error) = &result {
         tracing::error!("{error:#}");
     }
     // A snapshot may still be being installed. The next start repeats that.
     runtime.shutdown_timeout(BLOCKING_TIMEOUT);
-    result
+    result.map_err(|error| if replica::is_permanent(&error) { server::permanent(error) } else { error })
+}
+
+/// The replica that `-i` names.
+fn instance(layout: &Layout, args: &server::Args) -> anyhow::Result<CatalogNode> {
+    ensure!(
+        !layout.retired.contains(&args.instance),
+        "catalog-{} is retired in layout {}: another replica has its place, or it was removed, and its id is never used again",
+        args.instance,
+        args.config
+    );
+    let node = layout.catalogs.iter().find(|node| node.id == args.instance).cloned();
+    node.with_context(|| format!("layout {} has no catalog {}", args.config, args.instance))
 }

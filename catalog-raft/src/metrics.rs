@@ -29,6 +29,8 @@ pub struct Metrics {
     pub ended_holds: Counter,
     /// What became of places in waiting lists.
     pub waiting: WaitingMetrics,
+    /// Requests to the receivers of webhooks.
+    pub webhooks: webhooks::Counters,
     /// Requests of servers that were refused.
     refusals: [Counter; REASONS.len()],
 }
@@ -43,6 +45,7 @@ impl Default for Metrics {
             clients: Gauge::default(),
             ended_holds: Counter::default(),
             waiting: WaitingMetrics::default(),
+            webhooks: webhooks::Counters::default(),
             refusals: Default::default(),
         }
     }

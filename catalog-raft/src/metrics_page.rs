@@ -1,17 +1,26 @@
 //! The text of `/metrics`: counters, and what Raft, the state and the disk report when it is requested. docs/metrics.md explains
 //! each metric.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, atomic::Ordering::Relaxed},
+    time::Duration,
+};
 
+use catalog_model::v2::{PausedBy, Webhook};
 use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
 use server_kit::{
     metrics::{self, Exposition},
     security::Security,
 };
+use webhooks::Counters;
 
 use crate::{
     disk::scrub,
-    group::{integrity::IntegrityMonitor, proposals::Proposals},
+    group::{
+        archive_progress::ArchiveProgress,
+        integrity::IntegrityMonitor,
+        proposals::{Proposals, now_ms},
+    },
     log::LogStore,
     metrics::Metrics,
     state::{Raft, State},
@@ -32,6 +41,8 @@ pub struct MetricsPage {
     pub proposals: Proposals,
     /// Certificates and the audit log.
     pub security: Arc<Security>,
+    /// How far the archive has come, if there is one.
+    pub archive: Option<Arc<ArchiveProgress>>,
 }
 
 impl MetricsPage {
@@ -44,6 +55,7 @@ impl MetricsPage {
             this.disk(page);
             this.requests(page);
             this.state(page);
+            this.webhooks(page);
             this.security.metrics("catalog", page);
         })
     }
@@ -84,6 +96,11 @@ impl MetricsPage {
         let quorum = if is_alone { Some(Duration::ZERO) } else { raft.last_quorum_acked.map(|at| at.elapsed()) };
         let help = "Time since a majority was last known to follow this leader.";
         page.seconds("catalog_quorum_age_seconds", help, quorum);
+        let help = "How far this replica's clock is ahead of the median of all replicas.";
+        page.number("catalog_clock_offset_seconds", help, self.integrity.clocks().offset_ms() as f64 / 1e3);
+        let group = Some(self.state.group()).filter(|group| *group != 0).map(|group| format!("{group:032x}"));
+        let help = "The id of the store's history. A new store and a restored one each get a new id.";
+        page.info("catalog_group_info", help, group.as_deref().map(|group| [("group", group)]));
     }
 
     fn entries(&self, page: &mut Exposition<'_>) {
@@ -104,6 +121,10 @@ impl MetricsPage {
         let help = "Bytes of commands appended to the log.";
         page.counter("catalog_log_appended_bytes_total", help, self.log.bytes_appended());
         let db = self.state.db();
+        let help = "Age of the oldest sync that has not returned; 0 if there is none.";
+        page.seconds("catalog_oldest_sync_seconds", help, db.syncs().oldest().unwrap_or_default());
+        let help = "Snapshots that could not be written.";
+        page.counter("catalog_snapshot_failures_total", help, self.state.snapshot_failures().count());
         page.gauge("catalog_database_bytes", "Bytes of the database's table files.", db.table_bytes());
         let help = "Bytes free on the disk, the reserve apart.";
         page.gauge("catalog_disk_free_bytes", help, db.space().free());
@@ -123,6 +144,34 @@ impl MetricsPage {
         page.gauge("catalog_peer_connections", "Connections of servers, watchers among them.", peers);
         let clients = metrics.clients.get() as u64;
         page.gauge("catalog_client_connections", "Connections of HTTP clients.", clients);
+    }
+
+    fn webhooks(&self, page: &mut Exposition<'_>) {
+        let (webhooks, now_ms) = (self.state.webhooks().map(|(_, all)| all).unwrap_or_default(), now_ms());
+        let state_of = |webhook: &Webhook| match webhook.paused_by {
+            Some(PausedBy::Receiver | PausedBy::Restore) => "stopped",
+            Some(PausedBy::Operator) | None => webhook.state(now_ms),
+        };
+        let count = |state| (state, webhooks.iter().filter(|webhook| state_of(webhook) == state).count() as u64);
+        let help = "Subscriptions, by state. Stopped ones were paused by their receiver or by a restore.";
+        page.gauges("catalog_webhooks", help, "state", ["active", "failing", "paused", "stopped"].map(count));
+        let lags: Vec<_> =
+            webhooks.iter().map(|webhook| (webhook.id.to_string(), webhook.lag_ms(now_ms) / 1000)).collect();
+        let help = "Age of the oldest event that a subscription has not delivered.";
+        page.gauges("catalog_webhook_lag_seconds", help, "webhook", lags.iter().map(|(id, lag)| (id.as_str(), *lag)));
+        let Counters { delivered, failed, events } = &self.metrics().webhooks;
+        let results = [("delivered", delivered.load(Relaxed)), ("failed", failed.load(Relaxed))];
+        page.counters(
+            "catalog_webhook_requests_total",
+            "Requests to receivers while this replica led.",
+            "result",
+            results,
+        );
+        page.counter(
+            "catalog_webhook_events_total",
+            "Events in the requests that were delivered.",
+            events.load(Relaxed),
+        );
     }
 
     fn state(&self, page: &mut Exposition<'_>) {
@@ -149,6 +198,9 @@ impl MetricsPage {
         let help = "Time since the last backup that was complete. It is infinite if there never was one.";
         let age = self.integrity.notes().get().backup.map_or(f64::INFINITY, |backup| backup.age().as_secs_f64());
         page.number("catalog_last_backup_age_seconds", help, age);
+        let help = "Age of the oldest write that the archive lacks. Only with [archive] in the layout.";
+        let lag = self.archive.as_ref().map(|archive| archive.lag());
+        page.seconds("catalog_archive_lag_seconds", help, lag);
         page.gauge("catalog_snapshot_bytes", "Bytes of the last snapshot.", self.state.snapshot_bytes());
     }
 }

@@ -10,7 +10,8 @@ use std::{
 };
 
 use anyhow::Context;
-use cluster_config::{CatalogNode, Layout};
+use cluster_config::{CatalogNode, Layout, webhooks::Guard};
+use futures::future::join_all;
 use openraft::{Config, SnapshotPolicy, async_runtime::watch::WatchReceiver};
 use server_kit::{
     http::Gate,
@@ -25,21 +26,24 @@ use tokio::{
 use crate::{
     disk::{self, Db, Space},
     group::{
+        archive_feed::ArchiveFeed,
+        archive_progress::{ArchiveProgress, MAX_KEPT_ENTRIES},
         backlog,
         backups::Backups,
-        founding, handover, hold_clock,
-        integrity::IntegrityMonitor,
+        deliveries, disk_check, founding, handover, hold_clock,
+        integrity::{IntegrityMonitor, RefusedByGroup},
         leadership::Leadership,
-        members::Membership,
+        members::{Membership, Removed},
         proposals::{Proposals, now_ms},
         reads::Reads,
+        rest,
         scrubber::Scrubber,
         snapshots::Snapshots,
         upgrade::Upgrades,
     },
-    log::LogStore,
+    log::{LogStore, mark},
     metrics_page::MetricsPage,
-    network::{Failover, Identity, Network},
+    network::{Failover, Identity, Network, start_pulses},
     raft::newest_level,
     restore, seed,
     serve::{
@@ -47,6 +51,7 @@ use crate::{
         peers::{self, Peers},
     },
     state::{Raft, SNAPSHOTS, StateMachine},
+    threads,
 };
 
 /// Log entries that are purged together. Each purge leaves a tombstone in RocksDB that reads must skip.
@@ -55,6 +60,10 @@ const PURGE_BATCH: u64 = 4096;
 const MAX_ENTRIES_PER_MESSAGE: u64 = 1024;
 /// Between two attempts to open the database on a full disk.
 const FULL_DISK_PAUSE: Duration = Duration::from_millis(500);
+/// How long a start waits for the addresses of the other replicas.
+const RESOLVE_TIMEOUT: Duration = Duration::from_secs(2);
+/// How often a shutdown looks whether the last sync has returned.
+const SYNC_POLL: Duration = Duration::from_millis(5);
 /// How long requests in progress may take at a shutdown.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(6);
 /// How long Raft's tasks may take after that. Everything they have confirmed is on disk, so they may also be killed.
@@ -66,9 +75,11 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(4);
 /// Why it cannot serve, and what to do about it.
 pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::Result<()> {
     let data = run_dir.join(&node.name);
+    disk::check_writable(&data, &[disk::DATABASE_FOLDER, disk::LOCK, mark::FILE, SNAPSHOTS])?;
     let security = Security::start(&layout, &node.name, run_dir)?;
     let peer_listener = server::bind(&layout, &node.listen_peer).await?;
     let client_listener = server::bind(&layout, &node.listen_client).await?;
+    server::notify_listening();
     let config = Arc::new(config(&layout)?);
 
     let tail = usize::try_from(layout.raft.log_cache_bytes).context("log_cache_bytes is too large")?;
@@ -99,15 +110,23 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
 
     let network = Network::new(identity.clone());
     space.watch()?;
+    if !threads::IS_SIMULATED {
+        db.guard_folder()?;
+    }
+    // The check before the start gives each replica less time than a slow name service takes.
+    let peers = layout.catalogs.iter().map(|node| catalog_net::resolve_ahead(&node.peer));
+    drop(timeout(RESOLVE_TIMEOUT, join_all(peers)).await);
     // Before Raft starts, and after the first look at the free space, on which the writes of this check depend.
-    let integrity = Arc::new(IntegrityMonitor::new(identity.clone(), &node, db, log.clone(), state.clone())?);
+    let integrity = Arc::new(IntegrityMonitor::new(identity.clone(), &node, db.clone(), log.clone(), state.clone())?);
     integrity.check_before_start(&layout.catalogs).await?;
     let raft = Raft::new(node.id, config, network.clone(), log.clone(), machine).await?;
     let leadership = Leadership::new(raft.clone(), network.clone(), log.clone());
     let peers = catalog_client(&layout, &node.name, &security.transport);
     let reads = Reads::new(&node.name, raft.clone(), leadership, state.clone(), peers, integrity.fault(), is_loaded);
     let proposals = Proposals::new(&node.name, raft.clone(), state.clone(), space.clone(), metrics);
+    let archive = layout.archive.as_ref().map(|_| Arc::<ArchiveProgress>::default());
     let metrics = MetricsPage {
+        archive: archive.clone(),
         raft: raft.clone(),
         state,
         log: log.clone(),
@@ -132,9 +151,11 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         state: reads.state().clone(),
         log: log.clone(),
         snapshots: snapshots.clone(),
+        archive: archive.clone(),
         staged_backups: restore::staged_paths(&data),
     };
-    let failover = Failover::new(identity.clone(), raft.clone());
+    let failover = Failover::new(identity.clone(), raft.clone(), db.clone());
+    start_pulses(identity.clone(), &raft)?;
     let peers = Arc::new(Peers {
         failover: failover.clone(),
         identity: identity.clone(),
@@ -142,19 +163,21 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         log: log.clone(),
         snapshots: snapshots.clone(),
         received: data.join(SNAPSHOTS),
-        space: space.clone(),
         proposals: proposals.clone(),
         reads: reads.clone(),
         membership: membership.clone(),
         integrity: integrity.clone(),
         backups,
+        archive: ArchiveFeed { reads: reads.clone(), log: log.clone(), progress: archive.clone() },
         upgrades: upgrades.clone(),
         refusals: RefusalLog::default(),
+        log_requests: layout.log_requests,
         security: security.clone(),
     });
     let api = Arc::new(Api {
         reads: reads.clone(),
         integrity: integrity.clone(),
+        snapshots: snapshots.clone(),
         metrics: Arc::new(metrics),
         deadline: layout.deadline,
         draining: AtomicBool::new(false),
@@ -171,8 +194,15 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     tokio::spawn(exit_when_raft_ends(raft.clone()));
     tokio::spawn(failover.run());
     tokio::spawn(scrubber.run());
+    if let Some(archive) = archive {
+        let kept = layout.raft.log_kept_entries;
+        tokio::spawn(archive.run(raft.clone(), reads.state().clone(), log.clone(), kept, purge_batch(kept)));
+    }
+    tokio::spawn(disk_check::run(db.clone(), log.clone()));
+    tokio::spawn(rest::run(db.clone(), log.clone()));
     tokio::spawn(snapshots.run(log, layout.clone()));
-    tokio::spawn(handover::when_full(raft.clone(), network, space));
+    tokio::spawn(handover::when_disk_is_unfit(raft.clone(), network, db.clone()));
+    tokio::spawn(deliveries::run(raft.clone(), reads.clone(), proposals.clone(), Guard::of(&layout)));
     tokio::spawn(async move { upgrades.run().await });
     tokio::spawn({
         let (raft, state, proposals) = (raft.clone(), reads.state().clone(), proposals.clone());
@@ -204,13 +234,32 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     }
     serving_peers.abort();
     security.audit.finish();
-    match timeout(SHUTDOWN_TIMEOUT, raft.shutdown()).await {
+    let shut_down = async {
+        let shut_down = raft.shutdown().await;
+        // Closing the database would wait for a hung sync without end.
+        while db.syncs().oldest().is_some() {
+            sleep(SYNC_POLL).await;
+        }
+        shut_down
+    };
+    match timeout(SHUTDOWN_TIMEOUT, shut_down).await {
         Ok(shut_down) => shut_down.context("Raft did not shut down")?,
-        // A write waits as long as the disk is full. The shutdown does not.
+        // A write waits as long as the disk is full or hangs. The shutdown does not.
         Err(_) => disk::fatal("Raft still waits for the disk", &format!("after {SHUTDOWN_TIMEOUT:?}")),
     }
     tracing::info!("{} is down", node.name);
     Ok(())
+}
+
+/// Whether another start would only repeat this error of [`run`].
+pub fn is_permanent(error: &anyhow::Error) -> bool {
+    use disk::OpenError::{Damaged, Format, NotWritable};
+    error.is::<founding::DiskLost>()
+        || error.is::<founding::IdUsed>()
+        || error.is::<founding::NewStoreForbidden>()
+        || error.is::<Removed>()
+        || error.is::<RefusedByGroup>()
+        || matches!(error.downcast_ref(), Some(Damaged { .. } | Format { .. } | NotWritable { .. }))
 }
 
 /// Opens the database, the log and the state. Recovery writes, so on a full disk this waits for space.
@@ -239,6 +288,10 @@ fn try_open(name: &str, data: &Path, tail: usize) -> anyhow::Result<(Db, LogStor
     Ok((db, log, machine))
 }
 
+fn purge_batch(kept_entries: u64) -> u64 {
+    PURGE_BATCH.min(kept_entries / 4).max(1)
+}
+
 fn config(layout: &Layout) -> anyhow::Result<Config> {
     let ms = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
     let raft = &layout.raft;
@@ -253,8 +306,9 @@ fn config(layout: &Layout) -> anyhow::Result<Config> {
         enable_leader_restore: Some(false),
         // `group::snapshots` decides, because openraft does not know how many bytes were appended.
         snapshot_policy: SnapshotPolicy::Never,
-        max_in_snapshot_log_to_keep: raft.log_kept_entries,
-        purge_batch_size: PURGE_BATCH.min(raft.log_kept_entries / 4).max(1),
+        // With an archive this is only the bound: `ArchiveProgress` purges.
+        max_in_snapshot_log_to_keep: raft.log_kept_entries.max(layout.archive.as_ref().map_or(0, |_| MAX_KEPT_ENTRIES)),
+        purge_batch_size: purge_batch(raft.log_kept_entries),
         max_payload_entries: MAX_ENTRIES_PER_MESSAGE,
         // How soon a replica that is up again is noticed. openraft would double a single delay up to a second; it leaves three
         // equal ones as they are.

@@ -1,14 +1,12 @@
 //! Makes a backup of what a single replica's folder has, without its group and without changing the folder.
 
 use std::{
-    ffi::OsString,
-    fs::{self, DirBuilder, File, Permissions},
+    fs::{self, File},
     io,
-    os::unix::fs::{DirBuilderExt, PermissionsExt},
     path::{Path, PathBuf},
 };
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, ensure};
 use futures::stream;
 use openraft::{RaftSnapshotBuilder, storage::RaftStateMachine};
 use rocksdb::{Direction, IteratorMode};
@@ -19,11 +17,11 @@ use crate::{
         self, Db,
         codec::{StoredLogId, decode_entry},
         keys::{CF_LOG, CF_STATE, STATE_INSTALLING, log_key},
-        sync_dir,
     },
     log::mark::MarkFile,
     raft::Entry,
     state::{SNAPSHOTS, Snapshot, StateMachine, read_applied},
+    work_folder::WorkFolder,
 };
 
 /// Entries that are applied together.
@@ -55,16 +53,14 @@ pub fn rescue(folder: &Path, file: &Path) -> anyhow::Result<Rescued> {
     ensure!(!disk::is_in_use(folder)?, "{from} is in use: stop its replica first");
     let work = WorkFolder::beside(file)?;
     note(format_args!("copying {from}"));
-    copy(folder, &work.0).with_context(|| format!("{from} cannot be copied to {}", work.0.display()))?;
+    copy(folder, work.path()).with_context(|| format!("{from} cannot be copied to {}", work.path().display()))?;
     let damaged =
         || format!("nothing can be rescued from {from}; try another replica's folder, or restore the last backup");
-    let (snapshot, loss) = tokio::runtime::Runtime::new()?.block_on(write_snapshot(&work.0)).with_context(damaged)?;
+    let (snapshot, loss) =
+        tokio::runtime::Runtime::new()?.block_on(write_snapshot(work.path())).with_context(damaged)?;
     let written = File::open(&snapshot)?;
     let contents = snapshot_file::check(&written).context("its snapshot").with_context(damaged)?;
-    written.set_permissions(Permissions::from_mode(0o600))?;
-    written.sync_all()?;
-    fs::rename(&snapshot, file).with_context(|| format!("{to} cannot be written"))?;
-    sync_dir(&parent(file))?;
+    work.publish(&snapshot).with_context(|| format!("{to} cannot be written"))?;
     let (orders, revision) = (grouped(contents.orders), grouped(contents.revision));
     note(format_args!("{to} has {orders} orders, up to revision {revision}; {}", contents.origin()));
     let Some(loss) = loss else { return Ok(Rescued::Complete) };
@@ -178,34 +174,6 @@ async fn apply_log(db: &Db, machine: &mut StateMachine) -> anyhow::Result<()> {
     }
 }
 
-/// A folder for the copy. Removed when this is dropped.
-struct WorkFolder(PathBuf);
-
-impl WorkFolder {
-    fn beside(file: &Path) -> anyhow::Result<Self> {
-        let mut name = file.file_name().map_or_else(OsString::new, OsString::from);
-        name.push(".work");
-        let folder = parent(file).join(name);
-        if folder.exists() {
-            bail!("{} is left from an earlier attempt: remove it first", folder.display());
-        }
-        DirBuilder::new()
-            .recursive(true)
-            .mode(0o700)
-            .create(&folder)
-            .with_context(|| format!("{} cannot be made", folder.display()))?;
-        Ok(Self(folder))
-    }
-}
-
-impl Drop for WorkFolder {
-    fn drop(&mut self) {
-        if let Err(error) = fs::remove_dir_all(&self.0) {
-            note(format_args!("{} cannot be removed: {error}", self.0.display()));
-        }
-    }
-}
-
 /// Copies a replica's folder. Files that are never changed are only linked, if the file system can do that.
 fn copy(from: &Path, to: &Path) -> io::Result<()> {
     for entry in fs::read_dir(from)? {
@@ -222,8 +190,4 @@ fn copy(from: &Path, to: &Path) -> io::Result<()> {
         }
     }
     File::open(to)?.sync_all()
-}
-
-fn parent(file: &Path) -> PathBuf {
-    file.parent().filter(|parent| !parent.as_os_str().is_empty()).map_or_else(|| PathBuf::from("."), Path::to_owned)
 }

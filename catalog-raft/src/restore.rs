@@ -21,14 +21,17 @@ use rustix::{
 use server_kit::{
     output::note,
     security::{audit::Line, transport::catalog_client},
-    text::grouped,
+    text::{first_of, grouped},
 };
 use tempfile::NamedTempFile;
 use tokio::time::{Instant, sleep};
 
 use crate::{
     disk::{self, Db, sync_dir},
-    group::founding::{self, Others},
+    group::{
+        founding::{self, Others},
+        proposals::now_ms,
+    },
     log::{
         LogStore,
         mark::{Mark, MarkFile},
@@ -82,8 +85,8 @@ pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &P
     note(format_args!("copying {shown}"));
     let draft = copy(&mut source, &data).with_context(|| format!("{shown} cannot be copied to {}", data.display()))?;
     note(format_args!("checking {} MB", grouped(draft.as_file().metadata()?.len().div_ceil(1_000_000))));
-    let contents = match snapshot_file::check(draft.as_file()) {
-        Ok(contents) => contents,
+    let (contents, sales) = match snapshot_file::check_with_sales(draft.as_file()) {
+        Ok(checked) => checked,
         Err(error) if error.kind() == io::ErrorKind::InvalidData => bail!("{shown} {error}: take another backup"),
         Err(error) => return Err(error).with_context(|| format!("the copy of {shown} cannot be read")),
     };
@@ -98,6 +101,14 @@ pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &P
     note(format_args!("{orders} orders, up to revision {revision}; {}", contents.origin()));
     if !layout.catalogs.iter().any(|node| contents.replicas.values().any(|address| *address == node.peer)) {
         note("none of these addresses is in the layout: make sure that this is the right cluster's backup");
+    }
+    let paused = Vec::from_iter(sales.to_pause(now_ms()));
+    if !paused.is_empty() {
+        note(format_args!(
+            "the sales of these items will be paused, because the backup lacks later draws and purchases: {}. Enter the \
+             orders that were paid since with catalogctl buy --ahead, then resume each with catalogctl change ITEM --on-sale yes",
+            first_of(&paused)
+        ));
     }
     note(format_args!("staged as {}{replaces}", staged.display()));
     note(format_args!(
@@ -122,7 +133,7 @@ fn refuse_neighbours_data(layout: &Layout, node: &CatalogNode, run_dir: &Path) -
 }
 
 /// Whether a replica has voted or logged anything. This leaves its database closed, and works while it runs.
-fn has_data(folder: &Path) -> bool {
+pub(crate) fn has_data(folder: &Path) -> bool {
     MarkFile::open(folder, false).is_ok_and(|file| file.mark() != Mark::default())
 }
 

@@ -16,6 +16,7 @@ mod reads;
 mod reports;
 mod restored;
 mod snapshot;
+mod snapshot_failures;
 
 #[cfg(test)]
 pub mod golden_tests;
@@ -47,6 +48,7 @@ pub use restored::{Restored, bootstrap_from_backup};
 pub use snapshot::{
     SnapshotFile, SnapshotReceiver, UNFINISHED as UNFINISHED_SNAPSHOT, remove_older as remove_older_snapshots,
 };
+pub use snapshot_failures::SnapshotFailures;
 
 use crate::{
     disk::{
@@ -76,6 +78,7 @@ pub struct State {
     /// Rises when an installation begins or ends, so that a reader without the lock can tell.
     generation: AtomicU64,
     snapshot_bytes: AtomicU64,
+    snapshot_failures: SnapshotFailures,
     /// The level of `catalog`, for those who must not wait for its lock.
     level: AtomicU8,
 }
@@ -114,6 +117,7 @@ impl State {
                 installing: AtomicBool::new(false),
                 generation: AtomicU64::new(0),
                 snapshot_bytes: AtomicU64::new(0),
+                snapshot_failures: SnapshotFailures::default(),
                 level: AtomicU8::new(applied.state.level as u8),
             },
             applied,
@@ -217,6 +221,11 @@ impl State {
     /// The length of the last snapshot in bytes; 0 before the first.
     pub fn snapshot_bytes(&self) -> u64 {
         self.snapshot_bytes.load(Ordering::Relaxed)
+    }
+
+    /// The snapshots that could not be written.
+    pub fn snapshot_failures(&self) -> &SnapshotFailures {
+        &self.snapshot_failures
     }
 
     pub(super) fn set_snapshot_bytes(&self, bytes: u64) {

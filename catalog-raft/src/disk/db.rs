@@ -3,16 +3,19 @@
 use std::{
     collections::BTreeSet,
     fmt::Display,
-    fs,
-    io::{self, Write},
+    fs, io,
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{Arc, OnceLock},
 };
 
-use rocksdb::{ColumnFamily, ColumnFamilyDescriptor, DB, ErrorKind, Options, WaitForCompactOptions, WriteBatch};
+use rocksdb::{
+    ColumnFamily, ColumnFamilyDescriptor, DB, ErrorKind, FlushOptions, Options, WaitForCompactOptions, WriteBatch,
+};
 
 use super::{
-    archive, fragments,
+    archive,
+    folder::Anchor,
+    fragments,
     keys::{self, CF_META, FIRST_FORMAT, META_FORMAT, META_INCARNATION, OLDEST_FORMAT},
     lock::{DATABASE_FOLDER, Lock},
     manifest,
@@ -20,6 +23,7 @@ use super::{
     options,
     space::Space,
     sync_dir,
+    syncs::Syncs,
 };
 use crate::{metrics::Metrics, raft::newest_level};
 
@@ -49,6 +53,8 @@ struct Inner {
     dir: PathBuf,
     incarnation: u128,
     space: Arc<Space>,
+    syncs: Syncs,
+    anchor: OnceLock<Anchor>,
     metrics: Arc<Metrics>,
     /// The last field, so that it is released after the database is closed.
     _lock: Lock,
@@ -72,7 +78,8 @@ impl Db {
             sync_dir(&folder).map_err(OpenError::io(&folder))?;
         }
         let (space, metrics) = (Space::new(dir), Arc::default());
-        let inner = Inner { db, dir: dir.to_owned(), incarnation, space, metrics, _lock: lock };
+        let (syncs, anchor) = Default::default();
+        let inner = Inner { db, dir: dir.to_owned(), incarnation, space, syncs, anchor, metrics, _lock: lock };
         let inner = Arc::new(inner);
         archive::keep_empty(&inner, &path).map_err(OpenError::io(&path))?;
         Ok(Self { inner })
@@ -103,6 +110,25 @@ impl Db {
         &self.inner.space
     }
 
+    /// Its unfinished syncs.
+    pub fn syncs(&self) -> &Syncs {
+        &self.inner.syncs
+    }
+
+    /// Whether the disk is fit for a leader: it has space, and responds.
+    pub fn is_fit_to_lead(&self) -> bool {
+        !self.space().is_low() && !self.syncs().is_slow()
+    }
+
+    /// Makes every later sync end the process if the folder is no longer in its place.
+    ///
+    /// # Errors
+    /// The file system's.
+    pub fn guard_folder(&self) -> io::Result<()> {
+        let _ = self.inner.anchor.set(Anchor::of(self.dir())?);
+        Ok(())
+    }
+
     /// The counters of the replica. They are here because everything that counts also writes here.
     pub fn metrics(&self) -> &Arc<Metrics> {
         &self.inner.metrics
@@ -115,6 +141,32 @@ impl Db {
             bytes.ok().flatten().unwrap_or(0)
         };
         keys::all().map(bytes_of).sum()
+    }
+
+    /// Flushes the write buffer of a column family, or without `wait` only starts to.
+    ///
+    /// # Errors
+    /// The disk's. Also if it is almost full: a flush starts a new WAL file, and if that finds no space, RocksDB takes no more writes
+    /// until it is opened again.
+    pub fn flush(&self, name: &str, wait: bool) -> io::Result<()> {
+        if self.space().is_low_now() {
+            return Err(io::Error::new(io::ErrorKind::StorageFull, self.space().to_string()));
+        }
+        let mut options = FlushOptions::default();
+        options.set_wait(wait);
+        self.inner.db.flush_cf_opt(self.cf(name), &options).map_err(io::Error::other)
+    }
+
+    /// Starts to flush each write buffer that has at least so many bytes.
+    pub fn flush_buffers_from(&self, bytes: usize) {
+        for name in keys::all() {
+            let buffered = self.inner.db.property_int_value_cf(self.cf(name), "rocksdb.cur-size-active-mem-table");
+            if buffered.is_ok_and(|buffered| buffered >= Some(bytes as u64))
+                && let Err(error) = self.flush(name, false)
+            {
+                tracing::warn!("the write buffer of {name} could not be flushed: {error}");
+            }
+        }
     }
 
     /// Writes a batch atomically, in order with all others. It can be read at once, and is durable after the next [`Db::sync`]. Waits
@@ -154,8 +206,13 @@ impl Db {
         if self.inner.space.is_tight() {
             self.wait_for_new_wal();
         }
+        let _running = self.syncs().begin();
         if let Err(error) = self.inner.db.flush_wal(true) {
             failed("a sync of the write-ahead log failed", &error);
+        }
+        if self.inner.anchor.get().is_some_and(Anchor::is_lost) {
+            let what = format!("the data folder {} was deleted, moved or replaced", self.dir().display());
+            fatal(&what, &"put it back if it was only moved, or else replace this replica by one with a new id");
         }
     }
 
@@ -215,8 +272,7 @@ pub fn is_full_disk_error(error: &anyhow::Error) -> bool {
 /// still holds its ports and its leadership.
 pub fn fatal(what: &str, error: &dyn Display) -> ! {
     tracing::error!(%error, "{what}: this replica exits");
-    // The log may be buffered, standard error is not. If that is closed, nothing can be done.
-    let _ = writeln!(io::stderr(), "catalog-raft: {what}: {error}: this replica exits");
+    server_kit::server::last_words(format!("catalog-raft: {what}: {error}: this replica exits"));
     std::process::abort()
 }
 

@@ -20,11 +20,11 @@ use rustix::{
 use crate::disk::OpenError;
 
 /// The file's name in the replica's folder.
-const FILE: &str = "lock";
+pub const FILE: &str = "lock";
 /// The folder of the database in the replica's folder.
-pub(super) const DATABASE_FOLDER: &str = "db";
+pub const DATABASE_FOLDER: &str = "db";
 /// The name of RocksDB's lock file in the folder of its database.
-const DATABASE_FILE: &str = "LOCK";
+pub(super) const DATABASE_FILE: &str = "LOCK";
 /// How long a process that was killed may take to close its files, and how often that is looked at.
 const CLOSES_WITHIN: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(50);

@@ -35,6 +35,21 @@ pub enum OpenError {
         /// What is wrong.
         what: String,
     },
+    /// This user may not write something in it.
+    #[error(
+        "user {user} cannot write {path}, most likely because the replica once ran as another user: run \
+         `chown -R {user}:{group} {dir}` and `chmod -R u+rwX {dir}` as root, and start it again"
+    )]
+    NotWritable {
+        /// The first such file or folder.
+        path: PathBuf,
+        /// The replica's folder.
+        dir: PathBuf,
+        /// The user that the replica runs as.
+        user: u32,
+        /// Its group.
+        group: u32,
+    },
     /// RocksDB refuses.
     #[error("cannot open the database {path}: {source}")]
     Database {

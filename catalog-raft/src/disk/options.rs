@@ -93,6 +93,9 @@ pub(super) fn of_database(chained_wals: bool) -> Result<Options, rocksdb::Error>
     Ok(options)
 }
 
+/// The write buffer of a queue, in bytes: some ten thousand rows.
+const QUEUE_WRITE_BUFFER: usize = 2 << 20;
+
 /// Options of a column family.
 pub(super) fn of_family(name: &str, cache: &Cache) -> Options {
     let mut blocks = BlockBasedOptions::default();
@@ -129,6 +132,11 @@ pub(super) fn of_family(name: &str, cache: &Cache) -> Options {
         // These rows are read only from end to end, at a start and for a snapshot, so they need no order in the buffer. Keeping them
         // in order was the most expensive part of a buy of random items.
         options.set_memtable_factory(MemtableFactory::Vector);
+    }
+    if access == Some(Access::Queue) {
+        // A scan steps over deleted rows until a compaction drops them.
+        options.set_write_buffer_size(QUEUE_WRITE_BUFFER);
+        options.add_compact_on_deletion_collector_factory(1024, 256, 0.0);
     }
     if table == Some(Table::Items) {
         options.set_write_buffer_size(ITEMS_WRITE_BUFFER);

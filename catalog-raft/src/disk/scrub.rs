@@ -33,6 +33,8 @@ const SKIPPED: &[Table] = &[
     Table::Journal,
     Table::Postings,
     Table::Sales,
+    Table::Shelves,
+    Table::Unshipped,
 ];
 /// How long a reader may keep old data before the attempt fails.
 const READER_TIMEOUT: Duration = Duration::from_secs(120);
@@ -63,7 +65,7 @@ pub fn rewrite(db: &Db) -> io::Result<()> {
     // RocksDB starts a new WAL file only if there is something to flush.
     set_scrubbed(db, scrubbed(db));
     for family in keys::all() {
-        db.raw().flush_cf(db.cf(family)).map_err(io::Error::other)?;
+        db.flush(family, true)?;
     }
     for family in keys::all().filter(|family| SKIPPED.iter().all(|table| table.spec().name != *family)) {
         compact(db, family)?;
@@ -87,7 +89,8 @@ pub fn files_with_extension(folder: &Path, extension: &str) -> io::Result<BTreeS
 fn compact(db: &Db, family: &str) -> io::Result<()> {
     let mut before = live_files(db)?;
     before.retain(|file| file.column_family_name == family);
-    if !db.space().has_room_for(before.iter().map(|file| file.size as u64).sum()) {
+    // A compaction begins with a flush.
+    if db.space().is_low_now() || !db.space().has_room_for(before.iter().map(|file| file.size as u64).sum()) {
         return Err(io::Error::other(format!("no room for a copy of the table {family}: {}", db.space())));
     }
     let mut options = CompactOptions::default();
@@ -187,5 +190,15 @@ mod tests {
         db.raw().put_cf(extras, "m", "erased").unwrap();
         rewrite(&db).unwrap();
         assert!(!is_in_tables(&db));
+    }
+
+    /// A flush that finds no space for its new WAL file stops RocksDB for good.
+    #[test]
+    fn nothing_is_flushed_on_a_disk_that_has_filled_up() {
+        let dir = tempfile::tempdir().unwrap();
+        let db = Db::open(dir.path()).unwrap();
+        db.space().pretend_low();
+        assert_eq!(rewrite(&db).unwrap_err().kind(), io::ErrorKind::StorageFull);
+        assert_eq!(db.table_bytes(), 0);
     }
 }

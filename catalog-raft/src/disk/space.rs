@@ -105,6 +105,20 @@ impl Space {
         self.low.load(Relaxed)
     }
 
+    /// As [`Space::is_low`], measured now.
+    pub(super) fn is_low_now(&self) -> bool {
+        if *self.reserve.lock().unwrap_or_else(PoisonError::into_inner) != Reserve::Unused {
+            self.check(false);
+        }
+        self.is_low()
+    }
+
+    /// Has a disk that is not watched count as almost full.
+    #[cfg(test)]
+    pub(super) fn pretend_low(&self) {
+        self.low.store(true, Relaxed);
+    }
+
     /// Whether there is no space even for entries from the leader.
     pub fn is_out(&self) -> bool {
         self.out.load(Relaxed)
@@ -188,9 +202,9 @@ impl Space {
         free
     }
 
-    /// If the file system does not say how much is free, this assumes plenty: writes will fail if it is not.
+    /// If the file system does not say how much is free, the last figure stays: writes will fail if it is wrong.
     fn measure(&self) -> u64 {
-        statvfs(&self.dir).map_or(u64::MAX, |found| found.f_bavail.saturating_mul(found.f_frsize))
+        statvfs(&self.dir).map_or(self.free(), |found| found.f_bavail.saturating_mul(found.f_frsize))
     }
 }
 

@@ -5,6 +5,7 @@ use std::{io, sync::Arc, time::Duration};
 use catalog_model::{
     Revision,
     encoding::encode,
+    frame::Frame,
     protocol::{BACKUP, BACKUP_BYTES, BACKUP_STEP, BackupStep},
 };
 use catalog_net::{
@@ -53,17 +54,18 @@ impl Backups {
         Self { reads, snapshots, notes, one: Mutex::default() }
     }
 
-    /// Serves one connection for a backup, after its handshake. Calls `sends` before the first byte leaves.
+    /// Serves one connection for a backup, after its [`first_frame`]. Calls `sends` before the first byte leaves.
     ///
     /// # Errors
     /// The socket's; `InvalidData` when the other side says something else.
     pub async fn serve(
         &self,
+        first: &Frame,
         mut reader: FrameReader<OwnedReadHalf>,
         mut writer: OwnedWriteHalf,
         sends: impl FnOnce(Revision),
     ) -> io::Result<()> {
-        asked(&mut reader, READ_WITHIN).await?;
+        expect_backup(first)?;
         let Ok(_one) = self.one.try_lock() else {
             // catalogctl recognizes these words, and retries.
             let why =
@@ -97,7 +99,7 @@ impl Backups {
             send_chunk(&mut writer, &chunk).await?;
             at += chunk.len() as u64;
         }
-        asked(&mut reader, STALL_TIMEOUT).await?;
+        expect_backup(&next_frame(&mut reader, STALL_TIMEOUT).await?)?;
         tracing::info!("a backup up to revision {revision} was made");
         self.notes.add(Notes { held_at: 0, backup: Some(Backup { revision, at_ms: now_ms() }) });
         say(&mut writer, &BackupStep::Noted).await
@@ -115,9 +117,20 @@ impl Backups {
     }
 }
 
-/// Waits until the other side asks for a backup, or says that it has it.
-async fn asked(reader: &mut FrameReader<OwnedReadHalf>, within: Duration) -> io::Result<()> {
-    let frame = timeout(within, reader.next()).await??.ok_or(io::ErrorKind::UnexpectedEof)?;
+/// Waits for the frame that tells whether the other side wants a backup or is an archiver.
+///
+/// # Errors
+/// The socket's.
+pub async fn first_frame(reader: &mut FrameReader<OwnedReadHalf>) -> io::Result<Frame> {
+    next_frame(reader, READ_WITHIN).await
+}
+
+async fn next_frame(reader: &mut FrameReader<OwnedReadHalf>, within: Duration) -> io::Result<Frame> {
+    Ok(timeout(within, reader.next()).await??.ok_or(io::ErrorKind::UnexpectedEof)?)
+}
+
+/// Checks that the other side asks for a backup, or says that it has it.
+fn expect_backup(frame: &Frame) -> io::Result<()> {
     let unexpected = || io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {}", frame.kind));
     (frame.kind == BACKUP).then_some(()).ok_or_else(unexpected)
 }

@@ -70,6 +70,15 @@ pub struct IdUsed {
     witness: String,
 }
 
+/// All folders are empty, and the layout says that they should not be.
+#[derive(Debug, thiserror::Error)]
+#[error(
+    "the data folders of all replicas are empty, and the layout says `allow_new_store = false`. \
+     If this store has had data, check that its disks are mounted and that --run-dir is right, or restore a backup with \
+     catalog-raft --restore. To start a new store, remove that line from the layout until the store runs"
+)]
+pub struct NewStoreForbidden;
+
 /// Answers probes and integrity reports on one connection.
 pub async fn answer_probe(
     raft: &Raft,
@@ -80,7 +89,7 @@ pub async fn answer_probe(
 ) -> io::Result<()> {
     while let Some(frame) = reader.next().await? {
         let answer = match frame.kind {
-            PROBE => encode(&probe_self(raft).await.map_err(io::Error::other)?),
+            PROBE => encode(&timeout(TIMEOUT, probe_self(raft)).await?.map_err(io::Error::other)?),
             integrity::REPORT => integrity.answer(raft, program, &frame.payload).await?,
             other => return Err(io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {other}"))),
         };
@@ -93,7 +102,7 @@ pub async fn answer_probe(
 /// `check_items` checks the items that a new group would start with.
 ///
 /// # Errors
-/// [`DiskLost`], [`IdUsed`], what is wrong with the items, or that Raft has ended.
+/// [`DiskLost`], [`IdUsed`], [`NewStoreForbidden`], what is wrong with the items, or that Raft has ended.
 pub async fn join_or_found(
     raft: &Raft,
     identity: &Arc<Identity>,
@@ -108,6 +117,9 @@ pub async fn join_or_found(
         let Others { missing, members, .. } = ask_all(identity, layout).await?;
         let founder = layout.catalogs.iter().map(|node| node.id).min();
         if missing.is_empty() && founder == Some(identity.id) {
+            if !layout.allows_new_store {
+                return Err(NewStoreForbidden.into());
+            }
             if let Some(check_items) = check_items.take() {
                 // This may take a while, so the other replicas are asked again afterwards.
                 check_items.await?;

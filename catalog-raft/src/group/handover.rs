@@ -1,20 +1,23 @@
-//! Hands the leadership to another replica: before this one stops or leaves the group, while its disk is full, and on request.
+//! Hands the leadership to another replica: before this one stops or leaves the group, while its disk is full or stalled,
+//! and on request.
 
-use std::{collections::BTreeSet, sync::Arc, time::Duration};
+use std::{collections::BTreeSet, time::Duration};
 
 use anyhow::bail;
 use catalog_model::NodeId;
-use openraft::{ServerState, async_runtime::watch::WatchReceiver, network::RaftNetworkFactory};
+use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver, network::RaftNetworkFactory};
 use tokio::time::{sleep, timeout};
 
-use crate::{disk::Space, network::Network, state::Raft};
+use crate::{disk::Db, network::Network, state::Raft};
 
 /// A voter that lacks at most this many entries can take the leadership. While a leader hands over, it takes no writes and sends
 /// no heartbeats, and it never withdraws: a successor far behind would leave the group stuck.
 pub const MAX_LAG_TO_LEAD: u64 = 200;
 /// How long a leader waits for its successor.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
-/// How often a leader without disk space looks for a replica with some.
+/// A successor must have responded within this time, plus a few heartbeats. One with a stalled disk does not respond.
+const HEARD_WITHIN: Duration = Duration::from_millis(800);
+/// How often a leader with an unfit disk looks for a successor.
 const SPACE_CHECK: Duration = Duration::from_millis(500);
 /// How long a replica may take to say whether it has space.
 const SPACE_TIMEOUT: Duration = Duration::from_millis(300);
@@ -33,18 +36,20 @@ pub async fn to_one_of(raft: &Raft, successors: &BTreeSet<NodeId>) {
     }
 }
 
-/// Hands over to a replica with free disk space whenever this one leads and has none. If all disks are full, the leader stays and
-/// refuses writes: reads need a leader.
-pub async fn when_full(raft: Raft, mut network: Network, space: Arc<Space>) {
+/// Hands over to a replica with a healthy disk whenever this one leads and its own is full or stalled. If no disk is healthy, the
+/// leader stays: reads need a leader.
+pub async fn when_disk_is_unfit(raft: Raft, mut network: Network, db: Db) {
     loop {
         sleep(SPACE_CHECK).await;
-        if !space.is_low() {
-            continue;
-        }
+        let why = match db.syncs().stall() {
+            Some(stall) => stall.to_string(),
+            None if db.space().is_low() => db.space().to_string(),
+            None => continue,
+        };
         for successor in ready_voters(&raft) {
             // Asked first, because a transfer cannot be withdrawn.
             if has_space(&raft, &mut network, successor).await == Some(true) {
-                tracing::warn!("{space}: handing over to replica {successor}");
+                tracing::warn!("{why}: handing over to replica {successor}");
                 transfer(&raft, successor).await;
                 break;
             }
@@ -52,7 +57,7 @@ pub async fn when_full(raft: Raft, mut network: Network, space: Arc<Space>) {
     }
 }
 
-/// Whether a replica's disk has space; `None` when it does not answer soon.
+/// Whether a replica's disk has space and responds; `None` when the replica does not answer soon.
 pub async fn has_space(raft: &Raft, network: &mut Network, replica: NodeId) -> Option<bool> {
     let metrics = raft.metrics().borrow_watched().clone();
     let peer = metrics.membership_config.membership().get_node(&replica)?;
@@ -66,7 +71,10 @@ fn ready_voters(raft: &Raft) -> Vec<NodeId> {
         return Vec::new();
     }
     let matched = |id: NodeId| metrics.replication.as_ref()?.get(&id).copied().flatten().map(|log_id| log_id.index);
+    let recently = HEARD_WITHIN + Duration::from_millis(raft.config().heartbeat_interval) * 4;
+    let heard = |id: &NodeId| Some(metrics.heartbeat.as_ref()?.get(id).copied()??.into_inner().elapsed());
     let others = metrics.membership_config.voter_ids().filter(|id| *id != metrics.id);
+    let others = others.filter(|id| heard(id).is_some_and(|ago| ago < recently));
     most_advanced(metrics.last_log_index.unwrap_or(0), others.map(|id| (id, matched(id))))
 }
 

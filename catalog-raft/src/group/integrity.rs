@@ -25,7 +25,10 @@ use cluster_config::CatalogNode;
 use futures::future::join_all;
 use http_api::hint::{NODE, TOOL};
 use openraft::async_runtime::watch::WatchReceiver;
-use tokio::{sync::SetOnce, time::sleep};
+use tokio::{
+    sync::SetOnce,
+    time::{sleep, timeout},
+};
 
 pub use self::connection::REPORT;
 use self::{
@@ -35,9 +38,11 @@ use self::{
 use crate::{
     disk::{self, Db, Start},
     group::{
+        clocks::Clocks,
         handover,
         notes::{NoteBook, Notes},
         programs::{self, Programs},
+        proposals::now_ms,
     },
     log::LogStore,
     network::Identity,
@@ -53,6 +58,8 @@ const PAUSE_AT_START: Duration = Duration::from_millis(100);
 const TIMEOUT: Duration = Duration::from_millis(500);
 /// The same at the start: replicas that start at the same time do not answer yet.
 const TIMEOUT_AT_START: Duration = Duration::from_millis(250);
+/// How long a report waits for a sync. Without it, the report names an earlier revision as synced.
+const SYNC_TIMEOUT: Duration = Duration::from_millis(300);
 /// A replica is refused for its address after this many checks in a row that did not find it at the group's address.
 const MAX_MISSES: u32 = 5;
 
@@ -80,6 +87,7 @@ pub struct IntegrityMonitor {
     /// What the group remembers of its operators. It is sent with each report.
     notes: Arc<NoteBook>,
     programs: Arc<Programs>,
+    clocks: Clocks,
 }
 
 /// The group refuses this replica.
@@ -126,6 +134,7 @@ impl IntegrityMonitor {
             divergence: Mutex::default(),
             notes,
             programs: Arc::default(),
+            clocks: Clocks::default(),
         })
     }
 
@@ -142,6 +151,11 @@ impl IntegrityMonitor {
     /// What the other replicas run.
     pub fn programs(&self) -> Arc<Programs> {
         self.programs.clone()
+    }
+
+    /// How this replica's clock compares with the others.
+    pub fn clocks(&self) -> &Clocks {
+        &self.clocks
     }
 
     /// Whether, since this start, all replicas that answered have accepted this one at least once.
@@ -193,6 +207,7 @@ impl IntegrityMonitor {
                     Err(refused) => return refused,
                 }
             }
+            self.clocks.set(connections.iter().filter_map(|(id, to)| Some((*id, to.ahead_ms()?))).collect());
             let is_alone =
                 membership.nodes().all(|(id, _)| *id == self.identity.id) && membership.nodes().next().is_some();
             if !is_undecided && (hashes.len() > 1 || is_alone) {
@@ -258,9 +273,9 @@ impl IntegrityMonitor {
     async fn report(&self) -> ReplicaReport {
         let mut synced = self.synced.lock().await;
         let (applied, hash) = self.state.hash();
-        if applied > *synced && !self.db.space().is_low() {
-            // Everything applied has been written already. This makes it durable.
-            self.log.synced().await;
+        let can_sync = !self.db.space().is_low() && self.db.syncs().oldest().is_none_or(|age| age < SYNC_TIMEOUT);
+        // Everything applied has been written already. This makes it durable.
+        if applied > *synced && can_sync && timeout(SYNC_TIMEOUT, self.log.synced()).await.is_ok() {
             *synced = applied;
         }
         let mut hashes = self.state.hash_samples().all();
@@ -308,7 +323,7 @@ impl IntegrityMonitor {
         }
     }
 
-    /// Answers the report of another replica, which runs `program`.
+    /// Answers the report of another replica, which runs `program`. This replica's time follows the answer.
     ///
     /// # Errors
     /// `InvalidData`.
@@ -338,7 +353,9 @@ impl IntegrityMonitor {
                 program.into_iter().for_each(|program| self.programs.heard(report.id, program));
             }
         }
-        Ok(encode(&ReportAnswer { report: self.report().await, refusal, is_undecided: is_missed }))
+        let mut answer = encode(&ReportAnswer { report: self.report().await, refusal, is_undecided: is_missed });
+        encode_onto(&mut answer, &now_ms());
+        Ok(answer)
     }
 
     /// Whether a replica that reports another address is found at the group's address too: one host may have two names.

@@ -163,7 +163,8 @@ impl Membership {
         }
         let full = full.join(", ");
         Response::NotTransferred(format!(
-            "{full} could lead, but does not report free space on its disk: see its log, free some space, and try again"
+            "{full} could lead, but does not report free space on its disk, or the disk is slow: see its log, free some space, \
+             and try again"
         ))
     }
 

@@ -9,6 +9,9 @@ use serde::{Deserialize, Serialize};
 use super::proposals::now_ms;
 use crate::disk::{self, Db};
 
+/// How far the clock of another replica may be ahead.
+const CLOCK_SLACK_MS: u64 = 10 * 60 * 1000;
+
 /// What is remembered. Later versions add fields behind these.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Notes {
@@ -35,9 +38,11 @@ impl Backup {
 }
 
 impl Notes {
-    /// The newer of each.
+    /// The newer of each. A backup that a wrong clock has dated in the future would hide that later ones are missing, so it counts least.
     fn merged(self, other: Self) -> Self {
-        let backup = [self.backup, other.backup].into_iter().flatten().max_by_key(|backup| backup.at_ms);
+        let latest = now_ms().saturating_add(CLOCK_SLACK_MS);
+        let backups = [self.backup, other.backup].into_iter().flatten();
+        let backup = backups.max_by_key(|backup| (backup.at_ms <= latest, backup.at_ms));
         Self { held_at: self.held_at.max(other.held_at), backup }
     }
 }
@@ -99,6 +104,7 @@ mod tests {
         // From a group that was restored, revisions may be lower.
         notes.add(Notes { held_at: 3, backup: backup(200, 10) });
         notes.add(Notes { held_at: 0, backup: backup(400, 8) });
+        notes.add(Notes { held_at: 0, backup: backup(500, now_ms() + 2 * CLOCK_SLACK_MS) });
         let known = Notes { held_at: 4, backup: backup(200, 10) };
         assert_eq!(notes.get(), known);
         assert_eq!(NoteBook::open(db).unwrap().get(), known);

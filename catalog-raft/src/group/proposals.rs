@@ -13,7 +13,7 @@ use std::{
 use catalog_model::{
     NodeId,
     protocol::{MAX_SUBMIT, Refusal},
-    v2::{Action, Answer, Command, legacy::Downgrade},
+    v2::{Action, Answer, Command, Secret, legacy::Downgrade},
 };
 use catalog_net::batch::{Batcher, Limits, NoResult};
 use catalogue::{LONGEST_STEP_MS, Level};
@@ -96,8 +96,10 @@ impl Proposals {
             return Err(Refusal::Unavailable(format!("{}: {}", self.name, self.space)));
         }
         for command in &mut commands {
-            if let Action::Open(opening) = &mut command.action {
-                opening.seed = rand::random();
+            match &mut command.action {
+                Action::Open(opening) => opening.seed = rand::random(),
+                Action::ChangeWebhook(change) => change.secret = change.secret.map(|_| Secret(rand::random())),
+                _ => {}
             }
         }
         let deadline = Instant::now() + wait;

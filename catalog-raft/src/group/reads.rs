@@ -28,6 +28,7 @@ use tokio::time::{Instant, timeout_at};
 
 pub use self::parts::Parts;
 use crate::{
+    disk::Stall,
     group::{
         integrity::Fault,
         leadership::{Leadership, Unconfirmed},
@@ -100,6 +101,11 @@ impl Reads {
 
     fn check_fault(&self) -> Result<(), Refusal> {
         self.fault.get().map_or(Ok(()), |why| Err(Refusal::Unavailable(why.clone())))
+    }
+
+    /// The stall of this replica's disk, if the others have gone on without it. Watchers must then follow another replica.
+    pub fn left_behind(&self) -> Option<Stall> {
+        self.state.db().syncs().stall().filter(|_| self.newest_known() > self.state.applied())
     }
 
     /// Refuses until the first items are known to be loaded.
@@ -297,9 +303,14 @@ impl Reads {
     /// Waits until this replica has applied a revision.
     ///
     /// # Errors
-    /// It has not by the deadline.
+    /// It has not by the deadline, or its disk is stalled, so that another replica will be faster.
     pub async fn wait_for(&self, revision: Revision, deadline: Instant) -> Result<(), Refusal> {
         let mut progress = self.state.history().progress();
+        if *progress.borrow() < revision
+            && let Some(stall) = self.state.db().syncs().stall()
+        {
+            return Err(Refusal::Unavailable(format!("{}: {stall}", self.name)));
+        }
         let reached = timeout_at(deadline, progress.wait_for(|applied| *applied >= revision)).await;
         match reached {
             Ok(Ok(_)) => Ok(()),

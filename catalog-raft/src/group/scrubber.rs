@@ -9,7 +9,7 @@ use anyhow::{Context, anyhow};
 use catalog_model::Revision;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::snapshots::Snapshots;
+use super::{archive_progress::ArchiveProgress, snapshots::Snapshots};
 use crate::{
     disk::{removal, scrub, sync_dir},
     log::LogStore,
@@ -22,8 +22,9 @@ const DELAY: Duration = Duration::from_secs(4);
 /// After an attempt the replica rests this many times as long as it took, up to [`MAX_REST`].
 const REST_FACTOR: u32 = 4;
 const MAX_REST: Duration = Duration::from_secs(5 * 60);
-/// How long a leader keeps its log for a follower that is catching up. With the rest, this stays below the documented 10 minutes.
-const FOLLOWER_TIMEOUT: Duration = Duration::from_secs(4 * 60);
+/// How long the log is kept for a follower that is catching up, or for the archiver. With the rest, this stays below the documented 10
+/// minutes.
+const READER_TIMEOUT: Duration = Duration::from_secs(4 * 60);
 /// How long an attempt waits for the purge, and for snapshots that others are writing.
 const STEP_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(500);
@@ -39,6 +40,8 @@ pub struct Scrubber {
     pub log: LogStore,
     /// Takes snapshots.
     pub snapshots: Snapshots,
+    /// How far the archive has come, if there is one.
+    pub archive: Option<Arc<ArchiveProgress>>,
     /// Where an abandoned restore may have left a copy of a backup.
     pub staged_backups: [PathBuf; 2],
 }
@@ -51,8 +54,12 @@ impl Scrubber {
             until(|| self.state.erased_at() > scrubbed).await;
             sleep(DELAY).await;
             let erased_at = self.state.erased_at();
-            // After the purge, such a follower would need a whole snapshot.
-            let _ = timeout(FOLLOWER_TIMEOUT, until(|| !self.snapshots.has_follower_before(erased_at))).await;
+            // After the purge, such a follower would need a whole snapshot, and the archive would have a gap.
+            let is_archived = || self.archive.as_ref().is_none_or(|archive| archive.archived() >= erased_at);
+            let is_read = until(|| !self.snapshots.has_follower_before(erased_at) && is_archived());
+            if timeout(READER_TIMEOUT, is_read).await.is_err() && !is_archived() {
+                tracing::warn!("an erasure cannot wait for the archiver any longer: the archive will have a gap");
+            }
             let began = Instant::now();
             match self.scrub(erased_at).await {
                 Ok(()) => tracing::info!("scrubbed erasures up to revision {erased_at} in {:.1?}", began.elapsed()),

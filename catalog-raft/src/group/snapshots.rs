@@ -49,15 +49,16 @@ impl Snapshots {
     /// Requests a snapshot of what is applied now, unless the last one has all of it.
     ///
     /// # Errors
-    /// There is no disk space for one.
+    /// The disk is full or stalled.
     pub fn request(&self) -> Result<SnapshotAsked, Refusal> {
         let asked = SnapshotAsked { snapshot: self.last(), applied: self.state.applied() };
         if asked.is_there() {
             return Ok(asked);
         }
-        if self.space.is_low() {
-            return Err(Refusal::Unavailable(format!("{}: {}", self.name, self.space)));
+        if let Some(why) = self.disk_trouble() {
+            return Err(Refusal::Unavailable(format!("{}: {why}", self.name)));
         }
+        self.state.snapshot_failures().clear();
         self.requested.notify_one();
         Ok(asked)
     }
@@ -65,18 +66,27 @@ impl Snapshots {
     /// Waits for a snapshot that goes up to `applied` at least. Returns its revision and file, or why there is none.
     pub async fn reaches(&self, applied: Revision) -> Result<(Revision, SnapshotFile), String> {
         loop {
-            // A snapshot that could not be written is tried again for as long as there is space.
-            if self.space.is_low() {
-                return Err(format!("{}: {}", self.name, self.space));
-            }
             if self.last() >= applied {
                 let snapshot = self.raft.get_snapshot().await.map_err(|error| error.to_string())?;
                 if let Some(Snapshot { meta, snapshot: file }) = snapshot {
                     return Ok((meta.last_log_id.map_or(0, |id| id.index), file));
                 }
             }
+            if let Some(why) = self.trouble() {
+                return Err(format!("{}: {why}", self.name));
+            }
             sleep(POLL).await;
         }
+    }
+
+    /// Why a snapshot that was requested is not coming.
+    pub fn trouble(&self) -> Option<String> {
+        self.disk_trouble().or_else(|| self.state.snapshot_failures().last())
+    }
+
+    fn disk_trouble(&self) -> Option<String> {
+        let stall = self.state.db().syncs().stall().map(|stall| stall.to_string());
+        stall.or_else(|| self.space.is_low().then(|| self.space.to_string()))
     }
 
     /// Takes a snapshot when one is requested, or when the log since the last one has enough entries or bytes. A snapshot holds the

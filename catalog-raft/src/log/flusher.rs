@@ -24,9 +24,8 @@ use crate::{
     raft::{LogId, TypeConfig, Vote},
 };
 
-/// Requests that can wait. openraft has fewer in flight (a follower takes 64 messages ahead, a leader proposes a few batches), so the
-/// queue fills only when the disk stalls for seconds. Then senders block, as they should. They cannot deadlock, since the flusher
-/// needs nothing of the runtime.
+/// The most requests that one sync serves. The queue itself has no bound, because a sender that blocked on a hung disk would stop
+/// the runtime. It cannot grow for long: a stalled follower takes no entries, and a stalled leader hands over.
 const QUEUE: usize = 4096;
 /// A slower sync is logged: it comes near the election timeouts.
 const SLOW_SYNC: Duration = Duration::from_millis(100);
@@ -164,9 +163,11 @@ impl Syncing {
 
     /// Writes the mark, then notifies those who wait.
     fn notify(&mut self, batch: &mut Vec<Flush>) {
+        let running = self.db.syncs().begin();
         if let Err(error) = update_mark(&mut self.mark, batch) {
             fatal("a write of the mark failed", &error);
         }
+        drop(running);
         let appended = batch.iter().rev().find_map(|flush| match flush {
             Flush::Append { last, .. } => Some(last.index),
             _ => None,

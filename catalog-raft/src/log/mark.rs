@@ -27,7 +27,7 @@ use crate::{
 };
 
 /// The file's name in the replica's folder.
-const FILE: &str = "mark";
+pub const FILE: &str = "mark";
 /// Distance between the slots: more than a sector of any disk.
 const SLOT_DISTANCE: u64 = 4096;
 /// Bytes of a slot: less than a sector of any disk, so that it is rarely torn.

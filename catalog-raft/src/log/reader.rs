@@ -44,15 +44,17 @@ impl LogStore {
         threads::run_blocking(move || inner.read_disk(&range, max_bytes)).await?
     }
 
-    /// As [`LogStore::read`], but refuses a range that is purged.
-    async fn read_chunk(&self, range: Range<u64>) -> io::Result<Vec<Entry>> {
-        let purged = self.inner.read_memory().purged;
-        match purged {
-            Some(purged) if !range.is_empty() && range.start <= purged.index => {
-                Err(io::Error::other(format!("entries {range:?} are needed, but the log is purged up to {purged}")))
+    /// The first entries of `range`, or `None` if its start is purged.
+    async fn read_chunk(&self, range: Range<u64>) -> io::Result<Option<Vec<Entry>>> {
+        let entries = self.read(range.clone(), CHUNK_BYTES).await?;
+        // Judged after the read, since a purge may come at any moment before it.
+        let is_purged = match entries.first() {
+            Some(first) => first.log_id.index != range.start,
+            None => {
+                !range.is_empty() && self.inner.read_memory().purged.is_some_and(|purged| range.start <= purged.index)
             }
-            _ => self.read(range, CHUNK_BYTES).await,
-        }
+        };
+        Ok((!is_purged).then_some(entries))
     }
 }
 
@@ -141,8 +143,10 @@ impl RaftLogReader<TypeConfig> for LogStore {
         Ok(self.vote())
     }
 
+    /// Returns nothing for a purged range. The replication tasks of a former leader may still ask for one, and an error would end
+    /// the process.
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> Result<Vec<Entry>, io::Error> {
-        self.read_chunk(start..end).await
+        Ok(self.read_chunk(start..end).await?.unwrap_or_default())
     }
 
     /// Reads in chunks, because a restart may apply all of a long log at once.
@@ -155,7 +159,8 @@ impl RaftLogReader<TypeConfig> for LogStore {
             let store = store.clone();
             async move {
                 if chunk.is_empty() {
-                    chunk = VecDeque::from(store.read_chunk(rest.clone()).await?);
+                    let purged = || io::Error::other(format!("entries {rest:?} are needed, but the first is purged"));
+                    chunk = VecDeque::from(store.read_chunk(rest.clone()).await?.ok_or_else(purged)?);
                 }
                 let next: Option<Entry> = chunk.pop_front();
                 Ok(next.map(|entry| {

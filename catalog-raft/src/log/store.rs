@@ -102,6 +102,11 @@ impl LogStore {
         self.inner.bytes_appended.load(Relaxed)
     }
 
+    /// Drops the entries in memory if they take at least so many bytes. They are read from disk then.
+    pub fn clear_cache_from(&self, bytes: usize) {
+        self.inner.write_memory().tail.clear_from(bytes);
+    }
+
     /// The counters of the flusher.
     pub fn flush_stats(&self) -> Arc<FlushStats> {
         Arc::clone(self.inner.flusher.stats())

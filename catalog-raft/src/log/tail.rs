@@ -75,6 +75,13 @@ impl Tail {
         }
     }
 
+    /// Drops all entries if they take at least so many bytes.
+    pub fn clear_from(&mut self, bytes: usize) {
+        if self.bytes >= bytes {
+            self.clear();
+        }
+    }
+
     /// The entries of `range`, as many as fit into `max_bytes` but at least one; `None` when a part of `range` is not held.
     pub fn get(&self, range: Range<u64>, max_bytes: usize) -> Option<Vec<Entry>> {
         let held = self.range();

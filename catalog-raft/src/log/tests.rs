@@ -116,8 +116,9 @@ async fn memory_and_disk_read_the_same() {
         assert_eq!(store.limited_get_log_entries(3, 9).await.unwrap(), all[1..3]);
         let streamed: Vec<Entry> = store.entries_stream(2..10).await.try_collect().await.unwrap();
         assert_eq!(streamed, all);
-        // Replication and applying must not skip purged entries.
-        assert!(store.limited_get_log_entries(1, 5).await.is_err());
+        // Replication and applying must not skip purged entries. A former leader's replication may ask for them.
+        assert_eq!(store.limited_get_log_entries(1, 5).await.unwrap(), []);
+        assert_eq!(store.limited_get_log_entries(0, 2).await.unwrap(), []);
         assert!(store.entries_stream(0..5).await.try_collect::<Vec<_>>().await.is_err());
     }
 }
@@ -325,4 +326,23 @@ fn data_of_an_older_format_is_raised_to_the_first_of_a_group() {
     let db = Db::open(dir.path()).unwrap();
     let format = db.raw().get_cf(db.cf(CF_META), META_FORMAT).unwrap().unwrap();
     assert_eq!(format, FIRST_FORMAT.to_be_bytes());
+}
+
+#[tokio::test]
+async fn only_large_buffers_are_freed_and_their_entries_stay_readable() {
+    let dir = TempDir::new().unwrap();
+    let db = Db::open(dir.path()).unwrap();
+    let mut store = LogStore::open(db.clone(), usize::MAX).unwrap();
+    let entries: Vec<Entry> = (0..3).map(|index| entry(1, index, 1 << 20)).collect();
+    start_append(&mut store, entries.clone()).await.await;
+    for (bytes, is_freed) in [(8 << 20, false), (2 << 20, true)] {
+        store.clear_cache_from(bytes);
+        db.flush_buffers_from(bytes);
+        db.raw().wait_for_compact(&rocksdb::WaitForCompactOptions::default()).unwrap();
+        assert_eq!(
+            (store.inner.read_memory().tail.range().is_empty(), db.table_bytes() > 3 << 20),
+            (is_freed, is_freed)
+        );
+        assert_eq!(store.try_get_log_entries(..).await.unwrap(), entries);
+    }
 }

@@ -1,8 +1,8 @@
-//! Starts an election at once when a majority has evidence that the leader's process is gone.
+//! Starts an election at once when a majority has evidence that the leader is gone.
 //!
-//! Each follower keeps an idle connection to the leader. Its evidence is that this connection has closed and a new one is refused.
-//! It then polls the other voters, which check for themselves at that moment. If a majority has evidence, the voter with the longest
-//! log is told to stand, as in a handover. Silence is no evidence: Raft's timeouts deal with it.
+//! Each follower keeps an idle connection to the leader. Its evidence is that this connection has closed and a new one is refused, or
+//! that the leader's pulses have stopped (`silence.rs`). It then polls the other voters, which check for themselves at that moment. If
+//! a majority has evidence, the voter with the longest log is told to stand, as in a handover.
 //!
 //! The election is an ordinary one and no read relies on a lease, so a false alarm costs an election and nothing else. An older
 //! replica closes the connection when it is polled, and counts as a voter without evidence.
@@ -31,23 +31,31 @@ use tokio::time::{Instant, sleep, timeout};
 use super::{
     channel::{Channel, Destination},
     identity::Identity,
+    pulses,
+    silence::Silence,
     wire::{LeaderReport, TransferAnswer, TransferFrame, kind},
 };
 use crate::{
-    disk::codec::{StoredLogId, StoredVote},
+    disk::{
+        Db,
+        codec::{StoredLogId, StoredVote},
+    },
     raft::{Membership, Vote},
     state::Raft,
 };
 
 /// How long a voter waits for the leader's host to refuse a connection.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(80);
-/// How long a voter may take to respond.
-const RESPONSE_TIMEOUT: Duration = Duration::from_millis(100);
+/// How long a voter may take to respond, in intervals between pulses. With the recommended timeouts that is nearly four round trips,
+/// and connecting takes two.
+const RESPONSE_INTERVALS: u32 = 5;
 /// For how long after the loss of the connection the voters are polled. Raft's timeouts take over from there.
 const POLL_FOR: Duration = Duration::from_millis(400);
-/// The pause between two attempts to connect during that time.
+/// The same after the pulses have stopped, in intervals between them.
+const POLL_INTERVALS: u32 = 16;
+/// The pause between two polls, and between two attempts to connect during that time.
 const POLL_PAUSE: Duration = Duration::from_millis(5);
-/// The pause between them otherwise.
+/// The pause between two attempts to connect otherwise.
 const RECONNECT_PAUSE: Duration = Duration::from_millis(500);
 
 /// Watches the leader, and tells other voters what it has seen.
@@ -55,6 +63,8 @@ const RECONNECT_PAUSE: Duration = Duration::from_millis(500);
 pub struct Failover {
     own: Arc<Identity>,
     raft: Raft,
+    db: Db,
+    silence: Silence,
     /// The leader whose connection has closed and has not been opened again.
     lost: Mutex<Option<(Vote, Destination)>>,
 }
@@ -62,14 +72,34 @@ pub struct Failover {
 /// A voter and the end of its log.
 type Successor = (NodeId, Option<StoredLogId>);
 
+/// The polls about one leader.
+struct Poll<'a> {
+    vote: Vote,
+    /// Its name.
+    leader: &'a str,
+    configs: &'a [BTreeSet<NodeId>],
+    /// The other voters, without the leader.
+    voters: BTreeMap<NodeId, Channel>,
+    /// Whom the last poll chose.
+    previous: Option<Successor>,
+}
+
 impl Failover {
     /// For the replica `own`.
-    pub fn new(own: Arc<Identity>, raft: Raft) -> Arc<Self> {
-        Arc::new(Self { own, raft, lost: Mutex::default() })
+    pub fn new(own: Arc<Identity>, raft: Raft, db: Db) -> Arc<Self> {
+        Arc::new(Self { own, raft, db, silence: Silence::default(), lost: Mutex::default() })
     }
 
     pub(super) fn raft(&self) -> &Raft {
         &self.raft
+    }
+
+    pub(super) fn db(&self) -> &Db {
+        &self.db
+    }
+
+    pub(super) fn silence(&self) -> &Silence {
+        &self.silence
     }
 
     /// Watches one leader after the other, until Raft ends.
@@ -105,11 +135,17 @@ impl Failover {
         let is_voter = membership.voter_ids().any(|id| id == self.own.id);
         let Some(leader) = destination(node).filter(|_| committed && is_voter) else { return pending().await };
         // These channels are not those of Raft's votes, which an older replica must not close.
-        let others = membership.voter_ids().filter(|id| *id != node).filter_map(destination);
-        let mut voters: BTreeMap<_, _> = others.map(|to| (to.target, Channel::new(to))).collect();
-        let (mut poll_until, mut previous, mut is_logged) = (Instant::now(), None, false);
+        let poll = || {
+            let others = membership.voter_ids().filter(|id| *id != node).filter_map(destination);
+            let voters = others.map(|to| (to.target, Channel::new(to))).collect();
+            Poll { vote, leader: &leader.peer.name, configs: membership.get_joint_config(), voters, previous: None }
+        };
+        tokio::join!(self.watch_connection(&leader, poll()), self.watch_pulses(poll()));
+    }
+
+    async fn watch_connection(&self, leader: &Destination, mut poll: Poll<'_>) {
+        let (mut poll_until, mut is_logged) = (Instant::now(), false);
         loop {
-            let mut chosen = None;
             // A handshake that the leader's end has interrupted must not use up the time for polling.
             let within = if Instant::now() < poll_until { PROBE_TIMEOUT } else { Duration::MAX };
             match timeout(within, leader.clone().connect()).await.unwrap_or_else(|elapsed| Err(elapsed.into())) {
@@ -117,29 +153,49 @@ impl Failover {
                     *self.lost() = None;
                     // The leader sends nothing here, so this returns when the connection ends.
                     let _ = connected.reader.next().await;
-                    *self.lost() = Some((vote, leader.clone()));
-                    (poll_until, is_logged) = (Instant::now() + POLL_FOR, false);
+                    *self.lost() = Some((poll.vote, leader.clone()));
+                    (poll_until, is_logged, poll.previous) = (Instant::now() + POLL_FOR, false, None);
                 }
                 Err(error) if is_refusal(&error) && Instant::now() < poll_until => {
                     if !std::mem::replace(&mut is_logged, true) {
-                        tracing::info!("the leader {} refuses connections: asking the other voters", leader.peer.name);
+                        tracing::info!("the leader {} refuses connections: asking the other voters", poll.leader);
                     }
-                    chosen = successor(membership.get_joint_config(), &self.poll(vote, &mut voters).await);
+                    self.decide(&mut poll).await;
                 }
-                Err(_) => {}
+                Err(_) => poll.previous = None,
             }
-            // Two polls must agree: a voter that is still appending the leader's last entries would reject a shorter log.
-            if let Some(successor) = chosen.filter(|_| chosen == previous) {
-                tracing::info!(
-                    "a majority finds {} gone: replica {} stands for election",
-                    leader.peer.name,
-                    successor.0
-                );
-                self.nominate(vote, successor, &mut voters).await;
-            }
-            previous = chosen;
             sleep(if Instant::now() < poll_until { POLL_PAUSE } else { RECONNECT_PAUSE }).await;
         }
+    }
+
+    async fn watch_pulses(&self, mut poll: Poll<'_>) {
+        let (interval, mut is_polled) = (pulses::interval(&self.raft), false);
+        loop {
+            sleep(interval).await;
+            self.silence.tick();
+            let is_silent = self.silence.has_evidence(poll.vote);
+            if is_silent && !is_polled {
+                tracing::info!("the leader {} has fallen silent: asking the other voters", poll.leader);
+                let until = Instant::now() + interval * POLL_INTERVALS;
+                poll.previous = None;
+                while Instant::now() < until && self.silence.has_evidence(poll.vote) {
+                    self.decide(&mut poll).await;
+                    sleep(POLL_PAUSE).await;
+                }
+            }
+            is_polled = is_silent;
+        }
+    }
+
+    /// Polls the voters once, and nominates a successor if they agree.
+    async fn decide(&self, poll: &mut Poll<'_>) {
+        let chosen = successor(poll.configs, &self.poll(poll.vote, &mut poll.voters).await);
+        // Two polls must agree: a voter that is still appending the leader's last entries would reject a shorter log.
+        if let Some(successor) = chosen.filter(|_| chosen == poll.previous) {
+            tracing::info!("a majority finds {} gone: replica {} stands for election", poll.leader, successor.0);
+            self.nominate(poll.vote, successor, &mut poll.voters).await;
+        }
+        poll.previous = chosen;
     }
 
     /// The reports of the voters that still follow `vote`, this one included.
@@ -147,7 +203,8 @@ impl Failover {
         let mut requests = Vec::new();
         for (id, channel) in voters {
             requests.push(async move {
-                let report = request(channel, kind::LEADER_CHECK, StoredVote::from(vote), kind::LEADER_REPORT).await;
+                let report =
+                    self.request(channel, kind::LEADER_CHECK, StoredVote::from(vote), kind::LEADER_REPORT).await;
                 (*id, report.flatten())
             });
         }
@@ -160,16 +217,18 @@ impl Failover {
     pub(super) async fn report(&self, vote: Vote) -> Option<LeaderReport> {
         let lost = self.lost().clone().filter(|(lost, _)| *lost == vote);
         let is_gone = match lost {
+            _ if self.silence.has_evidence(vote) => true,
             Some((_, leader)) => {
                 matches!(timeout(PROBE_TIMEOUT, leader.connect()).await, Ok(Err(error)) if is_refusal(&error))
             }
             None => false,
         };
+        let is_fit = self.db.is_fit_to_lead();
         let report = self.raft.with_raft_state(move |state| {
-            let last_log_id = state.log_ids.last().copied().map(Into::into);
+            let last_log_id = state.log_ids.last().copied().filter(|_| is_fit).map(Into::into);
             (*state.vote_ref() == vote).then_some(LeaderReport { is_gone, last_log_id })
         });
-        report.await.ok()?
+        timeout(self.response_timeout(), report).await.ok()?.ok()?
     }
 
     /// Hands over on behalf of the leader of `vote`. A replica that has voted since then ignores it. If it fails, Raft's timeouts apply.
@@ -177,27 +236,37 @@ impl Failover {
         let transfer = || TransferLeaderRequest::new(vote, id, last_log_id.map(Into::into));
         let _ = self.raft.handle_transfer_leader(transfer()).await;
         if let Some(channel) = voters.get_mut(&id) {
-            request::<TransferAnswer>(channel, kind::TRANSFER, TransferFrame::from(transfer()), kind::TRANSFER_ANSWER)
-                .await;
+            self.request::<TransferAnswer>(
+                channel,
+                kind::TRANSFER,
+                TransferFrame::from(transfer()),
+                kind::TRANSFER_ANSWER,
+            )
+            .await;
         }
+    }
+
+    /// A voter's response; `None` if there is none in time.
+    async fn request<T: DeserializeOwned>(
+        &self,
+        channel: &mut Channel,
+        kind: u8,
+        body: impl Serialize,
+        response_kind: u8,
+    ) -> Option<T> {
+        let mut frame = BytesMut::new();
+        put_frame(&mut frame, kind, &encode(&body));
+        let response = timeout(self.response_timeout(), channel.ask(&frame, response_kind)).await.ok()?.ok()?;
+        decode(&response.payload).ok()
+    }
+
+    fn response_timeout(&self) -> Duration {
+        pulses::interval(&self.raft) * RESPONSE_INTERVALS
     }
 
     fn lost(&self) -> MutexGuard<'_, Option<(Vote, Destination)>> {
         self.lost.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
-
-/// A voter's response; `None` if there is none in time.
-async fn request<T: DeserializeOwned>(
-    channel: &mut Channel,
-    kind: u8,
-    body: impl Serialize,
-    response_kind: u8,
-) -> Option<T> {
-    let mut frame = BytesMut::new();
-    put_frame(&mut frame, kind, &encode(&body));
-    let response = timeout(RESPONSE_TIMEOUT, channel.ask(&frame, response_kind)).await.ok()?.ok()?;
-    decode(&response.payload).ok()
 }
 
 fn is_refusal(error: &io::Error) -> bool {

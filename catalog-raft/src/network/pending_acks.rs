@@ -21,24 +21,18 @@ pub(super) struct PendingAcks {
     bytes: BytesMut,
     last: Option<AppendAnswer>,
     due: Instant,
-    max_delay: Duration,
 }
 
 impl PendingAcks {
     /// For a connection that carries entries.
-    pub fn of_entries() -> Self {
-        Self { bytes: BytesMut::new(), last: None, due: Instant::now(), max_delay: MAX_DELAY }
-    }
-
-    /// For a connection that carries heartbeats. The leader waits for each answer, so none is delayed.
-    pub fn of_heartbeats() -> Self {
-        Self { max_delay: Duration::ZERO, ..Self::of_entries() }
+    pub fn new() -> Self {
+        Self { bytes: BytesMut::new(), last: None, due: Instant::now() }
     }
 
     /// Adds the next answer.
     pub fn add(&mut self, answer: AppendAnswer, now: Instant) {
         if self.bytes.is_empty() {
-            self.due = now + self.max_delay;
+            self.due = now + MAX_DELAY;
         }
         put_frame(&mut self.bytes, kind::APPEND_ANSWER, &encode(&answer));
         if self.last.as_ref() != Some(&answer) {
@@ -78,7 +72,7 @@ mod tests {
 
     #[test]
     fn an_answer_without_news_waits_for_one_with_news_but_not_forever() {
-        let (mut pending, now) = (PendingAcks::of_entries(), Instant::now());
+        let (mut pending, now) = (PendingAcks::new(), Instant::now());
         pending.add(matching(1), now);
         assert_eq!((pending.due(), count(pending.take())), (now, 1), "the first is new");
         pending.add(matching(1), now);
@@ -88,14 +82,5 @@ mod tests {
         assert_eq!((pending.due(), count(pending.take())), (now + MAX_DELAY / 2, 3), "all go together");
         pending.add(AppendAnswer::Conflict(StoredLogId { term: 1, index: 2 }), now);
         assert_eq!(pending.due(), now);
-    }
-
-    #[test]
-    fn answers_to_heartbeats_are_never_delayed() {
-        let (mut pending, now) = (PendingAcks::of_heartbeats(), Instant::now());
-        for _ in 0..3 {
-            pending.add(matching(1), now);
-            assert_eq!((pending.due(), count(pending.take())), (now, 1));
-        }
     }
 }

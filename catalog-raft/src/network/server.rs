@@ -1,6 +1,6 @@
 //! Passes what other replicas send to Raft, and answers them.
 
-use std::{io, path::Path, pin::pin, sync::Arc, time::Duration};
+use std::{io, path::Path, pin::pin, time::Duration};
 
 use catalog_model::{
     encoding::{decode, encode},
@@ -19,19 +19,21 @@ use tokio::{
 };
 
 use super::wire::{
-    AppendFrame, SnapshotBegin, SnapshotInstalled, TransferAnswer, TransferFrame, VoteAnswer, VoteFrame, kind,
+    AppendRequest, SnapshotBegin, SnapshotInstalled, TransferAnswer, TransferFrame, VoteAnswer, VoteFrame,
+    decode_append, kind,
 };
 use crate::{
-    disk::{Space, codec::StoredVote},
+    disk::{Db, Space, codec::StoredVote},
     log::LogStore,
-    network::{Failover, pending_acks::PendingAcks},
+    network::{
+        Failover, heartbeats,
+        pending_acks::PendingAcks,
+        raft_timeout::{RAFT_TIMEOUT, in_time},
+    },
     raft::{SnapshotMeta, StoredMembership},
     state::{Raft, Snapshot, SnapshotReceiver},
 };
 
-/// How long Raft may still take to answer a peer that has closed its connection. It answers nothing while it installs a snapshot,
-/// and the leader opens a connection for each heartbeat, so the abandoned ones must not pile up.
-const CLOSED_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long the next chunk of a snapshot may take to arrive.
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
 /// Answers that go out in one write.
@@ -45,34 +47,32 @@ pub async fn serve_raft(
     failover: &Failover,
     log: &LogStore,
     snapshots: &Path,
-    space: &Arc<Space>,
     purpose: Purpose,
     reader: FrameReader<OwnedReadHalf>,
     writer: OwnedWriteHalf,
 ) -> io::Result<()> {
-    let raft = failover.raft();
+    let (raft, db) = (failover.raft(), failover.db());
     match purpose {
-        Purpose::RaftData => serve_appends(raft, space, PendingAcks::of_entries(), reader, writer).await,
-        Purpose::RaftHeartbeat => serve_appends(raft, space, PendingAcks::of_heartbeats(), reader, writer).await,
-        Purpose::RaftVote => serve_votes(failover, log, space, reader, writer).await,
-        Purpose::RaftSnapshot => receive_snapshot(raft, snapshots, space, reader, writer).await,
+        Purpose::RaftData => serve_appends(raft, db.clone(), reader, writer).await,
+        Purpose::RaftHeartbeat => heartbeats::serve(failover, reader, writer).await,
+        Purpose::RaftVote => serve_votes(failover, log, reader, writer).await,
+        Purpose::RaftSnapshot => receive_snapshot(raft, snapshots, db.space(), reader, writer).await,
         other => Err(invalid(format!("{other:?} is not a purpose of Raft"))),
     }
 }
 
 async fn serve_appends(
     raft: &Raft,
-    space: &Arc<Space>,
-    mut pending: PendingAcks,
+    db: Db,
     reader: FrameReader<OwnedReadHalf>,
     mut writer: OwnedWriteHalf,
 ) -> io::Result<()> {
-    let space = space.clone();
+    let mut pending = PendingAcks::new();
     let (ended, has_ended) = oneshot::channel();
-    let requests = stream::unfold((reader, ended, space), |(mut reader, ended, space)| async move {
+    let requests = stream::unfold((reader, ended, db), |(mut reader, ended, db)| async move {
         let next = reader.next().await.and_then(|frame| frame.map(decode_append).transpose());
-        match next.and_then(|request| refuse_without_space(request, &space)) {
-            Ok(Some(request)) => Some((request, (reader, ended, space))),
+        match next.and_then(|request| refuse_for_disk(request, &db)) {
+            Ok(Some(request)) => Some((request, (reader, ended, db))),
             end => {
                 // The receiver is gone if sending the answers failed first.
                 let _ = ended.send(end.map(drop));
@@ -83,7 +83,7 @@ async fn serve_appends(
     let mut answers = pin!(raft.stream_append(requests.boxed()).ready_chunks(MAX_ANSWERS_PER_WRITE));
     let mut given_up = pin!(async {
         let end = has_ended.await.unwrap_or(Ok(()));
-        tokio::time::sleep(CLOSED_TIMEOUT).await;
+        tokio::time::sleep(RAFT_TIMEOUT).await;
         end
     });
     loop {
@@ -104,30 +104,23 @@ async fn serve_appends(
     }
 }
 
-/// Ends the connection when entries arrive and the disk is full. The leader sends them again later. Heartbeats have a connection
-/// of their own, so this replica stays a follower.
-fn refuse_without_space(request: Option<AppendRequest>, space: &Space) -> io::Result<Option<AppendRequest>> {
+/// Ends the connection when entries arrive and the disk is full or stalled. The leader sends them again later. Heartbeats have a
+/// connection of their own, so this replica stays a follower.
+fn refuse_for_disk(request: Option<AppendRequest>, db: &Db) -> io::Result<Option<AppendRequest>> {
+    if let Some(stall) = db.syncs().stall() {
+        return Err(io::Error::other(stall.to_string()));
+    }
     match request {
-        Some(request) if !request.entries.is_empty() && space.is_out() => {
-            Err(io::Error::new(io::ErrorKind::StorageFull, space.to_string()))
+        Some(request) if !request.entries.is_empty() && db.space().is_out() => {
+            Err(io::Error::new(io::ErrorKind::StorageFull, db.space().to_string()))
         }
         other => Ok(other),
-    }
-}
-
-type AppendRequest = openraft::raft::AppendEntriesRequest<crate::raft::TypeConfig>;
-
-fn decode_append(frame: Frame) -> io::Result<AppendRequest> {
-    match frame.kind {
-        kind::APPEND => AppendFrame::decode(&frame.payload),
-        other => Err(invalid(format!("an unexpected frame {other} among appends"))),
     }
 }
 
 async fn serve_votes(
     failover: &Failover,
     log: &LogStore,
-    space: &Space,
     mut reader: FrameReader<OwnedReadHalf>,
     mut writer: OwnedWriteHalf,
 ) -> io::Result<()> {
@@ -136,12 +129,12 @@ async fn serve_votes(
         match frame.kind {
             kind::VOTE => {
                 let request: VoteFrame = decode(&frame.payload)?;
-                let answer = VoteAnswer::from(raft.vote(request.into()).await.map_err(io::Error::other)?);
+                let answer = VoteAnswer::from(in_time(raft.vote(request.into())).await?);
                 write_frame(&mut writer, kind::VOTE_ANSWER, &encode(&answer)).await?;
             }
             kind::PRE_VOTE => {
                 let request: VoteFrame = decode(&frame.payload)?;
-                let answer = VoteAnswer::from(raft.pre_vote(request.into()).await.map_err(io::Error::other)?);
+                let answer = VoteAnswer::from(in_time(raft.pre_vote(request.into())).await?);
                 write_frame(&mut writer, kind::VOTE_ANSWER, &encode(&answer)).await?;
             }
             kind::TERM => {
@@ -152,10 +145,13 @@ async fn serve_votes(
                 let report = failover.report(decode::<StoredVote>(&frame.payload)?.into()).await;
                 write_frame(&mut writer, kind::LEADER_REPORT, &encode(&report)).await?;
             }
-            kind::SPACE => write_frame(&mut writer, kind::SPACE_ANSWER, &encode(&!space.is_low())).await?,
+            kind::SPACE => {
+                write_frame(&mut writer, kind::SPACE_ANSWER, &encode(&failover.db().is_fit_to_lead())).await?
+            }
+            kind::PULSE => failover.silence().pulse(decode::<StoredVote>(&frame.payload)?.into()),
             kind::TRANSFER => {
                 let transfer: TransferFrame = decode(&frame.payload)?;
-                let answer = match raft.handle_transfer_leader(transfer.into()).await.map_err(io::Error::other)? {
+                let answer = match in_time(raft.handle_transfer_leader(transfer.into())).await? {
                     Ok(()) => TransferAnswer::Accepted,
                     Err(TransferLeaderError::VoteChanged { expected, actual }) => {
                         TransferAnswer::VoteChanged { expected: expected.into(), actual: actual.into() }

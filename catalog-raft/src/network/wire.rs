@@ -1,6 +1,9 @@
 //! The messages between replicas. They are types of our own, append-only, under the version of the frames.
 
-use catalog_model::encoding::{decode, encode};
+use catalog_model::{
+    encoding::{decode, encode},
+    frame::Frame,
+};
 use openraft::raft::{
     AppendEntriesRequest, StreamAppendError, StreamAppendResult, TransferLeaderRequest, VoteRequest, VoteResponse,
 };
@@ -37,7 +40,7 @@ pub mod kind {
     pub const SNAPSHOT_INSTALLED: u8 = 20;
     /// A chunk has arrived and is being written: send the next.
     pub const SNAPSHOT_CHUNK_ANSWER: u8 = 21;
-    /// Asks whether the disk has space. Sent by a leader that has none.
+    /// Asks whether the disk has space and responds. Sent by a leader before it hands over.
     pub const SPACE: u8 = 22;
     /// The answer: a `bool`.
     pub const SPACE_ANSWER: u8 = 23;
@@ -50,14 +53,16 @@ pub mod kind {
     pub const LEADER_CHECK: u8 = 26;
     /// The response: a [`super::LeaderReport`], or none if the voter does not follow that leader.
     pub const LEADER_REPORT: u8 = 27;
+    /// Shows that the leader is alive: its vote. There is no response.
+    pub const PULSE: u8 = 28;
 }
 
 /// What a follower has found out about its leader.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaderReport {
-    /// Its connection to the leader has closed, and a new one was refused just now.
+    /// The leader has refused a connection just now, or its pulses have stopped.
     pub is_gone: bool,
-    /// The end of its own log.
+    /// The end of its own log. `None` also if its disk is unfit for a leader.
     pub last_log_id: Option<StoredLogId>,
 }
 
@@ -76,7 +81,7 @@ impl AppendFrame {
         encode(&Self {
             vote: request.vote.into(),
             prev: request.prev_log_id.map(Into::into),
-            commit: request.leader_commit.map(Into::into),
+            commit: own_commit(request.vote.into(), request.leader_commit.map(Into::into)),
             entries: request.entries.iter().map(StoredEntry::from).collect(),
         })
     }
@@ -90,10 +95,36 @@ impl AppendFrame {
         Ok(AppendEntriesRequest {
             vote: append.vote.into(),
             prev_log_id: append.prev.map(Into::into),
-            leader_commit: append.commit.map(Into::into),
+            leader_commit: own_commit(append.vote, append.commit).map(Into::into),
             entries: append.entries.into_iter().map(Into::into).collect(),
         })
     }
+}
+
+/// An [`AppendFrame`] as Raft takes it.
+pub type AppendRequest = AppendEntriesRequest<TypeConfig>;
+
+/// Decodes a frame of a connection that carries only appends.
+///
+/// # Errors
+/// `InvalidData`.
+pub fn decode_append(frame: Frame) -> std::io::Result<AppendRequest> {
+    match frame.kind {
+        kind::APPEND => AppendFrame::decode(&frame.payload),
+        other => Err(std::io::Error::new(
+            std::io::ErrorKind::InvalidData,
+            format!("an unexpected frame {other} among appends"),
+        )),
+    }
+}
+
+/// Drops a commit index of a later term than the leader's own.
+///
+/// A replication task of openraft checks that its leader is current, and only then reads the commit index. If the replica is elected
+/// again in between, the task sends the new term's index with the old term's entries, and a follower would commit entries that
+/// were replaced. Both ends drop it, because either may run a release that does not.
+fn own_commit(vote: StoredVote, commit: Option<StoredLogId>) -> Option<StoredLogId> {
+    commit.filter(|commit| commit.term <= vote.term)
 }
 
 /// The answer to an [`AppendFrame`], sent once all its entries are synced.

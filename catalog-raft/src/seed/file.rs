@@ -11,7 +11,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 use catalog_model::{ItemNumber, v2::NewItem};
 use cluster_config::Layout;
 use csv_core::ReadFieldResult;
-use items_csv::{Currency, Faults, Found, Row, Rows, TOLD};
+use items_csv::{Currency, Faults, Found, Row, Rows, TOLD, WARNING, check_cost_currency};
 
 /// The most rows of a file. A replica holds all items in memory, at some hundred bytes each.
 const MAX_ROWS: usize = 10_000_000;
@@ -70,6 +70,11 @@ fn parse(mut source: impl Read + Seek, name: &str, currency: Option<Currency>) -
     }
     for remark in rows.remarks() {
         tracing::info!("{name}: {remark}");
+    }
+    match rows.currency().map(|code| check_cost_currency(code, currency)) {
+        Some(Err(why)) => bail!("{name}: {why}"),
+        Some(Ok(Some(warning))) => tracing::warn!("{name}: {}", warning.trim_start_matches(WARNING)),
+        Some(Ok(None)) | None => {}
     }
     items.sort_unstable_by_key(|item| item.item_number);
     let twice = items.windows(2).filter(|pair| pair[0].item_number == pair[1].item_number);

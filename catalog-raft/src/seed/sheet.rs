@@ -3,7 +3,7 @@
 use std::{collections::HashSet, io::Read};
 
 use catalog_model::{Existing, MAX_NUMBER, v2::NewItem};
-use items_csv::{Currency, Faults, Options, Plan, Pricing, Sheet, Unreadable};
+use items_csv::{Currency, Faults, Options, Plan, Pricing, Sheet, Unreadable, WARNING};
 
 /// Sorted by number. Every replica gets the same numbers from the same file.
 pub fn read(source: impl Read, name: &str, currency: Option<Currency>) -> Result<Vec<NewItem>, Faults> {
@@ -17,9 +17,21 @@ pub fn read(source: impl Read, name: &str, currency: Option<Currency>) -> Result
             "the file has prices: name their currency in the layout, as in currency = \"USD\"".to_owned(),
         ));
     }
-    let log = |notes: &[String]| notes.iter().for_each(|note| tracing::info!("{name}: {note}"));
+    let log = |notes: &[String]| {
+        for note in notes {
+            match note.strip_prefix(WARNING) {
+                Some(warning) => tracing::warn!("{name}: {warning}"),
+                None => tracing::info!("{name}: {note}"),
+            }
+        }
+    };
     log(sheet.notes());
     let entries = sheet.entries(Pricing::Store(currency))?;
+    if entries.has_locations() {
+        return Err(refuse(
+            "the file has stock at several locations: start without items, and use catalogctl import".to_owned(),
+        ));
+    }
     log(&entries.notes);
     let plan = Plan::new(entries, &[], Existing::Refuse, false)?;
     log(&plan.notes);

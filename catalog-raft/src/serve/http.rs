@@ -31,17 +31,17 @@ use http_api::{
 };
 use hyper_util::service::TowerToHyperService;
 use serde::Serialize;
-use server_kit::{http, metrics};
+use server_kit::{archive_status::ArchiveStatus, http, metrics};
 use tokio::time::Instant;
 
 use crate::{
-    group::{integrity::IntegrityMonitor, reads::Reads},
+    group::{deliveries, integrity::IntegrityMonitor, reads::Reads, snapshots::Snapshots},
     metrics_page::MetricsPage,
 };
 
 /// For clients. Servers have a port of their own.
 const LIMITS: http::Limits = http::Limits { connections: 4_096, head: Duration::from_secs(30) };
-/// How long the leader and a majority may take to answer a readiness check.
+/// How long the leader and a majority may take to answer a readiness check, and this replica to catch up with that answer.
 const READY_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// What the routes use.
@@ -51,6 +51,8 @@ pub struct Api {
     pub reads: Reads,
     /// Whether the other replicas accept this one.
     pub integrity: Arc<IntegrityMonitor>,
+    /// Whether snapshots can be written.
+    pub snapshots: Snapshots,
     /// The text of `/metrics`.
     pub metrics: Arc<MetricsPage>,
     /// How long a request may take in all.
@@ -95,6 +97,14 @@ struct FullStatus {
     level: u8,
     /// The last backup of the group that this replica knows of.
     last_backup: Option<LastBackup>,
+    /// How far the archive has come, if the layout has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    archive: Option<ArchiveStatus>,
+    /// What an operator should mend, although the replica may be ready.
+    warnings: Vec<String>,
+    /// Why no snapshot is written.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    snapshot_error: Option<String>,
 }
 
 #[derive(Debug, Serialize)]
@@ -111,7 +121,15 @@ fn status(api: &Api) -> axum::Json<FullStatus> {
         .backup
         .map(|backup| LastBackup { revision: backup.revision, age_seconds: backup.age().as_secs() });
     let level = api.reads.state().level() as u8;
-    axum::Json(FullStatus { status: api.reads.status(), level, last_backup })
+    let archive = api.metrics.archive.as_deref();
+    let (archive, lag) = (archive.map(|archive| archive.status()), archive.and_then(|archive| archive.warning()));
+    let warnings = [api.integrity.clocks().warning(), api.reads.state().snapshot_failures().last(), lag];
+    let (mut warnings, snapshot_error) = (Vec::from_iter(warnings.into_iter().flatten()), api.snapshots.trouble());
+    let status = api.reads.status();
+    if status.leader == Some(status.id) {
+        warnings.extend(deliveries::warnings(api.reads.state()));
+    }
+    axum::Json(FullStatus { status, level, last_backup, archive, warnings, snapshot_error })
 }
 
 fn metrics(api: &Api) -> Response {
@@ -137,6 +155,9 @@ impl Api {
         if let Some(why) = self.reads.fault().get() {
             return Some(why.clone());
         }
+        if let Some(stall) = self.reads.state().db().syncs().stall() {
+            return Some(stall.to_string());
+        }
         if self.reads.state().view().is_err() {
             return Some("a snapshot is being installed".to_owned());
         }
@@ -150,9 +171,16 @@ impl Api {
                 "not yet a member of a group".to_owned()
             });
         }
-        if let Err(refusal) = self.reads.read_index_from_leader(Instant::now() + READY_TIMEOUT).await {
-            let why = || format!("{refusal}: a majority of the replicas must be up, and the first items loaded");
-            return Some(self.reads.load_error().unwrap_or_else(why));
+        let deadline = Instant::now() + READY_TIMEOUT;
+        let revision = match self.reads.read_index_from_leader(deadline).await {
+            Ok(revision) => revision,
+            Err(refusal) => {
+                let why = || format!("{refusal}: a majority of the replicas must be up, and the first items loaded");
+                return Some(self.reads.load_error().unwrap_or_else(why));
+            }
+        };
+        if self.reads.wait_for(revision, deadline).await.is_err() {
+            return Some(format!("catching up: at revision {} of {revision}", self.reads.state().applied()));
         }
         if !self.integrity.is_accepted() {
             return Some("no other replica has checked this one since it started".to_owned());
@@ -164,7 +192,8 @@ impl Api {
         if self.log_requests {
             let key = response.headers().get(IDEMPOTENCY_KEY).and_then(|key| key.to_str().ok());
             let (status, took) = (response.status().as_u16(), began.elapsed());
-            tracing::info!(%method, path, status, request_id = key, ms = took.as_secs_f64() * 1e3, "request");
+            let (ms, http::trace::Ids { request, traceparent }) = (took.as_secs_f64() * 1e3, http::trace::current());
+            tracing::info!(%method, path, status, request_id = key, ms, request, traceparent, "request");
         }
     }
 }

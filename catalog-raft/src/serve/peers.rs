@@ -25,10 +25,16 @@ use tokio::{
 };
 
 use crate::{
-    disk::Space,
     group::{
-        backups::Backups, founding, integrity::IntegrityMonitor, members::Membership, proposals::Proposals,
-        reads::Reads, snapshots::Snapshots, upgrade::Upgrades,
+        archive_feed::ArchiveFeed,
+        backups::{self, Backups},
+        founding,
+        integrity::IntegrityMonitor,
+        members::Membership,
+        proposals::Proposals,
+        reads::Reads,
+        snapshots::Snapshots,
+        upgrade::Upgrades,
     },
     log::LogStore,
     network::{Failover, Identity, serve_raft},
@@ -56,8 +62,6 @@ pub struct Peers {
     pub snapshots: Snapshots,
     /// The folder for received snapshots.
     pub received: PathBuf,
-    /// Free space on the disk.
-    pub space: Arc<Space>,
     /// Proposes commands.
     pub proposals: Proposals,
     /// Reads the state.
@@ -68,10 +72,14 @@ pub struct Peers {
     pub integrity: Arc<IntegrityMonitor>,
     /// Makes backups.
     pub backups: Backups,
+    /// Serves archivers.
+    pub archive: ArchiveFeed,
     /// Watches and finishes upgrades.
     pub upgrades: Arc<Upgrades>,
     /// Refused connections that were logged.
     pub refusals: RefusalLog,
+    /// Whether each submitted command gets a line in the log.
+    pub log_requests: bool,
     /// Certificates and the audit log.
     pub security: Arc<Security>,
 }
@@ -119,7 +127,7 @@ impl Peers {
 
     /// Serves the holder of a certificate, or somebody on a plain connection.
     async fn serve(self: &Arc<Self>, stream: Stream, from: SocketAddr, holder: Option<Principal>) -> io::Result<()> {
-        let (hello, reader, mut writer) = frame::accept(stream).await?;
+        let (hello, mut reader, mut writer) = frame::accept(stream).await?;
         let actor = holder.map_or_else(|| Actor::anyone(from), |holder| Actor { who: holder.to_string(), from });
         let permitted = match holder {
             Some(holder) => self.check_hello(holder, &hello),
@@ -145,10 +153,15 @@ impl Peers {
                 founding::answer_probe(&self.raft, &self.integrity, hello.program.as_ref(), reader, writer).await
             }
             Purpose::Backup => {
-                let sends = |revision| {
-                    self.security.audit.act(Line { revision: Some(revision), ..actor.does("take a backup") })
-                };
-                self.backups.serve(reader, writer, sends).await
+                let first = backups::first_frame(&mut reader).await?;
+                let is_archiver = first.kind == archive::wire::REQUEST;
+                let what = if is_archiver { "archive the log" } else { "take a backup" };
+                let sends = |revision| self.security.audit.act(Line { revision: Some(revision), ..actor.does(what) });
+                if is_archiver {
+                    self.archive.serve(first, reader, writer, sends).await
+                } else {
+                    self.backups.serve(&first, reader, writer, sends).await
+                }
             }
             Purpose::Client => {
                 let announced = hello.program.as_ref().map_or(FIRST_LEVEL, |program| program.newest_level);
@@ -161,9 +174,7 @@ impl Peers {
                     why = self.reads.fault().wait() => Err(io::Error::other(why.clone())),
                 }
             }
-            purpose => {
-                serve_raft(&self.failover, &self.log, &self.received, &self.space, purpose, reader, writer).await
-            }
+            purpose => serve_raft(&self.failover, &self.log, &self.received, purpose, reader, writer).await,
         }
     }
 
@@ -185,6 +196,11 @@ impl Peers {
         }
         if let (Purpose::Watch, Some(why)) = (hello.purpose, self.reads.fault().get()) {
             return Some(why.clone());
+        }
+        if hello.purpose == Purpose::Watch
+            && let Some(stall) = self.reads.left_behind()
+        {
+            return Some(stall.to_string());
         }
         let Some((id, incarnation)) = hello.sender_replica else {
             let asks_only =

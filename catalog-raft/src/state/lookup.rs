@@ -33,7 +33,8 @@ impl Pending {
     pub fn add(&mut self, applied: &catalogue::Applied) {
         self.orders.extend(applied.placed.iter().map(|order| (order.id, order.clone())));
         let is_looked_up = |row: &&RowWrite| {
-            row.table().spec().access != Access::InMemory && !matches!(row.table(), Table::Orders | Table::OrderIds)
+            matches!(row.table().spec().access, Access::Lookup | Access::Seek)
+                && !matches!(row.table(), Table::Orders | Table::OrderIds)
         };
         for row in applied.rows.iter().filter(is_looked_up) {
             self.rows.insert((row.table(), row.key().to_vec()), row.value().map(<[u8]>::to_vec));

@@ -4,12 +4,7 @@
 //! behind the entries, unsynced, so the state on disk is never ahead of the log. The answers are sent before it is written, since a
 //! majority has the entries in its log.
 
-use std::{
-    fs, io,
-    path::PathBuf,
-    sync::Arc,
-    time::{Duration, Instant},
-};
+use std::{fs, io, path::PathBuf, sync::Arc};
 
 use catalogue::Level;
 use futures::{Stream, StreamExt};
@@ -35,8 +30,6 @@ use crate::{
 
 /// The folder of snapshots inside a replica's folder.
 pub const SNAPSHOTS: &str = "snapshots";
-/// After a snapshot that could not be written, before the next attempt.
-const RETRY_AFTER: Duration = Duration::from_secs(10);
 /// The most entries whose changes are written together.
 const MAX_ENTRIES_PER_WRITE: usize = 64;
 
@@ -58,8 +51,6 @@ enum NextSnapshot {
     #[default]
     None,
     Writing(oneshot::Receiver<io::Result<SavedSnapshot>>),
-    /// The last attempt failed at this time.
-    Failed(Instant),
 }
 
 impl StateMachine {
@@ -113,10 +104,18 @@ impl StateMachine {
             }
             db.metrics().ended_holds.inc_by(applied.ended_holds);
             db.metrics().waiting.add(applied.waiting);
+            if !applied.paused.is_empty() {
+                let items = server_kit::text::first_of(&applied.paused);
+                tracing::warn!("after the restore, the sales of these items are paused: {items}");
+            }
             rows.extend(applied.rows);
             rows.extend(catalogue::reports::erased_rows(&applied.erased));
             events.extend(applied.event);
-            responses.push((responder, Answers(applied.answers)));
+            let mut answers = applied.answers;
+            if responder.is_some() {
+                applied.notes.into_iter().for_each(|(at, notes)| answers[at].outcome.annotate(notes));
+            }
+            responses.push((responder, Answers(answers)));
             self.applied.last_log_id = Some(entry.log_id.into());
             if let EntryPayload::Membership(membership) = &entry.payload {
                 self.applied.membership_log_id = Some(entry.log_id.into());
@@ -205,14 +204,18 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         if force {
             return Some(self.get_snapshot_builder().await);
         }
+        let failures = self.state.snapshot_failures();
         let (next, builder) = match std::mem::take(&mut self.next) {
-            NextSnapshot::Failed(at) if at.elapsed() < RETRY_AFTER => (NextSnapshot::Failed(at), None),
-            NextSnapshot::None | NextSnapshot::Failed(_) => (self.start_next().await, None),
+            NextSnapshot::None if failures.may_retry() => (self.start_next().await, None),
+            NextSnapshot::None => (NextSnapshot::None, None),
             NextSnapshot::Writing(mut result) => match result.try_recv() {
-                Ok(Ok(saved)) => (NextSnapshot::None, Some(self.builder(Source::Saved(Box::new(saved))))),
+                Ok(Ok(saved)) => {
+                    failures.clear();
+                    (NextSnapshot::None, Some(self.builder(Source::Saved(Box::new(saved)))))
+                }
                 Ok(Err(error)) => {
-                    tracing::error!("a snapshot could not be written, the log stays longer: {error}");
-                    (NextSnapshot::Failed(Instant::now()), None)
+                    failures.add(error.to_string());
+                    (NextSnapshot::None, None)
                 }
                 Err(oneshot::error::TryRecvError::Empty) => (NextSnapshot::Writing(result), None),
                 Err(oneshot::error::TryRecvError::Closed) => {
@@ -239,6 +242,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         self.state.hash_samples().clear();
         // A snapshot that is being written is older than this one.
         self.next = NextSnapshot::None;
+        self.state.snapshot_failures().clear();
         self.current.replace((header, file.clone()));
         self.remove_older_in_background(file);
         tracing::info!("installed: at revision {}", self.applied.revision());
@@ -281,8 +285,8 @@ impl StateMachine {
         if space.has_room_for(self.state.snapshot_bytes().saturating_mul(2)) {
             NextSnapshot::Writing(build::start(self.state.db(), &self.folder).await)
         } else {
-            tracing::warn!("no snapshot is taken: {space}");
-            NextSnapshot::Failed(Instant::now())
+            self.state.snapshot_failures().add(format!("there is no room for it: {space}"));
+            NextSnapshot::None
         }
     }
 }

@@ -3,10 +3,10 @@
 use std::io;
 
 use catalog_model::{
-    ItemNumber, OrderId, Revision, Stock,
-    v2::{Absence, Data, HoldDetails, HoldQuery, ItemDetails, OrderDetails, Shop},
+    CommandId, ItemNumber, OrderId, Revision, Stock,
+    v2::{Absence, Data, HoldDetails, HoldQuery, ItemDetails, OrderDetails, Shop, Webhook},
 };
-use catalogue::{Catalogue, View, find_order};
+use catalogue::{Catalogue, Level, View, rows::StoredWebhook};
 
 use super::{
     Installing, State, fatal_read,
@@ -50,7 +50,7 @@ impl State {
     /// # Errors
     /// [`Installing`].
     pub fn order(&self, id: OrderId) -> Result<(Revision, Result<OrderDetails, Absence>), Installing> {
-        self.read_ledger(|_, disk| find_order(id, disk))
+        self.read_ledger(|catalog, disk| catalog.order(id, disk))
     }
 
     /// A hold, or why there is none.
@@ -88,6 +88,35 @@ impl State {
     pub fn waiting_list(&self, item_number: ItemNumber) -> Result<(Revision, Data), Installing> {
         let catalog = self.readable()?;
         Ok((catalog.applied(), Data::WaitingList(catalog.waiting_list(item_number))))
+    }
+
+    /// A view for the feed of changed items and the id of the group, if its level has the feed.
+    ///
+    /// # Errors
+    /// [`Installing`].
+    pub fn view_for_changes(&self) -> Result<Option<(View, u128)>, Installing> {
+        let catalog = self.readable()?;
+        Ok((catalog.level() >= Level::Seven).then(|| (catalog.view(), catalog.group())))
+    }
+
+    /// All subscriptions, without their secrets.
+    ///
+    /// # Errors
+    /// [`Installing`].
+    pub fn webhooks(&self) -> Result<(Revision, Vec<Webhook>), Installing> {
+        let catalog = self.readable()?;
+        Ok((catalog.applied(), catalog.webhooks().map(|stored| stored.webhook.clone()).collect()))
+    }
+
+    /// The ids of all subscriptions. A restored store has none until it has paused them.
+    pub fn webhooks_to_send(&self) -> Vec<CommandId> {
+        let catalog = self.read_lock();
+        catalog.webhooks().filter(|_| !catalog.meta().must_pause_sales).map(|stored| stored.webhook.id).collect()
+    }
+
+    /// A subscription with its secrets.
+    pub fn webhook(&self, id: CommandId) -> Option<StoredWebhook> {
+        self.read_lock().webhooks().find(|stored| stored.webhook.id == id).cloned()
     }
 
     /// The settings of the shop.

@@ -14,7 +14,7 @@ use std::{
 };
 
 use catalog_model::{NodeId, Revision};
-use catalogue::{Level, rows::Meta};
+use catalogue::Level;
 use rocksdb::WriteBatch;
 use serde::{Deserialize, Serialize};
 
@@ -87,6 +87,9 @@ pub fn bootstrap_from_backup(
         );
         return Err(io::Error::new(io::ErrorKind::InvalidData, why));
     }
+    if level < Level::Seven {
+        tracing::warn!("not all replicas run this version, so no sale is paused: pause waiting lists by hand");
+    }
     let before = reader.header.last_log_id.unwrap_or(StoredLogId { term: 0, index: 0 });
     let id = first_log_id(before, SystemTime::now());
     let header = Header {
@@ -94,7 +97,7 @@ pub fn bootstrap_from_backup(
         last_log_id: Some(id),
         membership_log_id: Some(id),
         membership: members,
-        state: Meta { level, group: rand::random::<u128>().max(1), ..reader.header.state },
+        state: reader.header.state.restored(level, rand::random::<u128>().max(1)),
     };
     let folder = db.dir().join(SNAPSHOTS);
     fs::create_dir_all(&folder)?;

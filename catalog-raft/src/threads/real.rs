@@ -2,12 +2,11 @@
 
 use std::{io, num::NonZero, sync::mpsc, thread, time::Duration};
 
+use server_kit::priority;
 use tokio::sync::oneshot;
 
 /// Whether this is a simulation.
 pub const IS_SIMULATED: bool = false;
-/// The `nice` value of threads for snapshots and the search index. All other threads come first when cores are few.
-const LOW_PRIORITY: i32 = 10;
 
 /// Runs blocking `work` on tokio's threads for that.
 ///
@@ -30,13 +29,22 @@ pub fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<()>
     thread::Builder::new().name(name.to_owned()).spawn(work).map(drop)
 }
 
+/// Runs `task` on a thread and a runtime of its own, where no other task can delay it.
+///
+/// # Errors
+/// The system has no thread or file descriptor left.
+pub fn spawn_apart(name: &str, task: impl Future<Output = ()> + Send + 'static) -> io::Result<()> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    spawn(name, move || runtime.block_on(task))
+}
+
 /// Starts a thread of low priority for `work`.
 ///
 /// # Errors
 /// The system has no thread left.
 pub fn spawn_low_priority(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     spawn(name, || {
-        lower_priority();
+        priority::lower();
         work();
     })
 }
@@ -71,7 +79,7 @@ pub async fn spawn_until_ready<T: Send + 'static>(
         // Both receivers may be gone when Raft shuts down.
         let ready = || {
             let _ = ready.try_send(());
-            lower_priority();
+            priority::lower();
         };
         let _ = done.send(work(&ready));
     })?;
@@ -83,14 +91,8 @@ pub async fn spawn_until_ready<T: Send + 'static>(
 /// Runs `work` on a thread of low priority and waits for its result.
 pub fn at_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     let work = || {
-        lower_priority();
+        priority::lower();
         work()
     };
     thread::scope(|scope| scope.spawn(work).join()).expect("the work does not panic")
-}
-
-/// Gives this thread a low priority. It must not hold anything that others wait for.
-fn lower_priority() {
-    // On Linux each thread has a priority of its own. If the system refuses, the work is only less polite.
-    let _ = rustix::process::setpriority_process(Some(rustix::thread::gettid()), LOW_PRIORITY);
 }

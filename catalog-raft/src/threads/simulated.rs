@@ -69,6 +69,15 @@ pub fn spawn(_name: &str, _work: impl FnOnce() + Send + 'static) -> io::Result<(
     Ok(())
 }
 
+/// Runs `task` beside all others.
+///
+/// # Errors
+/// Never.
+pub fn spawn_apart(_name: &str, task: impl Future<Output = ()> + Send + 'static) -> io::Result<()> {
+    tokio::spawn(task);
+    Ok(())
+}
+
 /// Runs `work`.
 ///
 /// # Errors

@@ -4,10 +4,10 @@ use std::{io, time::Duration};
 
 use catalog_model::{NodeId, encoding::decode_first};
 use catalog_net::frame::{Connected, Purpose, write_frame};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::reports::ReportAnswer;
-use crate::network::Identity;
+use crate::{group::proposals::now_ms, network::Identity};
 
 /// The kind of the frame that carries a `ReplicaReport`, and of its answer.
 pub const REPORT: u8 = 31;
@@ -19,15 +19,21 @@ pub(super) struct ReportConnection {
     name: String,
     address: String,
     connected: Option<Connected>,
+    ahead_ms: Option<i64>,
 }
 
 impl ReportConnection {
     pub fn new(id: NodeId, name: &str, address: &str) -> Self {
-        Self { id, name: name.to_owned(), address: address.to_owned(), connected: None }
+        Self { id, name: name.to_owned(), address: address.to_owned(), connected: None, ahead_ms: None }
     }
 
     pub fn address(&self) -> &str {
         &self.address
+    }
+
+    /// By how many milliseconds this replica's clock was ahead of the other's, if the last exchange has shown that.
+    pub fn ahead_ms(&self) -> Option<i64> {
+        self.ahead_ms
     }
 
     pub async fn connect(&self, own: &Identity, within: Duration) -> io::Result<Connected> {
@@ -41,14 +47,20 @@ impl ReportConnection {
         report: &[u8],
         within: Duration,
     ) -> Option<(String, ReportAnswer)> {
+        self.ahead_ms = None;
         let exchange = timeout(within, async {
             let mut connected = match self.connected.take() {
                 Some(connected) => connected,
                 None => self.connect(own, within).await?,
             };
+            let sent = Instant::now();
             write_frame(&mut connected.writer, REPORT, report).await?;
             let frame = connected.reader.next().await?.filter(|frame| frame.kind == REPORT);
-            let (answer, _) = decode_first(&frame.ok_or(io::ErrorKind::UnexpectedEof)?.payload)?;
+            let payload = frame.ok_or(io::ErrorKind::UnexpectedEof)?.payload;
+            let (answer, rest) = decode_first(&payload)?;
+            // An older release sends no time. If this replica was paused, the time that it reads now is too old.
+            let its_time = decode_first::<u64>(rest).ok().filter(|_| sent.elapsed() <= within);
+            self.ahead_ms = its_time.map(|(its_ms, _)| now_ms().wrapping_sub(its_ms).cast_signed());
             self.connected = Some(connected);
             io::Result::Ok(answer)
         });

@@ -43,7 +43,9 @@ impl ItemList {
         let Self { view, query } = &mut *self;
         let count = query.limit.map_or(CHUNK, |limit| CHUNK.min(limit as usize));
         let (items, more) = view.query(query, count).unwrap_or_default();
-        query.after = items.last().map(|details| details.item.item_number);
+        if let Some(last) = items.last() {
+            query.continue_after(&last.item);
+        }
         query.limit = query.limit.map(|limit| limit - items.len() as u32);
         let first = Some(Data::Items { items, more });
         Parts { revision: view.applied(), first, rest: (more && query.limit != Some(0)).then_some(self) }
@@ -62,8 +64,22 @@ impl Parts {
                 let parts = if is_short { list.read() } else { pool.run(deadline, || list.read()).await? };
                 parts.with_stock(state, query)
             }
+            ReadScope::ItemSummary(query) => {
+                let list = ItemList::open(state, query, replica)?;
+                let revision = list.view.applied();
+                let summary = pool.run(deadline, move || list.view.summary(&list.query)).await?;
+                Ok(Self {
+                    revision,
+                    first: Some(Data::ItemSummary(summary.expect("`open` checks the index"))),
+                    rest: None,
+                })
+            }
             ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => {
                 let (revision, data) = reads.read_reports(view, deadline).await?;
+                Ok(Self { revision, first: Some(data), rest: None })
+            }
+            ReadScope::Changes(query) => {
+                let (revision, data) = reads.read_changes(query, deadline).await?;
                 Ok(Self { revision, first: Some(data), rest: None })
             }
             _ => Self::read(state, view, replica),
@@ -94,7 +110,13 @@ impl Parts {
                 let (revision, order) = state.order(*id).map_err(unavailable)?;
                 (revision, Data::Order(order))
             }
-            ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => unreachable!("these are bulk reads"),
+            ReadScope::Orders(_)
+            | ReadScope::Journal(_)
+            | ReadScope::Sales(_)
+            | ReadScope::Changes(_)
+            | ReadScope::ItemSummary(_) => {
+                unreachable!("these are bulk reads")
+            }
             ReadScope::Hold(id) => {
                 let (revision, hold) = state.hold(*id).map_err(unavailable)?;
                 (revision, Data::Hold(hold.map(Box::new)))
@@ -104,6 +126,10 @@ impl Parts {
             ReadScope::Stock(item_number) => {
                 let (revision, stock) = state.stock(*item_number).map_err(unavailable)?;
                 (revision, Data::Stock(stock))
+            }
+            ReadScope::Webhooks => {
+                let (revision, webhooks) = state.webhooks().map_err(unavailable)?;
+                (revision, Data::Webhooks(webhooks))
             }
             ReadScope::Shop => {
                 let (revision, shop) = state.shop().map_err(unavailable)?;

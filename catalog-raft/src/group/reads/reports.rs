@@ -1,11 +1,11 @@
-//! Reads of orders, the journal and sales, which may have to wait for the indexer or for a cursor's revision.
+//! Reads of orders, the journal, sales and changed items, which may have to wait for the indexer or for a cursor's revision.
 
 use std::time::Duration;
 
 use catalog_model::{
     Revision,
     protocol::Refusal,
-    v2::{Data, JournalQuery, ReadScope},
+    v2::{ChangeQuery, Data, JournalQuery, ReadScope},
 };
 use catalogue::reports::check_sales_query;
 use tokio::time::{Instant, timeout_at};
@@ -28,15 +28,34 @@ impl IndexWait {
 }
 
 impl Reads {
+    /// Waits for the revision of a cursor. Either this replica lags or the cursor is from another history, and only the end of the log
+    /// tells which.
+    async fn reach_cursor(&self, revision: Revision, deadline: Instant) -> Result<(), Refusal> {
+        if revision <= self.state.applied() {
+            return Ok(());
+        }
+        let end = self.read_index_from_leader(deadline).await?;
+        self.wait_for(end.min(revision), deadline).await
+    }
+
+    pub(super) async fn read_changes(
+        &self,
+        query: &ChangeQuery,
+        deadline: Instant,
+    ) -> Result<(Revision, Data), Refusal> {
+        self.reach_cursor(query.after.map_or(0, |cursor| cursor.revision), deadline).await?;
+        let Some((view, group)) = self.state.view_for_changes().map_err(unavailable)? else {
+            return Ok((self.state.applied(), Data::UpgradeRequired));
+        };
+        let query = query.clone();
+        self.bulk.run(deadline, move || (view.applied(), Data::Changes(view.changes(group, &query)))).await
+    }
+
     pub(super) async fn read_reports(&self, scope: &ReadScope, deadline: Instant) -> Result<(Revision, Data), Refusal> {
         let mut items = None;
         match scope {
-            // Either this replica lags or the cursor is from another history. Only the end of the log tells which.
-            ReadScope::Journal(JournalQuery { after: Some(cursor), .. })
-                if cursor.version.revision > self.state.applied() =>
-            {
-                let end = self.read_index_from_leader(deadline).await?;
-                self.wait_for(end.min(cursor.version.revision), deadline).await?;
+            ReadScope::Journal(JournalQuery { after: Some(cursor), .. }) => {
+                self.reach_cursor(cursor.version.revision, deadline).await?
             }
             ReadScope::Sales(query) => {
                 check_sales_query(query).map_err(Refusal::Invalid)?;

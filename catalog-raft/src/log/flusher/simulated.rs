@@ -30,8 +30,9 @@ async fn run(mut syncing: Syncing, mut receiver: UnboundedReceiver<Flush>) {
         if before {
             syncing.sync(batch.len());
         }
-        let dir = syncing.db.dir().to_owned();
-        simulation::sync_time(&dir).await;
+        let running = syncing.db.syncs().begin();
+        simulation::sync_time(syncing.db.dir()).await;
+        drop(running);
         if !before {
             syncing.sync(batch.len());
         }

@@ -1,7 +1,7 @@
 //! The thread that syncs.
 
 use std::{
-    sync::mpsc::{Receiver, SyncSender, sync_channel},
+    sync::mpsc::{Receiver, Sender, channel},
     thread::{self, JoinHandle},
 };
 
@@ -10,13 +10,13 @@ use super::{Flush, QUEUE, Syncing};
 /// The thread and its queue.
 #[derive(Debug)]
 pub(super) struct Worker {
-    sender: Option<SyncSender<Flush>>,
+    sender: Option<Sender<Flush>>,
     thread: Option<JoinHandle<()>>,
 }
 
 impl Worker {
     pub(super) fn start(syncing: Syncing) -> std::io::Result<Self> {
-        let (sender, receiver) = sync_channel(QUEUE);
+        let (sender, receiver) = channel();
         let thread = thread::Builder::new().name("flusher".to_owned()).spawn(move || run(syncing, &receiver))?;
         Ok(Self { sender: Some(sender), thread: Some(thread) })
     }

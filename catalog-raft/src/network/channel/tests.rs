@@ -20,8 +20,8 @@ const CALL: Duration = Duration::from_millis(20);
 /// A channel to a peer that answers each question with itself.
 struct Echo {
     channel: Channel,
-    /// Accepted connections.
-    accepted: Arc<AtomicUsize>,
+    /// Connections that carried a question. On a busy machine a channel also makes spare ones.
+    used: Arc<AtomicUsize>,
     /// Each answer takes a permit.
     answers: Arc<Semaphore>,
 }
@@ -30,18 +30,18 @@ struct Echo {
 async fn echo(purpose: Purpose, accepts_after: Duration, closes_after: usize) -> Echo {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let peer = Peer { name: "catalog-2".into(), address: listener.local_addr().unwrap().to_string(), incarnation: 7 };
-    let (accepted, answers) = (Arc::new(AtomicUsize::new(0)), Arc::new(Semaphore::new(0)));
-    let (counted, permits) = (accepted.clone(), answers.clone());
+    let (used, answers) = (Arc::new(AtomicUsize::new(0)), Arc::new(Semaphore::new(0)));
+    let (counted, permits) = (used.clone(), answers.clone());
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             let (counted, permits) = (counted.clone(), permits.clone());
             tokio::spawn(async move {
                 let (_, mut reader, mut writer) = accept(stream).await.unwrap();
                 sleep(accepts_after).await;
-                counted.fetch_add(1, Ordering::SeqCst);
                 answer_hello(&mut writer, &Welcome::Accepted { id: 2, incarnation: 7 }).await.unwrap();
-                for _ in 0..closes_after {
+                for question in 0..closes_after {
                     let Ok(Some(frame)) = reader.next().await else { break };
+                    counted.fetch_add(usize::from(question == 0), Ordering::SeqCst);
                     permits.acquire().await.unwrap().forget();
                     let _ = write_frame(&mut writer, ANSWERS, &frame.payload).await;
                 }
@@ -57,7 +57,7 @@ async fn echo(purpose: Purpose, accepts_after: Duration, closes_after: usize) ->
         since_ms: 0,
         group: OnceLock::new(),
     });
-    Echo { channel: Channel::new(Destination { own, target: 2, peer, purpose }), accepted, answers }
+    Echo { channel: Channel::new(Destination { own, target: 2, peer, purpose }), used, answers }
 }
 
 fn question(text: &str) -> BytesMut {
@@ -66,10 +66,32 @@ fn question(text: &str) -> BytesMut {
     bytes
 }
 
-async fn answer_to(channel: &mut Channel, text: &str) -> String {
+/// Calls until connecting does not time out, as Raft does.
+async fn connected<T>(mut call: impl AsyncFnMut() -> io::Result<T>) -> T {
+    for _ in 0..100 {
+        match call().await {
+            Err(error) if error.kind() == io::ErrorKind::TimedOut => {}
+            result => return result.unwrap(),
+        }
+    }
+    panic!("connecting always times out");
+}
+
+/// Sends a question, and returns the connection that owes the answer.
+async fn send<'a>(channel: &'a mut Channel, text: &str) -> &'a mut OpenConnection {
+    connected(async || channel.open().await.map(drop)).await;
     let open = channel.open().await.unwrap();
     open.send(&question(text)).await.unwrap();
-    String::from_utf8(open.answer(ANSWERS).await.unwrap().payload.to_vec()).unwrap()
+    open
+}
+
+async fn answer_to(channel: &mut Channel, text: &str) -> String {
+    String::from_utf8(send(channel, text).await.answer(ANSWERS).await.unwrap().payload.to_vec()).unwrap()
+}
+
+/// Sends a question, and gives up waiting for its answer.
+async fn cancel(channel: &mut Channel, text: &str) {
+    assert!(timeout(CALL, send(channel, text).await.answer(ANSWERS)).await.is_err());
 }
 
 #[tokio::test]
@@ -87,23 +109,24 @@ async fn a_slow_connection_is_kept_for_a_later_call() {
 async fn a_late_answer_is_not_taken_for_another() {
     let mut echo = echo(Purpose::RaftHeartbeat, Duration::ZERO, usize::MAX).await;
     for late in ["first", "second"] {
-        assert!(timeout(CALL, answer_to(&mut echo.channel, late)).await.is_err());
+        cancel(&mut echo.channel, late).await;
     }
     echo.answers.add_permits(4);
     assert_eq!(answer_to(&mut echo.channel, "third").await, "third");
     assert_eq!(answer_to(&mut echo.channel, "fourth").await, "fourth");
-    assert_eq!(echo.accepted.load(Ordering::SeqCst), 1, "over one connection");
+    assert_eq!(echo.used.load(Ordering::SeqCst), 1, "over one connection");
 }
 
 #[tokio::test]
 async fn a_connection_with_too_many_unanswered_heartbeats_is_replaced() {
     let mut echo = echo(Purpose::RaftHeartbeat, Duration::ZERO, usize::MAX).await;
     for late in 0..=MAX_LATE_HEARTBEATS {
-        assert!(timeout(CALL, answer_to(&mut echo.channel, &late.to_string())).await.is_err());
+        cancel(&mut echo.channel, &late.to_string()).await;
     }
     assert!(!echo.channel.is_open());
-    echo.channel.open().await.unwrap();
-    assert_eq!(echo.accepted.load(Ordering::SeqCst), 2);
+    echo.answers.add_permits(MAX_LATE_HEARTBEATS + 2);
+    assert_eq!(answer_to(&mut echo.channel, "next").await, "next");
+    assert_eq!(echo.used.load(Ordering::SeqCst), 2);
 }
 
 #[tokio::test]
@@ -111,10 +134,10 @@ async fn a_channel_for_votes_is_kept_and_reconnects_when_it_is_cut() {
     let echo = echo(Purpose::RaftVote, Duration::ZERO, 2).await;
     echo.answers.add_permits(3);
     let (votes, to) = (Arc::new(VoteChannels::default()), echo.channel.to.clone());
-    for (vote, accepted) in [("first", 1), ("second", 1), ("third", 2)] {
+    for (vote, used) in [("first", 1), ("second", 1), ("third", 2)] {
         let mut channel = votes.lend(to.clone());
         assert_eq!(channel.is_open(), vote != "first");
-        assert_eq!(channel.ask(&question(vote), ANSWERS).await.unwrap().payload, vote.as_bytes());
-        assert_eq!(echo.accepted.load(Ordering::SeqCst), accepted);
+        assert_eq!(connected(async || channel.ask(&question(vote), ANSWERS).await).await.payload, vote.as_bytes());
+        assert_eq!(echo.used.load(Ordering::SeqCst), used);
     }
 }

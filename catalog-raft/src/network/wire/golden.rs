@@ -58,5 +58,5 @@ fn kinds_of_frames_keep_their_numbers() {
     ];
     assert_eq!(snapshots, [17, 18, 19, 20, 21]);
     assert_eq!([kind::SPACE, kind::SPACE_ANSWER], [22, 23]);
-    assert_eq!([kind::LEADER_CHECK, kind::LEADER_REPORT], [26, 27]);
+    assert_eq!([kind::LEADER_CHECK, kind::LEADER_REPORT, kind::PULSE], [26, 27, 28]);
 }

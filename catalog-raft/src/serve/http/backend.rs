@@ -39,6 +39,7 @@ impl Backend for Api {
     fn write<'a>(&'a self, action: Action, key: &'a Key, by: Author, deadline: Instant) -> BoxFuture<'a, Decided> {
         Box::pin(async move {
             audit::note_change(&action);
+            server_kit::http::trace::note_command(key.id);
             let command = by.command(key, self.reads.newest_known(), action);
             let Submitted { leader, mut answers } =
                 self.reads.peers().submit_v2(vec![command], deadline).await.map_err(Refusal::from)?;
@@ -73,9 +74,12 @@ impl Backend for Api {
                 LocalEndpoint::Ready => Ok(super::ready(&self).await),
                 LocalEndpoint::Metrics => Ok(super::metrics(&self)),
                 LocalEndpoint::Status => Ok(super::status(&self).into_response()),
-                LocalEndpoint::Watch | LocalEndpoint::Journal | LocalEndpoint::Cluster | LocalEndpoint::OpenApi => {
-                    Err(Refused::not_found())
-                }
+                LocalEndpoint::Watch
+                | LocalEndpoint::Journal
+                | LocalEndpoint::Cluster
+                | LocalEndpoint::Preview
+                | LocalEndpoint::Export
+                | LocalEndpoint::OpenApi => Err(Refused::not_found()),
             }
         })
     }

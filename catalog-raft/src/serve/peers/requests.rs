@@ -161,10 +161,23 @@ impl Reply {
     async fn request(&self, peers: &Peers, request: Request, audit_events: AuditEvents) {
         let Peers { proposals, reads, security, .. } = peers;
         let response = match request {
-            Request::Submit { commands, wait_ms } => match proposals.submit(commands, wait(wait_ms)).await {
-                Ok(answers) => Response::Submitted(Submitted { leader: reads.id(), answers }),
-                Err(refusal) => Response::Refused(refusal),
-            },
+            Request::Submit { commands, wait_ms } => {
+                let logged: Vec<_> = commands.iter().filter(|_| peers.log_requests).map(|command| command.id).collect();
+                match proposals.submit(commands, wait(wait_ms)).await {
+                    Ok(answers) => {
+                        for (command, answer) in logged.iter().zip(&answers) {
+                            tracing::info!(%command, revision = answer.version.revision, "decided a command");
+                        }
+                        Response::Submitted(Submitted { leader: reads.id(), answers })
+                    }
+                    Err(refusal) => {
+                        logged
+                            .iter()
+                            .for_each(|command| tracing::info!(%command, "did not decide a command: {refusal}"));
+                        Response::Refused(refusal)
+                    }
+                }
+            }
             Request::Read { scope, at, wait_ms } => {
                 let parts = reads.read_v2(&scope, at, wait(wait_ms)).await;
                 self.parts(reads, parts).await;

@@ -68,7 +68,10 @@ pub(super) async fn serve(
         }
         tokio::select! {
             changed = progress.changed() => if changed.is_err() { return Ok(()) },
-            () = tokio::time::sleep(Duration::from_millis(WATCH_IDLE_MS)) => is_idle = true,
+            () = tokio::time::sleep(Duration::from_millis(WATCH_IDLE_MS)) => match reads.left_behind() {
+                Some(stall) => return Err(io::Error::other(stall.to_string())),
+                None => is_idle = true,
+            },
             frame = reader.next() => match frame? {
                 Some(frame) => return Err(unexpected(frame.kind)),
                 None => return Ok(()),

@@ -100,11 +100,9 @@ impl State {
     fn flush_sums(&self) {
         let (db, sales) = (self.db.raw(), self.db.cf(column_family(Table::Sales)));
         let buffered = db.property_int_value_cf(sales, "rocksdb.num-entries-active-mem-table");
-        let mut options = rocksdb::FlushOptions::default();
-        options.set_wait(false);
         if buffered.is_ok_and(|rows| rows > Some(MAX_BUFFERED_SUMS))
             && !self.db.space().is_low()
-            && let Err(error) = db.flush_cf_opt(sales, &options)
+            && let Err(error) = self.db.flush(column_family(Table::Sales), false)
         {
             tracing::warn!("the index of sales could not be flushed: {error}");
         }

@@ -1,0 +1,105 @@
+//! Knows which syncs have not returned yet. A disk that hangs reports no error, so only their age shows it.
+
+use std::{
+    fmt,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use tokio::time::Instant;
+
+/// The disk counts as stalled while a sync is older than this. Healthy virtual disks pause for some hundred milliseconds.
+const STALL: Duration = Duration::from_secs(2);
+
+/// The unfinished syncs of a replica.
+#[derive(Debug, Default)]
+pub struct Syncs(Mutex<Times>);
+
+#[derive(Debug, Default)]
+struct Times {
+    /// When each unfinished sync began.
+    running: Vec<Instant>,
+    last_ended: Option<Instant>,
+}
+
+/// A sync that runs until this is dropped.
+#[derive(Debug)]
+pub struct RunningSync<'a>(&'a Syncs, Instant);
+
+/// The disk has not finished a sync for this long.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Stall(pub Duration);
+
+impl Syncs {
+    /// Notes that a sync begins.
+    #[must_use]
+    pub fn begin(&self) -> RunningSync<'_> {
+        let now = Instant::now();
+        self.lock().running.push(now);
+        RunningSync(self, now)
+    }
+
+    /// The age of the oldest unfinished sync, if there is one.
+    pub fn oldest(&self) -> Option<Duration> {
+        self.lock().running.iter().min().map(Instant::elapsed)
+    }
+
+    /// Whether the disk is stalled.
+    pub fn stall(&self) -> Option<Stall> {
+        self.oldest().filter(|age| *age > STALL).map(Stall)
+    }
+
+    /// Whether the disk is stalled, or half-way there. Replicas that share a disk then do not hand over to each other.
+    pub fn is_slow(&self) -> bool {
+        self.oldest().is_some_and(|age| age > STALL / 2)
+    }
+
+    /// Whether no sync has run for `time`.
+    pub fn is_idle_for(&self, time: Duration) -> bool {
+        let times = self.lock();
+        times.running.is_empty() && times.last_ended.is_none_or(|at| at.elapsed() >= time)
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Times> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Drop for RunningSync<'_> {
+    fn drop(&mut self) {
+        let mut times = self.0.lock();
+        if let Some(own) = times.running.iter().position(|began| *began == self.1) {
+            times.running.swap_remove(own);
+        }
+        times.last_ended = Some(Instant::now());
+    }
+}
+
+impl fmt::Display for Stall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "the disk has not finished a sync for {} s: check the disk and its machine", self.0.as_secs())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::time::advance;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_an_unfinished_sync_stalls_the_disk() {
+        let syncs = Syncs::default();
+        let hung = syncs.begin();
+        advance(STALL).await;
+        assert!(syncs.is_slow() && syncs.stall().is_none());
+        drop(syncs.begin());
+        advance(STALL).await;
+        assert_eq!(syncs.stall(), Some(Stall(STALL * 2)), "another sync has ended, but not this one");
+        assert!(!syncs.is_idle_for(STALL));
+        drop(hung);
+        assert!(!syncs.is_slow() && syncs.stall().is_none() && !syncs.is_idle_for(STALL));
+        advance(STALL).await;
+        assert!(syncs.is_idle_for(STALL));
+    }
+}

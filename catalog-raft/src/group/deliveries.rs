@@ -1,0 +1,113 @@
+//! Runs the sender of webhooks while this replica leads.
+
+use std::{sync::Arc, time::Duration};
+
+use catalog_model::{
+    CommandId, KeyOrigin, Revision,
+    v2::{Action, Command, Data, PausedBy, ReadScope, Webhook, WebhookProgress},
+};
+use cluster_config::webhooks::Guard;
+use tokio::{
+    sync::watch,
+    time::{Instant, sleep},
+};
+use webhooks::{Counters, Http, Store, Subscription};
+
+use super::{
+    hold_clock::leadership,
+    proposals::{Proposals, now_ms},
+    reads::Reads,
+};
+use crate::state::{Raft, State};
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const TIMEOUT: Duration = Duration::from_secs(2);
+
+struct Leader {
+    state: Arc<State>,
+    proposals: Proposals,
+}
+
+/// Runs as long as the replica does.
+pub async fn run(raft: Raft, reads: Reads, proposals: Proposals, guard: Guard) {
+    let leader = Arc::new(Leader { state: reads.state().clone(), proposals });
+    let has_work = || leadership(&raft) == Some(true) && reads.fault().get().is_none() && !leader.ids().is_empty();
+    loop {
+        sleep(POLL_INTERVAL).await;
+        // A new leader may not have applied the last pause or removal yet.
+        let deadline = Instant::now() + TIMEOUT;
+        let catch_up = async { reads.wait_for(reads.confirm_read_index(deadline).await?, deadline).await };
+        if has_work() && catch_up.await.is_ok() {
+            let until_deposed = async {
+                while has_work() {
+                    sleep(POLL_INTERVAL).await;
+                }
+            };
+            tokio::select! {
+                () = webhooks::run(leader.clone(), Http::new(guard.clone())) => {}
+                () = until_deposed => {}
+            }
+        }
+    }
+}
+
+/// A line for each subscription that has stopped delivering although nobody has asked for that.
+pub fn warnings(state: &State) -> Vec<String> {
+    let warning = |webhook: Webhook| {
+        let id = webhook.id;
+        let resume = format!("no event is lost; continue with catalogctl webhook resume {id}");
+        match webhook.paused_by {
+            Some(PausedBy::Receiver) => {
+                Some(format!("webhook {id} is paused, because its receiver answered 410: {resume}"))
+            }
+            Some(PausedBy::Restore) => Some(format!("webhook {id} is paused since the restore: {resume}")),
+            _ if webhook.state(now_ms()) == "failing" => {
+                Some(format!("webhook {id} is failing, and is retried: {}", webhook.health.last_failure?.error?))
+            }
+            _ => None,
+        }
+    };
+    state.webhooks().into_iter().flat_map(|(_, all)| all).filter_map(warning).collect()
+}
+
+impl Store for Leader {
+    fn ids(&self) -> Vec<CommandId> {
+        self.state.webhooks_to_send()
+    }
+
+    fn subscription(&self, id: CommandId) -> Option<Subscription> {
+        let stored = self.state.webhook(id)?;
+        let previous = stored.previous.filter(|(_, until_ms)| now_ms() < *until_ms).map(|(secret, _)| secret);
+        Some(Subscription { webhook: stored.webhook, secrets: [stored.secret].into_iter().chain(previous).collect() })
+    }
+
+    fn revisions(&self) -> watch::Receiver<Revision> {
+        self.state.history().progress()
+    }
+
+    // Not in the pool for expensive reads: that rests while many orders come, which is when there are most events.
+    fn read(&self, scope: &ReadScope) -> Option<Data> {
+        if let ReadScope::Changes(query) = scope {
+            let (view, group) = self.state.view_for_changes().ok()??;
+            return Some(Data::Changes(view.changes(group, query)));
+        }
+        let at_least = self.state.written_revision().ok()?;
+        Some(self.state.read_reports(scope, at_least, None).ok()?.1)
+    }
+
+    async fn report(&self, reports: Vec<WebhookProgress>) -> bool {
+        let issued_at = self.state.applied();
+        let command = |report| {
+            Command::new(CommandId::new(), KeyOrigin::Made, issued_at, Action::ReportWebhook(Box::new(report)))
+        };
+        self.proposals.submit(reports.into_iter().map(command).collect(), TIMEOUT).await.is_ok()
+    }
+
+    fn now_ms(&self) -> u64 {
+        now_ms()
+    }
+
+    fn counters(&self) -> &Counters {
+        &self.state.db().metrics().webhooks
+    }
+}

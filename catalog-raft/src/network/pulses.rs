@@ -1,0 +1,59 @@
+//! While this replica leads, sends a pulse to every other voter several times per heartbeat. `silence.rs` counts the missing ones.
+//!
+//! Pulses have a thread of their own, so a leader that is only busy keeps sending them. An older replica closes the connection, and
+//! never has evidence of silence.
+
+use std::{io, sync::Arc, time::Duration};
+
+use catalog_model::encoding::encode;
+use catalog_net::frame::{Purpose, write_frame};
+use openraft::{ServerState, async_runtime::watch::WatchReceiver};
+use tokio::{task::JoinSet, time::sleep};
+
+use super::{channel::Destination, identity::Identity, wire::kind};
+use crate::{disk::codec::StoredVote, state::Raft, threads};
+
+/// Pulses within the shortest election timeout.
+const PER_ELECTION_TIMEOUT: u32 = 8;
+/// The pause after a connection has failed.
+const RECONNECT_PAUSE: Duration = Duration::from_millis(250);
+
+/// The time between two pulses.
+pub(super) fn interval(raft: &Raft) -> Duration {
+    Duration::from_millis(raft.config().election_timeout_min) / PER_ELECTION_TIMEOUT
+}
+
+/// Sends the pulses of the replica `own` until Raft ends.
+///
+/// # Errors
+/// The system has no thread left.
+pub fn start_pulses(own: Arc<Identity>, raft: &Raft) -> io::Result<()> {
+    let (mut server, interval) = (raft.server_metrics(), interval(raft));
+    threads::spawn_apart("pulses", async move {
+        loop {
+            let now = server.borrow_watched().clone();
+            let membership = now.membership_config.membership();
+            let mut senders = JoinSet::new();
+            for target in membership.voter_ids().filter(|id| *id != own.id && now.state == ServerState::Leader) {
+                let Some(peer) = membership.get_node(&target).cloned() else { continue };
+                let to = Destination { own: own.clone(), target, peer, purpose: Purpose::RaftVote };
+                senders.spawn(send(to, now.vote.into(), interval));
+            }
+            if server.changed().await.is_err() {
+                return;
+            }
+        }
+    })
+}
+
+async fn send(to: Destination, vote: StoredVote, interval: Duration) {
+    let pulse = encode(&vote);
+    loop {
+        if let Ok(mut connected) = to.clone().connect().await {
+            while write_frame(&mut connected.writer, kind::PULSE, &pulse).await.is_ok() {
+                sleep(interval).await;
+            }
+        }
+        sleep(RECONNECT_PAUSE).await;
+    }
+}

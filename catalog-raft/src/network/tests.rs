@@ -1,0 +1,87 @@
+//! A real Raft as a follower, and what it makes of a leader's messages.
+
+use std::{sync::Arc, time::Duration};
+
+use catalog_model::encoding::encode;
+use openraft::{Config, EntryPayload, entry::RaftEntry};
+
+use super::{
+    Identity, Network, heartbeats,
+    wire::{AppendAnswer, AppendFrame, AppendRequest},
+};
+use crate::{
+    disk::{
+        Db,
+        codec::{StoredEntry, StoredLogId, StoredVote},
+    },
+    log::{LogStore, testing::id},
+    raft::{Entry, LogId, Vote},
+    state::{Raft, StateMachine},
+};
+
+/// Replica 2, which never stands for election, and so connects to nobody.
+async fn follower(db: &Db) -> Raft {
+    let identity = Identity {
+        cluster: "shop".into(),
+        name: "catalog-2".into(),
+        id: 2,
+        incarnation: db.incarnation(),
+        since_ms: 0,
+        group: Default::default(),
+        transport: Default::default(),
+    };
+    let config = Arc::new(Config { enable_elect: false, ..Config::default() }.validate().unwrap());
+    let (log, machine) = (LogStore::open(db.clone(), 1 << 20).unwrap(), StateMachine::open(db.clone()).unwrap());
+    Raft::new(2, config, Network::new(Arc::new(identity)), log, machine).await.unwrap()
+}
+
+fn append(term: u64, prev: Option<LogId>, entries: &[LogId], commit: Option<LogId>) -> AppendRequest {
+    let entries = entries.iter().map(|id| Entry::new(*id, EntryPayload::Blank)).collect();
+    AppendRequest { vote: Vote::new_committed(term, 1), prev_log_id: prev, entries, leader_commit: commit }
+}
+
+/// The bytes that release 1.0.0 sends.
+fn unguarded(request: &AppendRequest) -> Vec<u8> {
+    let ids = [request.prev_log_id, request.leader_commit].map(|id| id.map(StoredLogId::from));
+    encode(&(StoredVote::from(request.vote), ids, request.entries.iter().map(StoredEntry::from).collect::<Vec<_>>()))
+}
+
+/// The index that a new follower takes for committed after `request`.
+async fn committed_after(request: AppendRequest) -> Option<u64> {
+    let dir = tempfile::tempdir().unwrap();
+    let raft = follower(&Db::open(dir.path()).unwrap()).await;
+    assert!(raft.append_entries(request).await.unwrap().is_success());
+    let committed = raft.with_raft_state(|state| state.local_committed().map(|id| id.index)).await.unwrap();
+    raft.shutdown().await.unwrap();
+    committed
+}
+
+/// Replica 1 wrote entries in term 1, had them replaced in term 2, and leads again in term 3. Its task of term 1 is still sending.
+#[tokio::test]
+async fn a_later_terms_commit_index_commits_no_entry_of_an_earlier_leader() {
+    let entries = [id(1, 0), id(1, 1), id(1, 2)];
+    let raced = || append(1, None, &entries, Some(id(3, 5)));
+    assert_eq!(committed_after(raced()).await, Some(2), "openraft alone commits the replaced entries");
+    assert_eq!(committed_after(AppendFrame::decode(&unguarded(&raced())).unwrap()).await, None);
+    assert_eq!(AppendFrame::encode(&raced()), unguarded(&append(1, None, &entries, None)), "for a follower of 1.0.0");
+    let regular = append(1, None, &entries, Some(id(1, 1)));
+    assert_eq!(committed_after(AppendFrame::decode(&AppendFrame::encode(&regular)).unwrap()).await, Some(1));
+}
+
+#[tokio::test]
+async fn heartbeats_report_a_lost_entry_a_later_vote_and_a_stalled_disk() {
+    let dir = tempfile::tempdir().unwrap();
+    let db = Db::open(dir.path()).unwrap();
+    let raft = follower(&db).await;
+    raft.append_entries(append(2, None, &[id(2, 0), id(2, 1)], None)).await.unwrap();
+    let answer = async |term, prev| heartbeats::answer(&raft, &db, append(term, Some(prev), &[], None)).await;
+    assert_eq!(answer(2, id(2, 1)).await.unwrap(), AppendAnswer::Matching(Some(id(2, 1).into())));
+    assert_eq!(answer(2, id(2, 2)).await.unwrap(), AppendAnswer::Conflict(id(2, 2).into()));
+    assert_eq!(answer(1, id(1, 0)).await.unwrap(), AppendAnswer::HigherVote(Vote::new_committed(2, 1).into()));
+    let hung = db.syncs().begin();
+    tokio::time::pause();
+    tokio::time::advance(Duration::from_secs(3)).await;
+    assert!(answer(2, id(2, 1)).await.unwrap_err().to_string().contains("has not finished a sync"));
+    drop(hung);
+    raft.shutdown().await.unwrap();
+}

@@ -1,0 +1,85 @@
+//! Downloads, decrypts and checks the objects of an archive.
+
+use std::{
+    fs::{self, File},
+    io::{self, BufReader, BufWriter, ErrorKind, Seek, Write},
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, ensure};
+use archive::{BaseName, HistoryId, Identities, Segment, SegmentName, Store};
+
+use crate::{disk::codec::decode_entry, raft::Entry};
+
+/// An archive and its keys.
+pub(super) struct Source {
+    pub store: Store,
+    pub identities: Identities,
+}
+
+/// The content of a segment.
+pub(super) struct Entries {
+    pub entries: Vec<Entry>,
+    /// The state hash after the last one, if it is known.
+    pub state_hash: Option<u128>,
+}
+
+impl Source {
+    /// Puts a base into `folder` as a backup.
+    pub async fn base(&self, name: &BaseName, folder: &Path) -> anyhow::Result<PathBuf> {
+        let mut object = BufWriter::new(tempfile::tempfile_in(folder)?);
+        self.store.read(&name.key(), &mut object).await?;
+        let mut object = object.into_inner()?;
+        object.rewind()?;
+        let path = folder.join("base");
+        let unpacked = (|| {
+            let mut backup = BufWriter::new(File::create(&path)?);
+            io::copy(&mut self.identities.decrypt(BufReader::new(object), name.is_encrypted)?, &mut backup)?;
+            backup.flush()?;
+            snapshot_file::check(File::open(&path)?)?;
+            let (revision, state) = snapshot_file::peek_state(File::open(&path)?)?;
+            if (revision, HistoryId::of(state.group)) != (name.revision, Some(name.history)) {
+                let why = format!("it is another base: revision {revision} of history {:032x}", state.group);
+                return Err(io::Error::new(ErrorKind::InvalidData, why));
+            }
+            Ok(())
+        })();
+        if unpacked.is_err() {
+            let _ = fs::remove_file(&path);
+        }
+        unpacked.with_context(|| self.unusable(&name.key()))?;
+        Ok(path)
+    }
+
+    /// The entries of a segment.
+    pub async fn segment(&self, name: &SegmentName) -> anyhow::Result<Entries> {
+        let mut object = Vec::new();
+        self.store.read(&name.key(), &mut object).await?;
+        let unusable = || self.unusable(&name.key());
+        let Segment { entries, state_hash, .. } =
+            Segment::unpack(name, &object, &self.identities).with_context(unusable)?;
+        let entries =
+            entries.iter().map(|entry| decode_entry(entry)).collect::<io::Result<Vec<_>>>().with_context(unusable)?;
+        let is_in_order = entries.iter().map(|entry| entry.log_id.index).eq(name.first..=name.last);
+        ensure!(is_in_order, "{}: its entries are out of order", unusable());
+        Ok(Entries { entries, state_hash })
+    }
+
+    fn unusable(&self, key: &str) -> String {
+        format!("{}/{key} cannot be used", self.store)
+    }
+}
+
+/// Whether the object itself is at fault, rather than a key, the network or this machine's disk.
+pub(super) fn is_damage(error: &anyhow::Error) -> bool {
+    let kind = error.downcast_ref::<io::Error>().map(io::Error::kind);
+    matches!(kind, Some(ErrorKind::InvalidData | ErrorKind::UnexpectedEof))
+}
+
+/// Adds to the error of a damaged segment how to do without it.
+pub(super) fn with_advice(error: anyhow::Error, last_good: u64) -> anyhow::Error {
+    if !is_damage(&error) {
+        return error;
+    }
+    anyhow::anyhow!("{error:#}. Put back a good copy, or recover what is before it with --until {last_good}")
+}

@@ -1,0 +1,81 @@
+//! The folder in which a rescue or a recovery builds a state, and from which its backup is written.
+
+use std::{
+    ffi::OsString,
+    fs::{self, DirBuilder, File},
+    io::{self, Read},
+    os::unix::fs::DirBuilderExt,
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, ensure};
+use server_kit::output::note;
+use snapshot_file::BackupWriter;
+use tempfile::NamedTempFile;
+
+use crate::disk::sync_dir;
+
+/// Bytes of a snapshot that are read at once.
+const CHUNK_BYTES: u64 = 1 << 20;
+
+/// A folder beside the backup that is to be written. Removed when this is dropped.
+#[derive(Debug)]
+pub struct WorkFolder {
+    folder: PathBuf,
+    backup: PathBuf,
+}
+
+impl WorkFolder {
+    /// Creates `BACKUP.work`.
+    ///
+    /// # Errors
+    /// It exists, or cannot be made.
+    pub fn beside(backup: &Path) -> anyhow::Result<Self> {
+        let mut name = backup.file_name().map_or_else(OsString::new, OsString::from);
+        name.push(".work");
+        let folder = parent(backup).join(name);
+        ensure!(!folder.exists(), "{} is left from an earlier attempt: remove it first", folder.display());
+        let made = DirBuilder::new().recursive(true).mode(0o700).create(&folder);
+        made.with_context(|| format!("{} cannot be made", folder.display()))?;
+        Ok(Self { folder, backup: backup.to_owned() })
+    }
+
+    /// The folder.
+    pub fn path(&self) -> &Path {
+        &self.folder
+    }
+
+    /// Writes a snapshot as the backup, durably and readable by its owner alone.
+    ///
+    /// # Errors
+    /// The files'. Also if the backup exists by now.
+    pub fn publish(&self, snapshot: &Path) -> io::Result<()> {
+        let snapshot = File::open(snapshot)?;
+        let next_chunk = || {
+            let mut chunk = Vec::new();
+            (&snapshot).take(CHUNK_BYTES).read_to_end(&mut chunk).map(|_| chunk)
+        };
+        let mut chunk = next_chunk()?;
+        let mut writer = BackupWriter::new(NamedTempFile::new_in(&self.folder)?, &chunk)?;
+        while !chunk.is_empty() {
+            writer.write_all(&chunk)?;
+            chunk = next_chunk()?;
+        }
+        let draft = writer.finish()?;
+        draft.as_file().sync_all()?;
+        draft.persist_noclobber(&self.backup)?;
+        sync_dir(parent(&self.backup))
+    }
+}
+
+impl Drop for WorkFolder {
+    fn drop(&mut self) {
+        if let Err(error) = fs::remove_dir_all(&self.folder) {
+            note(format_args!("{} cannot be removed: {error}", self.folder.display()));
+        }
+    }
+}
+
+fn parent(file: &Path) -> &Path {
+    file.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
