@@ -6,16 +6,20 @@ use std::{
     time::Duration,
 };
 
+pub use archive::{Archive, ArchiveUrl};
 pub use check::is_loopback;
 use check::{host, is_unspecified};
 use raw::RawLayout;
 pub use security::{Right, Roles, Tls};
+pub use webhooks::{PUBLIC, Webhooks};
 
+mod archive;
 mod check;
 pub mod edit;
 mod origin;
 mod raw;
 mod security;
+mod webhooks;
 
 /// A validated layout.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -35,6 +39,8 @@ pub struct Layout {
     pub items: Option<PathBuf>,
     /// The currency that a new store starts with, and that of the prices in `items`. TOML `currency`.
     pub currency: Option<money::Currency>,
+    /// Whether replicas that are all empty found a new store. TOML `allow_new_store`, default true.
+    pub allows_new_store: bool,
     /// Settings of Raft. TOML table `raft`.
     pub raft: RaftTimes,
     /// Longest time for a request, including all retries. TOML `deadline_ms`, default 5000.
@@ -57,9 +63,15 @@ pub struct Layout {
     /// Other origins whose web pages may read and write here, in the form that browsers use: `https://shop.example`.
     /// TOML `allowed_origins`, default none.
     pub allowed_origins: Vec<String>,
+    /// The origins from which the shop's page loads pictures, in the same form. TOML `image_origins`, default none.
+    pub image_origins: Vec<String>,
+    /// Where webhooks may be sent. TOML table `webhooks`; without it nowhere.
+    pub webhooks: Webhooks,
     /// Whether the group stays at its level after an upgrade until somebody finishes it: `catalogctl upgrade finish`. TOML
     /// `upgrade = "hold"`; default `"finish"`, which does so by itself after a day.
     pub holds_upgrades: bool,
+    /// Continuous backup. TOML table `archive`; without it there is none.
+    pub archive: Option<Archive>,
     /// Ids of removed replicas, which are never used again. TOML `retired`, default none.
     pub retired: Vec<u64>,
     /// The replicas, by id from 1. TOML `[[catalog]]`.
@@ -203,7 +215,7 @@ impl Layout {
         }
     }
 
-    /// The same layout as TOML with other addresses, without TLS and roles.
+    /// The same layout as TOML with other addresses, without TLS, roles and archive.
     /// `addresses` has the client and peer address of each catalog, then
     /// one address per order server and per front end.
     ///
@@ -260,6 +272,11 @@ impl Layout {
     /// `http` or `https`: the one that all servers answer, also while they change over.
     pub fn scheme(&self) -> &'static str {
         if self.is_tls_only() { "https" } else { "http" }
+    }
+
+    /// Every `host:port` at which a node is reached or listens.
+    pub(crate) fn own_addresses(&self) -> impl Iterator<Item = &str> {
+        self.addresses().chain(self.listen_addresses()).map(|(_, address)| address)
     }
 
     /// Each node with each address at which others reach it.

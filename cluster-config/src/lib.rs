@@ -3,5 +3,6 @@
 pub mod file;
 pub mod layout;
 pub mod syntax;
+pub mod webhooks;
 
-pub use layout::{CatalogNode, EdgeNode, Error, Layout, LogFormat, RaftTimes, Right, Roles, Tls};
+pub use layout::{Archive, ArchiveUrl, CatalogNode, EdgeNode, Error, Layout, LogFormat, RaftTimes, Right, Roles, Tls};

@@ -1,12 +1,15 @@
 //! The commands of the program, one file each, and how they resolve node names.
 
+mod archiver;
 pub mod compose;
 pub mod down;
 pub mod logs;
+mod majority;
 mod membership;
 pub mod replicas;
 pub mod restart;
 pub mod restore;
+mod services;
 pub mod serving;
 pub mod signals;
 pub mod status;
@@ -15,7 +18,7 @@ pub mod up;
 
 use anyhow::{Context, ensure};
 use http_api::hint::TOOL;
-use local_cluster::launch::Cluster;
+use local_cluster::launch::{ARCHIVER, Cluster};
 
 use crate::probe;
 
@@ -24,6 +27,7 @@ async fn resolve(cluster: &Cluster, name: &str) -> anyhow::Result<Vec<String>> {
     let nodes = cluster.nodes();
     match name {
         "all" => Ok(nodes),
+        ARCHIVER if cluster.layout.archive.is_some() => Ok(vec![name.to_owned()]),
         "leader" => {
             let statuses = probe::statuses(cluster).await;
             let (leader, _) = probe::leader(&statuses).with_context(|| {

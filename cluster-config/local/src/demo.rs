@@ -113,7 +113,13 @@ pub async fn run(target: Target<'_>, run_dir: &Path, story: Story<'_>) -> anyhow
 async fn clear(home: &Path) -> anyhow::Result<()> {
     let layout = home.join("layout.toml");
     if let (Some(selector), true) = (layout.to_str(), layout.is_file()) {
-        end(&Cluster { layout: Layout::load(selector)?, selector: selector.into(), run_dir: home.into() }).await?;
+        end(&Cluster {
+            layout: Layout::load(selector)?,
+            selector: selector.into(),
+            run_dir: home.into(),
+            is_installed: false,
+        })
+        .await?;
     }
     match std::fs::remove_dir_all(home) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
@@ -136,7 +142,7 @@ fn prepare(selector: &str, home: &Path) -> anyhow::Result<Cluster> {
         .and_then(|()| std::fs::write(&path, text))
         .with_context(|| format!("cannot write {}", path.display()))?;
     let selector = path.to_str().context("the run folder's path must be UTF-8")?.to_owned();
-    Ok(Cluster { layout: Layout::load(&selector)?, selector, run_dir: PathBuf::from(home) })
+    Ok(Cluster { layout: Layout::load(&selector)?, selector, run_dir: PathBuf::from(home), is_installed: false })
 }
 
 /// Stops all servers of the run folder, also those of another layout.

@@ -32,6 +32,8 @@ use cluster_config::layout::{self, Layout};
 
 /// The servers' programs.
 pub const BINARIES: [&str; 3] = ["catalog-raft", "order", "frontend"];
+/// The name of `catalogctl archive run`. It starts and stops like a node, but has no port, so [`Cluster::nodes`] lacks it.
+pub const ARCHIVER: &str = "archiver";
 /// Pause between two checks of a process, a lock or a port.
 const POLL: Duration = Duration::from_millis(5);
 /// How long a start waits for another start of the same node.
@@ -50,6 +52,8 @@ pub struct Cluster {
     pub selector: String,
     /// Folder of the data, logs, pid files, and the installed programs in `bin/`.
     pub run_dir: PathBuf,
+    /// Whether something else, such as systemd, starts its servers. Then `run_dir` says nothing about them.
+    pub is_installed: bool,
 }
 
 /// How the start of one node differs from that of the others.
@@ -59,12 +63,15 @@ pub struct Overrides {
     pub selector: Option<String>,
     /// Added to the environment.
     pub environment: Vec<(OsString, OsString)>,
+    /// Added to the arguments.
+    pub arguments: Vec<OsString>,
 }
 
 /// How to run a node of the layout, where it listens, and where it answers HTTP.
 struct Node<'a> {
     binary: &'static str,
-    id: u64,
+    /// `None` for the archiver.
+    id: Option<u64>,
     addresses: Vec<&'a str>,
     answers: &'a str,
 }
@@ -77,11 +84,14 @@ impl Cluster {
 
     /// `host:port` at which a node itself answers HTTP.
     pub fn address(&self, node: &str) -> Option<&str> {
-        self.find(node).ok().map(|node| node.answers)
+        self.find(node).ok().map(|node| node.answers).filter(|address| !address.is_empty())
     }
 
     /// Whether a node's address belongs to this machine, so that the node can be started here.
     pub fn is_local(&self, node: &str) -> bool {
+        if self.is_installed {
+            return false;
+        }
         let resolved = self.address(node).and_then(|address| address.to_socket_addrs().ok()).into_iter().flatten();
         // Port 0: only the address matters here.
         resolved.into_iter().any(|at| at.ip().is_loopback() || TcpListener::bind((at.ip(), 0)).is_ok())
@@ -127,14 +137,17 @@ impl Cluster {
     fn run(&self, node: &str, overrides: &Overrides) -> anyhow::Result<Process> {
         let Node { binary, id, .. } = self.find(node)?;
         let program = self.program(binary);
+        // The archiver has no log but its output.
+        let file = format!("{node}.{}", if node == ARCHIVER { "log" } else { "out" });
         let output = OpenOptions::new()
             .create(true)
             .append(true)
-            .open(self.run_dir.join(format!("{node}.out")))
-            .with_context(|| format!("cannot write {node}.out in {}", self.run_dir.display()))?;
+            .open(self.run_dir.join(&file))
+            .with_context(|| format!("cannot write {file} in {}", self.run_dir.display()))?;
         let mut command = Command::new(&program);
         command
             .args(self.arguments(overrides.selector.as_ref().unwrap_or(&self.selector), id))
+            .args(&overrides.arguments)
             .envs(overrides.environment.iter().map(|(name, value)| (name, value)))
             .stdin(Stdio::null())
             .stdout(output.try_clone()?)
@@ -204,9 +217,10 @@ impl Cluster {
         self.run_dir.join("bin").join(binary)
     }
 
-    fn arguments(&self, selector: &str, id: u64) -> [OsString; 6] {
+    fn arguments(&self, selector: &str, id: Option<u64>) -> [OsString; 6] {
         let run_dir = self.run_dir.as_os_str().to_owned();
-        ["-c".into(), selector.into(), "-i".into(), id.to_string().into(), "--run-dir".into(), run_dir]
+        let (one, two) = id.map_or(("archive", "run".to_owned()), |id| ("-i", id.to_string()));
+        ["-c".into(), selector.into(), one.into(), two.into(), "--run-dir".into(), run_dir]
     }
 
     /// SIGKILL, and waits for the end. The node stays down.
@@ -286,10 +300,14 @@ impl Cluster {
 
     fn find(&self, node: &str) -> anyhow::Result<Node<'_>> {
         let layout = &self.layout;
+        // Also without [archive]: one that was started before the layout changed must be stopped.
+        if node == ARCHIVER {
+            return Ok(Node { binary: "catalogctl", id: None, addresses: Vec::new(), answers: "" });
+        }
         if let Some(found) = layout.catalogs.iter().find(|known| known.name == node) {
             return Ok(Node {
                 binary: BINARIES[0],
-                id: found.id,
+                id: Some(found.id),
                 addresses: vec![&found.listen_client, &found.listen_peer],
                 answers: layout::reachable(&found.listen_client, &found.client),
             });
@@ -297,7 +315,7 @@ impl Cluster {
         for (binary, nodes) in [(BINARIES[1], &layout.orders), (BINARIES[2], &layout.frontends)] {
             if let Some(found) = nodes.iter().find(|known| known.name == node) {
                 let answers = layout::reachable(&found.listen, &found.address);
-                return Ok(Node { binary, id: found.id, addresses: vec![&found.listen], answers });
+                return Ok(Node { binary, id: Some(found.id), addresses: vec![&found.listen], answers });
             }
         }
         bail!("there is no node {node}; the nodes are {}", self.nodes().join(", "))

@@ -20,7 +20,8 @@ mod programs;
 #[derive(Debug, Parser)]
 #[command(name = "cluster-config", version)]
 struct Cli {
-    /// The layout: the number of an included one (1 to 4), or a path. Default: the layout that runs here, or 4.
+    /// The layout: the number of an included one (1 to 4), or a path. Default: the layout that runs here. Without one, `up` takes 4,
+    /// and `status`, `replace`, `add` and `remove` take /etc/catalog-store/layout.toml.
     #[arg(short = 'c', long = "config", global = true)]
     config: Option<String>,
     /// Folder of data, logs, pid files and installed programs.
@@ -273,7 +274,8 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
         say!("nothing is running");
         return Ok(ExitCode::SUCCESS);
     }
-    let cluster = run_folder::open(config, &cli.run_dir)?;
+    let open = if matches!(cli.command, Command::Status { .. }) { run_folder::open_or_named } else { run_folder::open };
+    let cluster = open(config, &cli.run_dir)?;
     match &cli.command {
         Command::Up { .. }
         | Command::Clean

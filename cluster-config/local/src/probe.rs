@@ -44,6 +44,12 @@ pub struct Status {
     /// The voters. Empty before the group is founded.
     #[serde(default, skip_serializing)]
     pub voters: Vec<u64>,
+    /// What an operator should mend.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+    /// How far the archive has come, if there is one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub archive: Option<server_kit::archive_status::ArchiveStatus>,
 }
 
 /// An HTTP response.

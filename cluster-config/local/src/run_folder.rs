@@ -7,7 +7,7 @@ use cluster_config::{Layout, layout::edit};
 use http_api::hint::{LAYOUT, TOOL};
 use serde::{Deserialize, Serialize};
 
-use crate::launch::Cluster;
+use crate::launch::{BINARIES, Cluster};
 
 /// The file that remembers the layout.
 const FILE: &str = "cluster.json";
@@ -15,6 +15,8 @@ const FILE: &str = "cluster.json";
 const COPY: &str = "layout.toml";
 /// The layout if none is given.
 const DEFAULT_LAYOUT: &str = "4";
+/// The layout of the systemd units.
+pub const INSTALLED_LAYOUT: &str = "/etc/catalog-store/layout.toml";
 
 #[derive(Serialize, Deserialize)]
 struct Remembered {
@@ -53,15 +55,22 @@ pub fn open(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
     cluster(selector, run_dir)
 }
 
-/// As [`open`]. With `config` it also opens a run folder whose servers were started one by one, as on separate hosts.
+/// `layout` as a value of `-c`, unless it is missing. One that this user may not read counts, so that the error says so.
+pub fn installed(layout: &Path) -> Option<String> {
+    layout.try_exists().unwrap_or(true).then(|| layout.to_string_lossy().into_owned())
+}
+
+/// As [`open`]. If `run_dir` has no cluster, it opens the servers of the layout `config`, or else of the installed one.
 ///
 /// # Errors
 /// When there is no cluster or no such layout.
 pub fn open_or_named(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
-    match (config, remembered(run_dir)?) {
-        (Some(config), None) => cluster(absolute(config)?, run_dir),
-        _ => open(config, run_dir),
-    }
+    let named = config.map(absolute).transpose()?.or_else(|| installed(Path::new(INSTALLED_LAYOUT)));
+    let (Some(selector), None) = (named, remembered(run_dir)?) else { return open(config, run_dir) };
+    let cluster = cluster(selector, run_dir)?;
+    // Without programs in the run folder, no server was or can be started from there.
+    let is_installed = cluster.selector.parse::<u64>().is_err() && !run_dir.join("bin").join(BINARIES[0]).exists();
+    Ok(Cluster { is_installed, ..cluster })
 }
 
 /// The cluster to start in `run_dir`, with the layout `config`, else the remembered one, else 4.
@@ -104,9 +113,8 @@ pub fn rewrite(
     }
     let text = change(&text)?;
     let layout = Layout::parse(&text, &path)?;
-    std::fs::create_dir_all(&cluster.run_dir)
-        .and_then(|()| edit::save(&path, &text))
-        .with_context(|| format!("cannot write {}", path.display()))?;
+    let folder = if cluster.is_installed { Ok(()) } else { std::fs::create_dir_all(&cluster.run_dir) };
+    folder.and_then(|()| edit::save(&path, &text)).with_context(|| format!("cannot write {}", path.display()))?;
     if is_shipped {
         let selector = path.into_os_string().into_string();
         let selector = selector.map_err(|path| anyhow::anyhow!("{path:?}: the run folder's path must be UTF-8"))?;
@@ -149,7 +157,7 @@ fn remembered(run_dir: &Path) -> anyhow::Result<Option<Remembered>> {
 fn cluster(selector: String, run_dir: &Path) -> anyhow::Result<Cluster> {
     let layout = Layout::load(&selector)?;
     let run_dir = std::path::absolute(run_dir).context("the run folder has no absolute path")?;
-    Ok(Cluster { layout, selector, run_dir })
+    Ok(Cluster { layout, selector, run_dir, is_installed: false })
 }
 
 /// Keeps a number as it is and makes a path absolute, because servers and later commands run in other folders.

@@ -26,7 +26,7 @@ fn cluster(folder: &Path, script: &str) -> Cluster {
     }
     let selector = path.to_str().expect("UTF-8").to_owned();
     let layout = Layout::load(&selector).expect("a layout");
-    let cluster = Cluster { layout, selector, run_dir: folder.join("run") };
+    let cluster = Cluster { layout, selector, run_dir: folder.join("run"), is_installed: false };
     cluster.install_binaries(&built).expect("binaries");
     cluster
 }

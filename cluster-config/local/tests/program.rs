@@ -45,7 +45,7 @@ impl TestFolder {
         }
         let selector = path.to_str().expect("UTF-8").to_owned();
         let layout = Layout::load(&selector).expect("a layout");
-        let cluster = Cluster { layout, selector, run_dir: folder.path().join("run") };
+        let cluster = Cluster { layout, selector, run_dir: folder.path().join("run"), is_installed: false };
         Self { folder, cluster }
     }
 

@@ -21,6 +21,9 @@ pub(super) fn check(layout: &Layout) -> Result<(), String> {
     if layout.catalogs.is_empty() {
         return Err("there is no catalog: add at least one [[catalog]] with id, client and peer".into());
     }
+    for entry in layout.webhooks.allow.iter().filter(|entry| *entry != super::PUBLIC) {
+        host(entry).map_err(|why| format!("[webhooks] `allow`: `{entry}` {why}, or \"public\""))?;
+    }
     check_ids("catalog", layout.catalogs.iter().map(|node| node.id))?;
     check_ids("order", layout.orders.iter().map(|node| node.id))?;
     check_ids("frontend", layout.frontends.iter().map(|node| node.id))?;
@@ -28,6 +31,7 @@ pub(super) fn check(layout: &Layout) -> Result<(), String> {
         let id = node.id;
         return Err(format!("[[catalog]]: id {id} is `retired`, and an id is never used again; give it a new one"));
     }
+    layout.archive.iter().try_for_each(|archive| archive.check())?;
     check_addresses(layout)?;
     check_certificates(layout)?;
     check_times(layout)?;

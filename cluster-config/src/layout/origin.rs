@@ -3,13 +3,13 @@
 use url::Url;
 
 /// Normalizes an origin to the form that browsers send: lower case, without the scheme's default port.
-pub(super) fn parse(text: &str) -> Result<String, String> {
-    let refused = |why: &str| Err(format!("`allowed_origins`: `{text}` {why}"));
+pub(super) fn parse(key: &str, text: &str) -> Result<String, String> {
+    let refused = |why: &str| Err(format!("`{key}`: `{text}` {why}"));
     if text == "null" {
         return refused("is what browsers send for any page that hides its origin; name the origin of a web server");
     }
     if text.contains('*') {
-        return refused("would let any page write; name each origin in full");
+        return refused("would allow too much; name each origin in full");
     }
     let Some(url) = Url::parse(text).ok().filter(|url| matches!(url.scheme(), "http" | "https")) else {
         return refused("is not an origin; write it as https://shop.example or http://127.0.0.1:8080");
@@ -17,6 +17,10 @@ pub(super) fn parse(text: &str) -> Result<String, String> {
     let origin = url.origin().ascii_serialization();
     if url.as_str().strip_suffix('/') != Some(&origin) {
         return refused(&format!("is more than an origin; write {origin}"));
+    }
+    // A URL may have these in its host, but they would end the origin in a header.
+    if origin.contains([';', ',', '\'', '"']) {
+        return refused("has a character that no host name has");
     }
     Ok(origin)
 }
@@ -34,7 +38,7 @@ mod tests {
             ("http://[0:0:0:0:0:0:0:1]:80", "http://[::1]"),
             ("https://bücher.example", "https://xn--bcher-kva.example"),
         ] {
-            assert_eq!(parse(written), Ok(normalized.to_owned()));
+            assert_eq!(parse("allowed_origins", written), Ok(normalized.to_owned()));
         }
     }
 
@@ -52,8 +56,9 @@ mod tests {
             ("*", "name each origin in full"),
             ("https://*.example", "name each origin in full"),
             ("null", "name the origin of a web server"),
+            ("https://a;script-src", "no host name has"),
         ] {
-            let refused = parse(written).expect_err(written);
+            let refused = parse("allowed_origins", written).expect_err(written);
             assert!(refused.starts_with(&format!("`allowed_origins`: `{written}` ")), "{refused}");
             assert!(refused.contains(words), "{refused}");
         }

@@ -4,7 +4,7 @@ use std::{path::Path, time::Duration};
 
 use serde::{Deserialize, Serialize};
 
-use super::{CatalogNode, EdgeNode, Layout, LogFormat, RaftTimes, Roles, Tls, origin};
+use super::{Archive, CatalogNode, EdgeNode, Layout, LogFormat, RaftTimes, Roles, Tls, Webhooks, origin};
 
 #[derive(Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
@@ -15,6 +15,8 @@ pub(super) struct RawLayout {
     insecure: bool,
     items: Option<std::path::PathBuf>,
     currency: Option<String>,
+    /// Written only if false: earlier releases refuse a key that they do not know.
+    allow_new_store: Option<bool>,
     #[serde(default)]
     raft: RawRaft,
     #[serde(default = "deadline_ms")]
@@ -35,6 +37,8 @@ pub(super) struct RawLayout {
     threads: usize,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     allowed_origins: Vec<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    image_origins: Vec<String>,
     #[serde(default, skip_serializing_if = "Upgrade::is_default")]
     upgrade: Upgrade,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -45,8 +49,10 @@ pub(super) struct RawLayout {
     order: Vec<RawEdge>,
     #[serde(default)]
     frontend: Vec<RawEdge>,
+    archive: Option<Archive>,
     tls: Option<Tls>,
     roles: Option<Roles>,
+    webhooks: Option<Webhooks>,
 }
 
 /// What happens after all replicas run a new release.
@@ -167,6 +173,7 @@ impl RawLayout {
                 .map(str::parse)
                 .transpose()
                 .map_err(|why| format!("`currency` is {why}"))?,
+            allows_new_store: self.allow_new_store.unwrap_or(true),
             raft: self.raft.into_times(),
             deadline: Duration::from_millis(self.deadline_ms),
             freshness: Duration::from_millis(self.freshness_ms),
@@ -176,8 +183,19 @@ impl RawLayout {
             log_requests: self.log_requests,
             log_format: self.log_format,
             threads: self.threads,
-            allowed_origins: self.allowed_origins.iter().map(|text| origin::parse(text)).collect::<Result<_, _>>()?,
+            allowed_origins: self
+                .allowed_origins
+                .iter()
+                .map(|text| origin::parse("allowed_origins", text))
+                .collect::<Result<_, _>>()?,
+            image_origins: self
+                .image_origins
+                .iter()
+                .map(|text| origin::parse("image_origins", text))
+                .collect::<Result<_, _>>()?,
+            webhooks: self.webhooks.unwrap_or_default(),
             holds_upgrades: self.upgrade == Upgrade::Hold,
+            archive: self.archive,
             retired: self.retired,
             catalogs,
             orders: edges("order", self.order, folder),
@@ -214,6 +232,7 @@ impl RawLayout {
             insecure: from.insecure,
             items: from.items.as_ref().map(std::path::absolute).transpose().map_err(|error| error.to_string())?,
             currency: from.currency.map(|currency| currency.to_string()),
+            allow_new_store: (!from.allows_new_store).then_some(false),
             raft: RawRaft {
                 heartbeat_ms: ms(raft.heartbeat),
                 election_min_ms: ms(raft.election_min),
@@ -232,13 +251,16 @@ impl RawLayout {
             log_format: from.log_format,
             threads: from.threads,
             allowed_origins: from.allowed_origins.clone(),
+            image_origins: from.image_origins.clone(),
             upgrade: if from.holds_upgrades { Upgrade::Hold } else { Upgrade::Finish },
             retired: from.retired.clone(),
             order: edges(&from.orders)?,
             frontend: edges(&from.frontends)?,
             catalog,
+            archive: None,
             tls: None,
             roles: None,
+            webhooks: Some(from.webhooks.clone()).filter(|webhooks| !webhooks.allow.is_empty()),
         };
         toml::to_string(&layout).map_err(|error| error.to_string())
     }

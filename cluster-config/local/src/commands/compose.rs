@@ -77,7 +77,7 @@ pub fn down(compose: &Compose, volumes: bool) -> anyhow::Result<()> {
 /// # Errors
 /// When its layout cannot be read.
 pub fn in_containers(compose: &Compose) -> anyhow::Result<Cluster> {
-    Ok(Cluster { layout: compose.layout()?, selector: String::new(), run_dir: "run".into() })
+    Ok(Cluster { layout: compose.layout()?, selector: String::new(), run_dir: "run".into(), is_installed: false })
 }
 
 /// Waits until every server is ready, and updates the addresses in `cluster`.

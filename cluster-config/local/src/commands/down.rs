@@ -6,7 +6,7 @@ use anyhow::{Context, bail, ensure};
 use http_api::hint::TOOL;
 use local_cluster::{
     containers::SECRETS,
-    launch::{Cluster, Process, supervised_in},
+    launch::{ARCHIVER, Cluster, Process, supervised_in},
 };
 use server_kit::say;
 
@@ -18,8 +18,8 @@ use crate::probe;
 /// # Errors
 /// When a process survives SIGKILL.
 pub async fn down(cluster: &Cluster) -> anyhow::Result<()> {
-    if supervised_in(&cluster.run_dir).is_empty() && !cluster.nodes().iter().any(|node| cluster.process(node).is_some())
-    {
+    let runs = cluster.nodes().iter().map(String::as_str).chain([ARCHIVER]).any(|node| cluster.process(node).is_some());
+    if supervised_in(&cluster.run_dir).is_empty() && !runs {
         ensure_none_left(cluster)?;
         say!("nothing is running");
         return Ok(());
@@ -46,7 +46,7 @@ fn ensure_none_left(cluster: &Cluster) -> anyhow::Result<()> {
 }
 
 /// Stops all servers and reports each through `say`. Front ends go first, so that no request is lost, then order
-/// servers, then catalogs. The leader is the last, so that it does not hand over to a replica that stops next.
+/// servers, the archiver, and catalogs. The leader is the last, so that it does not hand over to a replica that stops next.
 ///
 /// # Errors
 /// When a process survives SIGKILL.
@@ -55,6 +55,7 @@ pub async fn stop_in_order(cluster: &Cluster, say: impl Fn(String) + Sync) -> an
     let names = |nodes: &[cluster_config::EdgeNode]| nodes.iter().map(|node| node.name.clone()).collect::<Vec<_>>();
     stop_together(cluster, &names(&layout.frontends), &say)?;
     stop_together(cluster, &names(&layout.orders), &say)?;
+    stop_together(cluster, &[ARCHIVER.to_owned()], &say)?;
     let statuses = probe::statuses(cluster).await;
     let leader = probe::leader(&statuses).map(|(name, _)| name.to_owned());
     let catalogs = layout.catalogs.iter().map(|node| node.name.clone());
@@ -153,13 +154,14 @@ fn holds_programs(name: &OsStr) -> bool {
     name == "bin" || name.to_string_lossy().starts_with("built")
 }
 
-/// Whether this is a backup, or a folder with one. A replica's folder does not count: it would keep the data too.
+/// Whether this is a backup, a folder with one, or an archive. A replica's folder does not count: it would keep the data too.
 fn holds_backups(path: &Path) -> bool {
     let is_backup = |path: &Path| path.extension().is_some_and(|extension| extension == "backup");
     let id = path.file_name().and_then(|name| name.to_str()?.strip_prefix("catalog-"));
     let is_replica = id.is_some_and(|id| id.parse::<u64>().is_ok());
     let mut inside = std::fs::read_dir(path).into_iter().flatten().flatten();
-    is_backup(path) || (!is_replica && inside.any(|entry| is_backup(&entry.path())))
+    is_backup(path)
+        || (!is_replica && inside.any(|entry| is_backup(&entry.path()) || entry.path().join("base").is_dir()))
 }
 
 /// A node of `folder` that runs or is about to be restarted, whatever layout it belongs to.

@@ -21,7 +21,7 @@ use rustix::fs::{FlockOperation, flock};
 use server_kit::{say, security::transport};
 use tokio::time::sleep;
 
-use super::{serving::log_end, supervisor};
+use super::{services, serving::log_end, supervisor};
 use crate::probe;
 
 /// How long it may take to find the leader and get its answer, including an election.
@@ -53,9 +53,13 @@ pub(super) struct MembershipChange {
 
 impl MembershipChange {
     pub fn begin(cluster: Cluster) -> anyhow::Result<Self> {
-        std::fs::create_dir_all(&cluster.run_dir)?;
-        let path = cluster.run_dir.join("group.lock");
-        let lock = File::create(&path).with_context(|| format!("cannot write {}", path.display()))?;
+        let lock = if cluster.is_installed {
+            File::open(&cluster.selector).with_context(|| format!("cannot read {}", cluster.selector))?
+        } else {
+            std::fs::create_dir_all(&cluster.run_dir)?;
+            let path = cluster.run_dir.join("group.lock");
+            File::create(&path).with_context(|| format!("cannot write {}", path.display()))?
+        };
         if flock(&lock, FlockOperation::NonBlockingLockExclusive).is_err() {
             bail!("another command is changing the group: let it end, or end it; then run this one again");
         }
@@ -85,14 +89,26 @@ impl MembershipChange {
         }
         bail!(
             "the group cannot be changed without a quorum: a majority of its voters must answer, and of {} replicas \
-             {down} does not; first start the replicas that still have their disks ({TOOL} restart {NODE}NAME); {error}",
-            catalogs.len()
+             {down} does not; first start the replicas that still have their disks ({}); {error}",
+            catalogs.len(),
+            self.restart_hint()
         )
     }
 
     /// Fails if the leader does not hear from a majority of the voters. A leader that has lost its majority still
     /// answers, but commits nothing.
-    pub fn ensure_quorum(&self, members: &Members) -> anyhow::Result<()> {
+    pub async fn ensure_quorum(&self) -> anyhow::Result<()> {
+        let began = Instant::now();
+        loop {
+            match self.check_quorum(&self.members().await?) {
+                // A leader that was just elected has not heard from its followers yet.
+                Err(_) if began.elapsed() < Duration::from_millis(ANSWERS_WITHIN_MS) => sleep(POLL).await,
+                checked => return checked,
+            }
+        }
+    }
+
+    fn check_quorum(&self, members: &Members) -> anyhow::Result<()> {
         let name = |id: &NodeId| members.get(*id).map_or_else(|| id.to_string(), |member| member.name.clone());
         let answers = |id: &NodeId| {
             let heard = members.progress(*id).and_then(|progress| progress.heard_ms);
@@ -103,11 +119,16 @@ impl MembershipChange {
         ensure!(
             members.voters.len() - silent.len() >= needed,
             "there is no quorum for it: of {} voters {needed} must answer, and {} does not; first start the \
-             replicas that still have their disks ({TOOL} restart {NODE}NAME)",
+             replicas that still have their disks ({})",
             members.voters.len(),
-            silent.join(", ")
+            silent.join(", "),
+            self.restart_hint()
         );
         Ok(())
+    }
+
+    fn restart_hint(&self) -> String {
+        services::command(&self.cluster, "restart", if self.cluster.is_installed { "catalog-ID" } else { "NAME" })
     }
 
     /// Edits the layout's file.
@@ -138,7 +159,8 @@ impl MembershipChange {
             ensure!(
                 !lives && began.elapsed() < 2 * Duration::from_millis(ANSWERS_WITHIN_MS),
                 "{name} runs and answers, so its disk is not lost: to have another replica instead, run {TOOL} add and \
-                 then {TOOL} remove {NODE}{name}, which keep every voter meanwhile; or {TOOL} stop {NODE}{name} first"
+                 then {TOOL} remove {NODE}{name}, which keep every voter meanwhile; or {} first",
+                services::command(&self.cluster, "stop", name)
             );
             sleep(POLL).await;
         }
@@ -154,8 +176,7 @@ impl MembershipChange {
         }
         self.certify(name)?;
         if !self.cluster.is_local(name) {
-            let (layout, id) = (&self.cluster.selector, node.id);
-            say!("    waiting for {name}: start it on its host, with this layout: catalog-raft -c {layout} -i {id}");
+            say!("{}", services::start(&self.cluster, node));
         } else if self.cluster.start(name)? {
             let pid = self.cluster.pid(name).unwrap_or_default();
             self.say(format_args!("{name} started (pid {pid})"));
@@ -300,9 +321,9 @@ impl MembershipChange {
                     Some(seen) => {
                         ensure!(
                             began.elapsed() < SEEN_TIMEOUT,
-                            "{} still sees the catalogs {seen:?}: restart it ({TOOL} restart {NODE}{})",
+                            "{} still sees the catalogs {seen:?}: restart it ({})",
                             front.name,
-                            front.name
+                            services::command(&self.cluster, "restart", &front.name)
                         );
                         sleep(POLL).await;
                         continue;

@@ -13,7 +13,7 @@ use http_api::hint::{ADDRESSES, NODE, TOOL};
 use local_cluster::launch::{Cluster, free_addresses};
 use server_kit::say;
 
-use super::{membership::MembershipChange, signals::STOP_TIMEOUT, status};
+use super::{membership::MembershipChange, services, signals::STOP_TIMEOUT, status};
 use crate::probe;
 
 /// Address of the new replica.
@@ -71,6 +71,7 @@ pub async fn replace(cluster: Cluster, node: &str, at: &NewAddress) -> anyhow::R
     } else {
         say!("{name} has replaced {node}; the old disk will be refused");
     }
+    remind_of_layout(&change.cluster);
     status::status(&change.cluster, false).await
 }
 
@@ -93,7 +94,7 @@ async fn begin_replacement(
     // It may have crashed. Its ports may go to the successor, so it must not be restarted.
     change.cluster.unsupervise(name)?;
     change.ensure_silent(member).await?;
-    change.ensure_quorum(&change.members().await?)?;
+    change.ensure_quorum().await?;
     let unfinished = lost.replaces.filter(|old| members.get(*old).is_some());
     let id = next_id(&change.cluster, members);
     let place = at.node(id).unwrap_or_else(|| CatalogNode { id, name: self::name(id), ..lost.clone() });
@@ -123,7 +124,7 @@ pub async fn add(cluster: Cluster, node: Option<&str>, at: &NewAddress) -> anyho
                 change.say(format_args!("{} is in the layout and has no vote yet", pending.name));
                 pending
             }
-            None => begin_addition(&mut change, &members, at)?,
+            None => begin_addition(&mut change, &members, at).await?,
         },
     };
     change.join(&newcomer).await?;
@@ -133,6 +134,7 @@ pub async fn add(cluster: Cluster, node: Option<&str>, at: &NewAddress) -> anyho
     if count % 2 == 0 {
         say!("{count} voters survive no more failures than {}: add one more", count - 1);
     }
+    remind_of_layout(&change.cluster);
     status::status(&change.cluster, false).await
 }
 
@@ -150,8 +152,12 @@ fn unfinished(cluster: &Cluster, members: &Members) -> Option<(String, String)> 
     cluster.layout.catalogs.iter().find_map(|node| Some((node.name.clone(), name(of(node)?))))
 }
 
-fn begin_addition(change: &mut MembershipChange, members: &Members, at: &NewAddress) -> anyhow::Result<CatalogNode> {
-    change.ensure_quorum(members)?;
+async fn begin_addition(
+    change: &mut MembershipChange,
+    members: &Members,
+    at: &NewAddress,
+) -> anyhow::Result<CatalogNode> {
+    change.ensure_quorum().await?;
     let id = next_id(&change.cluster, members);
     let newcomer = match at.node(id) {
         Some(newcomer) => newcomer,
@@ -217,7 +223,17 @@ pub async fn remove(cluster: Cluster, node: &str) -> anyhow::Result<()> {
     }
     change.rewrite(&format!("{node} is retired"), |text| edit::remove(text, old))?;
     change.wait_for_front_ends().await?;
+    if change.cluster.is_installed {
+        say!("on the machine of {node}, whose data is kept, run: {}", services::disable(&node));
+    }
+    remind_of_layout(&change.cluster);
     status::status(&change.cluster, false).await
+}
+
+fn remind_of_layout(cluster: &Cluster) {
+    if cluster.is_installed && !cluster.layout.hosts().all(is_loopback) {
+        say!("copy {} to all other machines; their servers need no restart", cluster.selector);
+    }
 }
 
 /// The current voters with `new` and without `old`.

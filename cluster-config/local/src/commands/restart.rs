@@ -6,11 +6,11 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
-use local_cluster::launch::Cluster;
+use local_cluster::launch::{ARCHIVER, Cluster};
 use server_kit::say;
 
 use super::{
-    resolve,
+    archiver, majority, resolve,
     serving::{self, Progress, log_end},
     signals::STOP_TIMEOUT,
     supervisor, up,
@@ -24,10 +24,11 @@ use crate::{
 const POLL: Duration = Duration::from_millis(10);
 
 /// Restarts the nodes that `name` means. Those that are down start together, because serving needs a majority. Then the
-/// others restart one by one, the leader last. Installs the programs from the folder `from` first.
+/// others restart one by one: replicas that are not ready first, the leader last. Installs the programs from the folder `from` first.
 ///
 /// # Errors
-/// When a configuration is wrong, or a node cannot be started, or does not serve or catch up in time.
+/// When a configuration is wrong, or a node cannot be started, or does not serve or catch up in time. Of several nodes,
+/// also when the next one is needed for a ready majority.
 pub async fn restart(cluster: &Cluster, name: &str, from: Option<&Path>) -> anyhow::Result<()> {
     let nodes = resolve(cluster, name).await?;
     // A running server keeps its last good tokens and certificates. Once it is stopped, it needs the files.
@@ -39,20 +40,29 @@ pub async fn restart(cluster: &Cluster, name: &str, from: Option<&Path>) -> anyh
     if let Some(from) = from {
         up::install(cluster, from)?;
     }
-    let (running, down): (Vec<String>, Vec<String>) =
+    if name == ARCHIVER {
+        return archiver::restart(cluster);
+    }
+    let is_rolling = nodes.len() > 1;
+    let (mut running, down): (Vec<String>, Vec<String>) =
         nodes.into_iter().partition(|node| cluster.process(node).is_some());
     start_together(cluster, &down).await?;
-    let (leader, others): (Vec<String>, Vec<String>) = {
-        let statuses = probe::statuses(cluster).await;
-        let leader = probe::leader(&statuses).map(|(name, _)| name.to_owned());
-        running.into_iter().partition(|node| leader.as_ref() == Some(node))
-    };
-    for node in others.into_iter().chain(leader) {
+    let (statuses, unready) = tokio::join!(probe::statuses(cluster), majority::unready(cluster));
+    let leader = probe::leader(&statuses).map(|(name, _)| name);
+    running.sort_by_key(|node| (!unready.contains_key(node), leader == Some(node)));
+    for node in running {
+        if is_rolling {
+            if let Some(why) = majority::still_at_risk(cluster, &node).await {
+                bail!("{why}; mend that, and run this again");
+            }
+        } else if let Some(why) = majority::at_risk(cluster, &node).await {
+            say!("sales stop until it is back: {why}");
+        }
         cluster.stop(&node, STOP_TIMEOUT)?;
         say!("{node} stopped");
         start_together(cluster, &[node]).await?;
     }
-    Ok(())
+    if name == "all" { archiver::restart(cluster) } else { Ok(()) }
 }
 
 /// Starts nodes that are down, then supervises those that run. A node that ends while this command waits for it stays

@@ -54,6 +54,10 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
         if let Some(why) = agreement::find_disagreement(told) {
             say!("{why}");
         }
+        super::archiver::print_status(cluster, &statuses);
+        for (node, status) in &statuses {
+            status.warnings.iter().for_each(|warning| say!("{node}: {warning}"));
+        }
         for warning in server_kit::security::inspect::warnings(&cluster.layout).await {
             say!("{warning}");
         }
@@ -63,7 +67,7 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
             address: address.as_deref().unwrap_or_default(),
             answers: matches!(*state, "up" | "starting"),
         });
-        if let Some(why) = outage::explain(&servers.collect::<Vec<_>>(), leader.is_some()) {
+        if let Some(why) = outage::explain(&servers.collect::<Vec<_>>(), leader.is_some(), cluster.is_installed) {
             say!("{why}");
         }
         if states.iter().any(|node| node.is_supervised) && !supervisor::is_running(&cluster.run_dir) {

@@ -11,7 +11,7 @@ use local_cluster::{
 use server_kit::{say, table::table};
 use tokio::signal::unix::{SignalKind, signal};
 
-use super::{down::stop_together, serving, supervisor};
+use super::{archiver, down::stop_together, serving, supervisor};
 use crate::probe;
 
 /// Exit code of `up --check` if a node has to be started.
@@ -29,7 +29,8 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
         cluster.selector
     );
     let down: Vec<&String> = here.iter().filter(|node| cluster.process(node).is_none()).collect();
-    if down.is_empty() && serving::missing(cluster, &here).await.is_empty() {
+    let needs_archiver = archiver::is_missing(cluster);
+    if down.is_empty() && !needs_archiver && serving::missing(cluster, &here).await.is_empty() {
         supervisor::supervise(cluster, &here)?;
         say!("the cluster is up already; nothing was changed");
         print_nodes(cluster);
@@ -49,7 +50,10 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
             _ => {}
         }
     }
-    if !down.is_empty() {
+    if needs_archiver {
+        archiver::check(cluster, from)?;
+    }
+    if !down.is_empty() || needs_archiver {
         if let Some(from) = from {
             install(cluster, from)?;
         }
@@ -69,6 +73,7 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
     if let Err(error) = brought_up {
         return Err(anyhow!("{error:#}{left}"));
     }
+    archiver::start(cluster)?;
     say!("the cluster of layout {} is up", cluster.selector);
     print_nodes(cluster);
     Ok(ExitCode::SUCCESS)

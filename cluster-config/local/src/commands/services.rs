@@ -1,0 +1,30 @@
+//! What an operator must run for servers that this program neither starts nor stops.
+
+use cluster_config::CatalogNode;
+use http_api::hint::{NODE, TOOL, unit};
+use local_cluster::{launch::Cluster, run_folder::INSTALLED_LAYOUT};
+
+/// The command that does `verb`, `stop` or `restart`, to the replica `name`.
+pub(super) fn command(cluster: &Cluster, verb: &str, name: &str) -> String {
+    if cluster.is_installed {
+        format!("systemctl {verb} {}", unit(name))
+    } else {
+        format!("{TOOL} {verb} {NODE}{name}")
+    }
+}
+
+/// How to start the new replica `node`.
+pub(super) fn start(cluster: &Cluster, node: &CatalogNode) -> String {
+    let (name, layout) = (&node.name, &cluster.selector);
+    let mut lines = vec![format!("waiting for {name} at {}. On its machine, in another terminal:", node.peer)];
+    lines.push(format!("    # on another machine, first copy {layout} from here to {INSTALLED_LAYOUT}"));
+    lines.extend(node.replaces.map(|old| format!("    {}", disable(&format!("catalog-{old}")))));
+    lines.push(format!("    sudo systemctl enable --now {}", unit(name)));
+    lines.push(format!("without systemd: catalog-raft -c LAYOUT -i {} --run-dir DATA_FOLDER", node.id));
+    format!("    {}", lines.join("\n    "))
+}
+
+/// How to keep a former replica from starting.
+pub(super) fn disable(name: &str) -> String {
+    format!("sudo systemctl disable --now {}", unit(name))
+}
