@@ -1,0 +1,137 @@
+import type { StoreError } from "./errors.js";
+import type * as T from "./types.js";
+
+export { InvalidWebhook, OutcomeUnknown, Refused, StoreError, Unavailable } from "./errors.js";
+export * from "./refusals.js";
+export type { T as Types };
+
+export interface StoreOptions {
+  token?: string | null;
+  /** Seconds for a call with all its attempts. 20 by default. */
+  timeout?: number;
+  /** Seconds for one attempt. 6 by default. */
+  attemptTimeout?: number;
+}
+
+/** An item's number, or its SKU as text. */
+export type ItemId = number | string;
+/** The idempotency key. Without one, the library makes one for this call. */
+type Key = { key?: string };
+type NeedsKey = { key: string };
+type Read = { read?: "linearizable" };
+/** Aborting ends the loop over a stream. */
+type Abortable = { signal?: AbortSignal };
+type List<Entry> = AsyncGenerator<Entry, void>;
+
+/** A page of the feed of changed items. Save `next` together with what you have copied. */
+export interface Changes {
+  items: T.Item[];
+  withdrawn: number[];
+  next: string;
+}
+
+/** A client of one store. Make one and share it. An `id` is an id, or the key that the order or hold was made with. */
+export class Store {
+  /** @param urls the front ends */
+  constructor(urls: string | string[], options?: StoreOptions);
+
+  items: {
+    get(item: ItemId, options?: Read): Promise<T.Item>;
+    /** Up to 200 SKUs take one request. Unknown ones are left out, and by default those that are not on sale. */
+    bySku(skus: Iterable<string>, filters?: T.ItemFilter): Promise<Map<string, T.Item>>;
+    list(filters?: T.ItemFilter): List<T.Item>;
+    create(item: T.NewItem & Key): Promise<T.Item>;
+    /** null removes a member. */
+    update(item: ItemId, change: T.ItemChange & Key): Promise<T.Item>;
+    withdraw(item: ItemId, options?: { end_holds?: boolean } & Key): Promise<void>;
+    /** Adds or updates up to 1,000 items, all or none. */
+    batch(items: T.ImportRow[], options?: T.ImportOptions & Key): Promise<T.Imported>;
+    /** Pages of the items that have changed since a cursor, or of all. After the last, a copy equals the store. */
+    changes(options?: { after?: string | null; limit?: number }): List<Changes>;
+    /** Each revision that changes items, live and without end. Throws `Compacted` rather than skip one. */
+    watch(options?: { after?: number | null } & Abortable): List<T.WatchChange>;
+    waitingList(item: ItemId): Promise<T.WaitingList>;
+    /** Opens a limited sale now. */
+    open(item: ItemId): Promise<T.WaitingList>;
+  };
+
+  stock: {
+    get(item: ItemId): Promise<T.Stock>;
+    count(item: ItemId, count: T.StockCount & Key): Promise<T.Stock>;
+    /** Counts, or a delivery as rows with `add_quantity`: all or none. */
+    batch(counts: T.StockRow[], options?: T.StockOptions & Key): Promise<T.Counted>;
+    transfer(lines: T.ReturnLine[], options: T.TransferOptions & Key): Promise<T.Transfer>;
+  };
+
+  orders: {
+    /** Buys all lines or none, once for each `key`. Throws `Cancelled` if that order was cancelled. */
+    create(lines: T.NewLine[], options: T.OrderOptions & NeedsKey & { ahead?: boolean }): Promise<T.Order>;
+    /** Places independent orders. Returns for each what `create` would return or throw. */
+    batch(orders: T.OrderBatchEntry[], options: NeedsKey): Promise<Array<T.Order | StoreError>>;
+    get(id: string, options?: Read): Promise<T.Order>;
+    list(filters?: T.OrderFilter): List<T.Order>;
+    /** Takes everything back. An order or hold with this key that has not arrived yet will be refused. */
+    cancel(id: string, options?: T.Cancellation): Promise<T.CancelResult>;
+    /** A return of `lines`, or of all that is left. */
+    takeBack(id: string, options: T.NewReturn & NeedsKey): Promise<T.Order>;
+    /** A shipment of `lines`, or of all that is left. */
+    ship(id: string, options?: T.NewShipment & Key): Promise<T.Order>;
+  };
+
+  holds: {
+    /** Reserves all lines or none, once for each `key`. A repeated call returns the hold in its present `state`. */
+    create(lines: T.NewLine[], options: T.HoldOptions & NeedsKey): Promise<T.Hold>;
+    /** Safe to repeat. Throws `Cancelled` if the order was cancelled since. */
+    buy(id: string, options?: { ahead?: boolean }): Promise<T.Order>;
+    extend(id: string, options: { seconds: number } & Key): Promise<T.Hold>;
+    /** Safe to repeat. */
+    release(id: string): Promise<void>;
+    get(id: string, options?: Read): Promise<T.Hold>;
+    list(filters?: T.HoldFilter): List<T.Hold>;
+  };
+
+  journal: {
+    /** The entries up to now. To continue later, pass the last `cursor` as `after`. */
+    list(filters?: T.JournalFilter): List<T.JournalEntry>;
+    /** As `list`, and then live and without end. */
+    follow(filters?: T.JournalFilter & Abortable): List<T.JournalEntry>;
+  };
+
+  sales: { get(filters?: T.SalesFilter): Promise<T.SalesReport> };
+
+  locations: {
+    list(): List<T.Location>;
+    put(code: string, change?: T.LocationChange & Key): Promise<T.Location>;
+    remove(code: string, options?: Key): Promise<void>;
+  };
+
+  shop: {
+    get(): Promise<T.Shop>;
+    /** null removes a member. */
+    update(change: T.ShopChange & Key): Promise<T.Shop>;
+  };
+
+  customers: {
+    /** Removes `customer` and `note` from all of a customer's orders and holds. Safe to repeat. */
+    erase(customer: string): Promise<void>;
+  };
+
+  /** Any other route, such as `/v1/webhooks`, with the same retries and errors. */
+  request(method: string, path: string, body?: unknown, options?: Key): Promise<any>;
+}
+
+/** An event of a delivery. `id` is the same if it is sent again. `data` is a journal entry, or an item. */
+export interface WebhookEvent {
+  id: string;
+  type: string;
+  timestamp: string;
+  data: Record<string, any>;
+}
+
+/** Returns the events of a delivery, one or a batch, or throws `InvalidWebhook`. `body` must be as it arrived. */
+export function verifyWebhook(
+  body: string | Uint8Array | ArrayBuffer,
+  headers: Headers | Record<string, string | string[] | undefined>,
+  secret: string,
+  options?: { now?: number },
+): Promise<WebhookEvent[]>;

@@ -1,0 +1,26 @@
+"""Connects the app when Django starts."""
+
+from django.apps import AppConfig
+from django.conf import settings
+from django.core.exceptions import ImproperlyConfigured
+
+from .conf import store
+
+LOADER = "catalog_store_oscar.loading.load_classes"
+
+
+class CatalogStoreConfig(AppConfig):
+    name = "catalog_store_oscar"
+    verbose_name = "catalog-store"
+
+    def ready(self) -> None:
+        # Models cannot be imported before this point.
+        from oscar.apps.order.signals import order_status_changed
+
+        from .orders import on_status_change
+
+        # Without the loader Oscar would go on selling its own stock, and nothing would say so.
+        if settings.OSCAR_DYNAMIC_CLASS_LOADER != LOADER:
+            raise ImproperlyConfigured(f'catalog_store_oscar needs OSCAR_DYNAMIC_CLASS_LOADER = "{LOADER}"')
+        store()
+        order_status_changed.connect(on_status_change)

@@ -1,0 +1,128 @@
+"""Holds the units before the customer pays, and sells them with the order."""
+
+import logging
+from datetime import timedelta
+from typing import TYPE_CHECKING, Any
+
+from django.db import transaction
+from django.utils import timezone
+from django.utils.translation import gettext as _
+from oscar.apps.order.exceptions import UnableToPlaceOrder
+from oscar.apps.payment.exceptions import PaymentError, UnableToTakePayment
+from oscar.core.loading import get_class
+
+from catalog_store import NoSuchHold, NotPermitted, Refused, StoreError, TokenNeeded
+
+from . import sales
+from .conf import setting, store
+from .models import Attempt
+from .strategy import SESSION_KEY
+
+if TYPE_CHECKING:
+    from typing import Any as Base
+else:
+    Base = object
+
+log = logging.getLogger(__name__)
+
+
+def lines_of(basket: Any) -> list[sales.Line]:
+    return [
+        sales.Line(line.stockrecord.partner_sku, line.quantity, line.line_price_excl_tax_incl_discounts)
+        for line in basket.all_lines()
+        if line.product.get_product_class().track_stock
+    ]
+
+
+def explain(refusal: Refused, basket: Any) -> str:
+    """A sentence for the customer."""
+    skus = {line.sku for line in refusal.problem.lines or []} or {refusal.problem.sku}
+    titles = [line.product.get_title() for line in basket.all_lines() if line.stockrecord.partner_sku in skus]
+    if not titles:
+        return str(_("Your basket is no longer available to buy."))
+    return str(_("No longer available in this quantity: %s. Please adjust your basket.") % ", ".join(titles))
+
+
+class PaymentDetailsMixin(Base):
+    handle_payment: Any
+
+    def submit(self, user: Any, basket: Any, *args: Any, **kwargs: Any) -> Any:
+        pay = self.handle_payment
+
+        def hold_and_pay(order_number: object, total: Any, **payment: Any) -> Any:
+            self._hold(order_number, total, user, basket)
+            return pay(order_number, total, **payment)
+
+        # On the instance, because the view of a payment plugin overrides the method and does not call this class's.
+        self.handle_payment = hold_and_pay
+        return super().submit(user, basket, *args, **kwargs)
+
+    def _hold(self, order_number: object, total: Any, user: Any, basket: Any) -> None:
+        if lines := lines_of(basket):
+            try:
+                self.request.session[SESSION_KEY] = str(sales.hold(order_number, lines, total.currency, user).key)
+            except StoreError as error:
+                if isinstance(error, Refused) and not isinstance(error, TokenNeeded | NotPermitted):
+                    log.info("order %s is refused: %s", order_number, error)
+                    raise UnableToTakePayment(explain(error, basket)) from error
+                raise PaymentError(f"the store cannot hold the units: {error}") from error
+
+    def restore_frozen_basket(self) -> None:
+        """Oscar calls this after every failure of a payment or an order."""
+        sales.abandon(self.checkout_session.get_order_number())
+        self.request.session.pop(SESSION_KEY, None)
+        super().restore_frozen_basket()
+
+    def handle_successful_order(self, order: Any) -> Any:
+        self.request.session.pop(SESSION_KEY, None)
+        return super().handle_successful_order(order)
+
+
+class OrderCreatorMixin(Base):
+    """Also covers orders that do not come through the checkout's view, such as those of a payment's callback."""
+
+    def place_order(
+        self, basket: Any, total: Any, shipping_method: Any, shipping_charge: Any, user: Any = None, **kwargs: Any
+    ) -> Any:
+        number = kwargs.pop("order_number", None)
+        number = number or get_class("order.utils", "OrderNumberGenerator")().order_number(basket)
+        lines = lines_of(basket)
+        try:
+            attempt = (_held(number, lines) or sales.hold(number, lines, total.currency, user)) if lines else None
+        except StoreError as error:
+            log.error("order %s cannot be placed; refund any payment for it: %s", number, error)
+            raise UnableToPlaceOrder(_not_placed()) from error
+        try:
+            with transaction.atomic():
+                if attempt and not sales.mark_placed(attempt):
+                    log.error("order %s was submitted again meanwhile; refund any second payment for it", number)
+                    raise UnableToPlaceOrder(_not_placed())
+                arguments = basket, total, shipping_method, shipping_charge, user
+                return super().place_order(*arguments, order_number=number, **kwargs)
+        except Exception:
+            sales.abandon(number)
+            raise
+
+    def update_stock_records(self, line: Any) -> None:
+        """The store has the stock, so Oscar allocates none."""
+
+
+def _not_placed() -> str:
+    return str(_("Your order could not be placed. If you have paid, please contact customer services."))
+
+
+def _held(order_number: object, lines: list[sales.Line]) -> Attempt | None:
+    """The attempt that still holds these lines."""
+    attempt: Attempt | None = Attempt.objects.filter(order_number=str(order_number), is_placed=False).last()
+    if attempt is None or attempt.units != sales.units_of(lines):
+        return None
+    seconds = setting("HOLD_SECONDS")
+    try:
+        store().holds.extend(str(attempt.key), seconds=seconds)
+    except NoSuchHold:
+        return None
+    except StoreError:
+        # The customer has paid. An outage must not cost them the order while their hold lasts.
+        if timezone.now() - attempt.created >= timedelta(seconds=seconds):
+            raise
+    return attempt

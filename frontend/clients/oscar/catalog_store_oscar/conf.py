@@ -1,0 +1,34 @@
+"""The setting `CATALOG_STORE`, and the clients that it describes."""
+
+from functools import cache
+from typing import Any
+
+from django.conf import settings
+from django.core.exceptions import ImproperlyConfigured
+
+from catalog_store import Store
+
+DEFAULTS: dict[str, Any] = {
+    "URLS": None,
+    "TOKEN": None,
+    "CA": None,
+    "TIMEOUT": 20,
+    "PAGE_TIMEOUT": 3,
+    "HOLD_SECONDS": 2100,
+    "CANCELLED_STATUSES": ["Cancelled", "Canceled"],
+    "SHIPPED_EVENTS": ["shipped", "dispatched"],
+}
+
+
+def setting(name: str) -> Any:
+    given = getattr(settings, "CATALOG_STORE", {})
+    if "URLS" not in given or given.keys() - DEFAULTS.keys():
+        raise ImproperlyConfigured(f"CATALOG_STORE needs URLS, and can have only {', '.join(DEFAULTS)}")
+    return given.get(name, DEFAULTS[name])
+
+
+@cache
+def store(timeout_setting: str = "TIMEOUT") -> Store:
+    timeout = setting(timeout_setting)
+    limits = {"timeout": timeout, "attempt_timeout": min(timeout / 2, 6)}
+    return Store(setting("URLS"), token=setting("TOKEN"), ca=setting("CA"), **limits)

@@ -1,0 +1,73 @@
+"""Sends shipments and cancellations to the store, and takes units again for an order that is reopened."""
+
+from typing import TYPE_CHECKING, Any
+
+from django.db import transaction
+from oscar.apps.payment.exceptions import PaymentError
+
+from catalog_store import StoreError
+
+from . import sales
+from .conf import setting
+from .models import Attempt
+
+if TYPE_CHECKING:
+    from typing import Any as Base
+else:
+    Base = object
+
+
+class CannotReopen(PaymentError):
+    """A `PaymentError`, because that is what all of the dashboard's views show to the staff."""
+
+
+def on_status_change(order: Any, old_status: str, new_status: str, **_: Any) -> None:
+    """A signal, because payment plugins call `set_status` without an `EventHandler`."""
+    if {old_status, new_status} & set(setting("CANCELLED_STATUSES")):
+        sales.mark_changed(order.number)
+
+
+class EventHandlerMixin(Base):
+    def handle_shipping_event(self, order: Any, *args: Any, **kwargs: Any) -> Any:
+        with transaction.atomic():
+            event = super().handle_shipping_event(order, *args, **kwargs)
+            sales.mark_changed(order.number)
+        return event
+
+    def handle_order_status_change(self, order: Any, new_status: str, *args: Any, **kwargs: Any) -> Any:
+        cancelled = setting("CANCELLED_STATUSES")
+        old = Attempt.objects.filter(order_number=order.number, is_placed=True).first()
+        is_reopened = order.status in cancelled and new_status in set(order.available_statuses()) - set(cancelled)
+        new = _hold_again(order, old) if old and is_reopened else None
+        try:
+            with transaction.atomic():
+                if new and not (Attempt.objects.filter(key=old.key).delete()[0] and sales.mark_placed(new)):
+                    raise CannotReopen("somebody else is reopening this order")
+                return super().handle_order_status_change(order, new_status, *args, **kwargs)
+        except Exception:
+            sales.abandon(order.number)
+            raise
+
+    # Oscar has allocated nothing, so a shop's own handler has nothing to check, consume or cancel.
+    def are_stock_allocations_available(self, *args: Any, **kwargs: Any) -> bool:
+        return True
+
+    def consume_stock_allocations(self, *args: Any, **kwargs: Any) -> None:
+        pass
+
+    def cancel_stock_allocations(self, *args: Any, **kwargs: Any) -> None:
+        pass
+
+
+def _hold_again(order: Any, old: Attempt) -> Attempt:
+    """A cancelled key stays cancelled, and its units may have been sold since."""
+    if sales.shipped_units(order):
+        raise CannotReopen("some of this order was shipped: place a new order for the rest")
+    if why := sales.sync(order.number):
+        raise CannotReopen(f"the store does not have the cancellation yet: {why}")
+    lines = [sales.Line(line.partner_sku, line.quantity, line.line_price_excl_tax) for line in order.lines.all()]
+    try:
+        return sales.hold(order.number, [line for line in lines if line.sku in old.units], order.currency, order.user)
+    except StoreError as error:
+        sales.abandon(order.number)
+        raise CannotReopen(f"the store cannot supply this order again: {error}") from error

@@ -1,0 +1,134 @@
+"""Holds units for an order, and brings the store up to date with it.
+
+A hold is bought only after Oscar has committed its order. The same transaction marks the attempt as pending, so no
+crash or outage leaves an order in only one of the two systems for good.
+"""
+
+import hashlib
+import json
+import logging
+from collections import Counter
+from collections.abc import Iterable
+from decimal import ROUND_HALF_UP, Decimal
+from typing import Any, NamedTuple
+
+from django.db import transaction
+from oscar.core.loading import get_model
+
+from catalog_store import StoreError, params
+
+from .conf import setting, store
+from .models import Attempt
+
+log = logging.getLogger(__name__)
+
+
+class Line(NamedTuple):
+    """`price` is that of all units, after discounts and without tax."""
+
+    sku: str
+    quantity: int
+    price: Decimal
+
+
+def units_of(lines: Iterable[Line]) -> Counter[str]:
+    """A SKU can be in several lines, with different options."""
+    units: Counter[str] = Counter()
+    for line in lines:
+        units[line.sku] += line.quantity
+    return units
+
+
+def hold(order_number: object, lines: list[Line], currency: str, user: Any) -> Attempt:
+    """Begins a new attempt, in place of any earlier one."""
+    abandon(order_number)
+    shop, units = store().shop.get(), units_of(lines)
+    wanted: list[params.NewLine] = [{"sku": sku, "quantity": quantity} for sku, quantity in units.items()]
+    # Amounts in another currency would be wrong in the store's sales, so those keep its own prices.
+    if shop.currency == currency and shop.decimals is not None:
+        for line in wanted:
+            price = sum((one.price for one in lines if one.sku == line["sku"]), Decimal()).scaleb(shop.decimals)
+            line["unit_cost"] = int((price / line["quantity"]).to_integral_value(ROUND_HALF_UP))
+    attempt: Attempt = Attempt.objects.create(order_number=str(order_number))
+    customer = f"oscar-{user.pk}" if user and user.is_authenticated else None
+    seconds = setting("HOLD_SECONDS")
+    store().holds.create(wanted, key=str(attempt.key), reference=str(order_number), customer=customer, seconds=seconds)
+    attempt.units = dict(units)
+    Attempt.objects.filter(key=attempt.key).update(units=attempt.units)
+    return attempt
+
+
+def abandon(order_number: object) -> None:
+    """Frees the units of attempts that have not become an order."""
+    unplaced = Attempt.objects.filter(order_number=str(order_number), is_placed=False)
+    for key in list(unplaced.values_list("key", flat=True)):
+        # Of this and a request that places the order, only one gets the row.
+        if unplaced.filter(key=key).delete()[0]:
+            try:
+                # Unlike a release, this also refuses a hold that is still on its way.
+                store().orders.cancel(str(key), unless_bought=True)
+            except StoreError as error:
+                log.warning("order %s: the hold %s is left to end by itself: %s", order_number, key, error)
+
+
+def mark_placed(attempt: Attempt) -> bool:
+    """Call it in the transaction that writes the order. False if the attempt was abandoned meanwhile."""
+    is_ours = bool(Attempt.objects.filter(key=attempt.key, is_placed=False).update(is_placed=True))
+    if is_ours:
+        mark_changed(attempt.order_number)
+    return is_ours
+
+
+def mark_changed(order_number: object) -> None:
+    """Call it in the transaction that changes the order."""
+    if Attempt.objects.filter(order_number=str(order_number), is_placed=True).update(is_pending=True):
+        transaction.on_commit(lambda: sync(order_number), robust=True)
+
+
+def sync(order_number: object) -> str | None:
+    """Sends the pending changes of an order. Returns why that has failed, if it has."""
+    with transaction.atomic():
+        for attempt in Attempt.objects.select_for_update().filter(order_number=str(order_number), is_pending=True):
+            order = get_model("order", "Order").objects.filter(number=attempt.order_number).first()
+            try:
+                if order is None:
+                    raise LookupError(f"Oscar's order was deleted: cancel {attempt.key} if needed, and delete its row")
+                _send(str(attempt.key), Counter(attempt.units), order)
+            except (StoreError, LookupError) as error:
+                log.error("order %s is not up to date in the store; sync_store tries again: %s", order_number, error)
+                return str(error)
+            attempt.is_pending = False
+            attempt.save(update_fields=["is_pending"])
+    return None
+
+
+def shipped_units(order: Any) -> Counter[str]:
+    """A line counts once, even if it has passed several of the events."""
+    events = get_model("order", "ShippingEventType").objects.filter(code__in=setting("SHIPPED_EVENTS"))
+    units: Counter[str] = Counter()
+    for line in order.lines.all():
+        units[line.partner_sku] += max((line.shipping_event_quantity(event) for event in events), default=0)
+    return +units
+
+
+def _send(key: str, units: Counter[str], order: Any) -> None:
+    """Compares states, and so can be repeated from any point."""
+    shipped, is_cancelled = shipped_units(order) & units, order.status in setting("CANCELLED_STATUSES")
+    if is_cancelled and not shipped:
+        store().orders.cancel(key)
+        return
+    sold = store().holds.buy(key)
+    if sold.to_ship:
+        sku_of = {line.item_number: line.sku for line in sold.lines}
+        known = Counter({str(sku_of[line.item_number]): line.quantity for line in sold.shipped or []})
+        if parcel := shipped - known:
+            # The same state gives the same key, so a shipment that is still on its way counts once.
+            state = hashlib.sha256(json.dumps(known, sort_keys=True).encode()).hexdigest()[:16]
+            store().orders.ship(key, lines=_lines(parcel), key=f"{key}.shipment.{state}")
+    if is_cancelled and (rest := units - shipped):
+        # A cancellation would put the shipped units back into stock too.
+        store().orders.take_back(key, lines=_lines(rest), unshipped=bool(sold.fulfilment) or None, key=f"{key}.rest")
+
+
+def _lines(units: Counter[str]) -> list[params.ReturnLine]:
+    return [{"sku": sku, "quantity": quantity} for sku, quantity in sorted(units.items())]

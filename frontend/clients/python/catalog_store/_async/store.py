@@ -1,0 +1,56 @@
+"""The client."""
+
+import os
+from collections.abc import Sequence
+from typing import Any
+
+from typing_extensions import Self
+
+from .._retries import FrontEnds
+from . import resources
+from .transport import Transport
+
+
+class AsyncStore:
+    """A client of one store. Make one and share it.
+
+    `urls` are the front ends. `ca` is the file of the store's authority, if the system does not trust it. `timeout`
+    limits a call with all its attempts, and `attempt_timeout` each of them, in seconds.
+    """
+
+    def __init__(
+        self,
+        urls: str | Sequence[str],
+        *,
+        token: str | None = None,
+        ca: str | os.PathLike[str] | None = None,
+        timeout: float = 20,
+        attempt_timeout: float = 6,
+    ) -> None:
+        self._http = Transport(FrontEnds(urls, timeout, attempt_timeout), token, ca)
+        self.items = resources.Items(self._http)
+        self.stock = resources.Stock(self._http)
+        self.orders = resources.Orders(self._http)
+        self.holds = resources.Holds(self._http)
+        self.journal = resources.Journal(self._http)
+        self.sales = resources.Sales(self._http)
+        self.locations = resources.Locations(self._http)
+        self.shop = resources.Shop(self._http)
+        self.customers = resources.Customers(self._http)
+
+    async def request(self, method: str, path: str, body: object = None, *, key: str | None = None) -> dict[str, Any]:
+        """Any other route, such as `/v1/webhooks`, with the same retries and errors."""
+        if not path.startswith("/v1/"):
+            raise ValueError(f"the path must begin with /v1/, and is {path!r}")
+        method, path = method.upper(), path.removeprefix("/v1")
+        return await (self._http.read(path) if method == "GET" else self._http.write(method, path, body, key))
+
+    async def close(self) -> None:
+        """Closes the connections. A later call opens new ones."""
+        await self._http.close()
+
+    async def __aenter__(self) -> Self:
+        return self
+
+    async def __aexit__(self, *_: object) -> None:
+        await self.close()

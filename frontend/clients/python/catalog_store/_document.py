@@ -1,0 +1,43 @@
+"""JSON objects whose members are attributes too."""
+
+from collections.abc import Iterable, Mapping
+from functools import cache
+from typing import TYPE_CHECKING, Any, get_args, get_origin, get_type_hints
+
+
+class Document(dict[str, Any]):
+    """A JSON object of the store. It keeps members that this version does not know.
+
+    As an attribute, an absent optional member is None. A name that Python or `dict` uses gets an underscore: `from_`.
+    """
+
+    def __init__(self, members: Mapping[str, Any] | Iterable[tuple[str, Any]]) -> None:
+        hints = _hints(type(self))
+        super().__init__({name: _convert(hints.get(name), value) for name, value in dict(members).items()})
+
+    # Hidden from type checkers, so that they report a misspelt member.
+    if not TYPE_CHECKING:
+
+        def __getattr__(self, name: str) -> Any:
+            member = name.removesuffix("_")
+            if member in self or member in _hints(type(self)):
+                return self.get(member)
+            raise AttributeError(f"{type(self).__name__} has no member {name!r}")
+
+
+@cache
+def _hints(kind: type) -> dict[str, Any]:
+    return {name.removesuffix("_"): hint for name, hint in get_type_hints(kind).items()}
+
+
+def _convert(hint: Any, value: Any) -> Any:
+    for option in (hint, *get_args(hint)):
+        if isinstance(value, list) and get_origin(option) is list:
+            return [_convert(get_args(option)[0], element) for element in value]
+        is_class = isinstance(option, type) and get_origin(option) is None
+        if isinstance(value, dict) and is_class and issubclass(option, Document):
+            # The kinds of a union differ in a literal `type`.
+            tags = get_args(_hints(option).get("type"))
+            if not tags or value.get("type") in tags:
+                return option(value)
+    return value

@@ -1,0 +1,57 @@
+"""Results that are more than the store's document."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from ._document import Document
+from ._errors import OutcomeUnknown, Refused, StoreError
+from .types import Item, Order
+
+
+@dataclass(frozen=True)
+class Changes:
+    """A page of the feed of changed items. Save `next` together with what you have copied."""
+
+    items: list[Item]
+    withdrawn: list[int]
+    next: str
+
+
+class WebhookEvent(Document):
+    """An event of a delivery. `id` is the same if it is sent again. `data` is a journal entry, or an item."""
+
+    id: str
+    type: str
+    timestamp: str
+    data: dict[str, Any]
+
+
+def item_of(members: Mapping[str, Any]) -> Item:
+    # The store omits these two when they are true, and None would read as false.
+    item = {"tracked": True, "on_sale": True, **members}
+    return Item({**item, "in_stock": not item["tracked"] or item["quantity"] > 0})
+
+
+def changes_of(page: Mapping[str, Any]) -> Changes:
+    items = [item_of(item) for item in page["items"] if not item.get("withdrawn")]
+    return Changes(items, [item["item_number"] for item in page["items"] if item.get("withdrawn")], page["next"])
+
+
+def placed(members: Mapping[str, Any]) -> Order:
+    """A repeated order gets 201 even if it was cancelled since, and a caller would take that for a sale."""
+    order = Order(members)
+    if order.state == "cancelled":
+        detail = "the order was placed and then cancelled: to order again, use a new key"
+        problem = {"type": "/problems/cancelled", "title": "Cancelled", "status": 409, "detail": detail}
+        raise Refused.of({**problem, "order": order.id})
+    return order
+
+
+def batch_outcome(entry: Mapping[str, Any]) -> Order | StoreError:
+    if entry["status"] == 429 or entry["status"] >= 500:
+        return OutcomeUnknown(entry["problem"]["detail"], entry["idempotency_key"])
+    try:
+        return placed(entry["order"]) if entry["status"] < 300 else Refused.of(entry["problem"])
+    except Refused as cancelled:
+        return cancelled
