@@ -2,6 +2,7 @@
 
 use std::fmt::Display;
 
+use catalog_model::v2::Cursor;
 use serde_json::Value;
 
 use crate::{cli::Units, commands::waiting::local_time, problem::Problem};
@@ -40,6 +41,19 @@ pub fn of(problem: &Problem) -> String {
             member("held"),
             member("on_hand")
         ),
+        "stock-changed" if problem.members["on_shelf"].is_u64() => detail.clone(),
+        "location-needed" => format!(
+            "item {item} has units outside main, and nothing was done: give set-stock --location, or import a file with a column \
+             location and --locations all"
+        ),
+        "below-committed" => {
+            let orders: Vec<_> = problem.members["orders"].as_array().into_iter().flatten().map(plain).collect();
+            format!("{detail}; see catalogctl orders --fulfilment unshipped --item {item}\n{}", orders.join("\n"))
+        }
+        "no-such-location" => format!("there is no location {}: see catalogctl location", member("location")),
+        "cannot-fill" => "no single location has all lines: leave out --no-split, and use a new --key if you gave one".to_owned(),
+        "shipments-off" => "the shop has no shipments: catalogctl shop --shipments yes turns them on for new orders".to_owned(),
+        "units-committed" => format!("{detail}: see catalogctl orders --fulfilment unshipped"),
         "stock-changed" => stock_changed(item, member("on_hand")),
         "no-such-hold" if problem.flag("cancelled") => {
             "the hold was cancelled, and its id is blocked: make a new hold with a new key".to_owned()
@@ -64,6 +78,11 @@ pub fn of(problem: &Problem) -> String {
             format!("it was bought already, and is left as it is: see catalogctl orders {}", member("order"))
         }
         "no-such-order" => format!("{detail}: see catalogctl orders"),
+        "cursor-gone" if member("resume_after") == Cursor::START.to_string() => {
+            "the journal has no entry with this cursor, which may be from another store or another restore: discard all that you \
+             read, and start from the beginning, without --after"
+                .to_owned()
+        }
         "cursor-gone" => format!(
             "the journal has no entry with this cursor, as after a restore from a backup: discard what you read after {0}, \
              and continue with --after {0}",

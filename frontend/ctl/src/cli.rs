@@ -1,7 +1,10 @@
-//! The command line of `catalogctl`: its commands, their help, and the checks that need no server.
+//! The command line of `catalogctl`: its commands and their help.
 
+mod archive;
 mod arguments;
 mod backup;
+mod checks;
+mod help;
 mod holds;
 mod import;
 mod items;
@@ -10,19 +13,30 @@ mod opening;
 mod reports;
 mod security;
 mod values;
+mod warehouse;
+mod webhooks;
 
 use std::{fmt::Write, path::PathBuf, sync::LazyLock};
 
-use catalog_model::{MAX_LINES, MAX_NUMBER, MAX_TITLE};
+use catalog_model::MAX_NUMBER;
 use clap::{Parser, Subcommand, value_parser};
 use clap_complete::Shell;
 
-pub use self::arguments::{
-    Add, Bench, Buy, BuyerOptions, CountOptions, CustomerLimit, Hold, HoldSeconds, ListOptions, ReasonOption, Return,
-    SetStock,
+pub use self::arguments::{Add, Bench, Buy, BuyerOptions, Hold, HoldSeconds, ListOptions, Return, SetStock};
+use self::values::{count, location_code, topic};
+pub use self::{
+    archive::*,
+    backup::*,
+    holds::*,
+    import::*,
+    items::*,
+    lines::*,
+    reports::*,
+    security::*,
+    values::{CountOptions, CustomerLimit, KeyOption, ReasonOption},
+    warehouse::*,
+    webhooks::*,
 };
-use self::values::{count, topic};
-pub use self::{backup::*, holds::*, import::*, items::*, lines::*, reports::*, security::*, values::KeyOption};
 use crate::{failure::STATUSES, find::ClusterOptions, key, output::Format};
 
 /// The exit statuses, as the help lists them.
@@ -81,6 +95,9 @@ pub enum Command {
         /// Words, or beginnings of words. The title must contain all of them
         #[arg(required = true)]
         words: Vec<String>,
+        /// Also find plurals, typos, other spacing, and words of SKUs, barcodes, topics and vendors
+        #[arg(long)]
+        fuzzy: bool,
         /// Only items of this topic
         #[arg(long, value_parser = topic)]
         topic: Option<String>,
@@ -97,7 +114,7 @@ pub enum Command {
                             catalogctl buy --hold ID   what catalogctl hold has held")]
     Buy(Buy),
     /// Hold units while a customer pays: all of them, or nothing if one is out of stock
-    #[command(long_about = HOLD)]
+    #[command(long_about = help::HOLD)]
     Hold(Hold),
     /// Show one hold or waiting place, or list them
     Holds(Holds),
@@ -134,14 +151,14 @@ pub enum Command {
     Return(Return),
     /// Remove a customer's id and notes from all orders and holds, for good
     ///
-    /// Lines and amounts stay. Replicas then rewrite their files, but existing backups keep the customer. It is safe to run again.
+    /// Lines and amounts stay, and places in waiting lists end. Replicas then rewrite their files, but existing backups keep the customer. It is safe to run again.
     EraseCustomer {
         /// The customer, exactly as in the orders
         #[arg(value_name = "ID")]
         customer: String,
     },
     /// Cancel an order, whether it was placed or not
-    #[command(long_about = CANCEL)]
+    #[command(long_about = help::CANCEL)]
     Cancel {
         /// Id of the order or hold, or the key under which it was sent
         #[arg(value_parser = key::parse)]
@@ -153,11 +170,27 @@ pub enum Command {
         #[command(flatten)]
         why: ReasonOption,
     },
+    /// Record that units of an order have left the shop
+    #[command(after_help = "Examples:\n  \
+                            catalogctl orders --fulfilment unshipped    what is left to ship\n  \
+                            catalogctl ship ID --reference 1Z999        all that is left of the order\n  \
+                            catalogctl ship ID 4x2 --location berlin    two units of item 4, from there")]
+    Ship(Ship),
+    /// Move free units from one location to another: all of them, or nothing
+    Transfer(Transfer),
+    /// List, add, change and remove the places where stock is kept
+    #[command(visible_alias = "locations")]
+    Location {
+        /// What to do. Lists them if nothing is given.
+        #[command(subcommand)]
+        action: Option<LocationAction>,
+    },
     /// Show one order, or list and search orders, oldest first
     Orders(Orders),
     /// List or follow every movement of stock and change of a price, oldest first
     #[command(after_help = "Examples:\n  \
                             catalogctl journal --item 7               why item 7 has the stock that it has\n  \
+                            catalogctl journal --kind return,cancel --from yesterday --to yesterday\n  \
                             catalogctl journal --follow --after now   new entries, as they are committed")]
     Journal(Journal),
     /// Sum units and money sold, returned and net. For the last 30 days if no period is given
@@ -190,6 +223,9 @@ pub enum Command {
         /// How many units to add. A negative number removes units
         #[arg(allow_negative_numbers = true, value_parser = value_parser!(i64).range(-(MAX_NUMBER as i64)..=MAX_NUMBER as i64))]
         delta: i64,
+        /// Where. Without it, units come to main, and go as they would for an order
+        #[arg(long, value_name = "CODE", value_parser = location_code)]
+        location: Option<String>,
         /// The reason.
         #[command(flatten)]
         why: ReasonOption,
@@ -198,7 +234,7 @@ pub enum Command {
         key: KeyOption,
     },
     /// Show or set how many units of an item one customer can have
-    #[command(long_about = LIMIT)]
+    #[command(long_about = help::LIMIT)]
     Limit {
         /// Number of the item, or sku:TEXT
         item: ItemRef,
@@ -210,11 +246,11 @@ pub enum Command {
         key: KeyOption,
     },
     /// Set the stock of an item to what you counted
-    #[command(long_about = SET_STOCK)]
+    #[command(long_about = help::SET_STOCK)]
     SetStock(SetStock),
     /// Add an item
     Add(Box<Add>),
-    /// Change an item: its title, price, SKU, options, or whether it is on sale
+    /// Change items: title, price, SKU, options, limit, or whether they are on sale
     Change(Box<Change>),
     /// Show or set the currency of all prices. No cost is converted: with EUR, 1250 reads €12.50
     Currency {
@@ -225,26 +261,26 @@ pub enum Command {
         #[command(flatten)]
         key: KeyOption,
     },
-    /// Show the shop's name and currency, or set its name
+    /// Show the shop's settings, set its name, or turn shipments on
     Shop {
         /// The name that the shop's page shows. '' is none
         #[arg(long, value_name = "TEXT", value_parser = identifier_or_empty)]
         name: Option<String>,
+        /// Keep sold units on the shelf until catalogctl ship records that they have left
+        #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
+        shipments: Option<bool>,
+        /// The available units at which the page calls an item low
+        #[arg(long, value_name = "UNITS", value_parser = values::count())]
+        low_stock: Option<u64>,
         /// The key of this change.
         #[command(flatten)]
         key: KeyOption,
     },
-    /// Withdraw an item. Its number is never used again
-    Withdraw {
-        /// Number of the item, or sku:TEXT
-        item: ItemRef,
-        /// End the holds of the item too. Otherwise they can still be extended and bought
-        #[arg(long)]
-        end_holds: bool,
-        /// The key of this change.
-        #[command(flatten)]
-        key: KeyOption,
-    },
+    /// Withdraw items. Their numbers are never used again
+    #[command(after_help = "Examples:\n  \
+                            catalogctl withdraw 7 8 sku:MUG\n  \
+                            catalogctl withdraw --file products.csv --preview   what an import of this file has added or updated")]
+    Withdraw(Box<Withdraw>),
     /// Follow changes of items as they are committed. Reconnects by itself
     Watch {
         /// Start after this revision instead of now
@@ -253,6 +289,13 @@ pub enum Command {
         /// Stop after this many changes
         #[arg(long, value_name = "CHANGES", value_parser = value_parser!(u64).range(1..))]
         count: Option<u64>,
+    },
+    /// Subscribe other systems to orders, stock and items, and see how deliveries go
+    #[command(visible_alias = "webhooks")]
+    Webhook {
+        /// What to do. Lists them if nothing is given.
+        #[command(subcommand)]
+        action: Option<WebhookAction>,
     },
     /// Show the state of every server. Exits with 3 if nothing can be bought
     Status {
@@ -277,6 +320,9 @@ pub enum Command {
     /// Make a backup of everything: items, orders, holds and limits
     #[command(long_about = backup::BACKUP)]
     Backup(Backup),
+    /// Back up continuously, to a folder or an S3 bucket
+    #[command(subcommand, long_about = archive::ARCHIVE)]
+    Archive(ArchiveAction),
     /// Show which version each replica runs, and finish or hold an upgrade
     Upgrade {
         /// finish: enable the new features; no replica can be rolled back afterwards. hold: do not finish automatically after a
@@ -314,78 +360,4 @@ pub enum Command {
         #[arg(long, value_name = "FOLDER")]
         folder: Option<PathBuf>,
     },
-}
-
-const HOLD: &str = "\
-Hold units while a customer pays: all of them, or nothing if one is out of stock.
-
-Nobody else can buy the units, and their prices stay. When the customer has paid, buy them with catalogctl buy --hold and the id of \
-the hold, which becomes the id of the order. If that comes after the end of the hold, it takes the units from stock again, and is \
-refused if they are sold.
-
-With --wait, a customer who cannot have the units now gets a place in the item's waiting list. When its turn comes it becomes a hold \
-with the same id, for --claim-seconds. Buy it then, or claim the full --seconds with catalogctl extend.";
-
-const CANCEL: &str = "\
-Cancel an order, whether it was placed or not.
-
-Use it if you do not know whether something was bought. If the order was placed, all that is left of it goes back into stock. If \
-not, it never will be: a request that is still on its way is refused. A hold with this id ends.
-
-A text that looks like a mistyped id is refused, unless it is the key of an order or hold.";
-
-const LIMIT: &str = "\
-Show or set how many units of an item one customer can have.
-
-Units count while they are held, and once they are bought, until they are returned. Whoever buys such an item must be named with \
---customer.";
-
-const SET_STOCK: &str = "\
-Set the stock of an item to what you counted.
-
-Count all units on hand, including those that are held for customers: of 5 counted with 3 held, 2 are on sale. A count below the \
-held units is refused, unless you give --end-holds. What was sold between your count and this command is not subtracted: \
---if-on-hand refuses the count in that case.
-
-Until the store is at level 6 (see catalogctl upgrade), items with holds are refused.";
-
-impl Cli {
-    /// Checks combinations of arguments that clap cannot check.
-    ///
-    /// # Errors
-    /// What is wrong, in one sentence.
-    pub fn check(&self) -> Result<(), String> {
-        let has_csv = matches!(
-            self.command,
-            Command::Orders(Orders { id: None, .. })
-                | Command::Holds(Holds { id: None, .. })
-                | Command::Journal(_)
-                | Command::Sales(_)
-        );
-        if self.output == Format::Csv && !has_csv {
-            return Err("-o csv is for journal, sales, and lists of orders and holds: for items use catalogctl export --for-spreadsheet".to_owned());
-        }
-        match &self.command {
-            Command::Buy(Buy { lines, .. }) if line_count(lines) > MAX_LINES => Err(format!(
-                "an order has at most {MAX_LINES} lines, and this one has {}: place several orders",
-                line_count(lines)
-            )),
-            Command::Hold(Hold { lines, waiting, .. }) if waiting.wait && line_count(lines) > 1 => {
-                Err("each item has its own waiting list: run hold --wait once for each".to_owned())
-            }
-            Command::Hold(Hold { lines, .. }) if line_count(lines) > MAX_LINES => Err(format!(
-                "a hold has at most {MAX_LINES} lines, and this one has {}: make several holds",
-                line_count(lines)
-            )),
-            Command::Return(Return { lines, .. }) if line_count(lines) > MAX_LINES => Err(format!(
-                "a return has at most {MAX_LINES} lines, and this one has {}: make several returns",
-                line_count(lines)
-            )),
-            Command::Search { words, .. } if words.iter().map(|word| word.len() + 1).sum::<usize>() > MAX_TITLE => {
-                Err(format!("titles have at most {MAX_TITLE} bytes, and these words have more: give fewer words"))
-            }
-            Command::Import(import) => import.check().map_err(str::to_owned),
-            _ => Ok(()),
-        }
-    }
 }

@@ -1,8 +1,11 @@
 //! The commands.
 
+pub mod archive;
 pub mod backup;
 pub mod bench;
 pub mod cert;
+pub mod edits;
+pub mod effects;
 pub mod erase;
 pub mod export;
 pub mod holds;
@@ -16,6 +19,7 @@ pub mod operate;
 pub mod orders;
 pub mod returns;
 pub mod sales;
+pub mod selection;
 pub mod shell;
 pub mod shop;
 pub mod status;
@@ -23,13 +27,15 @@ pub mod stock;
 pub mod token;
 pub mod upgrade;
 pub mod waiting;
+pub mod warehouse;
 pub mod watch;
+pub mod webhooks;
 
 use serde::Serialize;
 
 use crate::{
     advice,
-    cli::{Backup, Buy, Cli, Command, Holds, Orders},
+    cli::{Backup, Buy, Cli, Command, Holds, LocationAction, Orders, WebhookAction},
     failure::{Exit, Failure},
     http::{Answer, RequestError, Store, StoreRequest},
     key::{self, Key},
@@ -104,6 +110,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Man { command, folder } => return shell::manual(out, command.as_deref(), folder.as_deref()),
         Command::Import(args) if args.dry_run => return import::check_only(&args, out),
         Command::Backup(Backup { check: Some(file), .. }) => return backup::check(out, &file),
+        Command::Archive(action) => return archive::archive(out, action, || cli.cluster.layout(environment)).await,
         Command::Cert(action) => return cert::cert(out, &cli.cluster.layout(environment)?, action, timeout).await,
         Command::Token(action) => {
             return token::run(
@@ -123,26 +130,31 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
     let mut tools = Tools { store, out, has_written: false, prices: None, arguments };
     let done = match command {
         Command::List { topic, options } => items::list(&mut tools, topic, None, &options).await,
-        Command::Search { words, topic, options } => {
-            items::list(&mut tools, topic, Some(words.join(" ")), &options).await
+        Command::Search { words, fuzzy, topic, options } => {
+            items::list(&mut tools, topic, Some((words.join(" "), fuzzy)), &options).await
         }
         Command::Show { item, linearizable } => items::show(&mut tools, &item, linearizable).await,
         Command::SetCost { item, cost, price, why, key } => {
             items::set_cost(&mut tools, &item, cost, price.as_deref(), why.reason, &key.get()).await
         }
-        Command::AddStock { item, delta, why, key } => {
-            items::add_stock(&mut tools, &item, delta, why.reason, &key.get()).await
+        Command::AddStock { item, delta, location, why, key } => {
+            items::add_stock(&mut tools, &item, delta, location, why.reason, &key.get()).await
         }
         Command::Limit { item, units: None, .. } => limits::show(&mut tools, &item).await,
         Command::Limit { item, units: Some(limit), key } => limits::set(&mut tools, &item, limit, &key.get()).await,
         Command::SetStock(count) => stock::set_stock(&mut tools, &count).await,
         Command::Add(add) => items::add(&mut tools, &add).await,
-        Command::Change(args) => items::change(&mut tools, &args).await,
+        Command::Change(args) => edits::change(&mut tools, &args).await,
         Command::Currency { code, key } => shop::currency(&mut tools, code, &key.get()).await,
-        Command::Shop { name, key } => shop::shop(&mut tools, name, &key.get()).await,
-        Command::Withdraw { item, end_holds, key } => items::withdraw(&mut tools, &item, end_holds, &key.get()).await,
-        Command::Buy(Buy { hold: Some(hold), .. }) => holds::buy(&mut tools, &hold).await,
-        Command::Buy(Buy { lines, buyer, key, .. }) => orders::buy(&mut tools, &lines, &buyer, &key.get()).await,
+        Command::Shop { name, shipments, low_stock, key } => {
+            shop::shop(&mut tools, name, shipments, low_stock, &key.get()).await
+        }
+        Command::Location { action } => warehouse::location(&mut tools, action.unwrap_or(LocationAction::List)).await,
+        Command::Transfer(args) => warehouse::transfer(&mut tools, args).await,
+        Command::Ship(args) => warehouse::ship(&mut tools, args).await,
+        Command::Withdraw(args) => edits::withdraw(&mut tools, &args).await,
+        Command::Buy(Buy { hold: Some(hold), ahead, .. }) => holds::buy(&mut tools, &hold, ahead).await,
+        Command::Buy(args) => orders::buy(&mut tools, &args).await,
         Command::Hold(hold) => holds::hold(&mut tools, &hold).await,
         Command::Holds(Holds { id: Some(id), follow, .. }) => holds::show(&mut tools, &id, follow).await,
         Command::Holds(args) => holds::list(&mut tools, args).await,
@@ -160,6 +172,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Sales(args) => sales::sales(&mut tools, &args).await,
         Command::EraseCustomer { customer } => erase::erase_customer(&mut tools, customer).await,
         Command::Watch { after, count } => watch::watch(&mut tools, after, count).await,
+        Command::Webhook { action } => webhooks::webhook(&mut tools, action.unwrap_or(WebhookAction::List)).await,
         Command::Status { watch } => status::status(&mut tools, watch).await,
         Command::Import(args) => import::import(&mut tools, &args).await,
         Command::Export { file, for_spreadsheet } => export::export(&mut tools, file.as_deref(), for_spreadsheet).await,
@@ -168,7 +181,11 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Upgrade { action } => upgrade::upgrade(&mut tools, action).await,
         Command::Snapshot { node } => operate::snapshot(&mut tools, &node).await,
         Command::TransferLeader { node } => operate::transfer_leader(&mut tools, node.as_deref()).await,
-        Command::Completions { .. } | Command::Man { .. } | Command::Cert(_) | Command::Token(_) => Ok(()),
+        Command::Completions { .. }
+        | Command::Man { .. }
+        | Command::Archive(_)
+        | Command::Cert(_)
+        | Command::Token(_) => Ok(()),
     };
     // What was printed before a failure must appear too.
     let flushed = tools.out.flush();

@@ -2,6 +2,8 @@
 
 use std::fmt::Display;
 
+use http_api::json::Options;
+
 /// A row, built cell by cell.
 #[derive(Debug, Clone, Default)]
 pub struct CsvRow(Vec<u8>);
@@ -20,6 +22,13 @@ impl CsvRow {
         }
         self.0.push(b',');
         self
+    }
+
+    /// Adds the options of a variant: `Color: Blue, Size: M`.
+    #[must_use]
+    pub fn options(self, options: &Options) -> Self {
+        let pairs: Vec<_> = options.0.iter().map(|(name, value)| format!("{name}: {value}")).collect();
+        self.text((!pairs.is_empty()).then(|| pairs.join(", ")).as_deref())
     }
 
     /// Adds a number as it is, so that a negative one stays a number.

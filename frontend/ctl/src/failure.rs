@@ -22,12 +22,12 @@ pub const STATUSES: [(u8, &str); 6] = [
     (0, "done"),
     (
         1,
-        "refused by the store (out of stock, no such item, ...), or a file has errors; nothing was done, but an import keeps the parts that it has finished",
+        "refused by the store (out of stock, no such item, ...), or a file has errors; nothing was done, but an import, or a command for several items, keeps the parts that it has finished",
     ),
     (2, "the command line is wrong"),
     (
         3,
-        "the store cannot be reached, or stays unavailable; nothing was done, but an import keeps the parts that it has finished",
+        "the store cannot be reached, or stays unavailable; nothing was done, but an import, or a command for several items, keeps the parts that it has finished",
     ),
     (
         4,

@@ -1,7 +1,7 @@
 //! Finds the cluster to talk to. The first of these that is given decides: `--config`, `--address`, the environment
-//! variables, the cluster that runs on this machine, layout 4.
+//! variables, the cluster that runs in this folder, the installed layout, layout 4.
 
-use std::{path::Path, time::Duration};
+use std::{path::PathBuf, time::Duration};
 
 use clap::Args;
 use cluster_config::Layout;
@@ -25,7 +25,8 @@ const GRACE: Duration = Duration::from_secs(1);
 #[derive(Debug, Clone, Args)]
 pub struct ClusterOptions {
     /// Layout: the number of an included one (1 to 4), or a path [default: --address, else the environment variables
-    /// CATALOG_STORE_ADDRESS and CATALOG_STORE_CONFIG, else the cluster that runs on this machine, else 4]
+    /// CATALOG_STORE_ADDRESS and CATALOG_STORE_CONFIG, else the cluster in --run-dir, else /etc/catalog-store/layout.toml,
+    /// else 4]
     #[arg(short = 'c', long = "config", global = true, value_name = "N|PATH")]
     pub config: Option<String>,
     /// Front ends, as host:port, http://host:port or https://host:port, separated by commas. If one is down, the next is tried
@@ -33,7 +34,10 @@ pub struct ClusterOptions {
     pub address: Vec<String>,
     /// Data folder of a cluster that `cluster-config up` has started on this machine
     #[arg(long, global = true, value_name = "FOLDER", default_value = "run")]
-    pub run_dir: std::path::PathBuf,
+    pub run_dir: PathBuf,
+    /// Where a package puts the layout.
+    #[arg(skip = run_folder::INSTALLED_LAYOUT)]
+    pub installed: PathBuf,
     /// Token and authority.
     #[command(flatten)]
     pub access: Access,
@@ -55,6 +59,12 @@ pub struct Cluster {
 }
 
 impl Cluster {
+    /// Whether it has the layout of the systemd units.
+    pub fn is_installed(&self) -> bool {
+        let file = self.layout.as_ref().and_then(|layout| layout.file.as_deref());
+        file.is_some_and(|file| file.as_os_str() == run_folder::INSTALLED_LAYOUT)
+    }
+
     /// `https` if a front end is asked so, else `http`.
     pub fn scheme(&self) -> &'static str {
         if self.fronts.iter().any(|front| front.starts_with("https:")) { "https" } else { "http" }
@@ -81,7 +91,7 @@ impl ClusterOptions {
             ));
         }
         let named = self.config.clone().or_else(|| environment(CONFIG).filter(|value| !value.trim().is_empty()));
-        Layout::load(&named.map_or_else(|| running(&self.run_dir), Ok)?).map_err(Failure::usage)
+        Layout::load(&named.map_or_else(|| self.default_layout(), Ok)?).map_err(Failure::usage)
     }
 
     fn locate(&self, environment: impl Fn(&str) -> Option<String>) -> Result<Cluster, Failure> {
@@ -102,14 +112,14 @@ impl ClusterOptions {
         }
         match variable(CONFIG) {
             Some(config) => of_layout(&config),
-            None => of_layout(&running(&self.run_dir)?),
+            None => of_layout(&self.default_layout()?),
         }
     }
-}
 
-fn running(run_dir: &Path) -> Result<String, Failure> {
-    let selector = run_folder::selector(run_dir).map_err(|error| Failure::usage(format_args!("{error:#}")))?;
-    Ok(selector.unwrap_or_else(|| DEFAULT_LAYOUT.to_owned()))
+    fn default_layout(&self) -> Result<String, Failure> {
+        let running = run_folder::selector(&self.run_dir).map_err(|error| Failure::usage(format_args!("{error:#}")))?;
+        Ok(running.or_else(|| run_folder::installed(&self.installed)).unwrap_or_else(|| DEFAULT_LAYOUT.to_owned()))
+    }
 }
 
 fn of_layout(selector: &str) -> Result<Cluster, Failure> {
@@ -157,6 +167,7 @@ mod tests {
             config: config.map(str::to_owned),
             address,
             run_dir: "/nowhere".into(),
+            installed: "/nowhere/layout.toml".into(),
             access: Access::default(),
         }
     }
@@ -202,5 +213,13 @@ mod tests {
         let here = ClusterOptions { run_dir: folder.path().into(), ..named(None, &[]) };
         let expected = named(Some("3"), &[]).find(|_| None).expect("layout 3").fronts;
         assert_eq!(here.find(|_| None).expect("a place").fronts, expected);
+
+        let installed = folder.path().join("layout.toml");
+        std::fs::write(&installed, Layout::text("4").expect("layout 4").0.replace(":35303", ":7")).expect("a file");
+        let fronts = |options| {
+            ClusterOptions { installed: installed.clone(), ..options }.find(|_| None).expect("a place").fronts
+        };
+        assert_eq!(fronts(here), expected, "a cluster in the folder comes before the installed one");
+        assert_eq!(fronts(named(None, &[])), ["http://127.0.0.1:7"]);
     }
 }

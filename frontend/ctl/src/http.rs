@@ -113,7 +113,7 @@ impl Store {
             let left = deadline.saturating_duration_since(Instant::now());
             let attempt = attempt::send(&self.http, request, self.front(), left.min(self.cluster.timeout)).await;
             let (why, mut wait) = match attempt {
-                Attempt::Answered(answer) => return Ok(answer),
+                Attempt::Answered(answer) => return Ok(Answer { doubt: doubt.is_some(), ..answer }),
                 // This attempt did nothing, and the store no longer knows about the earlier one.
                 Attempt::Refused(problem) if problem.code == "expired" && (doubt.is_some() || request.is_repeated) => {
                     return Err(request.without_outcome(doubt, &problem.detail));

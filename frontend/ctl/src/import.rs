@@ -8,6 +8,7 @@ pub mod listing;
 pub mod plan;
 pub mod planned;
 pub mod preview;
+pub mod prices;
 pub mod progress;
 pub mod restock;
 pub mod rows;

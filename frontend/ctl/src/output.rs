@@ -100,6 +100,18 @@ impl Output {
     }
 }
 
+/// Prints a note that can cost money. On a terminal it stands out.
+pub fn warn(text: impl Display) {
+    let is_coloured = io::stderr().is_terminal() && std::env::var_os("NO_COLOR").is_none();
+    let label = if is_coloured { "\x1b[1;33mwarning:\x1b[0m" } else { "warning:" };
+    let _ = writeln!(io::stderr(), "{label} {}", shown_lines(&text.to_string()));
+}
+
+/// `1 row is`, `2 rows are`.
+pub fn rows_are(count: u64) -> String {
+    if count == 1 { "1 row is".to_owned() } else { format!("{count} rows are") }
+}
+
 /// A progress bar of `total` steps on standard error. Hidden if that is not a terminal.
 pub fn bar(total: u64, what: &str) -> ProgressBar {
     let bar = ProgressBar::with_draw_target(Some(total), target());

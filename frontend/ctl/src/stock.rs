@@ -29,8 +29,7 @@ pub async fn page(store: &Store, request: &StoreRequest) -> Result<Option<ItemPa
 
 /// The item with this stock. Its quantity is replaced too, so that all units are from one moment.
 pub fn merge(item: Item, stock: &Stock) -> Item {
-    let Stock { available, held, per_customer, .. } = *stock;
-    Item { quantity: available, held: Some(held), on_hand: Some(available + held), per_customer, ..item }
+    item.with_stock(stock.clone())
 }
 
 fn parse<T: DeserializeOwned>(answer: &Answer) -> Result<T, RequestError> {

@@ -1,15 +1,12 @@
 //! Groups of arguments that commands share or that are long.
 
-use std::str::FromStr;
-
 use catalog_model::{MAX_HOLD_SECONDS, MAX_NUMBER, v2::MAX_GRACE_SECONDS};
 use clap::{Args, value_parser};
-use serde::{Deserialize, Serialize};
 
 use super::{
-    ItemFilter, ItemRef, LineWord, ProfileOptions, WaitOptions,
+    ItemFilter, ItemRef, LineWord, ProfileOptions, SourceOptions, WaitOptions,
     lines::returned_word,
-    values::{KeyOption, buyer_text, count, item_number, title, topic},
+    values::{CountOptions, KeyOption, ReasonOption, buyer_text, count, item_number, location_code, title, topic},
 };
 use crate::key;
 
@@ -35,6 +32,10 @@ pub struct ListOptions {
     /// Linearizable read: the answer includes every write that was acknowledged before
     #[arg(long)]
     pub linearizable: bool,
+    /// Sort by this instead of the number. - reverses the order
+    #[arg(long, value_name = "FIELD", conflicts_with = "after", allow_hyphen_values = true)]
+    #[arg(value_parser = ["title", "-title", "cost", "-cost", "quantity", "-quantity"])]
+    pub sort: Option<String>,
 }
 
 /// Arguments of `buy`.
@@ -45,8 +46,18 @@ pub struct Buy {
     #[arg(required_unless_present = "hold", value_name = "ITEM[xQUANTITY][@COST]")]
     pub lines: Vec<LineWord>,
     /// Buy the units of this hold, at its prices. However often you run it, they are bought once
-    #[arg(long, value_name = "HOLD", value_parser = key::parse, conflicts_with_all = ["lines", "customer", "note", "key"])]
+    #[arg(long, value_name = "HOLD", value_parser = key::parse, conflicts_with_all = ["lines", "customer", "note", "reference", "key", "shipped", "location", "no_split"])]
     pub hold: Option<String>,
+    /// Take free units although others wait for them, or the item is paused or not open yet. With --hold, a place in a waiting
+    /// list can be bought too. Needs the right edit
+    #[arg(long)]
+    pub ahead: bool,
+    /// The units leave at once, as at a till, and are not left to ship
+    #[arg(long)]
+    pub shipped: bool,
+    /// Where the units may come from.
+    #[command(flatten)]
+    pub source: SourceOptions,
     /// For whom.
     #[command(flatten)]
     pub buyer: BuyerOptions,
@@ -74,6 +85,9 @@ pub struct Hold {
     /// Whether and how to wait.
     #[command(flatten)]
     pub waiting: WaitOptions,
+    /// Where the units may come from.
+    #[command(flatten)]
+    pub source: SourceOptions,
     /// For whom.
     #[command(flatten)]
     pub buyer: BuyerOptions,
@@ -100,6 +114,9 @@ pub struct BuyerOptions {
     /// A note to keep with the order
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub note: Option<String>,
+    /// Your own number for the order. It is kept for ever, so leave personal data out
+    #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
+    pub reference: Option<String>,
 }
 
 /// Arguments of `return`.
@@ -115,6 +132,12 @@ pub struct Return {
     /// Do not put the units back into stock
     #[arg(long)]
     pub no_restock: bool,
+    /// Take only units that were not shipped. Otherwise shipped ones come first
+    #[arg(long)]
+    pub unshipped: bool,
+    /// Where the units go. By default where they came from
+    #[arg(long, value_name = "CODE", value_parser = location_code)]
+    pub location: Option<String>,
     /// The reason.
     #[command(flatten)]
     pub why: ReasonOption,
@@ -166,31 +189,21 @@ pub struct SetStock {
     /// Only if the store has this many units on hand, as catalogctl show said before you counted
     #[arg(long, value_name = "UNITS", value_parser = count())]
     pub if_on_hand: Option<u64>,
+    /// The number is all that lies on the shelf, including units that are sold and not shipped
+    #[arg(long)]
+    pub on_shelf: bool,
+    /// Only if the store has this many units on the shelf
+    #[arg(long, value_name = "UNITS", value_parser = count())]
+    pub if_on_shelf: Option<u64>,
+    /// Where you counted. Needed if the item has units outside main
+    #[arg(long, value_name = "CODE", value_parser = location_code)]
+    pub location: Option<String>,
     /// Options of all counts.
     #[command(flatten)]
     pub options: CountOptions,
     /// The key of this count.
     #[command(flatten)]
     pub key: KeyOption,
-}
-
-/// The option `--reason`.
-#[derive(Debug, Args)]
-pub struct ReasonOption {
-    /// Why, for the journal. It is kept for ever, so leave personal data out
-    #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
-    pub reason: Option<String>,
-}
-
-/// Options of a stock count.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Args, Serialize, Deserialize)]
-pub struct CountOptions {
-    /// If more units are held than counted, end the newest holds until the rest fit
-    #[arg(long)]
-    pub end_holds: bool,
-    /// Why the stock is set, such as "annual inventory"
-    #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
-    pub reason: Option<String>,
 }
 
 /// Arguments of `bench`.
@@ -208,21 +221,4 @@ pub struct Bench {
     /// Use this many items, those with the lowest numbers
     #[arg(long, default_value_t = 1000, value_parser = value_parser!(u64).range(1..=1000))]
     pub items: u64,
-}
-
-/// The most units for one customer.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct CustomerLimit(pub Option<u64>);
-
-impl FromStr for CustomerLimit {
-    type Err = String;
-    fn from_str(text: &str) -> Result<Self, String> {
-        if text == "none" {
-            return Ok(Self(None));
-        }
-        let units = text.parse().ok().filter(|units| (1..=MAX_NUMBER).contains(units));
-        units
-            .map(|units| Self(Some(units)))
-            .ok_or_else(|| "write a number from 1 on, or none to end the limit".to_owned())
-    }
 }

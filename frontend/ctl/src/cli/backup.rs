@@ -11,6 +11,9 @@ It includes every write that was acknowledged before the command began. There is
 gets its name when it is complete and safe on the disk. It has the names of customers, so only you can read it. An existing file is \
 replaced only if it is a backup or empty.
 
+If a new store was founded or a backup restored since the last backup, the command warns. It never removes or replaces the last backup from \
+before that.
+
 Restore it into a new cluster with catalog-raft --restore. See \"Back up and restore\" in the operating guide.";
 
 /// Arguments of `backup`.

@@ -32,11 +32,14 @@ pub struct Holds {
     #[arg(value_parser = key::parse)]
     pub id: Option<String>,
     /// Keep running until the place becomes a hold. Exits with 1 if it gets no units. Ctrl-C keeps the place
-    #[arg(long, requires = "id", conflicts_with_all = ["customer", "item", "state", "limit", "after"])]
+    #[arg(long, requires = "id", conflicts_with_all = ["customer", "reference", "item", "state", "limit", "after"])]
     pub follow: bool,
     /// Only those of this customer
     #[arg(long, value_name = "NAME", conflicts_with = "id", value_parser = buyer_text)]
     pub customer: Option<String>,
+    /// Only those with this reference
+    #[arg(long, value_name = "TEXT", conflicts_with = "id", value_parser = buyer_text)]
+    pub reference: Option<String>,
     /// Only those with this item: its number, or sku:TEXT
     #[arg(long, conflicts_with = "id")]
     pub item: Option<ItemRef>,

@@ -3,19 +3,21 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum, value_parser};
-use items_csv::{ColumnChoice, Encoding, Options};
+use import_plan::{Shape, parse_all_locations, parse_decimal, parse_encoding};
+use items_csv::{AllLocations, ColumnChoice, Encoding, Options};
 use money::Decimal;
 use serde::{Deserialize, Serialize};
 
-use super::CountOptions;
+use super::values::CountOptions;
 
 pub(super) const IMPORT: &str = "\
 Add the items of a file. An interrupted import continues when you run it again.
 
-Exports of Shopify, WooCommerce, Square and this store, and Google Merchant feeds, need no option. Other tables are read by the \
-usual column names (name, SKU, price, qty, category, EAN), or by --column. Prices such as 12.50 need catalogctl currency first. \
-A row is matched by its item_number, else its id or handle and options, else its SKU. A file without titles updates only the stock \
-or prices of existing items.
+Exports of Shopify, WooCommerce, Square, Wix, Squarespace, BigCommerce, Lightspeed, Etsy, eBay and this store, and Google Merchant \
+feeds, need no option. Other tables are read by the usual column names (name, SKU, price, qty, category, EAN), or by --column. The \
+import never guesses about prices, stock or what is on sale: in doubt it sends nothing, and prints the commands to choose from. \
+Prices such as 12.50 need catalogctl currency first. A row is matched by its item_number, else its id or handle and options, else \
+its SKU, else its title. A file without titles updates only the stock or prices of existing items.
 
 Our own header is item_number,title,topic,cost,quantity, in any order and case, with cost in minor units. The optional column held \
 is added to quantity, on_hand can replace both, and per_customer is the limit for each customer.
@@ -38,21 +40,9 @@ pub struct Import {
     /// --existing update
     #[arg(long, value_enum)]
     pub stock: Option<Stock>,
-    /// Say what a column means: title=Bezeichnung, by position title=2, or title= for none. May be repeated
-    #[arg(long, value_name = "FIELD=COLUMN")]
-    pub column: Vec<ColumnChoice>,
-    /// The encoding of a file that is not Unicode, such as windows-1252
-    #[arg(long, value_name = "NAME", value_parser = encoding)]
-    pub encoding: Option<&'static Encoding>,
-    /// The decimal separator, if the file does not show it: point or comma
-    #[arg(long, value_name = "SEPARATOR", value_parser = decimal)]
-    pub decimal: Option<Decimal>,
-    /// The location whose stock counts, if the file has several
-    #[arg(long, value_name = "NAME")]
-    pub location: Option<String>,
-    /// The sheet of a workbook. The default is the first with known columns
-    #[arg(long, value_name = "NAME")]
-    pub sheet: Option<String>,
+    /// How to read it.
+    #[command(flatten)]
+    pub reading: ReadingOptions,
     /// Show what would be added and changed, and change nothing
     #[arg(long, conflicts_with = "dry_run")]
     pub preview: bool,
@@ -68,6 +58,29 @@ pub struct Import {
     /// How many parts to send at the same time. New items without numbers are sent in order
     #[arg(long, value_name = "COUNT", default_value_t = 4, value_parser = value_parser!(u8).range(1..=16))]
     pub in_flight: u8,
+}
+
+/// What the user says about an item file.
+#[derive(Debug, Args)]
+pub struct ReadingOptions {
+    /// Say what a column means: title=Bezeichnung, by position title=2, or title= for none. May be repeated
+    #[arg(long, value_name = "FIELD=COLUMN")]
+    pub column: Vec<ColumnChoice>,
+    /// The encoding of a file that is not Unicode, such as windows-1252
+    #[arg(long, value_name = "NAME", value_parser = parse_encoding)]
+    pub encoding: Option<&'static Encoding>,
+    /// The decimal separator, if the file does not show it: point or comma
+    #[arg(long, value_name = "SEPARATOR", value_parser = parse_decimal)]
+    pub decimal: Option<Decimal>,
+    /// The location whose stock counts, if the file has several
+    #[arg(long, value_name = "NAME")]
+    pub location: Option<String>,
+    /// all: keep the stock of each location of the file, and add those that the store lacks. sum: add them up
+    #[arg(long, value_name = "all|sum", value_parser = parse_all_locations, conflicts_with = "location")]
+    pub locations: Option<AllLocations>,
+    /// The sheet of a workbook. The default is the first with known columns
+    #[arg(long, value_name = "NAME")]
+    pub sheet: Option<String>,
 }
 
 /// What an import does with rows whose item exists.
@@ -91,16 +104,36 @@ pub enum Stock {
     Set,
 }
 
-impl Import {
-    /// What the user says about the file.
+impl ReadingOptions {
+    /// The same for the reader.
     pub fn options(&self) -> Options {
         Options {
             columns: self.column.clone(),
             encoding: self.encoding,
             decimal: self.decimal,
             location: self.location.clone(),
+            locations: self.locations,
             sheet: self.sheet.clone(),
         }
+    }
+}
+
+impl Import {
+    /// What the user says about the file.
+    pub fn options(&self) -> Options {
+        self.reading.options()
+    }
+
+    /// What happens to existing items and their stock, with a file of this shape.
+    pub fn modes(&self, shape: Shape) -> (Existing, Stock) {
+        let (existing, sets_stock) =
+            shape.modes(self.existing.map(Into::into), self.stock.map(|stock| stock == Stock::Set));
+        let existing = match existing {
+            catalog_model::Existing::Refuse => Existing::Refuse,
+            catalog_model::Existing::Keep => Existing::Keep,
+            catalog_model::Existing::Update => Existing::Update,
+        };
+        (existing, if sets_stock { Stock::Set } else { Stock::Keep })
     }
 
     /// Checks the combinations that clap cannot check.
@@ -122,15 +155,12 @@ impl Import {
     }
 }
 
-fn encoding(label: &str) -> Result<&'static Encoding, &'static str> {
-    Encoding::for_label_no_replacement(label.as_bytes())
-        .ok_or("give a name such as windows-1252, macintosh or shift_jis")
-}
-
-fn decimal(text: &str) -> Result<Decimal, &'static str> {
-    match text {
-        "point" | "dot" | "." => Ok(Decimal::Point),
-        "comma" | "," => Ok(Decimal::Comma),
-        _ => Err("write point (1,234.50) or comma (1.234,50)"),
+impl From<Existing> for catalog_model::Existing {
+    fn from(existing: Existing) -> Self {
+        match existing {
+            Existing::Refuse => Self::Refuse,
+            Existing::Keep => Self::Keep,
+            Existing::Update => Self::Update,
+        }
     }
 }

@@ -1,22 +1,58 @@
 //! Arguments that describe items and the shop.
 
-use std::{str::FromStr, sync::Arc};
+use std::{path::PathBuf, str::FromStr, sync::Arc};
 
-use catalog_model::v2::{MAX_IDENTIFIER, ProfilePatch};
+use catalog_model::v2::ProfilePatch;
 use clap::{Args, ValueEnum};
 use money::{Currency, UnknownCurrency};
 
 use super::{
-    ItemRef, KeyOption,
+    CustomerLimit, ItemRef, KeyOption, ReadingOptions,
     opening::{OpensAt, opens_at},
-    values::{check_length, count, title, topic},
+    values::{count, identifier, location_code, title, topic},
 };
+
+/// The items that a command is about.
+#[derive(Debug, Args)]
+pub struct Selection {
+    /// Number of an item, or sku:TEXT. May be repeated
+    #[arg(value_name = "ITEM", required_unless_present = "file")]
+    pub items: Vec<ItemRef>,
+    /// The items of a file: one that import reads, or a list with a number or sku:TEXT on each line. - reads standard input
+    #[arg(long, value_name = "FILE", conflicts_with = "items")]
+    pub file: Option<PathBuf>,
+    /// List the items, and change nothing
+    #[arg(long)]
+    pub preview: bool,
+    /// How to read the file.
+    #[command(flatten, next_help_heading = "How to read --file")]
+    pub reading: ReadingOptions,
+}
+
+impl Selection {
+    /// The item, if the command is simply about one.
+    pub fn single(&self) -> Option<&ItemRef> {
+        self.items.first().filter(|_| self.items.len() == 1 && !self.preview)
+    }
+}
+
+/// Arguments of `withdraw`.
+#[derive(Debug, Args)]
+pub struct Withdraw {
+    /// End the holds of the item too. Otherwise they can still be extended and bought
+    #[arg(long)]
+    pub end_holds: bool,
+    /// The key of this change.
+    #[command(flatten)]
+    pub key: KeyOption,
+    /// Which items.
+    #[command(flatten)]
+    pub selection: Selection,
+}
 
 /// Arguments of `change`.
 #[derive(Debug, Args)]
 pub struct Change {
-    /// Number of the item, or sku:TEXT
-    pub item: ItemRef,
     /// New title
     #[arg(long, value_parser = title)]
     pub title: Option<String>,
@@ -29,12 +65,18 @@ pub struct Change {
     /// New price of one unit, in the shop's currency: 12.50
     #[arg(long, conflicts_with = "cost")]
     pub price: Option<String>,
+    /// The most units that one customer can have, or none
+    #[arg(long, visible_alias = "limit", value_name = "UNITS|none")]
+    pub per_customer: Option<CustomerLimit>,
     /// Identifiers, texts and switches.
     #[command(flatten)]
     pub profile: ProfileOptions,
     /// The key of this change.
     #[command(flatten)]
     pub key: KeyOption,
+    /// Which items.
+    #[command(flatten)]
+    pub selection: Selection,
 }
 
 /// What `add` and `change` can say of an item besides its title, price and stock.
@@ -121,18 +163,21 @@ pub struct ItemFilter {
     /// List the items that are on sale, the others, or both
     #[arg(long, default_value = "yes")]
     on_sale: OnSale,
+    /// Show the quantities at this location
+    #[arg(long, value_name = "CODE", value_parser = location_code)]
+    location: Option<String>,
 }
 
 impl ItemFilter {
     /// The parameters of the request. Defaults are `None`, because older servers know none of them.
-    pub fn query(&self) -> [(&'static str, Option<String>); 4] {
-        let Self { sku, barcode, product, on_sale } = self.clone();
+    pub fn query(&self) -> [(&'static str, Option<String>); 5] {
+        let Self { sku, barcode, product, on_sale, location } = self.clone();
         let on_sale = match on_sale {
             OnSale::Yes => None,
             OnSale::No => Some("false".to_owned()),
             OnSale::Any => Some("any".to_owned()),
         };
-        [("sku", sku), ("barcode", barcode), ("product", product), ("on_sale", on_sale)]
+        [("sku", sku), ("barcode", barcode), ("product", product), ("on_sale", on_sale), ("location", location)]
     }
 }
 
@@ -145,10 +190,6 @@ impl FromStr for NewCurrency {
     fn from_str(text: &str) -> Result<Self, UnknownCurrency> {
         (text != "none").then(|| text.parse()).transpose().map(Self)
     }
-}
-
-fn identifier(text: &str) -> Result<String, String> {
-    check_length(text, MAX_IDENTIFIER)
 }
 
 pub(super) fn identifier_or_empty(text: &str) -> Result<String, String> {

@@ -3,7 +3,7 @@
 //! All that follows `sku:` is the SKU, and its quantity is a word of its own. Asking the store whether `sku:BOARD-4x2`
 //! means two of `BOARD-4` would sell the wrong item once `BOARD-4x2` is withdrawn.
 
-use std::str::FromStr;
+use std::{fmt, str::FromStr};
 
 use catalog_model::{MAX_NUMBER, v2::MAX_IDENTIFIER};
 use http_api::json::Integer;
@@ -11,7 +11,7 @@ use http_api::json::Integer;
 use crate::failure::Failure;
 
 /// An item, by number or by SKU.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum ItemRef {
     /// `7`
     Number(u64),
@@ -25,6 +25,15 @@ impl ItemRef {
         match self {
             Self::Number(number) => (Some((*number).into()), None),
             Self::Sku(sku) => (None, Some(sku.clone())),
+        }
+    }
+}
+
+impl fmt::Display for ItemRef {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Number(number) => write!(f, "{number}"),
+            Self::Sku(sku) => write!(f, "sku:{sku}"),
         }
     }
 }

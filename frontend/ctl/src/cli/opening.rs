@@ -18,7 +18,7 @@ pub(super) fn opens_at(text: &str) -> Result<OpensAt, String> {
 }
 
 fn parse(text: &str, now: &ZonedDateTime) -> Result<Timestamp, String> {
-    // An exact time may be in the past, so that a command can be repeated with its key.
+    // A retry with a key may come after an exact time, so the command checks whether that has passed.
     if let Ok(exact) = text.parse::<Timestamp>() {
         return Ok(exact);
     }

@@ -7,15 +7,19 @@ use http_api::{
     time::{Period, parse_zone},
 };
 use jiff::{Timestamp, ToSpan, tz::TimeZone};
+use money::Currency;
 
-use super::{ItemRef, values::buyer_text};
+use super::{
+    ItemRef,
+    values::{buyer_text, location_code},
+};
 use crate::{failure::Failure, output::note};
 
 /// Arguments of `orders`.
 #[derive(Debug, Args)]
 pub struct Orders {
     /// Id of the order to show, or the key under which it was sent
-    #[arg(conflicts_with_all = ["limit", "after", "newest", "customer", "item", "state", "from", "to", "zone"])]
+    #[arg(conflicts_with_all = ["limit", "after", "newest", "customer", "reference", "item", "state", "fulfilment", "location", "from", "to", "zone"])]
     pub id: Option<String>,
     /// List at most this many orders
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u64).range(1..))]
@@ -29,12 +33,21 @@ pub struct Orders {
     /// Only orders of this customer. Case matters
     #[arg(long, value_name = "ID", value_parser = buyer_text)]
     pub customer: Option<String>,
+    /// Only orders with this reference. Case matters
+    #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
+    pub reference: Option<String>,
     /// Only orders with this item: its number, or sku:TEXT
     #[arg(long)]
     pub item: Option<ItemRef>,
     /// Only orders in this state
     #[arg(long, value_parser = ["placed", "partly-returned", "returned", "cancelled"])]
     pub state: Option<String>,
+    /// unshipped: all orders with something left to ship
+    #[arg(long, value_parser = ["unshipped", "partly-shipped", "shipped"])]
+    pub fulfilment: Option<String>,
+    /// Only orders with units from this location
+    #[arg(long, value_name = "CODE", value_parser = location_code)]
+    pub location: Option<String>,
     /// When they were placed.
     #[command(flatten)]
     pub period: PeriodOptions,
@@ -52,6 +65,9 @@ pub struct Journal {
     /// Only these kinds, separated by commas
     #[arg(long, value_delimiter = ',', value_parser = PossibleValuesParser::new(kind_names()))]
     pub kind: Vec<String>,
+    /// Only what concerns this location
+    #[arg(long, value_name = "CODE", value_parser = location_code)]
+    pub location: Option<String>,
     /// Continue behind the entry with this cursor. now is the newest entry
     #[arg(long, value_name = "CURSOR|now", value_parser = cursor)]
     pub after: Option<String>,
@@ -61,6 +77,9 @@ pub struct Journal {
     /// List the newest entries first
     #[arg(long)]
     pub newest: bool,
+    /// When they were made.
+    #[command(flatten)]
+    pub period: PeriodOptions,
 }
 
 /// Arguments of `sales`.
@@ -72,6 +91,9 @@ pub struct Sales {
     /// With --by item: list at most this many items
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u64).range(1..))]
     pub limit: Option<u64>,
+    /// Only the sales in this currency. If none is given, each currency with sales gets a report
+    #[arg(long, value_name = "CODE")]
+    pub currency: Option<Currency>,
     /// The period.
     #[command(flatten)]
     pub period: PeriodOptions,
@@ -92,6 +114,30 @@ pub struct PeriodOptions {
 }
 
 impl PeriodOptions {
+    /// The time zone of days.
+    ///
+    /// # Errors
+    /// If it is unknown.
+    pub fn time_zone(&self) -> Result<TimeZone, Failure> {
+        let zone = self.zone.as_deref().map_or_else(|| Ok(TimeZone::system()), parse_zone);
+        zone.map_err(|problem| Failure::usage(format_args!("--{}", problem.detail)))
+    }
+
+    /// As [`PeriodOptions::query`], for a list that needs no period. Older servers know none of the parameters.
+    ///
+    /// # Errors
+    /// If they form no period.
+    pub fn filters(&self) -> Result<Vec<(&'static str, Option<String>)>, Failure> {
+        if self.from.is_none() && self.to.is_none() {
+            return Ok(Vec::new());
+        }
+        let period = self.query()?;
+        if let ([.., (_, Some(zone))], None) = (&period, &self.zone) {
+            note(format_args!("the days of --from and --to are in the time zone {zone}"));
+        }
+        Ok(period.into())
+    }
+
     /// The query parameters `from`, `to` and `zone`.
     ///
     /// # Errors

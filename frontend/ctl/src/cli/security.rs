@@ -1,6 +1,9 @@
 //! The arguments of `cert` and `token`.
 
-use std::{num::NonZeroU32, time::SystemTime};
+use std::{
+    num::NonZeroU32,
+    time::{Duration, SystemTime},
+};
 
 use clap::{Args, Subcommand, value_parser};
 use cluster_authority::TEN_YEARS;
@@ -55,6 +58,17 @@ pub enum TokenAction {
         #[arg(long, value_name = "WHEN", value_parser = parse_expiry)]
         expires: Option<SystemTime>,
     },
+    /// Give a token a new secret, and print it. The old one keeps working for a while, as NAME.old
+    Rotate {
+        /// Its name
+        name: String,
+        /// How long the old secret keeps working, such as 1h or 7d
+        #[arg(long, default_value = "7d", value_name = "DURATION", value_parser = overlap)]
+        overlap: Duration,
+        /// When the new one stops working, as for add. Required if the old one expires
+        #[arg(long, value_name = "WHEN", value_parser = parse_expiry)]
+        expires: Option<SystemTime>,
+    },
     /// List the names of all tokens, and what they may do
     List,
     /// Remove a token, and say which servers have dropped it
@@ -62,4 +76,9 @@ pub enum TokenAction {
         /// Its name
         name: String,
     },
+}
+
+fn overlap(text: &str) -> Result<Duration, &'static str> {
+    let overlap = humantime::parse_duration(text).ok().filter(|overlap| overlap.as_secs() <= 366 * 86_400);
+    overlap.ok_or("write a duration of at most a year, such as 0s, 1h or 7d")
 }

@@ -1,7 +1,10 @@
-//! The parsers of single values, and the option `--key`.
+//! The parsers of single values, and the options that several groups of arguments share.
 
-use catalog_model::{MAX_BUYER_TEXT, MAX_NUMBER, MAX_TITLE, MAX_TOPIC};
+use std::str::FromStr;
+
+use catalog_model::{MAX_BUYER_TEXT, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, v2::MAX_IDENTIFIER};
 use clap::{Args, builder::RangedU64ValueParser, value_parser};
+use serde::{Deserialize, Serialize};
 
 use crate::key;
 
@@ -51,4 +54,48 @@ pub(super) fn check_length(text: &str, most: usize) -> Result<String, String> {
     } else {
         Err(format!("it must be 1 to {most} bytes long"))
     }
+}
+
+pub(super) fn location_code(text: &str) -> Result<String, String> {
+    http_api::locations::parse_code(text).map(|code| code.to_string())
+}
+
+pub(super) fn identifier(text: &str) -> Result<String, String> {
+    check_length(text, MAX_IDENTIFIER)
+}
+
+/// Options of a stock count.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Args, Serialize, Deserialize)]
+pub struct CountOptions {
+    /// If more units are held than counted, end the newest holds until the rest fit
+    #[arg(long)]
+    pub end_holds: bool,
+    /// Why the stock is set, such as "annual inventory"
+    #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
+    pub reason: Option<String>,
+}
+
+/// The most units for one customer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct CustomerLimit(pub Option<u64>);
+
+impl FromStr for CustomerLimit {
+    type Err = String;
+    fn from_str(text: &str) -> Result<Self, String> {
+        if text == "none" {
+            return Ok(Self(None));
+        }
+        let units = text.parse().ok().filter(|units| (1..=MAX_NUMBER).contains(units));
+        units
+            .map(|units| Self(Some(units)))
+            .ok_or_else(|| "write a number from 1 on, or none to end the limit".to_owned())
+    }
+}
+
+/// The option `--reason`.
+#[derive(Debug, Args)]
+pub struct ReasonOption {
+    /// Why, for the journal. It is kept for ever, so leave personal data out
+    #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
+    pub reason: Option<String>,
 }

@@ -1,5 +1,6 @@
 //! `backup`: receives a backup from a replica, and checks it on the way. Only a file that was checked and synced gets its name.
 
+mod histories;
 mod receive;
 mod retention;
 mod target;
@@ -52,12 +53,15 @@ struct Summary {
     revision: Revision,
     last_write: Option<String>,
     replicas: BTreeMap<String, String>,
+    /// The backup before this one, if the store is a new or a restored one since then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    other_history: Option<PathBuf>,
 }
 
 impl Summary {
     fn new(file: Option<PathBuf>, bytes: u64, contents: Contents) -> Self {
-        let Contents { orders, revision, last_write, replicas } = contents;
-        Self { file, bytes, orders, revision, last_write, replicas }
+        let Contents { orders, revision, last_write, replicas, .. } = contents;
+        Self { file, bytes, orders, revision, last_write, replicas, other_history: None }
     }
 }
 
@@ -109,18 +113,25 @@ pub async fn backup(tools: &mut Tools, wanted: &Backup) -> Result<(), Failure> {
         }
         received = from_any_replica(&catalog, wanted, &target, tools.store.timeout()) => received?,
     };
-    let (mut file, mut pruned) = (wanted.target.clone(), Ok(()));
+    let (mut file, mut pruned, mut other_history) = (wanted.target.clone(), Ok(()), None);
     let failed = |error| unwritable(&wanted.target, &error);
     match (&target, draft) {
-        (Target::File(path), Some(draft)) => target::publish(draft, path).map_err(failed)?,
+        (Target::File(path), Some(draft)) => {
+            let aside = histories::keep_aside(path, &contents).map_err(failed)?;
+            target::publish(draft, path).map_err(failed)?;
+            other_history = aside.and_then(|aside| histories::warn_if_other(aside, &contents));
+        }
         (Target::Folder(folder), Some(draft)) => {
             // Two backups that finish together must not remove each other.
             let _lock = target::lock(folder).map_err(failed)?;
             let cluster = &catalog.options().cluster;
             let name = retention::name(cluster, SystemTime::now(), contents.revision);
             file = folder.join(&name);
+            let previous = histories::keep_aside(&file, &contents).map_err(failed)?;
+            let previous = previous.or_else(|| retention::latest(folder, cluster));
             target::publish(draft, &file).map_err(failed)?;
-            pruned = retention.map_or(Ok(()), |retention| retention.prune(folder, cluster, &name));
+            other_history = previous.and_then(|previous| histories::warn_if_other(previous, &contents));
+            pruned = retention.map_or(Ok(()), |retention| retention.prune(folder, cluster, &name, &contents));
         }
         _ => {}
     }
@@ -129,7 +140,7 @@ pub async fn backup(tools: &mut Tools, wanted: &Backup) -> Result<(), Failure> {
     }
     match target {
         Target::StandardOutput(_) => note(sentence(&Summary::new(None, bytes, contents))),
-        _ => say(&mut tools.out, &Summary::new(Some(file), bytes, contents))?,
+        _ => say(&mut tools.out, &Summary { other_history, ..Summary::new(Some(file), bytes, contents) })?,
     }
     pruned.map_err(|error| {
         let folder = wanted.target.display();
@@ -138,7 +149,7 @@ pub async fn backup(tools: &mut Tools, wanted: &Backup) -> Result<(), Failure> {
 }
 
 /// Waits for Ctrl-C or SIGTERM.
-async fn interrupted() -> io::Result<()> {
+pub(super) async fn interrupted() -> io::Result<()> {
     let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
     tokio::select! {
         _ = interrupt.recv() => Ok(()),
@@ -157,7 +168,7 @@ async fn from_any_replica(
     let (deadline, mut failures) = (Instant::now() + timeout, Vec::new());
     while !replicas.is_empty() {
         for replica in std::mem::take(&mut replicas) {
-            match receive(catalog, &replica, target).await {
+            match receive(catalog, &replica, target, timeout).await {
                 Ok(received) => {
                     failures.iter().for_each(|why| note(format_args!("{why}; {} made it instead", replica.name)));
                     return Ok(received);

@@ -8,7 +8,7 @@ use crate::{
     failure::Failure,
     http::{RequestError, StoreRequest},
     key,
-    output::spinner,
+    output::{note, spinner},
 };
 
 /// Erases in rounds until one finds nothing, so that orders and holds made meanwhile are covered too.
@@ -18,11 +18,15 @@ use crate::{
 pub async fn erase_customer(tools: &mut Tools, customer: String) -> Result<(), Failure> {
     let erasure = body(&Erasure { customer });
     let progress = spinner("orders and holds erased");
-    let mut total = Erased::default();
+    let (mut total, mut may_be_more) = (Erased::default(), false);
     loop {
         let request = StoreRequest::post("/v1/customers:erase", erasure.clone(), &key::fresh());
         let round: Erased = match tools.store.send(&request).await {
-            Ok(answer) => answer.json()?,
+            Ok(answer) => {
+                // A retried round looks for the customer again, so it does not count what the lost one erased.
+                may_be_more |= answer.doubt;
+                answer.json()?
+            }
             Err(error) if total.revision == 0 => return Err(tools.repeatable_failed(error)),
             Err(error) => return Err(interrupted(&total, error)),
         };
@@ -33,12 +37,15 @@ pub async fn erase_customer(tools: &mut Tools, customer: String) -> Result<(), F
         }
     }
     progress.finish_and_clear();
+    if may_be_more {
+        note("the customer is erased, but a response was lost, so the counts may be too low");
+    }
     if tools.out.is_json() {
         return tools.out.json(&total);
     }
     let row = [total.orders, total.holds, total.revision].map(|number| number.to_string());
     tools.out.line(table(["ORDERS", "HOLDS", "REVISION"], &[row]))?;
-    if total.orders + total.holds == 0 {
+    if total.orders + total.holds == 0 && !may_be_more {
         tools.out.line("no order or hold has this customer: it was erased before, or is spelled differently")?;
     }
     tools.out.line("replicas start to rewrite their files within 10 minutes; existing backups keep the customer")

@@ -11,22 +11,16 @@ use std::{
 
 use cluster_config::file::Replacement;
 use http_api::json::Item;
+use import_plan::stored;
 use items_csv::{ExportColumns, For, Rows};
 use serde::Serialize;
 use tempfile::SpooledTempFile;
 
-use super::Tools;
-use crate::{
-    failure::Failure,
-    http::Store,
-    import::listing::{each_page, stored},
-    output::note,
-};
+use super::{Tools, lookup::Prices, warehouse};
+use crate::{failure::Failure, import::listing::each_page, output::note};
 
 /// An export with more bytes is collected in a temporary file.
 const IN_MEMORY: usize = 32 << 20;
-/// How many scheduled sales the warning names.
-const OPENINGS_SHOWN: usize = 20;
 
 #[derive(Debug, Serialize)]
 struct Summary {
@@ -36,7 +30,7 @@ struct Summary {
     scheduled: Vec<Opening>,
 }
 
-/// An opening time, which item files have no column for.
+/// A sale that has not opened yet.
 #[derive(Debug, Serialize)]
 struct Opening {
     item_number: u64,
@@ -50,7 +44,7 @@ struct Opening {
 pub async fn export(tools: &mut Tools, file: Option<&Path>, for_spreadsheet: bool) -> Result<(), Failure> {
     let reader = if for_spreadsheet { For::Spreadsheets } else { For::Programs };
     let Some(path) = file.filter(|path| !["-", "/dev/stdout"].map(Path::new).contains(path)) else {
-        let (csv, summary) = collect(&tools.store, reader).await?;
+        let (csv, summary) = collect(tools, reader).await?;
         let mut csv = BufReader::new(csv);
         let mut chunk = Vec::new();
         while !csv.fill_buf().map_err(not_collected)?.is_empty() {
@@ -62,7 +56,6 @@ pub async fn export(tools: &mut Tools, file: Option<&Path>, for_spreadsheet: boo
         }
         tools.out.flush()?;
         note(format_args!("{} items, from revision {} on", summary.rows, summary.revision));
-        warn_of_openings(&summary.scheduled);
         return Ok(());
     };
     let name = path.display();
@@ -75,34 +68,18 @@ pub async fn export(tools: &mut Tools, file: Option<&Path>, for_spreadsheet: boo
             "{name} exists and is not an item file: remove it, or write elsewhere"
         )));
     }
-    let (mut csv, summary) = collect(&tools.store, reader).await?;
+    let (mut csv, summary) = collect(tools, reader).await?;
     let mut draft = Replacement::begin(path, 0o666).map_err(failed)?;
     io::copy(&mut csv, &mut draft).map_err(failed)?;
     draft.commit().map_err(failed)?;
     if replaces {
         note(format_args!("the earlier {name} was replaced"));
     }
-    warn_of_openings(&summary.scheduled);
     if tools.out.is_json() {
         return tools.out.json(&summary);
     }
     let Summary { rows, revision, .. } = summary;
     tools.out.line(format_args!("{name}: {rows} items, from revision {revision} on"))
-}
-
-fn warn_of_openings(scheduled: &[Opening]) {
-    if scheduled.is_empty() {
-        return;
-    }
-    note(
-        "warning: an export has no opening times, so another store would sell these items at once. After the import, run:",
-    );
-    for Opening { item_number, opens_at } in scheduled.iter().take(OPENINGS_SHOWN) {
-        note(format_args!("  catalogctl change {item_number} --opens-at {opens_at}"));
-    }
-    if scheduled.len() > OPENINGS_SHOWN {
-        note(format_args!("  and {} more: catalogctl -o json export FILE lists all", scheduled.len() - OPENINGS_SHOWN));
-    }
 }
 
 fn not_collected(error: io::Error) -> Failure {
@@ -112,19 +89,24 @@ fn not_collected(error: io::Error) -> Failure {
 }
 
 /// Reads all items. The last one may decide which columns there are, so the pages wait in a spool, one on each line.
-async fn collect(store: &Store, reader: For) -> Result<(SpooledTempFile, Summary), Failure> {
-    let (mut pages, mut columns, mut rows) = (SpooledTempFile::new(IN_MEMORY), ExportColumns::default(), 0);
-    let mut scheduled = Vec::new();
+async fn collect(tools: &Tools, reader: For) -> Result<(SpooledTempFile, Summary), Failure> {
+    let Prices(currency) = Prices::of(&tools.shop(false).await?);
+    let (mut pages, mut columns, mut rows) = (SpooledTempFile::new(IN_MEMORY), ExportColumns::new(currency), 0);
+    let (mut scheduled, mut has_locations) = (Vec::new(), false);
     let keep = |items: Vec<Item>| {
         let line = serde_json::to_string(&items).expect("a struct of text and numbers is always JSON");
         rows += items.len() as u64;
         for item in items {
             scheduled.extend(item.opens_at.clone().map(|opens_at| Opening { item_number: item.item_number, opens_at }));
+            has_locations |= !item.locations.is_empty();
             columns.include(&stored(item));
         }
         writeln!(pages, "{line}").map_err(not_collected)
     };
-    let revision = each_page(store, 0, keep).await?;
+    let revision = each_page(&tools.store, 0, keep).await?;
+    if has_locations {
+        columns = columns.with_locations(warehouse::locations(&tools.store).await?.iter().map(Into::into).collect());
+    }
     Ok((csv(pages, columns, reader).map_err(not_collected)?, Summary { rows, revision, scheduled }))
 }
 

@@ -1,6 +1,7 @@
 //! `hold`, `holds`, `extend`, `release` and `buy --hold`.
 
 use http_api::json::{Hold, HoldChange, HoldPage, HoldState, NewHold};
+use jiff::tz::TimeZone;
 use serde::Serialize;
 use server_kit::table::Align;
 
@@ -15,7 +16,7 @@ use crate::{
     cli,
     csv::CsvRow,
     failure::Failure,
-    http::{RequestError, StoreRequest},
+    http::{RequestError, StoreRequest, path_with},
     key,
     output::note,
 };
@@ -26,11 +27,15 @@ use crate::{
 /// Why nothing is held, or that the outcome is unknown.
 pub async fn hold(tools: &mut Tools, hold: &cli::Hold) -> Result<(), Failure> {
     let key = hold.key.get();
+    let (locations, split) = hold.source.members();
     let body = body(&NewHold {
+        locations,
+        split,
         lines: orders::new_lines(&hold.lines)?,
         seconds: Some(u64::from(hold.duration.seconds).into()),
         customer: hold.buyer.customer.clone(),
         note: hold.buyer.note.clone(),
+        reference: hold.buyer.reference.clone(),
         replaces: hold.replaces.as_deref().map(key::order_id),
         grace_seconds: hold.grace.map(Into::into),
         wait: hold.waiting.wait.then_some(true),
@@ -75,11 +80,13 @@ fn state(hold: &Hold) -> HoldState {
 ///
 /// # Errors
 /// Why it was not bought, or that the outcome is unknown.
-pub async fn buy(tools: &mut Tools, hold: &str) -> Result<(), Failure> {
-    let request = StoreRequest::post(key::path("/v1/holds", hold) + "/order", "{}", &key::fresh());
+pub async fn buy(tools: &mut Tools, hold: &str, ahead: bool) -> Result<(), Failure> {
+    let path = path_with(&(key::path("/v1/holds", hold) + "/order"), orders::ahead_query(ahead));
+    let request = StoreRequest::post(path, "{}", &key::fresh());
     let answer = tools.write(&request).await.map_err(|mut error| {
         if let RequestError::Refused { problem, .. } = &mut error
             && problem.code == "out-of-stock"
+            && !ahead
         {
             problem.detail = format!("the hold has ended, and its units are sold: {}", problem.detail);
         }
@@ -148,10 +155,10 @@ async fn print(tools: &mut Tools, hold: &Hold) -> Result<(), Failure> {
         HoldState::Waiting => ("place", waiting::standing(hold)),
         ended => ("place", ended.to_string()),
     };
-    let prices = tools.prices().await;
+    let prices = tools.prices().await.of_record(hold.currency.as_deref());
     tools.out.line(format_args!("{kind} {}, {status}, total {}", hold.id, prices.format(hold.total)))?;
     orders::print_lines(tools, &hold.lines, prices)?;
-    orders::print_buyer(tools, hold.customer.as_deref(), hold.note.as_deref())
+    orders::print_texts(tools, [&hold.reference, &hold.customer, &hold.note])
 }
 
 /// `holds`.
@@ -161,11 +168,12 @@ async fn print(tools: &mut Tools, hold: &Hold) -> Result<(), Failure> {
 pub async fn list(tools: &mut Tools, args: cli::Holds) -> Result<(), Failure> {
     let filters = vec![
         ("customer", args.customer),
+        ("reference", args.reference),
         ("item", tools.item_filter(args.item.as_ref()).await?.map(|number| number.to_string())),
         // The default is not sent, because older servers know no filter.
         ("state", (args.state != "held").then_some(args.state)),
     ];
-    let (mut listing, mut after) = (Listing::new(args.limit), args.after);
+    let (mut listing, mut after) = (Listing::new(args.limit, TimeZone::system()), args.after);
     loop {
         let page: HoldPage = tools.query("/v1/holds", listing.page_query(after, &filters)).await?;
         listing.print(tools, &page.holds).await?;
@@ -185,8 +193,11 @@ impl Listed<6> for Hold {
         ("CUSTOMER", Align::Left),
         ("STATE", Align::Left),
     ];
-    const CSV_HEADER: &'static str =
-        "hold,time,state,seconds_left,position,customer,note,item_number,sku,title,quantity,unit_price,amount,currency";
+    const CSV_HEADER: &'static str = "hold,time,state,seconds_left,position,customer,note,item_number,sku,title,quantity,unit_price,amount,currency,options,reference";
+
+    fn time_and_currency(&self) -> (&str, Option<&str>) {
+        (&self.time, self.currency.as_deref())
+    }
 
     fn table_rows(&self, prices: Prices) -> Vec<[String; 6]> {
         let items = in_short(self.lines.iter().map(|line| (line.item_number, line.quantity)));
@@ -203,6 +214,11 @@ impl Listed<6> for Hold {
         let hold = CsvRow::default().text(&*self.id).text(&*self.time).text(&*state(self).to_string());
         let hold =
             hold.number(self.seconds_left).number(position).text(self.customer.as_deref()).text(self.note.as_deref());
-        self.lines.iter().map(|line| orders::with_line(hold.clone(), line, prices)).collect()
+        self.lines
+            .iter()
+            .map(|line| {
+                orders::with_line(hold.clone(), line, prices).options(&line.options).text(self.reference.as_deref())
+            })
+            .collect()
     }
 }

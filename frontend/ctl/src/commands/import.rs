@@ -3,10 +3,11 @@
 
 use futures::{StreamExt, stream::FuturesUnordered};
 use http_api::json::Imported;
+use import_plan::words;
 use indicatif::ProgressBar;
 use serde::Serialize;
 
-use super::Tools;
+use super::{Tools, warehouse};
 use crate::{
     advice,
     cli::{Existing, Import, Stock},
@@ -15,16 +16,17 @@ use crate::{
     import::{
         batches::{self, Batch, Batches},
         check::{Checked, TOLD},
-        counts::{self, Wanted},
+        counts::{self, Wanted, WantedCount},
         plan,
         planned::{self, Planned},
+        prices,
         progress::Journal,
         restock::Stopped,
         rows::{Found, Rows, Unreadable},
         send::{self, Leniency, NotDone, Refused},
         source::Source,
     },
-    output::{self, Output, note},
+    output::{self, Output, note, rows_are},
 };
 
 /// The result of an import.
@@ -37,6 +39,9 @@ struct Summary {
     revision: u64,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     unknown: Vec<String>,
+    /// Absent if they could not be counted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    changed_prices: Option<u64>,
 }
 
 /// `import --dry-run`.
@@ -46,10 +51,11 @@ struct Summary {
 pub fn check_only(args: &Import, mut out: Output) -> Result<(), Failure> {
     let source = Source::open(&args.file)?;
     let rows = plan::check_only(&source, args)?;
+    source.print_notes();
     if out.is_json() {
         out.json(&serde_json::json!({ "rows": rows }))?;
     } else {
-        out.line(format_args!("{}: {rows} rows are correct; nothing was sent", source.name))?;
+        out.line(format_args!("{}: {} correct; nothing was sent", source.name, rows_are(rows)))?;
     }
     out.flush()
 }
@@ -77,12 +83,22 @@ async fn carry_out(
     planned: Option<&Planned>,
 ) -> Result<(), Failure> {
     let checked = planned.map_or_else(|| source.check(), |planned| planned.checked(source))?;
-    let (existing, stock) = planned.map(|planned| planned.shape).unwrap_or_default().modes(args);
+    let (existing, stock) = args.modes(planned.map(|planned| planned.shape).unwrap_or_default());
     let journal = source.journal(&checked, args.restart, (existing, stock))?;
+    let mut changed_prices = planned.and_then(|planned| planned.changed_prices);
     if !journal.is_begun() {
         planned::remove_unless_begun(source);
-        planned.map_or(Ok(()), |planned| planned.save(source))?;
+        if let Some(planned) = planned {
+            warehouse::add_all(&tools.store, &planned.new_locations).await?;
+            planned.save(source)?;
+        } else {
+            prices::check_currency(&tools.store, source, &checked).await?;
+            changed_prices =
+                if existing == Existing::Update { prices::count_changes(&tools.store, source).await? } else { Some(0) };
+            source.tell(changed_prices.map(words::note_of_price_changes).as_slice());
+        }
     }
+    source.print_notes();
     if journal.is_begun() {
         note(format_args!(
             "continues after line {}: {} of {} rows are in already",
@@ -112,13 +128,14 @@ async fn carry_out(
     removed.map_err(|error| source.not_saved(&error))?;
     let Imported { added, updated, kept, revision } = planned.map_or(sum, |planned| planned.total(sum));
     let unknown = planned.map(|planned| planned.unknown.clone()).unwrap_or_default();
-    let summary = Summary { rows: added + updated + kept, added, updated, kept, revision, unknown };
+    let summary = Summary { rows: added + updated + kept, added, updated, kept, revision, unknown, changed_prices };
     if tools.out.is_json() {
         tools.out.json(&summary)?;
     } else {
         tools.out.line(format_args!(
-            "{}: {} rows are in: {added} added, {updated} updated, {kept} kept as they were (revision {revision})",
-            source.name, summary.rows
+            "{}: {} in: {added} added, {updated} updated, {kept} kept as they were (revision {revision})",
+            source.name,
+            rows_are(summary.rows)
         ))?;
     }
     let Some(stock_progress) = stock_progress else {
@@ -161,12 +178,19 @@ impl Run<'_> {
         let rows = || Rows::new(source.again()?).map_err(|at| source.changed(&at));
         if stock == Stock::Set {
             let wanted: Wanted<'_> = match self.planned {
-                Some(planned) => Box::new(planned.counts.iter().copied().map(Ok)),
+                Some(planned) => Box::new(planned.wanted().map(Ok)),
                 None => {
                     let mut rows = rows()?;
                     Box::new(std::iter::from_fn(move || rows.read()).map(|found| {
                         let Found { line, row } = found?;
-                        row.map(|row| [line, row.item_number, row.quantity]).map_err(|why| Unreadable { line, why })
+                        row.map(|row| WantedCount {
+                            line,
+                            item_number: row.item_number,
+                            on_hand: row.quantity,
+                            location: None,
+                            is_shelf: false,
+                        })
+                        .map_err(|why| Unreadable { line, why })
                     }))
                 }
             };

@@ -1,22 +1,21 @@
-//! The commands about items: list, search, show, add, change, withdraw.
+//! The commands about items: list, search, show, add, set-cost, add-stock.
 
 use std::time::Duration;
 
-use http_api::json::{Item, ItemChange, ItemPage, NewItem};
-use serde::Serialize;
+use http_api::json::{Item, ItemChange, ItemPage, LocationStock, NewItem};
 use server_kit::{
     table::{Align, Columns},
     text::shown,
 };
 use tokio::time::timeout;
 
-use super::{Tools, body, lookup::Prices, read_query, waiting};
+use super::{Tools, body, effects, lookup::Prices, read_query, waiting};
 use crate::{
-    cli::{Add, Change, ItemRef, ListOptions},
+    cli::{Add, ItemRef, ListOptions},
     failure::Failure,
     http::{Answer, StoreRequest, path_with},
     key::Key,
-    output::note,
+    output::{note, warn},
     stock,
 };
 
@@ -38,12 +37,7 @@ const SKU_COLUMNS: [(&str, Align); 6] =
 
 fn row(item: &Item, prices: Prices) -> [String; 5] {
     let quantity = if item.is_tracked() { item.quantity.to_string() } else { "untracked".to_owned() };
-    let values: Vec<&str> = item.options.0.iter().map(|(_, value)| value.as_str()).collect();
-    let mut title = item.title.clone();
-    let ends_with_options = |separator| title.ends_with(&format!(" {}", values.join(separator)));
-    if !values.is_empty() && ![" / ", ", "].into_iter().any(ends_with_options) {
-        title = format!("{title} - {}", values.join(" / "));
-    }
+    let mut title = item.options.added_to(&item.title);
     if !item.is_on_sale() {
         title += " (not on sale)";
     }
@@ -55,22 +49,30 @@ fn sku_row(item: &Item, prices: Prices) -> [String; 6] {
     [number, cost, quantity, item.sku.as_deref().unwrap_or("-").to_owned(), topic, title]
 }
 
-/// `list` and `search`. All pages are read from states at least as new as the first page.
+/// `list`, and `search` with its words and whether it is fuzzy. All pages are read from states at least as new as the first page.
 ///
 /// # Errors
 /// When the store does not answer.
 pub async fn list(
     tools: &mut Tools,
     topic: Option<String>,
-    words: Option<String>,
+    search: Option<(String, bool)>,
     options: &ListOptions,
 ) -> Result<(), Failure> {
+    let (words, is_fuzzy) = search.unzip();
+    let matching = (is_fuzzy == Some(true)).then(|| "fuzzy".to_owned());
     let (mut columns, mut sku_columns, mut has_skus) = (Columns::new(COLUMNS), Columns::new(SKU_COLUMNS), false);
     let (mut after, mut left, mut revision, mut count) = (options.after.map(|n| n.to_string()), options.limit, None, 0);
     loop {
         let limit = left.map_or(PAGE, |left| left.min(PAGE));
-        let query =
-            [("topic", topic.clone()), ("q", words.clone()), ("limit", Some(limit.to_string())), ("after", after)];
+        let query = [
+            ("topic", topic.clone()),
+            ("q", words.clone()),
+            ("limit", Some(limit.to_string())),
+            ("after", after),
+            ("match", matching.clone()),
+            ("sort", options.sort.clone()),
+        ];
         let query = query.into_iter().chain(options.filter.query()).filter_map(|(name, value)| Some((name, value?)));
         let request = StoreRequest::get(path_with("/v1/items", query.chain(read_query(options.linearizable))));
         let request = match revision {
@@ -141,6 +143,9 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
         ("revision", Some(item.revision.to_string())),
         ("held", item.held.map(|units| units.to_string())),
         ("on hand", item.on_hand.map(|units| units.to_string())),
+        ("set aside", item.set_aside.map(|units| units.to_string())),
+        ("committed", item.committed.map(|units| units.to_string())),
+        ("on shelf", item.on_shelf.map(|units| units.to_string())),
         ("limit", item.per_customer.map(|units| format!("{units} for each customer"))),
         ("tracked", (!item.is_tracked()).then(|| "no: it never runs out".to_owned())),
         ("on sale", (!item.is_on_sale()).then(|| "no".to_owned())),
@@ -158,7 +163,7 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
     for (kind, name, value) in options.chain(item.attributes.iter().map(|(name, value)| ("attribute", name, value))) {
         tools.out.line(format_args!("{kind:<10}{}={}", shown(name), shown(value)))?;
     }
-    Ok(())
+    print_locations(tools, &item.locations)
 }
 
 /// `set-cost`.
@@ -185,33 +190,31 @@ pub async fn add_stock(
     tools: &mut Tools,
     item: &ItemRef,
     delta: i64,
+    location: Option<String>,
     reason: Option<String>,
     key: &Key,
 ) -> Result<(), Failure> {
-    patch(tools, item, &ItemChange { add_quantity: Some(delta.into()), reason, ..ItemChange::default() }, key).await
+    patch(tools, item, &ItemChange { add_quantity: Some(delta.into()), location, reason, ..ItemChange::default() }, key)
+        .await
 }
 
-/// `change`.
-///
-/// # Errors
-/// Why it failed.
-pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
-    let key = args.key.get();
-    let cost = tools.cost_of(args.price.as_deref(), &key).await?.or(args.cost).map(Into::into);
-    let change = ItemChange { title: args.title.clone(), topic: args.topic.clone(), cost, ..ItemChange::default() };
-    let profile = args.profile.patch();
-    waiting::pin_opening(&mut tools.arguments, profile.opens_at_ms.flatten());
-    let change = change.with_profile(&profile);
-    if change == ItemChange::default() {
-        return Err(Failure::usage("say what to change, such as --title or --price: see catalogctl change --help"));
+/// Says that the stock of an item has no effect, if that is so.
+pub fn warn_if_untracked(item: &Item) {
+    if !item.is_tracked() {
+        warn(format_args!(
+            "item {0} is not tracked, so it never runs out, whatever its stock: catalogctl change {0} --tracked yes sells no more than that",
+            item.item_number
+        ));
     }
-    patch(tools, &args.item, &change, &key).await
 }
 
 async fn patch(tools: &mut Tools, item: &ItemRef, change: &ItemChange, key: &Key) -> Result<(), Failure> {
     let item_number = tools.number_to_change(item, key).await?;
     let request = StoreRequest::patch(format!("/v1/items/{item_number}"), body(change), &key.text);
     let item: Item = write(tools, request, key).await?.json()?;
+    if change.add_quantity.is_some() {
+        warn_if_untracked(&item);
+    }
     print(tools, &item).await
 }
 
@@ -232,50 +235,31 @@ pub async fn add(tools: &mut Tools, new: &Add) -> Result<(), Failure> {
         ..NewItem::default()
     };
     let profile = new.profile.patch();
+    effects::check_opening(&profile, &key, None)?;
     waiting::pin_opening(&mut tools.arguments, profile.opens_at_ms.flatten());
     let body = body(&item.with_profile(&profile));
     let item: Item = write(tools, StoreRequest::post("/v1/items", body, &key.text), &key).await?.json()?;
     print(tools, &Item { per_customer: new.per_customer, ..item }).await
 }
 
-/// `withdraw`.
-///
-/// # Errors
-/// Why it failed.
-pub async fn withdraw(tools: &mut Tools, item: &ItemRef, end_holds: bool, key: &Key) -> Result<(), Failure> {
-    let item_number = tools.number_to_change(item, key).await?;
-    let path = path_with(&format!("/v1/items/{item_number}"), end_holds.then(|| ("end_holds", "true".to_owned())));
-    let answer = write(tools, StoreRequest::delete(path, &key.text), key).await?;
-    let count = |name: &str| answer.headers.get(name)?.to_str().ok()?.parse::<u64>().ok();
-    let (live_holds, ended_holds) = (count("live-holds"), count("ended-holds"));
-    if tools.out.is_json() {
-        #[derive(Serialize)]
-        struct Withdrawn {
-            item_number: u64,
-            withdrawn: bool,
-            revision: Option<u64>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            live_holds: Option<u64>,
-            #[serde(skip_serializing_if = "Option::is_none")]
-            ended_holds: Option<u64>,
-        }
-        return tools.out.json(&Withdrawn {
-            item_number,
-            withdrawn: true,
-            revision: answer.revision,
-            live_holds,
-            ended_holds,
-        });
-    }
-    tools.out.line(format_args!("item {item_number} is withdrawn"))?;
-    if let Some(count) = live_holds {
-        tools.out.line(format_args!(
-            "holds that can still be bought: {count}; see catalogctl holds, and catalogctl release to end one"
-        ))?;
-    }
-    ended_holds.map_or(Ok(()), |count| tools.out.line(format_args!("holds ended: {count}")))
+/// Sends a write with a key.
+pub(super) async fn write(tools: &mut Tools, request: StoreRequest, key: &Key) -> Result<Answer, Failure> {
+    tools.write(&request.repeated(key.is_given)).await.map_err(|error| tools.write_failed(error, key))
 }
 
-async fn write(tools: &mut Tools, request: StoreRequest, key: &Key) -> Result<Answer, Failure> {
-    tools.write(&request.repeated(key.is_given)).await.map_err(|error| tools.write_failed(error, key))
+/// Prints the stock of an item at each location, if there are any.
+fn print_locations(tools: &mut Tools, locations: &[LocationStock]) -> Result<(), Failure> {
+    if locations.is_empty() {
+        return Ok(());
+    }
+    let row = |there: &LocationStock| {
+        let units = [Some(there.available), Some(there.held), Some(there.on_hand), there.committed, there.on_shelf];
+        let [available, held, on_hand, committed, on_shelf] =
+            units.map(|units| units.map_or("-".to_owned(), |units| units.to_string()));
+        [there.location.clone(), available, held, on_hand, committed, on_shelf]
+    };
+    let mut columns =
+        ["LOCATION", "AVAILABLE", "HELD", "ON HAND", "COMMITTED", "ON SHELF"].map(|heading| (heading, Align::Right));
+    columns[0].1 = Align::Left;
+    tools.out.line(Columns::new(columns).part(&locations.iter().map(row).collect::<Vec<_>>()))
 }

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use http_api::json::{JournalEntry, JournalLine, JournalPage};
+use http_api::json::{ChangeAt, JournalEntry, JournalLine, JournalPage};
 use server_kit::table::Align;
 use tokio::time::sleep;
 
@@ -29,13 +29,15 @@ const POLL: Duration = Duration::from_millis(250);
 /// When the cursor is gone, or no front end answers for the time of `--timeout`.
 pub async fn journal(tools: &mut Tools, args: &Journal) -> Result<(), Failure> {
     let item = tools.item_filter(args.item.as_ref()).await?;
-    let filters = vec![
+    let mut filters = vec![
         ("item", item.map(|number| number.to_string())),
         ("kind", (!args.kind.is_empty()).then(|| args.kind.join(","))),
+        ("location", args.location.clone()),
         ("order", args.newest.then(|| "newest".to_owned())),
     ];
+    filters.extend(args.period.filters()?);
     let mut after = if args.after.as_deref() == Some("now") { newest_cursor(tools).await? } else { args.after.clone() };
-    let mut listing = Listing::new(args.limit);
+    let mut listing = Listing::new(args.limit, args.period.time_zone()?);
     loop {
         let page = tools.query("/v1/journal", listing.page_query(after.clone(), &filters)).await;
         let JournalPage { mut entries, next, more, .. } = page.map_err(|failure| match (&failure, &after) {
@@ -64,6 +66,14 @@ async fn newest_cursor(tools: &Tools) -> Result<Option<String>, Failure> {
     Ok(tools.store.read::<JournalPage>(request).await?.entries.pop().map(|entry| entry.cursor))
 }
 
+/// `main -5 berlin +5`.
+fn locations(line: &JournalLine) -> Option<String> {
+    let part = |at: &ChangeAt| {
+        if at.on_hand_change == 0 { at.location.clone() } else { format!("{} {:+}", at.location, at.on_hand_change) }
+    };
+    (!line.locations.is_empty()).then(|| line.locations.iter().map(part).collect::<Vec<_>>().join(" "))
+}
+
 impl Listed<9> for JournalEntry {
     const COLUMNS: [(&'static str, Align); 9] = [
         ("CURSOR", Align::Left),
@@ -76,12 +86,20 @@ impl Listed<9> for JournalEntry {
         ("BY", Align::Left),
         ("DETAILS", Align::Left),
     ];
-    const CSV_HEADER: &'static str = "cursor,time,kind,item_number,sku,quantity,on_hand_change,unit_price,previous_unit_price,currency,order,by,reason";
+    const CSV_HEADER: &'static str = "cursor,time,kind,item_number,sku,quantity,on_hand_change,unit_price,previous_unit_price,currency,order,by,reason,locations,reference";
+
+    fn time_and_currency(&self) -> (&str, Option<&str>) {
+        (&self.time, self.currency.as_deref())
+    }
 
     fn table_rows(&self, prices: Prices) -> Vec<[String; 9]> {
         let row = |line: &JournalLine| {
             let previous = line.previous_unit_cost.map(|cost| format!("was {}", prices.format(cost)));
-            let details: Vec<_> = [self.order.clone(), previous, self.reason.clone()].into_iter().flatten().collect();
+            let details: Vec<_> =
+                [self.order.clone(), previous, locations(line), self.reference.clone(), self.reason.clone()]
+                    .into_iter()
+                    .flatten()
+                    .collect();
             [
                 self.cursor.clone(),
                 self.time.clone(),
@@ -113,6 +131,8 @@ impl Listed<9> for JournalEntry {
                 .text(self.order.as_deref())
                 .text(self.by.as_deref())
                 .text(self.reason.as_deref())
+                .text(locations(line).as_deref())
+                .text(self.reference.as_deref())
         };
         self.lines.iter().map(row).collect()
     }

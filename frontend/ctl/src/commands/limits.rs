@@ -3,7 +3,7 @@
 use http_api::json::{Item, ItemChange, Stock};
 use serde::Serialize;
 
-use super::{Tools, body};
+use super::{Tools, body, effects};
 use crate::{
     cli::{CustomerLimit, ItemRef},
     failure::Failure,
@@ -39,10 +39,14 @@ pub async fn show(tools: &mut Tools, item: &ItemRef) -> Result<(), Failure> {
 /// Why the limit stays as it is, or that the outcome is unknown.
 pub async fn set(tools: &mut Tools, item: &ItemRef, limit: CustomerLimit, key: &Key) -> Result<(), Failure> {
     let item_number = tools.number_to_change(item, key).await?;
-    let body = body(&ItemChange { per_customer: Some(limit.0.map(Into::into)), ..ItemChange::default() });
-    let request = StoreRequest::patch(format!("/v1/items/{item_number}"), body, &key.text).repeated(key.is_given);
+    let change = ItemChange { per_customer: Some(limit.0.map(Into::into)), ..ItemChange::default() };
+    let request =
+        StoreRequest::patch(format!("/v1/items/{item_number}"), body(&change), &key.text).repeated(key.is_given);
     let answer = tools.write(&request).await.map_err(|error| tools.write_failed(error, key))?;
     let Item { revision, .. } = answer.json()?;
+    let (places, holds) =
+        (effects::places(&tools.store, item_number).await, effects::holds(&tools.store, item_number).await);
+    effects::tell_of_customers(&change, places, holds);
     print(tools, &Limit { item_number, per_customer: limit.0, revision })
 }
 

@@ -1,5 +1,6 @@
 //! Prints a list page by page: as a table, as JSON lines, or as CSV.
 
+use jiff::{Timestamp, tz::TimeZone};
 use serde::{Serialize, de::DeserializeOwned};
 use server_kit::table::{Align, Columns};
 
@@ -21,9 +22,11 @@ pub type Query = Vec<(&'static str, Option<String>)>;
 pub trait Listed<const N: usize>: Serialize {
     /// The columns of the table.
     const COLUMNS: [(&'static str, Align); N];
-    /// The first row of the CSV.
+    /// The first row of the CSV, without its last column, `day`.
     const CSV_HEADER: &'static str;
 
+    /// When it was made, in RFC 3339, and the currency of its prices.
+    fn time_and_currency(&self) -> (&str, Option<&str>);
     /// Its rows of the table.
     fn table_rows(&self, prices: Prices) -> Vec<[String; N]>;
     /// Its rows of the CSV.
@@ -37,12 +40,14 @@ pub struct Listing<const N: usize> {
     columns: Option<Columns<'static, N>>,
     count: u64,
     limit: u64,
+    /// Of the column `day`.
+    zone: TimeZone,
 }
 
 impl<const N: usize> Listing<N> {
     /// A list of at most `limit` records.
-    pub fn new(limit: Option<u64>) -> Self {
-        Self { columns: None, count: 0, limit: limit.unwrap_or(u64::MAX) }
+    pub fn new(limit: Option<u64>, zone: TimeZone) -> Self {
+        Self { columns: None, count: 0, limit: limit.unwrap_or(u64::MAX), zone }
     }
 
     /// Whether the limit is reached.
@@ -62,19 +67,23 @@ impl<const N: usize> Listing<N> {
     /// When it cannot be written.
     pub async fn print<T: Listed<N>>(&mut self, tools: &mut Tools, records: &[T]) -> Result<(), Failure> {
         if self.columns.is_none() && tools.out.format == Format::Csv {
-            tools.out.csv(CsvRow::header(T::CSV_HEADER))?;
+            tools.out.csv(CsvRow::header(&format!("{},day", T::CSV_HEADER)))?;
         }
         let columns = self.columns.get_or_insert_with(|| Columns::new(T::COLUMNS));
         self.count += records.len() as u64;
         if !records.is_empty() {
             let (prices, mut records) = (tools.prices().await, records.iter());
+            let prices = |record: &T| prices.of_record(record.time_and_currency().1);
+            let csv_rows = |record: &T| {
+                let time = record.time_and_currency().0.parse::<Timestamp>().ok();
+                let day = time.map(|time| self.zone.to_datetime(time).date().to_string());
+                record.csv_rows(prices(record)).into_iter().map(move |row| row.text(day.as_deref()))
+            };
             match tools.out.format {
                 Format::Json => records.try_for_each(|record| tools.out.json(record))?,
-                Format::Csv => {
-                    records.flat_map(|record| record.csv_rows(prices)).try_for_each(|row| tools.out.csv(row))?
-                }
+                Format::Csv => records.flat_map(csv_rows).try_for_each(|row| tools.out.csv(row))?,
                 Format::Table => {
-                    let rows: Vec<_> = records.flat_map(|record| record.table_rows(prices)).collect();
+                    let rows: Vec<_> = records.flat_map(|record| record.table_rows(prices(record))).collect();
                     tools.out.line(columns.part(&rows))?;
                 }
             }

@@ -29,6 +29,12 @@ impl Prices {
         Self(shop.currency.as_deref().and_then(Currency::from_code))
     }
 
+    /// The prices of an order or another record that names its `currency`. Older servers name none.
+    #[must_use]
+    pub fn of_record(self, currency: Option<&str>) -> Self {
+        Self(currency.and_then(Currency::from_code).or(self.0))
+    }
+
     /// `€12.50` or `1250`.
     pub fn format(self, cost: u64) -> String {
         self.format_sum(cost.into())
@@ -139,7 +145,7 @@ impl Tools {
 }
 
 /// The failure of a read that a write depends on.
-fn before_write(failure: Failure, key: &Key) -> Failure {
+pub(super) fn before_write(failure: Failure, key: &Key) -> Failure {
     match failure {
         Failure::Exit(Exit::Unavailable, why) if key.is_given => Failure::unknown(format_args!(
             "{why}; an earlier run with this key may have taken effect, so run it again with the same key"

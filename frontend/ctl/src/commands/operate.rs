@@ -44,7 +44,7 @@ pub async fn snapshot(tools: &mut Tools, node: &str) -> Result<(), Failure> {
         _ => vec![named(&known, node)?],
     };
     let progress = spinner("entries in snapshots");
-    let builds = wanted.iter().map(|(id, name)| build(&catalog, *id, name, timeout, &progress));
+    let builds = wanted.iter().map(|(id, name)| build(tools, &catalog, *id, name, &progress));
     let built = join_all(builds).await;
     progress.finish_and_clear();
     let mut failed = None;
@@ -67,14 +67,15 @@ pub async fn snapshot(tools: &mut Tools, node: &str) -> Result<(), Failure> {
     failed.map_or(Ok(()), Err)
 }
 
-/// Waits for the snapshot for as long as the replica answers: a large one may take minutes.
+/// Waits for the snapshot for as long as the replica answers and reports no failure: a large one may take minutes.
 async fn build(
+    tools: &Tools,
     catalog: &CatalogClient,
     id: NodeId,
     name: &str,
-    timeout: Duration,
     progress: &indicatif::ProgressBar,
 ) -> Result<Built, Failure> {
+    let timeout = tools.store.timeout();
     let requested = catalog.snapshot(id, Instant::now() + timeout).await.map_err(|error| unreachable_error(&error))?;
     if requested.is_there() {
         return Ok(Built { node: name.to_owned(), snapshot: requested.snapshot, nothing_new: true });
@@ -89,9 +90,21 @@ async fn build(
             Err(error) if last_answer.elapsed() >= timeout => return Err(unreachable_error(&error)),
             Err(_) => {}
         }
+        if let Some(why) = snapshot_error(tools, id).await {
+            return Err(Failure::unavailable(format_args!("{name}: {why}; see its log, and run it again")));
+        }
         progress.tick();
         sleep(POLL).await;
     }
+}
+
+/// Why a replica writes no snapshot, as its `GET /v1/status` says.
+async fn snapshot_error(tools: &Tools, id: NodeId) -> Option<String> {
+    let cluster = &tools.store.cluster;
+    let node = cluster.layout.as_ref()?.catalogs.iter().find(|node| node.id == id)?;
+    let request = tools.store.client().get(format!("{}://{}/v1/status", cluster.scheme(), node.client));
+    let status: serde_json::Value = request.timeout(LOOK).send().await.ok()?.json().await.ok()?;
+    Some(status.get("snapshot_error")?.as_str()?.to_owned())
 }
 
 /// `transfer-leader`.

@@ -1,6 +1,6 @@
 //! `buy` and `orders`.
 
-use http_api::json::{NewLine, NewOrder, Order, OrderLine, OrderPage, OrderState};
+use http_api::json::{NewLine, NewOrder, Order, OrderLine, OrderPage, OrderState, UnitsToShip};
 use server_kit::{
     table::{Align, Columns},
     text::shown,
@@ -12,12 +12,11 @@ use super::{
     lookup::Prices,
 };
 use crate::{
-    cli::{BuyerOptions, LineWord, Orders, lines_of},
+    cli::{Buy, BuyerOptions, LineWord, Orders, lines_of},
     csv::CsvRow,
     failure::Failure,
-    http::{RequestError, StoreRequest},
+    http::{RequestError, StoreRequest, path_with},
     key::{self, Key},
-    output::note,
 };
 
 /// The lines of a request.
@@ -32,6 +31,7 @@ pub fn new_lines(words: &[LineWord]) -> Result<Vec<NewLine>, Failure> {
             sku,
             quantity: units.quantity.into(),
             max_unit_cost: units.max_unit_cost.map(Into::into),
+            unit_cost: None,
         }
     });
     Ok(lines.collect())
@@ -54,12 +54,19 @@ fn state(order: &Order) -> OrderState {
 ///
 /// # Errors
 /// Why nothing was bought, or that the outcome is unknown.
-pub async fn buy(tools: &mut Tools, lines: &[LineWord], buyer: &BuyerOptions, key: &Key) -> Result<(), Failure> {
-    let BuyerOptions { customer, note } = buyer.clone();
-    let body = body(&NewOrder { lines: new_lines(lines)?, customer, note });
-    let request = StoreRequest::post("/v1/orders", body, &key.text).repeated(key.is_given);
+pub async fn buy(tools: &mut Tools, args: &Buy) -> Result<(), Failure> {
+    let (BuyerOptions { customer, note, reference }, key) = (args.buyer.clone(), &args.key.get());
+    let ((locations, split), shipped) = (args.source.members(), args.shipped.then_some(true));
+    let body = body(&NewOrder { lines: new_lines(&args.lines)?, customer, note, locations, split, shipped, reference });
+    let request =
+        StoreRequest::post(path_with("/v1/orders", ahead_query(args.ahead)), body, &key.text).repeated(key.is_given);
     let answer = tools.write(&request).await.map_err(|error| not_bought(tools, error, key))?;
     print(tools, &answer.json()?).await
+}
+
+/// The query of an order that goes ahead of a waiting list.
+pub fn ahead_query(ahead: bool) -> Option<(&'static str, String)> {
+    ahead.then(|| ("ahead", "true".to_owned()))
 }
 
 /// The failure of a buy. The store remembers the keys of orders forever, so the order can be repeated at any time.
@@ -89,7 +96,7 @@ pub async fn print(tools: &mut Tools, order: &Order) -> Result<(), Failure> {
     if tools.out.is_json() {
         return tools.out.json(order);
     }
-    let prices = tools.prices().await;
+    let prices = tools.prices().await.of_record(order.currency.as_deref());
     tools.out.line(format_args!("order {} of {}, total {}", order.id, order.time, prices.format(order.total)))?;
     print_lines(tools, &order.lines, prices)?;
     if state(order) != OrderState::Placed {
@@ -99,10 +106,31 @@ pub async fn print(tools: &mut Tools, order: &Order) -> Result<(), Failure> {
         let units = order.returned.iter().map(|units| (units.item_number, units.quantity));
         tools.out.line(format_args!("returned: {}", in_short(units)))?;
     }
+    if let Some(fulfilment) = order.fulfilment {
+        tools.out.line(format_args!("fulfilment: {fulfilment}"))?;
+    }
+    let references = order.references.iter().map(|text| shown(text)).collect::<Vec<_>>().join(", ");
+    for (name, text) in [("to ship", to_ship(order)), ("references", references)] {
+        if !text.is_empty() {
+            tools.out.line(format_args!("{name}: {text}"))?;
+        }
+    }
     if order.erased == Some(true) {
         tools.out.line("customer and note: erased")?;
     }
-    print_buyer(tools, order.customer.as_deref(), order.note.as_deref())
+    print_texts(tools, [&order.reference, &order.customer, &order.note])
+}
+
+/// What is left to ship: `1x1 4x2`, or `1x1 at main, 4x2 at berlin` in a shop with locations.
+fn to_ship(order: &Order) -> String {
+    let units = order.to_ship.iter().flatten();
+    if order.lines.iter().all(|line| line.from.is_empty()) {
+        return in_short(units.map(|units| (units.item_number, units.quantity)));
+    }
+    units
+        .map(|units| format!("{}x{} at {}", units.item_number, units.quantity, units.location))
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
 /// Prints the lines of an order or hold.
@@ -114,12 +142,16 @@ pub fn print_lines(tools: &mut Tools, lines: &[OrderLine], prices: Prices) -> Re
     let [sku, title] = ["SKU", "TITLE"].map(|heading| (heading, Align::Left));
     let rows = lines.iter().map(|line| {
         let sku = line.sku.as_deref().unwrap_or("-").to_owned();
+        let from: Vec<_> =
+            line.from.iter().map(|units| format!("{} from {}", units.quantity, units.location)).collect();
+        let from = if from.is_empty() { String::new() } else { format!(" ({})", from.join(", ")) };
+        let listed = line.list_cost.map(|cost| format!(" (list price {})", prices.format(cost))).unwrap_or_default();
         [
             line.item_number.to_string(),
             line.quantity.to_string(),
             prices.format(line.unit_cost),
             sku,
-            line.title.clone(),
+            line.options.added_to(&line.title) + &from + &listed,
         ]
     });
     if lines.iter().any(|line| line.sku.is_some()) {
@@ -129,12 +161,12 @@ pub fn print_lines(tools: &mut Tools, lines: &[OrderLine], prices: Prices) -> Re
     tools.out.line(Columns::new([item, quantity, cost, title]).part(&rows.collect::<Vec<_>>()))
 }
 
-/// Prints who bought, and the note, where there are any.
+/// Prints the reference, who bought, and the note, where there are any.
 ///
 /// # Errors
 /// When they cannot be written.
-pub fn print_buyer(tools: &mut Tools, customer: Option<&str>, note: Option<&str>) -> Result<(), Failure> {
-    for (name, text) in [("customer", customer), ("note", note)] {
+pub fn print_texts(tools: &mut Tools, texts: [&Option<String>; 3]) -> Result<(), Failure> {
+    for (name, text) in ["reference", "customer", "note"].into_iter().zip(texts) {
         if let Some(text) = text {
             tools.out.line(format_args!("{name}: {}", shown(text)))?;
         }
@@ -155,17 +187,14 @@ pub async fn list(tools: &mut Tools, args: &Orders) -> Result<(), Failure> {
     let mut filters = vec![
         ("order", args.newest.then(|| "newest".to_owned())),
         ("customer", args.customer.clone()),
+        ("reference", args.reference.clone()),
         ("item", tools.item_filter(args.item.as_ref()).await?.map(|number| number.to_string())),
         ("state", args.state.clone()),
+        ("fulfilment", args.fulfilment.clone()),
+        ("location", args.location.clone()),
     ];
-    if args.period.from.is_some() || args.period.to.is_some() {
-        let period = args.period.query()?;
-        if let ([.., (_, Some(zone))], None) = (&period, &args.period.zone) {
-            note(format_args!("the days of --from and --to are in the time zone {zone}"));
-        }
-        filters.extend(period);
-    }
-    let (mut listing, mut after) = (Listing::new(args.limit), args.after.clone());
+    filters.extend(args.period.filters()?);
+    let (mut listing, mut after) = (Listing::new(args.limit, args.period.time_zone()?), args.after.clone());
     loop {
         let page: OrderPage = tools.query("/v1/orders", listing.page_query(after, &filters)).await?;
         listing.print(tools, &page.orders).await?;
@@ -184,12 +213,18 @@ impl Listed<5> for Order {
         ("ITEMS", Align::Left),
         ("STATE", Align::Left),
     ];
-    const CSV_HEADER: &'static str =
-        "order,time,state,customer,note,item_number,sku,title,quantity,unit_price,amount,currency,returned";
+    const CSV_HEADER: &'static str = "order,time,state,customer,note,item_number,sku,title,quantity,unit_price,amount,currency,returned,options,to_ship,reference,list_price";
+
+    fn time_and_currency(&self) -> (&str, Option<&str>) {
+        (&self.time, self.currency.as_deref())
+    }
 
     fn table_rows(&self, prices: Prices) -> Vec<[String; 5]> {
         let items = in_short(self.lines.iter().map(|line| (line.item_number, line.quantity)));
-        vec![[self.id.clone(), self.time.clone(), prices.format(self.total), items, state(self).to_string()]]
+        let state = Some(to_ship(self))
+            .filter(|units| !units.is_empty())
+            .map_or_else(|| state(self).to_string(), |units| format!("{}; to ship: {units}", state(self)));
+        vec![[self.id.clone(), self.time.clone(), prices.format(self.total), items, state]]
     }
 
     fn csv_rows(&self, prices: Prices) -> Vec<CsvRow> {
@@ -197,7 +232,14 @@ impl Listed<5> for Order {
         let order = order.text(self.customer.as_deref()).text(self.note.as_deref());
         let row = |line: &OrderLine| {
             let returned = self.returned.iter().find(|units| units.item_number == line.item_number);
-            with_line(order.clone(), line, prices).number(returned.map_or(0, |units| units.quantity))
+            let of_line = |units: &UnitsToShip| if units.item_number == line.item_number { units.quantity } else { 0 };
+            let to_ship: Option<u64> = self.to_ship.as_ref().map(|all| all.iter().map(of_line).sum());
+            with_line(order.clone(), line, prices)
+                .number(returned.map_or(0, |units| units.quantity))
+                .options(&line.options)
+                .number(to_ship.map_or_else(String::new, |units| units.to_string()))
+                .text(self.reference.as_deref())
+                .number(line.list_cost.map(|cost| prices.decimal(cost)).unwrap_or_default())
         };
         self.lines.iter().map(row).collect()
     }

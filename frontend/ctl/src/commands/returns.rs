@@ -5,11 +5,24 @@ use http_api::json::{Cancellation, Cancelled, NewReturn, ReturnLine};
 
 use super::{Tools, body, orders};
 use crate::{
-    cli::{Return, lines_of},
+    cli::{LineWord, Return, lines_of},
     failure::Failure,
     http::{RequestError, StoreRequest},
     key,
+    output::warn,
 };
+
+/// The lines of a return, a shipment or a transfer. `None` without any, which means all that is left of an order.
+///
+/// # Errors
+/// When the words form no lines.
+pub fn unpriced_lines(words: &[LineWord]) -> Result<Option<Vec<ReturnLine>>, Failure> {
+    let lines = lines_of(words)?.into_iter().map(|(item, units)| {
+        let (item_number, sku) = item.members();
+        ReturnLine { item_number, sku, quantity: units.quantity.into() }
+    });
+    Ok((!words.is_empty()).then(|| lines.collect()))
+}
 
 /// `return`.
 ///
@@ -17,13 +30,13 @@ use crate::{
 /// Why nothing was taken back, or that the outcome is unknown.
 pub async fn take_back(tools: &mut Tools, units: &Return) -> Result<(), Failure> {
     let key = units.key.get();
-    let lines = lines_of(&units.lines)?.into_iter().map(|(item, units)| {
-        let (item_number, sku) = item.members();
-        ReturnLine { item_number, sku, quantity: units.quantity.into() }
+    let body = body(&NewReturn {
+        lines: unpriced_lines(&units.lines)?,
+        restock: Some(!units.no_restock),
+        reason: units.why.reason.clone(),
+        location: units.location.clone(),
+        unshipped: units.unshipped.then_some(true),
     });
-    // Without lines, the store takes back all that is left.
-    let lines = (!units.lines.is_empty()).then(|| lines.collect());
-    let body = body(&NewReturn { lines, restock: Some(!units.no_restock), reason: units.why.reason.clone() });
     let path = key::path("/v1/orders", &units.order) + "/returns";
     let request = StoreRequest::post(path, body, &key.text).repeated(key.is_given);
     let answer = tools.write(&request).await.map_err(|error| tools.write_failed(error, &key))?;
@@ -51,6 +64,11 @@ pub async fn cancel(
     let request = StoreRequest::post(key::path("/v1/orders", order) + "/cancel", body, &key::fresh());
     let answer = tools.write(&request).await.map_err(|error| tools.repeatable_failed(error))?;
     let cancelled: Cancelled = answer.json()?;
+    if cancelled.order.as_ref().and_then(|order| order.shipped.as_ref()).is_some_and(|lines| !lines.is_empty()) {
+        warn(
+            "shipped units of this order count as back in stock: if they are not, remove them with catalogctl add-stock",
+        );
+    }
     if tools.out.is_json() {
         return tools.out.json(&cancelled);
     }

@@ -22,20 +22,39 @@ use crate::{
 /// # Errors
 /// When the period is invalid, or the store does not answer.
 pub async fn sales(tools: &mut Tools, args: &Sales) -> Result<(), Failure> {
-    let period = args.period.query()?.into();
-    let report = match (args.by.as_str(), args.limit) {
-        ("item", limit) => read_by_item(tools, period, limit.unwrap_or(u64::MAX)).await?,
-        (_, Some(_)) => return Err(Failure::usage("--limit needs --by item: choose days with --from and --to")),
-        (_, None) => tools.query("/v1/sales", period).await?,
-    };
+    let first = read(tools, args, args.currency.map(|currency| currency.to_string())).await?;
+    let others = if args.currency.is_some() { Vec::new() } else { first.other_currencies.clone() };
     let prices = tools.prices().await;
-    match tools.out.format {
-        Format::Json => tools.out.json(&report),
-        Format::Table => tools.out.line(format_args!("{}\n{}", caption(&report), table(&report, prices))),
-        Format::Csv => {
-            note(caption(&report));
-            csv(&report, prices).try_for_each(|row| tools.out.csv(row))
+    if tools.out.format == Format::Csv {
+        note(caption(&first));
+        tools.out.csv(csv_header(&first))?;
+    }
+    let mut reports = vec![first];
+    for currency in others {
+        reports.push(read(tools, args, Some(currency)).await?);
+    }
+    for report in &reports {
+        let prices = prices.of_record(report.currency.as_deref());
+        let currency = report.currency.as_ref().filter(|_| !report.other_currencies.is_empty());
+        let currency = currency.map(|code| format!(", in {code}")).unwrap_or_default();
+        match tools.out.format {
+            Format::Json => tools.out.json(report)?,
+            Format::Table => {
+                tools.out.line(format_args!("{}{currency}\n{}", caption(report), table(report, prices)))?
+            }
+            Format::Csv => csv_rows(report, prices).try_for_each(|row| tools.out.csv(row))?,
         }
+    }
+    Ok(())
+}
+
+/// The report of one currency.
+async fn read(tools: &Tools, args: &Sales, currency: Option<String>) -> Result<SalesReport, Failure> {
+    let query = args.period.query()?.into_iter().chain([("currency", currency)]).collect();
+    match (args.by.as_str(), args.limit) {
+        ("item", limit) => read_by_item(tools, query, limit.unwrap_or(u64::MAX)).await,
+        (_, Some(_)) => Err(Failure::usage("--limit needs --by item: choose days with --from and --to")),
+        (_, None) => tools.query("/v1/sales", query).await,
     }
 }
 
@@ -56,8 +75,9 @@ async fn read_by_item(tools: &Tools, period: Query, limit: u64) -> Result<SalesR
         progress.set_position(report.rows.len() as u64);
         // A default period would move at midnight.
         let period = [("from", &report.from), ("to", &report.to), ("zone", &report.zone)];
-        let page =
-            read(period.map(|(name, value)| (name, Some(value.clone()))).into(), report.rows.len() as u64).await?;
+        let currency = ("currency", report.currency.clone().filter(|_| !report.other_currencies.is_empty()));
+        let query = period.into_iter().map(|(name, value)| (name, Some(value.clone()))).chain([currency]);
+        let page = read(query.collect(), report.rows.len() as u64).await?;
         has_changed |= page.total != report.total;
         report.more = page.more;
         report.rows.extend(page.rows);
@@ -94,7 +114,11 @@ fn table(report: &SalesReport, prices: Prices) -> String {
     };
     let rows = report.rows.iter().map(|row| {
         let name = row.item_number.map(|number| number.to_string()).or_else(|| row.day.clone());
-        cells(name.unwrap_or_default(), [row.sold, row.returned, row.net], row.title.as_deref().unwrap_or_default())
+        cells(
+            name.unwrap_or_default(),
+            [row.sold, row.returned, row.net],
+            &row.options.added_to(row.title.as_deref().unwrap_or_default()),
+        )
     });
     let remark = if report.more { "(with the items that are not listed)" } else { "" };
     let total = cells("total".to_owned(), [report.total.sold, report.total.returned, report.total.net], remark);
@@ -104,11 +128,17 @@ fn table(report: &SalesReport, prices: Prices) -> String {
         .part(&rows.chain([total]).collect::<Vec<_>>())
 }
 
+fn csv_header(report: &SalesReport) -> CsvRow {
+    let (first, last) =
+        if report.by == SalesGrouping::Day { ("day", "") } else { ("item_number,sku,title", ",options") };
+    CsvRow::header(&format!(
+        "{first},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,currency{last}"
+    ))
+}
+
 /// Without a row for the total, which would double the sum of a column.
-fn csv(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow> {
-    let names = if report.by == SalesGrouping::Day { "day" } else { "item_number,sku,title" };
-    let header = format!("{names},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,currency");
-    let rows = report.rows.iter().map(move |row| {
+fn csv_rows(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow> {
+    report.rows.iter().map(move |row| {
         let mut cells = match row.item_number {
             Some(number) => CsvRow::default().number(number).text(row.sku.as_deref()).text(row.title.as_deref()),
             None => CsvRow::default().text(row.day.as_deref()),
@@ -116,7 +146,7 @@ fn csv(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow> {
         for sum in [row.sold, row.returned, row.net] {
             cells = cells.number(sum.units).number(prices.decimal(sum.amount));
         }
-        cells.text(prices.code())
-    });
-    [CsvRow::header(&header)].into_iter().chain(rows)
+        let cells = cells.text(prices.code());
+        if row.item_number.is_some() { cells.options(&row.options) } else { cells }
+    })
 }

@@ -1,10 +1,10 @@
 //! `shop` and `currency`.
 
-use http_api::json::{ItemPage, Shop, ShopChange};
+use http_api::json::{ItemPage, OrderPage, Shop, ShopChange};
 use server_kit::text::shown;
 
 use super::{Tools, body, lookup::Prices};
-use crate::{cli::NewCurrency, failure::Failure, http::StoreRequest, key::Key};
+use crate::{cli::NewCurrency, failure::Failure, http::StoreRequest, key::Key, output::warn};
 
 /// The cost that is shown if the shop has no priced item.
 const EXAMPLE_COST: u64 = 1250;
@@ -13,16 +13,28 @@ const EXAMPLE_COST: u64 = 1250;
 ///
 /// # Errors
 /// Why it failed.
-pub async fn shop(tools: &mut Tools, name: Option<String>, key: &Key) -> Result<(), Failure> {
+pub async fn shop(
+    tools: &mut Tools,
+    name: Option<String>,
+    shipments: Option<bool>,
+    low_stock: Option<u64>,
+    key: &Key,
+) -> Result<(), Failure> {
     let name = name.map(|name| Some(name).filter(|name| !name.is_empty()));
-    let shop = read_or_change(tools, &ShopChange { name, currency: None }, key).await?;
+    let shop = read_or_change(
+        tools,
+        &ShopChange { name, currency: None, shipments, low_stock: low_stock.map(|units| Some(units.into())) },
+        key,
+    )
+    .await?;
     if tools.out.is_json() {
         return tools.out.json(&shop);
     }
     for (label, value) in [("name", shop.name), ("currency", shop.currency)] {
         tools.out.line(format_args!("{label:<10}{}", shown(value.as_deref().unwrap_or("-"))))?;
     }
-    Ok(())
+    shop.low_stock.map_or(Ok(()), |units| tools.out.line(format_args!("low stock {units}")))?;
+    if shop.shipments == Some(true) { tools.out.line("shipments yes") } else { Ok(()) }
 }
 
 /// `currency`.
@@ -31,7 +43,11 @@ pub async fn shop(tools: &mut Tools, name: Option<String>, key: &Key) -> Result<
 /// Why it failed.
 pub async fn currency(tools: &mut Tools, new: Option<NewCurrency>, key: &Key) -> Result<(), Failure> {
     let currency = new.map(|new| new.0.map(|currency| currency.to_string()));
-    let shop = read_or_change(tools, &ShopChange { name: None, currency }, key).await?;
+    let before = if new.is_some() { tools.shop(true).await.ok() } else { None };
+    let shop = read_or_change(tools, &ShopChange { currency, ..ShopChange::default() }, key).await?;
+    if let Some(before) = before.filter(|before| before.currency != shop.currency) {
+        warn_of_orders(tools, &before, &shop).await;
+    }
     if tools.out.is_json() {
         return tools.out.json(&shop);
     }
@@ -48,6 +64,25 @@ pub async fn currency(tools: &mut Tools, new: Option<NewCurrency>, key: &Key) ->
     let preface = if new.is_some() { "no cost was converted: " } else { "" };
     let price = prices.format(item.cost);
     tools.out.line(format_args!("{preface}item {} costs {}, which reads {price}", item.item_number, item.cost))
+}
+
+/// Says what a change of the currency has made of earlier orders, unless there is known to be none.
+async fn warn_of_orders(tools: &Tools, before: &Shop, now: &Shop) {
+    let orders = tools.store.read::<OrderPage>(StoreRequest::get("/v1/orders?limit=1&read=linearizable")).await;
+    if orders.is_ok_and(|page| page.orders.is_empty()) {
+        return;
+    }
+    let code = now.currency.as_deref().unwrap_or("no currency");
+    match &before.currency {
+        Some(former) if now.former_currencies.contains_key(former) => warn(format_args!(
+            "the orders and holds that were made in {former} stay in {former}, and sales are reported for each currency"
+        )),
+        Some(former) => warn(format_args!(
+            "the upgrade is not finished, so the orders that were placed in {former} now read as in {code}: to keep their \
+             currency, set {former} again, run catalogctl upgrade finish, and then change it"
+        )),
+        None => warn(format_args!("the orders that were placed without a currency are in {code} from now on")),
+    }
 }
 
 async fn read_or_change(tools: &mut Tools, change: &ShopChange, key: &Key) -> Result<Shop, Failure> {

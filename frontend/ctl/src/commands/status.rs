@@ -16,6 +16,7 @@ use http_api::{
 use reqwest::Client;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use server_kit::{
+    archive_status::ArchiveStatus,
     security::{
         inspect,
         report::{self, Report},
@@ -72,6 +73,11 @@ struct Status {
     #[serde(skip_serializing_if = "Option::is_none")]
     level: Option<u8>,
     last_backup: Option<LastBackup>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    archive: Option<ArchiveStatus>,
+    /// Shown among those of its [`Server`].
+    #[serde(default, skip_serializing)]
+    warnings: Vec<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,7 +97,7 @@ struct Server {
     why: Option<String>,
     /// Log entries that the leader has and this replica has not applied.
     lag: Option<u64>,
-    /// What is wrong with its certificates, tokens or roles.
+    /// What is wrong with its certificates, tokens, roles, clock or snapshots.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
     #[serde(flatten)]
@@ -155,7 +161,13 @@ async fn add_warnings(tools: &Tools, servers: &mut [Server]) -> Vec<String> {
         Some((server.node.as_str(), Report::parse(&request.send().await.ok()?.text().await.ok()?)))
     });
     let reports: Vec<_> = join_all(asked).await.into_iter().flatten().collect();
-    let warnings = report::warnings(cluster.layout.as_ref(), &reports);
+    let mut warnings = report::warnings(cluster.layout.as_ref(), &reports);
+    for Server { node, replica, .. } in &*servers {
+        if let Some(Replica::Reported(status)) = replica {
+            let warning = |text| report::Warning { nodes: vec![node.clone()], text: format!("{node}: {text}") };
+            warnings.extend(status.warnings.iter().map(warning));
+        }
+    }
     for server in servers {
         let own = warnings.iter().filter(|warning| warning.nodes.contains(&server.node));
         server.warnings = own.map(|warning| warning.text.clone()).collect();
@@ -309,17 +321,15 @@ fn is_electing(servers: &[Server]) -> bool {
 
 /// Why nothing can be bought. `None` if the store can sell.
 fn outage(tools: &Tools, servers: &[Server]) -> Option<String> {
+    let (name, is_installed) = (&tools.store.cluster.name, tools.store.cluster.is_installed());
+    let seen =
+        servers.iter().map(|one| outage::Server { name: &one.node, address: &one.address, answers: answers(one) });
+    let seen: Vec<_> = seen.collect();
     if !servers.iter().any(answers) {
-        let name = &tools.store.cluster.name;
-        return Some(format!(
-            "no server of {name} answers: start it ({TOOL} up), or name another with -c or --address"
-        ));
+        let start = if is_installed { outage::start(&seen, true) } else { format!("start it ({TOOL} up)") };
+        return Some(format!("no server of {name} answers: {start}, or name another with -c or --address"));
     }
-    let seen = servers.iter().map(|server| {
-        let Server { node: name, address, .. } = server;
-        outage::Server { name, address, answers: answers(server) }
-    });
-    outage::explain(&seen.collect::<Vec<_>>(), is_led(servers))
+    outage::explain(&seen, is_led(servers), is_installed)
 }
 
 fn print(tools: &mut Tools, servers: &[Server]) -> Result<(), Failure> {
@@ -368,7 +378,8 @@ fn print(tools: &mut Tools, servers: &[Server]) -> Result<(), Failure> {
         let last = reported(servers).filter_map(|said| said.last_backup).min_by_key(|backup| backup.age_seconds);
         tools.out.line(format_args!("the group is at level {level}; {}", backup_line(last)))?;
     }
-    Ok(())
+    ArchiveStatus::of_group(reported(servers).filter_map(|said| said.archive))
+        .map_or(Ok(()), |line| tools.out.line(line))
 }
 
 fn backup_line(last: Option<LastBackup>) -> String {

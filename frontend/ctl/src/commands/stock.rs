@@ -12,7 +12,7 @@ use crate::{
     http::{RequestError, StoreRequest},
     key,
     legacy_stock::{self, ChangeResult},
-    output::note,
+    output::{note, warn},
     stock,
 };
 
@@ -23,11 +23,15 @@ use crate::{
 pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure> {
     let key = args.key.get();
     let count = StockCount {
-        on_hand: args.quantity.into(),
+        on_hand: (!args.on_shelf).then(|| args.quantity.into()),
+        on_shelf: args.on_shelf.then(|| args.quantity.into()),
+        if_on_shelf: args.if_on_shelf.map(Into::into),
+        location: args.location.clone(),
         if_on_hand: args.if_on_hand.map(Into::into),
         end_holds: args.options.end_holds.then_some(true),
         reason: args.options.reason.clone(),
     };
+    let is_of_warehouse = args.on_shelf || args.if_on_shelf.is_some() || args.location.is_some();
     let item_number = match &args.item {
         ItemRef::Number(number) => *number,
         ItemRef::Sku(sku) => return set_by_sku(tools, sku, count, &key).await,
@@ -36,7 +40,7 @@ pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure
     let request = StoreRequest::put(format!("{path}/stock"), body(&count), &key.text).repeated(key.is_given);
     let counted: Stock = match tools.write(&request).await {
         Ok(answer) => answer.json()?,
-        Err(RequestError::Refused { problem, .. }) if problem.needs_upgrade() => {
+        Err(RequestError::Refused { problem, .. }) if problem.needs_upgrade() && !is_of_warehouse => {
             if key.is_given {
                 return Err(Failure::refused(
                     "set-stock --key needs level 6: leave it out, or run catalogctl upgrade finish",
@@ -47,19 +51,44 @@ pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure
         Err(error) => return Err(tools.write_failed(error, &key)),
     };
     let item = tools.store.read(StoreRequest::get(path).not_before(counted.revision)).await?;
-    print(tools, &stock::merge(item, &counted), counted.ended_holds.unwrap_or(0)).await
+    let mut item = stock::merge(item, &counted);
+    if counted.committed.is_none() && tools.shop(false).await.is_ok_and(|shop| shop.shipments.is_some()) {
+        item.committed = stock::read(&tools.store, item_number).await.ok().flatten().and_then(|stock| stock.committed);
+    }
+    warn_if_committed(&item, args.on_shelf);
+    print(tools, &item, counted.ended_holds.unwrap_or(0)).await
 }
 
 /// Sends the SKU itself, so that a retry is the same count even if the SKU has moved.
 async fn set_by_sku(tools: &mut Tools, sku: &str, count: StockCount, key: &key::Key) -> Result<(), Failure> {
-    let StockCount { on_hand, if_on_hand, end_holds, reason } = count;
-    let counts = vec![StockRow { item_number: None, sku: Some(sku.to_owned()), on_hand, if_on_hand }];
+    let StockCount { on_hand, on_shelf, if_on_hand, if_on_shelf, location, end_holds, reason } = count;
+    let is_shelf = on_shelf.is_some();
+    let counts = vec![StockRow {
+        item_number: None,
+        sku: Some(sku.to_owned()),
+        add_quantity: None,
+        on_hand,
+        on_shelf,
+        if_on_hand,
+        if_on_shelf,
+        location,
+    }];
     let body = body(&StockBatch { counts, end_holds, reason });
     let request = StoreRequest::post("/v1/stock:batch", body, &key.text).repeated(key.is_given);
     let counted: Counted = tools.write(&request).await.map_err(|error| tools.write_failed(error, key))?.json()?;
     let item = tools.find_sku(sku, true).await?;
     let now = tools.store.read(StoreRequest::get(format!("/v1/items/{}/stock", item.item_number))).await?;
-    print(tools, &stock::merge(item, &now), counted.ended_holds).await
+    let item = stock::merge(item, &now);
+    warn_if_committed(&item, is_shelf);
+    print(tools, &item, counted.ended_holds).await
+}
+
+fn warn_if_committed(item: &Item, is_shelf: bool) {
+    if let Some(units) = item.committed.filter(|units| *units > 0 && !is_shelf) {
+        warn(format_args!(
+            "units that are sold and not shipped: {units}; if your count includes those, run it again with --on-shelf"
+        ));
+    }
 }
 
 async fn print(tools: &mut Tools, item: &Item, ended_holds: u64) -> Result<(), Failure> {
@@ -69,6 +98,7 @@ async fn print(tools: &mut Tools, item: &Item, ended_holds: u64) -> Result<(), F
         item: &'a Item,
         ended_holds: u64,
     }
+    items::warn_if_untracked(item);
     if tools.out.is_json() {
         return tools.out.json(&CountedItem { item, ended_holds });
     }

@@ -41,6 +41,13 @@ pub async fn run(
             note(format_args!("the token of {name} is shown only this once"));
             (json!({"name": name, "token": token}), token)
         }
+        TokenAction::Rotate { name, overlap, expires } => {
+            let (token, old_expires) = token_file::rotate(&roles.tokens, &name, overlap, expires)?;
+            note(format_args!(
+                "the new token of {name} is shown only this once; the old one works until {old_expires}"
+            ));
+            (json!({"name": name, "token": token, "old_expires": old_expires}), token)
+        }
         TokenAction::Remove { name } => {
             return remove::remove(out, layout, &roles.tokens, &name, own_token, timeout).await;
         }

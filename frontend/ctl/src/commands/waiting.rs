@@ -46,6 +46,11 @@ fn print(tools: &mut Tools, list: &WaitingList) -> Result<(), Failure> {
     let rows = [
         ("item", Some(list.item_number.to_string())),
         ("state", Some(list.state.to_string())),
+        (
+            "paused",
+            (list.paused == Some(true))
+                .then(|| format!("yes: catalogctl change {} --on-sale yes resumes it", list.item_number)),
+        ),
         ("opens", list.opens_at.as_deref().map(local_time)),
         ("opened", list.opened_at.as_deref().map(local_time)),
         ("waiting", Some(list.waiting.to_string())),

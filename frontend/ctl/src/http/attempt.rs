@@ -27,6 +27,8 @@ pub struct Answer {
     pub headers: HeaderMap,
     /// The body.
     pub body: Bytes,
+    /// Whether an earlier attempt, whose response was lost, may have taken effect.
+    pub doubt: bool,
 }
 
 impl Answer {
@@ -86,7 +88,7 @@ fn classify(front: &str, status: u16, headers: &HeaderMap, body: Bytes) -> Attem
     if (200..300).contains(&status) {
         let revision = header("x-revision").and_then(|text| text.parse().ok());
         let etag = header("etag").map(str::to_owned);
-        return Attempt::Answered(Answer { revision, etag, headers: headers.clone(), body });
+        return Attempt::Answered(Answer { revision, etag, headers: headers.clone(), body, doubt: false });
     }
     let wait =
         header(RETRY_AFTER.as_str()).and_then(|text| text.parse().ok()).map_or(Duration::ZERO, Duration::from_secs);

@@ -3,14 +3,10 @@
 use std::{collections::VecDeque, io::Read};
 
 use http_api::json::ImportRow;
+use import_plan::{BATCH_BYTES, BATCH_ROWS};
 
 use super::rows::{Row, Rows, Unreadable};
 use crate::cli::Existing;
-
-/// The most rows in a batch that the store accepts.
-pub const ROWS: usize = 1000;
-/// The most bytes of rows as JSON. Every release accepts a body of 1 MiB, which also has a few bytes around the rows.
-const BYTES: usize = 1_000_000;
 
 /// A batch, ready to be sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -78,9 +74,9 @@ impl<'a> Batches<'a> {
     pub fn cut(&mut self) -> Result<Option<Batch>, Unreadable> {
         let mut body = b"{\"items\":[".to_vec();
         let mut lines = Vec::new();
-        while lines.len() < ROWS {
+        while lines.len() < BATCH_ROWS {
             let Some((line, row)) = self.next_row()? else { break };
-            if !lines.is_empty() && body.len() + row.len() > BYTES {
+            if !lines.is_empty() && body.len() + row.len() > BATCH_BYTES {
                 self.held = Some((line, row));
                 break;
             }
@@ -146,9 +142,9 @@ mod tests {
         for batch in &batches {
             let body: serde_json::Value = serde_json::from_slice(&batch.body).expect("JSON");
             assert_eq!((body["existing"].as_str(), batch.rows().len()), (Some("keep"), batch.lines.len()));
-            assert!(batch.body.len() <= 1 << 20 && batch.lines.len() <= ROWS);
+            assert!(batch.body.len() <= 1 << 20 && batch.lines.len() <= BATCH_ROWS);
         }
-        assert_eq!(batches[0].lines.len(), ROWS);
+        assert_eq!(batches[0].lines.len(), BATCH_ROWS);
         assert!(batches[3].lines.len() < 200, "rows of 6 KB: {}", batches[3].lines.len());
         assert_eq!(batches, self::batches(&text), "the same file gives the same batches");
     }

@@ -21,6 +21,8 @@ pub struct Checked {
     pub rows: u64,
     /// What was ignored or looks damaged, one sentence each.
     pub remarks: Vec<String>,
+    /// The currency that it names for its costs.
+    pub currency: Option<String>,
 }
 
 /// Reads the whole file. `tell` is called from time to time with the number of bytes read.
@@ -67,7 +69,7 @@ pub fn check(source: impl Read, mut tell: impl FnMut(u64)) -> Result<Checked, Fa
     if faults.count > 0 {
         Err(faults)
     } else {
-        Ok(Checked { digest: rows.digest(), rows: count, remarks: rows.remarks() })
+        Ok(Checked { digest: rows.digest(), rows: count, remarks: rows.remarks(), currency: rows.currency() })
     }
 }
 

@@ -6,15 +6,16 @@
 //! from 0 to 10 and sells out is at 0 again.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     time::{Duration, SystemTime},
 };
 
 use futures::{StreamExt, stream};
-use http_api::json::{Counted, StockBatch, StockRow};
+use http_api::json::{Counted, StockBatch};
+use import_plan::{BATCH_ROWS, count_row, stored};
+use items_csv::StoredItem;
 
 use super::{
-    batches::ROWS,
     check::Faults,
     progress::Journal,
     restock::{self, AT_A_TIME, Stopped},
@@ -36,11 +37,26 @@ const KEY_LIFETIME: Duration = Duration::from_secs(22 * 3600);
 /// Item numbers that are at most this far apart are read in one page.
 const MAX_GAP: u64 = 16;
 
-/// The line and the units on hand of consecutive rows, by item number.
-type Part = BTreeMap<u64, (u64, u64)>;
+/// The stock that a row gives an item.
+#[derive(Debug)]
+pub struct WantedCount {
+    /// The row's line.
+    pub line: u64,
+    /// The item.
+    pub item_number: u64,
+    /// Its units.
+    pub on_hand: u64,
+    /// Where, if the file says so.
+    pub location: Option<String>,
+    /// Whether they include those that are sold and not shipped.
+    pub is_shelf: bool,
+}
 
-/// The line, item number and units on hand of each row.
-pub type Wanted<'a> = Box<dyn Iterator<Item = Result<[u64; 3], Unreadable>> + 'a>;
+/// Consecutive counts, by item number and location.
+type Part = BTreeMap<(u64, Option<String>), WantedCount>;
+
+/// All counts of a file.
+pub type Wanted<'a> = Box<dyn Iterator<Item = Result<WantedCount, Unreadable>> + 'a>;
 
 /// Sets the stock of all existing items in the file. `report` is called with the number of finished rows.
 ///
@@ -71,7 +87,7 @@ pub async fn count_all(
             if std::mem::take(&mut has_reason) {
                 note(legacy_stock::REASON_IGNORED);
             }
-            let wanted: Vec<_> = part.iter().map(|(item_number, (_, on_hand))| (*item_number, *on_hand)).collect();
+            let wanted: Vec<_> = part.values().map(|count| (count.item_number, count.on_hand)).collect();
             restock::set(store, journal, &wanted).await?;
         }
         report(journal.stock_progress().rows);
@@ -79,7 +95,7 @@ pub async fn count_all(
 }
 
 fn next_part(rows: &mut Wanted<'_>) -> Result<Part, Unreadable> {
-    rows.take(ROWS).map(|row| row.map(|[line, item_number, on_hand]| (item_number, (line, on_hand)))).collect()
+    rows.take(BATCH_ROWS).map(|row| row.map(|count| ((count.item_number, count.location.clone()), count))).collect()
 }
 
 /// Returns false, with nothing done, if the store is too old for counts.
@@ -102,9 +118,16 @@ async fn count_part(
         }
         return Ok(false);
     };
-    let counts =
-        current.into_iter().map(|(item_number, before)| Count { item_number, on_hand: part[&item_number].1, before });
-    let mut counts: Vec<Count> = counts.filter(|count| count.on_hand != count.before.on_hand).collect();
+    let count = |wanted: &WantedCount| {
+        let &WantedCount { item_number, on_hand, ref location, is_shelf, .. } = wanted;
+        let (item, revision) = current.get(&item_number)?;
+        let there = item.locations.iter().find(|there| Some(&*there.location) == location.as_deref());
+        let held = there.map_or(item.held, |there| there.held);
+        let before = ItemStock { on_hand: item.units(location.as_deref(), is_shelf), held, revision: *revision };
+        Some(Count { item_number, location: location.clone(), is_shelf, on_hand, before })
+    };
+    let mut counts: Vec<Count> =
+        part.values().filter_map(count).filter(|count| count.on_hand != count.before.on_hand).collect();
     let progress = journal.stock_progress();
     if let Some(forgotten) = progress.pending.take() {
         let touched = counts.iter().filter(|count| !forgotten.counts.contains(count));
@@ -122,7 +145,7 @@ async fn count_part(
     };
     match send(store, journal, batch, false).await? {
         Ok(()) => Ok(true),
-        Err(problem) if problem.needs_upgrade() => Ok(false),
+        Err(problem) if problem.needs_upgrade() && counts.iter().all(|count| count.location.is_none()) => Ok(false),
         Err(problem) if problem.code == "below-held" => Err(Stopped::BelowHeld(below_held(part, &counts, &problem))),
         Err(problem) => Err(Stopped::Failed(RequestError::Refused { problem, doubt: false })),
     }
@@ -135,11 +158,7 @@ async fn send(
     batch: PendingCount,
     was_sent: bool,
 ) -> Result<Result<(), Problem>, Stopped> {
-    let row = |count: &Count| StockRow {
-        item_number: Some(count.item_number.into()),
-        on_hand: count.on_hand.into(),
-        ..StockRow::default()
-    };
+    let row = |count: &Count| count_row(count.item_number, count.location.as_deref(), count.on_hand, count.is_shelf);
     let body = StockBatch {
         counts: batch.counts.iter().map(row).collect(),
         end_holds: batch.options.end_holds.then_some(true),
@@ -172,18 +191,22 @@ async fn send(
 /// All rows that count fewer units than are held. The store names only one.
 fn below_held(part: &Part, counts: &[Count], problem: &Problem) -> Faults {
     let mut faults = Faults::default();
-    for Count { item_number, on_hand, before } in counts {
-        let reported = problem.members["held"].as_u64().filter(|_| problem.members["item_number"] == *item_number);
-        let held = reported.unwrap_or(before.held);
-        if held > *on_hand {
-            faults.add(part[item_number].0, format!("item {item_number}: {on_hand} counted, {held} held"));
+    for Count { item_number, location, on_hand, before, .. } in counts {
+        let is_named = problem.members["item_number"] == *item_number
+            && problem.members["location"].as_str() == location.as_deref();
+        let held = problem.members["held"].as_u64().filter(|_| is_named).unwrap_or(before.held);
+        if held > *on_hand || is_named {
+            faults.add(
+                part[&(*item_number, location.clone())].line,
+                format!("item {item_number}: {on_hand} counted, {held} held"),
+            );
         }
     }
     faults
 }
 
-/// The stock of those items of `part` that exist. `None` if the servers cannot list stock.
-async fn read_stock(store: &Store, part: &Part) -> Result<Option<BTreeMap<u64, ItemStock>>, RequestError> {
+/// Those items of `part` that exist, each with its revision. `None` if the servers cannot list stock.
+async fn read_stock(store: &Store, part: &Part) -> Result<Option<BTreeMap<u64, (StoredItem, u64)>>, RequestError> {
     let read = |(first, last): (u64, u64)| async move {
         let path = format!(
             "/v1/items?stock=true&on_sale=any&read=linearizable&after={}&limit={}",
@@ -192,13 +215,14 @@ async fn read_stock(store: &Store, part: &Part) -> Result<Option<BTreeMap<u64, I
         );
         stock::page(store, &StoreRequest::get(path)).await
     };
-    let mut pages = stream::iter(ranges(part.keys().copied())).map(read).buffered(AT_A_TIME);
+    let numbers: BTreeSet<_> = part.keys().map(|(item_number, _)| *item_number).collect();
+    let mut pages = stream::iter(ranges(numbers.iter().copied())).map(read).buffered(AT_A_TIME);
     let mut found = BTreeMap::new();
     while let Some(page) = pages.next().await {
         let Some(page) = page? else { return Ok(None) };
-        for item in page.items.iter().filter(|item| part.contains_key(&item.item_number)) {
-            let held = item.held.unwrap_or(0);
-            found.insert(item.item_number, ItemStock { on_hand: item.quantity + held, held, revision: item.revision });
+        for item in page.items.into_iter().filter(|item| numbers.contains(&item.item_number)) {
+            let revision = item.revision;
+            found.insert(item.item_number, (stored(item), revision));
         }
     }
     Ok(Some(found))
@@ -209,7 +233,7 @@ fn ranges(numbers: impl Iterator<Item = u64>) -> Vec<(u64, u64)> {
     let mut ranges: Vec<(u64, u64)> = Vec::new();
     for number in numbers {
         match ranges.last_mut() {
-            Some((first, last)) if number - *last <= MAX_GAP && number - *first < ROWS as u64 => *last = number,
+            Some((first, last)) if number - *last <= MAX_GAP && number - *first < BATCH_ROWS as u64 => *last = number,
             _ => ranges.push((number, number)),
         }
     }

@@ -2,7 +2,6 @@
 
 use futures::{StreamExt, TryStreamExt, stream};
 use http_api::json::{Item, ItemPage};
-use items_csv::StoredItem;
 
 use crate::{
     commands::items::PAGE,
@@ -35,13 +34,6 @@ pub async fn each_page(
     }
     progress.finish_and_clear();
     Ok(revision)
-}
-
-/// An item as item files know it.
-pub fn stored(item: Item) -> StoredItem {
-    let (profile, held) = (item.profile(), item.held.unwrap_or(0));
-    let Item { item_number, title, topic, cost, quantity, per_customer, .. } = item;
-    StoredItem { item_number, title, topic, cost, quantity, held, per_customer, profile }
 }
 
 /// A page of items with their held units and limits.

@@ -1,19 +1,16 @@
 //! Decides whether a file is streamed. Any other file is read whole and compared with the store, which gives its plan.
 
-use std::{collections::HashSet, time::Duration};
+use std::time::Duration;
 
-use http_api::json::{Item, ItemPage, Shop};
+use http_api::json::{ItemPage, Location, Shop};
+use import_plan::{Keys, Shape, words};
 use items_csv::{Entries, Entry, Options, Plan, Pricing, Rows, Sheet, StoredItem};
 use money::Currency;
 
-use super::{
-    listing,
-    planned::{Planned, Shape},
-    preview,
-    source::Source,
-};
+use super::{listing, planned::Planned, preview, source::Source};
 use crate::{
-    cli::{Existing, Import, Stock},
+    cli::{Import, Stock},
+    commands::warehouse,
     failure::Failure,
     http::{RequestError, Store, StoreRequest},
     output::{Output, note, spinner},
@@ -48,6 +45,7 @@ pub fn check_only(source: &Source, args: &Import) -> Result<u64, Failure> {
         return Ok(source.check()?.rows);
     }
     let file = entries(source, open(source, args)?, Pricing::FormOnly)?;
+    source.print_notes();
     note("keys and currency were not compared with the store: --preview does that");
     Ok(file.entries.len() as u64)
 }
@@ -66,7 +64,7 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
     }
     let file = File::read(store, source, args).await?;
     let shape = file.shape;
-    if source.progress.is_none() && shape.modes(args).1 == Stock::Set {
+    if source.progress.is_none() && args.modes(shape).1 == Stock::Set {
         return Err(Failure::usage(
             "stock is set only from a file, so that an interrupted import can continue: give one",
         ));
@@ -75,6 +73,8 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
         Err(RequestError::Refused { problem, .. })
             if matches!(problem.status, 401 | 403)
                 && streamable == Streamable::FiveColumns
+                && !shape.is_shelf
+                && !file.entries.has_locations()
                 && !file.entries.entries.iter().any(Entry::has_switch_off) =>
         {
             note("columns such as sku are imported only with the right read besides edit");
@@ -83,7 +83,8 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
         other => other.map_err(|error| store.failed(error, None))?,
     };
     let items = related_items(store, &file.entries.entries, revision).await?;
-    Ok(Some(Planned::new(file.plan(source, args, &items)?, shape, args, revision)))
+    let new_locations = file.new_locations.clone();
+    Ok(Some(Planned::new(file.plan(source, args, &items)?, shape, new_locations, args, revision)))
 }
 
 /// `import --preview`.
@@ -94,7 +95,9 @@ pub async fn preview(store: &Store, out: &mut Output, source: &Source, args: &Im
     let file = File::read(store, source, args).await?;
     let revision = newest_revision(store).await.map_err(|error| store.failed(error, None))?;
     let (items, currency) = (related_items(store, &file.entries.entries, revision).await?, file.currency);
-    preview::print(out, &source.name, &file.plan(source, args, &items)?, currency)
+    let plan = file.plan(source, args, &items)?;
+    source.print_notes();
+    preview::print(out, &source.name, &plan, currency)
 }
 
 /// A file that was read whole.
@@ -103,56 +106,38 @@ struct File {
     shape: Shape,
     columns: String,
     currency: Option<Currency>,
+    new_locations: Vec<Location>,
 }
 
 impl File {
     async fn read(store: &Store, source: &Source, args: &Import) -> Result<Self, Failure> {
         let sheet = open(source, args)?;
-        let shape = Shape {
-            is_partial: sheet.is_partial(),
-            has_stock: sheet.has_stock(),
-            is_own_format: sheet.is_own_format(),
-        };
-        let currency = if sheet.has_prices() || args.preview { currency(store).await? } else { None };
-        Ok(Self {
-            shape,
-            currency,
-            columns: sheet.columns(),
-            entries: entries(source, sheet, Pricing::Store(currency))?,
-        })
+        let shape = Shape::of(&sheet);
+        let currency =
+            if sheet.has_prices() || sheet.has_currency() || args.preview { currency(store).await? } else { None };
+        let (columns, mut entries) = (sheet.columns(), entries(source, sheet, Pricing::Store(currency))?);
+        let mut new_locations = Vec::new();
+        if entries.has_locations() {
+            let known: Vec<_> = warehouse::locations(store).await?.iter().map(Into::into).collect();
+            for location in entries.place(&known).map_err(|faults| source.wrong(&faults))? {
+                source.tell(&[words::note_of_location(&location)]);
+                new_locations.push((&location).into());
+            }
+        }
+        Ok(Self { shape, currency, columns, entries, new_locations })
     }
 
     fn plan<'a>(self, source: &Source, args: &Import, items: &'a [StoredItem]) -> Result<Plan<'a>, Failure> {
-        let ((existing, stock), name, rows) = (self.shape.modes(args), &source.name, self.entries.entries.len());
-        let existing = match existing {
-            Existing::Refuse => catalog_model::Existing::Refuse,
-            Existing::Keep => catalog_model::Existing::Keep,
-            Existing::Update => catalog_model::Existing::Update,
-        };
-        let plan =
-            Plan::new(self.entries, items, existing, stock == Stock::Set).map_err(|faults| source.wrong(&faults))?;
-        source.tell(&plan.notes);
-        let most = if args.preview { usize::MAX } else { MAX_NAMED };
-        for (rows, what) in [
-            (&plan.repeated_skus, "rows that come in without their SKU, because another item has it"),
-            (&plan.unknown, "rows that were skipped, because no item has their key"),
-        ] {
-            if !rows.is_empty() {
-                note(format_args!("{name}: {what}: {}", rows.len()));
-            }
-            for (line, key) in rows.iter().take(most) {
-                note(format_args!("  line {line}: {key:?}"));
-            }
-            if rows.len() > most {
-                note(format_args!("  ... and {} more, which --preview lists", rows.len() - most));
-            }
-        }
-        if rows > 0 && plan.unknown.len() == rows {
-            return Err(Failure::refused(format_args!(
-                "{name} can only update stock or prices, and no item has any of its {rows} keys: import the products first, or add \
-                 --column title=COLUMN to add them; the columns are: {}",
-                self.columns
-            )));
+        let ((existing, stock), name, rows) = (args.modes(self.shape), &source.name, self.entries.entries.len());
+        let plan = Plan::new(self.entries, items, existing.into(), stock == Stock::Set)
+            .map_err(|faults| source.wrong(&faults))?;
+        source.tell(&words::notes_of(
+            &plan,
+            if args.preview { usize::MAX } else { MAX_NAMED },
+            ", which --preview lists",
+        ));
+        if let Some(why) = words::why_useless(&plan, rows, &self.columns) {
+            return Err(Failure::refused(format_args!("{name} {why}")));
         }
         Ok(plan)
     }
@@ -168,7 +153,7 @@ fn reading<T>(work: impl FnOnce() -> T) -> T {
 
 fn open(source: &Source, args: &Import) -> Result<Sheet, Failure> {
     let file = source.again()?;
-    let sheet = reading(|| Sheet::open(file, &args.options())).map_err(|at| source.wrong(&at.into()))?;
+    let sheet = reading(|| Sheet::open(file, &args.options())).map_err(|faults| source.wrong(&faults))?;
     source.tell(sheet.notes());
     Ok(sheet)
 }
@@ -176,10 +161,14 @@ fn open(source: &Source, args: &Import) -> Result<Sheet, Failure> {
 fn entries(source: &Source, sheet: Sheet, pricing: Pricing) -> Result<Entries, Failure> {
     let entries = reading(|| sheet.entries(pricing)).map_err(|faults| source.wrong(&faults))?;
     source.tell(&entries.notes);
+    let origins = entries.image_origins();
+    if !origins.is_empty() {
+        source.tell(&[format!("the page shows its pictures if the layout has image_origins = {origins:?}")]);
+    }
     Ok(entries)
 }
 
-async fn currency(store: &Store) -> Result<Option<Currency>, Failure> {
+pub(super) async fn currency(store: &Store) -> Result<Option<Currency>, Failure> {
     match store.send(&StoreRequest::get("/v1/shop?read=linearizable")).await {
         Ok(answer) => Ok(answer.json::<Shop>()?.currency.as_deref().and_then(Currency::from_code)),
         Err(RequestError::Refused { problem, .. }) if problem.needs_upgrade() => Ok(None),
@@ -195,16 +184,10 @@ pub(crate) async fn newest_revision(store: &Store) -> Result<u64, RequestError> 
 }
 
 /// The items that share a number, source id or SKU with an entry.
-async fn related_items(store: &Store, entries: &[Entry], revision: u64) -> Result<Vec<StoredItem>, Failure> {
-    let numbers: HashSet<_> = entries.iter().filter_map(|entry| entry.item_number).collect();
-    let texts: HashSet<_> = entries.iter().flat_map(|entry| [entry.source_id(), entry.sku()]).flatten().collect();
-    let is_related = |item: &Item| {
-        numbers.contains(&item.item_number)
-            || item.sku.iter().chain(&item.source_id).any(|text| texts.contains(&**text))
-    };
-    let mut related = Vec::new();
-    let keep = |items: Vec<Item>| {
-        related.extend(items.into_iter().filter(is_related).map(listing::stored));
+pub(crate) async fn related_items(store: &Store, entries: &[Entry], revision: u64) -> Result<Vec<StoredItem>, Failure> {
+    let (keys, mut related) = (Keys::of(entries), Vec::new());
+    let keep = |items| {
+        related.extend(keys.related(items));
         Ok(())
     };
     listing::each_page(store, revision, keep).await?;

@@ -6,40 +6,22 @@
 use std::{fs, io, path::PathBuf};
 
 use cluster_config::layout::edit;
-use http_api::json::{ImportRow, Imported};
+use http_api::json::{ImportRow, Imported, Location};
+use import_plan::{Shape, row_of};
 use items_csv::{Plan, Step};
 use serde::{Deserialize, Serialize};
 
 use super::{
     batches::{Batches, Feed},
     check::Checked,
+    counts::WantedCount,
     rows::digest_of,
     source::Source,
 };
 use crate::{
-    cli::{Existing, Import, Stock},
+    cli::{Existing, Import},
     failure::Failure,
 };
-
-/// What kind of file it is.
-#[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
-pub struct Shape {
-    /// It has no titles.
-    pub is_partial: bool,
-    /// It has quantities.
-    pub has_stock: bool,
-    /// It has our five columns.
-    pub is_own_format: bool,
-}
-
-impl Shape {
-    /// What happens to existing items and their stock. A partial file has no other purpose than to change them.
-    pub fn modes(self, args: &Import) -> (Existing, Stock) {
-        let existing = args.existing.unwrap_or(if self.is_partial { Existing::Update } else { Existing::Refuse });
-        let is_count = self.is_partial && self.has_stock && existing == Existing::Update;
-        (existing, args.stock.unwrap_or(if is_count { Stock::Set } else { Stock::Keep }))
-    }
-}
 
 /// Everything that an import sends.
 #[derive(Debug, Serialize, Deserialize)]
@@ -53,6 +35,12 @@ pub struct Planned {
     revision: u64,
     /// Line, item number and units on hand.
     pub counts: Vec<[u64; 3]>,
+    /// The location of each count. A plan of release 1.0.0 has none.
+    #[serde(default)]
+    count_locations: Vec<Option<String>>,
+    /// The locations to add first.
+    #[serde(default)]
+    pub new_locations: Vec<Location>,
     releases: Vec<(u64, ImportRow)>,
     rows: Vec<(u64, ImportRow)>,
     /// The number of items of which only the stock changes.
@@ -60,31 +48,22 @@ pub struct Planned {
     kept: u64,
     /// Keys that match no item.
     pub unknown: Vec<String>,
-}
-
-/// The row of a step. With `is_complete`, it has all five members, which stores below level 6 require.
-pub fn row_of(Step { row, before, .. }: &Step<'_>, is_complete: bool) -> ImportRow {
-    let json = ImportRow {
-        item_number: row.item_number.map(Into::into),
-        title: (is_complete || !row.keep_title).then(|| row.title.to_string()),
-        topic: (is_complete || !row.keep_topic).then(|| row.topic.to_string()),
-        cost: (is_complete || !row.keep_cost).then(|| row.cost.into()),
-        quantity: (is_complete || before.is_none()).then(|| row.quantity.into()),
-        per_customer: row.per_customer.map(|limit| limit.map(Into::into)),
-        ..ImportRow::default()
-    };
-    row.profile.iter().fold(json, |json, profile| json.with_profile(profile))
+    /// The number of existing items that get another price. A plan of release 1.0.0 lacks it.
+    pub changed_prices: Option<u64>,
 }
 
 impl Planned {
     /// `revision` is that of the state that the file was compared with.
-    pub fn new(plan: Plan<'_>, shape: Shape, args: &Import, revision: u64) -> Self {
+    pub fn new(plan: Plan<'_>, shape: Shape, new_locations: Vec<Location>, args: &Import, revision: u64) -> Self {
         let rows = |steps: Vec<Step<'_>>| {
             steps.into_iter().map(|step| (step.line, row_of(&step, shape.is_own_format))).collect()
         };
         Self {
             shape,
-            options: format!("{:?}", args.options()),
+            changed_prices: Some(plan.changed_prices()),
+            options: options_text(args),
+            new_locations,
+            count_locations: plan.counts.iter().map(|count| count.location.as_deref().map(Into::into)).collect(),
             revision,
             counts: plan.counts.iter().map(|count| [count.line, count.before.item_number, count.on_hand]).collect(),
             releases: rows(plan.releases),
@@ -103,7 +82,7 @@ impl Planned {
         let Some(path) = path_of(source).filter(|path| path.exists() || !is_streamable) else { return Ok(None) };
         let why =
             match fs::read(&path).and_then(|bytes| serde_json::from_slice::<Self>(&bytes).map_err(io::Error::from)) {
-                Ok(planned) if planned.options == format!("{:?}", args.options()) => return Ok(Some(planned)),
+                Ok(planned) if planned.options == options_text(args) => return Ok(Some(planned)),
                 Ok(_) => "it read the file with other options: give the same ones, or".to_owned(),
                 Err(error) => format!("{} cannot be used ({error}):", path.display()),
             };
@@ -135,6 +114,15 @@ impl Planned {
             digest: digest + "-planned",
             rows: (self.releases.len() + self.rows.len()) as u64,
             remarks: Vec::new(),
+            currency: None,
+        })
+    }
+
+    /// The stock to set.
+    pub fn wanted(&self) -> impl Iterator<Item = WantedCount> {
+        self.counts.iter().enumerate().map(|(at, &[line, item_number, on_hand])| {
+            let location = self.count_locations.get(at).cloned().flatten();
+            WantedCount { line, item_number, on_hand, location, is_shelf: self.shape.is_shelf }
         })
     }
 
@@ -162,6 +150,11 @@ impl Planned {
             ..sent
         }
     }
+}
+
+/// Without `--locations` it is the text in a plan of release 1.0.0.
+fn options_text(args: &Import) -> String {
+    format!("{:?}", args.options()).replace(" locations: None,", "")
 }
 
 fn path_of(source: &Source) -> Option<PathBuf> {

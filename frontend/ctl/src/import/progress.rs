@@ -251,7 +251,7 @@ mod tests {
     use super::*;
 
     fn checked(digest: &str) -> Checked {
-        Checked { digest: digest.to_owned(), rows: 5, remarks: Vec::new() }
+        Checked { currency: None, digest: digest.to_owned(), rows: 5, remarks: Vec::new() }
     }
 
     #[test]

@@ -40,6 +40,11 @@ impl<R: Read> Rows<R> {
         self.0.remarks()
     }
 
+    /// The currency that the rows so far name for their costs.
+    pub fn currency(&self) -> Option<String> {
+        self.0.currency().map(Into::into)
+    }
+
     /// The digest of everything that was read. After the last row, it is that of the whole file.
     pub fn digest(&self) -> String {
         format!("{:032x}", self.0.source().digest.digest128())

@@ -1,11 +1,13 @@
 //! The imported file: opens and locks it, checks it, reads it again, and words the errors about it.
 
 use std::{
+    cell::RefCell,
     fs::File,
     io::{self, Seek},
     path::{Path, PathBuf},
 };
 
+use items_csv::WARNING;
 use rustix::fs::{FlockOperation, flock};
 
 use super::{
@@ -16,7 +18,8 @@ use super::{
 use crate::{
     cli::{Existing, Stock},
     failure::Failure,
-    output::{self, note},
+    key,
+    output::{self, note, warn},
 };
 
 /// The file that is imported.
@@ -27,6 +30,15 @@ pub struct Source {
     pub name: String,
     /// The path of the progress file. `None` for standard input.
     pub progress: Option<PathBuf>,
+    /// Notes about it that are not printed yet.
+    notes: RefCell<Vec<String>>,
+}
+
+/// A command that fails early prints its notes too.
+impl Drop for Source {
+    fn drop(&mut self) {
+        self.print_notes();
+    }
 }
 
 impl Source {
@@ -37,6 +49,21 @@ impl Source {
     pub fn open(path: &Path) -> Result<Self, Failure> {
         if path.as_os_str() == "-" {
             note("reading standard input: an interrupted import of it cannot continue; use a file for that");
+        }
+        let source = Self::open_to_read(path)?;
+        if flock(&source.file, FlockOperation::NonBlockingLockExclusive).is_err() {
+            let name = &source.name;
+            return Err(Failure::refused(format_args!("another import of {name} is running: wait for it, or stop it")));
+        }
+        Ok(source)
+    }
+
+    /// Opens the file without a lock.
+    ///
+    /// # Errors
+    /// When it cannot be read.
+    pub fn open_to_read(path: &Path) -> Result<Self, Failure> {
+        if path.as_os_str() == "-" {
             // The file is read twice and may be larger than memory.
             let spooled = tempfile::tempfile().and_then(|mut file| {
                 io::copy(&mut io::stdin().lock(), &mut file)?;
@@ -48,7 +75,7 @@ impl Source {
                     "standard input cannot be kept in a temporary file: {error}; give a file instead"
                 ))
             })?;
-            return Ok(Self { file, name: "-".to_owned(), progress: None });
+            return Ok(Self { file, name: "-".to_owned(), progress: None, notes: RefCell::default() });
         }
         let name = path.display().to_string();
         let file = File::open(path);
@@ -57,10 +84,7 @@ impl Source {
         if file.metadata().is_ok_and(|data| data.is_dir()) {
             return Err(Failure::refused(format_args!("{name} is a folder; give a CSV file")));
         }
-        if flock(&file, FlockOperation::NonBlockingLockExclusive).is_err() {
-            return Err(Failure::refused(format_args!("another import of {name} is running: wait for it, or stop it")));
-        }
-        Ok(Self { file, name, progress: Some(progress::path_of(path)) })
+        Ok(Self { file, name, progress: Some(progress::path_of(path)), notes: RefCell::default() })
     }
 
     /// The file, rewound to its start.
@@ -76,7 +100,7 @@ impl Source {
         Ok(file)
     }
 
-    /// Checks the whole file, and prints what was ignored.
+    /// Checks the whole file, and notes what was ignored.
     ///
     /// # Errors
     /// What is wrong with it.
@@ -89,16 +113,34 @@ impl Source {
         Ok(checked)
     }
 
-    /// Prints notes about the file.
+    /// Collects notes about the file, for [`Source::print_notes`].
     pub fn tell(&self, notes: &[String]) {
-        for sentence in notes {
+        self.notes.borrow_mut().extend_from_slice(notes);
+    }
+
+    /// Prints the collected notes, those that can cost money first.
+    pub fn print_notes(&self) {
+        let notes = self.notes.take();
+        for warning in notes.iter().filter_map(|sentence| sentence.strip_prefix(WARNING)) {
+            warn(format_args!("{}: {warning}", self.name));
+        }
+        for sentence in notes.iter().filter(|sentence| !sentence.starts_with(WARNING)) {
             note(format_args!("{}: {sentence}", self.name));
         }
     }
 
-    /// The file has errors.
+    /// The file has errors, or can be read in several ways.
     pub fn wrong(&self, faults: &Faults) -> Failure {
         let lines = faults.lines(&self.name);
+        if !faults.remedies.is_empty() {
+            let mut text = format!("nothing was sent, because the file can be read in several ways:\n{lines}");
+            for remedy in &faults.remedies {
+                let words = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
+                text +=
+                    &format!("\n{}:\n  {}", remedy.condition, key::command_line(words.chain(remedy.arguments.clone())));
+            }
+            return Failure::refused(text);
+        }
         match faults.count {
             1 => Failure::refused(format_args!("nothing was sent; correct this:\n{lines}")),
             count => Failure::refused(format_args!(

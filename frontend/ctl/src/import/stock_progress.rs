@@ -34,9 +34,14 @@ pub(super) struct PendingCount {
 }
 
 /// The count of one item.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Count {
     pub item_number: u64,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub location: Option<String>,
+    /// Whether the units here and in `before` are those on the shelf.
+    #[serde(default)]
+    pub is_shelf: bool,
     pub on_hand: u64,
     /// The item as it was read before the count.
     pub before: ItemStock,
@@ -53,7 +58,7 @@ pub(super) struct ItemStock {
 
 impl fmt::Display for StockProgress {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the stock of {} items was set", self.set)?;
+        write!(f, "the stock of {} item{} was set", self.set, if self.set == 1 { "" } else { "s" })?;
         if self.ended_holds > 0 {
             write!(f, " (holds ended: {})", self.ended_holds)?;
         }

@@ -81,7 +81,7 @@ fn a_count_whose_response_is_lost_is_applied_once() {
         assert_eq!(store.state().item(1).quantity, 9);
 
         let (_folder, file) = counted(3);
-        store.reply_with([Reply::Serve, Reply::LoseAnswer, retry]);
+        store.reply_with([Reply::ServeReads, Reply::LoseAnswer, retry]);
         ctl(&store, &arguments(&file)).expect(4);
         store.state().sell(3, 1);
         ctl(&store, &[&arguments(&file)[..], &["--end-holds"]].concat()).expect(0).says("the stock of 3 items was set");
@@ -104,7 +104,7 @@ fn after_its_key_is_forgotten_a_count_is_repeated_for_untouched_items_only() {
         let store = FakeStore::open(3);
         store.state().sell(3, 99);
         let (_folder, file) = counted(3);
-        store.reply_with([Reply::Serve, first, OUTAGE]);
+        store.reply_with([Reply::ServeReads, first, OUTAGE]);
         ctl(&store, &arguments(&file)).expect(4);
         age(&store, &file);
         // If the count was applied, item 3 is now back at the one unit that it had before.

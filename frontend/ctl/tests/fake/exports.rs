@@ -35,15 +35,12 @@ fn an_export_under_holds_restores_all_units_and_the_limit() {
 }
 
 #[test]
-fn an_export_prints_the_commands_that_restore_opening_times() {
+fn an_export_has_opening_times() {
     let (store, empty) = (FakeStore::open(22), FakeStore::open(0));
     assert!(!run(&store, "export").expect(0).err.contains("warning"));
     run(&store, "change 2 --opens-at 2999-12-01T18:00Z").expect(0);
     let exported = run(&store, "export").expect(0);
     ctl_with_input(&empty, &["import", "-"], &exported.out).expect(0);
-    for command in exported.err.lines().filter_map(|line| line.trim().strip_prefix("catalogctl ")) {
-        run(&empty, command).expect(0);
-    }
     run(&empty, "buy 1").expect(0);
     run(&empty, "buy 2").expect(1).says("2999-12-0");
 
@@ -53,7 +50,6 @@ fn an_export_prints_the_commands_that_restore_opening_times() {
     let folder = tempfile::tempdir().expect("a folder");
     let file = folder.path().join("items.csv");
     let exported = ctl(&store, &["export", file.to_str().expect("UTF-8"), "-o", "json"]).expect(0);
-    assert!(exported.err.contains("and 2 more"), "{}", exported.err);
     assert_eq!(exported.out.matches("2999-12-01T18:00").count(), 22);
 }
 

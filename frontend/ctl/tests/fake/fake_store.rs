@@ -34,6 +34,8 @@ use tokio::time::Instant;
 pub enum Reply {
     /// It handles and answers it.
     Serve,
+    /// It serves all requests up to the next write, which gets the next reply.
+    ServeReads,
     /// Before it handles the request, somebody buys units of an item: number, units.
     SellFirst(u64, u64),
     /// It handles it, but the answer is lost.
@@ -172,7 +174,7 @@ async fn intercept(State(shared): State<Arc<Shared>>, request: Request, routes: 
     });
     let request = Request::from_parts(head, body.into());
     match next {
-        Reply::Serve => routes.run(request).await,
+        Reply::Serve | Reply::ServeReads => routes.run(request).await,
         Reply::SellFirst(n, units) => {
             shared.lock().sell(n, units);
             routes.run(request).await
@@ -251,6 +253,15 @@ impl StoreState {
             return if self.has_old_front_end { Reply::Refuse(404, "not-found", None) } else { Reply::Serve };
         }
         let refusal = old_refusal(&request).filter(|_| self.has_old_front_end);
+        if matches!(self.replies.front(), Some(Reply::ServeReads)) {
+            let next = if request.key.is_some() {
+                self.replies.pop_front().and_then(|_| self.replies.pop_front())
+            } else {
+                None
+            };
+            self.received.push(request);
+            return next.or(refusal).unwrap_or(Reply::Serve);
+        }
         self.received.push(request);
         self.replies.pop_front().or(refusal).unwrap_or(Reply::Serve)
     }

@@ -44,7 +44,10 @@ fn every_row_is_added_once_and_the_progress_file_is_removed() {
     let store = FakeStore::open(0);
     let (_folder, file) = file(&csv(1, 4500));
     let run = ctl(&store, &["import", path(&file), "-o", "json"]).expect(0);
-    assert_eq!(run.json(), [json!({"rows": 4500, "added": 4500, "updated": 0, "kept": 0, "revision": 15})]);
+    assert_eq!(
+        run.json(),
+        [json!({"rows": 4500, "added": 4500, "changed_prices": 0, "updated": 0, "kept": 0, "revision": 15})]
+    );
     let inside = store.state();
     assert_eq!(inside.item_numbers(), (1..=4500).collect::<Vec<_>>());
     assert_eq!(inside.item(4321).quantity, 4321);
@@ -146,7 +149,7 @@ fn a_batch_whose_key_is_forgotten_is_recognized_by_its_items() {
         let store = FakeStore::open(0);
         let (_folder, file) = file(&csv(1, 2500));
         let arguments = ["import", path(&file), "--existing", existing, "--in-flight", "1", "--timeout", "30"];
-        store.reply_with([Reply::Serve, Reply::LoseAnswer]);
+        store.reply_with([Reply::ServeReads, Reply::Serve, Reply::LoseAnswer]);
         store.reply_with([Reply::Refuse(503, "unavailable", Some("3000"))]);
         ctl(&store, &arguments).expect(4).says("run the same command again");
         assert_eq!(store.state().item_numbers().len(), 2000);
@@ -181,7 +184,7 @@ fn an_import_in_utf16_continues() {
 fn an_excel_workbook_is_recognized_and_its_bytes_are_not_printed() {
     let store = FakeStore::open(0);
     let (_folder, file) = file("PK\u{3}\u{4}\u{14}\0\u{6}\0\u{1b}[31m\0[Content_Types].xml");
-    let run = ctl(&store, &["import", path(&file)]).expect(1).says("an Excel workbook: save it as CSV");
+    let run = ctl(&store, &["import", path(&file)]).expect(1).says("it is damaged");
     assert!(!run.err.contains('\u{1b}') && store.state().received.is_empty(), "{run:?}");
 }
 

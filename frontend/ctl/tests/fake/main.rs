@@ -3,6 +3,7 @@
 mod catalogues;
 mod commands;
 mod counts;
+mod edits;
 mod exports;
 mod fake_store;
 mod imports;

@@ -43,11 +43,11 @@ fn csv_has_no_formulas_and_a_cell_for_each_heading() {
     let store = with_orders();
     run(&store, "hold 2 --customer =a").expect(0);
     for (line, rows, cells) in [
-        ("orders --customer @ada", 2, "partly-returned,\"'@ada\",\"a;b\",2,MUG,\"'=1+1\",3,0.05,0.15,EUR,1\r\n"),
+        ("orders --customer @ada", 2, "partly-returned,\"'@ada\",\"a;b\",2,MUG,\"'=1+1\",3,0.05,0.15,EUR,1,,,,,19"),
         ("orders --item sku:MUG --state cancelled", 0, "order,time"),
         ("holds", 1, "\"'=a\",,2,MUG,\"'=1+1\",1,0.07,0.07,EUR"),
         ("journal --item 2 --kind order", 1, "order,2,MUG,3,-3,0.05,,EUR,"),
-        ("journal --kind return", 1, ",\"'+broken\"\r\n"),
+        ("journal --kind return", 1, ",\"'+broken\",,,19"),
         ("sales --from 1970-01-01 --to 1970-01-02 --zone UTC", 2, "1970-01-01,5,0.25,2,0.10,3,0.15,EUR"),
         ("sales --to 1970-01-30 --zone UTC --by item", 2, "2,MUG,\"'=1+1\",3,0.15,1,0.05,2,0.10,EUR"),
     ] {
@@ -117,4 +117,26 @@ fn wrong_arguments_send_nothing() {
         run(&store, line).expect(2).says(words);
     }
     assert!(store.state().received.is_empty());
+}
+
+#[test]
+fn orders_keep_their_currency_and_options() {
+    let store = with_orders();
+    run(&store, "currency JPY").expect(0).says("stay in EUR");
+    for line in ["change 2 --option Size=M", "buy 2", "change 2 --option Size=L"] {
+        run(&store, line).expect(0);
+    }
+    run(&store, "orders -o csv").expect(0).prints(",0.05,0.15,EUR,").prints(",7,7,JPY,").prints("Size");
+    let sales = "sales --from 1970-01-01 --to 1970-01-01 --zone UTC -o csv";
+    run(&store, sales).expect(0).prints("0.15,EUR").prints(",7,JPY");
+    assert!(!run(&store, &format!("{sales} --currency EUR")).expect(0).out.contains("JPY"));
+}
+
+#[test]
+fn the_journal_and_files_have_local_days() {
+    let store = with_orders();
+    let day = "--from 1969-12-31 --to 1969-12-31 --zone America/New_York";
+    run(&store, &format!("orders {day} -o csv")).expect(0).prints(",1969-12-31");
+    assert_eq!(run(&store, &format!("journal --kind return {day} -o json")).expect(0).json().len(), 1);
+    run(&store, "journal --kind return --from 1970-01-02").expect(0).prints("no entries");
 }

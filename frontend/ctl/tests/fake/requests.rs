@@ -97,6 +97,18 @@ fn an_unknown_outcome_is_reported_with_the_command_to_repeat() {
     assert_eq!(store.state().item(1).cost, 9);
 }
 
+#[test]
+fn an_erasure_whose_response_was_lost_does_not_claim_that_the_customer_is_unknown() {
+    let store = FakeStore::open(1);
+    let nothing = Reply::Answer(200, r#"{"orders": 0, "holds": 0, "more": false, "revision": 11}"#);
+    store.reply_with([Reply::Refuse(503, "outcome-unknown", None), nothing.clone()]);
+    let run = ctl(&store, &["erase-customer", "ada"]).expect(0).says("the counts may be too low");
+    assert!(!run.out.contains("no order or hold"), "{run:?}");
+    store.reply_with([Reply::Refuse(503, "unavailable", None), nothing]);
+    let run = ctl(&store, &["erase-customer", "ada"]).expect(0).prints("no order or hold has this customer");
+    assert!(!run.err.contains("too low"), "{run:?}");
+}
+
 /// This run did nothing, but the earlier one did.
 #[test]
 fn a_run_with_a_given_key_does_not_claim_that_nothing_was_done() {

@@ -11,6 +11,9 @@ use crate::{
     run,
 };
 
+/// Serves reads, the count that the store refuses, and more reads.
+const UP_TO_FIRST_CHANGE: [Reply; 3] = [Reply::ServeReads, Reply::Serve, Reply::ServeReads];
+
 fn stock(store: &FakeStore, n: u64) -> u64 {
     store.state().item(n).quantity
 }
@@ -57,8 +60,8 @@ pub fn arguments(file: &Path) -> [&str; 8] {
 fn an_import_sets_stock_if_asked_to() {
     let store = FakeStore::before_upgrade(8);
     let (_folder, file) = counted(10);
-    // After the page, the refused count and 18 reads, and before the first change, somebody buys units of item 3.
-    store.reply_with(vec![Reply::Serve; 2 + 18]);
+    // After the reads, and before the first change, somebody buys units of item 3.
+    store.reply_with(UP_TO_FIRST_CHANGE);
     store.reply_with([Reply::SellFirst(3, 5)]);
     ctl(&store, &arguments(&file)).expect(0).says("the stock of 8 items was set");
     assert_eq!((1..=10).map(|n| stock(&store, n)).collect::<Vec<_>>(), (1..=10).collect::<Vec<_>>());
@@ -70,7 +73,7 @@ fn an_import_sets_stock_if_asked_to() {
 
 /// Interrupts an import while it sets stock, sells one unit of each item whose stock is set, and returns those items.
 fn interrupted(store: &FakeStore, file: &Path) -> Vec<u64> {
-    store.reply_with(vec![Reply::Serve; 2 + 40 + 5]);
+    store.reply_with(UP_TO_FIRST_CHANGE.into_iter().chain(vec![Reply::Serve; 5]));
     store.reply_with([Reply::Refuse(503, "unavailable", Some("3000"))]);
     ctl(store, &arguments(file)).expect(3).says("run the same command again");
     let set: Vec<u64> = (1..=20).filter(|n| stock(store, *n) == *n).collect();
@@ -97,7 +100,7 @@ fn stock_that_may_have_been_set_is_left_alone_and_reported() {
     let store = FakeStore::before_upgrade(20);
     let (_folder, file) = counted(20);
     // A change is made, but its answer is lost.
-    store.reply_with(vec![Reply::Serve; 2 + 40]);
+    store.reply_with(UP_TO_FIRST_CHANGE);
     store.reply_with([Reply::LoseAnswer, Reply::Refuse(503, "unavailable", Some("3000"))]);
     store.reply_with(vec![Reply::Refuse(503, "unavailable", Some("3000")); 30]);
     // The refusal and the lost answer may be noticed in either order.

@@ -2,10 +2,17 @@
 //!
 //! The options count hours and days that have a backup, not ages. So neither a long outage nor a wrong clock empties the folder.
 
-use std::{collections::BTreeSet, fs, io, path::Path, time::SystemTime};
+use std::{
+    collections::BTreeSet,
+    fs, io,
+    path::{Path, PathBuf},
+    time::SystemTime,
+};
 
 use catalog_model::Revision;
+use snapshot_file::Contents;
 
+use super::histories::{last_of_others, peek};
 use crate::{cli::Backup, output::note};
 
 const EXTENSION: &str = ".backup";
@@ -37,16 +44,25 @@ impl Retention {
         counts.iter().any(Option::is_some).then_some(Self { last, hourly, daily })
     }
 
-    /// Removes the expired backups of this cluster, after the one named `new` was made.
-    pub fn prune(self, folder: &Path, cluster: &str, new: &str) -> io::Result<()> {
-        let mut files = Vec::new();
-        for entry in fs::read_dir(folder)? {
-            files.extend(entry?.file_name().into_string());
-        }
+    /// Removes the expired backups of this cluster, after the one named `new` was made. Spares the last one of each other history, and
+    /// files whose history cannot be read.
+    pub fn prune(self, folder: &Path, cluster: &str, new: &str, contents: &Contents) -> io::Result<()> {
+        let files = files_in(folder)?;
+        let backups = files.iter().filter(|file| parse(cluster, file).is_some());
+        let readable: Vec<_> = backups.filter_map(|file| Some((&**file, peek(&folder.join(file)).ok()?))).collect();
+        let spared = last_of_others(&readable, contents);
         for file in self.expired(&files, cluster, new) {
-            let path = folder.join(file);
-            fs::remove_file(&path)?;
-            note(format_args!("removed the older backup {}", path.display()));
+            let path = folder.join(&file);
+            let why = if spared.contains(&&*file) {
+                "it is the last backup from before a new store or a restore"
+            } else if !readable.iter().any(|(known, _)| *known == file) {
+                "it cannot be read, so its contents are unknown"
+            } else {
+                fs::remove_file(&path)?;
+                note(format_args!("removed the older backup {}", path.display()));
+                continue;
+            };
+            note(format_args!("kept {}: {why}; remove it when you no longer need it", path.display()));
         }
         Ok(())
     }
@@ -65,6 +81,20 @@ impl Retention {
         }
         expired
     }
+}
+
+/// The backup of this cluster with the latest time in its name.
+pub(super) fn latest(folder: &Path, cluster: &str) -> Option<PathBuf> {
+    let files = files_in(folder).ok()?;
+    files.iter().filter_map(|file| parse(cluster, file)).max().map(|latest| folder.join(latest.file))
+}
+
+fn files_in(folder: &Path) -> io::Result<Vec<String>> {
+    let mut files = Vec::new();
+    for entry in fs::read_dir(folder)? {
+        files.extend(entry?.file_name().into_string());
+    }
+    Ok(files)
 }
 
 /// `bookshop-20261221T014140Z-812334.backup`: names sort by time.

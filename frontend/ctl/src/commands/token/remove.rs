@@ -31,9 +31,9 @@ pub(super) async fn remove(
     own_token: Option<&str>,
     timeout: Duration,
 ) -> Result<(), Failure> {
-    token_file::remove(file, name)?;
+    let removed = token_file::remove(file, name)?;
     if !out.is_json() {
-        out.line(format_args!("{name} is removed from {}", file.display()))?;
+        removed.iter().try_for_each(|name| out.line(format_args!("{name} is removed from {}", file.display())))?;
         out.flush()?;
     }
     let is_local = |node: &&str| layout.hosts_of(node).all(is_loopback);

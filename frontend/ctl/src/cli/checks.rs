@@ -1,0 +1,47 @@
+//! The checks of a command line that clap cannot make, and that need no server.
+
+use catalog_model::{MAX_LINES, MAX_TITLE};
+
+use super::{Buy, Cli, Command, Hold, Holds, Orders, Return, line_count};
+use crate::output::Format;
+
+impl Cli {
+    /// Checks combinations of arguments that clap cannot check.
+    ///
+    /// # Errors
+    /// What is wrong, in one sentence.
+    pub fn check(&self) -> Result<(), String> {
+        let has_csv = matches!(
+            self.command,
+            Command::Orders(Orders { id: None, .. })
+                | Command::Holds(Holds { id: None, .. })
+                | Command::Journal(_)
+                | Command::Sales(_)
+        );
+        if self.output == Format::Csv && !has_csv {
+            return Err("-o csv is for journal, sales, and lists of orders and holds: for items use catalogctl export --for-spreadsheet".to_owned());
+        }
+        match &self.command {
+            Command::Buy(Buy { lines, .. }) if line_count(lines) > MAX_LINES => Err(format!(
+                "an order has at most {MAX_LINES} lines, and this one has {}: place several orders",
+                line_count(lines)
+            )),
+            Command::Hold(Hold { lines, waiting, .. }) if waiting.wait && line_count(lines) > 1 => {
+                Err("each item has its own waiting list: run hold --wait once for each".to_owned())
+            }
+            Command::Hold(Hold { lines, .. }) if line_count(lines) > MAX_LINES => Err(format!(
+                "a hold has at most {MAX_LINES} lines, and this one has {}: make several holds",
+                line_count(lines)
+            )),
+            Command::Return(Return { lines, .. }) if line_count(lines) > MAX_LINES => Err(format!(
+                "a return has at most {MAX_LINES} lines, and this one has {}: make several returns",
+                line_count(lines)
+            )),
+            Command::Search { words, .. } if words.iter().map(|word| word.len() + 1).sum::<usize>() > MAX_TITLE => {
+                Err(format!("titles have at most {MAX_TITLE} bytes, and these words have more: give fewer words"))
+            }
+            Command::Import(import) => import.check().map_err(str::to_owned),
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,108 @@
+//! Arguments about locations, transfers and shipments.
+
+use catalog_model::v2::Sells;
+use clap::{Args, Subcommand, value_parser};
+
+use super::{
+    KeyOption, LineWord,
+    lines::returned_word,
+    values::{ReasonOption, buyer_text, identifier, location_code},
+};
+use crate::key;
+
+fn sells(text: &str) -> Result<Sells, &'static str> {
+    Sells::ALL.into_iter().find(|sells| sells.name() == text).ok_or("write always, when-named or never")
+}
+
+/// What `location` does.
+#[derive(Debug, Subcommand)]
+pub enum LocationAction {
+    /// List the locations, in the order in which an order asks them
+    List,
+    /// Add a location, or change its settings
+    #[command(visible_alias = "add")]
+    Set {
+        /// Its code, such as berlin. It is never changed or reused
+        #[arg(value_parser = location_code)]
+        code: String,
+        /// Its name, for people
+        #[arg(long, value_name = "TEXT", value_parser = identifier)]
+        name: Option<String>,
+        /// Orders ask the lowest first. main begins with 1, and a new location with 2
+        #[arg(long, value_parser = value_parser!(u64).range(0..=1_000_000))]
+        priority: Option<u64>,
+        /// always: to all orders. when-named: to those with --location, as at a till. never: returns to inspect, goods in transit
+        #[arg(long, value_name = "always|when-named|never", value_parser = sells)]
+        sells: Option<Sells>,
+        /// The key of this change.
+        #[command(flatten)]
+        key: KeyOption,
+    },
+    /// Remove an empty location, for good
+    Remove {
+        /// Its code
+        #[arg(value_parser = location_code)]
+        code: String,
+        /// The key of this change.
+        #[command(flatten)]
+        key: KeyOption,
+    },
+}
+
+/// Where the units of an order or a hold may come from.
+#[derive(Debug, Args)]
+pub struct SourceOptions {
+    /// Take the units from this location. Repeat it for several, in order of preference. By default, all that sell always
+    #[arg(long, value_name = "CODE", value_parser = location_code)]
+    location: Vec<String>,
+    /// Take all lines from one location, or nothing
+    #[arg(long)]
+    no_split: bool,
+}
+
+impl SourceOptions {
+    /// The members `locations` and `split`. Defaults are left out, because older servers know neither.
+    pub fn members(&self) -> (Option<Vec<String>>, Option<bool>) {
+        ((!self.location.is_empty()).then(|| self.location.clone()), self.no_split.then_some(false))
+    }
+}
+
+/// Arguments of `ship`.
+#[derive(Debug, Args)]
+pub struct Ship {
+    /// Id of the order
+    #[arg(value_parser = key::parse)]
+    pub order: String,
+    /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. All that is left to ship if no item is given
+    #[arg(value_name = "ITEM[xQUANTITY]", value_parser = returned_word)]
+    pub lines: Vec<LineWord>,
+    /// Where they leave from. Units that are committed elsewhere are exchanged for free ones there
+    #[arg(long, value_name = "CODE", value_parser = location_code)]
+    pub location: Option<String>,
+    /// A tracking number or the like. It is kept for ever
+    #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
+    pub reference: Option<String>,
+    /// The key of this shipment.
+    #[command(flatten)]
+    pub key: KeyOption,
+}
+
+/// Arguments of `transfer`.
+#[derive(Debug, Args)]
+pub struct Transfer {
+    /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. One unit if only the item is given
+    #[arg(required = true, value_name = "ITEM[xQUANTITY]", value_parser = returned_word)]
+    pub lines: Vec<LineWord>,
+    /// Where they are
+    #[arg(long, value_name = "CODE", value_parser = location_code)]
+    pub from: String,
+    /// Where they go
+    #[arg(long, value_name = "CODE", value_parser = location_code)]
+    pub to: String,
+    /// The reason.
+    #[command(flatten)]
+    pub why: ReasonOption,
+    /// The key of this transfer.
+    #[command(flatten)]
+    pub key: KeyOption,
+}

@@ -1,0 +1,94 @@
+//! Arguments of `webhook`.
+
+use catalog_model::v2::MAX_WEBHOOK_BATCH;
+use clap::{Args, Subcommand, value_parser};
+
+use super::values::KeyOption;
+use crate::key;
+
+/// What `webhook` does.
+#[derive(Debug, Subcommand)]
+pub enum WebhookAction {
+    /// List the subscriptions, with their state and lag
+    List,
+    /// Subscribe a URL to events, and print the secret that signs them
+    #[command(after_help = "Examples:\n  \
+                            catalogctl webhook add https://erp.example/hook --type 'order.*'\n  \
+                            catalogctl webhook add https://search.example/hook --type item.changed --after start --batch 100")]
+    Add {
+        /// Where events go. The layout must allow its address
+        url: String,
+        /// order.placed, a family such as 'order.*', '*' for the whole journal, or item.changed alone. Repeat it for several
+        #[arg(long = "type", value_name = "TYPE", required = true, value_delimiter = ',')]
+        types: Vec<String>,
+        /// Where it begins. now by default
+        #[arg(long, value_name = "now|start|CURSOR")]
+        after: Option<String>,
+        /// The most events in one request. 1 by default
+        #[arg(long, value_name = "COUNT", value_parser = batch())]
+        batch: Option<u32>,
+        /// The key of this change.
+        #[command(flatten)]
+        key: KeyOption,
+    },
+    /// Show one subscription, with its last failure
+    Show {
+        /// Its id
+        #[arg(value_parser = key::parse)]
+        id: String,
+    },
+    /// Change the URL, the types or the size of batches
+    #[command(group(clap::ArgGroup::new("settings").required(true).multiple(true)))]
+    Change {
+        /// The subscription.
+        #[command(flatten)]
+        webhook: WebhookWrite,
+        /// Where events go
+        #[arg(long, group = "settings")]
+        url: Option<String>,
+        /// Its types, in place of the present ones
+        #[arg(long = "type", value_name = "TYPE", value_delimiter = ',', group = "settings")]
+        types: Vec<String>,
+        /// The most events in one request
+        #[arg(long, value_name = "COUNT", value_parser = batch(), group = "settings")]
+        batch: Option<u32>,
+    },
+    /// Stop sending. No event is lost
+    Pause(WebhookWrite),
+    /// Continue where it stopped, or retry now
+    Resume(WebhookWrite),
+    /// Replay events, or skip them
+    Seek {
+        /// The subscription.
+        #[command(flatten)]
+        webhook: WebhookWrite,
+        /// now skips all that is not delivered, start replays everything, and a cursor continues behind it
+        #[arg(value_name = "now|start|CURSOR")]
+        after: String,
+    },
+    /// Send one event of the type webhook.test. Exits with 1 if the receiver does not accept it
+    Test {
+        /// Its id
+        #[arg(value_parser = key::parse)]
+        id: String,
+    },
+    /// Make a new secret. The old one signs too, for a day
+    Rotate(WebhookWrite),
+    /// Remove a subscription
+    Remove(WebhookWrite),
+}
+
+/// The subscription to change.
+#[derive(Debug, Args)]
+pub struct WebhookWrite {
+    /// Its id
+    #[arg(value_parser = key::parse)]
+    pub id: String,
+    /// The key of this change.
+    #[command(flatten)]
+    pub key: KeyOption,
+}
+
+fn batch() -> impl clap::builder::TypedValueParser<Value = u32> {
+    value_parser!(u32).range(1..=i64::from(MAX_WEBHOOK_BATCH))
+}

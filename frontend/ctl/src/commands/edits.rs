@@ -1,0 +1,177 @@
+//! `change` and `withdraw`, of one item or of many.
+
+use futures::{StreamExt, stream};
+use http_api::json::{Item, ItemChange};
+use serde::Serialize;
+
+use super::{Tools, body, effects, items, selection, waiting};
+use crate::{
+    cli::{Change, ItemRef, Withdraw},
+    failure::Failure,
+    http::{Answer, Store, StoreRequest, path_with},
+    key::Key,
+};
+
+const CONCURRENT_READS: usize = 16;
+
+/// `change`.
+///
+/// # Errors
+/// Why it failed.
+pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
+    let (key, profile) = (args.key.get(), args.profile.patch());
+    effects::check_opening(&profile, &key, None)?;
+    let change = ItemChange {
+        title: args.title.clone(),
+        topic: args.topic.clone(),
+        cost: tools.cost_of(args.price.as_deref(), &key).await?.or(args.cost).map(Into::into),
+        per_customer: args.per_customer.map(|limit| limit.0.map(Into::into)),
+        ..ItemChange::default()
+    };
+    waiting::pin_opening(&mut tools.arguments, profile.opens_at_ms.flatten());
+    let change = change.with_profile(&profile);
+    if change == ItemChange::default() {
+        return Err(Failure::usage("say what to change, such as --title or --price: see catalogctl change --help"));
+    }
+    if let Some(item) = args.selection.single() {
+        return change_one(tools, item, &change, &key).await;
+    }
+    if change.sku.iter().chain(&change.source_id).any(Option::is_some) {
+        return Err(Failure::usage("no two items have the same SKU or source id: change them one by one"));
+    }
+    let items = selection::items(tools, &args.selection).await?;
+    if args.selection.preview {
+        return selection::preview(tools, &items, "changed");
+    }
+    check(&change, &key, &items)?;
+    let places = if effects::concerns_customers(&change) { places_of(&tools.store, &items).await } else { 0 };
+    let request = |number, key: &str| StoreRequest::patch(format!("/v1/items/{number}"), body(&change), key);
+    let changed = selection::send_each(tools, &items, &key, "changed", request).await?.len();
+    let mut holds = 0;
+    for item in items.iter().filter(|item| item.held > Some(0) && effects::concerns_customers(&change)) {
+        holds += effects::holds(&tools.store, item.item_number).await;
+    }
+    effects::tell_of_customers(&change, places, holds);
+    if tools.out.is_json() {
+        return tools.out.json(&serde_json::json!({ "changed": changed }));
+    }
+    tools.out.line(format_args!("items changed: {changed}"))
+}
+
+async fn change_one(tools: &mut Tools, item: &ItemRef, change: &ItemChange, key: &Key) -> Result<(), Failure> {
+    let number = tools.number_to_change(item, key).await?;
+    let path = format!("/v1/items/{number}");
+    let is_past = effects::opens_in_the_past(&change.profile());
+    if is_past || change.on_sale == Some(true) {
+        match tools.store.read(StoreRequest::get(format!("{path}?read=linearizable"))).await {
+            Ok(before) => check(change, key, &[before])?,
+            Err(failure) if is_past => return Err(super::lookup::before_write(failure, key)),
+            // A token may edit without the right to read, and the change itself tells whether the item exists.
+            Err(_) => {}
+        }
+    }
+    let item: Item = items::write(tools, StoreRequest::patch(path, body(change), &key.text), key).await?.json()?;
+    if effects::concerns_customers(change) {
+        effects::tell_of_customers(
+            change,
+            effects::places(&tools.store, number).await,
+            effects::holds(&tools.store, number).await,
+        );
+    }
+    let limit = change.per_customer.as_ref().and_then(|limit| limit.as_ref()?.at_least(1));
+    items::print(tools, &Item { per_customer: limit, ..item }).await
+}
+
+fn check(change: &ItemChange, key: &Key, items: &[Item]) -> Result<(), Failure> {
+    let profile = change.profile();
+    items.iter().try_for_each(|item| effects::check_opening(&profile, key, Some(item)))?;
+    effects::confirm_free_items(change, items)
+}
+
+async fn places_of(store: &Store, items: &[Item]) -> u64 {
+    let counts = stream::iter(items).map(|item| effects::places(store, item.item_number));
+    counts.buffer_unordered(CONCURRENT_READS).collect::<Vec<_>>().await.into_iter().sum()
+}
+
+/// What a withdrawal did to customers. Counts of 0 are left out.
+#[derive(Serialize)]
+struct Customers {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    live_holds: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ended_holds: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    ended_places: Option<u64>,
+}
+
+impl Customers {
+    fn of(answers: &[Answer], places: u64) -> Self {
+        let count = |answer: &Answer, name| answer.headers.get(name)?.to_str().ok()?.parse::<u64>().ok();
+        let sum = |name: &'static str| answers.iter().filter_map(|answer| count(answer, name)).reduce(|a, b| a + b);
+        Self {
+            live_holds: sum("live-holds"),
+            ended_holds: sum("ended-holds"),
+            ended_places: (places > 0).then_some(places),
+        }
+    }
+
+    fn print(&self, tools: &mut Tools) -> Result<(), Failure> {
+        if let Some(count) = self.live_holds {
+            tools.out.line(format_args!(
+                "holds that can still be bought: {count}; see catalogctl holds, and catalogctl release to end one"
+            ))?;
+        }
+        self.ended_holds.map_or(Ok(()), |count| tools.out.line(format_args!("holds ended: {count}")))?;
+        self.ended_places
+            .map_or(Ok(()), |count| tools.out.line(format_args!("places in a waiting list ended: {count}")))
+    }
+}
+
+/// `withdraw`.
+///
+/// # Errors
+/// Why it failed.
+pub async fn withdraw(tools: &mut Tools, args: &Withdraw) -> Result<(), Failure> {
+    #[derive(Serialize)]
+    struct Withdrawn {
+        #[serde(skip_serializing_if = "Option::is_none")]
+        item_number: Option<u64>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        items: Option<usize>,
+        withdrawn: bool,
+        revision: Option<u64>,
+        #[serde(flatten)]
+        customers: Customers,
+    }
+    let key = args.key.get();
+    let request = |number, key: &str| {
+        let query = args.end_holds.then(|| ("end_holds", "true".to_owned()));
+        StoreRequest::delete(path_with(&format!("/v1/items/{number}"), query), key)
+    };
+    let (item_number, places, answers) = if let Some(item) = args.selection.single() {
+        let number = tools.number_to_change(item, &key).await?;
+        let places = effects::places(&tools.store, number).await;
+        (Some(number), places, vec![items::write(tools, request(number, &key.text), &key).await?])
+    } else {
+        let items = selection::items(tools, &args.selection).await?;
+        if args.selection.preview {
+            return selection::preview(tools, &items, "withdrawn");
+        }
+        (
+            None,
+            places_of(&tools.store, &items).await,
+            selection::send_each(tools, &items, &key, "withdrawn", request).await?,
+        )
+    };
+    let (customers, revision) =
+        (Customers::of(&answers, places), answers.iter().filter_map(|answer| answer.revision).max());
+    if tools.out.is_json() {
+        let items = item_number.is_none().then_some(answers.len());
+        return tools.out.json(&Withdrawn { item_number, items, withdrawn: true, revision, customers });
+    }
+    match item_number {
+        Some(number) => tools.out.line(format_args!("item {number} is withdrawn"))?,
+        None => tools.out.line(format_args!("items withdrawn: {}", answers.len()))?,
+    }
+    customers.print(tools)
+}

@@ -1,0 +1,113 @@
+//! What a change of an item does besides what it says: to those who wait for it or hold it, and to its sale.
+
+use std::io::{self, IsTerminal};
+
+use catalog_model::v2::ProfilePatch;
+use http_api::{
+    json::{HoldPage, Item, ItemChange, WaitingList},
+    time::rfc3339,
+};
+use jiff::Timestamp;
+
+use super::waiting::local_time;
+use crate::{
+    failure::Failure,
+    http::{Store, StoreRequest, path_with},
+    key::Key,
+    output::{note, warn},
+};
+
+/// The places that wait for an item. Like all counts here it is 0 if it cannot be read: the change does not depend on it.
+pub async fn places(store: &Store, item_number: u64) -> u64 {
+    let request = StoreRequest::get(format!("/v1/items/{item_number}/waiting-list?read=linearizable"));
+    store.read::<WaitingList>(request).await.map_or(0, |list| list.waiting)
+}
+
+/// The live holds that have an item.
+pub async fn holds(store: &Store, item_number: u64) -> u64 {
+    let (mut count, mut after) = (0, None);
+    loop {
+        let query =
+            [("item", item_number.to_string()), ("limit", "1000".to_owned()), ("read", "linearizable".to_owned())];
+        let request = StoreRequest::get(path_with("/v1/holds", query.into_iter().chain(after.map(|id| ("after", id)))));
+        let Ok(page) = store.read::<HoldPage>(request).await else { return count };
+        count += page.holds.len() as u64;
+        after = page.next;
+        if after.is_none() {
+            return count;
+        }
+    }
+}
+
+/// Whether a change matters to those who wait or hold.
+pub fn concerns_customers(change: &ItemChange) -> bool {
+    change.per_customer.is_some() || change.opens_at.is_some() || change.on_sale == Some(false)
+}
+
+/// Says what became of places and holds after such a change.
+pub fn tell_of_customers(change: &ItemChange, places: u64, holds: u64) {
+    let fate = if change.on_sale == Some(false) {
+        "they keep their order until the item is on sale again"
+    } else if change.opens_at == Some(None) {
+        "they are drawn now"
+    } else if change.opens_at.is_some() {
+        "they are drawn at the new time"
+    } else {
+        "they keep the units that they asked for, also above the limit"
+    };
+    if places > 0 {
+        note(format_args!("places that wait: {places}; {fate}"));
+    }
+    if holds > 0 {
+        note(format_args!("holds that stay, and can still be bought: {holds}"));
+    }
+}
+
+/// Whether the command has an opening time that has passed.
+pub fn opens_in_the_past(patch: &ProfilePatch) -> bool {
+    patch.opens_at_ms.flatten().is_some_and(|at_ms| at_ms.cast_signed() < Timestamp::now().as_millisecond())
+}
+
+/// Refuses an opening time that has passed, because an opening cannot be undone. A retry with its key may have one, unless that would
+/// open `item` ahead of its time.
+///
+/// # Errors
+/// That refusal.
+pub fn check_opening(patch: &ProfilePatch, key: &Key, item: Option<&Item>) -> Result<(), Failure> {
+    let Some(at_ms) = patch.opens_at_ms.flatten().filter(|_| opens_in_the_past(patch)) else { return Ok(()) };
+    let would_open = item.and_then(|item| item.profile().opens_at_ms).is_some_and(|scheduled| scheduled != at_ms);
+    if key.is_given && !would_open {
+        return Ok(());
+    }
+    Err(Failure::usage(format_args!(
+        "--opens-at: {} is in the past: give a later time, or use catalogctl open",
+        local_time(&rfc3339(at_ms))
+    )))
+}
+
+/// Warns before items without a price go on sale. At a terminal it asks whether to go on.
+///
+/// # Errors
+/// If the answer is not yes.
+pub fn confirm_free_items(change: &ItemChange, items: &[Item]) -> Result<(), Failure> {
+    let is_free =
+        |item: &&Item| change.on_sale == Some(true) && change.cost.is_none() && !item.is_on_sale() && item.cost == 0;
+    let free: Vec<_> = items.iter().filter(is_free).map(|item| item.item_number).collect();
+    if free.is_empty() {
+        return Ok(());
+    }
+    warn(format_args!(
+        "these items have no price, and anybody can buy them for nothing once they are on sale: {}; --price sets one, and --cost 0 \
+         confirms that they are free",
+        server_kit::text::first_of(&free)
+    ));
+    if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
+        return Ok(());
+    }
+    note("put them on sale for nothing? [y/N]");
+    let mut answer = String::new();
+    match io::stdin().read_line(&mut answer) {
+        Ok(_) if matches!(&*answer.trim().to_lowercase(), "y" | "yes") => Ok(()),
+        _ => Err(Failure::refused("nothing was changed")),
+    }
+}

@@ -1,0 +1,96 @@
+//! `location`, `transfer` and `ship`.
+
+use catalog_model::v2::Sells;
+use http_api::json::{Location, LocationChange, LocationList, NewShipment, NewTransfer, Transfer};
+use server_kit::table::{Align, Columns};
+
+use super::{Tools, body, items::write, orders, returns::unpriced_lines};
+use crate::{
+    cli::{self, LocationAction},
+    failure::Failure,
+    http::{RequestError, Store, StoreRequest},
+    key,
+};
+
+/// All locations. Servers that are too old to know them list none.
+///
+/// # Errors
+/// When the store does not answer.
+pub async fn locations(store: &Store) -> Result<Vec<Location>, Failure> {
+    match store.send(&StoreRequest::get("/v1/locations?read=linearizable")).await {
+        Ok(answer) => Ok(answer.json::<LocationList>()?.locations),
+        Err(RequestError::Refused { problem, .. }) if problem.needs_upgrade() => Ok(Vec::new()),
+        Err(error) => Err(store.failed(error, None)),
+    }
+}
+
+/// Adds the locations that an import needs.
+///
+/// # Errors
+/// Why one was not added. Those before it stay.
+pub async fn add_all(store: &Store, locations: &[Location]) -> Result<(), Failure> {
+    for (path, change) in locations.iter().map(import_plan::location_request) {
+        let request = StoreRequest::put(path, body(&change), &key::fresh());
+        store.send(&request).await.map_err(|error| store.failed(error, Some("run the same command again")))?;
+    }
+    Ok(())
+}
+
+/// `location`.
+///
+/// # Errors
+/// Why it failed.
+pub async fn location(tools: &mut Tools, action: LocationAction) -> Result<(), Failure> {
+    let listed = match action {
+        LocationAction::List => tools.store.read::<LocationList>(StoreRequest::get("/v1/locations")).await?.locations,
+        LocationAction::Set { code, name, priority, sells, key } => {
+            let (key, change) =
+                (key.get(), LocationChange { name, priority: priority.map(Into::into), sells: sells.map(Into::into) });
+            let request = StoreRequest::put(format!("/v1/locations/{code}"), body(&change), &key.text);
+            vec![write(tools, request, &key).await?.json()?]
+        }
+        LocationAction::Remove { code, key } => {
+            let key = key.get();
+            write(tools, StoreRequest::delete(format!("/v1/locations/{code}"), &key.text), &key).await?;
+            if tools.out.is_json() {
+                return tools.out.json(&serde_json::json!({"code": code, "removed": true}));
+            }
+            return tools.out.line(format_args!("location {code} is removed"));
+        }
+    };
+    if tools.out.is_json() {
+        return listed.iter().try_for_each(|location| tools.out.json(location));
+    }
+    let row = |Location { code, name, priority, sells }| {
+        [code, priority.to_string(), Sells::from(sells).name().to_owned(), name]
+    };
+    let columns = [("CODE", Align::Left), ("PRIORITY", Align::Right), ("SELLS", Align::Left), ("NAME", Align::Left)];
+    tools.out.line(Columns::new(columns).part(&listed.into_iter().map(row).collect::<Vec<_>>()))
+}
+
+/// `transfer`.
+///
+/// # Errors
+/// Why nothing was moved, or that the outcome is unknown.
+pub async fn transfer(tools: &mut Tools, args: cli::Transfer) -> Result<(), Failure> {
+    let (key, lines) = (args.key.get(), unpriced_lines(&args.lines)?.unwrap_or_default());
+    let body = body(&NewTransfer { from: args.from, to: args.to, lines, reason: args.why.reason });
+    let moved: Transfer = write(tools, StoreRequest::post("/v1/transfers", body, &key.text), &key).await?.json()?;
+    if tools.out.is_json() {
+        return tools.out.json(&moved);
+    }
+    let units = orders::in_short(moved.lines.iter().map(|line| (line.item_number, line.quantity)));
+    tools.out.line(format_args!("moved from {} to {}: {units}", moved.from, moved.to))
+}
+
+/// `ship`.
+///
+/// # Errors
+/// Why nothing was shipped, or that the outcome is unknown.
+pub async fn ship(tools: &mut Tools, args: cli::Ship) -> Result<(), Failure> {
+    let (key, lines) = (args.key.get(), unpriced_lines(&args.lines)?);
+    let body = body(&NewShipment { lines, location: args.location, reference: args.reference });
+    let request = StoreRequest::post(key::path("/v1/orders", &args.order) + "/shipments", body, &key.text);
+    let order = write(tools, request, &key).await?.json()?;
+    orders::print(tools, &order).await
+}

@@ -1,0 +1,57 @@
+//! What a streamed file does to prices. A file with a plan has the same checks in that.
+
+use std::collections::HashMap;
+
+use items_csv::{Unreadable, WARNING, check_cost_currency};
+
+use super::{check::Checked, listing, plan, rows::Rows, source::Source};
+use crate::{
+    failure::Failure,
+    http::{RequestError, Store, StoreRequest},
+};
+
+/// Refuses costs in another currency than the store's.
+///
+/// # Errors
+/// That, or why the store does not answer.
+pub async fn check_currency(store: &Store, source: &Source, checked: &Checked) -> Result<(), Failure> {
+    let Some(code) = &checked.currency else { return Ok(()) };
+    let warning = if may_read(store, "/v1/shop").await? {
+        let checked = check_cost_currency(code, plan::currency(store).await?);
+        checked.map_err(|why| source.wrong(&Unreadable { line: 1, why }.into()))?
+    } else {
+        Some(format!("{WARNING}the currency of the costs is compared with the store's only with the right browse"))
+    };
+    source.tell(warning.as_slice());
+    Ok(())
+}
+
+/// The number of items whose cost differs from the file's. `None` without the right to list them.
+///
+/// # Errors
+/// When the file has changed, or the store does not answer.
+pub async fn count_changes(store: &Store, source: &Source) -> Result<Option<u64>, Failure> {
+    if !may_read(store, "/v1/items?limit=1&on_sale=any").await? {
+        source.tell(&[format!("{WARNING}prices may change; they are counted only with the right read besides edit")]);
+        return Ok(None);
+    }
+    let mut rows = Rows::new(source.again()?).map_err(|at| source.changed(&at))?;
+    let rows = std::iter::from_fn(|| rows.read()?.ok()?.row.ok());
+    let costs: HashMap<_, _> = rows.map(|row| (row.item_number, row.cost)).collect();
+    let (revision, mut count) = (plan::newest_revision(store).await.map_err(|error| store.failed(error, None))?, 0);
+    listing::each_page(store, revision, |items| {
+        count +=
+            items.iter().filter(|item| costs.get(&item.item_number).is_some_and(|cost| *cost != item.cost)).count();
+        Ok(())
+    })
+    .await?;
+    Ok(Some(count as u64))
+}
+
+async fn may_read(store: &Store, path: &str) -> Result<bool, Failure> {
+    match store.send(&StoreRequest::get(path)).await {
+        Ok(_) => Ok(true),
+        Err(RequestError::Refused { problem, .. }) => Ok(!matches!(problem.status, 401 | 403)),
+        Err(error) => Err(store.failed(error, None)),
+    }
+}

@@ -1,0 +1,47 @@
+//! The items of a store that a file is compared with.
+
+use std::collections::HashSet;
+
+use catalog_model::v2;
+use http_api::json::{Item, LocationStock};
+use items_csv::{Entry, StoredItem, loose_key};
+
+/// An item as item files know it.
+pub fn stored(item: Item) -> StoredItem {
+    let (profile, held) = (item.profile(), item.held.unwrap_or(0));
+    let Item { item_number, title, topic, cost, quantity, per_customer, committed, locations, .. } = item;
+    let stock = |there: LocationStock| {
+        v2::LocationStock::new(there.location.into(), there.available, there.held, there.committed.unwrap_or(0))
+    };
+    let (committed, locations) = (committed.unwrap_or(0), locations.into_iter().map(stock).collect());
+    StoredItem { item_number, title, topic, cost, quantity, held, per_customer, profile, committed, locations }
+}
+
+/// The keys of the entries of a file.
+#[derive(Debug)]
+pub struct Keys<'a> {
+    numbers: HashSet<u64>,
+    source_ids: HashSet<&'a str>,
+    skus: HashSet<String>,
+}
+
+impl<'a> Keys<'a> {
+    /// The keys of these entries.
+    pub fn of(entries: &'a [Entry]) -> Self {
+        Self {
+            numbers: entries.iter().filter_map(|entry| entry.item_number).collect(),
+            source_ids: entries.iter().filter_map(Entry::source_id).collect(),
+            skus: entries.iter().filter_map(Entry::sku).map(loose_key).collect(),
+        }
+    }
+
+    /// Those of `items` that share a number, source id or SKU with an entry. A plan needs no others.
+    pub fn related(&self, items: Vec<Item>) -> impl Iterator<Item = StoredItem> {
+        let is_related = |item: &Item| {
+            self.numbers.contains(&item.item_number)
+                || item.source_id.as_deref().is_some_and(|id| self.source_ids.contains(id))
+                || item.sku.as_deref().is_some_and(|sku| self.skus.contains(&loose_key(sku)))
+        };
+        items.into_iter().filter(is_related).map(stored)
+    }
+}

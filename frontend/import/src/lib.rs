@@ -1,0 +1,15 @@
+//! What an import of an item file does to a store, without I/O. items-csv reads the file and compares it with the items. This
+//! package turns that plan into the documents of the API and into words, so that catalogctl and the page do and say the same.
+
+mod items;
+mod options;
+mod preview;
+mod requests;
+mod shape;
+pub mod words;
+
+pub use items::{Keys, stored};
+pub use options::{Choices, parse_all_locations, parse_decimal, parse_encoding};
+pub use preview::{StoreFacts, preview};
+pub use requests::{BATCH_BYTES, BATCH_ROWS, count_row, location_request, row_of};
+pub use shape::Shape;

@@ -1,0 +1,86 @@
+//! What the user says about an import, as options of a command or parameters of a request.
+
+use catalog_model::Existing;
+use items_csv::{AllLocations, Encoding, Options};
+use money::Decimal;
+
+/// The parameters of a preview.
+#[derive(Debug, Clone, Default)]
+pub struct Choices {
+    pub(crate) reading: Options,
+    pub(crate) existing: Option<Existing>,
+    pub(crate) sets_stock: Option<bool>,
+}
+
+impl Choices {
+    /// Reads the query of a request. It ignores unknown names.
+    ///
+    /// # Errors
+    /// Which parameter is wrong, and what to write instead.
+    pub fn parse(query: &[(String, String)]) -> Result<Self, String> {
+        let mut choices = Self::default();
+        for (name, value) in query {
+            choices.set(name, value).map_err(|why| format!("{name}: {why}"))?;
+        }
+        if choices.sets_stock == Some(true) && choices.existing != Some(Existing::Update) {
+            return Err("stock=set changes existing items: add existing=update".to_owned());
+        }
+        if choices.reading.location.is_some() && choices.reading.locations.is_some() {
+            return Err("give either location or locations".to_owned());
+        }
+        Ok(choices)
+    }
+
+    fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
+        let reading = &mut self.reading;
+        match (name, value) {
+            ("column", _) => reading.columns.push(value.parse()?),
+            ("encoding", _) => reading.encoding = Some(parse_encoding(value)?),
+            ("decimal", _) => reading.decimal = Some(parse_decimal(value)?),
+            ("location", _) => reading.location = Some(value.to_owned()),
+            ("locations", _) => reading.locations = Some(parse_all_locations(value)?),
+            ("sheet", _) => reading.sheet = Some(value.to_owned()),
+            ("existing", "refuse") => self.existing = Some(Existing::Refuse),
+            ("existing", "keep") => self.existing = Some(Existing::Keep),
+            ("existing", "update") => self.existing = Some(Existing::Update),
+            ("existing", _) => return Err("write refuse, keep or update".to_owned()),
+            ("stock", "keep" | "set") => self.sets_stock = Some(value == "set"),
+            ("stock", _) => return Err("write keep or set".to_owned()),
+            _ => {}
+        }
+        Ok(())
+    }
+}
+
+/// Reads the option `encoding`.
+///
+/// # Errors
+/// What to write instead.
+pub fn parse_encoding(label: &str) -> Result<&'static Encoding, &'static str> {
+    Encoding::for_label_no_replacement(label.as_bytes())
+        .ok_or("give a name such as windows-1252, macintosh or shift_jis")
+}
+
+/// Reads the option `decimal`.
+///
+/// # Errors
+/// What to write instead.
+pub fn parse_decimal(text: &str) -> Result<Decimal, &'static str> {
+    match text {
+        "point" | "dot" | "." => Ok(Decimal::Point),
+        "comma" | "," => Ok(Decimal::Comma),
+        _ => Err("write point (1,234.50) or comma (1.234,50)"),
+    }
+}
+
+/// Reads the option `locations`.
+///
+/// # Errors
+/// What to write instead.
+pub fn parse_all_locations(text: &str) -> Result<AllLocations, &'static str> {
+    match text {
+        "all" => Ok(AllLocations::Each),
+        "sum" => Ok(AllLocations::Sum),
+        _ => Err("write all or sum; --location NAME takes one"),
+    }
+}

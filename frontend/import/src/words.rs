@@ -1,0 +1,108 @@
+//! Describes a plan to the user.
+
+use catalog_model::v2::{Location, NewItem, Profile};
+use http_api::time::rfc3339;
+use items_csv::{Plan, StoredItem, WARNING};
+use server_kit::text::shown;
+
+/// How many items are added, updated, and kept as they are.
+pub fn sums(plan: &Plan<'_>) -> [u64; 3] {
+    let added = plan.steps.iter().filter(|step| step.before.is_none()).count() as u64;
+    [added, plan.steps.len() as u64 - added + plan.only_counted, plan.kept]
+}
+
+/// What a plan has decided. It names at most `most` rows for one reason, and `rest` says where the others are.
+pub fn notes_of(plan: &Plan<'_>, most: usize, rest: &str) -> Vec<String> {
+    let mut notes = plan.notes.clone();
+    notes.push(note_of_price_changes(plan.changed_prices()));
+    for (rows, what) in [
+        (&plan.repeated_skus, "rows that come in without their SKU, because another item has it"),
+        (&plan.unknown, "rows that were skipped, because no item has their key"),
+    ] {
+        let mut text = format!("{WARNING}{what}: {}", rows.len());
+        text.extend(rows.iter().take(most).map(|(line, key)| format!("\n  line {line}: {key:?}")));
+        if rows.len() > most {
+            text += &format!("\n  ... and {} more{rest}", rows.len() - most);
+        }
+        notes.extend((!rows.is_empty()).then_some(text));
+    }
+    notes
+}
+
+/// The note that every import has.
+pub fn note_of_price_changes(count: u64) -> String {
+    format!("{}prices of existing items that change: {count}", if count > 0 { WARNING } else { "" })
+}
+
+/// The note for a location that an import adds.
+pub fn note_of_location(Location { code, name, sells, .. }: &Location) -> String {
+    format!("new location: {code} ({name:?}), which sells {}", sells.name())
+}
+
+/// What follows the name of a file with so many `rows` if none of them matches an item, and it cannot add any.
+pub fn why_useless(plan: &Plan<'_>, rows: usize, columns: &str) -> Option<String> {
+    (rows > 0 && plan.unknown.len() == rows).then(|| {
+        format!(
+            "can only update stock or prices, and no item has any of its {rows} keys: import the products first, or add \
+             --column title=COLUMN to add them; the columns are: {columns}"
+        )
+    })
+}
+
+/// A text of the user, in quotes and without control characters.
+pub fn quoted(text: &str) -> String {
+    format!("\"{}\"", shown(text))
+}
+
+fn patched(before: &Profile, row: &NewItem) -> Profile {
+    row.profile.as_ref().map_or_else(|| before.clone(), |patch| before.patched(patch))
+}
+
+/// What a new item has.
+pub fn addition(row: &NewItem, price: impl Fn(u64) -> String) -> String {
+    let profile = patched(&Profile::default(), row);
+    let stock = if profile.untracked { "not tracked".to_owned() } else { format!("{} in stock", row.quantity) };
+    let mut parts = vec![price(row.cost), stock];
+    parts.extend(row.elsewhere.iter().map(|(code, units)| format!("{units} at {code}")));
+    parts.extend(profile.sku.map(|sku| format!("SKU {}", quoted(&sku))));
+    parts.extend(profile.off_sale.then(|| "not on sale".to_owned()));
+    parts.extend(profile.opens_at_ms.map(|at_ms| format!("opens {}", rfc3339(at_ms))));
+    parts.join(", ")
+}
+
+/// What changes in an item.
+pub fn changes(item: &StoredItem, row: &NewItem, price: impl Fn(u64) -> String) -> String {
+    let text = |text: Option<&str>| text.map_or_else(|| "none".to_owned(), quoted);
+    let describe = |title: &str, topic: &str, cost, limit: Option<u64>, profile: &Profile| {
+        [
+            ("title", text(Some(title))),
+            ("topic", text(Some(topic))),
+            ("price", price(cost)),
+            ("limit", limit.map_or_else(|| text(None), |units| units.to_string())),
+            ("SKU", text(profile.sku.as_deref())),
+            ("barcode", text(profile.barcode.as_deref())),
+            ("product", text(profile.product.as_deref())),
+            ("options", format!("{:?}", profile.options)),
+            ("source id", text(profile.source_id.as_deref())),
+            ("tracked", (!profile.untracked).to_string()),
+            ("on sale", (!profile.off_sale).to_string()),
+            ("opens", profile.opens_at_ms.map_or_else(|| text(None), rfc3339)),
+        ]
+    };
+    let before = describe(&item.title, &item.topic, item.cost, item.per_customer, &item.profile);
+    let after = describe(
+        &row.title,
+        &row.topic,
+        row.cost,
+        row.per_customer.unwrap_or(item.per_customer),
+        &patched(&item.profile, row),
+    );
+    let changed = before
+        .iter()
+        .zip(&after)
+        .filter(|(old, new)| old != new)
+        .map(|((name, old), (_, new))| format!("{name} {old} -> {new}"));
+    let attributes =
+        row.profile.iter().flat_map(|patch| &patch.attributes).map(|(name, _)| format!("attribute {name:?}"));
+    changed.chain(attributes).collect::<Vec<_>>().join(", ")
+}
