@@ -52,7 +52,7 @@ const catalogue = new Catalogue();
 const orders = new Orders(catalogue);
 const basket = new Basket(catalogue);
 const book = new Book(catalogue, basket);
-const books = new Books(catalogue, basket, (number) => book.show(number));
+const books = new Books(catalogue, basket);
 const cluster = new Cluster(byId("cluster-body"));
 catalogue.onLost = () => openShop().catch(reportError);
 health.watch(true);
@@ -108,7 +108,8 @@ function route() {
   if (asked && !VIEWS.includes(asked) && view) return;
   const next = VIEWS.includes(asked) ? asked : "shop";
   const previousArea = areaOf(view);
-  const isFirst = view === null;
+  // Opening or closing a product keeps the place in the list.
+  const keepsPlace = view === null || (view === "shop" && next === "shop");
   view = next;
   setAttr(document.body, "data-view", view);
   drawName();
@@ -130,13 +131,16 @@ function route() {
   if (area === "admin") openAdmin().catch(reportError);
   drawHalt();
   if (area === "shop") books.refresh();
-  if (!isFirst) {
+  const product = /^#shop\/items\/([1-9]\d{0,15})$/.exec(location.hash);
+  book.show(product && Number(product[1]));
+  if (!keepsPlace) {
     scrollTo({ top: 0 });
     if (view === "basket" || view === "orders") byId(`${view}-title`).focus({ preventScroll: true });
   }
 }
 
 onSettings(drawName);
+byId("technical").addEventListener("change", ({ target }) => setAttr(document.body, "data-technical", target.checked));
 addEventListener("hashchange", route);
 addEventListener("keydown", (event) => {
   // A key that is held down would click again, on whichever button has the focus next.

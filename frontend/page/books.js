@@ -2,15 +2,15 @@
 
 import { FRESH_MS } from "./catalogue.js";
 import { byId, count, eachFrame, h, many, setAttr, setText, topicName } from "./dom.js";
-import { goods, money } from "./settings.js";
+import { pictureFrame, pictureOf, showPicture } from "./pictures.js";
+import { Search } from "./search.js";
+import { goods, lowStock, money } from "./settings.js";
 import { countdown } from "./store-clock.js";
 import { Topics } from "./topics.js";
 import { available, byProduct, fullTitle, productTitle, variantName } from "./variants.js";
 
 /** Rows above and below the screen. */
 const SPARE = 6;
-const LOW = 5;
-const ASK_AFTER_MS = 200;
 /** What a row says of an item that cannot be added, and in which colour. */
 const UNAVAILABLE = {
   scheduled: ["Not open yet", "soon"],
@@ -27,19 +27,20 @@ export class Books {
   #products = new Map();
   /** Product → the variant that its row shows. It stays when it sells out, so that a click never adds another one. */
   #chosen = new Map();
-  #asking = null;
-  #error = "";
-  #timer = 0;
+  /** The numbers of the listed items. */
+  #listed = new Set();
   #draw = eachFrame(() => this.#drawNow());
   #select = eachFrame(() => this.#selectNow());
   #drawTopics = eachFrame(() => this.topics.draw());
 
-  constructor(catalogue, basket, open) {
+  constructor(catalogue, basket) {
     this.catalogue = catalogue;
     this.basket = basket;
-    this.open = open;
     this.list = byId("books");
     this.search = byId("search");
+    this.finder = new Search(catalogue, this.#select);
+    this.inStock = byId("in-stock");
+    this.inStock.addEventListener("change", this.#select);
     this.topics = new Topics(catalogue, () => this.#filterChanged());
     this.search.addEventListener("input", () => this.#filterChanged());
     byId("finder").addEventListener("submit", (event) => event.preventDefault());
@@ -51,7 +52,9 @@ export class Books {
       else if (structure) {
         this.#drawTopics();
         this.#select();
-      } else if (numbers) this.#draw();
+        this.finder.repeat();
+      } else if (numbers?.some((number) => this.#isBack(number))) this.#select();
+      else if (numbers) this.#draw();
     });
     basket.listen(this.#draw);
   }
@@ -68,40 +71,34 @@ export class Books {
 
   #filterChanged() {
     scrollTo({ top: 0 });
+    this.finder.start(this.search.value.trim(), this.topics.chosen);
     this.#select();
-    if (!this.catalogue.isPartial) return;
-    clearTimeout(this.#timer);
-    this.#timer = setTimeout(() => this.#ask(), ASK_AFTER_MS);
   }
 
-  /** Searches on the servers, if they have more books than this page. */
-  async #ask() {
-    const [text, topic] = [this.search.value.trim(), this.topics.chosen];
-    if (!text && !topic) return;
-    this.#asking?.abort();
-    this.#asking = new AbortController();
-    try {
-      await this.catalogue.find(text, topic, this.#asking.signal);
-    } catch (error) {
-      if (error.name === "AbortError") return;
-      this.#error = `The rest of the catalogue could not be searched: ${error.message}`;
-    }
-    this.#select();
+  /** Whether a hidden item has units again. One that sells out keeps its row for now, so that a click never hits another. */
+  #isBack(number) {
+    const item = this.catalogue.items.get(number);
+    return this.inStock.checked && item && !this.#listed.has(number) && available(item) > 0;
   }
 
   #selectNow() {
-    const { catalogue } = this;
-    const items = catalogue.select(this.search.value, this.topics.chosen).map((number) => catalogue.items.get(number));
+    const { catalogue, finder } = this;
+    const matching = catalogue.select(this.search.value, this.topics.chosen, finder.found).map((number) => catalogue.items.get(number));
+    const items = this.inStock.checked ? matching.filter(available) : matching;
+    this.#listed = new Set(items.map((item) => item.item_number));
+    setAttr(this.list, "data-pictures", items.some(pictureOf));
     this.#products = byProduct(items);
     this.#found = [...this.#products.keys()];
     const what = this.search.value.trim() ? "match" : "";
     const found = items.length;
     let text = what ? `${goods(found)} ${found === 1 ? "matches" : "match"}` : goods(found);
     if (this.#found.length < found) text += ` in ${many(this.#found.length, "product")}`;
+    if (finder.isCut) text = `At least ${text}`;
+    if (finder.isPending && found === 0) text = "Searching…";
+    if (finder.error) text += `. There may be more: ${finder.error}.`;
     if (catalogue.items.size === 0) text = "Nothing is on sale at the moment.";
     if (!catalogue.isLoaded) text = found > 0 ? `${goods(found)} so far, loading` : "Loading the catalogue";
-    setText(byId("found"), this.#error || text);
-    this.#error = "";
+    setText(byId("found"), text);
     this.#showSource();
     const notice = byId("list-notice");
     notice.hidden = !catalogue.isPartial;
@@ -155,17 +152,18 @@ export class Books {
       this.#drawNow();
     };
     const choice = h("select", { onchange: choose });
-    const title = h("button", { type: "button", class: "title", onclick: () => this.open(number()) });
+    const title = h("a", { class: "title" });
+    const picture = pictureFrame();
     const topic = h("span", { class: "topic" });
     const cost = h("b", {});
     const stock = h("span", {});
     const add = h("button", { type: "button", class: "add", onclick: (event) => this.#add(event.currentTarget, number()) });
     const element = h("li", { class: "row" },
-      h("div", { class: "what" }, title, h("div", { class: "about" }, choice, topic)),
-      h("div", { class: "cost" }, h("span", { class: "unseen" }, "Cost "), cost),
+      h("div", { class: "what" }, picture, h("div", {}, title, h("div", { class: "about" }, choice, topic))),
+      h("div", { class: "cost" }, h("span", { class: "unseen" }, "Price "), cost),
       h("div", { class: "stock" }, stock),
       add);
-    return { element, title, choice, topic, cost, stock, add };
+    return { element, picture, title, choice, topic, cost, stock, add };
   }
 
   /** Uses `aria-disabled`, because a disabled button would lose the focus. */
@@ -194,13 +192,15 @@ export class Books {
     setAttr(row.element, "data-number", item.item_number);
     setAttr(row.element, "data-variants", variants.length > 1);
     this.#fillChoice(row, item, variants);
+    showPicture(row.picture, item);
+    setAttr(row.title, "href", `#shop/items/${item.item_number}`);
     setText(row.title, variants.length > 1 ? productTitle(item) : fullTitle(item));
     setText(row.topic, topicName(item.topic));
     setText(row.cost, money(item.cost));
     const [why, level] = UNAVAILABLE[this.basket.waiting.availabilityOf(item)] ?? [];
-    const stock = left <= LOW ? `Only ${left} left` : left === Infinity ? "Available" : `${count(left)} in stock`;
+    const stock = left <= lowStock() ? `Only ${left} left` : left === Infinity ? "Available" : `${count(left)} in stock`;
     setText(row.stock, item.opens_at ? countdown(item.opens_at) : (why ?? stock));
-    setAttr(row.stock, "data-level", level ?? (left <= LOW ? "low" : "good"));
+    setAttr(row.stock, "data-level", level ?? (left <= lowStock() ? "low" : "good"));
     const inBasket = this.basket.quantityOf(item.item_number);
     const wait = this.basket.waiting.actionFor(item);
     setText(row.add, wait || (inBasket > 0 ? `In basket: ${count(inBasket)}` : "Add"));

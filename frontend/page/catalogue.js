@@ -9,7 +9,6 @@ import { fullTitle } from "./variants.js";
 const PAGE = 1000;
 /** The page loads this many books. Searches and topics ask the servers for the others. */
 const MOST_HELD = 20_000;
-const MOST_FOUND = 1000;
 /** When the page has this many books, it drops those that came from searches. */
 const MOST_KEPT = 50_000;
 const RETRY_MS = 1000;
@@ -126,12 +125,8 @@ export class Catalogue {
     this.#stop = null;
   }
 
-  /** Loads books that match a search from the servers. */
-  async find(query, topic, signal) {
-    const parts = [`limit=${MOST_FOUND}`];
-    if (query) parts.push(`q=${encodeURIComponent(query)}`);
-    if (topic) parts.push(`topic=${encodeURIComponent(topic)}`);
-    const { items } = await this.#page(parts.join("&"), signal);
+  /** Takes books that a search on the servers has found. */
+  keep(items) {
     this.#trim();
     this.put(items, true);
   }
@@ -217,18 +212,18 @@ export class Catalogue {
     if (numbers.length > 0) this.#notify({ structure, numbers });
   }
 
-  /** The numbers of the books that match `text`, in `topic` or in all. */
-  select(text, topic) {
+  /** The numbers of the books that match `text` or are among `others`, in `topic` or in all. */
+  select(text, topic, others) {
     const query = words(text);
     const found = [];
     for (const [number, item] of this.items) {
-      if ((!topic || item.topic === topic) && matches(item, query)) found.push(number);
+      if ((!topic || item.topic === topic) && (others.has(number) || matches(item, query))) found.push(number);
     }
     return found.sort((a, b) => a - b);
   }
 
-  async #page(query, signal) {
-    const { data, source } = await read(`/v1/items?${query}`, { signal });
+  async #page(query) {
+    const { data, source } = await read(`/v1/items?${query}`);
     this.source = source;
     return data;
   }

@@ -73,6 +73,3 @@ export function eachFrame(work) {
     asked = true;
   };
 }
-
-/** Whether the user prefers no animations. */
-export const isStill = () => matchMedia("(prefers-reduced-motion: reduce)").matches;

@@ -83,7 +83,7 @@ export class HoldBox {
       this.onKeep(lines.filter(({ quantity }) => quantity > 0));
     });
     return h("li", {},
-      h("div", {}, `${count(line.quantity)} × ${lineTitle(line)}`, h("span", {}, ` at\u00a0${money(line.unit_cost)}`)),
+      h("div", {}, `${count(line.quantity)} × ${lineTitle(line)}`, h("span", {}, ` at\u00a0${money(line.unit_cost, this.saved.hold?.currency)}`)),
       canShrink && h("button", { type: "button", "aria-label": `Hold one less of ${lineTitle(line)}`, onclick }, "−"));
   }
 
@@ -147,7 +147,7 @@ export class HoldBox {
       // A payment in doubt is not forgotten for a longer hold.
       setAttr(button, "aria-disabled", (isBusy || Boolean(order?.replaces) || (own === "extend" && wish === "buy")) && "true");
     };
-    draw(this.buy, "buy", `Pay ${money(hold.total)}`, "Paying");
+    draw(this.buy, "buy", `Pay ${money(hold.total, hold.currency)}`, "Paying");
     draw(this.extend, "extend", "Extend to 10 minutes", "Extending");
     draw(this.release, "release", hold.isOver && !isTurn ? "Back to the basket" : "Let go", "Letting go");
     if (hold.isOver && document.activeElement === this.extend) this.buy.focus({ preventScroll: true });

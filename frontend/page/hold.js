@@ -21,8 +21,8 @@ const REQUESTS = {
 };
 
 /** What is saved of a hold, from the store's answer. */
-export function heldState({ id, lines, total, seconds_left, state, ticket, position }) {
-  return { id, lines, total, state, ticket, position, until: Date.now() + seconds_left * 1000, isOver: seconds_left === 0, wish: null };
+export function heldState({ id, lines, total, currency, seconds_left, state, ticket, position }) {
+  return { id, lines, total, currency, state, ticket, position, until: Date.now() + seconds_left * 1000, isOver: seconds_left === 0, wish: null };
 }
 
 /** Whether it is a place in a waiting list that has not become a hold. Older servers send no state. */

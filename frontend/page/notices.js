@@ -104,7 +104,7 @@ export class Notices {
 
 function thanks({ order, source, isLate }) {
   const books = order.lines.reduce((sum, line) => sum + line.quantity, 0);
-  const what = `${goods(books)} for ${money(order.total)}`;
+  const what = `${goods(books)} for ${money(order.total, order.currency)}`;
   // A retry gets the order as it is now.
   const [headline, rest] = {
     "partly-returned": [`Bought ${what}.`, " Some have been returned since."],
@@ -115,5 +115,5 @@ function thanks({ order, source, isLate }) {
     h("p", {}, h("b", {}, headline), rest),
     orderId(order.id),
     isLate ? h("p", {}, "It was bought before it could be let go.") : "",
-    h("p", { class: "source" }, source)];
+    h("p", { class: "source technical" }, source)];
 }

@@ -62,7 +62,7 @@ export class OrderRow {
       note && h("p", { class: "line" }, note),
       orderId(id),
       h("div", { class: "order-foot" },
-        h("p", { class: "source" }, h("time", { datetime: time }, moment(new Date(time))), ` · revision ${count(revision)}`),
+        h("p", { class: "source" }, h("time", { datetime: time }, moment(new Date(time))), h("span", { class: "technical" }, ` · revision ${count(revision)}`)),
         this.toggle));
     this.show(order);
   }
@@ -80,7 +80,7 @@ export class OrderRow {
     const left = sum(order.lines) - returnedBooks(order);
     this.lines.replaceChildren(...order.lines.map((line) => this.#line(line)));
     setText(this.units, goods(sum(order.lines)));
-    setText(this.total, money(order.total));
+    setText(this.total, money(order.total, order.currency));
     setText(this.badge, BADGES[stateOf(order)] ?? "");
     setText(this.toggle, this.#isOpen ? "Close" : "Return");
     setAttr(this.toggle, "aria-label", `${this.#isOpen ? "Close the returns" : `Return ${noun()}s`} of order ${order.id.slice(-8)}`);
@@ -99,7 +99,7 @@ export class OrderRow {
     const returned = returnedOf(this.order, item_number);
     const isLeft = this.#isOpen && returned < quantity;
     return h("li", {},
-      h("div", {}, `${count(quantity)} × ${title}`, h("span", {}, ` at\u00a0${money(unit_cost)}`), returned > 0 && h("b", {}, ` ${count(returned)}\u00a0returned`)),
+      h("div", {}, `${count(quantity)} × ${title}`, h("span", {}, ` at\u00a0${money(unit_cost, this.order.currency)}`), returned > 0 && h("b", {}, ` ${count(returned)}\u00a0returned`)),
       isLeft && h("button", { type: "button", "aria-label": `Return one of ${title}`, "aria-disabled": this.#isSending && "true", onclick: singleClick(() => this.#returnOne(item_number)) }, "Return one"));
   }
 

@@ -16,7 +16,7 @@ import { lineTitle } from "./variants.js";
 /**
  * @typedef {{state: string, opens_at?: string, waiting: number, called: number, max_quantity: number}} List
  * @typedef {{title: string, sku?: string, quantity: number, unit_cost: number}} HeldLine
- * @typedef {{id: string, state: string, lines: HeldLine[], isOver: boolean, ticket?: number, position: number}} Held
+ * @typedef {{id: string, state: string, lines: HeldLine[], currency?: string, isOver: boolean, ticket?: number, position: number}} Held
  */
 
 /** The storage key of a place is this and the item's number. */
@@ -150,7 +150,7 @@ export class Place {
     const [title, note, position = ""] = this.#describe();
     const isLeaving = this.#purchase.wish === "drop" || this.#holdBox.hold.wish === "release";
     setText(this.#title, title);
-    setText(this.#line, line ? `${count(line.quantity)} × ${lineTitle(line)} at\u00a0${money(line.unit_cost)}` : "");
+    setText(this.#line, line ? `${count(line.quantity)} × ${lineTitle(line)} at\u00a0${money(line.unit_cost, held?.currency)}` : "");
     setText(this.#position, position);
     setText(this.#note, this.#purchase.isDelayed || this.#holdBox.hold.isDelayed ? NO_RESPONSE : note);
     setText(this.#leave, this.state === "over" ? "Dismiss" : isLeaving ? "Leaving" : "Leave");

@@ -3,29 +3,27 @@
 import { ask } from "./api.js";
 import { count, many } from "./dom.js";
 
-/** @typedef {{name?: string, currency?: string, decimals?: number, hasExamples?: boolean}} Settings */
+/** @typedef {{name?: string, currency?: string, decimals?: number, former_currencies?: Record<string, number>, shipments?: boolean, low_stock?: number, image_origins?: string[], hasExamples?: boolean}} Settings */
 
 const STORAGE_KEY = "shop";
 /** The stream has no event for settings, so they are read this long after any change in the store. */
 const REFRESH_MS = 5000;
 const EXAMPLE_TOPICS = ["Distributed_systems", "Graduate_School"];
+const DEFAULT_LOW_STOCK = 5;
 
 /** @type {Set<() => void>} */
 const listeners = new Set();
 /** @type {Settings} */
 let settings = {};
-/** @type {Intl.NumberFormat | null} */
-let format = null;
+/** @type {Map<string, Intl.NumberFormat>} By the code of their currency. */
+const formats = new Map();
 let timer = 0;
 
 /** @param {Settings} change */
 function update(change) {
   const next = { ...settings, ...change };
   if (JSON.stringify(next) === JSON.stringify(settings)) return;
-  const { currency, decimals } = next;
-  // Browsers disagree with ISO 4217 about the decimals of some currencies.
-  const options = { style: "currency", currency, minimumFractionDigits: decimals, maximumFractionDigits: decimals };
-  format = currency && decimals !== undefined ? new Intl.NumberFormat("en", options) : null;
+  formats.clear();
   settings = next;
   try {
     localStorage.setItem(STORAGE_KEY, JSON.stringify(settings));
@@ -37,7 +35,8 @@ function update(change) {
 
 // A saved hold is drawn before the first response, and must not show 12.50 as 1,250.
 try {
-  update(JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "{}"));
+  // The layout may no longer allow the origins.
+  update({ ...JSON.parse(localStorage.getItem(STORAGE_KEY) ?? "{}"), image_origins: undefined });
 } catch {
   // The first response brings the settings.
 }
@@ -49,8 +48,8 @@ export async function loadSettings() {
   // Older servers have no settings.
   if (answer.status === 404 || answer.data?.type === "/problems/upgrade-required") return;
   if (answer.status !== 200) throw new Error("the shop cannot answer at the moment");
-  const { name, currency, decimals } = answer.data;
-  update({ name, currency, decimals });
+  const { name, currency, decimals, former_currencies, shipments, low_stock, image_origins } = answer.data;
+  update({ name, currency, decimals, former_currencies, shipments, low_stock, image_origins });
 }
 
 /** Reads the settings soon, and retries until that succeeds. */
@@ -80,11 +79,28 @@ export function onSettings(listener) {
 /** @returns {boolean} whether this is the example book shop, which nobody has made their own */
 export const isExample = () => Boolean(settings.hasExamples) && !settings.name && !settings.currency;
 
+/** @returns {boolean} whether sold units stay on the shelf until they are shipped */
+export const hasShipments = () => Boolean(settings.shipments);
+
+/** @returns {number} the available units at which an item is low */
+export const lowStock = () => settings.low_stock ?? DEFAULT_LOW_STOCK;
+
+/** @returns {string[]} the origins from which pictures may be loaded */
+export const imageOrigins = () => settings.image_origins ?? [];
+
 /** @returns {string} */
 export const shopName = () => settings.name ?? (isExample() ? "The book shop" : "The shop");
 
-/** @returns {{code: string, decimals: number}} the code is empty if the shop has no currency */
-export const currency = () => ({ code: settings.currency ?? "", decimals: settings.decimals ?? 0 });
+/**
+ * @param {string} [code] that of an order or a report, which may be one that the shop had before
+ * @returns {{code: string, decimals: number}} the code is empty if the shop has no currency
+ */
+export function currency(code = settings.currency) {
+  if (!code) return { code: "", decimals: 0 };
+  const decimals = code === settings.currency ? settings.decimals : settings.former_currencies?.[code];
+  // A response can name a new currency before the settings do.
+  return { code, decimals: decimals ?? new Intl.NumberFormat("en", { style: "currency", currency: code }).resolvedOptions().maximumFractionDigits ?? 0 };
+}
 
 /** @returns {string} what the shop sells, in the singular */
 export const noun = () => (isExample() ? "book" : "item");
@@ -95,12 +111,16 @@ export const goods = (n) => many(n, noun());
 /**
  * "€12.50", or "1,250" without a currency.
  * @param {number} cost in minor units
+ * @param {string} [own] the currency of the order or report, if it names one
  * @returns {string}
  */
-export function money(cost) {
-  if (!format) return count(cost);
+export function money(cost, own = undefined) {
+  const { code, decimals } = currency(own);
+  if (!code) return count(cost);
+  // Browsers disagree with ISO 4217 about the decimals of some currencies.
+  const format = formats.get(code) ?? new Intl.NumberFormat("en", { style: "currency", currency: code, minimumFractionDigits: decimals, maximumFractionDigits: decimals });
+  formats.set(code, format);
   // Dividing as floating point would change the last digit of large amounts.
-  const { decimals = 0 } = settings;
   const unit = 10n ** BigInt(decimals);
   const fraction = String(BigInt(cost) % unit).padStart(decimals, "0");
   return format.formatToParts(BigInt(cost) / unit).map(({ type, value }) => (type === "fraction" ? fraction : value)).join("");

@@ -11,18 +11,20 @@
  * @property {boolean} [tracked]
  */
 
-/** @type {(item: Item) => string[]} */
+/** @typedef {Pick<Item, "title" | "sku" | "options">} Named An item, or a line of an order. */
+
+/** @type {(item: Named) => string[]} */
 const optionValues = (item) => Object.values(item.options ?? {});
 
 /** @type {(item: Item) => number} How many units can be bought. */
 export const available = (item) => (item.tracked === false ? Infinity : item.quantity);
 
-/** @type {(item: Item) => string} "Blue / L" */
+/** @type {(item: Named) => string} "Blue / L" */
 export const variantName = (item) => optionValues(item).join(" / ") || item.sku || item.title;
 
 /**
  * The title without the options at its end: "Shirt" for "Shirt - Blue / L".
- * @param {Item} item
+ * @param {Named} item
  * @returns {string}
  */
 export function productTitle(item) {
@@ -35,15 +37,15 @@ export function productTitle(item) {
 
 /**
  * A title that tells an item from the other variants of its product.
- * @param {Item} item
+ * @param {Named} item
  * @returns {string}
  */
 export function fullTitle(item) {
   return item.options && productTitle(item) === item.title ? `${item.title} - ${variantName(item)}` : item.title;
 }
 
-/** @type {(line: {title: string, sku?: string}) => string} Lines of orders and holds have a SKU, but no options. */
-export const lineTitle = ({ title, sku }) => (sku ? `${title} (${sku})` : title);
+/** @type {(line: Named) => string} Lines of older orders have no options, and only their SKU tells variants apart. */
+export const lineTitle = (line) => (line.sku && !line.options ? `${line.title} (${line.sku})` : fullTitle(line));
 
 /**
  * The item numbers of each product, by its handle. An item without a product stands alone, under its number.

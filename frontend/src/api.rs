@@ -3,7 +3,10 @@
 mod backend;
 mod cluster;
 mod compat;
+mod export;
 mod health;
+mod import;
+mod item_pages;
 mod journal;
 mod openapi;
 mod watch;
@@ -11,24 +14,22 @@ mod watch;
 use std::{
     future::Future,
     pin::Pin,
-    sync::{
-        Arc, LazyLock,
-        atomic::{AtomicU64, Ordering::Relaxed},
-    },
+    sync::{Arc, LazyLock},
 };
 
 use axum::{Router, body::Body, routing::any};
 use http_api::{
     backend::{Backend, request::Call},
     compat::methods_of,
-    items::{ItemPage, check_encoding, parse_page},
+    items::{ItemPage, check_encoding, parse_list},
     response::{MIN_REVISION, NO_STORE, ProblemCode, Refused, Surface, or_not_modified},
     routes::{self, Server},
 };
 use hyper::{
-    HeaderMap, Method,
+    Method,
     header::{CACHE_CONTROL, IF_MATCH, IF_NONE_MATCH},
 };
+use server_kit::http::trace;
 use tokio::time::Instant;
 use tower::Service;
 
@@ -96,14 +97,22 @@ fn hit(front: &Front, key: &CacheKey) -> Option<Reply> {
 /// The key of a valid query that only selects a page. Others take the general way.
 fn plain_page(query: &str) -> Option<CacheKey> {
     check_encoding(query).ok()?;
-    let mut values = [const { None }; ItemPage::NAMES.len()];
+    let (mut values, mut skus, mut attributes) = ([const { None }; ItemPage::NAMES.len()], Vec::new(), None);
     for (name, value) in form_urlencoded::parse(query.as_bytes()) {
-        let index = ItemPage::NAMES.iter().position(|known| *known == name)?;
-        if values[index].replace(value).is_some() {
+        let slot = match &*name {
+            "sku" => {
+                skus.push(value);
+                continue;
+            }
+            "attributes" => &mut attributes,
+            name => &mut values[ItemPage::NAMES.iter().position(|known| *known == name)?],
+        };
+        if slot.replace(value).is_some() {
             return None;
         }
     }
-    page_key(parse_page(ItemPage::new(values.each_ref().map(Option::as_deref))).ok()?)
+    let (page, skus) = (ItemPage::new(values.each_ref().map(Option::as_deref)), skus.iter().map(|sku| &**sku));
+    page_key(parse_list(page, &skus.collect::<Vec<_>>(), attributes.as_deref()).ok()?)
 }
 
 /// Parses a number of at most 15 digits without leading zeros. Others take the general way.
@@ -141,29 +150,27 @@ fn finish(front: &Front, mut reply: Reply) -> Reply {
 pub async fn answer_and_log(front: Arc<Front>, request: hyper::Request<hyper::body::Incoming>) -> Reply {
     let begun = Instant::now();
     let line = format!("{} {}", request.method(), http_api::redact::target(request.uri()));
-    let id = request_id(request.headers());
+    let ids = trace::current();
     let reply = match cached_reply(&front, &request) {
         Some(reply) => reply,
         None => answer(front, request).await,
     };
     let ms = begun.elapsed().as_millis();
-    tracing::info!(status = reply.status().as_u16(), ms, request = id, "{line}");
+    tracing::info!(
+        status = reply.status().as_u16(),
+        ms,
+        request = ids.request,
+        traceparent = ids.traceparent,
+        "{line}"
+    );
     reply
-}
-
-/// The client's `X-Request-Id`, or else a new number.
-fn request_id(headers: &HeaderMap) -> String {
-    static NEXT: AtomicU64 = AtomicU64::new(1);
-    let own = headers.get("x-request-id").and_then(|id| id.to_str().ok()).filter(|id| id.len() <= 128);
-    own.map_or_else(|| NEXT.fetch_add(1, Relaxed).to_string(), ToOwned::to_owned)
 }
 
 async fn page_file(call: Call) -> Reply {
     let (name, known) = (call.path().strip_prefix("/page/"), call.if_none_match());
     let allowed = if name.is_none_or(page::has) { call.allow(&["GET", "HEAD"]) } else { Err(Refused::not_found()) };
-    match (allowed, name) {
-        (Err(refused), _) => refused.into_reply(Surface::Compatible),
-        (Ok(()), Some(name)) => page::file(name, known.as_deref()),
-        (Ok(()), None) => page::index(known.as_deref()),
+    match allowed {
+        Err(refused) => refused.into_reply(Surface::Compatible),
+        Ok(()) => page::file(name.unwrap_or("index.html"), known.as_deref(), call.image_origins()),
     }
 }

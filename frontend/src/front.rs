@@ -15,7 +15,7 @@ use server_kit::{
     security::{Security, transport::catalog_client},
 };
 use tokio::{
-    sync::{Semaphore, watch},
+    sync::{Mutex, Semaphore, watch},
     task::AbortHandle,
     time::Instant,
 };
@@ -71,6 +71,8 @@ pub struct Front {
     pub lookers: Arc<Semaphore>,
     /// Permits for streams of the journal.
     pub journal_streams: Arc<Semaphore>,
+    /// Held while an item file is received and read: one at a time bounds the memory.
+    pub file_reading: Arc<Mutex<()>>,
     /// What requests pass before they are answered.
     pub gate: Gate,
     /// Connections of clients.
@@ -125,6 +127,7 @@ impl Front {
             observer: Arc::default(),
             lookers: Arc::new(Semaphore::new(MAX_LOOKERS)),
             journal_streams: Arc::new(Semaphore::new(MAX_JOURNAL_STREAMS)),
+            file_reading: Arc::default(),
             gate: Gate::new(&layout, security, None),
             connections: Gauge::default(),
             refusals: Arc::default(),
@@ -175,6 +178,7 @@ impl Front {
             observer: self.observer.clone(),
             lookers: self.lookers.clone(),
             journal_streams: self.journal_streams.clone(),
+            file_reading: self.file_reading.clone(),
             gate: self.gate.clone(),
             connections: self.connections.clone(),
             refusals: self.refusals.clone(),

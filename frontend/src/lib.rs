@@ -6,6 +6,7 @@
 mod api;
 pub mod cache;
 mod feed;
+pub mod file_reader;
 pub mod front;
 mod metrics;
 mod observer;

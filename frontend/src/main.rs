@@ -4,10 +4,13 @@ use std::process::ExitCode;
 
 use anyhow::Context;
 use cluster_config::Layout;
-use frontend::{front::Front, server};
+use frontend::{file_reader, front::Front, server};
 use server_kit::{
     security::Security,
-    server::{Args, bind, check, check_config, ended, raise_file_limit, runtime, start_log, terminated},
+    server::{
+        Args, bind, check, check_config, ended, notify_listening, permanent, raise_file_limit, runtime, start_log,
+        terminated,
+    },
 };
 
 /// Threads often free memory that other threads have allocated. Under load, libc spent a tenth of the CPU time on that.
@@ -16,6 +19,9 @@ use server_kit::{
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
 fn main() -> ExitCode {
+    if std::env::args_os().nth(1).is_some_and(|first| first == file_reader::ARGUMENT) {
+        return file_reader::main();
+    }
     server_kit::version::set_commit(option_env!("CATALOG_STORE_COMMIT"));
     ended("frontend", run())
 }
@@ -24,9 +30,10 @@ fn run() -> anyhow::Result<()> {
     let args = Args::of_process("frontend");
     let layout = Layout::load(&args.config)?;
     let node = layout.frontends.iter().find(|node| node.id == args.instance);
-    let node = node.cloned().with_context(|| {
-        format!("layout {} has no front end {}; choose another with -i", args.config, args.instance)
-    })?;
+    let node = node
+        .cloned()
+        .with_context(|| format!("layout {} has no front end {}; choose another with -i", args.config, args.instance))
+        .map_err(permanent)?;
     if args.check_config {
         return check_config(&layout, &node.name);
     }
@@ -36,8 +43,10 @@ fn run() -> anyhow::Result<()> {
     let _log = start_log(&args, &node.name, layout.log_format)?;
     let security = Security::start(&layout, &node.name, &args.run_dir)?;
     raise_file_limit();
+    server_kit::memory::watch_limit();
     runtime(&layout)?.block_on(async {
         let listener = bind(&layout, &node.listen).await?;
+        notify_listening();
         tracing::info!(address = %node.address, "{} is listening", node.name);
         let front = Front::start(layout, &node.name, security.clone());
         server::run(front, listener, terminated()).await;

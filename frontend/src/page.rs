@@ -8,16 +8,14 @@ use std::{
 use http_api::items::tags_match;
 use hyper::{
     StatusCode,
-    header::{CACHE_CONTROL, CONTENT_TYPE, ETAG, HeaderName, HeaderValue},
+    header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE, ETAG, HeaderName, HeaderValue},
 };
 
 use crate::reply::{self, Reply};
 
 /// The page loads only its own files, runs no inline scripts, turns no text into markup, and cannot be framed.
-const POLICY: HeaderValue = HeaderValue::from_static(
-    "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri 'none'; \
-     form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
-);
+const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; \
+    base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 const HEADERS: [(&str, &str); 4] = [
     ("x-content-type-options", "nosniff"),
     ("referrer-policy", "no-referrer"),
@@ -35,19 +33,27 @@ macro_rules! files {
 files![
     "admin/access.js",
     "admin/admin.css",
+    "admin/bulk-forms.js",
     "admin/chart.js",
     "admin/csv.js",
     "admin/dialogs.js",
+    "admin/export.js",
     "admin/fields.js",
+    "admin/files.js",
     "admin/format.js",
     "admin/history.js",
     "admin/holds.js",
+    "admin/import-options.js",
+    "admin/import-preview.js",
+    "admin/import.js",
     "admin/item-forms.js",
     "admin/item-search.js",
     "admin/item.js",
     "admin/items.js",
+    "admin/job.js",
     "admin/lists.js",
     "admin/live.js",
+    "admin/locations.js",
     "admin/main.js",
     "admin/order.js",
     "admin/orders.js",
@@ -55,8 +61,13 @@ files![
     "admin/purchases.js",
     "admin/requests.js",
     "admin/sale.js",
+    "admin/selection.js",
+    "admin/settings.js",
+    "admin/shipping.js",
     "admin/stock.js",
+    "admin/topics.js",
     "admin/types.js",
+    "admin/webhooks.js",
     "admin/widgets.js",
     "admin/writes.js",
     "index.html",
@@ -84,11 +95,14 @@ files![
     "notices.js",
     "order-row.js",
     "orders.js",
+    "pictures.js",
     "place.js",
+    "plain-text.js",
     "purchase.js",
     "refresher.js",
     "replica.js",
     "saved.js",
+    "search.js",
     "sending.js",
     "settings.js",
     "store-clock.js",
@@ -105,17 +119,15 @@ pub fn has(name: &str) -> bool {
     index_of(name).is_some()
 }
 
-/// The page. `known`: the client's `If-None-Match`.
-pub fn index(known: Option<&str>) -> Reply {
-    file("index.html", known)
-}
-
-/// A file of the page, or 304 if the client has it. `known`: the client's `If-None-Match`.
-pub fn file(name: &str, known: Option<&str>) -> Reply {
+/// A file of the page, or 304 if the client has it. `known`: the client's `If-None-Match`. `image_origins`: where else
+/// pictures may come from.
+pub fn file(name: &str, known: Option<&str>, image_origins: &[String]) -> Reply {
     let Some(index) = index_of(name) else { return reply::empty(StatusCode::NOT_FOUND) };
     let mut reply = built_in(FILES[index].1, content_type(name), &etags()[index], known);
     let headers = reply.headers_mut();
-    headers.insert(HeaderName::from_static("content-security-policy"), POLICY);
+    let images = image_origins.iter().fold("img-src 'self'".to_owned(), |list, origin| list + " " + origin);
+    let policy = HeaderValue::try_from(POLICY.replace("img-src 'self'", &images));
+    headers.insert(CONTENT_SECURITY_POLICY, policy.unwrap_or(HeaderValue::from_static(POLICY)));
     for (name, value) in HEADERS {
         headers.insert(HeaderName::from_static(name), HeaderValue::from_static(value));
     }
@@ -207,11 +219,11 @@ mod tests {
 
     #[test]
     fn a_file_that_the_client_has_is_not_sent_again() {
-        let first = file("app.js", None);
+        let first = file("app.js", None, &[]);
         assert_eq!(first.status(), StatusCode::OK);
         let etag = first.headers()[ETAG].to_str().unwrap().to_owned();
-        assert_eq!(file("app.js", Some(&etag)).status(), StatusCode::NOT_MODIFIED);
-        assert_eq!(file("app.js", Some("\"0\"")).status(), StatusCode::OK);
+        assert_eq!(file("app.js", Some(&etag), &[]).status(), StatusCode::NOT_MODIFIED);
+        assert_eq!(file("app.js", Some("\"0\""), &[]).status(), StatusCode::OK);
         assert!(first.headers()["content-security-policy"].to_str().unwrap().contains("script-src 'self'"));
     }
 }

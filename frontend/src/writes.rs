@@ -20,7 +20,7 @@ use http_api::{
     key::Key,
 };
 use order_link::Orders;
-use server_kit::security::audit;
+use server_kit::{http::trace, security::audit};
 use tokio::time::Instant;
 
 use crate::cache::{
@@ -39,21 +39,25 @@ pub struct Writes {
     orders: Orders,
     changes: Batcher<Command, Placed, client::Error>,
     state: Arc<State>,
+    catalog: CatalogClient,
+    /// The Raft group whose revisions `state` has.
+    group: u64,
 }
 
 impl Writes {
     /// `queue`: how many changes of items may wait. Must be called within a tokio runtime.
     pub fn new(catalog: CatalogClient, orders: Orders, state: Arc<State>, queue: usize) -> Self {
         let limits = Limits { queued: queue, batch: BATCH, in_flight: IN_FLIGHT, gather: false, few: 0 };
+        let client = catalog.clone();
         let changes = Batcher::new(limits, move |commands, deadline| {
-            let catalog = catalog.clone();
+            let catalog = client.clone();
             async move {
-                let submitted = catalog.submit_v2(commands, deadline).await?;
+                let submitted = catalog.submit_with_notes(commands, deadline).await?;
                 let placed = |answer| Placed { leader: submitted.leader, answer };
                 Ok(submitted.answers.into_iter().map(placed).collect())
             }
         });
-        Self { orders, changes, state }
+        Self { orders, changes, state, group: catalog.group(), catalog }
     }
 
     /// Number of changes of items that wait.
@@ -79,19 +83,23 @@ impl Writes {
         let (named, skus) = (items_in(&action), skus_in(&action));
         let (is_order, has_unnamed) = (action.is_order(), changes_unnamed(&action));
         audit::note_change(&action);
+        trace::note_command(key.id);
         let command = by.command(key, issued_at, action);
         let placed = if is_order {
-            self.orders.place_v2(command, deadline).await
+            self.orders.place_with_notes(command, deadline).await
         } else {
             self.change(command, deadline).await
         }?;
+        if placed.is_untimely() && self.was_reset(deadline).await {
+            return placed.after_reset();
+        }
         audit::note_answer(&placed.answer);
         let revision = placed.answer.version.revision;
         // Which items have changed is not known here, so their changes have to arrive first.
         if has_unnamed || hides_items(&placed.answer.outcome) {
             self.state.settle(revision, deadline).await;
         }
-        self.state.answer_skus(&revealed_skus(skus, &placed.answer.outcome), revision);
+        self.state.answer_skus(&revealed_skus(skus, placed.answer.outcome.plain()), revision);
         self.state.answer(&revealed_items(named, &placed.answer.outcome), revision);
         Ok(placed)
     }
@@ -110,11 +118,15 @@ impl Writes {
         let issued_at = self.state.coherence().need(0);
         let named: Vec<_> = orders.iter().map(|(_, action)| (items_in(action), skus_in(action))).collect();
         let command = |(key, action): (Key, Action)| {
+            trace::note_command(key.id);
             let command = by.clone().command(&key, issued_at, action);
             (key, command)
         };
         let (keys, commands): (Vec<_>, Vec<_>) = orders.into_iter().map(command).unzip();
-        let decided = self.orders.place_all_v2(commands, deadline).await;
+        let mut decided = self.orders.place_all_with_notes(commands, deadline).await;
+        if decided.iter().flatten().any(Placed::is_untimely) && self.was_reset(deadline).await {
+            decided = decided.into_iter().map(|decided| decided?.after_reset()).collect();
+        }
         self.invalidate_all(named, &decided);
         keys.into_iter().zip(decided).collect()
     }
@@ -129,12 +141,17 @@ impl Writes {
         let mut revealed: BTreeMap<Revision, BTreeSet<ItemNumber>> = BTreeMap::new();
         for ((named, skus), decided) in named.into_iter().zip(decided) {
             let Ok(Placed { answer, .. }) = decided else { continue };
-            self.state.answer_skus(&revealed_skus(skus, &answer.outcome), answer.version.revision);
+            self.state.answer_skus(&revealed_skus(skus, answer.outcome.plain()), answer.version.revision);
             revealed.entry(answer.version.revision).or_default().extend(revealed_items(named, &answer.outcome));
         }
         for (revision, items) in revealed {
             self.state.answer(&items.into_iter().collect::<Vec<_>>(), revision);
         }
+    }
+
+    /// Whether another group has taken the place of this one. An order server may have found it first, so the leader is asked.
+    async fn was_reset(&self, deadline: Instant) -> bool {
+        self.catalog.read_index(deadline).await.is_err() || self.catalog.group() != self.group
     }
 
     async fn change(&self, command: Command, deadline: Instant) -> Result<Placed, NotPlaced> {

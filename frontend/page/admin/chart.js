@@ -16,8 +16,8 @@ function ticksFor(amounts) {
   return Array.from({ length: top - bottom + 1 }, (_, index) => (top - index) * step);
 }
 
-/** @type {(days: import("./types.js").DaySales[]) => HTMLElement} */
-export function salesChart(days) {
+/** @type {(days: import("./types.js").DaySales[], currency?: string) => HTMLElement} */
+export function salesChart(days, currency) {
   const ticks = ticksFor(days.map(({ net }) => net.amount));
   const range = ticks[0] - ticks[ticks.length - 1];
   const y = (/** @type {number} */ amount) => percent((ticks[0] - amount) / range);
@@ -25,13 +25,13 @@ export function salesChart(days) {
   const width = Math.min(0.7 * slot, 0.12);
   const labelEvery = Math.ceil(days.length / 4);
   const bars = days.map(({ day, net }, index) => s("g", { class: net.amount < 0 ? "day loss" : "day" },
-    s("title", {}, `${dayName(day)}: ${balance(net.amount)}, ${many(net.units, "unit")}`),
+    s("title", {}, `${dayName(day)}: ${balance(net.amount, currency)}, ${many(net.units, "unit")}`),
     s("rect", { class: "slot", x: percent(index * slot), width: percent(slot), height: "100%" }),
     s("rect", { x: percent((index + 0.5) * slot - width / 2), y: y(Math.max(net.amount, 0)), width: percent(width), height: percent(Math.abs(net.amount) / range), rx: 2 }),
     (days.length - 1 - index) % labelEvery === 0 && s("text", { x: percent((index + 0.5) * slot), y: "100%", dy: 18 }, dayName(day))));
   const best = days.reduce((a, b) => (b.net.amount > a.net.amount ? b : a));
-  const label = `Net sales by day. The best day is ${dayName(best.day)} with ${balance(best.net.amount)}. The table view has all figures.`;
+  const label = `Net sales by day. The best day is ${dayName(best.day)} with ${balance(best.net.amount, currency)}. The table view has all figures.`;
   return h("figure", { class: "sales-chart" },
-    h("div", { class: "axis", "aria-hidden": "true" }, ticks.map((tick) => h("span", {}, balance(tick)))),
+    h("div", { class: "axis", "aria-hidden": "true" }, ticks.map((tick) => h("span", {}, balance(tick, currency)))),
     s("svg", { role: "img", "aria-label": label }, ticks.map((tick) => s("line", { x2: "100%", y1: y(tick), y2: y(tick) })), bars));
 }

@@ -3,17 +3,17 @@
 import { h, many, setText } from "../dom.js";
 import { currency } from "../settings.js";
 import { closeDialog, openDialog } from "./dialogs.js";
-import { daysAgo, decimal } from "./format.js";
-import { linesOf } from "./purchases.js";
+import { saveCsv } from "./files.js";
+import { daysAgo, decimal, localTime } from "./format.js";
+import { linesOf, unitsIn } from "./purchases.js";
 import { Problem, get, retrying } from "./requests.js";
 import { actions, button, toast } from "./widgets.js";
 
 /** Without the byte order mark, Excel does not read the file as UTF-8. */
-const HEADER = "\uFEFForder,time,state,customer,note,item_number,sku,title,quantity,returned,unit_price,amount,currency\r\n";
+const HEADER = "\uFEFForder,time,state,customer,note,item_number,sku,title,quantity,returned,unit_price,amount,currency,options,day,to_ship,reference,list_price\r\n";
 const PAGE_SIZE = 1000;
 /** Enough to outlast an election. */
 const RETRIES = 6;
-const KEEP_URL_MS = 60_000;
 
 /**
  * Quotes text, and puts an apostrophe where a spreadsheet would see a formula. In many countries spreadsheets split at
@@ -23,11 +23,15 @@ const textCell = (text = "") => text && `"${text.replace(/(^|[;\t\r\n])(?=[\s"]*
 
 /** @type {(order: import("./types.js").Order) => string[]} */
 function rowsOf(order) {
-  const { code, decimals } = currency();
+  const { code, decimals } = currency(order.currency);
+  const day = localTime(new Date(order.time)).slice(0, 10);
   return linesOf(order).map((line) => `${[
     order.id, order.time, order.state, textCell(order.customer), textCell(order.note),
     line.item_number, textCell(line.sku), textCell(line.title), line.quantity, line.returned,
     decimal(line.unit_cost, decimals), decimal(BigInt(line.unit_cost) * BigInt(line.quantity), decimals), code,
+    textCell(Object.entries(line.options ?? {}).map(([name, value]) => `${name}: ${value}`).join(", ")), day,
+    order.to_ship ? unitsIn(order.to_ship, line.item_number) : "",
+    textCell(order.reference), line.list_cost === undefined ? "" : decimal(line.list_cost, decimals),
   ].join(",")}\r\n`);
 }
 
@@ -58,9 +62,7 @@ export async function downloadOrders(selection) {
     dialog.querySelector(".actions")?.append(button("Try again", () => downloadOrders(selection), "primary"));
     return;
   }
-  const url = URL.createObjectURL(new Blob(parts, { type: "text/csv;charset=utf-8" }));
-  h("a", { href: url, download: `orders-${daysAgo(0)}.csv` }).click();
-  setTimeout(() => URL.revokeObjectURL(url), KEEP_URL_MS);
+  saveCsv(`orders-${daysAgo(0)}.csv`, parts);
   dialog.close();
   toast(`Downloaded ${many(total, "order")}.`);
 }

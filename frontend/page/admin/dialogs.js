@@ -37,7 +37,7 @@ export function openDialog(title, ...content) {
 }
 
 /**
- * Opens a form that makes one write.
+ * Opens a form that makes one write, or leads to another dialog.
  * @param {object} form
  * @param {string} form.title
  * @param {string} [form.intro]

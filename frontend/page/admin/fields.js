@@ -1,6 +1,6 @@
 //! Labelled form fields that parse and validate what is typed.
 
-import { count, h, setAttr, setText } from "../dom.js";
+import { count, h, many, setAttr, setText } from "../dom.js";
 import { currency, money } from "../settings.js";
 import { ZONE, dateTime, decimal, localTime, parseAmount } from "./format.js";
 import { button } from "./widgets.js";
@@ -14,6 +14,15 @@ import { button } from "./widgets.js";
  * @property {() => boolean} isChanged
  * @property {(value: any) => string} describe a value for a message
  */
+
+/** The store's limits, in bytes of UTF-8. */
+export const MAX_BYTES = { title: 1024, topic: 256, identifier: 255, options: 512, attributes: 4096 };
+
+/** @type {(text: string) => number} */
+const bytesOf = (text) => new TextEncoder().encode(text).length;
+
+/** @type {(what: string, excess: number) => string} */
+const tooLong = (what, excess) => `${what} is too long by ${many(excess, "byte")}. Most characters are one byte, some up to four.`;
 
 /** Input that cannot be sent. Without a message, the field itself says why. */
 export class Invalid extends Error {}
@@ -56,8 +65,18 @@ function field(name, label, { hint = "", ...attributes }, parse, describe = (val
 }
 
 /** @type {(name: string, label: string, value?: string, attributes?: Record<string, any>) => Field} */
-export const textField = (name, label, value, attributes = {}) => field(name, label, { value, ...attributes },
-  (text) => text || (attributes.required ? invalid(`Enter a ${label.toLowerCase()}.`) : null));
+export const textField = (name, label, value, { maxBytes = Infinity, ...attributes } = {}) => field(name, label, { value, ...attributes }, (text) => {
+  if (bytesOf(text) > maxBytes) invalid(tooLong(label, bytesOf(text) - maxBytes));
+  return text || (attributes.required ? invalid(`Enter a ${label.toLowerCase()}.`) : null);
+});
+
+/** @type {(name: string, label: string, hint: string) => Field} A change in hundredths of a percent. */
+export const percentField = (name, label, hint) => field(name, label, { hint, required: true }, (text) => {
+  const [, sign, digits = ""] = /^([-−+])\s*(.*?)\s*%?$/.exec(text) ?? [];
+  const size = parseAmount(digits, 2);
+  if (!size || size >= (sign === "+" ? 100_000 : 10_000)) invalid("Enter a change with its sign, such as +5 or -20.");
+  return sign === "+" ? size : -size;
+});
 
 /** @type {(example: string) => Field} */
 export const reasonField = (example) =>
@@ -75,6 +94,14 @@ export const unitsField = (name, label, { min = 0, max = Infinity, ...attributes
     if (units !== null && units >= min && units <= max) return units;
     return invalid(`Enter a whole number ${max === Infinity ? `of ${min} or more` : `from ${min} to ${count(max)}`}.`);
   }, count);
+
+/** @type {(name: string, label: string, choices: string[][], value?: string) => Field} `choices`: values and their labels */
+export function selectField(name, label, choices, value = choices[0][0]) {
+  const id = `field-${name}`;
+  const select = h("select", { id, name }, choices.map(([one, text]) => h("option", { value: one, selected: one === value }, text)));
+  const element = h("div", { class: "field", "data-field": name }, h("label", { for: id }, label), select);
+  return { name, label, element, read: () => select.value || null, isChanged: () => select.value !== value, describe: (one) => `“${one}”` };
+}
 
 /** @type {(cost?: number) => Field} */
 export function priceField(cost) {
@@ -101,7 +128,7 @@ export function futureTimeField(name, label, time, hint) {
   }, dateTime);
 }
 
-/** @type {(name: string, label: string, addLabel: string, pairs?: Record<string, string>) => Field} Rows of names and values. */
+/** @type {(name: "options" | "attributes", label: string, addLabel: string, pairs?: Record<string, string>) => Field} Rows of names and values. */
 export function pairsField(name, label, addLabel, pairs = {}) {
   /** @type {Set<() => string[]>} */
   const rows = new Set();
@@ -127,6 +154,9 @@ export function pairsField(name, label, addLabel, pairs = {}) {
   const read = () => {
     const keys = entries().map(([key]) => key);
     if (keys.includes("") || new Set(keys).size < keys.length) invalid(`${label} need a different name in each row.`);
+    const sizes = entries().map(([key, value]) => bytesOf(key + value));
+    const excess = sizes.reduce((sum, size) => sum + size, 0) - MAX_BYTES[name];
+    if (excess > 0) invalid(`${tooLong(`The text of all ${name}`, excess)} The longest is “${keys[sizes.indexOf(Math.max(...sizes))].slice(0, 40)}”.`);
     return keys.length ? Object.fromEntries(entries()) : null;
   };
   const isChanged = () => JSON.stringify(entries()) !== JSON.stringify(Object.entries(pairs));

@@ -34,8 +34,8 @@ export function duration(seconds) {
 /** @type {(n: number) => string} "+5", "−5", "0" */
 export const signed = (n) => (n < 0 ? `−${count(-n)}` : `${n ? "+" : ""}${count(n)}`);
 
-/** @type {(amount: number) => string} Money that may be negative. */
-export const balance = (amount) => (amount < 0 ? `−${money(-amount)}` : money(amount));
+/** @type {(amount: number, currency?: string) => string} Money that may be negative. */
+export const balance = (amount, currency) => (amount < 0 ? `−${money(-amount, currency)}` : money(amount, currency));
 
 /** @type {(minor: number | bigint, decimals: number) => string} "12.50" for 1250 */
 export function decimal(minor, decimals) {

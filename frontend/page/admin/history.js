@@ -1,7 +1,7 @@
 //! An item's entries in the journal, newest first.
 
 import { count, h } from "../dom.js";
-import { money } from "../settings.js";
+import { hasShipments, money } from "../settings.js";
 import { dateTime, signed } from "./format.js";
 import { Filters, pagedList } from "./lists.js";
 import { getRows } from "./requests.js";
@@ -21,10 +21,18 @@ const EVENTS = {
   return: ({ quantity, on_hand_change }) => `Returned ${count(quantity)}${on_hand_change ? "" : ", not restocked"}`,
   cancel: () => "Order cancelled",
   adjustment: ({ quantity, on_hand_change }) => `${on_hand_change > 0 ? "Received" : "Adjusted by"} ${count(quantity)}`,
-  count: ({ quantity }) => `Counted ${count(quantity)}`,
-  price: ({ unit_cost, previous_unit_cost = 0 }) => `Price from ${money(previous_unit_cost)} to ${money(unit_cost)}`,
+  count: ({ quantity, locations }) => (locations ? `Counted, ${count(quantity)} on hand in all` : `Counted ${count(quantity)}${hasShipments() ? " unsold" : ""}`),
+  price: ({ unit_cost, previous_unit_cost = 0, currency }) => `Price from ${money(previous_unit_cost, currency)} to ${money(unit_cost, currency)}`,
   withdrawn: () => "Item withdrawn",
+  shipment: ({ quantity }) => `Shipped ${count(quantity)}`,
+  transfer: ({ quantity }) => `Moved ${count(quantity)}`,
 };
+
+/** @type {(line: Movement) => string} " (main −2, berlin +2)" */
+function places({ locations = [] }) {
+  const parts = locations.map(({ location, on_hand_change }) => (locations.length > 1 ? `${location} ${signed(on_hand_change)}` : location));
+  return parts.length ? ` (${parts.join(", ")})` : "";
+}
 
 /** @type {(entry: Entry, number: number) => Movement} An order has other items too, and may have this one twice. */
 const movementOf = (entry, number) => entry.lines.filter((line) => line.item_number === number)
@@ -33,15 +41,16 @@ const movementOf = (entry, number) => entry.lines.filter((line) => line.item_num
 /** @type {(page: import("./types.js").Page, number: number) => HTMLElement} */
 export function historyCard(page, number) {
   const event = (/** @type {Entry} */ entry) => {
-    const text = EVENTS[entry.kind]?.(movementOf(entry, number)) ?? entry.kind;
-    const details = [dateTime(entry.time), entry.by, entry.reason].filter(Boolean).join(" · ");
+    const line = { ...movementOf(entry, number), currency: entry.currency };
+    const text = `${EVENTS[entry.kind]?.(line) ?? entry.kind}${places(line)}`;
+    const details = [dateTime(entry.time), entry.by, entry.reason ?? entry.reference].filter(Boolean).join(" · ");
     return [entry.order ? link(text, `orders/${entry.order}`) : text, h("div", { class: "on-phone muted" }, details)];
   };
   /** @type {import("./widgets.js").Column<Entry>[]} */
   const columns = [
     ["Time", (entry) => muted(dateTime(entry.time)), "extra"],
     ["Event", event, "text"],
-    ["Reason", (entry) => entry.reason ?? muted("–"), "text extra"],
+    ["Reason", (entry) => entry.reason ?? entry.reference ?? muted("–"), "text extra"],
     ["By", (entry) => entry.by ?? muted("–"), "extra"],
     ["Change", (entry) => signed(movementOf(entry, number).on_hand_change), "number"],
   ];

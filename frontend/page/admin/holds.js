@@ -30,7 +30,7 @@ function columns(areWaiting) {
   const shown = [
     ["Customer", (hold) => [customerOf(hold), h("div", { class: "on-phone muted" }, contents(hold))], "clip"],
     ["Items", ({ lines }) => lines.map((line) => h("div", {}, `${count(line.quantity)} × `, itemLink(line))), "text extra"],
-    ["Total", ({ total }) => money(total), "number extra"],
+    ["Total", ({ total, currency }) => money(total, currency), "number extra"],
     areWaiting
       ? ["Position", ({ position }) => (position ? count(position) : muted("Not drawn")), "number"]
       : ["Time left", (hold) => duration(hold.seconds_left), "number timer"],

@@ -2,8 +2,9 @@
 
 import { many } from "../dom.js";
 import { openForm } from "./dialogs.js";
-import { checkField, futureTimeField, pairsField, priceField, textField, unitsField, valuesOf } from "./fields.js";
+import { MAX_BYTES, checkField, futureTimeField, invalid, pairsField, priceField, textField, unitsField, valuesOf } from "./fields.js";
 import { get } from "./requests.js";
+import { topicField } from "./topics.js";
 import { address } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
@@ -18,15 +19,15 @@ export async function getItem(number, signal = undefined) {
 
 /** @type {(item: Partial<Item>, ...more: Field[]) => Field[]} */
 const itemFields = (item, ...more) => [
-  textField("title", "Title", item.title, { required: true }),
+  textField("title", "Title", item.title, { required: true, maxBytes: MAX_BYTES.title }),
   priceField(item.cost),
-  textField("topic", "Topic", item.topic ?? "Other", { required: true }),
-  textField("sku", "SKU", item.sku, { "data-scanned": true }),
-  textField("barcode", "Barcode", item.barcode, { "data-scanned": true }),
+  topicField(item.topic ?? "Other"),
+  textField("sku", "SKU", item.sku, { "data-scanned": true, maxBytes: MAX_BYTES.identifier }),
+  textField("barcode", "Barcode", item.barcode, { "data-scanned": true, maxBytes: MAX_BYTES.identifier }),
   ...more,
   checkField("on_sale", "On sale", item.on_sale !== false, "Listed in the shop."),
   checkField("tracked", "Track stock", item.tracked !== false, "If off, it never runs out."),
-  textField("product", "Product", item.product, { hint: "A handle that the variants of one product share." }),
+  textField("product", "Product", item.product, { hint: "A handle that the variants of one product share.", maxBytes: MAX_BYTES.identifier }),
   pairsField("options", "Options", "Add option", item.options),
   pairsField("attributes", "Attributes", "Add attribute", item.attributes),
 ];
@@ -63,12 +64,17 @@ function openEditor(item, form) {
   /** @type {Record<string, any>} The values that the user has been shown. */
   const seen = { ...item };
   const edited = () => form.fields.filter((field) => field.isChanged());
+  let isWarned = false;
   openForm({
     ...form,
     submit: "Save",
     write: () => {
       if (edited().length === 0) return null;
       const body = Object.fromEntries(edited().map(({ name, read }) => [name, read()]));
+      if (body.on_sale && (body.cost ?? item.cost) === 0 && !isWarned) {
+        isWarned = true;
+        invalid("Not saved yet: this item has no price, so anybody could buy it for nothing. Give it a price, or save again if it is free.");
+      }
       body.if_unchanged = pick(seen, Object.keys(body));
       if ("attributes" in body) {
         body.attributes = attributeChanges(item.attributes ?? {}, body.attributes ?? {});
@@ -91,10 +97,11 @@ function openEditor(item, form) {
 /** @param {Item} item */
 export const editItem = (item) => openEditor(item, { title: "Edit item", fields: itemFields(item) });
 
-/** @param {Item} item */
-export const editSale = (item) => openEditor(item, {
+/** @type {(item: Item, waiting: number) => void} */
+export const editSale = (item, waiting) => openEditor(item, {
   title: "Limited sale",
-  intro: "Nothing is sold before the opening. Customers who join before it are put in random order, so being fast does not help.",
+  intro: `Nothing is sold before the opening. Customers who join before it are put in random order, so being fast does not help.${
+    waiting || item.held ? ` A new time or limit leaves ${many(waiting, "waiting place")} and ${many(item.held, "held unit")} as they are.` : ""}`,
   fields: [
     futureTimeField("opens_at", "Opening time", item.opens_at, item.opens_at ? "Clearing it opens the sale now." : "Leave it empty to keep selling."),
     unitsField("per_customer", "Limit per customer", { value: item.per_customer, min: 1, hint: "Leave it empty for no limit." }),
@@ -103,11 +110,13 @@ export const editSale = (item) => openEditor(item, {
 });
 
 /** @param {Item} item */
-export function withdrawItem(item) {
+export async function withdrawItem(item) {
+  const { waiting } = await get(`/v1/items/${item.item_number}/waiting-list`).catch(() => ({}));
+  const toShip = item.committed ? ` You still have ${many(item.committed, "unit")} to ship.` : "";
   const endHolds = checkField("end_holds", `Release its holds (${many(item.held, "unit")})`, false, "Otherwise they can still be bought.");
   openForm({
     title: "Withdraw this item?",
-    intro: `“${item.title}” leaves the shop for good, and its waiting list ends. Its orders and history stay. To hide it for a while, edit it and turn off “On sale”.`,
+    intro: `“${item.title}” leaves the shop for good, and its waiting list ends${waiting ? ` (${many(waiting, "place")})` : ""}. Its orders and history stay.${toShip} To hide it for a while, edit it and turn off “On sale”.`,
     fields: item.held ? [endHolds] : [],
     submit: "Withdraw",
     isDestructive: true,

@@ -2,14 +2,11 @@
 
 import { may } from "./access.js";
 import { PAGE_SIZE } from "./lists.js";
-import { Problem, getRows } from "./requests.js";
+import { Problem, get, getRows } from "./requests.js";
 import { address } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
 /** @typedef {import("./types.js").Query} Query */
-
-/** An item is low at this many available units. */
-export const LOW_STOCK = 5;
 
 /** @type {(query: Query, signal?: AbortSignal) => Promise<{rows: Item[], next: string | null}>} */
 const getItems = (query, signal) => getRows("items", { stock: true, on_sale: may("read") && "any", ...query, limit: PAGE_SIZE }, signal);
@@ -28,10 +25,24 @@ async function byCode(code, filter = {}, signal = undefined) {
   return distinct(found.flatMap(({ rows }) => rows));
 }
 
-/** @type {(text: string | undefined, filter: Query, signal: AbortSignal) => ReturnType<typeof getItems>} Exact matches come first. */
-export async function findItems(text, filter, signal) {
-  const [exact, titles] = await Promise.all([text && !filter.after ? byCode(text, filter, signal) : [], getItems({ ...filter, q: text }, signal)]);
-  return { rows: distinct([...exact, ...titles.rows]), next: titles.next };
+/** @type {(error: unknown) => null} For `catch`: replicas of 1.0.0 neither count nor search fuzzily. */
+function unlessTooOld(error) {
+  if (error instanceof Problem && error.code === "upgrade-required") return null;
+  throw error;
+}
+
+/** @type {(text: string | undefined, filter: Query, signal: AbortSignal) => Promise<{rows: Item[], next: string | null, total?: number}>} Exact matches come first. */
+export async function findItems(text, { after, sort, ...filter }, signal) {
+  const [exact, summary, fuzzy] = await Promise.all([
+    text ? byCode(text, filter, signal) : [],
+    get("/v1/items:summary", { on_sale: may("read") && "any", ...filter, q: text, match: "fuzzy" }, signal).catch(unlessTooOld),
+    text ? getItems({ ...filter, q: text, match: "fuzzy", after, sort }, signal).catch(unlessTooOld) : null,
+  ]);
+  const { rows, next } = fuzzy ?? (await getItems({ ...filter, q: text, after, sort }, signal));
+  // "#12" is no search, so the count would lack it.
+  if (text && numberIn(text) && exact.length) return { rows: exact, next: null, total: exact.length };
+  const others = rows.filter((row) => exact.every((item) => item.item_number !== row.item_number));
+  return { rows: after ? others : [...exact, ...others], next, total: summary?.total };
 }
 
 /**

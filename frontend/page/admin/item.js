@@ -9,6 +9,7 @@ import { itemSearch } from "./item-search.js";
 import { itemStatus } from "./items.js";
 import { Filters } from "./lists.js";
 import { Panel } from "./live.js";
+import { loadLocations } from "./locations.js";
 import { get, unlessMissing } from "./requests.js";
 import { saleCard } from "./sale.js";
 import { stockCard } from "./stock.js";
@@ -47,9 +48,10 @@ export function itemPage(page, number) {
   const panel = new Panel(page, async (signal) => {
     const found = await Promise.all([getItem(number, signal), get(`/v1/items/${number}/waiting-list`, {}, signal)]).catch(unlessMissing);
     if (!found) return [h("p", { class: "card blank" }, item ? "This item was withdrawn." : "This item was withdrawn, or never existed.")];
+    const locations = await loadLocations(found[0].locations, signal);
     [item] = found;
     page.title(item.title);
-    return [h("div", { class: "columns" }, h("div", { class: "stack" }, stockCard(latest), saleCard(latest, found[1])), detailsCard(latest))];
+    return [h("div", { class: "columns" }, h("div", { class: "stack" }, stockCard(latest, locations), saleCard(latest, found[1])), detailsCard(latest))];
   }, INTERVAL_MS);
   const filter = { item: `#${number}` };
   return [

@@ -1,27 +1,34 @@
 //! The list of items.
 
 import { count, h } from "../dom.js";
-import { money } from "../settings.js";
+import { lowStock, money } from "../settings.js";
 import { may } from "./access.js";
+import { downloadItems } from "./export.js";
 import { addItem } from "./item-forms.js";
-import { LOW_STOCK, findItems, itemSearch } from "./item-search.js";
+import { findItems, itemSearch } from "./item-search.js";
 import { Filters, pagedList } from "./lists.js";
-import { badge, button, itemLink, muted, table, titleBar } from "./widgets.js";
+import { Selection } from "./selection.js";
+import { topicFilter } from "./topics.js";
+import { actions, badge, button, itemLink, muted, table, titleBar } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
 
-const SELECTIONS = [
-  { value: "", label: "All items", right: "browse", query: {} },
-  { value: "low", label: "Low or sold out", right: "browse", query: { max_quantity: LOW_STOCK, on_sale: "true" } },
-  { value: "out", label: "None available", right: "browse", query: { max_quantity: 0, on_sale: "true" } },
-  { value: "off", label: "Not on sale", right: "read", query: { on_sale: "false" } },
+const VIEWS = [
+  { value: "", label: "All items", right: "browse", query: () => ({}) },
+  { value: "low", label: "Low or sold out", right: "browse", query: () => ({ max_quantity: lowStock(), on_sale: "true" }) },
+  { value: "out", label: "None available", right: "browse", query: () => ({ max_quantity: 0, on_sale: "true" }) },
+  { value: "off", label: "Not on sale", right: "read", query: () => ({ on_sale: "false" }) },
+];
+const SORTS = [
+  ["", "Item number"], ["title", "Title, A to Z"], ["-title", "Title, Z to A"], ["cost", "Lowest price"], ["-cost", "Highest price"],
+  ["quantity", "Fewest available"], ["-quantity", "Most available"],
 ];
 
 /** @type {(item: Item) => HTMLElement} */
 export function itemStatus(item) {
   if (item.on_sale === false) return badge("Not on sale");
   if (item.opens_at) return badge("Scheduled", "info");
-  if (item.tracked === false || item.quantity > LOW_STOCK) return badge("On sale", "good");
+  if (item.tracked === false || item.quantity > lowStock()) return badge("On sale", "good");
   if (item.quantity > 0) return badge("Low stock", "warn");
   return item.held > 0 ? badge("All held", "warn") : badge("Sold out", "bad");
 }
@@ -36,6 +43,7 @@ const variant = (item) => {
 const COLUMNS = [
   ["Item", (item) => [itemLink(item), muted(variant(item)), h("div", { class: "on-phone" }, itemStatus(item))], "text"],
   ["SKU", (item) => muted(item.sku ?? "–"), "text extra"],
+  ["Topic", (item) => muted(item.topic), "text wide"],
   ["Status", itemStatus, "extra"],
   ["Price", (item) => money(item.cost), "number"],
   ["On hand", (item) => (item.tracked === false ? muted("–") : count(item.on_hand)), "number extra"],
@@ -46,21 +54,27 @@ const COLUMNS = [
 /** @param {import("./types.js").Page} page */
 export function itemsPage(page) {
   const { query } = page;
-  const selections = SELECTIONS.filter(({ right }) => may(right));
+  const views = VIEWS.filter(({ right }) => may(right));
+  const filter = () => ({ ...views.find(({ value }) => value === query.show)?.query(), topic: query.topic });
+  const selection = new Selection(() => ({ ...filter(), q: query.q }));
   const list = pagedList(page, {
-    load: (signal) => findItems(query.q, { ...selections.find(({ value }) => value === query.show)?.query, after: query.after }, signal),
-    draw: (items) => table("Items", COLUMNS, items, (item) => item.item_number),
+    load: async (signal) => selection.show(await findItems(query.q, { ...filter(), sort: query.sort, after: query.after }, signal), signal),
+    draw: (items) => table("Items", may("edit") ? [selection.column, ...COLUMNS] : COLUMNS, items, (item) => item.item_number),
     empty: () => {
-      if (query.q) return `No item matches “${query.q}”. SKUs and barcodes must match exactly.`;
-      return query.show ? "No item matches this filter." : "No items yet. Add one, or import a file with “catalogctl import”.";
+      if (query.q) return `No item matches “${query.q}”.`;
+      return query.show || query.topic ? "No item matches these filters." : "No items yet. Add one, or import a file.";
     },
     noun: "item",
   });
   const filters = new Filters(page, list);
   return [
     itemSearch(filters),
-    titleBar(page.title("Items"), may("edit") && button("Add item", addItem, "primary")),
+    titleBar(page.title("Items"), actions(may("read") && button("Export", downloadItems), may("edit") && button("Add item", addItem, "primary"))),
     h("div", { class: "card" },
-      h("div", { class: "filters inline" }, filters.select("show", "Show", selections.map(({ value, label }) => [value, label]))), list.element),
+      h("div", { class: "filters" },
+        filters.select("show", "Show", views.map(({ value, label }) => [value, label])), topicFilter(filters), filters.select("sort", "Sort by", SORTS)),
+      may("edit") && selection.buttons,
+      list.element,
+      may("edit") && selection.bar),
   ];
 }

@@ -1,6 +1,6 @@
 //! Search, filters and paging. Their state is in the address, so that Back, reloading and bookmarks keep it.
 
-import { h, many } from "../dom.js";
+import { count, h, many } from "../dom.js";
 import { Panel } from "./live.js";
 import { Problem } from "./requests.js";
 import { actions, address, blank, button, toast } from "./widgets.js";
@@ -106,7 +106,7 @@ export class Filters {
  * @template T
  * @param {Page} page
  * @param {object} list
- * @param {(signal: AbortSignal) => Promise<{rows: T[], next: string | null}>} list.load reads from `page.query.after`
+ * @param {(signal: AbortSignal) => Promise<{rows: T[], next: string | null, total?: number}>} list.load reads from `page.query.after`
  * @param {(rows: T[]) => HTMLElement} list.draw
  * @param {() => string} list.empty
  * @param {string} list.noun
@@ -127,7 +127,9 @@ export function pagedList(page, { load, draw, empty, noun }) {
     const found = await load(signal);
     const { after } = page.query;
     next = found.next ?? "";
-    const summary = `${many(found.rows.length, noun)}${after || next ? " on this page" : ""}`;
+    const { rows, total } = found;
+    let summary = many(rows.length, noun);
+    if (after || next) summary = total === undefined ? `${summary} on this page` : `${count(rows.length)} of ${many(total, noun)}`;
     return [
       found.rows.length ? draw(found.rows) : blank(after ? "There are no more." : empty()),
       h("div", { class: found.rows.length || after ? "pager" : "unseen", "data-key": "pager" },

@@ -6,6 +6,7 @@ import { onToken } from "../token.js";
 import { account, loadAccess, locked, may } from "./access.js";
 import { closeDialog } from "./dialogs.js";
 import { holdsPage } from "./holds.js";
+import { importPage } from "./import.js";
 import { itemPage } from "./item.js";
 import { itemsPage } from "./items.js";
 import { refreshPanels } from "./live.js";
@@ -13,6 +14,8 @@ import { orderPage } from "./order.js";
 import { ordersPage } from "./orders.js";
 import { overviewPage } from "./overview.js";
 import { Problem } from "./requests.js";
+import { settingsPage } from "./settings.js";
+import { webhooksPage } from "./webhooks.js";
 import { blank, link, toast, toasts } from "./widgets.js";
 import { unconfirmedNotices } from "./writes.js";
 
@@ -25,6 +28,9 @@ const SECTIONS = [
   { path: "items", name: "Items", rights: ["browse"], list: itemsPage, detail: itemPage },
   { path: "orders", name: "Orders", rights: ["read", "buy"], list: ordersPage, detail: orderPage },
   { path: "holds", name: "Holds", rights: ["read"], list: holdsPage },
+  { path: "import", name: "Import", rights: ["edit"], list: importPage },
+  { path: "webhooks", name: "Webhooks", rights: ["operate"], list: webhooksPage },
+  { path: "settings", name: "Settings", rights: ["browse"], list: settingsPage },
 ];
 const RETRY_MS = 2000;
 

@@ -1,20 +1,24 @@
-//! The page of one order, with its returns and its cancellation.
+//! The page of one order, with its shipments, its returns and its cancellation.
 
 import { count, h, many } from "../dom.js";
 import { money } from "../settings.js";
+import { lineTitle } from "../variants.js";
 import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
-import { checkField, invalid, reasonField, unitsField, valuesOf } from "./fields.js";
+import { checkField, invalid, reasonField, selectField, unitsField, valuesOf } from "./fields.js";
 import { balance, dateTime } from "./format.js";
 import { Filters } from "./lists.js";
 import { Panel } from "./live.js";
+import { loadLocations, locationChoices, origins } from "./locations.js";
 import { orderSearch } from "./orders.js";
-import { customerOf, linesOf, orderStatus, shortId } from "./purchases.js";
+import { customerOf, linesOf, orderStatus, shortId, unitsIn } from "./purchases.js";
 import { get, unlessMissing } from "./requests.js";
-import { actions, button, card, facts, itemLink, link, table, titleBar } from "./widgets.js";
+import { shipOrder } from "./shipping.js";
+import { actions, button, card, facts, link, table, titleBar, variantLink } from "./widgets.js";
 
 /** @typedef {import("./types.js").Order} Order */
 /** @typedef {import("./types.js").Line} Line */
+/** @typedef {import("./types.js").Location} Location */
 
 /** @type {(order: Order) => Line[]} What the customer still has. */
 const remaining = (order) => linesOf(order).map((line) => ({ ...line, quantity: line.quantity - line.returned })).filter((line) => line.quantity > 0);
@@ -22,15 +26,21 @@ const remaining = (order) => linesOf(order).map((line) => ({ ...line, quantity: 
 /** @type {(lines: Line[]) => number} */
 const worth = (lines) => lines.reduce((sum, line) => sum + line.quantity * line.unit_cost, 0);
 
-/** @type {(lines: Line[]) => string} */
-const summary = (lines) => `${many(lines.reduce((sum, line) => sum + line.quantity, 0), "unit")} worth ${money(worth(lines))}`;
+/** @type {(lines: Line[], order: Order) => string} */
+const summary = (lines, { currency }) => `${many(lines.reduce((sum, line) => sum + line.quantity, 0), "unit")} worth ${money(worth(lines), currency)}`;
 
-/** @param {Order} order */
-function returnItems(order) {
+/** @type {(order: Order, locations: Location[]) => void} */
+function returnItems(order, locations) {
   const open = remaining(order);
-  const quantities = open.map(({ item_number, title, quantity, unit_cost, sku }) => unitsField(`item-${item_number}`, sku ? `${title} (${sku})` : title,
-    { value: open.length === 1 ? 1 : 0, max: quantity, hint: `Up to ${count(quantity)}, at ${money(unit_cost)} each.` }));
-  const options = [checkField("restock", "Put back into stock", true, "Turn this off for damaged goods."), reasonField("too small")];
+  const quantities = open.map((line) => unitsField(`item-${line.item_number}`, lineTitle(line),
+    { value: open.length === 1 ? 1 : 0, max: line.quantity, hint: `Up to ${count(line.quantity)}, at ${money(line.unit_cost, order.currency)} each.` }));
+  const isMixed = order.to_ship?.length && order.shipped?.length;
+  const options = [
+    ...(isMixed ? [checkField("unshipped", "These units were not shipped", false, "Otherwise shipped units come back first.")] : []),
+    checkField("restock", "Put back into stock", true, "Turn this off for damaged or missing goods."),
+    ...(locations.length ? [selectField("location", "Location", [["", "Where they came from"], ...locationChoices(locations)])] : []),
+    reasonField("too small"),
+  ];
   openForm({
     title: "Return items",
     intro: "The store records the return. Refund the money with your payment provider.",
@@ -40,18 +50,20 @@ function returnItems(order) {
       const chosen = open.map((line, index) => ({ ...line, quantity: quantities[index].read() })).filter((line) => line.quantity);
       if (chosen.length === 0) invalid("Enter how many units come back.");
       const body = { lines: chosen.map(({ item_number, quantity }) => ({ item_number, quantity })), ...valuesOf(options) };
-      return { method: "POST", path: `/v1/orders/${order.id}/returns`, body, done: `Returned ${summary(chosen)} from order ${shortId(order.id)}.` };
+      return { method: "POST", path: `/v1/orders/${order.id}/returns`, body, done: `Returned ${summary(chosen, order)} from order ${shortId(order.id)}.` };
     },
-    explain: ({ code }) => (code === "not-bought" ? "Not saved: some of these units were returned in the meantime. Close this form and check the order." : undefined),
+    explain: ({ code }) => (code === "not-bought" ? `Not saved: some of these units were returned${isMixed ? " or shipped" : ""} in the meantime. Close this form and check the order.` : undefined),
   });
 }
 
 /** @param {Order} order */
 function cancelOrder(order) {
   const fields = [reasonField("ordered twice")];
+  const isOut = order.fulfilment && unitsIn(remaining(order)) > unitsIn(order.to_ship);
+  const warning = isOut ? " That includes units that were shipped: if they are not back, return only the others." : "";
   openForm({
     title: "Cancel this order?",
-    intro: `This puts ${summary(remaining(order))} back into stock, and cannot be undone. Refund the money with your payment provider.`,
+    intro: `This puts ${summary(remaining(order), order)} back into stock, and cannot be undone.${warning} Refund the money with your payment provider.`,
     fields,
     submit: "Cancel order",
     dismiss: "Keep order",
@@ -60,12 +72,19 @@ function cancelOrder(order) {
   });
 }
 
-/** @type {import("./widgets.js").Column<import("./purchases.js").OrderLine>[]} */
-const COLUMNS = [
-  ["Item", (line) => [itemLink(line), h("div", { class: "muted" }, [line.sku, line.returned && `${count(line.returned)} returned`].filter(Boolean).join(" · "))], "text"],
-  ["Price", (line) => money(line.unit_cost), "number extra"],
+/** @type {(order: Order, line: import("./purchases.js").OrderLine, locations: Location[]) => string} */
+function remarks(order, { item_number, sku, returned, from }, locations) {
+  const toShip = unitsIn(order.to_ship, item_number);
+  const parts = [sku, from && locations.length && origins(locations, from), toShip && `${count(toShip)} to ship`, returned && `${count(returned)} returned`];
+  return parts.filter(Boolean).join(" · ");
+}
+
+/** @type {(order: Order, locations: Location[]) => import("./widgets.js").Column<import("./purchases.js").OrderLine>[]} */
+const columnsOf = (order, locations) => [
+  ["Item", (line) => [variantLink(line), h("div", { class: "muted" }, remarks(order, line, locations))], "text"],
+  ["Price", (line) => money(line.unit_cost, order.currency), "number extra"],
   ["Units", (line) => count(line.quantity), "number"],
-  ["Amount", (line) => money(worth([line])), "number"],
+  ["Amount", (line) => money(worth([line]), order.currency), "number"],
 ];
 
 /**
@@ -80,17 +99,23 @@ export function orderPage(page, id) {
     order = await get(`/v1/orders/${id.replace(/[\\#]/g, encodeURIComponent)}`, {}, signal).catch(unlessMissing);
     if (!order) return [h("p", { class: "card blank" }, "There is no order with this id.")];
     page.title(`Order ${shortId(order.id)}`);
+    const locations = await loadLocations(may("browse") && (order.fulfilment || order.lines[0].from), signal);
     const left = remaining(order);
-    const buttons = may("buy") && left.length > 0
-      && actions(button("Return items", () => returnItems(order)), button("Cancel order", () => cancelOrder(order), "danger"));
-    const returns = order.returned?.length ? [["Returned", balance(worth(left) - order.total)], ["Net", money(worth(left))]] : [];
+    const ship = may("edit") && unitsIn(order.to_ship) > 0 && button("Ship", () => shipOrder(order, locations), "primary");
+    const takeBack = may("buy") && left.length > 0
+      ? [button("Return items", () => returnItems(order, locations)), button("Cancel order", () => cancelOrder(order), "danger")]
+      : [];
+    const buttons = (ship || takeBack.length > 0) && actions(ship, ...takeBack);
+    const returns = order.returned?.length ? [["Returned", balance(worth(left) - order.total, order.currency)], ["Net", money(worth(left), order.currency)]] : [];
     return [h("div", { class: "columns" },
-      card("Items", buttons, table("Items", COLUMNS, linesOf(order), (line) => line.item_number), facts(["Total", money(order.total)], ...returns)),
+      card("Items", buttons, table("Items", columnsOf(order, locations), linesOf(order), (line) => line.item_number), facts(["Total", money(order.total, order.currency)], ...returns)),
       card("Details", null, facts(
         ["Status", orderStatus(order)],
         ["Placed", dateTime(order.time)],
         ["Customer", order.customer && may("read") ? link(order.customer, "orders", { q: order.customer }) : customerOf(order)],
+        ["Your number", order.reference],
         ["Note", order.note],
+        ["References", order.references?.join(", ")],
         ["Id", h("code", {}, order.id)])))];
   });
   return [orderSearch(new Filters(page)), titleBar(page.title("Order")), panel.element];

@@ -1,7 +1,7 @@
 //! The list of orders.
 
 import { h } from "../dom.js";
-import { money } from "../settings.js";
+import { hasShipments, money } from "../settings.js";
 import { locked, may } from "./access.js";
 import { downloadOrders } from "./csv.js";
 import { ZONE, dateTime } from "./format.js";
@@ -11,6 +11,8 @@ import { ORDER_STATES, contents, customerOf, orderStatus, shortId } from "./purc
 import { get, getRows, unlessMissing } from "./requests.js";
 import { address, button, link, muted, table, titleBar } from "./widgets.js";
 
+const FULFILMENTS = [["", "Any"], ["unshipped", "To ship"], ["partly-shipped", "Partly shipped"], ["shipped", "Shipped"]];
+
 /** @type {import("./widgets.js").Column<import("./types.js").Order>[]} */
 const COLUMNS = [
   ["Order", ({ id, time }) => [link(h("code", {}, shortId(id)), `orders/${id}`), h("div", { class: "on-phone muted" }, dateTime(time))]],
@@ -18,10 +20,19 @@ const COLUMNS = [
   ["Customer", (order) => [customerOf(order), h("div", { class: "on-phone" }, orderStatus(order))], "clip"],
   ["Items", contents, "clip extra"],
   ["Status", orderStatus, "extra"],
-  ["Total", ({ total }) => money(total), "number"],
+  ["Total", ({ total, currency }) => money(total, currency), "number"],
 ];
 
-/** @type {(filters: Filters) => HTMLElement} Enter opens the order with that id or idempotency key, unless a customer has that name. */
+/** @type {(text?: string) => string | undefined} The digits of an id as the list shows it. */
+const suffixIn = (text = "") => /^(?:…|\.{3}|#)?\s*([\da-f]{8})$/i.exec(text)?.[1];
+
+/**
+ * The newest order that ends in a short id. There is no index for that, so the scan stops at the first.
+ * @type {(query: import("./types.js").Query, text: string, signal?: AbortSignal) => ReturnType<typeof getRows>}
+ */
+const byShortId = (query, text, signal) => getRows("orders", { order: "newest", ...query, customer: undefined, id_suffix: suffixIn(text), limit: 1 }, signal);
+
+/** @type {(filters: Filters) => HTMLElement} Enter opens the order with that id, idempotency key or reference, unless a customer has that name. */
 export const orderSearch = (filters) => filters.search(may("read") ? "Search by customer or order id" : "Open an order by its id", async (text) => {
   const path = `orders/${encodeURIComponent(text)}`;
   if (!may("read")) return address(path);
@@ -29,6 +40,12 @@ export const orderSearch = (filters) => filters.search(may("read") ? "Search by 
   const byCustomer = await getRows("orders", { customer: text, limit: 1 }).catch(() => null);
   const order = !byCustomer?.rows.length && /^[!-~]+$/.test(text) && (await get(`/v1/${path}`).catch(unlessMissing));
   if (order) return address(`orders/${order.id}`);
+  const byReference = !byCustomer?.rows.length && (await getRows("orders", { reference: text, limit: 2 }).catch(() => null));
+  if (byReference && byReference.rows.length) {
+    return byReference.rows.length === 1 ? address(`orders/${byReference.rows[0].id}`) : address("orders", { reference: text });
+  }
+  const [short] = !byCustomer?.rows.length && suffixIn(text) ? (await byShortId({}, text)).rows : [];
+  if (short) return address(`orders/${short.id}`);
   return filters.page.path === "orders" ? null : address("orders", { q: text });
 });
 
@@ -37,14 +54,20 @@ export function ordersPage(page) {
   if (!may("read")) return [orderSearch(new Filters(page)), titleBar(page.title("Orders")), locked("read", "all orders")];
   const { query } = page;
   const selection = async (/** @type {AbortSignal} */ signal) => {
-    const { q, item, state, from, to } = query;
-    return { customer: q, item: await itemFilter(item, signal), state, from, to, zone: (from || to) && ZONE, order: "newest" };
+    const { q, reference, item, state, fulfilment, from, to } = query;
+    // What has waited longest is shipped first.
+    const order = fulfilment === "unshipped" ? "oldest" : "newest";
+    return { customer: q, reference, item: await itemFilter(item, signal), state, fulfilment, from, to, zone: (from || to) && ZONE, order };
   };
   const list = pagedList(page, {
-    load: async (signal) => getRows("orders", { ...(await selection(signal)), after: query.after, limit: PAGE_SIZE }, signal),
+    load: async (signal) => {
+      const filter = { ...(await selection(signal)), after: query.after };
+      const found = await getRows("orders", { ...filter, limit: PAGE_SIZE }, signal);
+      return found.rows.length === 0 && suffixIn(query.q) ? byShortId(filter, query.q, signal) : found;
+    },
     draw: (orders) => table("Orders", COLUMNS, orders, (order) => order.id),
     empty: () => {
-      if (query.q) return "No orders match. A customer must match exactly. For an order, enter its whole id and press Enter.";
+      if (query.q) return "No orders match. A customer must match exactly. For an order, enter its id as the list shows it. For its whole id or your own number, press Enter too.";
       return Object.values(query).some(Boolean) ? "No orders match these filters." : "No orders yet.";
     },
     noun: "order",
@@ -58,6 +81,7 @@ export function ordersPage(page) {
       h("div", { class: "filters" },
         filters.input("item", "Item", { placeholder: "SKU or #number" }),
         filters.select("state", "Status", [["", "Any"], ...Object.entries(ORDER_STATES).map(([state, { label }]) => [state, label])]),
+        hasShipments() && filters.select("fulfilment", "Shipping", FULFILMENTS),
         filters.input("from", "From", date),
         filters.input("to", "To", date)),
       list.element),

@@ -1,15 +1,16 @@
 //! The overview: sales by day, best sellers, and what is low or sold out.
 
-import { count, h } from "../dom.js";
-import { money } from "../settings.js";
+import { count, h, many } from "../dom.js";
+import { hasShipments, lowStock, money } from "../settings.js";
 import { locked, may } from "./access.js";
 import { salesChart } from "./chart.js";
 import { ZONE, balance, dayName, daysAgo } from "./format.js";
-import { LOW_STOCK, itemSearch } from "./item-search.js";
+import { itemSearch } from "./item-search.js";
 import { Filters } from "./lists.js";
 import { Panel } from "./live.js";
 import { get, getRows } from "./requests.js";
-import { badge, blank, card, itemLink, link, muted, stats, table, titleBar } from "./widgets.js";
+import { webhookNotice } from "./webhooks.js";
+import { badge, blank, card, link, muted, stats, table, titleBar, variantLink } from "./widgets.js";
 
 /** @typedef {import("./types.js").Page} Page */
 
@@ -17,53 +18,62 @@ const PERIODS = [["1", "Today"], ["7", "Last 7 days"], ["", "Last 30 days"], ["9
 const ROWS = 8;
 const INTERVAL_MS = 5000;
 
-/** @param {{item_number: number, title?: string, sku?: string}} item variants often share their title */
-const withSku = (item) => [itemLink(item), item.sku && muted(` ${item.sku}`)];
+/** @param {{item_number: number, title?: string, sku?: string, options?: Record<string, string>}} item variants often share their title */
+const withSku = (item) => [variantLink(item), item.sku && muted(` ${item.sku}`)];
 
 /** @param {Page} page */
 function period({ query }) {
   const days = Number(PERIODS.find(([value]) => value === query.days)?.[0]) || 30;
-  return { from: daysAgo(days - 1), to: daysAgo(0), zone: ZONE };
+  return { from: daysAgo(days - 1), to: daysAgo(0), zone: ZONE, currency: query.currency };
 }
 
-/** @type {import("./widgets.js").Column<import("./types.js").DaySales>[]} */
-const DAY_COLUMNS = [
+/** @type {(page: Page, currency?: string, others?: string[]) => HTMLElement[]} A report never adds two currencies. */
+function otherCurrencies({ query }, currency, others) {
+  const links = others?.flatMap((code) => [" ", link(`Show ${code}`, "", { ...query, currency: code })]);
+  return links ? [h("p", { class: "muted" }, `These are the sales in ${currency ?? "no currency"}. There are others in this period.`, links)] : [];
+}
+
+/** @type {(currency?: string) => import("./widgets.js").Column<import("./types.js").DaySales>[]} */
+const dayColumns = (currency) => [
   ["Day", ({ day }) => link(dayName(day), "orders", { from: day, to: day })],
   ["Net units", ({ net }) => count(net.units), "number extra"],
-  ["Sold", ({ sold }) => money(sold.amount), "number"],
-  ["Returned", ({ returned }) => money(returned.amount), "number"],
-  ["Net", ({ net }) => balance(net.amount), "number"],
+  ["Sold", ({ sold }) => money(sold.amount, currency), "number"],
+  ["Returned", ({ returned }) => money(returned.amount, currency), "number"],
+  ["Net", ({ net }) => balance(net.amount, currency), "number"],
 ];
 
 /** @type {(page: Page) => Panel} */
 const salesByDay = (page) => new Panel(page, async (signal) => {
-  const { rows, total } = await get("/v1/sales", { ...period(page), by: "day" }, signal);
-  const totals = stats(["Net sales", balance(total.net.amount)], ["Sold", money(total.sold.amount)],
-    ["Returned", money(total.returned.amount)], ["Net units", count(total.net.units)]);
-  if (!total.sold.units && !total.returned.units) return [totals, blank("No sales in this period.")];
-  return [totals, page.query.as === "table" ? table("Sales by day", DAY_COLUMNS, rows.reverse(), ({ day }) => day) : salesChart(rows)];
+  const { rows, total, currency, other_currencies } = await get("/v1/sales", { ...period(page), by: "day" }, signal);
+  const totals = stats(["Net sales", balance(total.net.amount, currency)], ["Sold", money(total.sold.amount, currency)],
+    ["Returned", money(total.returned.amount, currency)], ["Net units", count(total.net.units)]);
+  const top = [totals, ...otherCurrencies(page, currency, other_currencies)];
+  if (!total.sold.units && !total.returned.units) return [...top, blank("No sales in this period.")];
+  return [...top, page.query.as === "table" ? table("Sales by day", dayColumns(currency), rows.reverse(), ({ day }) => day) : salesChart(rows, currency)];
 }, INTERVAL_MS);
 
 /** @type {(page: Page) => Panel} */
 const bestSellers = (page) => new Panel(page, async (signal) => {
-  /** @type {{rows: import("./types.js").ItemSales[]}} */
-  const { rows } = await get("/v1/sales", { ...period(page), by: "item", limit: ROWS }, signal);
+  /** @type {{rows: import("./types.js").ItemSales[], currency?: string}} */
+  const { rows, currency } = await get("/v1/sales", { ...period(page), by: "item", limit: ROWS }, signal);
   const sellers = rows.filter(({ net }) => net.units > 0);
   if (!sellers.length) return [blank("No sales in this period.")];
-  return [table("Best sellers", [
+  /** @type {import("./widgets.js").Column<import("./types.js").ItemSales>[]} */
+  const columns = [
     ["Item", withSku, "text"],
     ["Units", ({ net }) => count(net.units), "number"],
-    ["Net sales", ({ net }) => balance(net.amount), "number"],
-  ], sellers, (row) => row.item_number)];
+    ["Net sales", ({ net }) => balance(net.amount, currency), "number"],
+  ];
+  return [table("Best sellers", columns, sellers, (row) => row.item_number)];
 }, INTERVAL_MS);
 
 /** @type {(page: Page) => Panel} */
-const lowStock = (page) => new Panel(page, async (signal) => {
+const lowItems = (page) => new Panel(page, async (signal) => {
   // Lists come by number, so sold-out items need a query of their own to come first.
-  const lists = await Promise.all([0, LOW_STOCK].map((most) => getRows("items", { max_quantity: most, stock: true, limit: ROWS }, signal)));
+  const lists = await Promise.all([0, lowStock()].map((most) => getRows("items", { max_quantity: most, stock: true, limit: ROWS }, signal)));
   /** @type {import("./types.js").Item[]} */
   const items = [...lists[0].rows, ...lists[1].rows.filter((item) => item.quantity > 0)].sort((a, b) => a.quantity - b.quantity);
-  if (!items.length) return [blank(`No item on sale is down to ${LOW_STOCK} units.`)];
+  if (!items.length) return [blank(lowStock() ? `No item on sale is down to ${many(lowStock(), "unit")}.` : "No item on sale is sold out.")];
   return [table("Low or sold out", [
     ["Item", withSku, "text"],
     ["Available", ({ quantity, held }) => (quantity ? badge(`${quantity} left`, "warn") : held ? badge("All held", "warn") : badge("Sold out", "bad")), "number"],
@@ -72,8 +82,8 @@ const lowStock = (page) => new Panel(page, async (signal) => {
 
 /** @param {Page} page */
 export function overviewPage(page) {
-  const top = [itemSearch(new Filters(page)), titleBar(page.title("Overview"))];
-  const low = card("Low or sold out", link("View all", "items", { show: "low" }), lowStock(page).element);
+  const top = [itemSearch(new Filters(page)), titleBar(page.title("Overview"), hasShipments() && may("read") && link("Orders to ship", "orders", { fulfilment: "unshipped" })), webhookNotice(page)];
+  const low = card("Low or sold out", link("View all", "items", { show: "low" }), lowItems(page).element);
   if (!may("read")) return [...top, locked("read", "sales"), low];
   const [days, best] = [salesByDay(page), bestSellers(page)];
   const filters = new Filters(page, days, best);

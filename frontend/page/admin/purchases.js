@@ -1,6 +1,7 @@
 //! What the pages of orders and holds have in common.
 
-import { count } from "../dom.js";
+import { count, h } from "../dom.js";
+import { fullTitle } from "../variants.js";
 import { badge, muted } from "./widgets.js";
 
 /** @typedef {import("./types.js").Purchase} Purchase */
@@ -14,8 +15,19 @@ export const ORDER_STATES = {
   cancelled: { label: "Cancelled", tone: "bad" },
 };
 
-/** @type {(order: Purchase) => HTMLElement} */
-export const orderStatus = ({ state }) => badge(ORDER_STATES[state]?.label ?? state, ORDER_STATES[state]?.tone);
+/** @type {(order: import("./types.js").Order) => import("./types.js").Child} */
+function shippingStatus({ to_ship, shipped }) {
+  if (to_ship?.length) return badge(shipped?.length ? "Partly shipped" : "To ship", "info");
+  return shipped?.length ? badge("Shipped") : null;
+}
+
+/** @type {(order: import("./types.js").Order) => HTMLElement} */
+export const orderStatus = (order) =>
+  h("span", {}, badge(ORDER_STATES[order.state]?.label ?? order.state, ORDER_STATES[order.state]?.tone), order.fulfilment && " ", shippingStatus(order));
+
+/** @type {(lines: import("./types.js").Units[] | undefined, number?: number) => number} Those of one item, or of all. */
+export const unitsIn = (lines = [], number = undefined) =>
+  lines.reduce((sum, line) => sum + (number === undefined || line.item_number === number ? line.quantity : 0), 0);
 
 /** @type {(id: string) => string} The end of an id, because ids made at about the same time begin alike. */
 export const shortId = (id) => `…${id.slice(-8)}`;
@@ -25,7 +37,7 @@ export const customerOf = ({ customer, erased }) => customer ?? muted(erased ? "
 
 /** @type {(purchase: Purchase) => string} "2 × Shirt and 3 more" */
 export const contents = ({ lines: [first, ...others] }) =>
-  `${count(first.quantity)} × ${first.title}${others.length ? ` and ${others.length} more` : ""}`;
+  `${count(first.quantity)} × ${fullTitle(first)}${others.length ? ` and ${others.length} more` : ""}`;
 
 /** @type {(order: import("./types.js").Order) => OrderLine[]} One line for each item, because returns count by item. */
 export function linesOf(order) {

@@ -10,7 +10,7 @@ let lastWrite = { revision: 0, at: 0 };
 
 /** @type {Record<string, (facts: any) => string>} */
 const MESSAGES = {
-  "upgrade-required": () => "This needs a finished upgrade (level 6). Ask whoever runs the store to run “catalogctl upgrade finish”.",
+  "upgrade-required": () => "This needs a finished upgrade. Ask whoever runs the store to run “catalogctl upgrade finish”.",
   "index-not-ready": ({ percent }) => `The store is indexing earlier orders: ${percent ?? 0}% done. This will appear when it has finished.`,
   "token-needed": () => "Sign in to do this.",
   "not-permitted": ({ right }) => `Your token lacks the right “${right}”. Sign in with another one.`,

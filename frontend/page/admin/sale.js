@@ -19,10 +19,10 @@ const openNow = (item) => openForm({
 });
 
 /** @type {(item: Item, list: WaitingList) => HTMLElement} */
-function status(item, { state, opens_at }) {
-  if (!item.on_sale) return badge("Not on sale: nobody can join", "warn");
+function status(item, { state, opens_at, waiting }) {
+  if (!item.on_sale) return badge(waiting || opens_at ? "Paused: the list is kept, and nobody can join" : "Not on sale: nobody can join", "warn");
   if (state === "drawing") return badge("Drawing places", "info");
-  if (state === "open") return item.tracked && item.on_hand === 0 ? badge("Sold out", "bad") : badge("Open", "good");
+  if (state === "open") return item.tracked && item.on_hand === (item.set_aside ?? 0) ? badge("Sold out", "bad") : badge("Open", "good");
   const seconds = Math.ceil((Date.parse(opens_at ?? "") - Date.now()) / 1000);
   return badge(seconds > 0 ? `Opens in ${duration(seconds)}` : "About to open", "info");
 }
@@ -31,7 +31,7 @@ function status(item, { state, opens_at }) {
 export function saleCard(latest, list) {
   const item = latest();
   const buttons = may("edit") && actions(
-    button("Set up", () => editSale(latest())),
+    button("Set up", () => editSale(latest(), list.waiting)),
     list.state === "scheduled" && button("Open now", () => openNow(latest()), "primary"));
   if (!list.opens_at && !list.opened_at && !list.joined && !item.per_customer) {
     return card("Limited sale", buttons, h("p", { class: "muted" }, "For a rush: an opening time with a fair draw, and a limit per customer."));

@@ -1,19 +1,31 @@
-//! An item's stock, and the forms to receive and count it.
+//! An item's stock, and the forms to receive, count and transfer it.
 
 import { count, h, many } from "../dom.js";
 import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
-import { checkField, reasonField, unitsField, valuesOf } from "./fields.js";
-import { actions, button, card, stats } from "./widgets.js";
+import { checkField, invalid, reasonField, selectField, unitsField, valuesOf } from "./fields.js";
+import { locationChoices, locationName, stockTable } from "./locations.js";
+import { shortId } from "./purchases.js";
+import { actions, button, card, stats, toast } from "./widgets.js";
+import { send } from "./writes.js";
 
 /** @typedef {import("./types.js").Item} Item */
+/** @typedef {import("./types.js").Location} Location */
 
 /** Keeps a barcode that is scanned into the wrong field from becoming a quantity. */
 const MAX_UNITS = 9_999_999;
 
-/** @param {Item} item */
-function receive(item) {
-  const fields = [unitsField("add_quantity", "Units received", { min: 1, max: MAX_UNITS, required: true }), reasonField("delivery 1042")];
+/** @type {(locations: Location[]) => import("./fields.js").Field[]} It has no default, because a wrong one would go unnoticed. */
+function locationFields(locations) {
+  if (locations.length === 0) return [];
+  const field = selectField("location", "Location", [["", "Choose…"], ...locationChoices(locations)]);
+  return [{ ...field, read: () => field.read() ?? invalid("Choose a location.") }];
+}
+
+/** @type {(item: Item, locations: Location[]) => void} */
+function receive(item, locations) {
+  const units = unitsField("add_quantity", "Units received", { min: 1, max: MAX_UNITS, required: true });
+  const fields = [...locationFields(locations), units, reasonField("delivery 1042")];
   openForm({
     title: "Receive stock",
     intro: `Adds units to “${item.title}”.`,
@@ -26,40 +38,91 @@ function receive(item) {
   });
 }
 
-/** @param {Item} item */
-function recount(item) {
-  let expected = item.on_hand;
+/** @type {(item: Item) => Promise<unknown>} */
+const startTracking = ({ item_number, title }) => send({ method: "PATCH", path: `/v1/items/${item_number}`, body: { tracked: true }, done: `“${title}” is tracked now.` })
+  .catch((error) => toast(`“${title}” is still not tracked: ${error.message}`));
+
+/** @type {(item: Item, locations: Location[]) => void} */
+function recount(item, locations) {
+  const member = item.on_shelf === undefined ? "on_hand" : "on_shelf";
+  /** @type {Record<string, number>} What the store had when the count began, by location. */
+  const expected = { "": item[member] ?? 0, ...Object.fromEntries((item.locations ?? []).map((row) => [row.location, row[member]])) };
+  let location = "";
   const endHolds = checkField("end_holds", "Release the newest holds until the rest fit", false);
   endHolds.element.hidden = true;
-  const fields = [unitsField("on_hand", "Units counted", { max: Math.max(MAX_UNITS, expected), required: true }), reasonField("water damage"), endHolds];
+  const track = checkField("tracked", "Track stock from now on", true, "It is not tracked now, so it never runs out, whatever you count.");
+  const units = unitsField(member, "Units counted", { max: Math.max(MAX_UNITS, expected[""]), required: true });
+  const fields = [...locationFields(locations), units, reasonField("water damage"), endHolds];
+  const what = member === "on_hand" ? `unsold units of “${item.title}”, including held ones` : `units of “${item.title}” on the shelf, including held ones and those to ship`;
   openForm({
     title: "Count stock",
-    intro: `Count all unsold units of “${item.title}”, including held ones. The store had ${count(expected)} when you began.`,
-    fields,
+    intro: `Count all ${what}. ${locations.length ? "Each location is counted by itself." : `The store had ${count(expected[""])} when you began.`}`,
+    fields: item.tracked ? fields : [...fields, track],
     submit: "Save count",
     write: () => {
       const values = valuesOf(fields);
-      const done = `Counted ${many(values.on_hand, "unit")} of “${item.title}”.`;
-      return { method: "PUT", path: `/v1/items/${item.item_number}/stock`, body: { ...values, if_on_hand: expected }, done };
+      location = values.location ?? "";
+      const remark = item.tracked || track.read() ? "" : " It is not tracked, so it still never runs out.";
+      const done = `Counted ${many(values[member], "unit")} of “${item.title}”${location && ` at ${locationName(locations, location)}`}.${remark}`;
+      return { method: "PUT", path: `/v1/items/${item.item_number}/stock`, body: { ...values, [`if_${member}`]: expected[location] ?? 0 }, done };
     },
+    onDone: () => !item.tracked && track.read() && startTracking(item),
     explain: ({ code, facts }) => {
       if (code === "below-held") {
         endHolds.element.hidden = false;
-        return `Not saved: customers hold ${many(facts.held, "unit")}, more than you counted. Count those too, or release holds.`;
+        const counted = member === "on_hand" ? "you counted" : "your count leaves after the units to ship";
+        return `Not saved: customers hold ${many(facts.held, "unit")}, more than ${counted}. Count those too, or release holds.`;
+      }
+      if (code === "below-committed") {
+        const orders = facts.orders?.length ? ` (orders ${facts.orders.map(shortId).join(", ")})` : "";
+        return `Not saved: you counted fewer than the ${many(facts.committed, "unit")} to ship${orders}. Record what has left, or take the missing units back from their orders.`;
       }
       if (code !== "stock-changed") return undefined;
-      const before = expected;
-      expected = facts.on_hand;
-      return `Not saved: the stock went from ${count(before)} to ${count(expected)} while you counted. Check your count, then save again.`;
+      const before = expected[location] ?? 0;
+      expected[location] = facts[member];
+      return `Not saved: the stock went from ${count(before)} to ${count(facts[member])} while you counted. Check your count, then save again.`;
     },
   });
 }
 
-/** @type {(latest: () => Item) => HTMLElement} */
-export function stockCard(latest) {
+/** @type {(item: Item, locations: Location[]) => void} */
+function transfer(item, locations) {
+  const choices = locationChoices(locations);
+  const source = item.locations?.find((row) => row.available > 0)?.location ?? choices[0][0];
+  const fields = [
+    selectField("from", "From", choices, source),
+    selectField("to", "To", choices, choices.find(([code]) => code !== source)?.[0]),
+    unitsField("quantity", "Units", { min: 1, max: MAX_UNITS, required: true }),
+    reasonField("van 3"),
+  ];
+  openForm({
+    title: "Transfer stock",
+    intro: `Moves free units of “${item.title}”. Held units and those to ship stay where they are.`,
+    fields,
+    submit: "Transfer",
+    write: () => {
+      const { quantity, ...route } = valuesOf(fields);
+      if (route.from === route.to) invalid("Choose two different locations.");
+      const done = `Moved ${many(quantity, "unit")} of “${item.title}” from ${locationName(locations, route.from)} to ${locationName(locations, route.to)}.`;
+      return { method: "POST", path: "/v1/transfers", body: { ...route, lines: [{ item_number: item.item_number, quantity }] }, done };
+    },
+    explain: ({ code, facts }) => (code === "below-zero" ? `Not saved: ${locationName(locations, facts.location)} has only ${many(facts.left, "free unit")}.` : undefined),
+  });
+}
+
+/** @type {(item: Item) => HTMLElement} */
+function totals({ on_hand, on_shelf, committed = 0, held, set_aside, quantity }) {
+  const first = on_shelf === undefined ? [["On hand", count(on_hand)]] : [["On shelf", count(on_shelf)], ["To ship", count(committed)]];
+  return stats(...first, ["Held", count(held)], ["Set aside", set_aside ? count(set_aside) : null], ["Available", count(quantity)]);
+}
+
+/** @type {(latest: () => Item, locations: Location[]) => HTMLElement} */
+export function stockCard(latest, locations) {
   const item = latest();
-  const buttons = may("edit") && actions(item.tracked && button("Receive", () => receive(latest())), button("Count", () => recount(latest())));
-  return card("Stock", buttons, item.tracked
-    ? stats(["On hand", count(item.on_hand)], ["Held", count(item.held)], ["Available", count(item.quantity)])
-    : h("p", { class: "muted" }, `Not tracked: this item never runs out. Customers hold ${many(item.held, "unit")}.`));
+  const form = (/** @type {string} */ label, /** @type {typeof receive} */ open) => button(label, () => open(latest(), locations));
+  const isSpread = item.tracked && locations.length > 0;
+  const buttons = may("edit") && actions(item.tracked && form("Receive", receive), form("Count", recount), isSpread && form("Transfer", transfer));
+  return card("Stock", buttons,
+    item.tracked ? totals(item) : h("p", { class: "muted" }, `Not tracked: this item never runs out. Customers hold ${many(item.held, "unit")}.`),
+    isSpread && stockTable(item, locations));
 }

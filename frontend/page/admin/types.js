@@ -9,6 +9,10 @@
  * @property {number} quantity the available units
  * @property {number} held
  * @property {number} on_hand
+ * @property {number} [committed] this and `on_shelf` in a shop with shipments
+ * @property {number} [on_shelf]
+ * @property {number} [set_aside] this and `locations` in a shop with locations
+ * @property {LocationStock[]} [locations]
  * @property {string} [sku]
  * @property {string} [barcode]
  * @property {string} [product]
@@ -20,13 +24,37 @@
  * @property {string} [opens_at]
  */
 
-/** @typedef {{item_number: number, title: string, quantity: number, unit_cost: number, sku?: string}} Line */
-/** @typedef {{id: string, lines: Line[], total: number, time: string, state: string, customer?: string, note?: string, erased?: boolean}} Purchase */
-/** @typedef {Purchase & {returned?: {item_number: number, quantity: number}[]}} Order */
+/**
+ * @typedef {object} Preview
+ * @property {string} [format]
+ * @property {{name: string, example: string}[]} columns
+ * @property {Record<string, number>} meanings
+ * @property {{line: number, detail: string}[]} errors
+ * @property {number} error_count
+ * @property {{condition: string, parameter: string, value: string}[]} choices
+ * @property {string[]} warnings
+ * @property {string[]} notes
+ * @property {string[]} image_origins
+ * @property {number} added
+ * @property {number} updated
+ * @property {number} kept
+ * @property {{line: number, action: string, title: string, detail: string}[]} rows
+ * @property {{method: string, path: string, body: any, lines: number[]}[]} requests
+ */
+
+/** @typedef {{location: string, available: number, held: number, on_hand: number, committed?: number, on_shelf?: number}} LocationStock */
+/** @typedef {{code: string, name: string, sells: string}} Location */
+/** @typedef {{item_number: number, quantity: number}} Units */
+/** @typedef {{location: string, quantity: number}} UnitsAt */
+
+/** @typedef {Units & {title: string, unit_cost: number, list_cost?: number, sku?: string, options?: Record<string, string>, from?: UnitsAt[]}} Line */
+/** @typedef {{id: string, lines: Line[], total: number, currency?: string, time: string, state: string, customer?: string, note?: string, reference?: string, erased?: boolean}} Purchase */
+/** @typedef {Purchase & {returned?: Units[], fulfilment?: string, shipped?: Units[], to_ship?: (Units & UnitsAt)[], references?: string[]}} Order */
 /** @typedef {Purchase & {seconds_left: number, position?: number}} Hold */
 
-/** @typedef {{item_number: number, quantity: number, on_hand_change: number, unit_cost: number, previous_unit_cost?: number}} Movement */
-/** @typedef {{cursor: string, time: string, kind: string, order?: string, by?: string, reason?: string, lines: Movement[]}} Entry */
+/** @typedef {{location: string, on_hand_change: number}} ChangeAt */
+/** @typedef {Units & {on_hand_change: number, unit_cost: number, previous_unit_cost?: number, currency?: string, locations?: ChangeAt[]}} Movement */
+/** @typedef {{cursor: string, time: string, kind: string, order?: string, by?: string, reason?: string, reference?: string, currency?: string, lines: Movement[]}} Entry */
 
 /** @typedef {Record<"sold" | "returned" | "net", {units: number, amount: number}>} Sales */
 /** @typedef {Sales & {day: string}} DaySales */

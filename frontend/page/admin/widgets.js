@@ -1,6 +1,7 @@
 //! The elements that the admin's pages are made of.
 
 import { h, setText, singleClick } from "../dom.js";
+import { fullTitle } from "../variants.js";
 import { withQuery } from "./requests.js";
 
 /** @typedef {import("./types.js").Child} Child */
@@ -15,6 +16,9 @@ export const link = (text, path, query) => h("a", { href: address(path, query) }
 
 /** @type {(item: {item_number: number, title?: string}) => HTMLElement} */
 export const itemLink = ({ item_number, title }) => link(title?.trim() || `Item #${item_number}`, `items/${item_number}`);
+
+/** @type {(line: {item_number: number, title?: string, options?: Record<string, string>}) => HTMLElement} With the options of a variant. */
+export const variantLink = ({ item_number, title = "", options }) => itemLink({ item_number, title: fullTitle({ title, options }) });
 
 /** @type {(label: string, onClick: () => unknown, style?: string) => HTMLElement} */
 export const button = (label, onClick, style) =>
@@ -51,8 +55,8 @@ export const stats = (...pairs) => definitions("stats", pairs);
 
 /**
  * @template T
- * @typedef {[heading: string, cell: (row: T) => Child | Child[], style?: string]} Column
- * Styles: `number` aligns right, `text` may wrap, `clip` is cut to one line, `extra` is left out on phones.
+ * @typedef {[heading: string | HTMLElement, cell: (row: T) => Child | Child[], style?: string]} Column
+ * Styles: `number` aligns right, `text` may wrap, `stretch` takes the spare width, `clip` is cut to one line, `extra` is left out on phones, `wide` on tablets too.
  */
 
 /**

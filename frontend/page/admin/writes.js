@@ -13,7 +13,7 @@ import { button, toast } from "./widgets.js";
 
 const STORAGE_KEY = "admin-writes";
 /** The store remembers keys for 24 hours. A later retry could take effect twice. */
-const RETRY_WITHIN_MS = 23 * 3_600_000;
+export const RETRY_WITHIN_MS = 23 * 3_600_000;
 const RETRIES = 3;
 /** These refusals say nothing about earlier attempts. */
 const NOT_FINAL = ["token-needed", "not-permitted", "upgrade-required"];
@@ -56,8 +56,11 @@ function draw() {
     button("Dismiss", () => forgetUnconfirmed(key)))));
 }
 
-/** @type {(entry: Pending) => Promise<any>} */
-async function attempt({ write: { method, path, body }, key }) {
+/** @type {(problem: Problem) => boolean} Whether an earlier attempt may have taken effect all the same. */
+export const isUncertain = ({ isTransient, code }) => isTransient || NOT_FINAL.includes(code);
+
+/** @type {(write: Omit<Write, "done">, key: string) => Promise<any>} Sends once. Throws a `Problem`. */
+export async function attempt({ method, path, body }, key) {
   for (;;) {
     const answer = await tryOnce(path, { method, body, key }).catch((error) => (error instanceof TokenNeeded ? error : null));
     if (answer instanceof TokenNeeded) {
@@ -86,7 +89,7 @@ export async function send(write) {
   try {
     const data = await retrying(RETRIES, () => {
       attempts += 1;
-      return attempt(entry);
+      return attempt(write, entry.key);
     });
     forgetUnconfirmed(entry.key);
     toast(write.done);

@@ -17,7 +17,7 @@ use http_api::{
 use hyper::{StatusCode, header::CONTENT_TYPE};
 use tokio::time::Instant;
 
-use super::{cluster, health, journal, openapi, watch};
+use super::{cluster, export, health, import, journal, openapi, watch};
 use crate::{
     cache::{
         entries::CacheKey,
@@ -79,6 +79,14 @@ impl Backend for Front {
         Box::pin(self.upstream.bulk.render(rows, deadline, work))
     }
 
+    fn webhook_refusal(&self, url: &str) -> Option<String> {
+        cluster_config::webhooks::Guard::of(&self.layout).target(url).err()
+    }
+
+    fn image_origins(&self) -> &[String] {
+        &self.layout.image_origins
+    }
+
     fn local(self: Arc<Self>, endpoint: LocalEndpoint, call: Call) -> BoxFuture<'static, Handled> {
         Box::pin(async move {
             match endpoint {
@@ -93,6 +101,8 @@ impl Backend for Front {
                 LocalEndpoint::Journal => journal::stream(self, call).await,
                 LocalEndpoint::Cluster => cluster::answer(&self, &call),
                 LocalEndpoint::OpenApi => Ok(openapi::document(call.if_none_match().as_deref())),
+                LocalEndpoint::Preview => import::preview(&self, call).await,
+                LocalEndpoint::Export => export::download(self, &call).await,
                 LocalEndpoint::Status => Err(Refused::not_found()),
             }
         })

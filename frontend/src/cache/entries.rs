@@ -19,6 +19,7 @@
 //! * The answer for a SKU has the tag of the item that it shows: no other item can get the SKU unless that one changes. An
 //!   empty answer has the tag of the list. Both are compared at each lookup, like pages, but not hidden, so they stay
 //!   cached while other items sell. Instead, an outcome beyond `applied` leaves a tombstone for each SKU that it names.
+//! * The answer for several SKUs has the tags of all their items, or that of the list if it lacks one.
 
 use std::{hash::BuildHasher, num::NonZeroUsize, sync::Arc};
 
@@ -48,7 +49,12 @@ pub enum CacheKey {
     Page(Arc<ItemQuery>),
     /// `/v1/items?sku=`
     Sku(Box<str>),
+    /// `/v1/items?sku=&sku=`
+    Skus(Arc<ItemQuery>),
 }
+
+/// The items that the answer for SKUs shows, if it has one for each.
+pub type Owners = Option<Arc<[ItemNumber]>>;
 
 /// The limits of the cache.
 #[derive(Debug, Clone, Copy)]
@@ -77,8 +83,7 @@ struct Tombstones(Box<[Revision]>);
 #[derive(Debug)]
 struct Entry<V> {
     revision: Revision,
-    /// The item that the answer for a SKU shows.
-    owner: Option<ItemNumber>,
+    owners: Owners,
     weight: usize,
     value: V,
 }
@@ -145,8 +150,10 @@ impl<V: Clone> Cache<V> {
             self.pages.promote(key);
         }
         let entry = self.entries.get(key)?;
-        let (revision, owner, value) = (entry.revision, entry.owner, entry.value.clone());
-        if matches!(key, CacheKey::Sku(_)) && revision < self.last_invalidation(key, owner) {
+        let (revision, owners, value) = (entry.revision, entry.owners.clone(), entry.value.clone());
+        if matches!(key, CacheKey::Sku(_) | CacheKey::Skus(_))
+            && revision < self.last_invalidation(key, owners.as_deref())
+        {
             self.counts.invalidations += u64::from(self.drop_entry(key));
             return None;
         }
@@ -156,19 +163,22 @@ impl<V: Clone> Cache<V> {
     /// Caches `value`, which was read at `revision`. Returns whether it was accepted. It is refused if the key was
     /// invalidated at a later revision, may have been, or may be by a change that has not been applied yet.
     pub fn fill(&mut self, key: CacheKey, revision: Revision, weight: usize, value: V) -> bool {
-        self.fill_with_owner(key, None, revision, weight, value)
+        self.fill_with_owners(key, None, revision, weight, value)
     }
 
-    /// As [`Cache::fill`]. `owner` is the item that the answer for a SKU shows.
-    pub fn fill_with_owner(
+    /// As [`Cache::fill`]. The answer for SKUs depends only on its `owners`.
+    pub fn fill_with_owners(
         &mut self,
         key: CacheKey,
-        owner: Option<ItemNumber>,
+        owners: Owners,
         revision: Revision,
         weight: usize,
         value: V,
     ) -> bool {
-        if revision > self.applied || revision < self.last_invalidation(&key, owner) || weight > self.max_weight {
+        if revision > self.applied
+            || revision < self.last_invalidation(&key, owners.as_deref())
+            || weight > self.max_weight
+        {
             self.counts.refused += 1;
             return false;
         }
@@ -188,7 +198,7 @@ impl<V: Clone> Cache<V> {
             self.counts.evictions += 1;
         }
         self.weight += weight;
-        self.entries.put(key, Entry { revision, owner, weight, value });
+        self.entries.put(key, Entry { revision, owners, weight, value });
         true
     }
 
@@ -291,15 +301,20 @@ impl<V: Clone> Cache<V> {
         }
     }
 
-    fn last_invalidation(&self, key: &CacheKey, owner: Option<ItemNumber>) -> Revision {
+    fn last_invalidation(&self, key: &CacheKey, owners: Option<&[ItemNumber]>) -> Revision {
+        let shown = || {
+            owners.map_or(self.list, |items| {
+                items.iter().map(|item| self.tombstones.of(Tag::Item(*item))).fold(0, u64::max)
+            })
+        };
         let noted = match key {
             CacheKey::Lookup(n) | CacheKey::Quantity(n) | CacheKey::V1Item(n) | CacheKey::WaitingList(n) => {
                 self.tombstones.of(Tag::Item(*n))
             }
             CacheKey::List => self.list,
-            CacheKey::Sku(sku) => {
-                let shown = owner.map_or(self.list, |item| self.tombstones.of(Tag::Item(item)));
-                shown.max(self.tombstones.of(Tag::Sku(sku)))
+            CacheKey::Sku(sku) => shown().max(self.tombstones.of(Tag::Sku(sku))),
+            CacheKey::Skus(query) => {
+                query.skus.iter().flatten().map(|sku| self.tombstones.of(Tag::Sku(sku))).fold(shown(), u64::max)
             }
             CacheKey::Search(topic) => self.tombstones.of(Tag::Topic(topic)),
             CacheKey::Page(page) => {

@@ -94,7 +94,7 @@ impl Upstream {
                 let index = catalog.read_index(deadline).await?;
                 // The index of another Raft group proves nothing about entries of this one.
                 if catalog.group() != group {
-                    let why = "the cluster was reset or restored: try again";
+                    let why = "the cluster was reset or restored";
                     return Err(client::Error::Refused(Refusal::Unavailable(why.to_owned())));
                 }
                 Ok(vec![index; waiting.len()])
@@ -235,6 +235,9 @@ impl Upstream {
     /// Reads a key from a replica. Waits until the stream of changes is as far, and caches the value.
     async fn fetch(&self, key: CacheKey, at: Revision, deadline: Instant) -> Result<CachedValue, Refusal> {
         let answer = self.call(&view_of(&key), at, deadline).await?;
+        if answer.data == v2::Data::UpgradeRequired {
+            return Err(Refusal::Unavailable("this query needs replicas of a later version".to_owned()));
+        }
         let served_by = self.catalog.name_of(answer.replica);
         let header = HeaderValue::from_str(served_by).unwrap_or(HeaderValue::from_static(""));
         let rows = if let v2::Data::Items { items, .. } = &answer.data { items.len() } else { 1 };

@@ -25,9 +25,10 @@ pub fn revealed_items(named: Vec<ItemNumber>, outcome: &Outcome) -> Vec<ItemNumb
 }
 
 /// Whether an outcome reveals a change of items that neither it nor its command names: the units of a hold are back in
-/// stock, or sold.
+/// stock, or sold, or further lines are short.
 pub fn hides_items(outcome: &Outcome) -> bool {
-    matches!(facts(outcome).reveals, Reveals::Unnamed)
+    let has_short_lines = matches!(outcome, Outcome::Annotated(annotated) if !annotated.notes.short.is_empty());
+    has_short_lines || matches!(facts(outcome).reveals, Reveals::Unnamed)
 }
 
 /// Whether a command may change items whose numbers or SKUs its outcome will not name: those of a hold that it replaces, or
@@ -37,7 +38,8 @@ pub fn changes_unnamed(action: &Action) -> bool {
         Action::Hold(hold) => hold.replaces.is_some(),
         Action::ImportItems { items, .. } => items.iter().any(|row| row.profile.is_some()),
         Action::CountStock(count) => count.rows.iter().any(|row| row.sku.is_some()),
-        _ => false,
+        Action::Transfer(transfer) => !transfer.sku_lines.is_empty(),
+        _ => action.item_sku().is_some(),
     }
 }
 
@@ -46,6 +48,8 @@ pub fn skus_in(action: &Action) -> Vec<Arc<str>> {
     let lines = match action {
         Action::Buy(purchase) | Action::Hold(NewHold { purchase, .. }) => &purchase.sku_lines,
         Action::Return(units) => &units.sku_lines,
+        Action::Ship(shipment) => &shipment.sku_lines,
+        Action::Transfer(transfer) => &transfer.sku_lines,
         _ => return Vec::new(),
     };
     lines.iter().map(|line| line.sku.clone()).collect()
@@ -57,7 +61,7 @@ pub fn revealed_skus(mut named: Vec<Arc<str>>, outcome: &Outcome) -> Vec<Arc<str
         Outcome::Added(item) | Outcome::Changed(item) => {
             named.extend(item.profile.as_ref().and_then(|profile| profile.sku.clone()))
         }
-        Outcome::Placed(order) | Outcome::Returned(order) => {
+        Outcome::Placed(order) | Outcome::Returned(order) | Outcome::Shipped(order) => {
             named.extend(order.skus.iter().map(|(_, sku)| sku.clone()))
         }
         Outcome::Held(hold) => named.extend(hold.skus.iter().map(|(_, sku)| sku.clone())),
@@ -81,7 +85,13 @@ pub fn items_in(action: &Action) -> Vec<ItemNumber> {
         Action::Buy(purchase) => purchase.lines.iter().map(|line| line.item_number).collect(),
         Action::Hold(hold) => hold.purchase.lines.iter().map(|line| line.item_number).collect(),
         Action::Return(units) => units.lines.iter().map(|line| line.item_number).collect(),
-        Action::BuyHold { .. }
+        Action::Transfer(transfer) => transfer.lines.iter().map(|line| line.item_number).collect(),
+        Action::Ship(_)
+        | Action::ChangeLocation(_)
+        | Action::ChangeWebhook(_)
+        | Action::ReportWebhook(_)
+        | Action::BuyHold { .. }
+        | Action::BuyHoldAhead(_)
         | Action::ExtendHold { .. }
         | Action::ReleaseHold { .. }
         | Action::Cancel(_)

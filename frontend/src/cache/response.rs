@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use catalog_model::{
-    Item, ItemNumber, Revision, protocol,
+    Item, Revision, protocol,
     v2::{Data, ItemDetails, ItemQuery, ReadScope},
 };
 use http_api::{compat, items, selling};
 use hyper::{StatusCode, header::HeaderValue};
 use server_kit::bulk::SHORT_PAGE;
 
-use crate::cache::entries::CacheKey;
+use crate::cache::entries::{CacheKey, Owners};
 
 /// Lists of more items than this are streamed and not cached.
 pub const MAX_CACHED_ITEMS: usize = 10_000;
@@ -29,8 +29,8 @@ pub struct CachedResponse {
     pub served_by: HeaderValue,
     /// `ETag`, of an item or its waiting list on `/v1`.
     pub etag: Option<HeaderValue>,
-    /// The item that the answer for a SKU shows.
-    pub owner: Option<ItemNumber>,
+    /// See [`Owners`].
+    pub owners: Owners,
 }
 
 /// The value of a key.
@@ -77,10 +77,10 @@ impl CachedValue {
         }
     }
 
-    /// See [`CachedResponse::owner`].
-    pub fn owner(&self) -> Option<ItemNumber> {
+    /// See [`Owners`].
+    pub fn owners(&self) -> Owners {
         match self {
-            Self::Response(response) => response.owner,
+            Self::Response(response) => response.owners.clone(),
             Self::TooLong => None,
         }
     }
@@ -111,18 +111,38 @@ impl CachedValue {
             (CacheKey::Search(_), Data::Items { items, .. }) => {
                 (compat::search_body(items.iter().map(row)), None, StatusCode::OK)
             }
-            (CacheKey::Page(_) | CacheKey::Sku(_), Data::Items { items, more }) => {
-                (items::page_json(items, *more, revision), None, StatusCode::OK)
+            (CacheKey::Page(query) | CacheKey::Skus(query), Data::Items { items, more }) => {
+                (items::page_json(items, query.sort, *more, revision), None, StatusCode::OK)
+            }
+            (CacheKey::Sku(_), Data::Items { items, more }) => {
+                (items::page_json(items, None, *more, revision), None, StatusCode::OK)
             }
             _ => return None,
         };
         let revision = HeaderValue::from(revision);
-        let owner = match (key, data) {
-            (CacheKey::Sku(_), Data::Items { items, .. }) => items.first().map(|details| details.item.item_number),
+        let owners = match data {
+            Data::Items { items, .. } if !items.is_empty() && items.len() == skus_in(key) => {
+                Some(items.iter().map(|details| details.item.item_number).collect())
+            }
             _ => None,
         };
-        Some(Self::Response(Arc::new(CachedResponse { status, body, revision, served_by, etag, owner })))
+        Some(Self::Response(Arc::new(CachedResponse { status, body, revision, served_by, etag, owners })))
     }
+}
+
+/// How many SKUs a key asks for.
+fn skus_in(key: &CacheKey) -> usize {
+    match key {
+        CacheKey::Sku(_) => 1,
+        CacheKey::Skus(query) => query.skus.as_ref().map_or(0, Vec::len),
+        _ => 0,
+    }
+}
+
+/// The bytes of a key that can be larger than its answer.
+pub fn key_weight(key: &CacheKey) -> usize {
+    let CacheKey::Skus(query) = key else { return 0 };
+    query.skus.iter().flatten().map(|sku| sku.len() + 32).sum()
 }
 
 fn row(details: &ItemDetails) -> &Item {
@@ -148,7 +168,7 @@ pub fn view_of(key: &CacheKey) -> ReadScope {
         CacheKey::WaitingList(n) => ReadScope::WaitingList(*n),
         CacheKey::List => list(None),
         CacheKey::Search(topic) => list(Some(topic.to_string())),
-        CacheKey::Page(page) => ReadScope::Items(ItemQuery::clone(page)),
+        CacheKey::Page(page) | CacheKey::Skus(page) => ReadScope::Items(ItemQuery::clone(page)),
         CacheKey::Sku(sku) => {
             let mut query = ItemQuery::new(None, None, None, Some(1));
             query.sku = Some(sku.to_string());
@@ -165,6 +185,10 @@ pub fn page_key(mut page: ItemQuery) -> Option<CacheKey> {
             return Some(CacheKey::Sku(sku.into()));
         }
         page.sku = Some(sku);
+    }
+    // Whether a word is corrected depends on all items.
+    if page.skus.is_some() && !page.fuzzy && page.numbers.is_none() && !page.with_stock && page.max_quantity.is_none() {
+        return Some(CacheKey::Skus(Arc::new(page)));
     }
     let rows = page.numbers.as_ref().map_or(0, Vec::len).max(page.limit? as usize);
     // Any sale can add an item to a page with `max_quantity`.

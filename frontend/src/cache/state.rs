@@ -19,7 +19,7 @@ use tokio::{
 use crate::cache::{
     coherence::{Coherence, Decision, Micros},
     entries::{Bounds, Cache, CacheKey, Counts},
-    response::CachedValue,
+    response::{CachedValue, key_weight},
 };
 
 /// How long an answer waits for the stream to reach its revision. Bookmarks come five times as often, so a slower
@@ -171,7 +171,7 @@ impl State {
         let (value, position) =
             self.cache().and_then(|mut cache| Some((cache.get(key)?, self.coherence.position())))?;
         Some(match (key, value) {
-            (CacheKey::Page(_) | CacheKey::Sku(_), CachedValue::Response(page)) => {
+            (CacheKey::Page(_) | CacheKey::Sku(_) | CacheKey::Skus(_), CachedValue::Response(page)) => {
                 CachedValue::Response(page.page_at(position))
             }
             (_, value) => value,
@@ -229,7 +229,8 @@ impl State {
     /// Caches a value that was read at `revision`, unless it has been invalidated since.
     pub fn fill(&self, key: CacheKey, revision: Revision, value: CachedValue) {
         if let Some(mut cache) = self.cache() {
-            cache.fill_with_owner(key, value.owner(), revision, value.weight(), value);
+            let weight = value.weight() + key_weight(&key);
+            cache.fill_with_owners(key, value.owners(), revision, weight, value);
         }
     }
 

@@ -92,7 +92,10 @@ async fn nulls_are_accepted_where_described() {
         let mut places = Vec::new();
         members("", &media["example"], &mut places);
         assert!(!places.is_empty());
-        for place in places {
+        // Only its description says that a count needs `on_hand`, `on_shelf` or `add_quantity`.
+        for place in
+            places.into_iter().filter(|place| !place.ends_with("/on_hand") && !place.ends_with("/1/add_quantity"))
+        {
             let mut body = media["example"].clone();
             *body.pointer_mut(&place).unwrap() = Value::Null;
             let (method, text) = (method.to_uppercase().parse().unwrap(), body.to_string());

@@ -44,6 +44,15 @@ impl Described {
         }
     }
 
+    /// Makes the subscription that the examples name. The fake catalog sends nothing.
+    pub async fn subscribe_example(&self) -> String {
+        let place = self.example("/v1/webhooks/{id}");
+        let request = format!("POST /v1/webhooks {}", place.rsplit('/').next().unwrap());
+        let body = serde_json::json!({"url": "https://erp.example/hook", "types": ["*"]});
+        assert_eq!(self.expect(&request, body, 201, Value::Null).await.header("location"), place);
+        place
+    }
+
     /// Path, method and description of all operations.
     pub fn operations(&self) -> Vec<(&String, Method, &Value)> {
         let mut all = Vec::new();

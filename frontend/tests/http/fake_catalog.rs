@@ -13,8 +13,8 @@ use catalog_model::{
     encoding::{decode, encode},
     protocol::{self, CHUNK, Envelope, ReadAt, Refusal, Status, WATCH, WatchFrame, WatchFrom},
     v2::{
-        self, Action, Answer, Command, Data, ItemDetails, NewItem, ReadScope, Request, Response, Submitted,
-        legacy::ResponseForm,
+        self, Action, Answer, Attempt, Command, Data, ItemDetails, NewItem, ReadScope, Request, Response, Submitted,
+        WebhookProgress, legacy::ResponseForm,
     },
     wire::{NEWEST_LEVEL, ResponseEncoding},
 };
@@ -157,7 +157,9 @@ impl FakeCatalog {
             }
             Request::Submit { commands, .. } => {
                 self.until(|state| state.quorum).await;
-                vec![Response::Submitted(Submitted { leader: 1, answers: self.with(|state| state.apply(commands)) })]
+                let answers = self.with(|state| state.apply(commands));
+                self.with(CatalogState::answer_webhook_tests);
+                vec![Response::Submitted(Submitted { leader: 1, answers })]
             }
             // The Raft group never changes.
             Request::Control(_) => vec![],
@@ -218,7 +220,7 @@ impl FakeCatalog {
                     catalog.until(|state| state.quorum).await;
                     let answers = catalog.with(|state| state.apply(batch.commands));
                     let answers = answers.into_iter().map(|answer| Ok(Placed { leader: 1, answer })).collect();
-                    Ok(hyper::Response::new(Full::new(batch.encoding.encode(answers).into())))
+                    Ok(hyper::Response::new(Full::new(batch.encoding.for_level(NEWEST_LEVEL).encode(answers).into())))
                 }
             });
             tokio::spawn(http1::Builder::new().serve_connection(TokioIo::new(stream), service));
@@ -252,7 +254,21 @@ impl CatalogState {
         let applied = self.store.submit(self.time_ms, commands);
         self.revision = self.store.catalogue().applied();
         self.events.extend(applied.event.map(|event| decode::<Event>(&event.encoded).unwrap()));
-        applied.answers
+        let mut answers = applied.answers;
+        applied.notes.into_iter().for_each(|(at, notes)| answers[at].outcome.annotate(notes));
+        answers
+    }
+
+    /// Reports on the test events that were asked for, as a leader whose receivers answer 204.
+    fn answer_webhook_tests(&mut self) {
+        let Data::Webhooks(webhooks) = self.store.read(&ReadScope::Webhooks) else { unreachable!() };
+        for webhook in webhooks {
+            let Some((asked, None)) = webhook.test else { continue };
+            let mut report =
+                WebhookProgress::new(webhook.id, webhook.epoch, webhook.version, webhook.position, webhook.health);
+            report.test = Some((asked, Attempt { at_ms: self.time_ms, status: Some(204), error: None }));
+            self.apply(vec![command(Action::ReportWebhook(Box::new(report)))]);
+        }
     }
 
     fn changes_after(&self, prev: Revision) -> WatchFrame {

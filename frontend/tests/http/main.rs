@@ -7,6 +7,7 @@ mod described;
 mod editing;
 mod fake_catalog;
 mod form;
+mod integration;
 mod journal;
 mod openapi;
 mod page;

@@ -112,10 +112,17 @@ async fn the_described_bodies_are_accepted() {
     let document = &described.document;
     let mut bodies = 0;
     for (path, method, operation) in described.operations() {
-        let Some(body) = operation.get("requestBody") else { continue };
+        let Some(body) = operation.get("requestBody").filter(|body| body["content"]["application/json"].is_object())
+        else {
+            continue;
+        };
         // Each example must work on a new store.
         let described = Described::open("").await;
-        if path.contains("{id}") {
+        described.frontend.json(Method::PUT, "/v1/locations/berlin", "{}").await;
+        if path.starts_with("/v1/webhooks/") {
+            described.subscribe_example().await;
+        } else if path.contains("{id}") {
+            described.frontend.json(Method::PATCH, "/v1/shop", r#"{"shipments": true}"#).await;
             described.sell_examples().await;
         }
         let (media, place) = (&body["content"]["application/json"], described.example(path));
@@ -139,10 +146,16 @@ async fn the_described_bodies_are_accepted() {
             let mut named: BTreeSet<&str> = refused.body.split('`').skip(1).step_by(2).collect();
             assert!(named.remove("foreign"), "{refused:?}");
             assert_eq!(named, properties.keys().map(String::as_str).collect(), "{path} {at}: {refused:?}");
-            // A line has either a number or a SKU. Only its description says so: `oneOf` would split the generated model.
+            // A line has either a number or a SKU, and a count one of two figures. Only their descriptions say so: `oneOf` would
+            // split the generated model.
             let is_line = properties.contains_key("sku") && !properties.contains_key("title");
-            for name in properties.keys().filter(|name| !is_line || !["sku", "item_number"].contains(&name.as_str())) {
-                let without = changed(&|object| drop(object.remove(name).expect("the example has all members")));
+            let is_either = |name: &str| {
+                ["on_hand", "on_shelf", "add_quantity"].contains(&name)
+                    || is_line && ["sku", "item_number"].contains(&name)
+            };
+            for name in properties.keys().filter(|name| !is_either(name)) {
+                let without =
+                    changed(&|object| drop(object.remove(name).unwrap_or_else(|| panic!("{path} lacks {name}"))));
                 let is_required =
                     schema["required"].as_array().is_some_and(|names| names.contains(&name.as_str().into()));
                 let reply = send(&without).await;
@@ -152,7 +165,7 @@ async fn the_described_bodies_are_accepted() {
         }
         bodies += 1;
     }
-    assert_eq!(bodies, 13);
+    assert_eq!(bodies, 19);
 }
 
 #[tokio::test]
@@ -169,6 +182,10 @@ async fn answers_have_the_described_form() {
         ("/v1/journal", "/v1/journal"),
         ("/v1/sales", "/v1/sales"),
         ("/v1/access", "/v1/access"),
+        ("/v1/items:changes", "/v1/items:changes"),
+        ("/v1/items:summary", "/v1/items:summary"),
+        ("/v1/items:export", "/v1/items:export"),
+        ("/problems/{code}", "/problems/out-of-stock"),
         ("/livez", "/livez"),
         ("/readyz", "/readyz"),
         ("/metrics", "/metrics"),
@@ -210,6 +227,12 @@ async fn answers_have_the_described_form() {
     while changes.next("change").await["changes"][0]["type"] != "withdrawn" {}
 
     described.json(200, Method::PATCH, "/v1/shop", "/v1/shop", &json!({"currency": "EUR"})).await;
+    let preview = "/v1/items:preview";
+    for file in
+        ["sku,title,price,stock\nA,Mug,1.50,3\n", "sku,title,price\nA,Mug,x\n", "sku,title,price,left\nA,Mug,1,3\n"]
+    {
+        described.send(200, Method::POST, preview, frontend.request(Method::POST, preview).body(file)).await;
+    }
     let erase = "/v1/customers:erase";
     described.json(200, Method::POST, erase, erase, &json!({"customer": "ada"})).await;
     described.json(422, Method::POST, erase, erase, &json!({"customer": ""})).await;
@@ -279,6 +302,46 @@ async fn answers_have_the_described_form() {
     assert_eq!(value(&bought.body)["order"], value(&held.body)["id"]);
     let held = described.json(201, Method::POST, holds, holds, &json!({"lines": line(3, 1)})).await;
     described.send(204, Method::DELETE, hold, frontend.request(Method::DELETE, held.header("location"))).await;
+
+    let (location, ship) = ("/v1/locations/{code}", "/v1/orders/{id}/shipments");
+    described.json(200, Method::PATCH, "/v1/shop", "/v1/shop", &json!({"shipments": true})).await;
+    for place in ["/v1/locations/berlin", "/v1/locations/spare"] {
+        described.json(200, Method::PUT, location, place, &json!({"sells": "when-named"})).await;
+    }
+    let moved = json!({"from": "main", "to": "berlin", "lines": line(1, 5)});
+    for status in [200, 409] {
+        described.json(status, Method::POST, "/v1/transfers", "/v1/transfers", &moved).await;
+    }
+    for (status, code) in [(204, "spare"), (404, "spare"), (409, "berlin")] {
+        let request = frontend.request(Method::DELETE, &format!("/v1/locations/{code}"));
+        described.send(status, Method::DELETE, location, request).await;
+    }
+    let placed = described.json(201, Method::POST, orders, orders, &json!({"lines": line(1, 2)})).await;
+    for (status, on_shelf) in [(409, 1), (200, 2)] {
+        let count = json!({"on_shelf": on_shelf, "location": "main"});
+        described.json(status, Method::PUT, "/v1/items/{n}/stock", "/v1/items/1/stock", &count).await;
+    }
+    for status in [200, 409] {
+        let place = format!("{}/shipments", placed.header("location"));
+        described.json(status, Method::POST, ship, &place, &json!({"reference": "1Z"})).await;
+    }
+    for place in ["/v1/locations", "/v1/journal?location=main", "/v1/items?stock=true&location=berlin"] {
+        described.get(200, place.split('?').next().unwrap(), place).await;
+    }
+
+    let webhook = described.subscribe_example().await;
+    for (request, body, status) in [
+        ("GET /v1/webhooks".to_owned(), Value::Null, 200),
+        (format!("GET {webhook}"), Value::Null, 200),
+        (format!("PATCH {webhook}"), json!({"paused": true}), 200),
+        (format!("POST {webhook}/seek"), json!({"after": "start"}), 200),
+        (format!("POST {webhook}/rotate"), Value::Null, 200),
+        (format!("POST {webhook}/test"), Value::Null, 200),
+        (format!("DELETE {webhook}"), Value::Null, 204),
+        (format!("DELETE {webhook}"), Value::Null, 404),
+    ] {
+        described.expect(&request, body, status, Value::Null).await;
+    }
 
     let mut cluster = described.stream("/v1/cluster", "/v1/cluster").await;
     while cluster.next("cluster").await["samples"].as_array().unwrap().is_empty() {}

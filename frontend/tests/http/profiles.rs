@@ -97,7 +97,7 @@ async fn lists_filter_by_identifiers_and_leave_out_what_is_not_on_sale() {
         shop.expect(request, json!({"lines": [{"sku": "B", "quantity": 1}]}), 409, refusal).await;
     }
     assert_eq!(shop.frontend.get("/buy/3").await.body, r#""Item is unavailable.""#);
-    for query in ["sku=", "sku=B&sku=B", "numbers=", "numbers=1,,2", "numbers=0", "on_sale=all"] {
+    for query in ["sku=", "sku=B&sku=", "barcode=7&barcode=7", "numbers=", "numbers=1,,2", "numbers=0", "on_sale=all"] {
         shop.expect(&format!("GET /v1/items?{query}"), NONE, 400, NONE).await;
     }
 }
@@ -152,7 +152,10 @@ async fn the_shop_has_a_name_and_a_currency_and_no_cost_is_converted() {
     for (wrong, status) in [(json!({"currency": "ABC"}), 422), (json!({"name": ""}), 422), (json!({}), 400)] {
         shop.expect(change, wrong, status, NONE).await;
     }
-    assert_eq!(shop.expect(change, json!({"name": null, "currency": null}), 200, NONE).await.body, "{}");
+    assert_eq!(
+        shop.expect(change, json!({"name": null, "currency": null}), 200, NONE).await.body,
+        r#"{"former_currencies":{"EUR":2,"JPY":0,"KWD":3}}"#
+    );
 }
 
 #[tokio::test]

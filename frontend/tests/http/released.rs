@@ -27,6 +27,10 @@ fn facts(document: &Document) -> Vec<String> {
                     parameter["required"] == true
                 );
                 facts.schema(&at, &parameter["schema"]);
+                // A query parameter that can be repeated can also be given once.
+                if let Some(one) = parameter["schema"].get("items").filter(|_| parameter["explode"] != false) {
+                    facts.schema(&at, one);
+                }
             }
             let body = &operation["requestBody"];
             facts.content(&format!("{at} body required={}", body["required"] == true), body);
@@ -68,7 +72,8 @@ impl Facts<'_> {
         }
         let kinds = elements(&schema["type"]).chain([&schema["type"]]).filter(|kind| kind.is_string());
         self.lines.extend(kinds.map(|kind| format!("{at} may be of type {kind}")));
-        let values = elements(&schema["enum"]).chain(schema.get("const").filter(|value| value.is_string()));
+        let listed = elements(&schema["enum"]).chain(elements(&schema["x-extensible-enum"]));
+        let values = listed.chain(schema.get("const").filter(|value| value.is_string()));
         self.lines.extend(values.map(|value| format!("{at} may be {value}")));
         for (name, member) in members(&schema["properties"]) {
             let is_required = elements(&schema["required"]).any(|required| required == name);

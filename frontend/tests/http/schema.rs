@@ -1,5 +1,5 @@
 //! Checks values against the schemas of an OpenAPI document. It is stricter than JSON Schema: a member without a schema
-//! is an error.
+//! is an error, and so is a value that an open enum does not list.
 
 use serde_json::{Value, json};
 
@@ -35,6 +35,9 @@ impl Document {
 fn close_objects(schema: &mut Value) {
     if let Value::Object(keywords) = schema {
         keywords.values_mut().for_each(close_objects);
+        if let Some(values) = keywords.remove("x-extensible-enum") {
+            keywords.insert("enum".to_owned(), values);
+        }
         if keywords.contains_key("properties") {
             keywords.entry("additionalProperties").or_insert(false.into());
         }

@@ -59,9 +59,10 @@ impl TestFrontend {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
         let text = format!(
-            "{settings}\n[[catalog]]\nid = 1\nclient = \"127.0.0.1:1\"\npeer = \"{replica}\"\n[[order]]\nid = 1\naddress = \"{order}\"\n[[frontend]]\nid = 1\naddress = \"{address}\"\n"
+            "{settings}\n[[catalog]]\nid = 1\nclient = \"127.0.0.1:1\"\npeer = \"{replica}\"\n[[order]]\nid = 1\naddress = \"{order}\"\n[[frontend]]\nid = 1\naddress = \"{address}\"\n[webhooks]\nallow = [\"public\"]\n"
         );
         let layout = Layout::parse(&text, Path::new("test.toml")).unwrap();
+        frontend::file_reader::PROGRAM.get_or_init(|| env!("CARGO_BIN_EXE_frontend").into());
         let (stop, stopped) = oneshot::channel();
         let front: Arc<Front> = Front::start(layout, "frontend-1", Arc::default());
         let server = tokio::spawn(server::run(front.clone(), listener, async move {
@@ -114,7 +115,9 @@ impl TestFrontend {
 }
 
 impl Reply {
-    async fn of(response: Response) -> Self {
+    async fn of(mut response: Response) -> Self {
+        // Replies are compared, and the second may change between two.
+        response.headers_mut().remove("date");
         let header = |name: &str| response.headers().get(name).and_then(|v| v.to_str().ok()).unwrap_or_default();
         Self {
             status: response.status().as_u16(),

@@ -237,7 +237,9 @@ impl World {
         match key {
             CacheKey::Lookup(n) | CacheKey::Quantity(n) | CacheKey::V1Item(n) | CacheKey::WaitingList(n) => vec![*n],
             CacheKey::List | CacheKey::Search(_) | CacheKey::Page(_) => (1..=ITEMS).collect(),
-            CacheKey::Sku(_) => self.owner_at(at).map_or_else(|| (0..=ITEMS).collect(), |owner| vec![OWNERSHIP, owner]),
+            CacheKey::Sku(_) | CacheKey::Skus(_) => {
+                self.owner_at(at).map_or_else(|| (0..=ITEMS).collect(), |owner| vec![OWNERSHIP, owner])
+            }
         }
     }
 
@@ -362,7 +364,7 @@ impl World {
 
     fn finish(&mut self, reading: &PendingRead, at: Revision) {
         if self.coherence.position() >= at {
-            self.cache.fill_with_owner(reading.key.clone(), self.owner_at(at), at, 1, at);
+            self.cache.fill_with_owners(reading.key.clone(), self.owner_at(at).map(|item| [item].into()), at, 1, at);
         } else {
             self.coherence.answer_beyond(at);
         }

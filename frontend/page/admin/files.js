@@ -1,0 +1,37 @@
+//! Sends and saves files, which may take longer than other requests.
+
+import { h } from "../dom.js";
+import { authorization } from "../token.js";
+import { Problem } from "./requests.js";
+
+/** The browser reads the file after the click has returned. */
+const KEEP_URL_MS = 60_000;
+
+/**
+ * Throws a `Problem` unless the status is 200 and the whole body arrives.
+ * @template T
+ * @param {string} path
+ * @param {RequestInit} options
+ * @param {(response: Response) => Promise<T>} read
+ * @returns {Promise<T>}
+ */
+export async function transfer(path, options, read) {
+  let answer = null;
+  try {
+    const headers = { .../** @type {object} */ (authorization()), ...(options.body && { "content-type": "application/octet-stream" }) };
+    const response = await fetch(path, { ...options, headers, cache: "no-store" });
+    if (response.status === 200) return await read(response);
+    // A proxy answers with a page of its own.
+    answer = { status: response.status, data: await response.json().catch(() => null) };
+  } catch {
+    if (options.signal?.aborted) throw options.signal.reason;
+  }
+  throw new Problem(answer);
+}
+
+/** @type {(name: string, parts: BlobPart[]) => void} */
+export function saveCsv(name, parts) {
+  const url = URL.createObjectURL(new Blob(parts, { type: "text/csv;charset=utf-8" }));
+  h("a", { href: url, download: name }).click();
+  setTimeout(() => URL.revokeObjectURL(url), KEEP_URL_MS);
+}

@@ -1,0 +1,113 @@
+//! The controls that say how a file is read: its columns, and the other options of an import.
+
+import { h } from "../dom.js";
+
+/** @typedef {import("./types.js").Preview} Preview */
+
+/** @type {Record<string, string>} The meanings that are always offered. */
+const COMMON = {
+  title: "Title", sku: "SKU", price: "Price", sale_price: "Sale price", quantity: "Quantity", topic: "Topic", barcode: "Barcode",
+  on_sale: "On sale", "attribute:description": "Description", "attribute:vendor": "Vendor", "attribute:image": "Picture",
+};
+/** @type {Record<string, string>} Those that are offered on request, or if the file has them. */
+const RARE = {
+  item_number: "Item number", source_id: "Id in the other system", product: "Product handle", cost: "Price in minor units",
+  currency: "Currency", on_hand: "Units on hand", held: "Held units", in_stock: "In stock", tracked: "Track stock", status: "Status",
+  hidden: "Hidden", per_customer: "Limit per customer", opens_at: "Opening time", location: "Location", type: "Row type",
+  sale_active: "Sale is active", sale_start: "Sale starts", sale_end: "Sale ends", options: "Options", attributes: "Attributes",
+  "option:Size": "Size", "option:Color": "Colour", "attribute:tags": "Tags",
+};
+const LABELS = { ...COMMON, ...RARE };
+/** @type {Record<string, [label: string, choices?: string[][]]>} By parameter. One without choices is typed. */
+const OPTIONS = {
+  existing: ["Existing items", [["update", "Update them"], ["keep", "Leave them as they are"], ["refuse", "Refuse the file"]]],
+  stock: ["Their stock", [["", "Keep, unless the file has no titles"], ["keep", "Keep it"], ["set", "Set it to the file’s"]]],
+  decimal: ["Decimals", [["", "As the file shows"], ["point", "1,234.50"], ["comma", "1.234,50"]]],
+  encoding: ["Encoding", [["", "Unicode"], ...["windows-1252", "windows-1250", "windows-1251", "macintosh", "shift_jis", "gb18030", "big5", "euc-kr"].map((name) => [name, name])]],
+  locations: ["Locations", [["", "Only one"], ["all", "Keep each"], ["sum", "Add them up"]]],
+  location: ["Only the location"],
+  sheet: ["Sheet"],
+};
+
+/** @type {(text: string) => string} The reader's messages name the options of catalogctl. This names the controls instead. */
+export function inPageTerms(text) {
+  const column = (/** @type {string} */ _, /** @type {string} */ field, /** @type {string} */ value) => {
+    const chosen = value === "COLUMN" ? "a column" : value ? `column ${value}` : "“None”";
+    return `${chosen} for “${LABELS[field] ?? field}”`;
+  };
+  const option = (/** @type {string} */ whole, /** @type {string} */ name, value = "") => {
+    const [label, choices] = OPTIONS[name] ?? [name === "column" && "Columns"];
+    const choice = choices?.find(([one]) => one && one === value.trim());
+    return label ? `“${label}${choice ? `: ${choice[1]}` : ""}”${choice ? "" : value}` : whole;
+  };
+  const reworded = text.replace(/\badd --/g, "choose --").replace(/(?:run )?catalogctl currency /g, "set the shop’s currency to ")
+    .replace(/(?:--column |(?<=(?:,|or) )(?=\w+=COLUMN))(\w+)=(\w*)/g, column).replace(/(?<=^|[ (])--([a-z]+)( [a-z\d-]+)?/g, option);
+  return `${reworded[0].toUpperCase()}${reworded.slice(1)}`;
+}
+
+export class ImportOptions {
+  /** @type {Map<string, string>} The column that the user has chosen for a meaning: a name, a position, or nothing. */
+  columns = new Map();
+  /** @type {Record<string, string>} */
+  values = { existing: "update" };
+  #hasNoHeader = false;
+  #showsAll = false;
+
+  /** @param {() => void} onChange */
+  constructor(onChange) {
+    this.onChange = onChange;
+  }
+
+  /** @returns {string} */
+  get query() {
+    const values = Object.entries(this.values).filter(([name, value]) => value && (name !== "stock" || this.values.existing === "update"));
+    return String(new URLSearchParams([...values, ...[...this.columns].map((pair) => ["column", pair.join("=")])]));
+  }
+
+  /** @type {(parameter: string, value: string) => void} */
+  set(parameter, value) {
+    if (parameter === "column") this.columns.set(value.slice(0, value.indexOf("=")), value.slice(value.indexOf("=") + 1));
+    else this.values[parameter] = value;
+    if (value && parameter.startsWith("location")) this.values[parameter === "location" ? "locations" : "location"] = "";
+    this.onChange();
+  }
+
+  /** @type {(names: string[]) => HTMLElement} */
+  optionControls(names) {
+    return h("div", { class: "filters" }, names.map((name) => {
+      const [label, choices] = OPTIONS[name];
+      const value = this.values[name] ?? "";
+      const attributes = { name, disabled: name === "stock" && this.values.existing !== "update", onchange: () => this.set(name, control.value.trim()) };
+      const control = choices ? select(attributes, choices, value) : h("input", { ...attributes, value, autocomplete: "off" });
+      return h("label", {}, label, control);
+    }));
+  }
+
+  /** @type {(preview: Preview) => HTMLElement[]} */
+  columnControls({ columns, meanings }) {
+    // Positions alone tell the reader that the first row may be an item.
+    const keyOf = (/** @type {string} */ name, /** @type {number} */ index) =>
+      (this.#hasNoHeader || !/\D/.test(name) || columns.filter((other) => other.name === name).length > 1 ? String(index + 1) : name);
+    const choices = columns.map(({ name, example }, index) => [keyOf(name, index), `${name || index + 1}${example && `: ${example}`}`]);
+    const control = (/** @type {string} */ meaning) => {
+      const chosen = this.columns.get(meaning);
+      const byUser = choices.find(([key], index) => key === chosen || String(index + 1) === chosen);
+      const [value = ""] = (chosen === undefined ? choices[meanings[meaning] - 1] : byUser) ?? [];
+      const menu = select({ name: `column-${meaning}`, onchange: () => this.set("column", `${meaning}=${menu.value}`) }, [["", "None"], ...choices], value);
+      return h("label", { "data-rare": !(meaning in COMMON || meaning in meanings || chosen !== undefined) }, LABELS[meaning] ?? meaning, menu);
+    };
+    const grid = h("div", { class: "filters", "data-all": this.#showsAll }, Object.keys({ ...LABELS, ...meanings }).map(control));
+    const box = (/** @type {string} */ name, /** @type {string} */ label, /** @type {boolean} */ checked, /** @type {() => void} */ onchange) =>
+      h("label", { class: "switch" }, h("input", { type: "checkbox", name, checked, onchange }), label);
+    return [grid, h("div", { class: "actions switches" },
+      box("all-columns", "Show all fields", this.#showsAll, () => (this.#showsAll = grid.toggleAttribute("data-all"))),
+      box("no-header", "The first row is an item, not headings", this.#hasNoHeader, () => {
+        this.#hasNoHeader = !this.#hasNoHeader;
+        this.columns.clear();
+        this.onChange();
+      }))];
+  }
+}
+
+/** @type {(attributes: object, choices: string[][], chosen: string) => HTMLSelectElement} */
+const select = (attributes, choices, chosen) => h("select", attributes, choices.map(([value, text]) => h("option", { value, selected: value === chosen }, text)));

@@ -1,0 +1,67 @@
+//! Shows what is wrong with a file, or what importing it would do.
+
+import { count, h, many } from "../dom.js";
+import { imageOrigins } from "../settings.js";
+import { inPageTerms } from "./import-options.js";
+import { editSettings } from "./settings.js";
+import { actions, badge, button, card, muted, stats, table } from "./widgets.js";
+
+/** @typedef {import("./types.js").Preview} Preview */
+/** @typedef {import("./types.js").Child} Child */
+
+/** @type {Record<string, [string, string]>} */
+const ACTIONS = { add: ["New", "good"], update: ["Changed", "warn"], count: ["Stock", "info"] };
+/** The rows that are shown before the user asks for more. */
+const FIRST_ROWS = 10;
+
+/** @type {(text: string) => HTMLElement} The lines after the first are folded. */
+function message(text) {
+  const [first, ...rest] = text.split("\n");
+  return h("li", {}, rest.length ? h("details", {}, h("summary", {}, inPageTerms(first)), rest.join("\n")) : inPageTerms(first));
+}
+
+/** @type {(style: string, texts: string[]) => Child} */
+const list = (style, texts) => texts.length > 0 && h("ul", { class: `messages ${style}` }, texts.map(message));
+
+/** @type {(preview: Preview, options: import("./import-options.js").ImportOptions) => HTMLElement} */
+export function errorsCard({ errors, error_count, choices }, options) {
+  const wanted = errors.map(({ detail }) => /catalogctl currency (\w+)/.exec(detail)?.[1]).find(Boolean);
+  const texts = errors.map(({ line, detail }) => (choices.length || wanted ? detail : `line ${line}: ${detail}`));
+  if (error_count > errors.length) texts.push(`and ${count(error_count - errors.length)} more`);
+  const buttons = choices.map(({ condition, parameter, value }) => button(inPageTerms(condition), () => options.set(parameter, value)));
+  return card(choices.length ? "Say how to read this file" : "This file cannot be imported yet", null,
+    list("bad", texts),
+    h("div", { class: "actions choices" }, buttons, wanted && button("Set the currency", () => editSettings(options.onChange, wanted), "primary")),
+    h("p", { class: "muted" }, "Nothing was changed. Change the columns and options below, or correct the file and choose it again."));
+}
+
+/** @type {(origins: string[]) => string[]} */
+function pictureNotes(origins) {
+  const [allowed, others] = [true, false].map((wanted) => origins.filter((origin) => imageOrigins().includes(origin) === wanted).join(", "));
+  return [
+    allowed && `the shop will show the pictures from ${allowed}`,
+    others && `the pictures from ${others} stay hidden until whoever runs the store adds that to “image_origins” in its layout`,
+  ].filter(Boolean);
+}
+
+/** @type {(label: string, rows: Preview["rows"]) => HTMLElement} */
+const rowTable = (label, rows) => table(label, [
+  ["Line", ({ line }) => muted(count(line)), "number extra"],
+  ["Action", ({ action }) => badge(...ACTIONS[action])],
+  ["Item", ({ title, detail }) => [title, h("div", { class: "muted" }, detail.replaceAll(" -> ", " → "))], "text stretch"],
+], rows, (_, index) => index);
+
+/** @type {(preview: Preview, onConfirm: () => void) => HTMLElement} */
+export function previewCard({ added, updated, kept, warnings, notes, image_origins, rows, requests }, onConfirm) {
+  const more = rows.slice(FIRST_ROWS);
+  const others = notes.filter((note) => !note.startsWith("read as "));
+  return card("Preview", null,
+    stats(["New", count(added)], ["Changed", count(updated)], ["Unchanged", count(kept)]),
+    list("warn", warnings),
+    list("", pictureNotes(image_origins)),
+    others.length > 0 && h("details", {}, h("summary", {}, many(others.length, "note")), list("", others)),
+    rows.length > 0 && rowTable("The first changes", rows.slice(0, FIRST_ROWS)),
+    more.length > 0 && h("details", {}, h("summary", {}, `The next ${many(more.length, "change")}`), rowTable("More changes", more)),
+    requests.length ? actions(button(`Import ${many(added + updated, "item")}`, onConfirm, "primary"), muted("Nothing is changed until you press this."))
+      : h("p", {}, "There is nothing to import: this file changes nothing."));
+}

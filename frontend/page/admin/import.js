@@ -1,0 +1,152 @@
+//! The import: choose a file, say how to read it, see the preview, and carry it out.
+
+import { count, h, many, setAttr, setText } from "../dom.js";
+import { transfer } from "./files.js";
+import { ImportOptions } from "./import-options.js";
+import { errorsCard, previewCard } from "./import-preview.js";
+import { runJob } from "./job.js";
+import { Problem, retrying } from "./requests.js";
+import { button, card, link } from "./widgets.js";
+
+/** @typedef {import("./types.js").Preview} Preview */
+
+const MAX_FILE_MIB = 32;
+const RETRIES = 2;
+
+/**
+ * @param {Preview["requests"][number]} request
+ * @param {string[]} remarks
+ * @param {number[]} skipped the lines whose items are withdrawn
+ * @returns {import("./job.js").Step}
+ */
+function stepOf({ lines, ...write }, remarks, skipped) {
+  const onRefusal = (/** @type {Problem} */ problem) => {
+    /** @type {{index: number, why: string}[]} */
+    const rows = problem.facts.items ?? [];
+    const withdrawn = rows.filter(({ why }) => why === "withdrawn").map(({ index }) => index);
+    if (withdrawn.length === 0) {
+      const line = lines[problem.facts.index ?? rows[0]?.index];
+      const advice = problem.code === "below-held" ? "Wait until the holds have ended, or release them" : "Correct the file";
+      remarks.push(`${line ? `This is about line ${line}. ` : ""}${advice}, then import it again.`);
+      throw problem;
+    }
+    skipped.push(...withdrawn.map((index) => lines[index]));
+    const isKept = (/** @type {unknown} */ _, /** @type {number} */ index) => !withdrawn.includes(index);
+    const rest = { ...write, lines: lines.filter(isKept), body: { ...write.body, items: write.body.items.filter(isKept) } };
+    return rest.lines.length ? [stepOf(rest, remarks, skipped)] : [];
+  };
+  return { write, size: lines.length, onRefusal };
+}
+
+/** @type {(preview: Preview, onClose: () => void) => void} */
+function carryOut({ requests, added, updated, kept }, onClose) {
+  /** @type {[string[], number[]]} */
+  const [remarks, skipped] = [[], []];
+  const skippedText = () => `Skipped, because their items were withdrawn: ${many(skipped.length, "row")} (line ${skipped.slice(0, 50).join(", ")}).`;
+  runJob({
+    title: "Import",
+    noun: "rows",
+    steps: requests.map((request) => stepOf(request, remarks, skipped)),
+    success: () => `Imported: ${count(Math.max(added - skipped.length, 0))} new, ${count(updated)} changed, ${count(kept)} unchanged.`,
+    remarks: () => [...[...remarks, ...(skipped.length ? [skippedText()] : [])].map((text) => h("p", {}, text)), link("Go to the items", "items")],
+    onClose,
+  });
+}
+
+/**
+ * Whether a preview still holds. It says what differed from the store, which may have been edited or restored since. Sales
+ * do not count: they only add or drop counts, and a count that the user has not seen could bring sold units back.
+ * @type {(shown: Preview, now: Preview) => boolean}
+ */
+function stillHolds(shown, now) {
+  const isCount = (/** @type {{path: string}} */ { path }) => path === "/v1/stock:batch";
+  const [before, after] = [shown, now].map(({ requests, rows }) => ({
+    others: JSON.stringify([requests.filter((request) => !isCount(request)), rows.filter(({ action }) => action !== "count")]),
+    counted: new Map(requests.filter(isCount).flatMap(({ lines, body }) => lines.map((line, index) => [line, body.counts[index].item_number]))),
+  }));
+  const isSameItem = (/** @type {[number, number]} */ [line, number]) => (after.counted.get(line) ?? number) === number;
+  return now.errors.length === 0 && shown.updated + shown.kept === now.updated + now.kept && before.others === after.others && [...before.counted].every(isSameItem);
+}
+
+/** @param {import("./types.js").Page} page */
+export function importPage(page) {
+  const status = h("p", { role: "status" });
+  const result = h("div", { class: "stack" });
+  const input = h("input", { type: "file", id: "import-file", name: "file", onchange: () => choose(input.files[0]) });
+  let reading = new AbortController();
+  /** @type {File | undefined} */
+  let file;
+  let options = new ImportOptions(refresh);
+  page.signal.addEventListener("abort", () => reading.abort());
+
+  /** @param {File} [chosen] */
+  function choose(chosen) {
+    // A corrected file keeps what was said about it.
+    if (chosen?.name !== file?.name) options = new ImportOptions(refresh);
+    file = chosen;
+    // The same file can then be chosen again.
+    input.value = "";
+    result.replaceChildren();
+    refresh();
+  }
+
+  function refresh() {
+    start(undefined);
+  }
+
+  /** @param {Preview | undefined} confirmed is carried out if the file still reads the same */
+  function start(confirmed) {
+    reading.abort();
+    reading = new AbortController();
+    setText(status, "");
+    if (file) read(file, confirmed, reading.signal).catch(reportError);
+  }
+
+  /** @type {(file: File, confirmed: Preview | undefined, signal: AbortSignal) => Promise<void>} */
+  async function read({ name, size }, confirmed, signal) {
+    if (size > MAX_FILE_MIB * 2 ** 20) return setText(status, `${name} has more than ${MAX_FILE_MIB} MiB. Split it, or use “catalogctl import”.`);
+    setText(status, `Reading ${name}…`);
+    setAttr(result, "aria-busy", "true");
+    try {
+      const body = await file?.arrayBuffer().catch(() => {
+        throw new Problem({ status: 400, data: { detail: `${name} was changed or moved: choose it again` } });
+      });
+      const preview = await retrying(RETRIES, () => transfer(`/v1/items:preview?${options.query}`, { method: "POST", body, signal }, (response) => response.json()));
+      if (signal.aborted) return;
+      setText(status, preview.format ? `${name} is read as ${preview.format}.` : `${name} is not understood yet.`);
+      if (confirmed && stillHolds(confirmed, preview)) carryOut(confirmed, () => choose());
+      else show(preview, Boolean(confirmed));
+    } catch (error) {
+      if (signal.aborted) return;
+      if (!(error instanceof Problem)) throw error;
+      setText(status, error.message);
+      result.replaceChildren(h("div", { class: "actions" }, button("Try again", refresh)), optionsCard());
+    }
+    setAttr(result, "aria-busy", false);
+  }
+
+  const optionsCard = () => card("Options", null, options.optionControls(["decimal", "encoding", "sheet", "locations", "location"]));
+
+  /** @type {(preview: Preview, hasChanged: boolean) => void} */
+  function show(preview, hasChanged) {
+    const focused = document.activeElement;
+    const confirm = () => result.hasAttribute("aria-busy") || start(preview);
+    const hadFocus = result.contains(focused);
+    result.replaceChildren(...[
+      card("Items that exist already", null, options.optionControls(["existing", "stock"])),
+      ...(hasChanged ? [h("p", { class: "notice", role: "alert" }, "Not imported yet: the store has changed since the preview. Check this new one.")] : []),
+      preview.errors.length ? errorsCard(preview, options) : previewCard(preview, confirm),
+      ...(preview.columns.length ? [card("Columns", null, ...options.columnControls(preview))] : []),
+      optionsCard(),
+    ]);
+    const controls = [...result.querySelectorAll("[name]")];
+    if (hadFocus) (controls.find(({ name }) => name === focused?.getAttribute("name")) ?? controls[0]).focus({ preventScroll: true });
+  }
+
+  const intro = "CSV, Excel, OpenDocument or an XML feed: an export of Shopify, WooCommerce, Square, Wix and others, or a table of your own. You see a preview first.";
+  return [
+    page.title("Import"),
+    card("File", null, h("p", { class: "muted" }, intro), h("label", { class: "file" }, input, "Choose a file"), status),
+    result,
+  ];
+}

@@ -1,0 +1,44 @@
+//! The shop's locations, and an item's stock at each.
+
+import { count } from "../dom.js";
+import { get } from "./requests.js";
+import { muted, table } from "./widgets.js";
+
+/** @typedef {import("./types.js").Location} Location */
+/** @typedef {import("./types.js").LocationStock} LocationStock */
+
+/** @type {Record<string, string>} */
+const REMARKS = { "when-named": " only when named", never: " not for sale" };
+
+/** @type {(isNeeded: unknown, signal: AbortSignal) => Promise<Location[]>} Empty if there is nothing to choose from. */
+export async function loadLocations(isNeeded, signal) {
+  const locations = isNeeded ? (await get("/v1/locations", {}, signal)).locations : [];
+  return locations.length > 1 ? locations : [];
+}
+
+/** @type {(locations: Location[], code: string) => string} */
+export const locationName = (locations, code) => locations.find((one) => one.code === code)?.name ?? code;
+
+/** @type {(locations: Location[]) => string[][]} For a `selectField`. */
+export const locationChoices = (locations) => locations.map(({ code, name }) => [code, name]);
+
+/** @type {(locations: Location[], units: import("./types.js").UnitsAt[]) => string} "2 from main, 1 from Berlin" */
+export const origins = (locations, units) => units.map(({ location, quantity }) => `${count(quantity)} from ${locationName(locations, location)}`).join(", ");
+
+/** @type {(item: import("./types.js").Item, locations: Location[]) => HTMLElement} */
+export function stockTable(item, locations) {
+  const name = (/** @type {LocationStock} */ { location }) => {
+    const remark = REMARKS[locations.find((one) => one.code === location)?.sells ?? ""];
+    return [locationName(locations, location), remark && muted(remark)];
+  };
+  /** @type {import("./widgets.js").Column<LocationStock>[]} */
+  const first = item.on_shelf === undefined
+    ? [["On hand", (row) => count(row.on_hand), "number"]]
+    : [["On shelf", (row) => count(row.on_shelf ?? 0), "number"], ["To ship", (row) => count(row.committed ?? 0), "number extra"]];
+  return table("Stock by location", [
+    ["Location", name, "text"],
+    ...first,
+    ["Held", (row) => count(row.held), "number extra"],
+    ["Free", (row) => count(row.available), "number"],
+  ], item.locations ?? [], (row) => row.location);
+}

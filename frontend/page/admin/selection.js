@@ -1,0 +1,105 @@
+//! Selects many items of a list, across its pages.
+
+import { count, h, many } from "../dom.js";
+import { may } from "./access.js";
+import { changePrices, changeTopic, setListing, withdrawAll } from "./bulk-forms.js";
+import { patch } from "./live.js";
+import { Problem, get } from "./requests.js";
+import { actions, button, toast } from "./widgets.js";
+
+/** @typedef {import("./types.js").Item} Item */
+
+/** More are changed sooner by an import. */
+const MAX_SELECTED = 10_000;
+
+export class Selection {
+  /** @type {HTMLElement} Selects several. */
+  buttons = h("div", { class: "actions" });
+  /** @type {HTMLElement} Says what is selected, and has the actions. It belongs below the list, so that no row moves when it grows. */
+  bar = h("div", { class: "selection" });
+  /** @type {Map<number, Item>} Each as it was last shown. */
+  #items = new Map();
+  /** @type {{rows: Item[], total?: number}} */
+  #shown = { rows: [] };
+  #filter;
+  #filterText = "";
+
+  /** @type {import("./widgets.js").Column<Item>} */
+  column = [h("span", { class: "unseen" }, "Selected"), ({ item_number, title }) => h("input", {
+    type: "checkbox", value: item_number, "aria-label": `Select ${title}`, checked: this.#items.has(item_number), onchange: () => this.#toggle(item_number),
+  }), "pick"];
+
+  /** @param {() => import("./types.js").Query} filter that of the list */
+  constructor(filter) {
+    this.#filter = filter;
+  }
+
+  /**
+   * Takes the page that is about to be shown. Another filter ends the selection, so that nothing unseen is changed by mistake.
+   * @template {{rows: Item[], total?: number}} T
+   * @param {T} page
+   * @param {AbortSignal} signal
+   * @returns {T}
+   */
+  show(page, signal) {
+    if (signal.aborted) return page;
+    if (this.#filterText !== JSON.stringify(this.#filter())) this.#items.clear();
+    this.#filterText = JSON.stringify(this.#filter());
+    this.#shown = page;
+    this.#add(page.rows.filter((item) => this.#items.has(item.item_number)));
+    return page;
+  }
+
+  /** @param {Item[]} items */
+  #add(items) {
+    items.forEach((item) => this.#items.set(item.item_number, item));
+    this.#draw();
+  }
+
+  /** @param {number} number */
+  #toggle(number) {
+    this.#add(this.#items.delete(number) ? [] : this.#shown.rows.filter((item) => item.item_number === number));
+  }
+
+  #clear() {
+    this.#items.clear();
+    this.#draw();
+  }
+
+  async #addAll() {
+    const filter = this.#filterText;
+    const items = [];
+    try {
+      const query = { on_sale: may("read") && "any", ...this.#filter(), match: "fuzzy", stock: true, attributes: "false", limit: 1000, after: null };
+      do {
+        const page = await get("/v1/items", query);
+        items.push(...page.items);
+        query.after = page.next;
+      } while (query.after);
+      if (filter === this.#filterText) this.#add(items);
+    } catch (error) {
+      if (!(error instanceof Problem)) throw error;
+      toast(error.message);
+    }
+  }
+
+  #draw() {
+    const { rows, total = 0 } = this.#shown;
+    const { size } = this.#items;
+    const act = (/** @type {string} */ label, /** @type {(items: Item[], onDone: () => void) => void} */ open, style = "") =>
+      button(label, () => open([...this.#items.values()], () => this.#clear()), style);
+    const hadFocus = this.bar.contains(document.activeElement);
+    patch(this.buttons, [
+      rows.length > 0 && button("Select this page", () => this.#add(this.#shown.rows)),
+      total > rows.length && total <= MAX_SELECTED && button(`Select all ${count(total)}`, () => this.#addAll()),
+    ]);
+    patch(this.bar, [
+      h("p", { role: "status" }, size ? `${many(size, "item")} selected` : ""),
+      size > 0 && actions(act("Change price", changePrices), act("Change topic", changeTopic), act("Change listing", setListing),
+        act("Withdraw", withdrawAll, "danger"), button("Clear", () => this.#clear())),
+    ]);
+    if (hadFocus && size === 0) this.buttons.querySelector("button")?.focus({ preventScroll: true });
+    // A box that was clicked no longer follows its attribute.
+    for (const box of this.bar.parentElement?.querySelectorAll("input") ?? []) box.checked = this.#items.has(Number(box.value));
+  }
+}

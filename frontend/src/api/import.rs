@@ -1,0 +1,37 @@
+//! `POST /v1/items:preview`: receives an item file, and has it read.
+
+use std::{sync::Arc, time::Duration};
+
+use http_api::{
+    backend::request::Call,
+    json::to_vec,
+    response::{Handled, Refused},
+};
+use hyper::StatusCode;
+use import_plan::{Choices, StoreFacts};
+use tokio::time::{Instant, timeout};
+
+use super::item_pages::{pages, read_shop, with_origin};
+use crate::{file_reader, front::Front, reply};
+
+/// The largest file, in bytes.
+const MAX_FILE: usize = 32 << 20;
+/// How long it may take to arrive.
+const UPLOAD_TIMEOUT: Duration = Duration::from_secs(120);
+/// How long it waits for the file before it.
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
+
+pub async fn preview(front: &Arc<Front>, mut call: Call) -> Handled {
+    let query = call.query_pairs().to_vec();
+    Choices::parse(&query).map_err(|why| Refused::new(400, "bad-request", why))?;
+    let busy = |_| Refused::new(429, "overloaded", "another file is being read, and nothing was done: try again");
+    let _turn = timeout(QUEUE_TIMEOUT, front.file_reading.lock()).await.map_err(busy)?;
+    call.set_deadline(Instant::now() + UPLOAD_TIMEOUT);
+    let file = call.body_within(MAX_FILE).await?;
+    let (shop, origin) = read_shop(front).await?;
+    let locations = http_api::locations::of_shop(&shop).iter().map(Into::into).collect();
+    let store = StoreFacts { currency: shop.currency.as_deref().map(Into::into), locations };
+    let pages = pages(front.clone(), origin.revision, |items| to_vec(&items));
+    let preview = file_reader::read((file, query), store, pages).await?;
+    Ok(with_origin(front, origin, reply::json(StatusCode::OK, preview)))
+}

@@ -1,0 +1,62 @@
+//! Reads the shop and then all of its items with their stock, for an import or an export.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use catalog_model::{
+    protocol::CHUNK,
+    v2::{Data, ItemQuery, ReadScope, SaleFilter, Shop},
+};
+use futures::{Stream, stream};
+use http_api::{
+    backend::{Backend, Origin, ReadOptions},
+    json::Item,
+    refusals::upgrade_required,
+    response::Refused,
+};
+
+use crate::{front::Front, reply};
+
+/// The shop after all acknowledged changes.
+pub async fn read_shop(front: &Front) -> Result<(Shop, Origin), Refused> {
+    let options = ReadOptions { linearizable: true, min_revision: 0 };
+    let read = front.read(ReadScope::Shop, options, front.deadline()).await?;
+    let Data::Shop(shop) = read.data else { return Err(Refused::unexpected_data()) };
+    Ok((shop, read.origin))
+}
+
+/// Says in a response from which state it was read.
+pub fn with_origin(front: &Front, origin: Origin, mut response: reply::Reply) -> reply::Reply {
+    reply::from_state(&mut response, origin.revision, front.replica_name(origin.replica));
+    response
+}
+
+/// Each page, as `render` writes it. None is older than `min_revision`, and the first error ends them.
+pub fn pages(
+    front: Arc<Front>,
+    min_revision: u64,
+    render: impl Fn(Vec<Item>) -> Vec<u8> + Send + Sync + 'static,
+) -> impl Stream<Item = Result<Bytes, Refused>> + Send {
+    let mut first = ItemQuery::new(None, None, None, Some(CHUNK as u32));
+    (first.with_stock, first.on_sale) = (true, SaleFilter::Any);
+    let render = Arc::new(render);
+    stream::try_unfold(Some(first), move |query| {
+        let (front, render) = (front.clone(), render.clone());
+        async move {
+            let Some(mut query) = query else { return Ok(None) };
+            let options = ReadOptions { linearizable: false, min_revision };
+            let read = front.read(ReadScope::Items(query.clone()), options, front.deadline()).await?;
+            if front.is_outlived() {
+                return Err(Refused::new(503, "unavailable", "the store was restored meanwhile: try again"));
+            }
+            let Data::Items { items, more } = read.data else { return Err(Refused::unexpected_data()) };
+            if items.iter().any(|item| item.stock.is_none()) {
+                return Err(upgrade_required().into());
+            }
+            query.after = items.last().map(|last| last.item.item_number);
+            let rows = items.len();
+            let work = Box::new(move || render(items.iter().map(Into::into).collect()).into());
+            Ok(Some((front.render(rows, front.deadline(), work).await?, more.then_some(query))))
+        }
+    })
+}

@@ -1,0 +1,165 @@
+//! Reads item files in a process of their own, so that no file can take the memory, the time or the life of the front end.
+//!
+//! The process is this program again, with [`ARGUMENT`]. Its standard input has a line with the `Job`, the file, a line with each
+//! page of the store's items, and a line with `null`. Its standard output is the preview.
+
+use std::{
+    io::{self, BufRead, Read, Write},
+    os::unix::process::ExitStatusExt,
+    path::PathBuf,
+    process::{ExitCode, Stdio},
+    sync::OnceLock,
+    time::Duration,
+};
+
+use anyhow::Context;
+use bytes::Bytes;
+use futures::{Stream, StreamExt};
+use http_api::{json::to_vec, response::Refused};
+use import_plan::{Choices, StoreFacts};
+use rustix::process::{Resource, Rlimit, setrlimit};
+use serde::{Deserialize, Serialize};
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    process::{ChildStdin, ChildStdout, Command},
+    time::timeout,
+};
+
+/// The first argument of the process.
+pub const ARGUMENT: &str = "--read-item-file";
+/// The program to start. It is this one unless a test says otherwise.
+pub static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
+
+/// The most memory of the process. Under a memory limit it gets half of what is left.
+const MAX_MEMORY: u64 = 1 << 30;
+/// Its most time.
+const MAX_TIME: Duration = Duration::from_secs(60);
+/// The largest preview, in bytes.
+const MAX_OUTPUT: usize = 96 << 20;
+
+#[derive(Debug, Serialize, Deserialize)]
+struct Job {
+    query: Vec<(String, String)>,
+    store: StoreFacts,
+    file_bytes: u64,
+    memory_bytes: u64,
+}
+
+/// Runs the process, and returns the preview as JSON. `pages` has a JSON array for each page. Dropping this kills the process.
+pub(crate) async fn read(
+    (file, query): (Bytes, Vec<(String, String)>),
+    store: StoreFacts,
+    pages: impl Stream<Item = Result<Bytes, Refused>>,
+) -> Result<Vec<u8>, Refused> {
+    let memory_bytes = server_kit::memory::headroom().map_or(MAX_MEMORY, |left| MAX_MEMORY.min(left / 2));
+    let job = Job { query, store, file_bytes: file.len() as u64, memory_bytes };
+    // The link works even after an upgrade has replaced the file.
+    let mut command = Command::new(PROGRAM.get_or_init(|| "/proc/self/exe".into()));
+    command.arg(ARGUMENT).env_clear().stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::null());
+    let mut child = command.kill_on_drop(true).spawn().map_err(unavailable)?;
+    let (input, output) = child.stdin.take().zip(child.stdout.take()).expect("both are pipes");
+    let run = async {
+        let ((), preview) = tokio::try_join!(feed(input, &job, file, pages), collect(output))?;
+        match child.wait().await.map_err(unavailable)? {
+            status if status.success() => Ok(preview),
+            // A failed allocation aborts the process.
+            status if status.signal().is_some() => {
+                Err(too_large(&format!("needs more than {} MiB of memory", memory_bytes >> 20)))
+            }
+            status => {
+                tracing::warn!("the reader of an item file failed: {status}");
+                Err(Refused::new(
+                    422,
+                    "invalid",
+                    "the file cannot be read: save it again as CSV, or try catalogctl import",
+                ))
+            }
+        }
+    };
+    let late = |_| too_large(&format!("takes more than {} seconds", MAX_TIME.as_secs()));
+    timeout(MAX_TIME, run).await.map_err(late)?
+}
+
+/// A write fails if the process has ended, which it does early for a file with errors. Its status tells the rest.
+async fn feed(
+    mut input: ChildStdin,
+    job: &Job,
+    file: Bytes,
+    pages: impl Stream<Item = Result<Bytes, Refused>>,
+) -> Result<(), Refused> {
+    let mut write = async |parts: &[&[u8]]| {
+        for part in parts {
+            input.write_all(part).await?;
+        }
+        io::Result::Ok(())
+    };
+    let mut is_open = write(&[&to_vec(job), b"\n", &file]).await.is_ok();
+    drop(file);
+    let mut pages = std::pin::pin!(pages);
+    while is_open && let Some(page) = pages.next().await {
+        is_open = write(&[&page?, b"\n"]).await.is_ok();
+    }
+    let _ = write(&[b"null\n"]).await;
+    Ok(())
+}
+
+async fn collect(output: ChildStdout) -> Result<Vec<u8>, Refused> {
+    let mut preview = Vec::new();
+    if output.take(MAX_OUTPUT as u64 + 1).read_to_end(&mut preview).await.map_err(unavailable)? > MAX_OUTPUT {
+        return Err(too_large(&format!("gives more than {} MiB of changes", MAX_OUTPUT >> 20)));
+    }
+    Ok(preview)
+}
+
+fn too_large(what: &str) -> Refused {
+    let detail = format!("reading this file {what}, and nothing was done: split it, or use catalogctl import");
+    Refused::new(413, "content-too-large", detail)
+}
+
+fn unavailable(error: io::Error) -> Refused {
+    Refused::new(
+        503,
+        "unavailable",
+        format!("the reader of files cannot run: {error}; try again, or use catalogctl import"),
+    )
+}
+
+/// The `main` of the process.
+pub fn main() -> ExitCode {
+    match serve(io::stdin().lock()) {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(error) => {
+            eprintln!("frontend: {error:#}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn serve(mut input: impl BufRead) -> anyhow::Result<()> {
+    let job: Job = next_line(&mut input)?;
+    // The limit on CPU time ends the process even if the front end dies first.
+    for (resource, most) in
+        [(Resource::Data, job.memory_bytes), (Resource::Cpu, MAX_TIME.as_secs()), (Resource::Core, 0)]
+    {
+        let most = rustix::process::getrlimit(resource).maximum.map_or(most, |hard| hard.min(most));
+        setrlimit(resource, Rlimit { current: Some(most), maximum: Some(most) }).context("cannot set a limit")?;
+    }
+    server_kit::priority::lower();
+    // If the machine runs out of memory all the same, the kernel shall choose this process.
+    let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
+
+    let choices = Choices::parse(&job.query).map_err(anyhow::Error::msg)?;
+    let mut file = Vec::new();
+    input.by_ref().take(job.file_bytes).read_to_end(&mut file)?;
+    let mut failure = None;
+    let pages = std::iter::from_fn(|| next_line(&mut input).map_err(|error| failure = Some(error)).ok()?);
+    let preview = import_plan::preview(&file[..], &choices, &job.store, pages);
+    failure.map_or(Ok(()), Err)?;
+    Ok(io::stdout().write_all(&to_vec(&preview))?)
+}
+
+fn next_line<T: serde::de::DeserializeOwned>(input: &mut impl BufRead) -> anyhow::Result<T> {
+    let mut line = String::new();
+    input.read_line(&mut line)?;
+    serde_json::from_str(&line).context("the input is incomplete")
+}
