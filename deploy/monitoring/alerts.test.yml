@@ -159,6 +159,22 @@ tests:
         exp_samples:
           - {labels: '{alertname="CatalogBackupTooOld", cluster="bad"}', value: 1}
 
+  - name: the archiver has stopped
+    interval: 1m
+    input_series:
+      - {series: 'catalog_archive_lag_seconds{cluster="bad", instance="a"}', values: 1+60x5}
+      - {series: 'catalog_is_leader{cluster="bad", instance="a"}', values: 1x5}
+      - {series: 'catalog_archive_lag_seconds{cluster="good", instance="z"}', values: 1x5}
+      - {series: 'catalog_is_leader{cluster="good", instance="z"}', values: 1x5}
+      - {series: 'catalog_archive_lag_seconds{cluster="good", instance="y"}', values: 900x5}
+      - {series: 'catalog_is_leader{cluster="good", instance="y"}', values: 0x5}
+    promql_expr_test:
+      - {eval_time: 1m, exp_samples: [], expr: *firing}
+      - eval_time: 2m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogArchiveBehind", cluster="bad"}', value: 1}
+
   - name: a certificate expires
     interval: 1m
     input_series:
@@ -170,6 +186,19 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="CatalogCertificateExpiring", cluster="bad"}', value: 1}
+
+  - name: a token expires
+    interval: 1m
+    input_series:
+      - {series: 'frontend_token_expiring{cluster="bad", instance="a", token="shop"}', values: 1x70}
+      - {series: 'order_token_expiring{cluster="bad", instance="b", token="shop"}', values: 1x70}
+      - {series: 'catalog_token_expiring{cluster="good", instance="z", token="shop"}', values: 0x70}
+    promql_expr_test:
+      - {eval_time: 59m, exp_samples: [], expr: *firing}
+      - eval_time: 60m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogTokenExpiring", cluster="bad"}', value: 1}
 
   - name: a reload keeps failing
     interval: 1m
@@ -224,3 +253,92 @@ tests:
         expr: *firing
         exp_samples:
           - {labels: '{alertname="CatalogErasurePending", cluster="bad"}', value: 1}
+
+  - name: a sync hangs; a single slow one does not count
+    interval: 1m
+    input_series:
+      - {series: 'catalog_oldest_sync_seconds{cluster="bad", instance="a"}', values: 0+60x9}
+      - {series: 'catalog_oldest_sync_seconds{cluster="good", instance="z"}', values: 0 0 5 0}
+    promql_expr_test:
+      - {eval_time: 1m, exp_samples: [], expr: *firing}
+      - eval_time: 2m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogDiskStalled", cluster="bad"}', value: 1}
+
+  - name: snapshots keep failing; a single failure does not count
+    interval: 1m
+    input_series:
+      - {series: 'catalog_snapshot_failures_total{cluster="bad", instance="a"}', values: 0+6x19}
+      - {series: 'catalog_snapshot_failures_total{cluster="good", instance="z"}', values: 0 1x18}
+    promql_expr_test:
+      - {eval_time: 10m, exp_samples: [], expr: *firing}
+      - eval_time: 12m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogSnapshotsFailing", cluster="bad"}', value: 1}
+
+  - name: a clock is behind
+    interval: 1m
+    input_series:
+      - {series: 'catalog_clock_offset_seconds{cluster="bad", instance="a"}', values: 0 -9 -9 -9}
+      - {series: 'catalog_clock_offset_seconds{cluster="good", instance="z"}', values: 0.4x3}
+    promql_expr_test:
+      - {eval_time: 1m, exp_samples: [], expr: *firing}
+      - eval_time: 3m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogClockSkew", cluster="bad"}', value: 1}
+
+  - name: memory nears its limit; a server without a limit does not count
+    interval: 1m
+    input_series:
+      - {series: 'process_memory_used_bytes{cluster="bad", instance="a", job="catalog-store"}', values: 70+5x9}
+      - {series: 'process_memory_limit_bytes{cluster="bad", instance="a", job="catalog-store"}', values: 100x9}
+      - {series: 'process_memory_used_bytes{cluster="good", instance="z", job="catalog-store"}', values: 99x9}
+      - {series: 'process_memory_limit_bytes{cluster="good", instance="z", job="catalog-store"}', values: Inf Inf Inf Inf Inf}
+    promql_expr_test:
+      - {eval_time: 2m, exp_samples: [], expr: *firing}
+      - eval_time: 4m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogMemoryNearLimit", cluster="bad"}', value: 1}
+
+  - name: a webhook fails; one that an operator has paused does not count
+    interval: 1m
+    input_series:
+      - {series: 'catalog_webhooks{cluster="bad", instance="a", state="failing"}', values: 0 1x8}
+      - {series: 'catalog_webhooks{cluster="good", instance="z", state="failing"}', values: 0x9}
+      - {series: 'catalog_webhooks{cluster="good", instance="z", state="paused"}', values: 1x9}
+    promql_expr_test:
+      - {eval_time: 1m, exp_samples: [], expr: *firing}
+      - eval_time: 3m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogWebhookNotDelivering", cluster="bad"}', value: 1}
+
+  - name: a server keeps restarting; an upgrade does not count
+    interval: 1m
+    input_series:
+      - {series: 'process_start_time_seconds{cluster="bad", instance="a", job="catalog-store"}', values: 0+60x9}
+      - {series: 'process_start_time_seconds{cluster="good", instance="z", job="catalog-store"}', values: 0 60x8}
+    promql_expr_test:
+      - {eval_time: 2m, exp_samples: [], expr: *firing}
+      - eval_time: 3m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogServerRestarting", cluster="bad"}', value: 1}
+
+  - name: a new store was founded
+    interval: 1m
+    input_series:
+      - {series: 'catalog_group_info{cluster="bad", instance="a", group="1"}', values: 1 1 stale}
+      - {series: 'catalog_group_info{cluster="bad", instance="a", group="2"}', values: _ _ _ 1 1}
+      - {series: 'catalog_group_info{cluster="good", instance="z", group="3"}', values: 1x9}
+      - {series: 'catalog_group_info{cluster="good", instance="y", group="3"}', values: 1x9}
+    promql_expr_test:
+      - {eval_time: 2m, exp_samples: [], expr: *firing}
+      - eval_time: 4m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogHistoryChanged", cluster="bad"}', value: 1}

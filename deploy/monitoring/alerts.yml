@@ -63,6 +63,52 @@ groups:
           summary: "More than 1% of the disk syncs of {{ $labels.instance }} take over 100 ms."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#syncs-are-slow
 
+      - alert: CatalogDiskStalled
+        expr: catalog_oldest_sync_seconds > 2
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has not finished a sync for {{ $value | humanizeDuration }}."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-disk-is-stalled
+
+      - alert: CatalogSnapshotsFailing
+        expr: increase(catalog_snapshot_failures_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot write snapshots."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#snapshots-fail
+
+      - alert: CatalogClockSkew
+        expr: abs(catalog_clock_offset_seconds) > 2
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from the other replicas by {{ $value | humanizeDuration }}."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-clock-is-wrong
+
+      - alert: CatalogMemoryNearLimit
+        expr: process_memory_used_bytes{job="catalog-store"} / process_memory_limit_bytes{job="catalog-store"} > 0.8
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory limit."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#memory-is-short
+
+      - alert: CatalogServerRestarting
+        expr: changes(process_start_time_seconds{job="catalog-store"}[30m]) >= 3
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times in half an hour."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-server-is-down
+
+      - alert: CatalogHistoryChanged
+        expr: count by (cluster) (count by (cluster, group) (last_over_time(catalog_group_info[6h]))) > 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.cluster }} is a new or a restored store, and may lack its earlier orders."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-history-has-changed
+
       - alert: CatalogDiskFilling
         expr: predict_linear(catalog_disk_free_bytes[6h], 24 * 3600) < 0
         for: 1h
@@ -88,6 +134,15 @@ groups:
           summary: "{{ $labels.cluster }} has no backup from the last three hours."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-backup-is-too-old
 
+      - alert: CatalogArchiveBehind
+        # Only the leader is sure to have the latest writes.
+        expr: max by (cluster) (catalog_archive_lag_seconds and catalog_is_leader == 1) > 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.cluster }} lacks the writes of the last {{ $value | humanizeDuration }}."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-archive-is-behind
+
       - alert: CatalogCertificateExpiring
         expr: (catalog_certificate_expiring or order_certificate_expiring or frontend_certificate_expiring) == 1
         for: 5m
@@ -95,6 +150,14 @@ groups:
         annotations:
           summary: "The {{ $labels.certificate }} certificate of {{ $labels.instance }} expires soon."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-certificate-expires
+
+      - alert: CatalogTokenExpiring
+        expr: max by (cluster, token) (catalog_token_expiring or order_token_expiring or frontend_token_expiring) == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The token {{ $labels.token }} of {{ $labels.cluster }} expires soon, or has expired."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-token-expires
 
       - alert: CatalogReloadFailed
         expr: (catalog_reload_failing or order_reload_failing or frontend_reload_failing) == 1
@@ -122,6 +185,14 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the requests to {{ $labels.instance }} fail."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#requests-fail
+
+      - alert: CatalogWebhookNotDelivering
+        expr: max by (cluster) (catalog_webhooks{state=~"failing|stopped"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A webhook of {{ $labels.cluster }} does not deliver its events."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-webhook-does-not-deliver
 
       - alert: CatalogErasurePending
         expr: catalog_erasure_pending == 1 and changes(catalog_scrubbed_index[5m]) == 0

@@ -1,0 +1,121 @@
+{{/* The prefix of all objects. Names of pods and their labels must stay within 63 characters. */}}
+{{- define "store.name" -}}
+{{- if or (gt (len .Release.Name) 40) (not (regexMatch "^[a-z][a-z0-9-]*$" .Release.Name)) -}}
+{{- fail "the release's name becomes part of host names: use at most 40 letters, digits and dashes, and a letter first" -}}
+{{- end -}}
+{{- .Release.Name -}}
+{{- end -}}
+
+{{/* The full name of a Service: (list $ "order"). */}}
+{{- define "store.host" -}}
+{{- $ := first . -}}
+{{ include "store.name" $ }}-{{ last . }}.{{ $.Release.Namespace }}.svc.{{ $.Values.clusterDomain }}
+{{- end -}}
+
+{{/* The labels of a role: (list $ "order"). */}}
+{{- define "store.labels" -}}
+app.kubernetes.io/name: catalog-store
+app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
+app.kubernetes.io/component: {{ last . }}
+{{- end -}}
+
+{{/* An image: (list $ "order"). */}}
+{{- define "store.image" -}}
+{{- $ := first . -}}
+{{- $repository := required "set image.repository to where you have pushed the images of make images" $.Values.image.repository -}}
+image: {{ printf "%s/%s:%s" $repository (last .) ($.Values.image.tag | default $.Chart.AppVersion) | quote }}
+imagePullPolicy: {{ $.Values.image.pullPolicy }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities: {drop: [ALL]}
+{{- end -}}
+
+{{/* What all pods have: (list $ .Values.order). */}}
+{{- define "store.pod" -}}
+automountServiceAccountToken: false
+# The variables of a Service named catalog-store would look like the programs' own.
+enableServiceLinks: false
+securityContext:
+  runAsNonRoot: true
+  runAsUser: 65532
+  runAsGroup: 65532
+  fsGroup: 65532
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+{{- with (first .).Values.image.pullSecrets }}
+imagePullSecrets:
+  {{- range . }}
+  - name: {{ quote . }}
+  {{- end }}
+{{- end }}
+nodeSelector: {{ toJson (last .).nodeSelector }}
+tolerations: {{ toJson (last .).tolerations }}
+{{- end -}}
+
+{{/* The annotations of a server's pod. A change of the layout restarts it, except one of the ids: a rolling update must not
+take another replica while one is being replaced. */}}
+{{- define "store.annotations" -}}
+{{- $checksum := include "store.layout" (list . dict) | sha256sum -}}
+{{ toJson (merge (dict "checksum/layout" $checksum) .Values.podAnnotations) }}
+{{- end -}}
+
+{{/* The volume with the layout, the tokens and the certificates of one holder: (list $ "order"). Being one volume, they change
+together. */}}
+{{- define "store.config" -}}
+{{- $ := first . -}}
+{{- $name := include "store.name" $ -}}
+- name: config
+  projected:
+    defaultMode: 0440
+    sources:
+      - configMap: {name: {{ $name }}}
+      - secret: {name: {{ $name }}-tokens}
+      - secret: {name: {{ $name }}-tls-{{ last . }}}
+      {{- if and (eq (last .) "frontend") $.Values.frontend.certificateSecret }}
+      - secret:
+          name: {{ quote $.Values.frontend.certificateSecret }}
+          items: [{key: tls.crt, path: public.crt}, {key: tls.key, path: public.key}]
+      {{- end }}
+{{- end -}}
+
+{{/* The probes of a server. The argument is how many seconds it may take until it listens. */}}
+{{- define "store.probes" -}}
+startupProbe:
+  httpGet: {path: /livez, port: https, scheme: HTTPS}
+  periodSeconds: 2
+  timeoutSeconds: 5
+  failureThreshold: {{ div . 2 }}
+livenessProbe:
+  httpGet: {path: /livez, port: https, scheme: HTTPS}
+  timeoutSeconds: 5
+  failureThreshold: 6
+readinessProbe:
+  httpGet: {path: /readyz, port: https, scheme: HTTPS}
+  periodSeconds: 2
+  timeoutSeconds: 5
+  failureThreshold: 5
+{{- end -}}
+
+{{/* Keeps the pods of a role apart: (list $ "order" "preferred"). */}}
+{{- define "store.affinity" -}}
+{{- $ := first . -}}
+{{- $labels := include "store.labels" (list $ (index . 1)) | fromYaml -}}
+{{- $term := dict "topologyKey" $.Values.catalog.topologyKey "labelSelector" (dict "matchLabels" $labels) -}}
+affinity:
+  podAntiAffinity:
+    {{- if eq (last .) "required" }}
+    requiredDuringSchedulingIgnoredDuringExecution: [{{ toJson $term }}]
+    {{- else }}
+    preferredDuringSchedulingIgnoredDuringExecution: [{weight: 100, podAffinityTerm: {{ toJson $term }}}]
+    {{- end }}
+{{- end -}}
+
+{{/* What a replica's volume must be. */}}
+{{- define "store.claim" -}}
+accessModes: [ReadWriteOnce]
+resources: {requests: {storage: {{ quote .Values.catalog.storage }}}}
+{{- with .Values.catalog.storageClass }}
+storageClassName: {{ quote . }}
+{{- end }}
+{{- end -}}
