@@ -65,8 +65,10 @@ async fn post(cluster: &TestCluster, path: &str, key: &str, body: &Value) -> Ans
     .await
 }
 
-async fn erase(cluster: &TestCluster, customer: &str) -> Value {
-    ctl(cluster, &["-o", "json", "erase-customer", customer]).await.expect(0).document()
+/// Returns the counts, and whether they are exact: they are not if a response was lost in a failover.
+async fn erase(cluster: &TestCluster, customer: &str) -> (Value, bool) {
+    let run = ctl(cluster, &["-o", "json", "erase-customer", customer]).await.expect(0);
+    (run.document(), !run.err.contains("the counts may be too low"))
 }
 
 async fn wait_scrubbed(cluster: &TestCluster, nodes: &[String], erased: &Value) {
@@ -100,7 +102,7 @@ async fn an_erased_customer_leaves_every_file_and_retries_agree() {
 
     // A name that is only in the log. This scrub also moves the others into snapshots and compressed tables.
     assert_found(REFUSED, everywhere, &["log"]);
-    let erased = erase(&cluster, REFUSED).await;
+    let (erased, _) = erase(&cluster, REFUSED).await;
     assert_eq!((&erased["orders"], &erased["holds"]), (&json!(0), &json!(0)));
     wait_scrubbed(&cluster, &replicas, &erased).await;
     assert_gone(REFUSED, everywhere);
@@ -118,8 +120,11 @@ async fn an_erased_customer_leaves_every_file_and_retries_agree() {
     let (absent, present) = replicas.split_first().unwrap();
     cluster.kill(absent).await;
     cluster.leader().await;
-    let erased = erase(&cluster, CUSTOMER).await;
-    assert_eq!((&erased["orders"], &erased["holds"]), (&json!(601), &json!(2)));
+    let (erased, is_exact) = erase(&cluster, CUSTOMER).await;
+    for (kind, all) in [("orders", 601), ("holds", 2)] {
+        let counted = erased[kind].as_u64().unwrap();
+        assert!(counted == all || (counted < all && !is_exact), "{erased}");
+    }
     cluster.kill(&present[0]).await;
     cluster.restart(&present[0]).await;
     wait_scrubbed(&cluster, present, &erased).await;

@@ -9,8 +9,11 @@ mod imports;
 mod installed;
 mod journal;
 mod operating;
+mod previews;
+mod searching;
 mod selling;
 mod shop;
+mod warehouse;
 mod watching;
 
 use std::process::{Output, Stdio};

@@ -84,7 +84,9 @@ async fn a_damaged_backup_is_refused_with_its_place() {
     let bad = cluster.cluster.run_dir.join("bad.backup");
     let path = bad.to_str().expect("a path that is text");
     let mut flipped = good.clone();
-    flipped[good.len() / 2] ^= 1;
+    // One bit could be part of a reference to equal bytes.
+    flipped[good.len() / 2..][..8].iter_mut().for_each(|byte| *byte = !*byte);
+    assert!(good.starts_with(b"\x28\xb5\x2f\xfd"), "it is compressed with zstd");
     let cases =
         [(&flipped[..], "is damaged at byte"), (&good[..good.len() - 9], "is damaged at byte"), (b"PK", "does not")];
     for (bytes, words) in cases {

@@ -1,6 +1,6 @@
 //! Distribution of reads over the replicas, the cache, and its invalidation.
 
-use std::collections::BTreeMap;
+use std::{cell::RefCell, collections::BTreeMap};
 
 use serde_json::json;
 use tests::{Answer, Options, Request, TestCluster, eventually};
@@ -46,9 +46,15 @@ async fn the_second_lookup_is_served_from_the_cache() {
     for path in [format!("/lookup/{}", item.number), format!("/get_quantity/{}", item.number)] {
         let first = shop.get(&path).await.expect(200);
         assert!(is_miss(&first), "{path}: the other view's entry does not serve this one: {first:?}");
-        let second = shop.warm(&path).await;
+        // Nothing is cached while the stream of changes lags. Then a later miss fills the entry.
+        let fill = RefCell::new(first.clone());
+        let second = eventually("a hit", || async {
+            let answer = shop.get(&path).await.expect(200);
+            if answer.is_hit() { Ok(answer) } else { Err(format!("{:?}", fill.replace(answer))) }
+        })
+        .await;
         assert_eq!(second.body, first.body);
-        assert_eq!(second.served_by(), first.served_by(), "a hit names the replica of its fill");
+        assert_eq!(second.served_by(), fill.borrow().served_by(), "a hit names the replica of its fill");
         assert!(second.revision() >= first.revision());
     }
     shop.withdraw(&item).await;

@@ -36,6 +36,9 @@ async fn replicas_with_lost_disks_found_no_second_group() {
     let shop = Shop::new(&cluster);
     assert_eq!(shop.buy(1).await.text(), BOUGHT);
     cluster.wait_caught_up().await;
+    // An entry's rows are written a moment after it is applied, but before the next one is.
+    shop.get("/update_c/2/7").await.expect(200);
+    cluster.wait_caught_up().await;
     cluster.kill_at_once(&cluster.catalogs());
     for node in ["catalog-1", "catalog-2"] {
         std::fs::remove_dir_all(cluster.data(node)).expect("its data can be removed");

@@ -1,6 +1,6 @@
 //! The servers' logs.
 
-use tests::{Options, TestCluster, eventually};
+use tests::{Options, TestCluster, client::Request, eventually};
 
 use crate::shop::{BOUGHT, Shop};
 
@@ -55,4 +55,36 @@ async fn requests_are_logged_only_when_asked_for() {
     assert_eq!(shop.buy(1).await.text(), BOUGHT);
     quiet.stop("frontend-1").await;
     assert_eq!(lines(&quiet), 0, "{}", quiet.log("frontend-1"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_request_can_be_followed_through_all_three_servers() {
+    const TRACE: &str = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01";
+    let cluster = TestCluster::start("trace", Options::single().set("log_requests", true)).await;
+    let http = tests::Client::new();
+    let traced = |request: Request| request.header("x-request-id", "cart-7").header("traceparent", TRACE);
+    let order = Request::post(cluster.front() + "/v1/orders", r#"{"lines": [{"item_number": 1, "quantity": 1}]}"#);
+    let placed = http.send(traced(order).header("idempotency-key", "ada-17")).await.expect(201);
+    let command = format!("command={}", placed.json()["id"].as_str().expect("an id"));
+    for (node, words) in [
+        ("frontend-1", vec![command.as_str(), "cart-7", TRACE]),
+        ("frontend-1", vec!["POST /v1/orders", "status=201", "cart-7", TRACE]),
+        ("order-1", vec![&command]),
+        ("catalog-1", vec![&command, "revision="]),
+    ] {
+        eventually(&format!("{node} logs {words:?}"), || async {
+            let log = cluster.log(node);
+            if log.lines().any(|line| words.iter().all(|word| line.contains(word))) { Ok(()) } else { Err(log) }
+        })
+        .await;
+    }
+
+    Shop::new(&cluster).warm("/lookup/1").await;
+    for (node, path) in [("frontend-1", "/lookup/1"), ("order-1", "/nowhere"), ("catalog-1", "/livez")] {
+        let response = http.send(traced(Request::get(cluster.url(node) + path))).await;
+        assert_eq!((response.header("x-request-id"), response.header("traceparent")), (Some("cart-7"), Some(TRACE)));
+    }
+    let unfit = Request::get(cluster.front() + "/lookup/1").header("x-request-id", "a".repeat(129));
+    let response = http.send(unfit.header("traceparent", "00-1-2-3")).await.expect(200);
+    assert_eq!((response.header("x-request-id"), response.header("traceparent")), (None, None));
 }

@@ -60,10 +60,14 @@ async fn each_server_has_the_documented_metrics_and_they_move() {
     let leader = cluster.leader().await;
     let (catalog, front) = (metrics(&shop, &leader).await, metrics(&shop, "frontend-1").await);
     let item = shop.own_item(5, 8).await;
-    for _ in 0..8 {
-        assert_eq!(shop.buy(item.number).await.text(), BOUGHT);
+    let syncs = async || metrics(&shop, &leader).await.total("catalog_fdatasync_seconds");
+    for n in 0..9 {
+        let before = syncs().await;
+        assert_eq!(shop.buy(item.number).await.text() == BOUGHT, n < 8, "buy {n}");
+        // The followers can commit without the leader's disk, which then syncs several entries at once.
+        eventually("the leader has synced", || async { if syncs().await > before { Ok(()) } else { Err(before) } })
+            .await;
     }
-    assert_ne!(shop.buy(item.number).await.text(), BOUGHT);
     shop.warm(&format!("/lookup/{}", item.number)).await;
     shop.get("/v1/items/987654321").await.expect(404);
     cluster.wait_caught_up().await;

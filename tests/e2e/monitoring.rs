@@ -12,7 +12,7 @@ use anyhow::{Context, ensure};
 use local_cluster::launch::free_addresses;
 use reqwest::Url;
 use serde_json::Value;
-use tests::{Options, TestCluster, try_eventually};
+use tests::{Options, TestCluster, archive::TestArchive, try_eventually};
 use tokio::process::{Child, Command};
 
 use crate::shop::Shop;
@@ -111,7 +111,8 @@ async fn all_queries_find_series_and_losing_two_replicas_fires_the_alert() {
     if !is_installed("prometheus") {
         return;
     }
-    let cluster = TestCluster::start("prometheus", Options::new().secure()).await;
+    let archive = TestArchive::new();
+    let cluster = TestCluster::start("prometheus", archive.add_to(Options::new().secure())).await;
     let (shop, prometheus) = (Shop::new(&cluster), Prometheus::start(&cluster));
     prometheus.finds("sum(up) == 6").await;
     shop.buy(1).await.expect(200);
@@ -127,6 +128,7 @@ async fn all_queries_find_series_and_losing_two_replicas_fires_the_alert() {
     }
     prometheus.finds(r#"ALERTS{alertname="CatalogBackupTooOld"}"#).await;
     cluster.backup(&cluster.data("first.backup"), "catalog-2").await;
+    archive.start(&cluster).expect("an archiver");
     // Nothing is even pending now, except about the disk of the machine that runs the test.
     prometheus.finds(r#"absent(ALERTS{alertname!~"CatalogDisk.*|CatalogSlowSyncs"})"#).await;
 

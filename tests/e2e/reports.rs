@@ -67,7 +67,9 @@ async fn a_replica_has_the_same_reports_after_a_snapshot_and_never_guesses_that_
     assert_ne!(after, before);
     assert_eq!(after, reports_at(cluster, &others[0]).await);
 
-    let beyond = format!("{}-0-0", revision + 1000);
+    let last: catalog_model::v2::Cursor =
+        newest["entries"][0]["cursor"].as_str().and_then(|text| text.parse().ok()).expect("a cursor");
+    let beyond = format!("{}-{}-0", revision + 1000, last.version.n);
     let refusal = shop.get(&format!("/v1/journal?after={beyond}")).await.expect(410).json();
     assert_eq!(refusal["resume_after"], newest["entries"][0]["cursor"]);
     cluster.kill_at_once(&others);

@@ -96,6 +96,7 @@ async fn a_paused_front_end_notices_a_new_store_with_a_longer_log() {
     shop.get("/update_c/2/7").await.expect(200);
     shop.warm("/lookup/2").await;
     cluster.pause("frontend-1").await;
+    let stale_at = tokio::time::Instant::now() + cluster.cluster.layout.freshness;
     end_catalogs(&cluster).await;
     begin_catalogs(&cluster).await;
     let order = json!({"lines": [{"item_number": 1, "quantity": 1}]});
@@ -103,6 +104,8 @@ async fn a_paused_front_end_notices_a_new_store_with_a_longer_log() {
     while sold < 30 {
         sold += u64::from(shop.post_at("order-2", "/v1/orders", order.clone()).await.status == 201);
     }
+    // Within the freshness bound, the old answer would be allowed.
+    tokio::time::sleep_until(stale_at).await;
     cluster.resume("frontend-1");
     let lookup = eventually("the front end answers again", || async {
         let answer = shop.get("/lookup/2").await;

@@ -84,6 +84,7 @@ async fn each_restore_from_a_pipe_has_the_orders_its_own_revisions_and_an_audit_
         assert!(said.contains(&format!("staged as {}", cluster.data("catalog-1/restore.backup").display())));
         sh(cluster, "cmp b catalog-1/restore.backup; stat -c mode=%a catalog-1/restore.backup", 0, "mode=600").await;
         cluster.start_all().await.expect("it serves again");
+        shop.wait_for_new_store().await;
 
         assert_eq!(shop.ledger("frontend-1").await, ledger);
         let revision = cluster.status("catalog-1").await.applied;
@@ -123,6 +124,7 @@ async fn a_restore_names_the_replica_whose_old_folder_was_forgotten() {
     cluster.kill("catalog-3").await;
     fs::remove_dir_all(cluster.data("catalog-3")).expect("its folder");
     cluster.start_all().await.expect("it serves again");
+    Shop::new(cluster).wait_for_new_store().await;
     assert_eq!(Shop::new(cluster).ledger("frontend-1").await.len(), 3);
 }
 

@@ -1,5 +1,7 @@
 //! Buys and their effects, and the requests of the original store's client.
 
+use std::collections::BTreeSet;
+
 use futures::future::join_all;
 use serde_json::json;
 use tests::{Options, Request, TestCluster, eventually};
@@ -12,14 +14,21 @@ async fn buys_are_spread_over_the_order_servers() {
     let cluster = TestCluster::start("selling", Options::new()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 100).await;
+    // A front end is ready as soon as one order server is, and sends nothing to the other until it has seen it.
+    for node in ["order-1", "order-2"] {
+        cluster.wait_for_log("frontend-1", &format!("{node} is up")).await;
+    }
     for _ in 0..20 {
         assert_eq!(shop.buy(item.number).await.text(), BOUGHT);
     }
     let line = format!("Bought book {}", item.title);
     let sold = |node: &str| cluster.log(node).lines().filter(|text| text.contains(&line)).count();
     eventually("all sales are in the logs of the order servers", || async {
-        let (first, second) = (sold("order-1"), sold("order-2"));
-        if first + second == 20 { Ok(()) } else { Err(format!("{first} and {second}")) }
+        // A slow order goes to the other server too, and then both log it.
+        let logs = cluster.log("order-1") + &cluster.log("order-2");
+        let sales = logs.lines().filter(|text| text.contains(&line));
+        let ids: BTreeSet<_> = sales.filter_map(|text| text.split_once("request=")?.1.split(' ').next()).collect();
+        if ids.len() == 20 { Ok(()) } else { Err(format!("{} orders", ids.len())) }
     })
     .await;
     let (first, second) = (sold("order-1"), sold("order-2"));

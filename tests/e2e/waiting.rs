@@ -61,9 +61,11 @@ async fn places_outlast_a_failover_a_restart_and_a_restore() {
 
     sh(cluster, "catalogctl backup sale.backup", 0, "").await;
     cluster.kill_at_once(&cluster.catalogs());
-    sh(cluster, "rm -r catalog-[123]; catalog-raft -i 1 --restore sale.backup", 0, "").await;
+    sh(cluster, "rm -r catalog-[123]; catalog-raft -i 1 --restore sale.backup", 0, "paused").await;
     cluster.start_all().await.expect("it serves again");
     assert_eq!(standings(&shop).await, drawn);
+    sh(cluster, "catalogctl waiting-list 8", 0, "--on-sale yes resumes it").await;
+    cluster.ctl(&["change", "8", "--on-sale", "yes"]).await;
 
     // The second command runs once the first has reported a position.
     let follow = |place: String, then: String| {
@@ -87,4 +89,48 @@ async fn waiting_lists_need_a_finished_upgrade() {
     }
     sh(&cluster, "catalogctl waiting-list 1", 0, "waiting   0").await;
     sh(&cluster, "catalogctl hold 1 --customer ada >/dev/null; catalogctl holds", 0, "ada").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn units_that_were_sold_after_the_backup_go_to_nobody_else() {
+    let cluster = &TestCluster::start("restored-sale", Options::single()).await;
+    let shop = Shop::new(cluster);
+    let restore = async |file: &str| {
+        cluster.kill_at_once(&cluster.catalogs());
+        sh(cluster, &format!("rm -r catalog-1; catalog-raft -i 1 --restore {file}"), 0, "").await;
+        cluster.start_all().await.expect("it serves again");
+    };
+    sh(cluster, "catalogctl add --title Print --topic Art --cost 9 --quantity 2 --limit 1 --opens-at +1d", 0, "").await;
+    sh(cluster, "for c in a b c d; do catalogctl hold 8 --wait --customer $c --key $c; done", 0, "").await;
+    sh(cluster, "catalogctl backup early.backup && catalogctl open 8", 0, "").await;
+    let drawn = standings(&shop).await;
+    let [first, second] = [0, 1].map(|at| drawn[at][1].as_str().expect("a customer"));
+    sh(cluster, &format!("catalogctl buy --hold {first} && catalogctl buy --hold {second}"), 0, "").await;
+    sh(cluster, "catalogctl backup late.backup", 0, "").await;
+    // The front end stays up, and gets 503 for the read with which it finds out about a restore.
+    let journal = async |query: &str| {
+        let path = format!("/v1/journal?read=linearizable&{query}");
+        let read = async || Some(shop.get(&path).await).filter(|answer| answer.status != 503).ok_or("unavailable");
+        eventually("the journal is read", read).await
+    };
+    let last_cursor = async || journal("order=newest&limit=1").await.json()["entries"][0]["cursor"].clone();
+    let resume_after = async |cursor: &Value| {
+        let query = format!("after={}", cursor.as_str().expect("a cursor"));
+        journal(&query).await.expect(410).json()["resume_after"].clone()
+    };
+    let lost = last_cursor().await;
+
+    restore("early.backup").await;
+    sh(cluster, "catalogctl buy 8 --customer x", 1, "not on sale").await;
+    assert_eq!(resume_after(&lost).await, last_cursor().await);
+    sh(cluster, &format!("catalogctl buy --hold {first} --ahead"), 0, "").await;
+    sh(cluster, &format!("catalogctl buy 8 --customer {second} --ahead"), 0, "").await;
+    sh(cluster, "catalogctl change 8 --on-sale yes && catalogctl open 8", 0, "").await;
+    let states: Vec<_> = standings(&shop).await.into_iter().map(|[_, _, state, _]| state).collect();
+    assert!(states.iter().all(|state| state != "held" && state != "waiting"), "{states:?}");
+
+    // The later backup has two orders before this cursor that its consumer has not seen.
+    let of_other_history = last_cursor().await;
+    restore("late.backup").await;
+    assert_eq!(resume_after(&of_other_history).await, "0-0-0");
 }

@@ -15,7 +15,7 @@ const STRETCH: Duration = Duration::from_millis(700);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_wall_clock_that_jumps_an_hour_both_ways_breaks_nothing() {
-    let options = Options::new().frontends(2).items_csv(items_csv(&[&ITEMS[..], &HELD].concat()));
+    let options = Options::new().steady().frontends(2).items_csv(items_csv(&[&ITEMS[..], &HELD].concat()));
     let (cluster, disk) = TestCluster::start_after("clock", options, Disk::prepare).await;
     let disk = disk.expect("the layer can be compiled");
     let trial = Trial::begin_with(cluster, tests::seed(), 16, false, Some(Selling::SHORT)).await;

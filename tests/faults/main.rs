@@ -11,7 +11,9 @@ mod office;
 mod overload;
 mod restore;
 mod seeded;
+mod silent_leader;
 mod skus;
+mod stalls;
 
 /// Resident memory of a process in kilobytes, or 0 if it has ended.
 fn resident_kilobytes(pid: i32) -> u64 {

@@ -1,8 +1,9 @@
-//! The journal, erasures and limited sales across restarts and snapshots.
+//! The journal, erasures, limited sales, the warehouse and webhooks across restarts and snapshots.
 
 use tests::{
     Options, TIMEOUT, TestCluster,
     history::reports::OfficeHistory,
+    office::Partner,
     trial::{HELD, ITEMS, Trial, items_csv},
     try_eventually,
     workload::selling::Selling,
@@ -36,6 +37,57 @@ async fn the_journal_and_waiting_lists_survive_restarts() {
     assert!(violations.is_empty(), "promises were broken:\n{}", violations.join("\n"));
     cluster.say(&format!("checked: {:?}", report.selling_checked));
     for check in ["journal_once", "erasure", "opening", "durability"] {
+        assert!(report.selling_checked.get(check) > Some(&0), "{check} found nothing to look at");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_warehouse_survives_restarts() {
+    let options = Options::new().frontends(2).items_csv(items_csv(&[&ITEMS[..], &HELD].concat()));
+    let cluster = TestCluster::start("warehouse", options).await;
+    let selling = Selling { customers: 1, rate: 10, sku_clients: 1, ..Selling::SHORT };
+    let mut trial = Trial::begin_with(cluster, 1, 1, false, Some(selling)).await.expect("a cluster that serves");
+    trial.start_office(1, 1);
+    trial.office.as_mut().expect("it was started").open_warehouse();
+    let steps = |seen: &OfficeHistory| seen.shifts.values().map(Vec::len).sum::<usize>();
+    wait_until(&trial, "200 steps", |seen| steps(seen) >= 200).await;
+    trial.cluster.ctl(&["snapshot"]).await;
+    trial.cluster.kill_at_once(&trial.cluster.catalogs());
+    trial.cluster.start_all().await.expect("all replicas start again");
+    wait_until(&trial, "400 steps", |seen| steps(seen) >= 400).await;
+    trial.faults_ended().await;
+    let (_, _, report) = trial.judge().await.expect("a cluster at rest can be read");
+    let violations: Vec<String> = report.violations.iter().map(ToString::to_string).collect();
+    assert!(violations.is_empty(), "promises were broken:\n{}", violations.join("\n"));
+    for check in ["never_negative", "location_sums", "one_state", "shelf_count", "true_shortage"] {
+        assert!(report.selling_checked.get(check) > Some(&0), "{check} found nothing to look at");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn another_system_misses_nothing_when_it_and_the_leader_fail() {
+    let partner = Partner::start(1).await;
+    let options = Options::new().frontends(2).items_csv(items_csv(&[&ITEMS[..], &HELD].concat()));
+    let cluster = TestCluster::start("partner", options.webhooks_to(partner.address())).await;
+    let selling = Selling { customers: 1, rate: 10, sku_clients: 1, ..Selling::SHORT };
+    let mut trial = Trial::begin_with(cluster, 1, 1, false, Some(selling)).await.expect("a cluster that serves");
+    trial.start_office(1, 0);
+    trial.office.as_mut().expect("it was started").connect(partner.clone());
+    partner.set_failures(0.0);
+    wait_until(&trial, "100 entries", |_| partner.counts().0 >= 100).await;
+    partner.set_failures(1.0);
+    // By the third attempt of each subscription, the leader has stored its position.
+    wait_until(&trial, "six failures", |_| partner.counts().1 >= 6).await;
+    let leader = trial.cluster.kill("leader").await;
+    partner.set_failures(0.0);
+    trial.cluster.restart(&leader).await;
+    let before = partner.counts().0;
+    wait_until(&trial, "100 more entries", |_| partner.counts().0 >= before + 100).await;
+    trial.faults_ended().await;
+    let (_, _, report) = trial.judge().await.expect("a cluster at rest can be read");
+    let violations: Vec<String> = report.violations.iter().map(ToString::to_string).collect();
+    assert!(violations.is_empty(), "promises were broken:\n{}", violations.join("\n"));
+    for check in ["webhooks", "mirror", "pushed_mirror"] {
         assert!(report.selling_checked.get(check) > Some(&0), "{check} found nothing to look at");
     }
 }

@@ -7,7 +7,6 @@ use server_kit::security::token_file;
 use tests::{Options, TestCluster};
 
 use crate::{
-    has,
     provider::{
         Status::{Expired, Failed, Paid, Pending},
         Treatment::{Crash, LoseResponse, Reject, Serve},
@@ -31,7 +30,7 @@ async fn the_shop_in_javascript_sells_what_is_paid() {
 }
 
 async fn sell(example: &Example) {
-    if !has(example.interpreter, example.package) {
+    if !example.can_run() {
         return;
     }
     let rare: Vec<_> = (2..100).map(|n| format!("{n},Rare,Books,50,2\n")).collect();
@@ -53,7 +52,67 @@ async fn sell(example: &Example) {
     money_that_does_not_match_buys_nothing(&shop).await;
     a_debit_buys_while_it_is_pending(&shop).await;
     a_new_checkout_replaces_the_old_one(&shop).await;
+    a_refund_includes_tax_and_shipping(&shop).await;
+    a_free_payment_sells_and_a_disputed_one_is_reviewed(&shop).await;
+    a_pause_refunds_nothing(&shop).await;
     a_restore_refunds_no_sale(&shop).await;
+    amounts_are_in_the_unit_of_the_provider(&shop).await;
+}
+
+async fn a_refund_includes_tax_and_shipping(shop: &ShopServer) {
+    let checkout = shop.checkout(&wanted(PLENTY, 2)).await;
+    shop.provider.edit(&checkout.payment, |payment| payment.amount += 30);
+    assert_eq!(shop.advance(&checkout, Paid).await, "sold");
+    let one = json!({"lines": [{"item_number": PLENTY, "quantity": 1}]});
+    shop.post(&format!("/orders/{}/returns", checkout.order), one).await.expect(200);
+    shop.provider.edit(&checkout.payment, |payment| payment.refunded = 60);
+    expect(shop, &checkout, ("returned", Some("partly-returned"), 60)).await;
+    shop.post(&format!("/orders/{}/cancel", checkout.order), json!({})).await.expect(200);
+    expect(shop, &checkout, ("refunded", Some("cancelled"), 130)).await;
+}
+
+async fn a_free_payment_sells_and_a_disputed_one_is_reviewed(shop: &ShopServer) {
+    let free = shop.checkout(&wanted(PLENTY, 1)).await;
+    shop.provider.edit(&free.payment, |payment| payment.amount = 0);
+    assert_eq!(shop.advance(&free, Paid).await, "sold");
+    let disputed = sold(shop, &wanted(PLENTY, 1)).await;
+    shop.provider.edit(&disputed.payment, |payment| payment.disputed = true);
+    expect(shop, &disputed, ("review", Some("placed"), 0)).await;
+}
+
+async fn a_pause_refunds_nothing(shop: &ShopServer) {
+    let checkout = shop.checkout(&wanted(90, 1)).await;
+    shop.end_hold(&checkout.order).await;
+    shop.patch("/items/90", json!({"on_sale": false})).await.expect(200);
+    assert_eq!(shop.advance(&checkout, Paid).await, "review");
+    shop.patch("/items/90", json!({"on_sale": true})).await.expect(200);
+    expect(shop, &checkout, ("sold", Some("placed"), 0)).await;
+}
+
+async fn amounts_are_in_the_unit_of_the_provider(shop: &ShopServer) {
+    for (currency, cost, charged) in [
+        ("EUR", 1250, Some(1250)),
+        ("JPY", 1250, Some(1250)),
+        ("HUF", 1250, Some(1250)),
+        ("TWD", 1250, Some(1250)),
+        ("ISK", 1250, Some(125_000)),
+        ("UGX", 1250, Some(125_000)),
+        ("MGA", 500_000, Some(5000)),
+        ("MGA", 1250, None),
+        ("KWD", 1250, Some(1250)),
+        ("KWD", 1255, None),
+    ] {
+        shop.patch("/shop", json!({"currency": currency})).await.expect(200);
+        shop.patch(&format!("/items/{PLENTY}"), json!({"cost": cost})).await.expect(200);
+        let mut wanted = wanted(PLENTY, 1);
+        wanted["lines"][0]["max_unit_cost"] = json!(cost);
+        let Some(charged) = charged else {
+            shop.ask("/checkout", &wanted).await.expect(402);
+            continue;
+        };
+        let payment = shop.provider.payment(&sold(shop, &wanted).await.payment);
+        assert_eq!((payment.currency.as_deref(), payment.amount), (Some(currency), charged));
+    }
 }
 
 async fn sold(shop: &ShopServer, wanted: &Value) -> Checkout {
@@ -91,6 +150,9 @@ async fn a_refused_checkout_holds_nothing(shop: &ShopServer) {
     cheaper["lines"][0]["max_unit_cost"] = json!(40);
     assert_eq!(shop.ask("/checkout", &cheaper).await.expect(409).json()["cost"], 50);
     shop.ask("/checkout", &json!({"key": "", "lines": wanted(2, 1)["lines"]})).await.expect(400);
+    let mut free = wanted(PLENTY, 1);
+    free["lines"][0]["unit_cost"] = json!(0);
+    assert_eq!(shop.ask("/checkout", &free).await.expect(201).json()["total"], 50, "the page cannot set a price");
     shop.provider.treat_next([Reject(402)]);
     shop.ask("/checkout", &wanted(2, 1)).await.expect(402);
     assert_eq!(shop.read("/items/2/stock").await["held"], 0);
@@ -160,7 +222,7 @@ async fn money_that_does_not_match_buys_nothing(shop: &ShopServer) {
     shop.provider.edit(&refunded.payment, |payment| (payment.status, payment.refunded) = (Paid, 50));
     expect(shop, &refunded, ("refunded", None, 50)).await;
     let short = shop.checkout(&wanted(PLENTY, 1)).await;
-    shop.provider.edit(&short.payment, |payment| (payment.status, payment.amount) = (Paid, 5));
+    shop.provider.edit(&short.payment, |payment| (payment.status, payment.subtotal, payment.amount) = (Paid, 5, 5));
     expect(shop, &short, ("review", None, 0)).await;
     let both = sold(shop, &wanted(PLENTY, 1)).await;
     shop.provider.edit(&both.payment, |payment| payment.refunded = 20);

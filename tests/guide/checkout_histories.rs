@@ -10,7 +10,6 @@ use serde_json::{Value, json};
 use tests::{Client, Options, Request, TestCluster};
 
 use crate::{
-    has,
     mock_server::{Call, MockServer},
     provider::{
         Payment,
@@ -54,7 +53,7 @@ struct Customer {
 }
 
 async fn run(example: &Example, seed: u64) {
-    if !has(example.interpreter, example.package) {
+    if !example.can_run() {
         return;
     }
     let seed = std::env::var("CHECKOUT_SEED").map_or(seed, |seed| seed.parse().expect("CHECKOUT_SEED is a number"));

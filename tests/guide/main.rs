@@ -18,18 +18,14 @@ mod mock_server;
 mod operating;
 mod page;
 mod provider;
+#[path = "../clients/python.rs"]
+mod python;
 mod shell;
 mod shop_server;
 mod tour;
 
-use std::path::PathBuf;
-
+use python::{file, has};
 use tests::{Client, Options, TestCluster, eventually};
-
-/// The path of a file in the repository.
-fn file(name: &str) -> PathBuf {
-    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("..").join(name)
-}
 
 fn read(name: &str) -> String {
     std::fs::read_to_string(file(name)).unwrap_or_else(|error| panic!("{name}: {error}"))
@@ -49,16 +45,6 @@ fn pages_in(folder: &str) -> Vec<String> {
     }
     pages.sort();
     pages
-}
-
-/// Whether a program is installed. Reports a skip if not, with the package that has it.
-fn has(program: &str, package: &str) -> bool {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    let has = std::env::split_paths(&path).any(|folder| folder.join(program).is_file());
-    if !has {
-        tests::skip(format!("{program} is not installed; apt-get install {package}"));
-    }
-    has
 }
 
 fn has_curl() -> bool {

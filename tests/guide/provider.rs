@@ -5,6 +5,7 @@
 //!   forgotten after a day.
 //! - A payment expires 30 minutes to 24 hours from now. Only an open one can be expired sooner.
 //! - Metadata values are text of at most 500 characters.
+//! - It may add tax and shipping to the subtotal, or take off a discount.
 //! - A debit is pending first, and may fail.
 //! - A refunded payment stays `paid`. A refund of an unpaid payment, or of more than is left, is refused.
 
@@ -47,7 +48,10 @@ pub enum Status {
 pub struct Payment {
     pub id: String,
     pub status: Status,
+    pub currency: Option<String>,
+    pub subtotal: u64,
     pub amount: u64,
+    pub disputed: bool,
     pub refunded: u64,
     /// The part of `refunded` that came through the API, not from a person.
     #[serde(skip)]
@@ -178,9 +182,20 @@ impl State {
         let expires_at =
             body["expires_at"].as_u64().filter(|at| (30 * 60..=24 * 3600).contains(&at.saturating_sub(now())))?;
         let (amount, metadata) = (body["amount"].as_u64()?, metadata(body)?);
+        let currency = body["currency"].as_str().map(Into::into);
         let reply = json!({"id": id, "pay_at": format!("https://pay.example/{id}")});
-        let payment =
-            Payment { id, status: Status::Open, amount, refunded: 0, refunded_by_shop: 0, expires_at, metadata };
+        let payment = Payment {
+            id,
+            status: Status::Open,
+            currency,
+            subtotal: amount,
+            amount,
+            disputed: false,
+            refunded: 0,
+            refunded_by_shop: 0,
+            expires_at,
+            metadata,
+        };
         self.payments.insert(payment.id.clone(), payment);
         Some((201, reply))
     }

@@ -1,6 +1,11 @@
 //! Runs a shop of `docs/checkout` as it stands there, and acts as its page, its staff and the provider's callbacks.
 
-use std::{fs, process::Stdio};
+use std::{
+    fs,
+    os::unix::fs::symlink,
+    path::{Path, PathBuf},
+    process::Stdio,
+};
 
 use serde_json::{Value, json};
 use tests::{Answer, Client, Request, TIMEOUT, TestCluster, eventually};
@@ -13,12 +18,13 @@ use tokio::{
 use crate::{
     file,
     provider::{Provider, Status},
+    python::{has, python_path},
 };
 
 /// One of the two programs.
 pub struct Example {
-    pub interpreter: &'static str,
-    pub package: &'static str,
+    interpreter: &'static str,
+    package: &'static str,
     pub program: &'static str,
     /// The variable in which the guide says to name the store's authority.
     authority: &'static str,
@@ -32,6 +38,30 @@ pub const JAVASCRIPT: Example = Example {
     program: "docs/checkout/shop.js",
     authority: "NODE_EXTRA_CA_CERTS",
 };
+
+impl Example {
+    /// Whether what it needs is there. Reports a skip if not.
+    pub fn can_run(&self) -> bool {
+        has(self.interpreter, self.package) && self.python_path().is_some()
+    }
+
+    fn python_path(&self) -> Option<String> {
+        if self.interpreter == PYTHON.interpreter { python_path(&["python-clients"]) } else { Some(String::new()) }
+    }
+
+    /// Copies the programs into `folder`, with the JavaScript library where `npm install` puts it.
+    fn install(&self, folder: &Path) -> PathBuf {
+        fs::create_dir_all(folder.join("node_modules")).expect("a folder");
+        symlink(file("frontend/clients/javascript"), folder.join("node_modules/catalog-store")).expect("a link");
+        for source in fs::read_dir(file("docs/checkout")).expect("the examples") {
+            let source = source.expect("an entry");
+            if source.path().is_file() {
+                fs::copy(source.path(), folder.join(source.file_name())).expect("a copy");
+            }
+        }
+        folder.join(Path::new(self.program).file_name().expect("a name"))
+    }
+}
 
 /// A checkout that has begun.
 #[derive(Debug, Clone, PartialEq, serde::Deserialize, serde::Serialize)]
@@ -56,7 +86,8 @@ impl ShopServer {
         let public = cluster.data("public-authorities.pem");
         fs::write(&public, &provider.certificate).expect("a file");
         let mut process = Command::new(example.interpreter)
-            .arg(file(example.program))
+            .arg(example.install(&cluster.data("shop")))
+            .env("PYTHONPATH", example.python_path().expect("its packages"))
             .envs([("STORE", store), ("PROVIDER", &provider.server.url), ("PORT", "0")])
             .envs(token.iter().map(|token| ("CATALOG_STORE_TOKEN", token)))
             .envs(token.iter().map(|_| (example.authority, cluster.data("tls/ca.crt"))))

@@ -42,7 +42,7 @@ async fn the_tour_of_the_readme_prints_what_it_shows() {
     let text = read(NAME);
     let examples = Page::parse(NAME, &text).expect(NAME).examples;
     let position = |words: &str| examples.iter().position(|example| example.command.contains(words));
-    let way = ["make up", "/buy/", "make kill NODE=leader", "make restart", "make status"].map(position);
+    let way = ["make up", "/v1/orders", "make kill NODE=leader", "make restart", "make status"].map(position);
     assert!(way.is_sorted() && way[0] == Some(0), "the tour is not found in {NAME}: {way:?}");
     if !has_curl() {
         return;

@@ -120,7 +120,12 @@ fn with_old_layout(before: &Layout, run_dir: &Path) -> Cluster {
     let path = run_dir.join("old-layout.toml");
     std::fs::write(&path, text).expect("a file");
     let selector = path.to_str().expect("UTF-8").to_owned();
-    Cluster { layout: Layout::load(&selector).expect("a layout"), selector, run_dir: run_dir.to_owned() }
+    Cluster {
+        layout: Layout::load(&selector).expect("a layout"),
+        selector,
+        run_dir: run_dir.to_owned(),
+        is_installed: false,
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -135,7 +140,12 @@ async fn a_replacement_that_is_killed_at_each_step_continues_when_it_runs_again(
     // The replica may start before the first kill. The command then does not report the start again.
     for step in [" replaces ", "answers at", "is a learner", "has caught up", "the voters are"] {
         let mut operator = Operator::start(trial.cluster(), &["replace", &leader]);
-        assert!(operator.prints(step).await, "it ended before {step}");
+        if !operator.prints(step).await {
+            // The last kill came after that run had asked for the change of voters.
+            let (succeeded, said) = operator.end().await;
+            assert!(succeeded && said.contains("catalog-4 votes already"), "it ended before {step}: {said}");
+            continue;
+        }
         operator.kill().await;
         trial.cluster().say(&format!("killed at: {step}"));
         trial.run_for(STRETCH / 4).await;

@@ -1,10 +1,14 @@
 //! The Admin view, and the steps that its tests share.
 
 mod access;
+mod bulk;
+mod import;
 mod items;
 mod large;
 mod looks;
 mod orders;
+mod warehouse;
+mod webhooks;
 
 use std::{collections::HashMap, ops::Deref};
 
@@ -12,7 +16,10 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use tests::{Client, Options, Request, TestCluster, eventually};
 
-use crate::browser::{Browser, browser};
+use crate::{
+    browser::{Browser, DESKTOP, PHONE, Screen, browser},
+    rules,
+};
 
 const ENTER: char = '\u{E007}';
 const VIEW: &str = "#admin-view";
@@ -118,6 +125,26 @@ impl Admin {
         self.type_into(&format!(".admin [name={name}]"), &format!("\u{E009}a\u{E000}\u{E003}{text}")).await;
     }
 
+    /// Chooses an option of a menu by its value.
+    async fn select(&self, name: &str, value: &str) {
+        let option = format!(".admin select[name='{name}'] option[value='{value}']");
+        self.until(&format!("document.querySelector({option:?})")).await;
+        self.script(&format!("document.querySelector({option:?}).parentElement.scrollIntoView({{block: 'center'}})"))
+            .await;
+        self.click(&option).await;
+    }
+
+    /// Checks the page on a desktop and on a dark phone, and saves pictures of both.
+    async fn looks_right(&self, page: &str) {
+        for (screen, scheme) in [(Screen { width: 375, ..PHONE }, "dark"), (DESKTOP, "light")] {
+            self.set_screen(screen).await;
+            self.set_media(&[("prefers-color-scheme", scheme), ("prefers-reduced-motion", "reduce")]).await;
+            let name = format!("admin-{page}-{scheme}-{}.png", screen.name);
+            self.picture(&name, false).await;
+            rules::are_kept(self, &name).await;
+        }
+    }
+
     async fn search(&self, text: &str) {
         self.type_into(SEARCH, &format!("\u{E009}a\u{E000}{text}{ENTER}")).await;
     }
@@ -142,10 +169,10 @@ impl Admin {
     }
 
     /// The rows of the file that the browser saves.
-    async fn download(&self) -> Vec<HashMap<String, String>> {
+    async fn download(&self, label: &str) -> Vec<HashMap<String, String>> {
         let folder = tempfile::tempdir().unwrap();
         self.download_into(folder.path()).await;
-        self.choose("Download CSV").await;
+        self.choose(label).await;
         // It may take long, if it makes progress.
         let progress = "(document.querySelector('#admin-dialog')?.textContent ?? null)";
         while let shown @ Value::String(_) = self.value(progress).await {

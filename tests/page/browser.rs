@@ -2,6 +2,7 @@
 
 use std::{
     io::{BufRead, BufReader},
+    net::SocketAddr,
     os::unix::process::CommandExt,
     path::{Path, PathBuf},
     process::{Child, ChildStdin, Command, Stdio},
@@ -18,6 +19,7 @@ use fantoccini::{
     wd::{WebDriverCompatibleCommand, WindowHandle},
 };
 use hyper_util::client::legacy::connect::HttpConnector;
+use local_cluster::launch::free_addresses;
 use reqwest::Method;
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -105,8 +107,12 @@ fn missing() -> Option<&'static str> {
 
 /// Starts a driver and returns its port. The driver and the browser end with the driver's standard input.
 fn start_driver() -> anyhow::Result<(Child, ChildStdin, u16)> {
+    // With port 0 the driver takes one that is free on ::1, and exits if a connection on 127.0.0.1 has the same.
+    let port = free_addresses(1)?[0].parse::<SocketAddr>()?.port();
+    // Only the driver keeps standard output open, so that its end is noticed.
+    let script = "chromedriver --port=$0 </dev/null & exec >/dev/null; cat; kill -KILL 0";
     let mut driver = Command::new("sh")
-        .args(["-c", "chromedriver --port=0 </dev/null & cat >/dev/null; kill -KILL 0"])
+        .args(["-c", script, &port.to_string()])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::null())
@@ -115,14 +121,14 @@ fn start_driver() -> anyhow::Result<(Child, ChildStdin, u16)> {
         .context("cannot start chromedriver")?;
     let life = driver.stdin.take().context("no standard input")?;
     let said = BufReader::new(driver.stdout.take().context("no standard output")?);
+    let mut lines = Vec::new();
     for line in said.lines() {
-        let line = line?;
-        if let Some((_, port)) = line.split_once("successfully on port ") {
-            let port = port.trim_end_matches('.').parse().with_context(|| line.clone())?;
+        lines.push(line?);
+        if lines.last().is_some_and(|line| line.contains("successfully on port")) {
             return Ok((driver, life, port));
         }
     }
-    bail!("chromedriver ended without a word of its port")
+    bail!("chromedriver ended: {lines:?}")
 }
 
 /// A command that ChromeDriver has in addition to the WebDriver standard.
@@ -150,7 +156,7 @@ async fn must<T>(what: &str, command: impl Future<Output = Result<T, CmdError>>)
 
 impl Browser {
     async fn open(place: SemaphorePermit<'static>) -> anyhow::Result<Self> {
-        let (driver, life, port) = tokio::task::spawn_blocking(start_driver).await??;
+        let (driver, life, port) = timeout(TIMEOUT, tokio::task::spawn_blocking(start_driver)).await???;
         let profile = tempfile::Builder::new().prefix("catalog-page-").tempdir()?;
         let folder = format!("--user-data-dir={}", profile.path().display());
         let arguments: Vec<&str> = ARGUMENTS.into_iter().chain([folder.as_str()]).collect();
@@ -166,7 +172,8 @@ impl Browser {
         let client = timeout(TIMEOUT, builder.connect(&format!("http://127.0.0.1:{port}"))).await??;
         let browser = Self { client, _life: life, driver, profile, _place: place };
         browser.set_screen(DESKTOP).await;
-        browser.set_media(&[("prefers-color-scheme", "light")]).await;
+        // Without a GPU, animations take much CPU time.
+        browser.set_media(&[("prefers-color-scheme", "light"), ("prefers-reduced-motion", "reduce")]).await;
         Ok(browser)
     }
 
@@ -288,6 +295,11 @@ impl Browser {
     pub async fn set_media(&self, features: &[(&str, &str)]) {
         let features: Vec<Value> = features.iter().map(|(name, value)| json!({"name": name, "value": value})).collect();
         self.own("Emulation.setEmulatedMedia", json!({"features": features})).await;
+    }
+
+    /// Turns the page's animations on, as most users have them.
+    pub async fn allow_motion(&self) {
+        self.set_media(&[("prefers-color-scheme", "light")]).await;
     }
 
     /// Saves downloads in this folder.

@@ -22,6 +22,8 @@ async fn lose_the_quorum(cluster: &TestCluster) -> Vec<String> {
 /// Tries to buy while the front end is down, and then removes the book from the basket.
 async fn buy_in_vain(browser: &Browser, cluster: &TestCluster) {
     cluster.kill("frontend-1").await;
+    // This notice moves the page, which must not happen during a click.
+    browser.until_text("#halt", "the shop cannot be reached").await;
     browser.click(".row[data-number='1'] .add").await;
     browser.click(BUY).await;
     browser.until_text("#refused", UNKNOWN).await;

@@ -15,9 +15,16 @@ fn card(node: &str) -> String {
 async fn the_failure_and_return_of_a_leader_are_shown_at_once() {
     let Some(browser) = browser("the_failure_and_return_of_a_leader_are_shown_at_once").await else { return };
     let cluster = TestCluster::start("page-kill", Options::new()).await;
-    let leader = cluster.leader().await;
+    let shown_leader = || {
+        tests::eventually("the page names the leader", || async {
+            let leader = cluster.leader().await;
+            let shown = browser.value("document.querySelector('.headline')?.textContent").await.to_string();
+            if shown.contains(&format!("{leader} leads in term")) { Ok(leader) } else { Err(shown) }
+        })
+    };
+    browser.allow_motion().await;
     browser.go(&(cluster.front() + "/#cluster")).await;
-    browser.until_text(".headline", &format!("{leader} leads in term")).await;
+    let leader = shown_leader().await;
     browser.until_text(".headline", "All servers answer").await;
     browser.mark().await;
 
@@ -36,8 +43,7 @@ async fn the_failure_and_return_of_a_leader_are_shown_at_once() {
     browser.until("document.querySelector('.replica[data-role=leader]')").await;
     let seen_led = killed.elapsed();
     println!("seen dead after {seen_dead:.0?}, another leader after {seen_led:.0?}");
-    let new = cluster.leader().await;
-    browser.until_text(".headline", &format!("{new} leads in term")).await;
+    shown_leader().await;
     browser.until_text(".headline", &format!("Not answering: {leader}")).await;
     for _ in 0..5 {
         client.get(cluster.front() + "/buy/2").await.expect(200);

@@ -15,6 +15,7 @@ mod looks;
 mod many;
 mod orders;
 mod prices;
+mod products;
 mod quorum;
 mod replacing;
 mod returns;

@@ -50,7 +50,9 @@ pub async fn are_kept(browser: &Browser, what: &str) {
         tests::skip("axe-core is not installed; .ci/setup/browser fetches it");
         return;
     };
-    browser.script(&axe).await;
+    if browser.value("typeof axe").await == "undefined" {
+        browser.script(&axe).await;
+    }
     let found = browser.script("return axe.run(document, {resultTypes: ['violations']}).then((found) => [found.passes.length, found.violations])").await;
     let violations = found[1].as_array().cloned().unwrap_or_default();
     let brief = |one: &Value| {

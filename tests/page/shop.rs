@@ -75,6 +75,7 @@ pub async fn lose_first_answers(browser: &Browser) {
 async fn a_buy_in_one_window_reduces_the_stock_in_another() {
     let Some([one, other]) = browsers("a_buy_in_one_window_reduces_the_stock_in_another").await else { return };
     let cluster = TestCluster::start("page-buy", Options::new()).await;
+    other.allow_motion().await;
     for browser in [&one, &other] {
         open(browser, &cluster).await;
         browser.mark().await;
@@ -153,7 +154,8 @@ async fn a_basket_is_bought_completely_or_not_at_all() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn search_topics_and_the_source_of_answers() {
     let Some(browser) = browser("search_topics_and_the_source_of_answers").await else { return };
-    let cluster = TestCluster::start("page-search", Options::new()).await;
+    // A stall of the machine must not turn a cache hit into a miss.
+    let cluster = TestCluster::start("page-search", Options::new().set("freshness_ms", 30_000)).await;
     open(&browser, &cluster).await;
     let rows = "[...document.querySelectorAll('.row')].map((row) => Number(row.dataset.number)).sort()";
     browser.until_text("#found", "7 books").await;
@@ -182,11 +184,12 @@ async fn search_topics_and_the_source_of_answers() {
     let source = browser.text("#list-source").await;
     assert!(source.starts_with("Read from catalog-"), "{source}");
 
+    browser.click("#technical").await;
     browser.click(&format!("{} .title", row(2))).await;
     browser.until_text("#book .source", "Read from catalog-").await;
-    browser.click("#book .actions button:nth-child(2)").await;
+    browser.click("#book .technical button:nth-child(1)").await;
     browser.until_text("#book .source", "From the cache, as of revision").await;
-    browser.click("#book .actions button:nth-child(3)").await;
+    browser.click("#book .technical button:nth-child(2)").await;
     browser.until_text("#book .source", "revision").await;
     browser.press('\u{E00C}').await;
     browser.until("!document.querySelector('#book').open").await;

@@ -40,12 +40,12 @@ async fn a_token_is_asked_for_once_in_each_tab() {
     assert!(orders(&cluster).await.is_empty());
     enter(&browser, &format!(" {token} ")).await;
     browser.until_text(".row[data-number='1']", "99 in stock").await;
-    browser.until("document.querySelector('#bought').textContent").await;
+    browser.until_text("#bought", "Bought 1 book").await;
 
     open(&browser, &cluster).await;
     buy(&browser).await;
     browser.until_text(".row[data-number='1']", "98 in stock").await;
-    browser.until("document.querySelector('#bought').textContent").await;
+    browser.until_text("#bought", "Bought 1 book").await;
     let shared = browser.value("document.cookie + JSON.stringify(localStorage) + location.href").await;
     assert!(!shared.to_string().contains(token));
 

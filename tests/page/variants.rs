@@ -24,7 +24,7 @@ async fn create(cluster: &TestCluster, item: Value) {
 fn shirt(size: &str, cost: u64, quantity: u64) -> Value {
     json!({"title": "Linen shirt", "topic": "Shirts", "cost": cost, "quantity": quantity, "sku": format!("SHIRT/{size}"),
         "product": "shirt", "options": {"Colour": "Blue", "Size": size},
-        "attributes": {"description": MARKUP, "image": "/from-attribute.png"}})
+        "attributes": {"description": MARKUP, "care": MARKUP, "image": "/from-attribute.png"}})
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -62,7 +62,7 @@ async fn a_real_shop_sells_variants_for_money() {
     assert_eq!(browser.text(".sum b").await, "€14.09");
     browser.click(BUY).await;
     browser.until_text("#bought", "Bought 3 items for €14.09").await;
-    browser.until_text("#orders-body", "Linen shirt (SHIRT/L)").await;
+    browser.until_text("#orders-body", "Linen shirt - Blue / L").await;
     assert_eq!(orders(&cluster).await[0]["total"], 1409);
     browser.until_text(".row[data-number='5']", "Only 2 left").await;
     assert_eq!(browser.text(".row[data-number='2'] .stock").await, "Available");
@@ -80,7 +80,7 @@ async fn a_real_shop_sells_variants_for_money() {
         browser.picture(&format!("variants-{scheme}-{}.png", screen.name), false).await;
     }
     browser.click(".row[data-number='5'] .title").await;
-    browser.click("#book summary").await;
+    browser.click("#book .attributes summary").await;
     browser.until_text("#book", MARKUP).await;
     rules::are_kept(&browser, "a variant's dialog").await;
     browser.picture("variant-dark-phone.png", false).await;
@@ -94,8 +94,9 @@ async fn a_real_shop_sells_variants_for_money() {
         open(&browser, &cluster).await;
         browser.until_text(".row[data-number='4']", price).await;
     }
-    browser.until_text("#held li", "1.399").await;
-    browser.until_text(".order .cost", "1.409").await;
+    // The hold and the order keep their currency.
+    browser.until_text("#held li", "€13.99").await;
+    browser.until_text(".order .cost", "€14.09").await;
     browser.is_content().await;
 }
 

@@ -117,3 +117,19 @@ async fn a_cancellation_in_a_binary_batch_has_its_line() {
     let entry = &found["change"]["batch"][0];
     assert!(entry["order"] == order.to_string() && entry["index"] == 1 && entry["done"] == true, "{found}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn both_logs_can_go_to_standard_output() {
+    let to_stdout = |cluster: &TestCluster| {
+        cluster.override_start("frontend-1", |start| start.arguments.push("--audit-stdout".into()));
+    };
+    let (cluster, ()) = TestCluster::start_after("audit-stdout", Options::single().secure(), to_stdout).await;
+    cluster.ctl(&["set-cost", "1", "77"]).await;
+    assert_eq!(status(client(&cluster).get(cluster.front() + "/buy/1")).await, 401);
+    cluster.stop("frontend-1").await;
+    let output = std::fs::read_to_string(cluster.data("frontend-1.out")).unwrap();
+    let lines: Vec<Value> = output.lines().map(|line| serde_json::from_str(line).expect(line)).collect();
+    assert!(lines.iter().any(|line| line["log"] == "audit" && line["change"]["cost"] == 77), "{output}");
+    assert!(lines.iter().any(|line| line["log"] == "audit-refused" && line["status"] == 401), "{output}");
+    assert!(!cluster.data("frontend-1.audit.jsonl").exists());
+}

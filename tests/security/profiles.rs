@@ -48,3 +48,21 @@ async fn items_off_sale_are_listed_only_with_read_and_changes_are_audited() {
         assert_eq!(list("on_sale=true&sku=A", &window).await, 200);
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_the_right_edit_goes_ahead_of_a_list() {
+    let cluster = TestCluster::start("ahead-rights", Options::single().secure()).await;
+    let (http, office) = (client(&cluster), token(&cluster, "office", &["--can", "read,buy,edit"]).await);
+    let till = token(&cluster, "till", &["--can", "read,buy"]).await;
+    cluster.ctl(&["change", "1", "--on-sale", "no"]).await;
+    let order = json!({"lines": [{"item_number": 1, "quantity": 1}]});
+    for node in ["frontend-1", "order-1"] {
+        let post = |path: &str, token| status(http.post(cluster.url(node) + path).bearer_auth(token).json(&order));
+        for path in ["/v1/orders?ahead=true", "/v1/orders?%61head=tru%65"] {
+            assert_eq!([post(path, &till).await, post(path, &office).await], [403, 201], "{path} at {node}");
+        }
+        assert_eq!(post("/v1/orders", &office).await, 409);
+        let place = format!("{}/v1/holds/{}/order?ahead=true", cluster.url(node), uuid::Uuid::new_v4());
+        assert_eq!(status(http.post(place).bearer_auth(&till)).await, 403);
+    }
+}

@@ -3,6 +3,7 @@
 use std::fs;
 
 use reqwest::Method;
+use serde_json::json;
 use tests::{Options, TestCluster};
 
 use crate::stranger::{client, edit_layout, logs, status, token};
@@ -10,11 +11,17 @@ use crate::stranger::{client, edit_layout, logs, status, token};
 const PORTS: [&str; 3] = ["frontend-1", "order-1", "catalog-1"];
 const RIGHTS: [&str; 5] = ["browse", "read", "buy", "edit", "operate"];
 /// Rights, and methods and paths that need one of them.
-const NEEDS: [(&str, &str, &str); 10] = [
-    ("", "GET HEAD", "/ /page/app.js /livez /readyz /openapi.json"),
+const NEEDS: [(&str, &str, &str); 14] = [
+    ("", "GET HEAD", "/ /page/app.js /livez /readyz /openapi.json /problems/invalid"),
     ("browse read", "GET HEAD POST", "/list /search/x /lookup/1 /lookup /get_quantity/1 /get_name/1"),
     ("browse read", "GET HEAD", "/v1/items /v1/items/1 /v1/items/1/stock /v1/items/1/waiting-list /v1/watch"),
-    ("read", "GET HEAD", "/v1/orders /v1/holds /v1/journal /v1/sales"),
+    ("browse read", "GET HEAD", "/v1/items:summary /v1/locations"),
+    ("edit", "POST PUT DELETE", "/v1/items:preview /v1/locations/north /v1/transfers /v1/orders/k/shipments"),
+    (
+        "read",
+        "GET HEAD",
+        "/v1/orders /v1/holds /v1/journal /v1/sales /v1/items:changes /v1/items:export /v1/items:summary?on_sale=any",
+    ),
     ("read buy", "GET HEAD", "/v1/orders/k /v1/holds/k"),
     ("buy", "GET HEAD POST", "/buy/1 /buy/ /buy /buy/%31"),
     (
@@ -29,6 +36,8 @@ const NEEDS: [(&str, &str, &str); 10] = [
         "/v1/items /v1/items:batch /v1/items/7 /v1/items/7/stock /v1/items/7/open /v1/stock:batch",
     ),
     ("operate", "GET HEAD", "/metrics /v1/cluster /v1/status /invalidate/1"),
+    ("two at once", "GET HEAD", "/v1/webhooks /v1/webhooks/k"),
+    ("two at once", "POST PATCH DELETE", "/v1/webhooks /v1/webhooks/k /v1/webhooks/k/rotate /v1/webhooks/k/test"),
 ];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -67,6 +76,22 @@ async fn each_route_needs_its_right_on_every_port() {
         }
         let has_written = cluster.status("catalog-1").await.state_hash != before;
         assert_eq!(has_written, ["buy", "edit"].contains(has), "{has}");
+    }
+    let partner = token(&cluster, "partner", &["--can", "operate,read"]).await;
+    assert_eq!(status(http.get(cluster.front() + "/v1/webhooks").bearer_auth(partner)).await, 200);
+    let coupon = json!({"lines": [{"item_number": 2, "quantity": 1, "unit_cost": 1}]});
+    for (name, rights, is_allowed) in [("till", "buy", false), ("backend", "buy,edit", true)] {
+        let token = token(&cluster, name, &["--can", rights]).await;
+        for (path, body) in
+            [("orders", coupon.clone()), ("holds", coupon.clone()), ("orders:batch", json!({"orders": [coupon]}))]
+        {
+            // Only front ends take batches.
+            for node in ["frontend-1", "order-1"].into_iter().take(if path == "orders:batch" { 1 } else { 2 }) {
+                let request = http.post(format!("{}/v1/{path}", cluster.url(node))).bearer_auth(&token).json(&body);
+                let status = status(request).await;
+                assert!(if is_allowed { status < 300 } else { status == 403 }, "{rights}: {path} at {node}: {status}");
+            }
+        }
     }
     for node in PORTS {
         assert_eq!(status(http.get(cluster.url(node) + "/metrics")).await, 200, "this machine needs no token");

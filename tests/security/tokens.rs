@@ -101,3 +101,36 @@ async fn orders_are_private_by_default_and_public_ones_are_warned_of() {
     logs(&cluster, "frontend-1", "shows all orders").await;
     says(&cluster, &["status"], "\nfrontend-1: anyone = [\"read\"] shows all orders").await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_expiring_token_is_warned_of_and_rotated_with_an_overlap() {
+    let cluster = TestCluster::start("token-rotation", Options::single().secure()).await;
+    let buy = |secret: &str| status(client(&cluster).get(cluster.front() + "/buy/1").bearer_auth(secret));
+    let metric = async |name: &str, token: &str| {
+        metrics(&cluster, "frontend-1").await.get(&format!("frontend_token_{name}{{token=\"{token}\"}}"))
+    };
+    let old = token(&cluster, "shop", &["--can", "buy", "--expires", "13d"]).await;
+    token(&cluster, "a\"b\\", &["--can", "buy", "--expires", "15d"]).await;
+    assert_eq!([buy(&old).await, buy(&old).await], [200, 200]);
+    assert_eq!((metric("requests_total", "shop").await, metric("expiring", "shop").await), (2.0, 1.0));
+    assert_eq!((metric("requests_total", "a%22b%5C").await, metric("expiring", "a%22b%5C").await), (0.0, 0.0));
+    says(&cluster, &["status"], "run catalogctl token rotate shop").await;
+
+    let (succeeded, said) = cluster.runs("catalogctl", &["token", "rotate", "shop"]).await;
+    assert!(!succeeded && said.contains("--expires"), "{said}");
+    let rotate = ["token", "rotate", "shop", "--overlap", "1h", "--expires", "90d"];
+    let new = cluster.ctl(&rotate).await.lines().next().unwrap().to_owned();
+    for node in cluster.cluster.nodes() {
+        logs(&cluster, &node, "shop.old is new").await;
+    }
+    assert!(!cluster.ctl(&["status"]).await.contains("the token"));
+    assert_eq!([buy(&old).await, buy(&new).await], [200, 200]);
+    says(&cluster, &["status"], "give its clients the new token shop").await;
+    let ends = SystemTime::UNIX_EPOCH + Duration::from_secs_f64(metric("expiry_timestamp_seconds", "shop.old").await);
+    assert!(ends <= SystemTime::now() + Duration::from_secs(3600));
+    let (succeeded, said) = cluster.runs("catalogctl", &rotate).await;
+    assert!(!succeeded && said.contains("token remove shop.old"), "{said}");
+
+    assert!(cluster.ctl(&["token", "remove", "shop"]).await.contains("shop.old is removed"));
+    assert_eq!([buy(&old).await, buy(&new).await], [401, 401]);
+}

@@ -8,6 +8,7 @@ use crate::history::{Final, History, Read, Revision};
 pub mod all_or_none;
 pub mod conservation;
 pub mod freshness;
+pub mod integration;
 pub mod linearizable;
 pub mod liveness;
 pub mod no_double;
@@ -24,6 +25,7 @@ pub mod skus;
 #[cfg(test)]
 mod testing;
 pub mod waiting;
+pub mod warehouse;
 pub mod watch;
 
 /// A broken promise.

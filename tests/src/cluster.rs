@@ -17,7 +17,7 @@ use std::{
 
 use anyhow::{Context, bail, ensure};
 use cluster_config::Layout;
-use local_cluster::launch::{Cluster, Overrides, free_addresses};
+use local_cluster::launch::{ARCHIVER, Cluster, Overrides, free_addresses};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use crate::{
@@ -125,7 +125,7 @@ impl TestCluster {
         let selector = folder.join("layout.toml");
         std::fs::write(&selector, options.toml(id, items.map(|(file, _)| file), &addresses)?)?;
         let selector = selector.to_str().context("a folder whose name is no text")?.to_owned();
-        let mut cluster = Cluster { layout: Layout::load(&selector)?, selector, run_dir: folder };
+        let mut cluster = Cluster { layout: Layout::load(&selector)?, selector, run_dir: folder, is_installed: false };
         let token = if options.secure { local_cluster::secure::processes(&mut cluster)? } else { None };
         secure::announce(&cluster.layout, token.as_deref());
         link_binaries(&binaries()?, &cluster.run_dir.join("bin"))?;
@@ -143,7 +143,7 @@ impl TestCluster {
     pub async fn elsewhere(name: &str, layout: Layout) -> Self {
         let slot = SLOTS.acquire().await.expect("the semaphore is never closed");
         let folder = tempfile::Builder::new().prefix(&format!("catalog-{name}-")).tempdir().expect("a folder").keep();
-        let cluster = Cluster { layout, selector: String::new(), run_dir: folder };
+        let cluster = Cluster { layout, selector: String::new(), run_dir: folder, is_installed: false };
         let (name, overrides, failed) = (name.to_owned(), Mutex::default(), AtomicBool::new(false));
         let http = Client::without_pool();
         Self { cluster, token: None, name, overrides, net: None, guard: None, failed, quiet: false, http, _slot: slot }
@@ -323,11 +323,12 @@ impl Drop for TestCluster {
         }
         secure::announce(&self.cluster.layout, None);
         if failed {
-            for node in self.cluster.nodes() {
+            let archiver = self.cluster.layout.archive.as_ref().map(|_| ARCHIVER.to_owned());
+            for node in self.cluster.nodes().into_iter().chain(archiver) {
                 println!("--- [{}] the end of {node}'s log ---\n{}", self.name, self.log_end(&node));
             }
         }
-        for node in self.cluster.nodes() {
+        for node in self.cluster.nodes().into_iter().chain([ARCHIVER.to_owned()]) {
             // A command may have put it under supervision.
             let _ = self.cluster.unsupervise(&node);
             if self.cluster.process(&node).is_some()

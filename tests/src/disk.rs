@@ -1,4 +1,5 @@
-//! Injects disk faults into servers: loss of power, slow and failing syncs, flipped bits.
+//! Injects disk faults into servers: loss of power, slow, hung and failing syncs, flipped bits. Also wrong clocks, slow DNS
+//! and a blocked log.
 //!
 //! The servers are the shipped programs. A shared object (`disk/preload.c`, compiled here) stands between them and
 //! libc.
@@ -29,19 +30,20 @@ pub use self::{
 };
 use crate::TestCluster;
 
-const SOURCES: [(&str, &str); 4] = [
+const SOURCES: [(&str, &str); 5] = [
     ("preload.c", include_str!("disk/preload.c")),
     ("clock.c", include_str!("disk/clock.c")),
     ("random.c", include_str!("disk/random.c")),
+    ("stalls.c", include_str!("disk/stalls.c")),
     ("control.h", include_str!("disk/control.h")),
 ];
 const OBJECT: &str = "disk.so";
 
-/// The disks of all replicas of a cluster.
+/// The disks of all servers of a cluster.
 #[derive(Debug)]
 pub struct Disk {
     cluster: Cluster,
-    replicas: BTreeMap<String, Layer>,
+    servers: BTreeMap<String, Layer>,
 }
 
 /// A folder whose files go through the layer.
@@ -118,24 +120,24 @@ impl Layer {
 }
 
 impl Disk {
-    /// Compiles the layer. Each replica uses it from its next start on.
+    /// Compiles the layer. Each server uses it from its next start on.
     ///
     /// # Errors
     /// When there is no C compiler, or the folder cannot be written.
     pub fn prepare(cluster: &TestCluster) -> anyhow::Result<Self> {
         let run_dir = cluster.cluster.run_dir.canonicalize()?;
         let object = compile(&run_dir)?;
-        let mut replicas = BTreeMap::new();
-        for node in cluster.catalogs() {
+        let mut servers = BTreeMap::new();
+        for node in cluster.cluster.nodes() {
             let layer = Layer::new(run_dir.join(&node), run_dir.join(format!("{node}.disk")))?;
             cluster.override_start(&node, |overrides| overrides.environment.extend(layer.environment(&object)));
-            replicas.insert(node, layer);
+            servers.insert(node, layer);
         }
-        Ok(Self { cluster: cluster.cluster.clone(), replicas })
+        Ok(Self { cluster: cluster.cluster.clone(), servers })
     }
 
     fn layer(&self, node: &str) -> &Layer {
-        self.replicas.get(node).unwrap_or_else(|| panic!("{node} is no replica"))
+        self.servers.get(node).unwrap_or_else(|| panic!("{node} is no server"))
     }
 
     /// Delays each sync of `node` by `sync`.
@@ -153,7 +155,22 @@ impl Disk {
         self.layer(node).control.fail_syncs(true);
     }
 
-    /// Sets the delays and errors of `node` and ends all others. A kill set by [`Disk::die_at`] stays.
+    /// Sets whether syncs of `node` hang.
+    pub fn hang_syncs(&self, node: &str, hang: bool) {
+        self.layer(node).control.hang_syncs(hang);
+    }
+
+    /// Sets whether writes of `node` to its log file and to standard error hang, as on a pipe that nobody reads.
+    pub fn block_log(&self, node: &str, block: bool) {
+        self.layer(node).control.block_log(block);
+    }
+
+    /// Delays each lookup of a host name by `node`. See [`Options::named`](crate::Options::named).
+    pub fn slow_dns(&self, node: &str, lookup: Duration) {
+        self.layer(node).control.slow_dns(lookup);
+    }
+
+    /// Sets the delay and the errors of the syncs of `node`, and its clock. A kill set by [`Disk::die_at`] stays.
     pub fn set(&self, node: &str, sync: Duration, clock_ms: i64, syncs_fail: bool) {
         let control = &self.layer(node).control;
         control.slow_syncs(sync);
@@ -275,6 +292,7 @@ pub fn compile(folder: &Path) -> anyhow::Result<PathBuf> {
             "preload.c",
             "clock.c",
             "random.c",
+            "stalls.c",
         ])
         .args(["-ldl", "-lpthread"])
         .current_dir(folder)

@@ -8,6 +8,7 @@ pub mod reports;
 pub mod selling;
 pub mod skus;
 pub mod waiting;
+pub mod warehouse;
 
 use selling::{Selling, Sold};
 

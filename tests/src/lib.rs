@@ -4,6 +4,7 @@
 //! It starts processes through `local_cluster::launch`, as `make up` does. It knows servers only by their addresses,
 //! files and process ids.
 
+pub mod archive;
 pub mod checks;
 pub mod client;
 pub mod cluster;
@@ -21,6 +22,7 @@ pub mod office;
 pub mod operator;
 pub mod options;
 pub mod program;
+pub mod receiver;
 pub mod release;
 pub mod secure;
 mod seed;

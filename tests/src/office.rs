@@ -1,5 +1,6 @@
-//! The back office of a trial: a consumer of the journal, erasures of customers, and limited sales with their customers.
-//! They use items of their own, and wait for level 6 where they need it.
+//! The back office of a trial: a consumer of the journal, erasures of customers, limited sales with their customers, a warehouse,
+//! and another system.
+//! They use items of their own, and wait for the level that they need.
 
 use std::sync::Arc;
 
@@ -9,24 +10,28 @@ use tokio::{task::JoinSet, time::Instant};
 use crate::{
     TestCluster,
     checks::{self, Findings, finding},
-    history::reports::OfficeHistory,
+    history::reports::{OfficeHistory, STORED},
 };
 
 mod audit;
 mod caller;
+mod clerk;
 mod consumer;
 mod customer;
 mod eraser;
+mod partner;
 pub mod restore;
 mod seller;
 
 use caller::{Caller, Shared};
+pub use partner::Partner;
 
 /// The running clients. Dropping it aborts them.
 #[derive(Debug)]
 pub struct Office {
     caller: Caller,
     tasks: JoinSet<anyhow::Result<()>>,
+    partner: Option<Partner>,
 }
 
 impl Office {
@@ -39,7 +44,29 @@ impl Office {
         for kind in seller::Kind::ALL {
             tasks.spawn(seller::run(caller.fork(), kind));
         }
-        Self { caller, tasks }
+        Self { caller, tasks, partner: None }
+    }
+
+    /// Turns on shipments and locations for the whole shop, and starts the clerks.
+    pub fn open_warehouse(&mut self) {
+        for items in STORED {
+            self.tasks.spawn(clerk::run(self.caller.fork(), items));
+        }
+    }
+
+    /// Connects another system by webhooks and the feed.
+    pub fn connect(&mut self, partner: Partner) {
+        self.tasks.spawn(partner.clone().run(self.caller.fork()));
+        self.partner = Some(partner);
+    }
+
+    /// Lets that system catch up. All other writes must have ended.
+    pub(crate) async fn disconnect(&mut self) -> anyhow::Result<()> {
+        if let Some(partner) = &self.partner {
+            let seen = partner.finish(&mut self.caller).await?;
+            self.caller.history().integration = seen;
+        }
+        Ok(())
     }
 
     /// Whether what the clients have recorded so far satisfies `test`. A sale is recorded when it is over.
@@ -62,6 +89,12 @@ impl Office {
             Ok(reports) => [
                 checks::reports::judge(&history, &reports),
                 checks::waiting::judge(&history.sales, &reports[0].journal),
+                checks::warehouse::judge(&history, &reports),
+                history
+                    .integration
+                    .iter()
+                    .flat_map(|seen| checks::integration::judge(seen, &reports[0].journal))
+                    .collect(),
             ]
             .concat(),
             Err(error) => vec![finding("judged", Err(error.context("the books cannot be read")))],

@@ -1,6 +1,6 @@
 //! Runs the program `cluster-config` on a test's cluster, reads its output line by line, and can kill it halfway.
 
-use std::process::Stdio;
+use std::{path::Path, process::Stdio};
 
 use tokio::{
     io::{AsyncBufReadExt, AsyncReadExt, BufReader, Lines},
@@ -23,8 +23,15 @@ impl Operator {
     /// # Panics
     /// When the program cannot be started.
     pub fn start(cluster: &TestCluster, arguments: &[&str]) -> Self {
+        Self::start_in(cluster, &cluster.cluster.run_dir, arguments)
+    }
+
+    /// The same with another run folder.
+    ///
+    /// # Panics
+    /// When the program cannot be started.
+    pub fn start_in(cluster: &TestCluster, run_dir: &Path, arguments: &[&str]) -> Self {
         let program = binaries().expect("built programs").join("cluster-config");
-        let run_dir = &cluster.cluster.run_dir;
         let child = Command::new(&program)
             .args(["-c", &cluster.cluster.selector, "--run-dir"])
             .arg(run_dir)
@@ -41,7 +48,7 @@ impl Operator {
     }
 
     /// Reads lines until one contains `words`. Returns false if the command ends before.
-    /// Reads lines until one contains `words`. Returns false if the command ends before.
+    ///
     /// # Panics
     /// When the output is not text.
     pub async fn prints(&mut self, words: &str) -> bool {

@@ -12,6 +12,7 @@ pub struct Options {
     pub(crate) frontends: u64,
     pub(crate) items: Option<String>,
     pub(crate) proxied: bool,
+    named: bool,
     pub(crate) quiet: bool,
     pub(crate) secure: bool,
     settings: Vec<(&'static str, String)>,
@@ -26,6 +27,7 @@ impl Default for Options {
             frontends: 1,
             items: None,
             proxied: false,
+            named: false,
             quiet: false,
             secure: std::env::var("TESTS_SECURE").is_ok_and(|value| value == "yes"),
             settings: Vec::new(),
@@ -74,11 +76,23 @@ impl Options {
         self
     }
 
+    /// Lets webhooks call `host:port`.
+    #[must_use]
+    pub fn webhooks_to(self, address: &str) -> Self {
+        self.set("webhooks", format!("{{ allow = [\"{address}\"] }}"))
+    }
+
     /// Sets a number in the table `raft`: `raft("snapshot_entries", 200)`.
     #[must_use]
     pub fn raft(mut self, name: &'static str, value: u64) -> Self {
         self.raft.push((name, value));
         self
+    }
+
+    /// Sets election timeouts that outlast the stalls of a busy machine, for tests that need the leader to stay.
+    #[must_use]
+    pub fn steady(self) -> Self {
+        self.raft("election_min_ms", 2_000).raft("election_max_ms", 3_000)
     }
 
     /// Sets the first items as CSV text with a header.
@@ -93,6 +107,13 @@ impl Options {
     pub fn proxied(mut self) -> Self {
         self.proxied = true;
         self
+    }
+
+    /// Has servers reach replicas and order servers by a host name, `localhost`. Includes [`Options::proxied`].
+    #[must_use]
+    pub fn named(mut self) -> Self {
+        self.named = true;
+        self.proxied()
     }
 
     /// With TLS and tokens, as `make up SECURE=yes` has them. `TESTS_SECURE=yes` in the environment does it for all clusters.
@@ -119,6 +140,8 @@ impl Options {
     pub(crate) fn toml(&self, cluster: &str, items: Option<&str>, addresses: &[String]) -> anyhow::Result<String> {
         let mut next = addresses.iter();
         let mut next = || next.next().context("too few addresses");
+        let public =
+            |address: &str| if self.named { address.replace("127.0.0.1", "localhost") } else { address.to_owned() };
         let mut text = format!("cluster = \"{cluster}\"\n");
         if let Some(items) = items {
             writeln!(text, "items = \"{items}\"")?;
@@ -131,14 +154,15 @@ impl Options {
             writeln!(text, "{name} = {value}")?;
         }
         for id in 1..=self.catalogs {
-            writeln!(text, "[[catalog]]\nid = {id}\nclient = \"{}\"\npeer = \"{}\"", next()?, next()?)?;
+            writeln!(text, "[[catalog]]\nid = {id}\nclient = \"{}\"\npeer = \"{}\"", next()?, public(next()?))?;
             if self.proxied {
                 writeln!(text, "listen_peer = \"{}\"", next()?)?;
             }
         }
         for (kind, count) in [("order", self.orders), ("frontend", self.frontends)] {
             for id in 1..=count {
-                writeln!(text, "[[{kind}]]\nid = {id}\naddress = \"{}\"", next()?)?;
+                let address = if kind == "order" { public(next()?) } else { next()?.clone() };
+                writeln!(text, "[[{kind}]]\nid = {id}\naddress = \"{address}\"")?;
                 if self.proxied && kind == "order" {
                     writeln!(text, "listen = \"{}\"", next()?)?;
                 }

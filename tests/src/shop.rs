@@ -50,6 +50,22 @@ impl<'a> Shop<'a> {
         self.client.get(self.cluster.url(node) + path).await
     }
 
+    /// One sample of a node's `/metrics`, such as `catalog_term`.
+    pub async fn metric(&self, node: &str, sample: &str) -> f64 {
+        let page = self.get_at(node, "/metrics").await.expect(200).text();
+        crate::metrics::Metrics::parse(&page).expect("metrics").get(sample)
+    }
+
+    /// Orders one unit of an item under a key, and retries until it is acknowledged.
+    pub async fn order_with_retries(&self, key: &str, item: u64) -> Value {
+        let body = json!({"lines": [{"item_number": item, "quantity": 1}]});
+        eventually("an order is acknowledged", || async {
+            let answer = self.post_under(key, "frontend-1", "/v1/orders", body.clone()).await;
+            if answer.status == 201 { Ok(answer.json()) } else { Err(answer.text()) }
+        })
+        .await
+    }
+
     /// POST to the front end.
     pub async fn post(&self, path: &str, body: Value) -> Answer {
         self.post_at("frontend-1", path, body).await
@@ -125,6 +141,15 @@ impl<'a> Shop<'a> {
         let ledger = self.ledger("frontend-1").await;
         let lines = ledger.iter().flat_map(|order| order["lines"].as_array().expect("an order has lines"));
         lines.filter(|line| line["item_number"] == item).filter_map(|line| line["quantity"].as_u64()).sum()
+    }
+
+    /// Waits until a front end that has outlived a restore serves the new store. It is ready before it notices.
+    pub async fn wait_for_new_store(&self) {
+        eventually("the front end serves the new store", || async {
+            let answer = self.get("/v1/items?limit=1&read=linearizable").await;
+            if answer.status == 200 { Ok(()) } else { Err(answer.text()) }
+        })
+        .await;
     }
 
     /// Requests `path` until the cache answers.

@@ -207,6 +207,9 @@ impl Trial {
         let worked = self.load.now();
         let mut history = self.load.finish().await;
         history.unexpected.extend(unexpected);
+        if let Some(office) = &mut self.office {
+            office.disconnect().await?;
+        }
         let last = history.writes.iter().filter_map(|write| match write.outcome {
             Outcome::Ok(revision) => Some(revision),
             _ => None,

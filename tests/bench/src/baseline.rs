@@ -1,13 +1,18 @@
 //! This version beside another one, in turns of a second, so that a slow minute of the machine slows both.
 
-use std::path::Path;
+use std::{
+    path::{Path, PathBuf},
+    time::{Duration, Instant},
+};
 
 use ::tests::Options;
 use anyhow::Context;
+use tokio::time::sleep;
 
 use crate::{
     drive::Driver,
-    figure::Figure,
+    figure::{Bound, Figure},
+    ledger, machine,
     measure::ours,
     report::Report,
     rows::{Cell, Work},
@@ -17,19 +22,117 @@ use crate::{
     turns::alternate,
 };
 
-/// Compares with the programs in `folder`, whose name labels them.
+/// The folder in which `.ci/build/released` keeps release 1.0.0, against which there are targets.
+const RELEASE_FOLDER: &str = "released-819eff5-dist";
+/// The loads, and their least ratios to release 1.0.0.
+const LOADS: [(Work, Option<f64>); 7] = [
+    (Work::Lookup, None),
+    (Work::Item, None),
+    (Work::Buy, None),
+    ORDERS,
+    (Work::Checkout, Some(1.4)),
+    (Work::Batch, None),
+    (Work::KeyedBatch, Some(1.4)),
+];
+const ORDERS: (Work, Option<f64>) = (Work::Order, Some(1.5));
+/// The greatest ratio of the CPU time for one order.
+const CPU_TARGET: f64 = 0.67;
+/// Numbers of items, and the most megabytes for all servers at rest.
+const MEMORY_TARGETS: [(u64, f64); 2] = [(7, 100.0), (ITEMS, 260.0)];
+/// How long servers rest before their memory is read: longer than jemalloc keeps freed pages by default.
+const REST: Duration = Duration::from_secs(12);
+
+/// A store of each version.
+struct Pair {
+    /// This version, then the other.
+    stores: [Store; 2],
+    name: String,
+    has_targets: bool,
+}
+
+/// Compares memory and rates with the programs in `folder`, whose name labels them.
 pub async fn run(settings: &Settings, folder: &Path, driver: &Driver, report: &mut Report) -> anyhow::Result<()> {
-    let programs = folder.canonicalize().with_context(|| format!("no folder of programs at {}", folder.display()))?;
-    let name = folder.file_name().unwrap_or(folder.as_os_str()).to_string_lossy();
-    let stores = [
-        Store::start("current", ITEMS, Options::new()).await?.0,
-        Store::start_programs("baseline", ITEMS, Options::new(), Some(programs)).await?.0,
-    ];
-    for work in [Work::Lookup, Work::Item, Work::Buy, Work::Order, Work::Batch] {
-        let cell = Cell::new(Kind::Ours, work, 64);
-        let [current, baseline] = alternate(settings, async |side| ours(&stores[side], driver, cell, 1).await).await?;
-        report
-            .add(Figure::new("baseline", cell.to_string(), cell.at(), "/s", current).beside(&*name, baseline, None))?;
+    for (items, megabytes) in MEMORY_TARGETS {
+        let pair = Pair::start(folder, items).await?;
+        pair.memory(&format!("{items} items, just loaded"), megabytes, report).await?;
+        for store in &pair.stores {
+            store.stop().await?;
+            store.cluster.start_all().await?;
+        }
+        pair.memory(&format!("{items} items, after a restart"), megabytes, report).await?;
+        for load in LOADS.into_iter().filter(|_| items == ITEMS) {
+            pair.compare("baseline", load, settings, driver, report).await?;
+        }
     }
     Ok(())
+}
+
+/// Compares keyed orders in stores that have a large ledger.
+pub async fn large_ledger(
+    settings: &Settings,
+    folder: &Path,
+    driver: &Driver,
+    report: &mut Report,
+) -> anyhow::Result<()> {
+    let pair = Pair::start(folder, ITEMS).await?;
+    for store in &pair.stores {
+        report.step(&format!("placing {} orders", settings.orders));
+        ledger::place(&store.catalog(), settings.orders, store.items).await?;
+    }
+    report.step("waiting for indexes, snapshots and compactions");
+    for store in &pair.stores {
+        store.until_idle().await?;
+    }
+    pair.compare("baseline-ledger", ORDERS, settings, driver, report).await
+}
+
+impl Pair {
+    async fn start(folder: &Path, items: u64) -> anyhow::Result<Self> {
+        let programs: PathBuf =
+            folder.canonicalize().with_context(|| format!("no folder of programs at {}", folder.display()))?;
+        let name = folder.file_name().unwrap_or(folder.as_os_str()).to_string_lossy();
+        let has_targets = name == RELEASE_FOLDER;
+        let stores = [
+            Store::start("current", items, Options::new()).await?.0,
+            Store::start_programs("baseline", items, Options::new(), Some(programs)).await?.0,
+        ];
+        Ok(Self { stores, name: if has_targets { "1.0.0".to_owned() } else { name.into_owned() }, has_targets })
+    }
+
+    async fn memory(&self, at: &str, megabytes: f64, report: &mut Report) -> anyhow::Result<()> {
+        sleep(REST).await;
+        let [current, baseline] =
+            self.stores.each_ref().map(|store| anyhow::Ok(machine::memory(&store.pids()?)? / 1e6));
+        let figure = Figure::new("baseline", "memory of all servers at rest", at, "MB", [current?]);
+        report.add(figure.bound(Bound::AtMost(megabytes)).beside(&self.name, [baseline?], None))
+    }
+
+    async fn compare(
+        &self,
+        row: &'static str,
+        (work, least): (Work, Option<f64>),
+        settings: &Settings,
+        driver: &Driver,
+        report: &mut Report,
+    ) -> anyhow::Result<()> {
+        let (cell, mut cpu) = (Cell::new(Kind::Ours, work, 64), [Vec::new(), Vec::new()]);
+        let [current, baseline] = alternate(settings, async |side| {
+            let store = &self.stores[side];
+            let (before, began) = (store.cpu_seconds()?, Instant::now());
+            let sample = ours(store, driver, cell, 1).await?;
+            cpu[side].push((store.cpu_seconds()? - before) / (sample.value * began.elapsed().as_secs_f64()) * 1e6);
+            Ok(sample)
+        })
+        .await?;
+        let target = |bound: Option<Bound>| bound.filter(|_| self.has_targets);
+        let figure = Figure::new(row, cell.to_string(), cell.at(), "/s", current);
+        report.add(figure.beside(&self.name, baseline, target(least.map(Bound::AtLeast))))?;
+        if work == Work::Order {
+            // The first turn warms up.
+            let [current, baseline] = cpu.map(|turns| turns.into_iter().skip(1));
+            let figure = Figure::new(row, "CPU time of all servers for one such order", cell.at(), "µs", current);
+            report.add(figure.beside(&self.name, baseline, target(Some(Bound::AtMost(CPU_TARGET)))))?;
+        }
+        Ok(())
+    }
 }

@@ -1,4 +1,4 @@
-//! The figures that the page shows first.
+//! The figures that the benchmarks page shows. The others are only in the output of a run.
 
 use crate::figure::Figure;
 
@@ -19,29 +19,27 @@ pub const OVERVIEW: &[Highlight] = &[READ, ORDER, CHECKOUT, FAILOVER, MEMORY];
 /// The groups of bars in the chart.
 pub const CHART: &[Highlight] = &[READ, BUY, ALONE];
 
-/// The short tables, by the name of their block in the page.
-pub const TABLES: [(&str, &[Highlight]); 4] = [
+/// The tables, by the name of their block in the page.
+pub const TABLES: [(&str, &[Highlight]); 7] = [
     (
         "headlines",
         &[
             READ,
             ("Read with TLS and a token", "tls", "lookup"),
-            ("Linearizable read", "linearizable", ""),
             ORDER,
             CHECKOUT,
             ("Orders in batches of 100", "batch", ""),
             BUY,
             ALONE,
             FAILOVER,
-            ("Buy in a store with many orders", "orders", "under a key"),
-            ("Database size per order", "orders", "database on disk"),
             MEMORY,
         ],
     ),
-    ("caching", &[("Cache hit", "lookup", ""), ("Cache miss", "miss", "")]),
     (
-        "consistency",
+        "caching",
         &[
+            ("Cache miss", "miss", ""),
+            ("Linearizable read", "linearizable", ""),
             ("Buys while a front end follows the changes", "consistency", "a front end follows"),
             ("First read after a write", "consistency", "lookup behind a buy"),
             ("Time until a write at another server is visible", "consistency", "a buy elsewhere"),
@@ -50,17 +48,66 @@ pub const TABLES: [(&str, &[Highlight]); 4] = [
     (
         "crash",
         &[
-            ("Time until the front end notices", "failover", "counts it out"),
-            FAILOVER,
-            ("The same for etcd", "failover", "etcd"),
+            ("Pause of writes when the leader falls silent", "silent", "until buys go on"),
             ("Pause of writes when a follower is killed", "follower", "longest pause"),
-            ("Slowest read during a failover", "failover", "slowest lookup"),
+            ("Pause of etcd when its leader is killed", "failover", "etcd"),
+            ("Slowest read when the leader is killed", "failover", "slowest lookup"),
             ("Time for the restarted replica to catch up", "failover", "caught up"),
             ("Requests refused", "failover", "refused"),
             ("Orders lost or duplicated", "failover", "lost or doubled"),
         ],
     ),
+    (
+        "features",
+        &[
+            ("Cached lookup of 24 SKUs", "skus", "24 SKUs"),
+            ("Orders with three locations and shipments", "warehouse", ""),
+            ("Orders with a webhook in batches", "webhooks", "one subscription"),
+            ("Orders while its receiver hangs", "webhooks", "hangs"),
+            ("From an order to its webhook", "webhooks", "from sending"),
+            ("Orders while archiving", "archive", ""),
+        ],
+    ),
+    (
+        "items",
+        &[
+            ("Buy any item", "items", "buy, any item"),
+            ("Start of a replica", "items", "until it serves"),
+            ("Memory for a bare item", "item-memory", "bare"),
+            ("With a SKU and 500 bytes of attributes", "item-memory", "attributes"),
+            ("Memory of a replica with three locations", "location-memory", ""),
+            ("Fuzzy search for a plural", "fuzzy", "a plural"),
+            ("For a typo", "fuzzy", "a typo"),
+            ("For joined words", "fuzzy", "joined words"),
+            ("A page of all items, sorted by title", "fuzzy", "sort=-title"),
+            ("Buys beside 16 searchers", "fuzzy", "searchers"),
+        ],
+    ),
+    (
+        "orders",
+        &[
+            ("Buy with an idempotency key", "orders", "under a key"),
+            ("Memory of a replica", "orders", "memory of a catalog"),
+            ("Database size per order", "orders", "database on disk"),
+            ("Snapshot size per order", "orders", "snapshot on disk"),
+            ("Start of a replica", "orders", "until it serves"),
+        ],
+    ),
+    (
+        "recovery",
+        &[
+            ("Orders lost with all disks, while archiving under load", "archive-loss", ""),
+            ("Size of a backup of generated orders", "restore", "size"),
+            ("Restoring it, until all servers serve", "restore", "restoring"),
+            ("Replaying the archive into a backup", "replay", ""),
+        ],
+    ),
 ];
+
+/// Whether the page shows a figure of this row.
+pub fn is_shown(row: &str) -> bool {
+    TABLES.iter().flat_map(|(_, table)| *table).any(|highlight| highlight.1 == row)
+}
 
 /// The figure of a highlight, if it was measured.
 pub fn find<'a>(figures: &'a [Figure], (_, row, name): &Highlight) -> Option<&'a Figure> {

@@ -54,6 +54,16 @@ pub async fn change_all(catalog: &CatalogClient, items: u64, entries: u64) -> an
     Ok(())
 }
 
+/// Places single orders, one after another, until the log has so many entries more.
+pub async fn fill_log(catalog: &CatalogClient, entries: u64, items: u64) -> anyhow::Result<()> {
+    let newest = Cell::new(catalog.read_index(deadline()).await?);
+    let end = newest.get() + entries;
+    while newest.get() < end {
+        submit(catalog, vec![vec![Line { item_number: newest.get() % items + 1, quantity: 1 }]], &newest).await?;
+    }
+    Ok(())
+}
+
 /// Submits orders, and returns the id of the first.
 async fn submit(catalog: &CatalogClient, orders: Vec<Vec<Line>>, newest: &Cell<Revision>) -> anyhow::Result<OrderId> {
     let (count, id) = (orders.len(), CommandId::new());

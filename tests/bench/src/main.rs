@@ -4,12 +4,15 @@
 //! Peers are set up as their users would: what they acknowledge is on disk, and what has replicas has them. Must not
 //! know how a server does its work, nor judge by its exit status what was measured: figures are for people.
 
+mod archive;
 mod backup;
 mod baseline;
 mod chart;
 mod consistency;
 mod drive;
+mod elections;
 mod figure;
+mod fuzzy;
 mod growth;
 mod highlights;
 mod import;
@@ -34,7 +37,9 @@ mod store;
 mod system;
 mod turns;
 mod waiting;
+mod warehouse;
 mod watchers;
+mod webhooks;
 
 use std::{process::ExitCode, sync::Arc};
 
@@ -77,21 +82,32 @@ async fn run(settings: &Settings) -> anyhow::Result<()> {
 
 async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, report: &mut Report) {
     let shared: Vec<_> =
-        LOADS.iter().map(|load| load.row).chain(["failover", "stop", "follower", "consistency"]).collect();
+        LOADS.iter().map(|load| load.row).chain(["failover", "silent", "stop", "follower", "consistency"]).collect();
     report.attempt_group(&shared, async |report| beside_peers(settings, folder, driver, report).await).await;
     if let Some(programs) = &settings.baseline {
         report.attempt("baseline", async |report| baseline::run(settings, programs, driver, report).await).await;
+        let large = async |report: &mut Report| baseline::large_ledger(settings, programs, driver, report).await;
+        report.attempt("baseline-ledger", large).await;
     }
+    report.attempt("elections", async |report| elections::run(settings, report).await).await;
     report.attempt_group(&["import", "readers"], async |report| imported_store(settings, driver, report).await).await;
     report.attempt("items", async |report| growth::items(settings, driver, report).await).await;
     report.attempt("skus", async |report| profiles::rates(settings, driver, report).await).await;
+    report.attempt("warehouse", async |report| warehouse::rate(settings, report).await).await;
+    report.attempt("webhooks", async |report| webhooks::run(settings, report).await).await;
     report.attempt("join", async |report| waiting::join(settings, report).await).await;
     report.attempt("waiting", async |report| waiting::long_list(settings, driver, report).await).await;
     report.attempt("draw", async |report| waiting::draw(settings, report).await).await;
     report.attempt("journal", async |report| office::journal(settings, report).await).await;
     report.attempt("queries", async |report| office::queries(settings, driver, report).await).await;
     report.attempt("item-memory", async |report| profiles::memory(settings, report).await).await;
+    report.attempt("location-memory", async |report| warehouse::memory(settings, report).await).await;
+    report.attempt("fuzzy", async |report| fuzzy::run(settings, driver, report).await).await;
     report.attempt("watchers", async |report| watchers::run(settings, report).await).await;
+    report.attempt("restore", async |report| backup::restore(settings, report).await).await;
+    report.attempt("archive", async |report| archive::rate(settings, report).await).await;
+    report.attempt("archive-loss", async |report| archive::loss(settings, report).await).await;
+    report.attempt("replay", async |report| archive::replay(settings, report).await).await;
     let shared = ["orders", "behind", "snapshots", "backup"];
     report.attempt_group(&shared, async |report| large_ledger(settings, driver, report).await).await;
 }

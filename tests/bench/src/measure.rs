@@ -34,7 +34,7 @@ use crate::{
 /// The item that all buy.
 const HOT: u64 = 1;
 /// Orders in each request of [`Work::Batch`]: with 64 connections fewer wait than the front end lets wait by default.
-const ORDERS: usize = 100;
+pub const ORDERS: usize = 100;
 /// Holds that are made for each second in which they are bought, and how many at a time.
 const HOLDS_A_SECOND: u64 = 25_000;
 const HOLDERS: usize = 256;
@@ -93,6 +93,7 @@ pub async fn ours(store: &Store, driver: &Driver, cell: Cell, seconds: u32) -> a
         Work::Buy => Ask::get(format!("/buy/{HOT}")),
         Work::Uniform => Ask::get("/buy/{item}").any_of(1, 100_000),
         Work::Batch => return batch(store, driver, connections, seconds).await,
+        Work::KeyedBatch => return shop::keyed_batches(store, connections, seconds).await,
         Work::Hold => return holds(store, driver, connections, seconds).await,
         Work::Syncs => return syncs(store, driver, connections, seconds).await,
         Work::Idle => return idle(store).await,

@@ -30,6 +30,10 @@ use crate::{
 
 /// The target for the median pause of buys when the leader is killed.
 pub const FAILOVER_TARGET_MS: f64 = 150.0;
+/// The same when it falls silent.
+const SILENT_TARGET_MS: f64 = 250.0;
+/// Replicas start one early election for silence in ten seconds.
+const BETWEEN_PAUSES: Duration = Duration::from_secs(8);
 /// What all buy and look up meanwhile.
 const ITEM: u64 = 139_999;
 /// Clients that buy.
@@ -56,13 +60,15 @@ const LOOK: Duration = Duration::from_millis(5);
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Way {
     LeaderKilled,
+    LeaderPaused,
     LeaderStopped,
     FollowerKilled,
 }
 
 /// The rows, and the way of each.
-const WAYS: [(&str, Way, &str); 3] = [
+const WAYS: [(&str, Way, &str); 4] = [
     ("failover", Way::LeaderKilled, "leader killed"),
+    ("silent", Way::LeaderPaused, "leader paused"),
     ("stop", Way::LeaderStopped, "leader stopped"),
     ("follower", Way::FollowerKilled, "follower killed"),
 ];
@@ -150,7 +156,7 @@ async fn trials(
     let readers = Clients::start(Plan { insists: true, rate: Some(LOOKUPS), ..plan });
     let (mut outages, mut total) = (Vec::new(), Total::default());
     for trial in 1..=settings.times {
-        sleep(STEADY).await;
+        sleep(if way == Way::LeaderPaused { BETWEEN_PAUSES } else { STEADY }).await;
         let node = if way == Way::FollowerKilled { store.follower().await? } else { store.cluster.leader().await };
         let began = Instant::now();
         total.add(buyers.turn(began));
@@ -158,6 +164,7 @@ async fn trials(
         let (processes, gone) = (store.cluster.cluster.clone(), node.clone());
         let going = tokio::task::spawn_blocking(move || match way {
             Way::LeaderStopped => processes.stop(&gone, STOP_TIMEOUT),
+            Way::LeaderPaused => processes.pause(&gone),
             _ => processes.kill(&gone),
         });
         let (noticed, gone) = tokio::join!(noticed(store, &node, began), going);
@@ -167,11 +174,15 @@ async fn trials(
         let resumed = buys.resumed.context("no buy is acknowledged any more")?;
         // Late responses may divide the wait for a leader, so it counts from the kill. But a failover may be shorter than a stall of
         // the disk long after it, whose length is then an upper bound.
-        let is_failover = way == Way::LeaderKilled && resumed - began < buys.pause + LATE_RESPONSES;
+        let is_failover =
+            matches!(way, Way::LeaderKilled | Way::LeaderPaused) && resumed - began < buys.pause + LATE_RESPONSES;
         let pause = if is_failover { resumed - began } else { buys.pause };
         let slowest = lookups.stats.within_us(1.0) as f64 / 1e3;
         total.refused += lookups.stats.errors();
         total.add(buys);
+        if way == Way::LeaderPaused {
+            store.cluster.cluster.kill(&node)?;
+        }
         let back = store.bring_back(&node).await?;
         let (buys, caught_up) = (ms(pause), ms(back.caught_up));
         report.step(&format!("{row:<12} {trial} of {}: {node} back, buys after {buys:.0} ms", settings.times));
@@ -193,6 +204,7 @@ async fn trials(
     let worst = all(|one| one.buys).into_iter().fold(0.0, f64::max);
     let (what, median, most) = match way {
         Way::LeaderKilled => ("until buys go on", Some(FAILOVER_TARGET_MS), 705.0),
+        Way::LeaderPaused => ("until buys go on", Some(SILENT_TARGET_MS), 705.0),
         _ => ("longest pause of buys", None, 100.0),
     };
     add(what, all(|one| one.buys), "ms", median)?;

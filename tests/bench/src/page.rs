@@ -4,10 +4,9 @@
 use anyhow::Context;
 
 use crate::{
-    figure::{Bound, Figure, Spread, shown},
+    figure::{Figure, Spread, shown},
     highlights::{self, Highlight, OVERVIEW, TABLES},
     results::Results,
-    rows::ROWS,
     setup::Setup,
 };
 
@@ -19,18 +18,16 @@ pub fn fill(page: &str, results: &Results, chart: &str) -> anyhow::Result<String
     let blocks = [
         ("chart", format!("![Requests per second beside other systems; longer bars are better]({chart})\n")),
         ("run", description(results)),
-        ("growth", details(figures, |groups| groups.contains(&"growth"))),
-        ("figures", details(figures, |groups| !groups.contains(&"growth"))),
     ];
-    let summaries = TABLES.map(|(name, highlights)| (name, summary(figures, highlights)));
-    blocks.into_iter().chain(summaries).try_fold(page.to_owned(), |page, (name, text)| replace(&page, name, &text))
+    let tables = TABLES.map(|(name, highlights)| (name, table(figures, highlights, range)));
+    blocks.into_iter().chain(tables).try_fold(page.to_owned(), |page, (name, text)| replace(&page, name, &text))
 }
 
-/// The README with the figures of this run, compared only with other systems.
+/// The README with the medians of this run, compared only with other systems.
 pub fn fill_overview(readme: &str, results: &Results) -> anyhow::Result<String> {
     let mut figures = results.figures.clone();
     figures.iter_mut().for_each(|figure| figure.beside.retain(|one| one.what.contains(": ")));
-    let table = summary(&figures, OVERVIEW);
+    let table = table(&figures, OVERVIEW, |_| String::new());
     replace(readme, "overview", &format!("{table}\nMeasured on {}.\n", results.setup.machine))
 }
 
@@ -44,20 +41,18 @@ fn replace(page: &str, name: &str, text: &str) -> anyhow::Result<String> {
 fn description(results: &Results) -> String {
     let Setup { build, machine, peers, driver } = &results.setup;
     let (date, commands) = (&results.date, results.commands.join("`, then `"));
-    // A row without a group needs programs that only some runs have.
-    let missing = ROWS.iter().filter(|(row, groups)| !groups.is_empty() && !results.is_complete(row));
-    let missing = missing.map(|(row, _)| *row).collect::<Vec<_>>().join(", ");
-    let missing = if missing.is_empty() { missing } else { format!("- **Missing or incomplete rows:** {missing}\n") };
+    let failed = results.failures.keys().map(String::as_str).collect::<Vec<_>>().join(", ");
+    let failed = if failed.is_empty() { failed } else { format!("- **Incomplete rows:** {failed}\n") };
     format!(
         "- **Build:** {build}, measured on {date}\n\
          - **Machine:** {machine}, shared by all servers and the load generator ({driver})\n\
          - **Peers:** {peers}\n\
-         - **Command:** `{commands}`\n{missing}"
+         - **Command:** `{commands}`\n{failed}"
     )
 }
 
-/// A short table of medians.
-fn summary(figures: &[Figure], highlights: &[Highlight]) -> String {
+/// A table of medians, each followed by what `range` says of its values.
+fn table(figures: &[Figure], highlights: &[Highlight], range: fn(Spread) -> String) -> String {
     let line = |highlight: &Highlight| {
         let label = highlight.0;
         let Some((figure, values)) = highlights::find(figures, highlight).and_then(|one| Some((one, one.spread()?)))
@@ -65,35 +60,15 @@ fn summary(figures: &[Figure], highlights: &[Highlight]) -> String {
             return format!("| {label} | | not measured | |\n");
         };
         let ratios = figure.beside.iter().filter_map(|one| {
-            let name = one.what.split(": ").next()?;
-            Some(format!("{name}: {} ×", shown(one.ratio?.median)))
+            let (name, ratio) = (one.what.split(": ").next()?, one.ratio?);
+            Some(format!("{name}: {} ×{}", shown(ratio.median), range(ratio)))
         });
         let ratios = ratios.collect::<Vec<_>>().join("; ");
-        format!("| {label} | {} | {}{} | {ratios} |\n", figure.at, figure.with_unit(values.median), p99(figure))
+        let result = figure.with_unit(values.median) + &range(values) + &p99(figure);
+        format!("| {label} | {} | {result} | {ratios} |\n", figure.at)
     };
     let lines: String = highlights.iter().map(line).collect();
     format!("| what | at | result | relative to |\n|---|---|---|---|\n{lines}")
-}
-
-/// All figures of the rows in the wanted groups, with their ranges and missed targets.
-fn details(figures: &[Figure], wanted: fn(&[&str]) -> bool) -> String {
-    let rows = ROWS.iter().filter(|(_, groups)| wanted(groups));
-    let lines: String =
-        rows.flat_map(|(row, _)| figures.iter().filter(move |one| one.row == *row)).map(detail).collect();
-    format!("| row | what | at | result | relative to |\n|---|---|---|---|---|\n{lines}")
-}
-
-fn detail(figure: &Figure) -> String {
-    let Figure { row, what, at, .. } = figure;
-    let ours = figure.spread().map_or_else(
-        || "-".to_owned(),
-        |values| judged(figure.with_unit(values.median), range(values), figure.bound, values),
-    );
-    let beside = figure.beside.iter().filter_map(|one| {
-        let ratio = one.ratio?;
-        Some(format!("{}: {}", one.what, judged(format!("{} ×", shown(ratio.median)), range(ratio), one.bound, ratio)))
-    });
-    format!("| {row} | {what} | {at} | {ours}{} | {} |\n", p99(figure), beside.collect::<Vec<_>>().join("; "))
 }
 
 fn p99(figure: &Figure) -> String {
@@ -106,20 +81,10 @@ fn range(values: Spread) -> String {
     if least == most { String::new() } else { format!(" ({least} to {most})") }
 }
 
-/// In bold, and with its target, what missed it.
-fn judged(median: String, spread: String, bound: Option<Bound>, values: Spread) -> String {
-    match bound {
-        Some(bound) if !bound.is_met(values.median) => {
-            let (Bound::AtLeast(target) | Bound::AtMost(target)) = bound;
-            format!("**{median}**{spread}, target {}", shown(target))
-        }
-        _ => median + &spread,
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::{figure::Bound, rows::ROWS};
 
     const PAGE: &str = include_str!("../../../docs/benchmarks.md");
 
@@ -127,21 +92,30 @@ mod tests {
     fn a_run_replaces_all_figures_and_names_what_it_lacks() {
         let buy = Figure::new("buy", "buy of one item", "64 connections", "/s", [9_000.0, 11_000.0]);
         let buy = buy.beside("etcd: puts", [2_000.0, 2_000.0], Some(Bound::AtLeast(6.0)));
-        let results = Results { figures: vec![buy], ..Results::default() };
+        let failures = [("item".to_owned(), "interrupted".to_owned())].into();
+        let results = Results { figures: vec![buy], failures, ..Results::default() };
         let filled = fill(PAGE, &results, "chart.svg").unwrap();
         for part in [
-            "| Buy one contended item | 64 connections | 10,000/s | etcd: 5.00 × |",
-            "| 10,000/s (9,000 to 11,000) | etcd: puts: **5.00 ×** (4.50 to 5.50), target 6.00 |",
+            "| Buy one contended item | 64 connections | 10,000/s (9,000 to 11,000) | etcd: 5.00 × (4.50 to 5.50) |",
             "| Read a cached item | | not measured | |",
-            "incomplete rows:** item, ",
+            "**Incomplete rows:** item\n",
         ] {
             assert!(filled.contains(part), "{part} is not in {filled}");
         }
-        assert!(!filled.contains("| lookup |"), "a figure of an earlier run is left");
+        assert_eq!(filled.matches(" ×").count(), 2, "besides the legend's, a ratio of an earlier run is left");
         assert_eq!(fill(&filled, &results, "chart.svg").unwrap(), filled);
         let readme = fill_overview(include_str!("../../../README.md"), &results).unwrap();
         assert_eq!(readme.matches("not measured").count(), OVERVIEW.len());
         assert!(fill("text\n", &results, "chart.svg").is_err());
+    }
+
+    #[test]
+    fn each_figure_stands_once_and_has_a_row() {
+        let all: Vec<_> = TABLES.iter().flat_map(|(_, table)| *table).map(|(_, row, name)| (*row, *name)).collect();
+        for figure in &all {
+            assert_eq!(all.iter().filter(|other| *other == figure).count(), 1, "{figure:?}");
+            assert!(ROWS.iter().any(|(row, _)| *row == figure.0), "{figure:?}");
+        }
     }
 
     #[test]

@@ -262,13 +262,13 @@ mod tests {
         // As the kernel does when the program is killed.
         drop(folder.guard.stdin.take());
         assert!(gone(worker).await);
-        assert!(server.check().is_err());
+        // The server and its worker die one after the other.
         for _ in 0..500 {
-            if !path.exists() {
+            if server.check().is_err() && !path.exists() {
                 return;
             }
             sleep(POLL).await;
         }
-        panic!("{} is still there", path.display());
+        panic!("the server or {} is still there", path.display());
     }
 }

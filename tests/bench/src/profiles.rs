@@ -36,8 +36,12 @@ pub async fn rates(settings: &Settings, driver: &Driver, report: &mut Report) ->
     // An unknown SKU gets 200 too, so the load generator would not notice one.
     let found = Client::new().get(store.cluster.front() + "/v1/items?sku=SHIRT-BLUE-3").await.json();
     ensure!(found["items"][0]["item_number"] == 3, "{found}");
+    let page: Vec<_> = (3..27).map(|item| format!("sku=SHIRT-BLUE-{item}")).collect();
+    let (page, one) = (format!("/v1/items?{}", page.join("&")), "/v1/items?sku=SHIRT-BLUE-3");
+    ensure!(store.get(&page).await?["items"][23]["item_number"] == 26, "{page} lacks an item");
     for (what, other, asks, least) in [
         ("cached lookup by SKU", "by number", [any("/v1/items?sku=SHIRT-BLUE-{item}"), any("/v1/items/{item}")], 0.8),
+        ("cached lookup of 24 SKUs", "one SKU", [Ask::get(page), Ask::get(one)], 1.0 / 3.0),
         ("buy with a SKU and 4 KiB of attributes", "a bare item", [Ask::get("/buy/2"), Ask::get("/buy/1")], 0.9),
     ] {
         let [ours, theirs] =

@@ -43,7 +43,7 @@ impl Report {
         let mut results =
             if settings.resume { Results::load(&settings.out.join(RESULTS), &setup)? } else { Results::new(setup) };
         let mut rows = settings.rows()?;
-        rows.retain(|row| *row != "baseline");
+        rows.retain(|row| *row != "baseline" && (*row != "baseline-ledger" || settings.baseline.is_some()));
         rows.extend(settings.baseline.as_ref().map(|_| "baseline"));
         rows.retain(|row| !results.is_complete(row));
         rows.iter().for_each(|row| results.forget(row));

@@ -9,7 +9,7 @@ use crate::{
 };
 
 /// All rows with the groups that they belong to, in the order in which they are told.
-pub static ROWS: [(&str, &[&str]); 38] = [
+pub static ROWS: [(&str, &[&str]); 49] = [
     ("item", &["peers", "shop"]),
     ("topic", &["peers", "shop"]),
     ("search", &["peers", "shop"]),
@@ -17,6 +17,8 @@ pub static ROWS: [(&str, &[&str]); 38] = [
     ("checkout", &["peers", "shop"]),
     ("batch", &["peers", "shop"]),
     ("skus", &["peers", "shop"]),
+    ("warehouse", &["peers", "shop"]),
+    ("webhooks", &["peers", "shop"]),
     ("join", &["peers", "shop"]),
     ("waiting", &["peers", "shop"]),
     ("draw", &["peers", "shop"]),
@@ -34,20 +36,29 @@ pub static ROWS: [(&str, &[&str]); 38] = [
     ("alone", &["peers", "questions"]),
     ("idle", &["peers"]),
     ("failover", &["peers", "questions"]),
+    ("silent", &["peers", "questions"]),
     ("stop", &["peers"]),
+    ("elections", &["questions"]),
     ("follower", &["questions"]),
     ("consistency", &["questions"]),
     ("connections", &["growth"]),
     ("items", &["growth"]),
     ("item-memory", &["growth"]),
+    ("location-memory", &["growth"]),
     ("import", &["growth"]),
     ("readers", &["growth"]),
+    ("fuzzy", &["growth"]),
     ("watchers", &["growth"]),
     ("orders", &["growth"]),
     ("behind", &["growth"]),
     ("snapshots", &["growth"]),
     ("backup", &["growth"]),
+    ("restore", &["growth"]),
+    ("archive", &["growth"]),
+    ("archive-loss", &["growth"]),
+    ("replay", &["growth"]),
     ("baseline", &[]),
+    ("baseline-ledger", &[]),
 ];
 
 /// One load on our store, and what is measured beside it.
@@ -162,6 +173,8 @@ pub enum Work {
     Uniform,
     /// Buys of one item, many of them in each request.
     Batch,
+    /// The same with a key and a customer for each.
+    KeyedBatch,
     /// Buys of holds of one item.
     Hold,
     /// How many buys one fdatasync makes durable.
@@ -261,6 +274,7 @@ impl fmt::Display for Cell {
             (_, Work::Buy) => "buy of one item",
             (_, Work::Uniform) => "buy over 100,000 items",
             (_, Work::Batch) => "buy of one item, 100 in a request",
+            (_, Work::KeyedBatch) => "orders with keys and customers, 100 in a request",
             (_, Work::Hold) => "buy of a hold",
             (_, Work::Syncs) => "buys to one fdatasync",
             (_, Work::Mixed) => "95 % lookups, 5 % buys",

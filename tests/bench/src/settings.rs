@@ -5,13 +5,13 @@ use std::path::PathBuf;
 use anyhow::bail;
 use clap::{Parser, value_parser};
 
-use crate::rows::ROWS;
+use crate::{highlights, rows::ROWS};
 
 /// Measures the store: beside its peers, as it grows, and while replicas die.
 #[derive(Debug, Clone, Parser)]
 #[command(name = "bench", version)]
 pub struct Settings {
-    /// Rows to measure, or groups of them (all, shop, peers, growth, questions), joined by commas. Default: all.
+    /// Rows to measure, or groups of them (all, page, shop, peers, growth, questions), joined by commas. Default: all.
     #[arg(long, value_delimiter = ',')]
     pub only: Vec<String>,
     /// How often each figure is taken.
@@ -23,6 +23,9 @@ pub struct Settings {
     /// How often a replica is killed, or stopped.
     #[arg(long, default_value_t = 20, value_parser = value_parser!(u32).range(1..=1000))]
     pub times: u32,
+    /// How long the row `elections` lasts.
+    #[arg(long, default_value_t = 1, value_parser = value_parser!(u32).range(1..=600))]
+    pub minutes: u32,
     /// Items of the large store, which is compared with one of 1,000.
     #[arg(long, default_value_t = 1_000_000, value_parser = value_parser!(u64).range(2_000..=10_000_000))]
     pub items: u64,
@@ -37,7 +40,7 @@ pub struct Settings {
     #[arg(long)]
     pub loadgen: bool,
     /// A folder with the programs of another version. Adds the row `baseline`, which compares with them.
-    #[arg(long, required_if_eq("only", "baseline"))]
+    #[arg(long, required_if_eq_any([("only", "baseline"), ("only", "baseline-ledger")]))]
     pub baseline: Option<PathBuf>,
     /// The folder for figures.
     #[arg(long, default_value = "run/bench")]
@@ -54,23 +57,26 @@ pub struct Settings {
 impl Settings {
     /// The command that repeats this run.
     pub fn command(&self) -> String {
-        let Self { rounds, seconds, times, items, orders, watchers, .. } = self;
+        let Self { rounds, seconds, times, items, orders, watchers, minutes, .. } = self;
         let only = if self.only.is_empty() { "all".to_owned() } else { self.only.join(",") };
         let resume = if self.resume { " RESUME=yes" } else { "" };
         format!(
             "make bench ONLY={only} ROUNDS={rounds} SECONDS={seconds} TIMES={times} ITEMS={items} ORDERS={orders} \
-             WATCHERS={watchers}{resume}"
+             WATCHERS={watchers} MINUTES={minutes}{resume}"
         )
     }
 
     /// The rows that are wanted, in their order.
     pub fn rows(&self) -> anyhow::Result<Vec<&'static str>> {
         let is = |(row, groups): &(&str, &[&str]), name: &String| {
-            name == "all" || row == name || groups.contains(&name.as_str())
+            name == "all"
+                || (name == "page" && highlights::is_shown(row))
+                || row == name
+                || groups.contains(&name.as_str())
         };
         if let Some(name) = self.only.iter().find(|name| !ROWS.iter().any(|row| is(row, name))) {
             let names = ROWS.map(|(name, _)| name).join(", ");
-            bail!("there is no row {name}; rows are {names}; groups are all, shop, peers, growth, questions");
+            bail!("there is no row {name}; rows are {names}; groups are all, page, shop, peers, growth, questions");
         }
         let wanted = ROWS.iter().filter(|row| self.only.is_empty() || self.only.iter().any(|name| is(row, name)));
         Ok(wanted.map(|(name, _)| *name).collect())
@@ -89,6 +95,8 @@ mod tests {
         for row in ["items", "connections", "watchers", "orders", "behind", "snapshots"] {
             assert!(growth.contains(&row), "{row}");
         }
+        let page = chosen("page").unwrap();
+        assert!(page.contains(&"restore") && !page.contains(&"baseline"), "{page:?}");
         assert!(chosen("lookups").unwrap_err().to_string().contains("there is no row lookups"));
         assert_eq!(Settings::parse_from(["bench"]).rows().unwrap().len(), ROWS.len());
     }

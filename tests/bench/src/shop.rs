@@ -14,7 +14,7 @@ use ::tests::load::{
 use anyhow::ensure;
 use futures::future::try_join_all;
 
-use crate::{drive::own, figure::Sample, store::Store};
+use crate::{drive::own, figure::Sample, measure::ORDERS, store::Store};
 
 /// The body of an order or a hold. The template's number names the customer.
 const PURCHASE: &str = r#"{"lines": [{"item_number": 1, "quantity": 1}], "customer": "customer-{item}"}"#;
@@ -24,6 +24,31 @@ pub async fn orders(store: &Store, connections: u32, seconds: u32) -> anyhow::Re
     let order = Template::new(Method::Post, &store.front(), "/v1/orders", Some(PURCHASE)).with_key();
     let requests = Requests::new("buy".parse()?, "1-100000".parse()?, Order::Uniform, order.clone(), order)?;
     own(&store.front(), requests, connections, seconds).await
+}
+
+/// `POST /v1/orders:batch`, each order with a new key and a customer. The stock shows that none was a repeat.
+pub async fn keyed_batches(store: &Store, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
+    let run = std::time::UNIX_EPOCH.elapsed()?.as_millis();
+    let order =
+        |n| PURCHASE.replace(r#"-{item}"}"#, &format!(r#"-{{item}}-{n}", "idempotency_key": "{run}-{{item}}-{n}"}}"#));
+    let body = format!(r#"{{"orders": [{}]}}"#, (0..ORDERS).map(order).collect::<Vec<_>>().join(","));
+    let batch = Template::new(Method::Post, &store.front(), "/v1/orders:batch", Some(&body));
+    let (before, began) = (store.stock(1).await?, Instant::now());
+    let client = async |mut number: u64| {
+        let (mut connection, mut request, mut sent) = (Connection::open(&store.front()).await?, Vec::new(), 0);
+        while began.elapsed() < Duration::from_secs(seconds.into()) {
+            batch.fill(number, None, &mut request);
+            let response = connection.ask(&request).await?;
+            ensure!(response.status == 200, "{}: {}", response.status, String::from_utf8_lossy(response.body));
+            (number, sent) = (number + u64::from(connections), sent + ORDERS as u64);
+        }
+        Ok(sent)
+    };
+    let sent: u64 = try_join_all((1..=u64::from(connections)).map(&client)).await?.into_iter().sum();
+    let took = began.elapsed();
+    let sold = before.saturating_sub(store.stock(1).await?);
+    ensure!(sold == sent, "{sold} were sold, and {sent} sent");
+    Ok((sold as f64 / took.as_secs_f64()).into())
 }
 
 /// Each client makes a hold and buys it, again and again. The sample counts and times both steps as one.

@@ -28,6 +28,8 @@ const LOOK: Duration = Duration::from_millis(5);
 const RETURN_TIMEOUT: Duration = Duration::from_secs(600);
 /// Before memory is read: what was begun ends, and allocators give back what they do not need.
 const SETTLE: Duration = Duration::from_secs(1);
+/// A store is idle if in this time it uses fewer seconds of CPU time than this.
+const IDLE: (Duration, f64) = (Duration::from_secs(3), 0.3);
 
 /// A store. Its processes and data are gone when this is dropped.
 #[derive(Debug)]
@@ -115,6 +117,29 @@ impl Store {
         self.cluster.cluster.pid(node).with_context(|| format!("{node} does not run"))
     }
 
+    /// The process ids of all its servers.
+    pub fn pids(&self) -> anyhow::Result<Vec<i32>> {
+        self.cluster.cluster.nodes().iter().map(|node| self.pid(node)).collect()
+    }
+
+    /// The CPU time that all its servers have used.
+    pub fn cpu_seconds(&self) -> anyhow::Result<f64> {
+        self.pids()?.into_iter().map(machine::cpu_seconds).sum()
+    }
+
+    /// Waits until its servers have finished their work in the background.
+    pub async fn until_idle(&self) -> anyhow::Result<()> {
+        let began = Instant::now();
+        loop {
+            let before = self.cpu_seconds()?;
+            sleep(IDLE.0).await;
+            if self.cpu_seconds()? - before < IDLE.1 {
+                return Ok(());
+            }
+            ensure!(began.elapsed() < RETURN_TIMEOUT, "the store is still busy after {RETURN_TIMEOUT:?}");
+        }
+    }
+
     /// Some follower.
     pub async fn follower(&self) -> anyhow::Result<String> {
         self.cluster.followers().await.pop().context("no follower runs")
@@ -130,7 +155,8 @@ impl Store {
         self.send(Request::post(self.cluster.front() + path, body.to_owned())).await
     }
 
-    async fn send(&self, request: Request) -> anyhow::Result<Value> {
+    /// The front end's answer to any request, which must succeed.
+    pub async fn send(&self, request: Request) -> anyhow::Result<Value> {
         let answer = self.http.try_send(request).await?;
         ensure!(answer.status < 300, "{}: {}", answer.status, answer.text());
         Ok(answer.json())

@@ -3,7 +3,7 @@
 use std::{fs, path::Path};
 
 use cluster_config::Layout;
-use tests::{Options, TestCluster, cluster::binaries};
+use tests::{Options, TestCluster, cluster::binaries, shop::Shop};
 use tokio::process::Command;
 
 use super::later_replica::{self, Encodes};
@@ -32,6 +32,39 @@ pub(super) async fn run(program: &Path, layout: &Layout) -> Result<String, Strin
 async fn assert_it_sells(programs: &Path) {
     let cluster = TestCluster::start("client-1-0", Options::new()).await;
     assert_eq!(run(&programs.join(PROGRAM), &cluster.cluster.layout).await.as_deref(), Ok(PRINTED));
+}
+
+/// Item 1 is in three locations, and an order of it was shipped.
+async fn assert_it_sells_in_a_warehouse(programs: &Path) {
+    let cluster = TestCluster::start("client-1-0-warehouse", Options::new()).await;
+    for command in [
+        "shop --shipments yes",
+        "location add north",
+        "location add till --sells when-named",
+        "transfer 1x97 --from main --to north",
+        "add-stock 1 8 --location till",
+        "buy 1 --location till --key first",
+        "ship first",
+    ] {
+        cluster.ctl(&command.split(' ').collect::<Vec<_>>()).await;
+    }
+    let printed = run(&programs.join(PROGRAM), &cluster.cluster.layout).await.expect("it works");
+    // Programs of 1.0.0 get the kinds that they do not know as adjustments by nothing.
+    let known = printed.replace("transfer +0", "adjustment +0").replace("shipment +0", "adjustment +0");
+    assert_eq!(known, PRINTED.replace("+100,", "+100, adjustment +0, adjustment +8, order -1, adjustment +0,"));
+
+    let shop = Shop::new(&cluster);
+    shop.buy(1).await.expect(200);
+    shop.get("/update_q/1/-80").await.expect(200);
+    shop.get("/update_q/1/2").await.expect(200);
+    assert_eq!(shop.lookup(1).await["quantity"], 6);
+    let stock = shop.get("/v1/items/1/stock").await.json();
+    assert_eq!((&stock["committed"], &stock["locations"][0]["available"]), (&16.into(), &2.into()), "{stock}");
+}
+
+#[tokio::test]
+async fn a_program_of_1_0_0_and_the_compatible_routes_work_in_a_warehouse() {
+    assert_it_sells_in_a_warehouse(&binaries().expect("make test builds it")).await;
 }
 
 /// Runs the program against a replica of a later version, and against one of today's order servers that uses that replica.
@@ -87,5 +120,6 @@ mod real_programs {
     async fn a_client_of_1_0_0_orders_holds_sends_batches_and_reads_the_journal() {
         let Some(programs) = released_binaries() else { return };
         super::assert_it_sells(&programs).await;
+        super::assert_it_sells_in_a_warehouse(&programs).await;
     }
 }

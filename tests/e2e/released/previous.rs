@@ -102,8 +102,26 @@ async fn restore_backup(release: Release) {
     let (restored, output) = cluster.restore(&release.file("store.backup")).await;
     assert!(restored, "{output}");
     cluster.start_all().await.expect("it serves");
+    // Only the backup of 1.0.0 has sales with waiting lists, which a restore pauses.
+    let list = Shop::new(&cluster).get("/v1/items/820/waiting-list").await.json();
+    assert_eq!(list["paused"] == true, release.level == V1_0_0.level, "{list}");
+    if list["paused"] == true {
+        cluster.ctl(&["change", "820", "821", "--on-sale", "yes"]).await;
+    }
     assert_recorded_responses(&cluster, release, NEWEST).await;
     assert_old_holds_count(&cluster).await;
+}
+
+/// A value without the members that were added since `recorded`.
+fn released_members(now: &Value, recorded: &Value) -> Value {
+    match now {
+        Value::Object(members) => {
+            let known = members.iter().filter(|(name, _)| recorded.get(name).is_some() || *name != "currency");
+            known.map(|(name, value)| (name.clone(), released_members(value, &recorded[name]))).collect()
+        }
+        Value::Array(values) => (0..).zip(values).map(|(at, value)| released_members(value, &recorded[at])).collect(),
+        other => other.clone(),
+    }
 }
 
 async fn assert_recorded_responses(cluster: &TestCluster, release: Release, level: u8) {
@@ -119,7 +137,7 @@ async fn assert_recorded_responses(cluster: &TestCluster, release: Release, leve
         }
         let response = shop.client.send(request).await.expect(status).json();
         for (member, value) in has {
-            assert_eq!(response[&member], value, "{member} of {method} {path}");
+            assert_eq!(released_members(&response[&member], &value), value, "{member} of {method} {path}");
         }
     }
     for (key, sent) in expected.keys {

@@ -30,10 +30,10 @@ const COUNTS_SINCE: u64 = 6;
 const ENTRIES_PER_STEP: u64 = 60;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn servers_are_upgraded_under_load_and_can_go_back_until_the_level_rises() {
-    let Some((cluster, old, new, old_level)) = start_old("upgrade-real", Options::new().frontends(2)).await else {
-        return;
-    };
+async fn servers_with_tls_are_upgraded_under_load_and_can_go_back_until_the_level_rises() {
+    // A new layout would name the right `browse`, which Preview 2 cannot parse.
+    let options = Options::new().frontends(2).set("roles", r#"{ anyone = ["read"] }"#).secure();
+    let Some((cluster, old, new, old_level)) = start_old("upgrade-real", options).await else { return };
     let counts = old_level >= COUNTS_SINCE;
     let selling = Selling { customers: 4, rate: 100, seconds: 2, new_commands: counts, sku_clients: 0 };
     let mut trial = Trial::begin_with(cluster, 1, 2, true, Some(selling)).await.expect("a cluster that serves");
@@ -45,10 +45,19 @@ async fn servers_are_upgraded_under_load_and_can_go_back_until_the_level_rises()
         ("catalog-2", &new),
         ("catalog-3", &new),
         // Back, with a log and snapshots that new programs wrote.
+        ("frontend-1", &old),
+        ("order-1", &old),
         ("catalog-1", &old),
         ("catalog-1", &new),
+        ("order-1", &new),
+        ("frontend-1", &new),
     ];
+    // An old front end has no routes for the new commands.
+    let mut front_is_new = false;
     for (node, programs) in steps {
+        if node == "frontend-1" {
+            front_is_new = programs == &new;
+        }
         cluster.stop(node).await;
         if node.starts_with("catalog") {
             outrun_stopped_replica(cluster).await;
@@ -58,7 +67,7 @@ async fn servers_are_upgraded_under_load_and_can_go_back_until_the_level_rises()
         for leader in [1, 3] {
             make_leader(cluster, leader).await;
             wait_for_progress(cluster).await;
-            if !counts {
+            if !counts && front_is_new {
                 assert_new_commands_are_refused(cluster).await;
             }
         }
@@ -127,6 +136,90 @@ async fn after_the_level_has_risen_the_old_program_refuses_the_data_and_restores
     cluster.cluster.install_binaries(&old).expect("copies");
     cluster.start_all().await.expect("the old programs serve");
     Shop::new(&cluster).get("/v1/orders/before").await.expect(200);
+}
+
+/// Leaders of both releases are killed and paused, so that a follower of each release must vote for the other.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_group_of_both_releases_elects_after_a_kill_and_after_a_pause() {
+    let Some((cluster, _, new, _)) = start_old("upgrade-elections", Options::new()).await else { return };
+    let (shop, mut orders) = (Shop::new(&cluster), 0);
+    // Each round upgrades one replica, and then loses one whose two peers run different releases.
+    for (upgraded, lost) in [(1, 3), (3, 1)] {
+        let (upgraded, node) = (format!("catalog-{upgraded}"), format!("catalog-{lost}"));
+        cluster.stop(&upgraded).await;
+        start_from(&cluster, &upgraded, &new).await;
+        make_leader(&cluster, lost).await;
+        cluster.pause(&node).await;
+        shop.order_with_retries(&format!("paused-{lost}"), 1).await;
+        cluster.resume(&node);
+        make_leader(&cluster, lost).await;
+        cluster.kill(&node).await;
+        shop.order_with_retries(&format!("killed-{lost}"), 1).await;
+        cluster.restart(&node).await;
+        orders += 2;
+    }
+    cluster.wait_equal_hashes().await;
+    assert_eq!(shop.units_ordered(1).await, orders);
+}
+
+/// Each new feature either works, or is refused without effect and works under the same key once the upgrade is finished.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn new_features_wait_for_the_end_of_an_upgrade() {
+    let Some((cluster, _, new, _)) = start_old("upgrade-features", Options::single()).await else { return };
+    let layout = &cluster.cluster.selector;
+    std::fs::write(
+        layout,
+        std::fs::read_to_string(layout).expect("a layout") + "\n[webhooks]\nallow = [\"127.0.0.1:9\"]\n",
+    )
+    .expect("a layout");
+    let line = json!({"item_number": 101, "quantity": 1});
+    let writes = [
+        ("PATCH /v1/shop", json!({"shipments": true})),
+        ("PATCH /v1/shop", json!({"low_stock": 0})),
+        ("PUT /v1/locations/north", json!({})),
+        ("POST /v1/transfers", json!({"from": "main", "to": "north", "lines": [line]})),
+        ("POST /v1/orders", json!({"lines": [{"item_number": 101, "quantity": 1, "unit_cost": 1}]})),
+        ("POST /v1/orders/write-4/shipments", json!({})),
+        // No event of this type follows, so nothing is ever sent.
+        ("POST /v1/webhooks", json!({"url": "http://127.0.0.1:9/", "types": ["item.withdrawn"]})),
+    ];
+    let write = async |at: usize| {
+        let (method, path) = writes[at].0.split_once(' ').expect("a method");
+        let request = Request::new(method.parse().expect("a method"), cluster.front() + path)
+            .header("content-type", "application/json");
+        send(&request.header("idempotency-key", format!("write-{at}")).body(writes[at].1.to_string())).await
+    };
+    let reads = [
+        "items?q=a&match=fuzzy&stock=true",
+        "items?sort=cost&stock=true",
+        "items:summary",
+        "orders?id_suffix=00000000",
+    ];
+    let read = async |path: &str| send(&Request::get(format!("{}/v1/{path}", cluster.front()))).await;
+    for node in ["frontend-1", "order-1", "catalog-1"] {
+        cluster.stop(node).await;
+        start_from(&cluster, node, &new).await;
+        for (at, (route, _)) in writes.iter().enumerate() {
+            assert_eq!(write(at).await.expect(409).json()["type"], "/problems/upgrade-required", "{node}: {route}");
+        }
+        for path in reads.into_iter().chain(["items:changes"]).filter(|_| node != "catalog-1") {
+            assert_eq!(read(path).await.expect(409).json()["type"], "/problems/upgrade-required", "{node}: {path}");
+        }
+    }
+    assert_eq!(Shop::new(&cluster).ledger("frontend-1").await.len(), 0);
+    let file = read("items:export").await.expect(200).body;
+    let preview =
+        send(&Request::new(Method::POST, cluster.front() + "/v1/items:preview?existing=update&stock=set").body(file))
+            .await;
+    assert_eq!(preview.expect(200).json()["requests"], json!([]));
+    finish(&cluster).await;
+    for (at, (route, _)) in writes.iter().enumerate() {
+        let answer = write(at).await;
+        assert!(answer.status < 300, "{route}: {answer:?}");
+    }
+    for path in reads {
+        read(path).await.expect(200);
+    }
 }
 
 /// Starts a cluster of the earlier release. Returns it with the folders of the old and the new programs, and its level.

@@ -62,7 +62,7 @@ async fn a_hand_over_with_a_slow_follower_loses_nothing() {
 /// link is back.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_cut_from_clients_but_not_from_peers_breaks_no_promise() {
-    let options = Options::new().frontends(2).set("deadline_ms", 1500);
+    let options = Options::new().steady().frontends(2).set("deadline_ms", 1500);
     let mut test = NetworkTest::begin("cut-from-clients", options).await;
     let client = Client::new();
     for how in CUTS {

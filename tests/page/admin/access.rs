@@ -29,7 +29,7 @@ async fn it_offers_what_the_token_permits_and_signs_out() {
     rules::are_kept(&admin, "the admin without a token").await;
     admin.picture("admin-signed-out.png", false).await;
     admin.visit("items/1", "Available 99").await;
-    assert_eq!(offers().await, json!(["Overview", "Items"]));
+    assert_eq!(offers().await, json!(["Overview", "Items", "Settings"]));
     admin.choose("Sign in").await;
     enter("wrong").await;
     admin.sees("#token[open]", "does not know that token").await;
@@ -37,7 +37,10 @@ async fn it_offers_what_the_token_permits_and_signs_out() {
     admin.choose("Receive").await;
     admin.fill("add_quantity", "5").await;
     admin.save().await;
-    assert_eq!(offers().await, json!(["Overview", "Items", "Receive", "Count", "Set up", "Edit", "Withdraw"]));
+    assert_eq!(
+        offers().await,
+        json!(["Overview", "Items", "Import", "Settings", "Receive", "Count", "Set up", "Edit", "Withdraw"])
+    );
 
     admin.choose("Sign out").await;
     admin.choose("Sign in").await;
@@ -46,7 +49,7 @@ async fn it_offers_what_the_token_permits_and_signs_out() {
     admin.visit(&format!("orders/{order}"), "lovelace").await;
     admin.sees(VIEW, "Signed in as auditor").await;
     admin.picture("admin-signed-in.png", false).await;
-    assert_eq!(offers().await, json!(["Overview", "Items", "Orders", "Holds"]));
+    assert_eq!(offers().await, json!(["Overview", "Items", "Orders", "Holds", "Settings"]));
     admin.choose("Sign out").await;
     admin.sees(VIEW, "you need a token").await;
     let left =

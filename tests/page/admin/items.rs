@@ -27,7 +27,7 @@ async fn an_item_is_added_found_stocked_and_withdrawn() {
     assert_eq!(admin.get("/v1/items/8").await["cost"], 1990);
 
     admin.search("graduate").await;
-    admin.sees(VIEW, "2 items").await;
+    admin.sees(VIEW, "4 items").await;
     admin.search("MUG/1&2").await;
     admin.sees("#admin-title", TITLE).await;
     admin.script("history.back()").await;
@@ -56,6 +56,7 @@ async fn an_item_is_added_found_stocked_and_withdrawn() {
     admin.visit("items?show=low", "1 item").await;
     admin.click(".admin tbody a").await;
     admin.choose("Withdraw").await;
+    admin.sees(DIALOG, "Withdraw this item?").await;
     admin.save().await;
     admin.sees(VIEW, "This item was withdrawn.").await;
     admin.sees(HISTORY, "Item withdrawn – – −5").await;
@@ -174,5 +175,30 @@ async fn a_sale_is_set_up_opened_and_followed() {
     admin.sees(VIEW, "Waiting 0 Got a turn 2 Missed out 1 Status Sold out").await;
     // Chromium calls this zone by its old name, which the store must know too.
     admin.visit("", "Net units 10").await;
+    admin.has_no_errors().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_free_item_and_an_untracked_count_get_a_warning_and_old_orders_keep_their_currency() {
+    let Some(admin) = Admin::start("admin-warnings", Options::single()).await else { return };
+    let order = admin.create("/v1/orders", basket("ada", 1, 1)).await;
+    admin.patch("/v1/items/2", json!({"cost": 0, "on_sale": false, "tracked": false})).await;
+    admin.visit("items/2", "RPCs").await;
+    admin.choose("Edit").await;
+    admin.click("[name=on_sale]").await;
+    admin.is_refused("this item has no price").await;
+    assert_eq!(admin.get("/v1/items/2").await["on_sale"], false);
+    admin.save().await;
+
+    admin.choose("Count").await;
+    admin.sees(DIALOG, "It is not tracked now").await;
+    admin.fill("on_hand", "2").await;
+    admin.save().await;
+    admin.sees(VIEW, "On hand 2 Held 0 Available 2").await;
+    admin.sees(".toast", "is tracked now").await;
+
+    admin.patch("/v1/shop", json!({"currency": "JPY"})).await;
+    admin.reload().await;
+    admin.visit(&format!("orders/{order}"), "€0.50").await;
     admin.has_no_errors().await;
 }

@@ -39,7 +39,7 @@ async fn a_hundred_thousand_items_and_orders() {
     indexed.await.unwrap();
 
     for (address, text) in [
-        ("items", "50 items on this page"),
+        ("items", "50 of 100,000 items"),
         ("items?q=volume+99999", "1 item"),
         ("items?show=low", "Volume 100000"),
         ("orders?q=c77", "20 orders"),
@@ -54,7 +54,7 @@ async fn a_hundred_thousand_items_and_orders() {
     admin.sees(HISTORY, "Sold 50").await;
 
     admin.visit("orders", "50 orders on this page").await;
-    let rows = admin.download().await;
+    let rows = admin.download("Download CSV").await;
     let ids: HashSet<_> = rows.iter().map(|row| &row["order"]).collect();
     assert_eq!([rows.len(), ids.len()], [COUNT as usize; 2]);
 

@@ -1,7 +1,10 @@
 //! Pictures and accessibility of each page, and work without a mouse.
 
 use serde_json::json;
-use tests::Options;
+use tests::{
+    Options,
+    receiver::{Reaction, Receiver},
+};
 
 use super::{Admin, DIALOG, ENTER, VIEW, basket, button};
 use crate::{
@@ -11,12 +14,16 @@ use crate::{
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_page_is_accessible_on_a_desktop_and_a_dark_phone() {
-    let Some(admin) = Admin::start("admin-looks", Options::single()).await else { return };
+    let receiver = Receiver::start(|_| Reaction::Status(410)).await;
+    let Some(admin) = Admin::start("admin-looks", Options::single().webhooks_to(&receiver.address)).await else {
+        return;
+    };
     admin
         .patch("/v1/items/4", json!({"cost": 2450, "sku": "COOK-1", "barcode": "9780000000040", "per_customer": 8}))
         .await;
     admin.patch("/v1/items/5", json!({"title": "Unbroken".repeat(12), "tracked": false})).await;
     admin.patch("/v1/items/6", json!({"on_sale": false})).await;
+    admin.create("/v1/webhooks", json!({"url": receiver.url(&"/unbroken".repeat(9)), "types": ["order.*"]})).await;
     admin.create("/v1/orders", basket("grace.brewster.murray.hopper@example.com", 3, 100)).await;
     admin.create("/v1/holds", basket("bob@example.com", 4, 2)).await;
     let order = format!("orders/{}", admin.create("/v1/orders", basket("ada@example.com", 4, 6)).await);
@@ -28,6 +35,7 @@ async fn each_page_is_accessible_on_a_desktop_and_a_dark_phone() {
         ("orders", "orders", "2 orders"),
         ("order", order.as_str(), "1 returned"),
         ("holds", "holds", "bob@"),
+        ("webhooks", "webhooks", "answered 410"),
         ("item", "items/4", "a gift twice"),
     ];
     for (screen, scheme) in [(DESKTOP, "light"), (Screen { width: 375, ..PHONE }, "dark")] {

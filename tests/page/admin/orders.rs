@@ -28,12 +28,12 @@ async fn orders_are_found_returned_cancelled_and_downloaded() {
     admin.choose("Previous").await;
     admin.sees(".admin tbody tr", "bob").await;
 
-    let rows = admin.download().await;
+    let rows = admin.download("Download CSV").await;
     assert_eq!(rows.len(), 1002);
     let oldest = ["order", "customer", "note", "amount", "currency"].map(|column| rows[1001][column].as_str());
     assert_eq!(oldest, [id.as_str(), "'=1+1", "<i>Zoë</i>, \"gift\";'@wrap", "2.00", "EUR"]);
     admin.fill("item", "RPC").await;
-    assert_eq!(admin.download().await.len(), 1000);
+    assert_eq!(admin.download("Download CSV").await.len(), 1000);
     admin.search("=1+1").await;
     admin.sees(VIEW, "No orders match").await;
     admin.fill("item", "").await;

@@ -9,7 +9,7 @@ use std::{
 use anyhow::Context;
 use clap::Parser;
 use server_kit::say;
-use tests::faults::{Episode, Summary, disks};
+use tests::faults::{Episode, Plan, Summary, disks};
 
 /// Breaks a cluster under load in ways drawn from a seed, again and again, and judges it by all checks.
 #[derive(Debug, Parser)]
@@ -30,6 +30,9 @@ struct Args {
     /// With TLS and tokens; certificates and their authority are exchanged meanwhile.
     #[arg(long)]
     secure: bool,
+    /// Runtime threads of each server. By default a third of the episodes have four, the others the servers' default.
+    #[arg(long)]
+    threads: Option<u64>,
     /// Where the figures go, as JSON.
     #[arg(long, default_value = "run/faults")]
     out: PathBuf,
@@ -48,9 +51,11 @@ async fn main() -> anyhow::Result<ExitCode> {
     }
     let mut summary = Summary { seed, episodes: Vec::new() };
     while summary.episodes.len() < args.episodes && (summary.episodes.is_empty() || Instant::now() < until) {
-        let episode = Episode::run(seed.wrapping_add(summary.episodes.len() as u64), lasts, args.secure).await;
+        let mut plan = Plan::draw(seed.wrapping_add(summary.episodes.len() as u64), lasts, disks::skipped().is_none());
+        plan.threads = args.threads.unwrap_or(plan.threads);
+        let episode = Episode::run_plan(plan, args.secure).await;
         say!("{:>4}  {}", summary.episodes.len() + 1, episode.line());
-        tell_violations(&episode, lasts, args.secure);
+        tell_violations(&episode, lasts, &args);
         summary.episodes.push(episode);
         write(&args.out, &summary)?;
     }
@@ -73,7 +78,7 @@ async fn main() -> anyhow::Result<ExitCode> {
     Ok(if summary.violations() == 0 && looked { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-fn tell_violations(episode: &Episode, lasts: Duration, secure: bool) {
+fn tell_violations(episode: &Episode, lasts: Duration, args: &Args) {
     for violation in &episode.report.violations {
         say!("      {violation}");
     }
@@ -81,8 +86,9 @@ fn tell_violations(episode: &Episode, lasts: Duration, secure: bool) {
         say!("      kept {}: faults.log says what was done, history.txt what clients saw", folder.display());
     }
     if !episode.report.violations.is_empty() {
-        let secure = if secure { " SECURE=yes" } else { "" };
-        say!("      again: make faults SEED={} EPISODES=1 SECONDS={}{secure}", episode.seed, lasts.as_secs());
+        let secure = if args.secure { " SECURE=yes" } else { "" };
+        let threads = args.threads.map(|threads| format!(" THREADS={threads}")).unwrap_or_default();
+        say!("      again: make faults SEED={} EPISODES=1 SECONDS={}{secure}{threads}", episode.seed, lasts.as_secs());
     }
 }
 

@@ -39,7 +39,7 @@ pub fn judge(history: &OfficeHistory, replicas: &[Reports]) -> Findings {
 }
 
 /// Fails with the first difference between two long lists. Returns their length.
-fn same<T: PartialEq + std::fmt::Debug>(found: &[T], expected: &[T]) -> anyhow::Result<usize> {
+pub(super) fn same<T: PartialEq + std::fmt::Debug>(found: &[T], expected: &[T]) -> anyhow::Result<usize> {
     match (0..found.len().max(expected.len())).find(|&at| found.get(at) != expected.get(at)) {
         Some(at) => anyhow::bail!("at position {at}: {:?} in place of {:?}", found.get(at), expected.get(at)),
         None => Ok(found.len()),

@@ -10,6 +10,7 @@ use crate::history::{Revision, waiting::LimitedSale};
 mod durability;
 mod no_idle_unit;
 mod opening;
+mod pause;
 mod queue_order;
 mod sold_out_truth;
 #[cfg(test)]
@@ -18,11 +19,12 @@ mod testing;
 /// Checks one sale, and returns how much it has looked at.
 type Check = fn(&Facts<'_>) -> anyhow::Result<usize>;
 
-const ALL: [(&str, Check); 5] = [
+const ALL: [(&str, Check); 6] = [
     ("queue_order", queue_order::check),
     ("no_idle_unit", no_idle_unit::check),
     ("sold_out_truth", sold_out_truth::check),
     ("opening", opening::check),
+    ("pause", pause::check),
     ("durability", durability::check),
 ];
 

@@ -12,6 +12,15 @@ use crate::{
 };
 
 impl TestCluster {
+    /// Waits until the log of `node` contains `words`.
+    ///
+    /// # Panics
+    /// When that takes too long.
+    pub async fn wait_for_log(&self, node: &str, words: &str) {
+        let look = || async { self.log(node).contains(words).then_some(()).ok_or("not yet") };
+        crate::eventually(&format!("{node} logs {words:?}"), look).await;
+    }
+
     /// `/v1/status` of a catalog.
     ///
     /// # Errors
@@ -26,9 +35,9 @@ impl TestCluster {
     /// `/v1/status` of a catalog.
     ///
     /// # Panics
-    /// When it does not answer within a second.
+    /// When that takes too long.
     pub async fn status(&self, node: &str) -> Status {
-        self.try_status(node).await.unwrap_or_else(|error| panic!("status of {node}: {error:#}"))
+        crate::eventually(&format!("status of {node}"), || self.try_status(node)).await
     }
 
     /// Status of each catalog that runs and is not paused, by name.

@@ -13,7 +13,15 @@ struct control {
     volatile uint64_t syncs;
     volatile uint64_t failed_syncs;
     volatile char die_path[64];        /* for die_in, only changes of paths that contain this count */
+    volatile uint64_t hang_syncs;      /* syncs wait while this is not 0 */
+    volatile uint64_t block_log;       /* writes to standard error and the log file wait while this is not 0 */
+    volatile uint64_t dns_delay_us;
 };
 
 /* Never NULL: a page of zeros until the test's page is mapped. */
 extern struct control *control;
+
+/* Waits while the log is blocked, if `fd` belongs to it. */
+void wait_for_log(int fd);
+/* Waits while `flag` is not 0. */
+void wait_while(const volatile uint64_t *flag);

@@ -14,6 +14,9 @@ const STEPS: u64 = 40;
 const FAILED_SYNCS: u64 = 56;
 const DIE_PATH: u64 = 64;
 const DIE_PATH_BYTES: usize = 64;
+const HANG_SYNCS: u64 = 128;
+const BLOCK_LOG: u64 = 136;
+const DNS_DELAY_US: u64 = 144;
 
 /// The control page of one server.
 #[derive(Debug)]
@@ -42,6 +45,18 @@ impl Control {
         self.set(FAIL_SYNCS, u64::from(fail));
     }
 
+    pub(super) fn hang_syncs(&self, hang: bool) {
+        self.set(HANG_SYNCS, u64::from(hang));
+    }
+
+    pub(super) fn block_log(&self, block: bool) {
+        self.set(BLOCK_LOG, u64::from(block));
+    }
+
+    pub(super) fn slow_dns(&self, time: Duration) {
+        self.set(DNS_DELAY_US, micros(time));
+    }
+
     pub(super) fn shift_clock(&self, ms: i64) {
         self.set(CLOCK_OFFSET_MS, ms.cast_unsigned());
     }
@@ -60,7 +75,9 @@ impl Control {
     }
 
     pub(super) fn heal(&self) {
-        for word in [SYNC_DELAY_US, WRITE_DELAY_US, FAIL_SYNCS, CLOCK_OFFSET_MS, DIE_IN] {
+        for word in
+            [SYNC_DELAY_US, WRITE_DELAY_US, FAIL_SYNCS, CLOCK_OFFSET_MS, DIE_IN, HANG_SYNCS, BLOCK_LOG, DNS_DELAY_US]
+        {
             self.set(word, 0);
         }
     }

@@ -4,7 +4,7 @@
  *
  * It keeps a journal of everything that a loss of power could undo, from which `power.rs` simulates the loss. Each record
  * is written before the change itself, so that a process killed in between is undone correctly. It also injects the faults
- * that the control page sets: slow or failing syncs, slow writes, a kill at the n-th change.
+ * that the control page sets: slow, hung or failing syncs, slow writes, a kill at the n-th change.
  *
  * Environment: DISK_ROOT (the folder), DISK_CONTROL (the control page), DISK_JOURNAL (a folder outside DISK_ROOT on the
  * same file system). Without them it does nothing.
@@ -207,6 +207,7 @@ static ssize_t do_write(int fd, const struct iovec *parts, int count, off_t offs
 }
 
 ssize_t write(int fd, const void *data, size_t length) {
+    wait_for_log(fd);
     if (fd < 0 || fd >= MAX_FDS || !fds[fd].path) return syscall(SYS_write, fd, data, length);
     struct iovec part = { (void *)data, length };
     return do_write(fd, &part, 1, 0, 0);
@@ -282,6 +283,7 @@ static int do_sync(int fd, long call) {
     snprintf(path, sizeof path, "%s", fds[fd].path);
     int is_dir = fds[fd].is_dir;
     pause_us(control->sync_delay_us);
+    wait_while(&control->hang_syncs);
     step(path);
     __atomic_add_fetch(&control->syncs, 1, __ATOMIC_SEQ_CST);
     pthread_mutex_lock(&lock);

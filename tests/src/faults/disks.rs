@@ -24,6 +24,11 @@ impl Disks {
     /// # Errors
     /// When there is no C compiler, or nothing can be mounted.
     pub fn prepare(cluster: &TestCluster, plan: &Plan) -> anyhow::Result<Self> {
+        if plan.has(Kind::BlockedLog) {
+            for node in cluster.cluster.nodes() {
+                cluster.override_start(&node, |overrides| overrides.arguments.push("--log-stderr".into()));
+            }
+        }
         if !plan.small_disks {
             return Ok(Self { layer: Some(Disk::prepare(cluster)?), small: Vec::new() });
         }

@@ -51,6 +51,12 @@ pub struct Effect {
     pub overloaded: Vec<String>,
     /// Servers with slow disks, and the additional time per sync.
     pub slow: Vec<(String, Duration)>,
+    /// Servers whose syncs hang.
+    pub hung: Vec<String>,
+    /// Servers whose log is blocked.
+    pub blocked_logs: Vec<String>,
+    /// Servers with a slow name service, and the time per lookup.
+    pub slow_dns: Vec<(String, Duration)>,
     /// Servers with a wrong wall clock, and the difference in milliseconds.
     pub clocks: Vec<(String, i64)>,
     /// Paused servers.
@@ -72,6 +78,10 @@ impl Servers {
     fn catalogs_from(&self, victim: Victim, count: usize) -> Vec<String> {
         let first = self.catalogs.iter().position(|name| name == self.catalog(victim)).unwrap_or(0);
         (0..count).map(|at| self.catalogs[(first + at) % self.catalogs.len()].clone()).collect()
+    }
+
+    fn all(&self) -> Vec<String> {
+        [self.catalogs.clone(), self.orders.clone(), self.fronts.clone()].concat()
     }
 
     fn others(&self, than: &[String]) -> Vec<String> {
@@ -151,9 +161,12 @@ impl Effect {
             Kind::OldFolder => Self { copied: victim_alone(), ..Self::default() },
             Kind::FullOne => Self { full: victim_alone(), ..Self::default() },
             Kind::FullAll => Self { full: servers.catalogs.clone(), ..Self::default() },
-            Kind::Strangers => {
-                let all = [servers.catalogs.clone(), servers.orders.clone(), servers.fronts.clone()].concat();
-                Self { garbage_targets: all, ..Self::default() }
+            Kind::Strangers => Self { garbage_targets: servers.all(), ..Self::default() },
+            Kind::HungSync => Self { hung: victim_alone(), ..Self::default() },
+            Kind::BlockedLog => Self { blocked_logs: servers.all(), ..Self::default() },
+            Kind::SlowDns => {
+                let lookup = Duration::from_millis(500) + Duration::from_millis(2500).mul_f64(severity);
+                Self { slow_dns: servers.all().into_iter().map(|node| (node, lookup)).collect(), ..Self::default() }
             }
             Kind::Overload => Self { overloaded: servers.fronts.clone(), ..Self::default() },
             Kind::SlowDisk => {
@@ -266,9 +279,14 @@ mod tests {
             let effect = Effect::of(&fault(kind), &servers);
             let known = [servers.catalogs, servers.orders, servers.fronts, vec![ANYBODY.to_owned()]].concat();
             let ends = effect.links.iter().flat_map(|((from, to), _)| [from, to]);
-            let disks = effect.slow.iter().map(|(node, _)| node).chain(effect.clocks.iter().map(|(node, _)| node));
-            let Effect { down, paused, full, garbage_targets, overloaded, copied, .. } = &effect;
-            let servers = [down, paused, full, garbage_targets, overloaded, copied]
+            let disks = effect
+                .slow
+                .iter()
+                .chain(&effect.slow_dns)
+                .map(|(node, _)| node)
+                .chain(effect.clocks.iter().map(|(node, _)| node));
+            let Effect { down, paused, full, garbage_targets, overloaded, copied, hung, blocked_logs, .. } = &effect;
+            let servers = [down, paused, full, garbage_targets, overloaded, copied, hung, blocked_logs]
                 .into_iter()
                 .flatten()
                 .chain(effect.may_exit());

@@ -14,11 +14,15 @@ use super::{Plan, backups, certificates, disks, disks::Disks, injector::FaultInj
 use crate::{
     checks::Violation,
     cluster::TestCluster,
+    office::Partner,
     trial::{Report, Trial},
 };
 
 /// How long the load continues after an upgrade, so that new commands meet holds of the earlier level.
 const AFTER_UPGRADE: Duration = Duration::from_secs(2);
+
+/// One episode in so many has neither shipments nor locations.
+const PLAIN_SHOPS: u64 = 4;
 
 /// The result of an episode.
 #[derive(Debug, Clone, Default, Serialize)]
@@ -93,7 +97,8 @@ async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> E
         }
         Disks::prepare(cluster, &plan)
     };
-    let options = if secure { plan.options().secure() } else { plan.options() };
+    let partner = Partner::start(plan.seed).await;
+    let options = if secure { plan.options().secure() } else { plan.options() }.webhooks_to(partner.address());
     let (cluster, disks) = TestCluster::start_after(&name, options.quiet(), prepare).await;
     let disks = match disks {
         Ok(disks) => disks,
@@ -106,6 +111,12 @@ async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> E
             Err(error) => return Episode::unjudged(format_args!("{error:#}")),
         };
     trial.start_office(plan.seed, plan.erasures);
+    if let Some(office) = trial.office.as_mut().filter(|_| plan.seed % PLAIN_SHOPS != 1) {
+        office.open_warehouse();
+    }
+    if let Some(office) = &mut trial.office {
+        office.connect(partner);
+    }
     let mut made = Vec::new();
     let exchanging = certificates::keep_exchanging(&trial.cluster, || !secure || trial.now() > plan.lasts);
     let (FaultInjector { log, violations: exits, counts, clocks, .. }, exchanged) = tokio::select! {

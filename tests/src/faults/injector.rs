@@ -89,8 +89,8 @@ impl<'a> FaultInjector<'a> {
         self.servers.leader = self.leader().await;
         let effect = Effect::of(&planned.fault, &self.servers);
         let lasts = planned.end.saturating_sub(planned.start).as_millis();
-        let Effect { down, paused, full, .. } = &effect;
-        let mut hits: Vec<&str> = [down, paused, full].into_iter().flatten().map(String::as_str).collect();
+        let Effect { down, paused, full, hung, .. } = &effect;
+        let mut hits: Vec<&str> = [down, paused, full, hung].into_iter().flatten().map(String::as_str).collect();
         hits.extend(effect.may_exit().map(String::as_str));
         let (hits, links) = (hits.join(", "), merged([&effect]));
         let links: Vec<String> = links.into_iter().map(|((from, to), link)| format!("{from}>{to} {link:?}")).collect();
@@ -248,7 +248,8 @@ impl<'a> FaultInjector<'a> {
         let fills = effect.full.iter().any(|node| !self.full.contains(node));
         let Effect { powerless, links, slow, clocks, garbage_targets, overloaded, .. } = effect;
         let nobody = powerless.is_empty() && garbage_targets.is_empty() && overloaded.is_empty();
-        ends || fills || !(nobody && links.is_empty() && slow.is_empty() && clocks.is_empty())
+        let stalls = !(effect.hung.is_empty() && effect.blocked_logs.is_empty() && effect.slow_dns.is_empty());
+        ends || fills || stalls || !(nobody && links.is_empty() && slow.is_empty() && clocks.is_empty())
     }
 
     async fn leader(&self) -> Option<String> {

@@ -72,6 +72,12 @@ pub enum Kind {
     Strangers,
     /// Many more clients send requests that are refused in the end.
     Overload,
+    /// Each lookup of a host name takes up to three seconds, at all servers.
+    SlowDns,
+    /// Syncs of a catalog do not return.
+    HungSync,
+    /// Writes to the log file and to standard error do not return, at all servers.
+    BlockedLog,
 }
 
 /// What a kind of fault needs of the disks. An episode has only one sort.
@@ -87,7 +93,7 @@ pub enum Needs {
 
 impl Kind {
     /// All kinds.
-    pub const ALL: [Self; 32] = [
+    pub const ALL: [Self; 35] = [
         Self::KillOne,
         Self::KillTwo,
         Self::KillAll,
@@ -120,6 +126,9 @@ impl Kind {
         Self::FullAll,
         Self::Strangers,
         Self::Overload,
+        Self::SlowDns,
+        Self::HungSync,
+        Self::BlockedLog,
     ];
 
     /// Name in tables of faults.
@@ -157,6 +166,9 @@ impl Kind {
             Self::FullAll => "full disks of all catalogs",
             Self::Strangers => "garbage and silence on all ports",
             Self::Overload => "overload",
+            Self::SlowDns => "slow DNS",
+            Self::HungSync => "hung sync",
+            Self::BlockedLog => "blocked log",
         }
     }
 
@@ -175,6 +187,7 @@ impl Kind {
         match self {
             Self::PowerOne | Self::PowerAll | Self::SlowDisk | Self::SyncFails | Self::ClockJump => Needs::Layer,
             Self::SnapshotDeath | Self::Flip | Self::OldFolder => Needs::Layer,
+            Self::SlowDns | Self::HungSync | Self::BlockedLog => Needs::Layer,
             Self::FullOne | Self::FullAll => Needs::SmallDisks,
             _ => Needs::Nothing,
         }
@@ -187,6 +200,7 @@ impl Kind {
             Self::OldFolder => Duration::from_millis(5000),
             Self::FullOne | Self::FullAll | Self::Overload => Duration::from_millis(800),
             Self::SyncFails => Duration::from_millis(400),
+            Self::SlowDns | Self::HungSync | Self::BlockedLog => Duration::from_millis(1500),
             _ => Duration::from_millis(60),
         }
     }

@@ -82,6 +82,8 @@ pub struct Plan {
     pub mixed: bool,
     /// How many customers are erased at most. Each erasure purges the logs, so half of the episodes have none.
     pub erasures: u32,
+    /// Runtime threads of each server; 0 for the default. Some races need several, which small machines do not use by default.
+    pub threads: u64,
     /// The faults, ordered by start.
     pub faults: Vec<Planned>,
     /// Total duration.
@@ -126,16 +128,22 @@ impl Plan {
         let snapshots = snapshots || faults.iter().any(|planned| planned.fault.kind == Kind::SnapshotDeath);
         let mixed = rng.random_ratio(1, 3);
         let erasures = if rng.random() { 3 } else { 0 };
-        Self { seed, catalogs, clients, snapshots, small_disks, mixed, erasures, faults, lasts }
+        let threads = if rng.random_ratio(1, 3) { 4 } else { 0 };
+        Self { seed, catalogs, clients, snapshots, small_disks, mixed, erasures, threads, faults, lasts }
+    }
+
+    /// Whether it has a fault of this kind.
+    pub fn has(&self, kind: Kind) -> bool {
+        self.faults.iter().any(|planned| planned.fault.kind == kind)
     }
 
     /// The cluster to start.
     pub fn options(&self) -> Options {
         let options = Options::new().catalogs(self.catalogs).frontends(2).proxied();
         let options = options.items_csv(trial::items_csv(&[&trial::ITEMS[..], &trial::HELD].concat()));
-        let overloaded = self.faults.iter().any(|planned| planned.fault.kind == Kind::Overload);
+        let options = if self.has(Kind::SlowDns) { options.named() } else { options }.set("threads", self.threads);
         // A short queue, so that it fills up and requests are refused.
-        let options = if overloaded { options.set("queue", 128) } else { options };
+        let options = if self.has(Kind::Overload) { options.set("queue", 128) } else { options };
         if self.snapshots { options.raft("snapshot_entries", 100).raft("log_kept_entries", 20) } else { options }
     }
 

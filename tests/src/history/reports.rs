@@ -10,10 +10,13 @@ use serde::Deserialize;
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{Item, waiting::LimitedSale};
+use super::{Item, waiting::LimitedSale, warehouse::Shift};
 
-/// An item of [`crate::office`] that never runs out. Those above it are in limited sales.
+/// An item of [`crate::office`] that never runs out. Those above it are in limited sales or in the warehouse.
 pub const PLENTIFUL: Item = 300;
+
+/// The items of each clerk of the warehouse.
+pub const STORED: [[Item; 2]; 2] = [[8001, 8002], [8003, 8004]];
 
 /// Whether only [`crate::office`] uses an item.
 pub fn is_office_item(item: Item) -> bool {
@@ -76,6 +79,23 @@ pub struct OfficeHistory {
     pub erased: Vec<ErasedOrder>,
     /// The limited sales.
     pub sales: Vec<LimitedSale>,
+    /// What each clerk of the warehouse did, by its first item.
+    pub shifts: BTreeMap<Item, Shift>,
+    /// If another system was connected.
+    pub integration: Option<Integration>,
+}
+
+/// What another system has of the store at the end of a run.
+#[derive(Debug, Clone, Default)]
+pub struct Integration {
+    /// The entries that its receiver has processed, repeated ones too.
+    pub delivered: Vec<Consumed>,
+    /// Its copy of the items from the feed.
+    pub pulled_items: BTreeMap<Item, Value>,
+    /// Its copy from `item.changed`.
+    pub pushed_items: BTreeMap<Item, Value>,
+    /// The items of the store.
+    pub items: BTreeMap<Item, Value>,
 }
 
 /// The books of one replica at rest.
@@ -87,7 +107,7 @@ pub struct Reports {
     pub journal: Vec<JournalEntry>,
     /// All orders, read without an index.
     pub orders: Vec<OrderDetails>,
-    /// Available plus held units of each tracked item.
+    /// Available plus held units of each tracked item that is not in [`STORED`].
     pub on_hand: BTreeMap<Item, u64>,
     /// Some filters, and the orders that each has found.
     pub filtered: Vec<(OrderQuery, Vec<OrderId>)>,

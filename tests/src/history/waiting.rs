@@ -79,6 +79,27 @@ pub struct ListRead {
     pub open_requested: bool,
 }
 
+/// The revisions around a pause of a sale.
+#[derive(Debug, Clone, Copy)]
+pub struct Pause {
+    /// It had not begun at the first of these, and had at the second.
+    pub began: [Revision; 2],
+    /// It had not ended at the first of these, and had at the second.
+    pub ended: [Revision; 2],
+}
+
+impl Pause {
+    /// Whether it certainly lasted from `first` to `last`.
+    pub fn covers(&self, first: Revision, last: Revision) -> bool {
+        self.began[1] <= first && last <= self.ended[0]
+    }
+
+    /// Whether it may have lasted at some revision from `first` to `last`.
+    pub fn touches(&self, first: Revision, last: Revision) -> bool {
+        self.began[0] <= last && first <= self.ended[1]
+    }
+}
+
 /// One sale. Its item has an opening time from the start, and its seller never removes stock.
 #[derive(Debug, Clone, Default)]
 pub struct LimitedSale {
@@ -90,6 +111,8 @@ pub struct LimitedSale {
     pub rejections: Vec<Rejection>,
     /// The seller's reads, in order.
     pub lists: Vec<ListRead>,
+    /// The times when it was not on sale.
+    pub pauses: Vec<Pause>,
     /// The available units at some revisions.
     pub available: Vec<(Revision, u64)>,
 }

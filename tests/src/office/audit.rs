@@ -17,7 +17,10 @@ use tokio::time::Instant;
 use super::eraser;
 use crate::{
     Client, TIMEOUT, TestCluster,
-    history::{Item, reports::Reports},
+    history::{
+        Item,
+        reports::{Reports, STORED},
+    },
     observe, try_eventually,
     watcher::direct_client,
 };
@@ -102,7 +105,7 @@ impl Replica<'_> {
 
     async fn on_hand(&self, items: Vec<Item>) -> anyhow::Result<BTreeMap<Item, u64>> {
         let mut on_hand = BTreeMap::new();
-        for item in items {
+        for item in items.into_iter().filter(|item| !STORED.as_flattened().contains(item)) {
             let both = (self.read(ReadScope::Item(item)).await?, self.read(ReadScope::Stock(item)).await?);
             let (Data::Item(Some(details)), Data::Stock(Some(stock))) = both else {
                 bail!("{} lacks item {item}", self.name)

@@ -59,7 +59,7 @@ pub(super) struct Caller {
 /// A final response.
 #[derive(Debug)]
 pub(super) struct Reply {
-    request: String,
+    pub request: String,
     status: u16,
     pub revision: Revision,
     pub body: Value,

@@ -17,7 +17,7 @@ use crate::history::{
 /// How long a claimed hold lasts. The end of a trial waits no longer for these holds than for all others.
 const HOLD_SECONDS: u32 = 2;
 /// Why somebody gets no units. The retry of a hold that has ended meanwhile gets `no-such-hold`.
-const REFUSALS: [&str; 3] = ["out-of-stock", "not-open", "no-such-hold"];
+const REFUSALS: [&str; 4] = ["out-of-stock", "not-open", "not-on-sale", "no-such-hold"];
 
 /// Joins once, before or after the opening.
 pub(super) async fn run(mut caller: Caller, sale: &Sale) -> anyhow::Result<()> {
@@ -38,7 +38,7 @@ pub(super) async fn run(mut caller: Caller, sale: &Sale) -> anyhow::Result<()> {
         sale.record().rejections.push(Rejection { quantity, after, revision: reply.revision });
         return Ok(());
     }
-    let Some(reply) = reply.unless(&["no-such-hold"])? else { return Ok(()) };
+    let Some(reply) = reply.unless(&["no-such-hold", "not-on-sale"])? else { return Ok(()) };
     let mut place = Place { may_time_out, ..acknowledged(&mut caller, id, quantity, &reply)? };
     let result = wait(&mut caller, sale, &mut place, &body).await;
     sale.record().places.push(place);
@@ -105,7 +105,7 @@ async fn take_turn(caller: &mut Caller, sale: &Sale, place: &mut Place) -> anyho
 
 async fn buy(caller: &mut Caller, id: Uuid) -> anyhow::Result<()> {
     let reply = caller.write(Method::POST, &format!("/v1/holds/{id}/order"), &Value::Null).await?;
-    caller.history().orders.extend(reply.unless(&["out-of-stock"])?.map(|_| id));
+    caller.history().orders.extend(reply.unless(&["out-of-stock", "not-on-sale"])?.map(|_| id));
     Ok(())
 }
 

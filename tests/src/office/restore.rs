@@ -38,6 +38,9 @@ pub struct RestoreProbe {
 }
 
 impl RestoreProbe {
+    /// The items whose places wait during the restore.
+    pub const SALES: [Item; 2] = [OPEN, SCHEDULED];
+
     /// Fills two waiting lists, and lets the consumer of `history` catch up.
     ///
     /// # Errors
@@ -89,7 +92,9 @@ impl RestoreProbe {
 
         consumer::catch_up(&mut caller).await?;
         let reports = audit::read_all(cluster).await?;
-        let findings = checks::reports::judge(&caller.history(), &reports);
+        let history = caller.history();
+        let findings =
+            [checks::reports::judge(&history, &reports), checks::warehouse::judge(&history, &reports)].concat();
         Ok(findings.into_iter().try_for_each(|(_, result)| result.map(drop))?)
     }
 

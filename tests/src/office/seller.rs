@@ -1,4 +1,4 @@
-//! Runs limited sales, one after the other: schedules, opens, restocks and watches them.
+//! Runs limited sales, one after the other: schedules, opens, pauses, restocks and watches them.
 
 use std::{
     sync::{Mutex, MutexGuard, PoisonError},
@@ -19,9 +19,9 @@ use super::{
     customer,
 };
 use crate::history::{
-    Item,
+    Item, Revision,
     reports::PLENTIFUL,
-    waiting::{LimitedSale, ListRead},
+    waiting::{LimitedSale, ListRead, Pause},
 };
 
 /// The first stock of a sale. Its customers want about four times as much.
@@ -104,6 +104,7 @@ async fn manage(caller: &mut Caller, sale: &Sale) -> anyhow::Result<()> {
     let path = format!("/v1/items/{}", sale.item);
     let opens_after = if sale.kind == Kind::Timed { OVERDUE_AFTER } else { OPENS_AFTER };
     let (mut open_requested, mut restocks) = (sale.kind == Kind::Blocked, 3);
+    let mut pause = None;
     while !sale.is_over(caller) {
         let list = caller.get(&format!("{path}/waiting-list")).await?.success()?;
         let time = |name: &str| list.body[name].as_str().map(str::parse::<Timestamp>).transpose();
@@ -124,7 +125,22 @@ async fn manage(caller: &mut Caller, sale: &Sale) -> anyhow::Result<()> {
             let change = json!({"add_quantity": caller.rng.random_range(1..=2), "reason": "A delivery"});
             caller.write(Method::PATCH, &path, &change).await?.success()?;
         }
+        if caller.rng.random_ratio(1, if pause.is_some() { 6 } else { 14 }) {
+            toggle_pause(caller, sale, &mut pause).await?;
+        }
         caller.pause(POLL_MS).await;
+    }
+    if pause.is_some() { toggle_pause(caller, sale, &mut pause).await } else { Ok(()) }
+}
+
+/// `pause` has the revisions around the start of the current one.
+async fn toggle_pause(caller: &mut Caller, sale: &Sale, pause: &mut Option<[Revision; 2]>) -> anyhow::Result<()> {
+    let (before, change) = (caller.revision, json!({"on_sale": pause.is_some()}));
+    caller.write(Method::PATCH, &format!("/v1/items/{}", sale.item), &change).await?.success()?;
+    let around = [before, caller.revision];
+    match pause.take() {
+        Some(began) => sale.record().pauses.push(Pause { began, ended: around }),
+        None => *pause = Some(around),
     }
     Ok(())
 }

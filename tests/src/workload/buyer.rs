@@ -16,6 +16,8 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// How long a connection may take to open.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+/// A connection that was unused for longer is replaced: servers close idle ones, and on a busy machine an episode lasts that long.
+const MAX_IDLE: Duration = Duration::from_secs(20);
 /// Stands in the body of a 503 if the write may still have taken effect.
 pub(super) const UNKNOWN: &[u8] = b"outcome-unknown";
 
@@ -28,7 +30,8 @@ pub struct Buyer {
     /// Whether servers may be killed.
     servers_may_end: bool,
     began: Instant,
-    connection: Option<Connection>,
+    /// With the time of its last response.
+    connection: Option<(Connection, Instant)>,
     /// Its history. The owner adds each write after its last try.
     pub history: History,
 }
@@ -224,13 +227,13 @@ impl Buyer {
     /// Sends a request to the current front end.
     pub(super) async fn exchange(&mut self, request: &[u8]) -> io::Result<Answer> {
         let mut connection = match self.connection.take() {
-            Some(connection) => connection,
-            None => connect(&self.fronts[self.front]).await?,
+            Some((connection, used)) if used.elapsed() < MAX_IDLE => connection,
+            _ => connect(&self.fronts[self.front]).await?,
         };
         let answer = timeout(ANSWER_TIMEOUT, connection.ask(request)).await.map_err(|_| io::ErrorKind::TimedOut)??;
         let keeps = answer.keeps;
         let answer = Answer::of(&answer);
-        self.connection = keeps.then_some(connection);
+        self.connection = keeps.then(|| (connection, Instant::now()));
         Ok(answer)
     }
 

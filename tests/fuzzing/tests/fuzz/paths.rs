@@ -68,7 +68,12 @@ fn arguments_and_headers() {
         let text = String::from_utf8_lossy(&bytes).into_owned();
         let some = Some(text.as_str());
         frugal(paid_by(bytes.len()), || {
-            let _ = parse_page(ItemPage::new([some; 9]));
+            let _ = parse_page(ItemPage::new([some; ItemPage::NAMES.len()]));
+            let _ = parse_page(ItemPage {
+                sort: Some("cost"),
+                after: Some(&format!("cost.{text}")),
+                ..ItemPage::default()
+            });
             for only in 0..ItemPage::NAMES.len() {
                 let _ = parse_page(ItemPage::new(std::array::from_fn(|at| some.filter(|_| at == only))));
             }

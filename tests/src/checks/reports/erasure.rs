@@ -20,7 +20,12 @@ pub(super) fn check(history: &OfficeHistory, reports: &Reports) -> anyhow::Resul
             .retain(|name, _| name != "customer" && name != "note");
         expected["erased"] = true.into();
         for retry in &erased.retries {
-            ensure!(*retry == expected, "a retry got {retry} in place of {expected}");
+            // The shop may have turned on shipments since.
+            let mut retry = retry.clone();
+            let is_known =
+                |name: &str| expected.get(name).is_some() || !["fulfilment", "shipped", "to_ship"].contains(&name);
+            retry.as_object_mut().context("an order is an object")?.retain(|name, _| is_known(name));
+            ensure!(retry == expected, "a retry got {retry} in place of {expected}");
         }
     }
     Ok(history.erased.iter().map(|erased| 1 + erased.retries.len()).sum())

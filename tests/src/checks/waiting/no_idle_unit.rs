@@ -16,7 +16,8 @@ pub(super) fn check(facts: &Facts<'_>) -> anyhow::Result<usize> {
     for head in &facts.sale.places {
         let Some(since) = head.read_at(|view| view.position == Some(1)).next() else { continue };
         for &(revision, available) in &facts.sale.available {
-            if revision >= since && head.waited_through(revision + IDLE_ENTRIES) {
+            let is_paused = facts.sale.pauses.iter().any(|pause| pause.touches(revision, revision + IDLE_ENTRIES));
+            if !is_paused && revision >= since && head.waited_through(revision + IDLE_ENTRIES) {
                 let (id, wanted) = (head.id, head.quantity);
                 ensure!(
                     available < wanted,

@@ -10,7 +10,7 @@ use super::{
     super::{Findings, reports::testing::entry},
     judge,
 };
-use crate::history::waiting::{LimitedSale, ListRead, Place, PlaceState, PlaceView};
+use crate::history::waiting::{LimitedSale, ListRead, Pause, Place, PlaceState, PlaceView};
 
 /// A place that joined at `revision`, with its ticket and position if it is drawn.
 pub fn waiting(revision: u64, turn: Option<(u64, u64)>) -> PlaceView {
@@ -42,7 +42,8 @@ fn judged(change: impl FnOnce(&mut LimitedSale, &mut Vec<JournalEntry>)) -> Find
     let time = Some(Timestamp::UNIX_EPOCH);
     let list = |revision, opens_at, opened_at| ListRead { revision, opens_at, opened_at, open_requested: false };
     let lists = vec![list(15, time, None), list(25, None, time), list(50, None, time)];
-    let mut sale = LimitedSale { item: 1, places, rejections: Vec::new(), lists, available: vec![(25, 1)] };
+    let pauses = vec![Pause { began: [41, 42], ended: [44, 45] }];
+    let mut sale = LimitedSale { item: 1, places, rejections: Vec::new(), lists, pauses, available: vec![(25, 1)] };
     let mut journal = vec![
         entry(1, EntryKind::Added, None, 3),
         entry(60, EntryKind::Adjustment, None, 1),

@@ -143,8 +143,12 @@ impl FaultInjector<'_> {
     /// Stops the servers of `down` that still run.
     fn stop_servers(&self, down: &BTreeSet<String>, hit: &[String]) -> Vec<(String, anyhow::Error)> {
         let cluster = &self.cluster.cluster;
-        let hard =
-            |node: &&String| self.active.values().any(|effect| !effect.by_sigterm && effect.down.contains(*node));
+        // With a hung disk, a graceful stop would hold up the plan for many seconds.
+        let hard = |node: &&String| {
+            self.active
+                .values()
+                .any(|effect| !effect.by_sigterm && effect.down.contains(node) || effect.hung.contains(node))
+        };
         let (kill, stop): (Vec<&String>, Vec<&String>) = down.difference(&self.down).partition(hard);
         // Signals all before it waits for the first.
         let ended: Vec<_> = std::thread::scope(|scope| {
@@ -158,15 +162,20 @@ impl FaultInjector<'_> {
         ended.filter_map(|(node, result)| Some((node.clone(), result.err()?))).collect()
     }
 
-    /// Sets the delays and errors of all disks, and all clocks.
+    /// Sets the delays and errors of all disks, logs and name services, and all clocks.
     fn set_disks(&self) {
         let Some(disk) = self.disks.layer() else { return };
-        for node in &self.servers.catalogs {
+        for node in &self.cluster.cluster.nodes() {
             let effects = || self.active.values();
             let slow = effects().flat_map(|effect| &effect.slow).filter(|(slow, _)| slow == node);
             let (slow, off) = (slow.map(|(_, more)| *more).max(), self.wrong_clocks.get(node).copied());
             let fails = effects().any(|effect| effect.failing.contains(node));
             disk.set(node, slow.unwrap_or_default(), off.unwrap_or_default(), fails);
+            disk.hang_syncs(node, effects().any(|effect| effect.hung.contains(node)));
+            // The last words of a server that may end are checked.
+            disk.block_log(node, effects().any(|effect| effect.blocked_logs.contains(node)) && !self.may_exit(node));
+            let lookups = effects().flat_map(|effect| &effect.slow_dns).filter(|(slow, _)| slow == node);
+            disk.slow_dns(node, lookups.map(|(_, lookup)| *lookup).max().unwrap_or_default());
         }
     }
 

@@ -1,0 +1,9 @@
+//! Continuous backup and recovery, with a folder and with a real S3 server on loopback.
+
+mod damage;
+mod disasters;
+mod minio;
+mod operating;
+mod pairs;
+mod points;
+mod support;

@@ -1,0 +1,156 @@
+//! The fuzzy search and sorted lists in a large catalogue: their time, their memory, and what they leave for buys.
+//!
+//! The titles are made up: a material, a kind, a size, and two of 50,000 invented words whose frequencies follow Zipf's law.
+
+use std::{cell::Cell, convert::Infallible, time::Instant};
+
+use ::tests::{Options, load::connection::Connection};
+use anyhow::{bail, ensure};
+use catalog_model::MAX_IMPORT;
+use futures::future::try_join_all;
+use serde_json::{Value, json};
+use server_kit::text::grouped;
+
+use crate::{
+    drive::{Ask, Driver},
+    figure::{Bound, Figure},
+    profiles::bytes_after_restart,
+    readers::CLIENTS,
+    report::Report,
+    settings::Settings,
+    store::Store,
+    turns::alternate,
+};
+
+const MATERIALS: [&str; 8] =
+    ["Diamond", "Silver", "Cotton", "Leather", "Walnut", "Ceramic", "Smørrebrød", "静岡県産緑茶"];
+const KINDS: [&str; 7] = ["necklace", "T-Shirt", "bottle", "knife", "battery", "board", "ice cream spoon"];
+const WORDS: f64 = 50_000.0;
+/// Requests for each median.
+const SAMPLES: u64 = 60;
+
+/// Makes a query from the words of an item.
+type Query = fn(u64) -> String;
+
+const SEARCHES: [(&str, Query); 6] = [
+    ("a plural", |item| format!("{}+necklaces", word(item, 1))),
+    ("a typo", |item| format!("dimond+{}x", word(item, 1))),
+    ("joined words", |item| format!("tshirts+{}ml", size(item))),
+    ("a word inside Japanese", |item| format!("%E7%B7%91%E8%8C%B6+{}", word(item, 1))),
+    ("a part of a SKU", |item| format!("{item:07}")),
+    ("nothing that exists", |item| format!("qqq{}+carpet", word(item, 1))),
+];
+
+/// The same number for the same arguments, evenly spread.
+fn random(item: u64, salt: u64) -> u64 {
+    let mixed = (item * 16 + salt).wrapping_mul(0x9e37_79b9_7f4a_7c15);
+    (mixed ^ (mixed >> 32)).wrapping_mul(0xd6e8_feb8_6659_fd93) >> 32
+}
+
+fn word(item: u64, salt: u64) -> String {
+    let rank = WORDS.powf(random(item, salt) as f64 / f64::from(u32::MAX)) as u64;
+    let syllable = |at: u64| {
+        let choice = random(rank, at) as usize;
+        [b"bcdfghklmnprstvz"[choice % 16], b"aeiou"[choice / 16 % 5]].map(char::from)
+    };
+    (0..3 + rank % 2).flat_map(syllable).collect()
+}
+
+fn size(item: u64) -> u64 {
+    (random(item, 3) % 40 + 1) * 50
+}
+
+async fn start(name: &str, items: u64, programs: Option<std::path::PathBuf>) -> anyhow::Result<Store> {
+    let (store, _) = Store::start_programs(name, 1, Options::new(), programs).await?;
+    let row = |item: u64| {
+        let (material, kind) = (MATERIALS[random(item, 4) as usize % 8], KINDS[random(item, 5) as usize % 7]);
+        json!({
+            "item_number": item, "title": format!("{material} {kind} {} {}, {} ml", word(item, 1), word(item, 2), size(item)),
+            "topic": format!("Topic {}", random(item, 6) % 100), "cost": random(item, 7) % 100_000, "quantity": random(item, 8) % 50,
+            "sku": format!("ART-{item:07}"), "barcode": format!("4{item:012}"), "attributes": {"vendor": word(item % 2000, 9)},
+        })
+    };
+    for first in (2..=items).step_by(MAX_IMPORT) {
+        let rows: Value = (first..=items).take(MAX_IMPORT).map(row).collect();
+        store.post("/v1/items:batch", &json!({"items": rows}).to_string()).await?;
+    }
+    Ok(store)
+}
+
+/// All figures of the row. The memory stands beside that of `--baseline`, if there is one.
+pub async fn run(settings: &Settings, driver: &Driver, report: &mut Report) -> anyhow::Result<()> {
+    let at = format!("{} items", grouped(settings.items));
+    report.step(&format!("importing {at}"));
+    let mut baseline = None;
+    if let Some(folder) = &settings.baseline {
+        let store = start("fuzzy-baseline", settings.items, Some(folder.canonicalize()?)).await?;
+        baseline = Some(bytes_after_restart(&store).await? / 1e6);
+    }
+    let store = start("fuzzy", settings.items, None).await?;
+    let memory = bytes_after_restart(&store).await? / 1e6;
+    let figure =
+        Figure::new("fuzzy", "a replica with SKUs, barcodes and vendors, after a restart", &at, "MB", [memory]);
+    report.add(match baseline {
+        Some(baseline) => figure.beside("the baseline", [baseline], Some(Bound::AtMost(1.25))),
+        None => figure,
+    })?;
+    store.until_idle().await?;
+
+    let (address, count) = (store.front(), Cell::new(0));
+    // Words repeat, so the size of the page keeps each sample out of the cache.
+    let search = |kind: usize| {
+        let sample = count.replace(count.get() + 1);
+        let (item, limit) = (random(sample, 10) % settings.items + 1, 100 - sample % SAMPLES);
+        format!("/v1/items?match=fuzzy&limit={limit}&q={}", SEARCHES[kind % SEARCHES.len()].1(item))
+    };
+    let mut connection = Connection::open(&address).await?;
+    for (kind, (what, _)) in SEARCHES.iter().enumerate() {
+        let times = times(&mut connection, &address, (0..SAMPLES).map(|_| search(kind))).await?;
+        report.add(
+            Figure::new("fuzzy", format!("uncached search for {what}"), &at, "ms", times).bound(Bound::AtMost(20.0)),
+        )?;
+    }
+    for path in ["/v1/items?sort=cost&limit=", "/v1/items?sort=-title&limit=", "/v1/items:summary?max_quantity="] {
+        let times = times(&mut connection, &address, (91..100).map(|number| format!("{path}{number}"))).await?;
+        report.add(Figure::new("fuzzy", format!("uncached {path}N"), &at, "ms", times))?;
+    }
+
+    let searcher = async |first: usize| -> anyhow::Result<Infallible> {
+        let mut connection = Connection::open(&address).await?;
+        loop {
+            times(&mut connection, &address, (first..).take(SEARCHES.len()).map(search)).await?;
+        }
+    };
+    let buy = Ask::get("/buy/1");
+    let [beside, alone] = alternate(settings, async |side| {
+        tokio::select! {
+            sample = driver.ask(&address, &buy, CLIENTS, 2) => sample,
+            Err(error) = try_join_all((0..CLIENTS as usize).map(searcher)), if side == 0 => bail!("a search: {error:#}"),
+        }
+    })
+    .await?;
+    let figure = Figure::new(
+        "fuzzy",
+        format!("buys beside {CLIENTS} searchers"),
+        format!("{CLIENTS} buyers, {at}"),
+        "/s",
+        beside,
+    );
+    report.add(figure.beside("without them", alone, Some(Bound::AtLeast(0.5))))
+}
+
+/// Sends the requests one after the other, and returns the milliseconds of those that the cache did not answer.
+async fn times(
+    connection: &mut Connection,
+    address: &str,
+    paths: impl Iterator<Item = String>,
+) -> anyhow::Result<Vec<f64>> {
+    let mut times = Vec::new();
+    for path in paths {
+        let (request, began) = (format!("GET {path} HTTP/1.1\r\nhost: {address}\r\n\r\n"), Instant::now());
+        let response = connection.ask(request.as_bytes()).await?;
+        ensure!(response.status == 200, "{path}: {}", String::from_utf8_lossy(response.body));
+        times.extend((response.hit != Some(true)).then(|| began.elapsed().as_secs_f64() * 1e3));
+    }
+    Ok(times)
+}

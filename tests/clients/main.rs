@@ -1,0 +1,80 @@
+//! The libraries of `frontend/clients` against real clusters. The tests are in Python, beside this file.
+//!
+//! The scenarios are written once. They reach each library through a driver, and the store through proxies that fail on demand.
+
+mod python;
+
+use std::{net::TcpListener, os::fd::OwnedFd, process::Stdio};
+
+use python::{file, has, python_path};
+use tests::{Options, TestCluster};
+use tokio::process::Command;
+
+const SCENARIOS: [&str; 2] = ["scenarios_faults", "scenarios_routes"];
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_blocking_python_library_passes_the_scenarios() {
+    scenarios("blocking", &["python_only"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_asyncio_library_passes_the_scenarios() {
+    scenarios("asyncio", &[]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_javascript_library_passes_the_scenarios() {
+    if has("node", "nodejs") {
+        scenarios("javascript", &[]).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_libraries_install_and_their_pages_run() {
+    let Some(path) = python_path(&["python-clients"]).filter(|_| has("node", "nodejs")) else { return };
+    let cluster = TestCluster::start("packages", Options::single()).await;
+    passes(unittest(&cluster, &path).args(["packages", "pages"])).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn oscar_sells_through_the_store() {
+    let Some(path) = python_path(&["python-clients", "python-oscar"]) else { return };
+    let cluster = TestCluster::start("oscar", Options::new().frontends(2)).await;
+    passes(unittest(&cluster, &path).arg("oscar_checkout")).await;
+}
+
+async fn scenarios(library: &str, more: &[&str]) {
+    let Some(path) = python_path(&["python-clients"]) else { return };
+    // The layout must name the receiver of webhooks, so its socket is made here and handed on.
+    let receiver = TcpListener::bind("127.0.0.1:0").expect("a free port");
+    let allowed = format!("{{ allow = [\"{}\"] }}", receiver.local_addr().expect("an address"));
+    let cluster = TestCluster::start(library, Options::new().frontends(2).secure().set("webhooks", allowed)).await;
+    passes(unittest(&cluster, &path).args(SCENARIOS).args(more).env("LIBRARY", library).stdin(OwnedFd::from(receiver)))
+        .await;
+}
+
+/// The command that runs test modules. `cluster.py` reads its variables.
+fn unittest(cluster: &TestCluster, python_path: &str) -> Command {
+    // So that `cluster-config` can kill and restart its servers.
+    local_cluster::run_folder::remember(&cluster.cluster).expect("a file");
+    let urls: Vec<_> =
+        (1..=cluster.cluster.layout.frontends.len()).map(|id| cluster.url(&format!("frontend-{id}"))).collect();
+    let programs = std::path::absolute(tests::cluster::binaries().expect("built programs")).expect("a path");
+    let mut command = Command::new("python3");
+    command
+        .args(["-m", "unittest", "--verbose"])
+        .current_dir(file("tests/clients"))
+        .env("PYTHONPATH", python_path)
+        .env("STORE_BIN", programs)
+        .env("STORE_LAYOUT", &cluster.cluster.selector)
+        .env("STORE_RUN_DIR", &cluster.cluster.run_dir)
+        .env("STORE_URLS", urls.join(","))
+        .envs(cluster.token.iter().map(|token| ("STORE_TOKEN", token)))
+        .stdin(Stdio::null())
+        .kill_on_drop(true);
+    command
+}
+
+async fn passes(command: &mut Command) {
+    assert!(command.status().await.expect("Python runs").success(), "a test has failed: see its output");
+}

@@ -1,0 +1,235 @@
+"""Customers and staff use Oscar's own pages, and the store must end up with the right stock."""
+
+import io
+import os
+import unittest
+import uuid
+from contextlib import AbstractContextManager
+from decimal import Decimal
+from typing import Any
+from unittest import mock
+
+import django
+from django.apps import apps
+from django.contrib.auth import get_user_model
+from django.core.management import CommandError, call_command
+from django.test import Client, override_settings
+from django.urls import reverse
+from oscar.apps.checkout.signals import pre_payment
+from oscar.apps.payment.exceptions import RedirectRequired, UnableToTakePayment
+from oscar.core.loading import get_class, get_model
+
+import cluster
+from catalog_store import Unavailable
+from catalog_store._blocking.transport import Transport
+from cluster import Json
+
+os.environ["DJANGO_SETTINGS_MODULE"] = "oscar_shop.settings"
+django.setup()
+
+from oscar.test import factories  # noqa: E402
+
+from oscar_shop.checkout.views import gateway  # noqa: E402
+
+Order = get_model("order", "Order")
+
+
+def setUpModule() -> None:
+    call_command("makemigrations", "catalog_store_oscar", check=True, dry_run=True, verbosity=0)
+    # Oscar's own migrations take many seconds, so its tables are made directly.
+    others = {app.label: None for app in apps.get_app_configs() if app.label != "catalog_store_oscar"}
+    with override_settings(MIGRATION_MODULES=others):
+        call_command("migrate", run_syncdb=True, verbosity=0)
+    factories.CountryFactory(iso_3166_1_a2="DE", is_shipping_country=True)
+    get_model("order", "ShippingEventType").objects.create(name="Shipped")
+    cluster.send("PATCH", "/v1/shop", {"currency": "EUR", "shipments": True})
+
+
+def signed_in(**members: Any) -> Any:
+    name, client = uuid.uuid4().hex, Client()
+    client.force_login(get_user_model().objects.create(username=name, email=f"{name}@example.com", **members))
+    return client
+
+
+def outage() -> AbstractContextManager[Any]:
+    return mock.patch.object(Transport, "_send", side_effect=Unavailable("a test"))
+
+
+class Checkout(unittest.TestCase):
+    def setUp(self) -> None:
+        gateway.reset_mock(side_effect=True)
+        self.staff = signed_in(is_staff=True, is_superuser=True)
+
+    def sell(self, quantity: int) -> None:
+        """Oscar's own figure is wrong, and must not matter."""
+        self.item = cluster.new_item(quantity, cost=2500)
+        self.product = factories.create_product(partner_sku=self.item["sku"], price=Decimal(25), num_in_stock=99)
+
+    def at_preview(self, quantity: int = 1) -> Any:
+        buyer = signed_in()
+        buyer.post(reverse("basket:add", args=[self.product.pk]), {"quantity": quantity})
+        address = {"first_name": "Ada", "last_name": "L", "line1": "1 Mill Lane", "line4": "Bonn", "postcode": "53111"}
+        buyer.post(reverse("checkout:shipping-address"), address)
+        buyer.get(reverse("checkout:shipping-method"))
+        self.assertEqual(buyer.get(reverse("checkout:preview")).status_code, 200)
+        return buyer
+
+    def place(self, buyer: Any, view: str = "checkout:preview") -> Any:
+        return buyer.post(reverse(view), {"action": "place_order"})
+
+    def bought(self, buyer: Any) -> Any:
+        response = self.place(buyer)
+        self.assertEqual(response.get("Location"), reverse("checkout:thank-you"))
+        return Order.objects.get(pk=buyer.session["checkout_order_id"])
+
+    def manage(self, order: Any, **form: Any) -> str:
+        """Posts to the order's page in the dashboard, and returns its messages."""
+        response = self.staff.post(reverse("dashboard:order-detail", args=[order.number]), form)
+        self.staff.cookies.pop("messages", None)
+        order.refresh_from_db()
+        return " ".join(str(message) for message in response.wsgi_request._messages)
+
+    def set_status(self, order: Any, status: str) -> str:
+        return self.manage(order, order_action="change_order_status", new_status=status)
+
+    def ship(self, order: Any, quantity: int) -> None:
+        line = order.lines.get().pk
+        form = {"selected_line": line, f"selected_line_qty_{line}": quantity, "shipping_event_type": "shipped"}
+        form["reference"] = "1Z999"
+        self.assertIn("Shipping event created", self.manage(order, line_action="create_shipping_event", **form))
+
+    def assert_stock(self, available: int, held: int = 0, committed: int = 0) -> None:
+        stock = cluster.stock(self.item)
+        self.assertEqual((stock["available"], stock["held"], stock["committed"]), (available, held, committed))
+
+    def in_store(self, order: Any) -> list[Json]:
+        return list(cluster.send("GET", f"/v1/orders?reference={order.number}&read=linearizable")["orders"])
+
+    def test_a_second_buyer_is_refused_while_the_first_pays_and_the_leader_dies(self) -> None:
+        self.sell(1)
+        first, second = self.at_preview(), self.at_preview()
+        responses = []
+
+        def meanwhile(*_: object) -> None:
+            gateway.side_effect = None
+            self.addCleanup(cluster.operate, "restart", cluster.kill_leader())
+            responses.append(self.place(second))
+
+        gateway.side_effect = meanwhile
+        order = self.bought(first)
+        self.assertEqual([response.get("Location") for response in responses], [reverse("basket:summary")])
+        gateway.assert_called_once_with(int(order.number), 25)
+        self.assertEqual([sold["reference"] for sold in cluster.orders(self.item)], [order.number])
+        self.assert_stock(0, committed=1)
+        self.assertFalse(self.product.stockrecords.get().num_allocated)
+        self.ship(order, 1)
+        self.assertEqual(self.in_store(order)[0]["fulfilment"], "shipped")
+        self.assert_stock(0)
+
+    def test_of_two_buyers_who_both_saw_the_last_unit_one_is_refused_before_paying(self) -> None:
+        self.sell(1)
+        slow, fast = self.at_preview(), self.at_preview()
+        orders = []
+
+        def overtake(**_: object) -> None:
+            pre_payment.disconnect(overtake)
+            orders.append(self.bought(fast))
+
+        pre_payment.connect(overtake)
+        self.assertIn("No longer available in this quantity", self.place(slow).content.decode())
+        gateway.assert_called_once_with(int(orders[0].number), 25)
+        self.assertEqual(Order.objects.filter(lines__product=self.product).count(), 1)
+
+    def test_a_declined_card_frees_the_units_and_the_next_card_buys_them(self) -> None:
+        self.sell(1)
+        buyer = self.at_preview()
+
+        def decline(*_: object) -> None:
+            self.assert_stock(0, held=1)
+            raise UnableToTakePayment("The card was declined")
+
+        gateway.side_effect = decline
+        for view in ("checkout:preview", "plugin"):
+            self.assertIn("The card was declined", self.place(buyer, view).content.decode())
+            self.assert_stock(1)
+        gateway.side_effect = None
+        order = self.bought(buyer)
+        self.assertEqual([call.args[0] for call in gateway.call_args_list], [int(order.number)] * 3)
+        self.assert_stock(0, committed=1)
+
+    def test_a_customer_who_comes_back_from_a_payment_page_is_not_in_their_own_way(self) -> None:
+        self.sell(1)
+        buyer = self.at_preview()
+        gateway.side_effect = [RedirectRequired("/bank"), None]
+        self.assertEqual(self.place(buyer).get("Location"), "/bank")
+        self.assert_stock(0, held=1)
+        get_model("basket", "Basket").objects.get(lines__product=self.product).thaw()
+        self.bought(buyer)
+        self.assert_stock(0, committed=1)
+
+    def test_a_payment_that_outlasts_its_hold_gets_only_what_is_there(self) -> None:
+        self.sell(2)
+
+        def lose_hold(*_: object) -> None:
+            [hold] = cluster.send("GET", f"/v1/holds?item={self.item['item_number']}&read=linearizable")["holds"]
+            cluster.send("DELETE", f"/v1/holds/{hold['id']}")
+
+        def lose_units(*_: object) -> None:
+            lose_hold()
+            cluster.send("POST", "/v1/orders", {"lines": [{"sku": self.item["sku"], "quantity": 1}], "shipped": True})
+
+        gateway.side_effect = lose_hold
+        self.bought(self.at_preview())
+        gateway.side_effect = lose_units
+        with self.assertLogs(level="ERROR") as logs:
+            self.assertIn("could not be placed", self.place(self.at_preview()).content.decode())
+        self.assertIn("refund any payment", logs.output[0])
+        self.assert_stock(0, committed=1)
+
+    def test_an_order_is_cancelled_and_reopened_while_there_are_units(self) -> None:
+        self.sell(1)
+        order = self.bought(self.at_preview())
+        self.set_status(order, "Cancelled")
+        self.assert_stock(1)
+        self.set_status(order, "Pending")
+        self.assertEqual([sold["state"] for sold in self.in_store(order)], ["cancelled", "placed"])
+        order.set_status("Cancelled")
+        cluster.send("POST", "/v1/orders", {"lines": [{"sku": self.item["sku"], "quantity": 1}]})
+        self.assertIn("out-of-stock", self.set_status(order, "Pending"))
+        self.assertEqual(order.status, "Cancelled")
+
+    def test_a_cancellation_does_not_restock_what_was_shipped(self) -> None:
+        self.sell(5)
+        order = self.bought(self.at_preview(4))
+        self.ship(order, 1)
+        self.ship(order, 1)
+        self.assert_stock(1, committed=2)
+        self.set_status(order, "Cancelled")
+        self.assert_stock(3)
+        self.assertIn("place a new order", self.set_status(order, "Pending"))
+
+    def test_the_store_records_the_price_after_a_discount(self) -> None:
+        self.sell(2)
+        offers = factories.RangeFactory(products=[self.product])
+        benefit = factories.BenefitFactory(range=offers, type="Percentage", value=50)
+        factories.create_offer(product_range=offers, benefit=benefit)
+        [line] = self.in_store(self.bought(self.at_preview(2)))[0]["lines"]
+        self.assertEqual((line["unit_cost"], line["list_cost"]), (1250, 2500))
+
+    def test_what_an_outage_delays_is_sent_later(self) -> None:
+        self.sell(3)
+        buyer, down = self.at_preview(2), outage()
+        gateway.side_effect = lambda *_: down.__enter__()
+        self.addCleanup(down.__exit__, None, None, None)
+        with self.assertLogs(level="ERROR"):
+            order = self.bought(buyer)
+            self.ship(order, 1)
+            strategy = get_class("partner.strategy", "Selector")().strategy()
+            self.assertFalse(strategy.fetch_for_product(self.product).availability.is_available_to_buy)
+            self.assertRaises(CommandError, call_command, "sync_store", stdout=io.StringIO())
+        self.assert_stock(1, held=2)
+        self.doCleanups()
+        for expected in (f"order {order.number}: up to date\n", ""):
+            call_command("sync_store", stdout=(printed := io.StringIO()))
+            self.assertEqual(printed.getvalue(), expected)
+            self.assert_stock(1, committed=1)

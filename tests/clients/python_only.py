@@ -1,0 +1,87 @@
+"""What only the Python library has to get right: attributes, threads, `fork` and event loops."""
+
+import asyncio
+import json
+import logging
+import multiprocessing
+import pickle
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
+
+import cluster
+from catalog_store import AsyncStore, OutcomeUnknown, OutOfStock, Store, types
+from catalog_store._retries import FrontEnds
+from scenario import new_key
+
+
+class Python(unittest.TestCase):
+    def setUp(self) -> None:
+        self.store = Store(cluster.URLS, token=cluster.TOKEN, ca=cluster.CA, timeout=cluster.TIMEOUT)
+        self.addCleanup(self.store.close)
+        self.sku = cluster.new_item(40, options={"items": "2"})["sku"]
+
+    def buy(self, count: int) -> None:
+        for n in range(count):
+            key = new_key()
+            order = self.store.orders.create([{"sku": self.sku, "quantity": 1}], key=key, note=f"{n} {key}")
+            assert order.note == f"{n} {key}", "the response belongs to another request"
+
+    def test_members_are_attributes(self) -> None:
+        order = self.store.orders.create([{"sku": self.sku, "quantity": 1}], key=new_key())
+        self.assertEqual((order.lines[0].options, order.note), ({"items": "2"}, None))
+        self.assertEqual(types.Transfer({"from": "main"}).from_, "main")
+        self.assertFalse(hasattr(order, "colour"))
+        self.assertEqual(json.loads(json.dumps(order)), order)
+        change = types.WatchChange({"revision": 1, "changes": [{"type": "withdrawn"}, {"type": "put"}]})
+        self.assertEqual([type(one) for one in change.changes], [types.ItemWithdrawn, types.ItemPut])
+
+    def test_errors_survive_a_task_queue(self) -> None:
+        with self.assertRaises(OutOfStock) as raised:
+            self.store.orders.create([{"sku": self.sku, "quantity": 41}], key=new_key())
+        error = pickle.loads(pickle.dumps(raised.exception))
+        self.assertEqual((type(error), error.lines[0].left, error.wanted), (OutOfStock, 40, 41))
+        self.assertEqual(pickle.loads(pickle.dumps(OutcomeUnknown("why", "key"))).key, "key")
+
+    def test_threads_and_forked_processes_share_a_client(self) -> None:
+        self.buy(1)
+        children = [multiprocessing.get_context("fork").Process(target=self.buy, args=(5,)) for _ in range(3)]
+        for child in children:
+            child.start()
+        with ThreadPoolExecutor() as threads:
+            list(threads.map(self.buy, [5] * 4))
+        for child in children:
+            child.join(cluster.TIMEOUT)
+        self.assertEqual([child.exitcode for child in children], [0] * 3)
+        self.assertEqual(self.store.stock.get(self.sku).available, 4)
+        # Retries would hide a shared TLS connection, which only breaks.
+        inherited = self.store._http._client()
+        with mock.patch("os.getpid", return_value=-1):
+            self.assertIsNot(self.store._http._client(), inherited)
+        inherited.close()
+
+    def test_one_client_serves_tasks_and_one_event_loop_after_another(self) -> None:
+        store = AsyncStore(cluster.URLS, token=cluster.TOKEN, ca=cluster.CA, timeout=cluster.TIMEOUT)
+
+        async def buy() -> None:
+            orders = (store.orders.create([{"sku": self.sku, "quantity": 1}], key=new_key()) for _ in range(5))
+            await asyncio.gather(*orders)
+
+        asyncio.run(buy())
+        asyncio.run(buy())
+        self.assertEqual(self.store.stock.get(self.sku).available, 30)
+
+    def test_no_log_has_the_token(self) -> None:
+        with self.assertLogs(level=logging.DEBUG) as logs:
+            self.buy(1)
+        self.assertNotIn(cluster.TOKEN, "".join(logs.output))
+
+    def test_the_newest_own_write_counts_for_a_few_seconds(self) -> None:
+        front_ends = FrontEnds(cluster.URLS, 1, 1)
+        with mock.patch.object(time, "monotonic", return_value=0) as clock:
+            for clock.return_value, revision, wanted in [(0, 9, 9), (1, 7, 9), (6, 2, 2)]:
+                front_ends.wrote(revision)
+                self.assertEqual(front_ends.min_revision(), wanted)
+            clock.return_value = 12
+            self.assertIsNone(front_ends.min_revision())

@@ -1,0 +1,151 @@
+//! A replica says what is wrong with its folder, its snapshots, its clock or its memory.
+
+use std::{
+    fs::{self, Permissions},
+    os::unix::fs::{PermissionsExt, chown},
+    path::Path,
+    process::Stdio,
+};
+
+use anyhow::ensure;
+use serde_json::json;
+use tests::{Options, Request, TestCluster, cluster::binaries, disk::Disk, eventually};
+use tokio::process::Command;
+
+use crate::{backup::sh, shop::Shop};
+
+const NOBODY: u32 = 65_534;
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_whose_folder_is_deleted_acknowledges_nothing_more_and_exits() {
+    let cluster = TestCluster::start("folder-deleted", Options::single()).await;
+    let shop = Shop::new(&cluster);
+    shop.buy(1).await.expect(200);
+    fs::remove_dir_all(cluster.data("catalog-1")).unwrap();
+    let order = json!({"lines": [{"item_number": 1, "quantity": 1}]}).to_string();
+    shop.client.send(Request::post(cluster.front() + "/v1/orders", order)).await.expect(503);
+    cluster.wait_for_log("catalog-1", "was deleted, moved or replaced").await;
+    eventually("it exits", || async { cluster.cluster.pid("catalog-1").map_or(Ok(()), Err) }).await;
+}
+
+fn give_to_nobody(path: &Path) {
+    chown(path, Some(NOBODY), Some(NOBODY)).unwrap();
+    fs::read_dir(path).into_iter().flatten().for_each(|entry| give_to_nobody(&entry.unwrap().path()));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_folder_with_a_file_that_cannot_be_written_is_refused_with_the_remedy() {
+    let cluster = TestCluster::start("foreign-file", Options::single()).await;
+    cluster.stop("catalog-1").await;
+    let (run_dir, file) = (&cluster.cluster.run_dir, cluster.data("catalog-1/db/CURRENT"));
+    fs::set_permissions(&file, Permissions::from_mode(0o444)).unwrap();
+    // The folder of the built programs may be closed to other users, and `bin` has links to them.
+    fs::remove_dir_all(cluster.data("bin")).unwrap();
+    fs::copy(binaries().unwrap().join("catalog-raft"), cluster.data("replica")).unwrap();
+    // A shell starts it, because a file that another thread's child still has open for writing cannot be run yet.
+    let mut command = Command::new("sh");
+    command.args([
+        "-c",
+        "until ./replica --version; do sleep 0.1; done; exec ./replica -c layout.toml --run-dir \"$PWD\"",
+    ]);
+    if rustix::process::geteuid().is_root() {
+        give_to_nobody(run_dir);
+        command.uid(NOBODY).gid(NOBODY);
+    }
+    let ended = command.current_dir(run_dir).stdin(Stdio::null()).kill_on_drop(true).output();
+    let output = tokio::time::timeout(tests::eventually::TIMEOUT, ended).await.expect("it does not start").unwrap();
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.code() == Some(1) && said.contains("db/CURRENT") && said.contains("`chown -R "), "{said}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_moves_on_from_a_replica_that_cannot_write_snapshots() {
+    let cluster = &TestCluster::start("no-snapshots", Options::new()).await;
+    let shop = Shop::new(cluster);
+    shop.buy(1).await.expect(200);
+    let (leader, followers) = (cluster.leader().await, cluster.followers().await);
+    for node in &followers {
+        sh(cluster, &format!("rm -r {node}/snapshots; touch {node}/snapshots"), 0, "").await;
+    }
+    let (broken, why) = (&followers[0], "a snapshot could not be written");
+    let said = sh(cluster, "catalogctl backup first", 0, &format!("{leader} made it instead")).await;
+    assert!(said.contains(why), "{said}");
+    for command in [format!("backup second --from {broken}"), format!("snapshot {broken}")] {
+        let (succeeded, said) = cluster.runs("catalogctl", &command.split(' ').collect::<Vec<_>>()).await;
+        assert!(!succeeded && said.contains(why), "{said}");
+    }
+    assert!(shop.metric(broken, "catalog_snapshot_failures_total").await >= 3.0);
+    sh(cluster, "catalogctl status", 0, &format!("{broken}: {why}")).await;
+    sh(
+        cluster,
+        &format!("rm {broken}/snapshots; mkdir {broken}/snapshots; catalogctl backup third --from {broken}"),
+        0,
+        "1 orders",
+    )
+    .await;
+    assert!(!cluster.ctl(&["status"]).await.contains(&format!("{broken}: {why}")));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn only_the_replica_with_the_wrong_clock_reports_it() {
+    let (mut cluster, disk) =
+        TestCluster::start_after("wrong-clock", Options::new(), |cluster| Disk::prepare(cluster).unwrap()).await;
+    // `status` needs a cluster that `up` has started.
+    cluster.kill("order-2").await;
+    cluster.operate(&["up"]).await;
+    let (leader, followers) = (cluster.leader().await, cluster.followers().await);
+    let shift = 86_400;
+    disk.shift_clock(&leader, shift * 1000);
+    let offset_becomes = async |cluster: &TestCluster, node: &str, wanted: i64| {
+        eventually("the offset is measured", || async {
+            let offset = Shop::new(cluster).metric(node, "catalog_clock_offset_seconds").await;
+            ensure!((offset - wanted as f64).abs() < 1.0, "{node}: {offset}");
+            Ok(())
+        })
+        .await;
+    };
+    offset_becomes(&cluster, &leader, shift).await;
+    offset_becomes(&cluster, &followers[0], 0).await;
+    for said in [cluster.ctl(&["status"]).await, cluster.operate(&["status"]).await] {
+        assert!(said.contains(&format!("{leader}: its clock is 86")) && said.contains("s ahead of"), "{said}");
+    }
+    disk.shift_clock(&leader, 0);
+    offset_becomes(&cluster, &leader, 0).await;
+    cluster.wait_for_log(&leader, "agrees with the other replicas again").await;
+}
+
+/// The server sees a folder of the test as its cgroup, in a mount namespace of its own.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_server_warns_before_it_reaches_its_memory_limit() {
+    let in_namespace = |script: &str| {
+        let mut command = Command::new("unshare");
+        command.args(["--map-root-user", "--mount", "sh", "-c", script]).stdin(Stdio::null()).kill_on_drop(true);
+        command
+    };
+    if !in_namespace("mount --bind /tmp /sys/fs/cgroup").output().await.is_ok_and(|output| output.status.success()) {
+        return tests::skip("mount namespaces are not permitted here");
+    }
+    let cluster = TestCluster::prepare("memory-limit", &Options::single()).await;
+    let set_used = |mebibytes: u64| {
+        let stat = format!("anon {0}\ntotal_rss {0}\nfile 999999999\n", mebibytes << 20);
+        fs::write(cluster.data("cgroup/memory.stat"), stat).unwrap();
+    };
+    let limit = 100 << 20;
+    sh(
+        &cluster,
+        &format!("mkdir cgroup; cd cgroup; ln -s . memory; echo {limit} | tee memory.max memory.limit_in_bytes"),
+        0,
+        "",
+    )
+    .await;
+    set_used(79);
+    let mut server = in_namespace("mount --bind cgroup /sys/fs/cgroup && exec bin/order -c layout.toml --run-dir .");
+    let _server = server.current_dir(&cluster.cluster.run_dir).spawn().unwrap();
+    cluster.wait_for_log("order-1", "is listening").await;
+    let shop = Shop::new(&cluster);
+    assert_eq!(shop.metric("order-1", "process_memory_limit_bytes").await, f64::from(limit));
+    assert_eq!(shop.metric("order-1", "process_memory_used_bytes").await, f64::from(79 << 20));
+    assert!(!cluster.log("order-1").contains("raise the limit"));
+    set_used(81);
+    cluster.wait_for_log("order-1", "81 % of the limit of 100 MiB").await;
+}

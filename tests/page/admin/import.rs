@@ -1,0 +1,123 @@
+//! Importing and exporting files, and the settings that an import needs.
+
+use cluster_config::Right;
+use serde_json::json;
+use server_kit::security::token_file;
+use tests::{Options, Request, TestCluster};
+
+use super::{Admin, DIALOG, ENTER, VIEW, button};
+use crate::{browser::browser, shop::lose_first_answers};
+
+const GERMAN: &str = "Nummer;Bezeichnung;Betrag;Vorrat;Bild\nA-1;<b>Tasse</b>;12,50;3;https://bilder.example/1.png\nA-2;Kanne;30,00;1;\n";
+
+impl Admin {
+    async fn upload(&self, text: &str, shown: &str) {
+        let path = self.cluster.cluster.run_dir.join("my items.csv");
+        std::fs::write(&path, text).unwrap();
+        self.type_into("#import-file", path.to_str().unwrap()).await;
+        self.is_read(shown).await;
+    }
+
+    async fn is_read(&self, shown: &str) {
+        self.until(
+            "document.querySelector('.admin [data-key=Options]') && !document.querySelector('.stack[aria-busy]')",
+        )
+        .await;
+        self.sees(VIEW, shown).await;
+    }
+
+    async fn imports(&self, label: &str, result: &str) {
+        self.type_into(&button(label), &ENTER.to_string()).await;
+        self.sees(DIALOG, result).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_table_of_unknown_columns_gets_in_and_out() {
+    let Some(browser) = browser("admin-import").await else { return };
+    let options = Options::single().items_csv("item_number,title,topic,cost,quantity\n");
+    let admin = Admin::new(browser, TestCluster::start("admin-import", options).await);
+    admin.visit("import", "Choose a file").await;
+    admin.upload(GERMAN, "cannot be imported yet").await;
+    assert!(!admin.text(VIEW).await.contains("--"), "the page has no command line");
+    for (meaning, column) in [
+        ("sku", "Nummer"),
+        ("title", "Bezeichnung"),
+        ("quantity", "Vorrat"),
+        ("attribute:image", "Bild"),
+        ("price", "Betrag"),
+    ] {
+        admin.select(&format!("column-{meaning}"), column).await;
+        admin.is_read("Columns").await;
+    }
+    admin.sees(VIEW, "the store has no currency yet").await;
+    admin.looks_right("import-errors").await;
+    admin.choose("Set the currency").await;
+    admin.sees(DIALOG, "Currency").await;
+    admin.fill("currency", "eur").await;
+    admin.save().await;
+    admin.sees(VIEW, "<b>Tasse</b> €12.50, 3 in stock").await;
+    admin.sees(VIEW, "The pictures from https://bilder.example stay hidden").await;
+    admin.looks_right("import-preview").await;
+    assert_eq!(admin.get("/v1/items").await["items"], json!([]));
+
+    lose_first_answers(&admin).await;
+    admin.imports("Import 2 items", "Imported: 2 new, 0 changed").await;
+    admin.looks_right("import-done").await;
+    admin.choose("Close").await;
+    let mug = admin.get("/v1/items/sku:A-1").await;
+    assert_eq!((&mug["title"], &mug["cost"], &mug["quantity"]), (&json!("<b>Tasse</b>"), &json!(1250), &json!(3)));
+
+    // Stock changes only on request, and a withdrawn item does not stop the others.
+    admin.client.send(Request::delete(admin.cluster.front() + "/v1/items/2")).await.expect(204);
+    admin
+        .upload(
+            "item_number,title,topic,cost,quantity\n1,Mug,Kitchen,1300,9\n2,Pot,Kitchen,1,1\n3,Pan,Kitchen,5,5\n",
+            "€12.50 → €13.00",
+        )
+        .await;
+    assert!(!admin.text(VIEW).await.contains("3 → 9"));
+    admin.select("stock", "set").await;
+    admin.is_read("stock 3 → 9").await;
+    // What a colleague changes meanwhile is not overwritten unseen.
+    admin.patch("/v1/items/1", json!({"topic": "Kitchen"})).await;
+    admin.choose("Import 3 items").await;
+    admin.is_read("the store has changed since the preview").await;
+    admin.post("/v1/orders", super::basket("ada", 1, 1)).await;
+    admin.imports("Import 3 items", "Imported: 1 new, 1 changed").await;
+    admin.sees(DIALOG, "withdrawn: 1 row (line 3)").await;
+    admin.click("#admin-dialog a").await;
+    admin.sees(VIEW, "2 items").await;
+    let rows = admin.download("Export").await;
+    let cells: Vec<_> = rows.iter().map(|row| ["title", "cost", "quantity"].map(|name| row[name].as_str())).collect();
+    assert_eq!(cells, [["Mug", "1300", "9"], ["Pan", "5", "5"]]);
+    admin.has_no_errors().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_import_needs_edit_and_asks_about_doubts() {
+    let Some(browser) = browser("admin-import-token").await else { return };
+    let (cluster, editor) = TestCluster::start_after("admin-import-token", Options::single().secure(), |cluster| {
+        token_file::add(&cluster.cluster.layout.roles.as_ref().unwrap().tokens, "editor", &[Right::Edit], None, None)
+            .unwrap()
+    })
+    .await;
+    let admin = Admin::new(browser, cluster);
+    admin.patch("/v1/shop", json!({"currency": "EUR"})).await;
+    admin.visit("import", "you need a token with the right “edit”").await;
+    let statuses = "Promise.all([fetch('/v1/items:preview', {method: 'POST', body: 'a'}), fetch('/v1/items:export'), \
+                    fetch('/v1/items:summary?on_sale=any')]).then((all) => all.map(({status}) => status))";
+    assert_eq!(admin.value(statuses).await, json!([401, 401, 401]));
+    admin.choose("Sign in").await;
+    admin.type_into("#token input", &format!("{editor}{ENTER}")).await;
+    admin.sees(VIEW, "Choose a file").await;
+    let square = "Token,Item Name,Variation Name,SKU,Price,Current Quantity Leeds,Current Quantity York\nT1,Mug,Regular,MUG,9.00,3,4\n";
+    admin.upload(square, "Say how to read this file").await;
+    admin.sees(VIEW, "is read as a Square").await;
+    admin.looks_right("import-question").await;
+    admin.choose("To keep the stock of each location").await;
+    admin.is_read("3 at leeds, 4 at york").await;
+    admin.imports("Import 1 item", "Imported: 1 new").await;
+    assert_eq!(admin.get("/v1/items/sku:MUG").await["quantity"], 7);
+    admin.has_no_errors().await;
+}

@@ -1,0 +1,81 @@
+//! Orders to ship, and stock by location.
+
+use reqwest::Method;
+use serde_json::json;
+use tests::Options;
+
+use super::{Admin, DIALOG, HISTORY, VIEW};
+
+const STOCK: &str = "[data-key=Stock]";
+
+impl Admin {
+    async fn pick(&self, name: &str, value: &str) {
+        self.click(&format!(".admin [name={name}] option[value='{value}']")).await;
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn orders_are_shipped_and_locations_are_counted() {
+    let Some(admin) = Admin::start("admin-warehouse", Options::single()).await else { return };
+    admin.patch("/v1/shop", json!({"shipments": true})).await;
+    admin.write(Method::PUT, "/v1/locations/berlin", json!({"name": "<b>Berlin</b>", "sells": "when-named"})).await;
+    let lines = json!([{"item_number": 1, "quantity": 3}, {"item_number": 2, "quantity": 1}]);
+    let id = admin.create("/v1/orders", json!({"lines": lines})).await;
+    admin.create("/v1/orders", json!({"lines": [{"item_number": 3, "quantity": 1}], "shipped": true})).await;
+
+    admin.visit("items/1", "On shelf 100 To ship 3 Held 0 Available 97").await;
+    admin.choose("Transfer").await;
+    admin.fill("quantity", "98").await;
+    admin.is_refused("main has only 97 free units").await;
+    admin.fill("quantity", "7").await;
+    admin.save().await;
+    admin.sees(STOCK, "Set aside 7 Available 90").await;
+    admin.sees(STOCK, "<b>Berlin</b> only when named 7 0 0 7").await;
+    admin.sees(HISTORY, "Moved 7 (main −7, berlin +7)").await;
+
+    admin.choose("Count").await;
+    admin.fill("on_shelf", "2").await;
+    admin.is_refused("Choose a location").await;
+    admin.pick("location", "main").await;
+    admin.is_refused(&format!("3 units to ship (orders …{})", &id[id.len() - 8..])).await;
+    admin.patch("/v1/items/1", json!({"add_quantity": 1})).await;
+    admin.fill("on_shelf", "10").await;
+    admin.is_refused("from 93 to 94").await;
+    admin.save().await;
+    admin.sees(STOCK, "main 10 3 0 7").await;
+    admin.choose("Receive").await;
+    admin.pick("location", "berlin").await;
+    admin.fill("add_quantity", "1").await;
+    admin.save().await;
+    admin.sees(STOCK, "Set aside 8 Available 7").await;
+
+    admin.visit("", "Orders to ship").await;
+    admin.visit("orders", "2 orders").await;
+    admin.pick("fulfilment", "unshipped").await;
+    admin.sees_rows(1).await;
+    admin.visit(&format!("orders/{id}"), "3 from main · 3 to ship").await;
+    admin.choose("Ship").await;
+    admin.fill("item-1", "1").await;
+    admin.pick("location", "berlin").await;
+    admin.is_refused("has only 0 free units of item #2").await;
+    admin.fill("item-2", "0").await;
+    admin.fill("reference", "<i>1Z</i>").await;
+    admin.save().await;
+    admin.sees(VIEW, "Partly shipped").await;
+    admin.sees(VIEW, "References <i>1Z</i>").await;
+
+    admin.choose("Cancel order").await;
+    admin.sees(DIALOG, "includes units that were shipped").await;
+    admin.choose("Keep order").await;
+    admin.choose("Return items").await;
+    admin.fill("item-1", "1").await;
+    admin.click("[name=unshipped]").await;
+    admin.save().await;
+    admin.sees(VIEW, "1 to ship · 1 returned").await;
+    admin.choose("Ship").await;
+    admin.save().await;
+    admin.sees(VIEW, "Status Partly returned Shipped").await;
+    admin.visit("orders?fulfilment=unshipped", "No orders match").await;
+    admin.visit("items/1", "On shelf 16 To ship 0 Held 0 Set aside 7 Available 9").await;
+    admin.has_no_errors().await;
+}

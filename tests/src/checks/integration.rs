@@ -1,0 +1,65 @@
+//! The promises to other systems: webhooks deliver every entry in order, and copies of the items equal the store.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use anyhow::{Context, bail};
+use catalog_model::v2::JournalEntry;
+use serde_json::Value;
+
+use super::{Findings, finding, reports::same};
+use crate::history::{
+    Item,
+    reports::{Consumed, Integration},
+};
+
+/// Runs the checks.
+pub fn judge(seen: &Integration, journal: &[JournalEntry]) -> Findings {
+    vec![
+        finding("webhooks", first_deliveries(&seen.delivered, journal)),
+        finding("mirror", equal(&seen.pulled_items, &seen.items)),
+        finding("pushed_mirror", equal(&seen.pushed_items, &seen.items)),
+    ]
+}
+
+fn first_deliveries(delivered: &[Consumed], journal: &[JournalEntry]) -> anyhow::Result<usize> {
+    let mut cursors = BTreeSet::new();
+    let first: Vec<_> = delivered.iter().filter(|entry| cursors.insert(&entry.cursor)).cloned().collect();
+    same(&first, &journal.iter().map(Consumed::from).collect::<Vec<_>>()).context("the receiver has other entries")
+}
+
+fn equal(copy: &BTreeMap<Item, Value>, items: &BTreeMap<Item, Value>) -> anyhow::Result<usize> {
+    if let Some(item) = copy.keys().chain(items.keys()).find(|item| copy.get(item) != items.get(item)) {
+        bail!("the copy has {:?} in place of {:?}", copy.get(item), items.get(item));
+    }
+    Ok(items.len())
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog_model::{
+        Version,
+        v2::{Cursor, EntryKind},
+    };
+
+    use super::*;
+
+    #[test]
+    fn repeats_pass_but_gaps_disorder_and_stale_copies_do_not() {
+        let entry = |revision| {
+            JournalEntry::new(Cursor { version: Version { revision, n: 0 }, step: 0 }, 0, EntryKind::Order, Vec::new())
+        };
+        let broken = |revisions: &[u64], pulled: u64, pushed: &[Item]| {
+            let seen = Integration {
+                delivered: revisions.iter().map(|revision| Consumed::from(&entry(*revision))).collect(),
+                pulled_items: [(1, pulled.into())].into(),
+                pushed_items: pushed.iter().map(|item| (*item, 5.into())).collect(),
+                items: [(1, 5.into())].into(),
+            };
+            let findings = judge(&seen, &[1, 2, 3].map(entry)).into_iter();
+            findings.filter(|(_, result)| result.is_err()).map(|(name, _)| name).collect::<Vec<_>>()
+        };
+        assert_eq!(broken(&[1, 2, 1, 2, 3, 3], 5, &[1]), [""; 0]);
+        assert_eq!(broken(&[1, 3], 6, &[1]), ["webhooks", "mirror"]);
+        assert_eq!(broken(&[1, 3, 2, 3], 5, &[1, 2]), ["webhooks", "pushed_mirror"]);
+    }
+}

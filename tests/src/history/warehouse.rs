@@ -1,0 +1,75 @@
+//! What the clerks of the warehouse did. Each has items of its own and waits for every decision, so it knows their exact history.
+
+use std::collections::BTreeMap;
+
+use serde::Deserialize;
+use uuid::Uuid;
+
+use super::Item;
+
+/// An item at a location.
+pub type Place = (Item, String);
+
+/// The stock of an item at a location. It is signed so that a check, not the parser, finds a negative number.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
+pub struct Shelf {
+    /// Free units.
+    pub available: i64,
+    /// Units in holds.
+    pub held: i64,
+    /// Units that are sold and not shipped.
+    pub committed: i64,
+}
+
+/// The stock of a clerk's items.
+pub type Stocks = BTreeMap<Place, Shelf>;
+
+/// An order or a hold that was refused for lack of units.
+#[derive(Debug, Clone, Default)]
+pub struct Shortage {
+    /// What it wanted.
+    pub lines: Vec<(Item, i64)>,
+    /// The locations that could give them.
+    pub candidates: Vec<String>,
+    /// Whether the refusal says only that no single location has all.
+    pub is_cannot_fill: bool,
+}
+
+/// What a request did to one line of an order, and what the response shows of that line.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct LineEvent {
+    /// The order.
+    pub order: Uuid,
+    /// The item.
+    pub item: Item,
+    /// The units that it sold.
+    pub sold: i64,
+    /// The units that it shipped.
+    pub shipped: i64,
+    /// The units that it took back before they were shipped.
+    pub cancelled: i64,
+    /// The order's units that are left to ship, and those that were shipped.
+    pub shown: [i64; 2],
+}
+
+/// One decided request.
+#[derive(Debug, Clone, Default)]
+pub struct Step {
+    /// The request and its response, for messages.
+    pub what: String,
+    /// The free units that it was granted.
+    pub taken: Vec<(Place, i64)>,
+    /// The units that really arrived or, if negative, left.
+    pub carried: Vec<(Place, i64)>,
+    /// An accepted count of the shelf.
+    pub counted: Option<(Place, i64)>,
+    /// A refusal.
+    pub shortage: Option<Shortage>,
+    /// The lines of the order that it concerns.
+    pub lines: Vec<LineEvent>,
+    /// The stock afterwards.
+    pub after: Stocks,
+}
+
+/// The steps of one clerk. The first adds its items.
+pub type Shift = Vec<Step>;
