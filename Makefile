@@ -1,7 +1,7 @@
 # The store's commands. Each is explained by `make help`; the program behind most of them is cluster-config.
 
 ifneq ($(shell uname -s),Linux)
-$(error The store needs Linux, Rust 1.88 and a C++ compiler. On this system, run: docker compose up --build)
+$(error The store needs Linux, Rust 1.89 and a C++ compiler. On this system, run: docker compose up --build)
 endif
 
 # Where cargo builds. Shared by all clones on this machine, so that dependencies are compiled once; CARGO_TARGET_DIR in the
@@ -38,10 +38,12 @@ SEEDS ?= 100
 ONLY ?=
 # The commit of the release that `make test-upgrade` starts from.
 FROM ?= 8f07379
+# A folder of built programs, which `make test-systemd` and `make test-kubernetes` then take instead of building them.
+PROGRAMS ?=
 # How often `make bench` takes each figure (3), for how long (SECONDS, 3), and how often a replica is killed or stopped (20).
 ROUNDS ?=
 TIMES ?=
-# `yes` has `make bench` replace all figures of docs/benchmarks.md; use it with ONLY=all.
+# `yes` has `make bench` replace all figures of docs/benchmarks.md; use it with ONLY=page.
 DOCS ?=
 # `yes` has `make bench` continue its last run.
 RESUME ?=
@@ -76,7 +78,7 @@ examples := $(if $(filter no,$(EXAMPLES)),--no-examples)
 .PHONY: help up demo drop test test-full test-rules test-upgrade status kill stop restart upgrade backup restore pause resume logs down clean check fix bench growth questions bench-peers microbench faults faults-mutants overload simulate simulation tools build harness browser page images compose-up compose-demo compose-down dist replace add remove
 
 help: ## shows this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-14s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-15s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
 up: ## builds, starts the cluster, waits until it serves [LAYOUT=4 SECURE=yes EXAMPLES=no]
 	@if [ -x $(INSTALLED) ] && [ -z '$(secure)$(examples)' ]; then \
@@ -184,6 +186,13 @@ test-rules: tools ## runs only the tests of the rules [ONLY=part_of_a_name]
 test-upgrade: tools ## tests a rolling upgrade from the real programs of an earlier release [FROM=8f07379]
 	@$(tests) upgrade '$(FROM)'
 
+.PHONY: test-systemd test-kubernetes
+test-systemd: $(if $(PROGRAMS),,build) ## tests the Debian package under a real systemd; needs root [PROGRAMS=FOLDER]
+	@tests/deploy/systemd '$(or $(PROGRAMS),$(BUILT))'
+
+test-kubernetes: $(if $(PROGRAMS),,build) ## tests the Helm chart on a real Kubernetes; needs root, Docker and micromamba [PROGRAMS=FOLDER]
+	@tests/deploy/kubernetes '$(or $(PROGRAMS),$(BUILT))'
+
 # What the tests of the page need; without it they are skipped by name.
 AXE_JS ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/catalog-store/axe.min.js
 browser:
@@ -196,6 +205,7 @@ check: tools ## checks formatting, lints, imports, documentation and licences; c
 	@cargo fmt --all --check
 	@.ci/check/floors
 	@.ci/check/lint
+	@.ci/check/chart
 	@python3 .ci/check/cycles.py
 	@.ci/build/mutants
 	@$(CARGO) clippy --locked --workspace --all-targets -- -D warnings
@@ -235,10 +245,12 @@ define measure
 		$(BUILT)-dist/bench --only '$(or $(ONLY),$(1))' $(if $(ROUNDS),--rounds '$(ROUNDS)') \
 		$(if $(SECONDS),--seconds '$(SECONDS)') $(if $(TIMES),--times '$(TIMES)') $(if $(ITEMS),--items '$(ITEMS)') \
 		$(if $(ORDERS),--orders '$(ORDERS)') $(if $(WATCHERS),--watchers '$(WATCHERS)') $(if $(RESUME),--resume) \
-		$(if $(filter loadgen,$(DRIVER)),--loadgen) $(if $(BASELINE),--baseline '$(BASELINE)') $(if $(DOCS),--docs docs/benchmarks.md)
+		$(if $(filter loadgen,$(DRIVER)),--loadgen) $(if $(MINUTES),--minutes '$(MINUTES)') \
+		$(if $(BASELINE),--baseline $(if $(filter 1.0.0,$(BASELINE)),"$$(.ci/build/released 819eff5 dist)",'$(BASELINE)')) \
+		$(if $(DOCS),--docs docs/benchmarks.md)
 endef
 
-bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=FOLDER DOCS=yes RESUME=yes]
+bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=1.0.0|FOLDER DOCS=yes RESUME=yes]
 	$(call measure,peers)
 
 bench-peers: tools ## installs the peers of make bench that are missing
@@ -255,9 +267,9 @@ microbench: tools ## runs microbenchmarks: apply, codecs, log store, cache [PROF
 	@$(CARGO) bench --locked --profile '$(or $(PROFILE),dist)' \
 		-p catalog-raft -p catalog-model -p frontend --bench catalog --bench frame --bench cache -- '$(ONLY)'
 
-faults: harness ## injects random faults under load, and checks the history [MINUTES=10 SEED=... EPISODES=... SECONDS=25 SECURE=yes]
+faults: harness ## injects random faults under load, and checks the history [MINUTES=10 SEED=... EPISODES=... SECONDS=25 SECURE=yes THREADS=4]
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' $(BUILT)/faults --minutes '$(or $(MINUTES),10)' --seconds '$(or $(SECONDS),25)' \
-		$(if $(SEED),--seed '$(SEED)') $(if $(EPISODES),--episodes '$(EPISODES)') $(secure)
+		$(if $(SEED),--seed '$(SEED)') $(if $(EPISODES),--episodes '$(EPISODES)') $(if $(THREADS),--threads '$(THREADS)') $(secure)
 
 # Built apart, since cargo adds features up within one build: nothing that ships has a simulated network or disk in it.
 simulation: tools
