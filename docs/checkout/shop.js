@@ -1,182 +1,159 @@
 // A shop's server: it holds units while a customer pays, and moves money only on a definite answer.
 
-const { createServer } = require("node:http");
-const { json } = require("node:stream/consumers");
-const { setTimeout: sleep } = require("node:timers/promises");
+import { createServer } from "node:http";
+import { json } from "node:stream/consumers";
 
-const STORE = process.env.STORE ?? "http://127.0.0.1:35303";
-const TOKEN = process.env.CATALOG_STORE_TOKEN;
+import { NoSuchOrder, OutOfStock, Refused, Store } from "catalog-store";
+
+const store = new Store(process.env.STORE ?? "http://127.0.0.1:35303", { token: process.env.CATALOG_STORE_TOKEN });
 const PROVIDER = process.env.PROVIDER ?? "http://127.0.0.1:8001";
-const PORT = Number(process.env.PORT ?? 8000);
 const HOLD_SECONDS = Number(process.env.HOLD_SECONDS ?? 2100); // A Stripe checkout lasts at least 30 minutes.
-const MAX_METADATA = 500; // Stripe's limit for one value.
-const [TIMEOUT, PAUSES] = [6000, [0, 100, 300, 900]]; // The store responds within 5 s.
+const EXTRA_DECIMALS = new Map([["ISK", 2], ["UGX", 2], ["MGA", -2]]); // Stripe has so many more than ISO 4217 and the store, or fewer.
+const IN_TENS = ["BHD", "JOD", "KWD", "OMR", "TND"]; // Of their three decimals, the last must be 0.
 
 /** @typedef {Record<string, any>} Json */
-/** @typedef {[status: number, body: Json]} Reply */
-/** @typedef {(request: Json) => Promise<Reply>} Route */
-/** @typedef {(method: string, path: string, body?: Json, key?: string) => Promise<Reply>} Api */
-
-/** There is no definite answer yet: the caller must send the same request again. */
-class RetryError extends Error {}
+/** @typedef {[status: number, body: object]} Reply */
 
 /** The store and the provider disagree: a person must decide. */
 class ReviewError extends Error {}
 
-/** The customer presses "Buy". Without a response, the page sends the same again, with the same key. @type {Route} */
+// The customer presses "Buy". Without a response, the page sends the same again, with the same key.
+/** @param {Json} request @returns {Promise<Reply>} */
 async function checkout({ key, customer, lines, replaces }) {
-  const [status, hold] = await store("POST", "/holds", { lines, customer, replaces, seconds: HOLD_SECONDS }, given(key));
-  if (hold.type === "/problems/out-of-stock" && (hold.waiting > 0 || hold.left + hold.held >= hold.wanted)) {
-    return [409, { ...hold, type: "/problems/in-other-baskets", title: "In other baskets" }]; // They may come back.
-  }
-  if (status !== 201) return [status, hold]; // Sold out, another price, a limit: the page tells the customer.
+  // Not `unit_cost`: the customer must not choose the price.
+  const wanted = Array.from(lines, ({ item_number, sku, quantity, max_unit_cost }) => ({ item_number, sku, quantity, max_unit_cost }));
+  const hold = await store.holds.create(wanted, { key, customer, replaces, seconds: HOLD_SECONDS });
   const { id, total, seconds_left } = hold;
   if (seconds_left === 0) return [409, { type: "/problems/hold-ended", detail: "the time is over: check out with a new key" }];
-  // Everything comes from the hold, because a retry must have the same parameters.
+  // Everything comes from the hold, because a retry must have the same parameters. Metadata has 500 characters.
+  const kept = JSON.stringify(hold.lines.map((line) => [line.item_number, line.quantity, line.unit_cost]));
+  const metadata = { order: id, customer: hold.customer ?? "", lines: kept.length <= 500 ? kept : "[]" };
   const expires_at = Math.floor(Date.parse(hold.time) / 1000) + HOLD_SECONDS;
-  const kept = JSON.stringify(Array.from(hold.lines, (line) => [line.item_number, line.quantity, line.unit_cost]));
-  const metadata = { order: id, customer: hold.customer ?? "", lines: kept.length <= MAX_METADATA ? kept : "[]" };
-  const [created, payment] = await provider("POST", "/payments", { amount: total, expires_at, metadata }, id);
-  if (created >= 300) {
-    await store("DELETE", `/holds/${id}`);
-    return [402, { detail: "the payment provider refuses this payment" }];
-  }
-  return [201, { order: id, payment: payment.id, total, seconds_left, pay_at: payment.pay_at }];
+  const terms = { amount: providerAmount(hold), currency: hold.currency ?? null, expires_at, metadata };
+  const payment = terms.amount !== null && (await provider("", terms, id));
+  if (payment) return [201, { order: id, payment: payment.id, total, seconds_left, pay_at: payment.pay_at }];
+  await store.holds.release(id);
+  return [402, { detail: "the payment provider refuses this payment" }];
 }
 
-/** The customer gives up. If the money has come or still comes, its callback refunds it. @type {Route} */
+// The customer gives up. If the money has come or still comes, its callback refunds it.
+/** @param {Json} request @returns {Promise<Reply>} */
 async function cancel({ order, payment }) {
-  const [status, cancelled] = await store("POST", `/orders/${encodeURIComponent(given(order))}/cancel`, { unless_bought: true });
-  if (status !== 200) return [status, cancelled];
-  if (payment) await provider("POST", `/payments/${encodeURIComponent(payment)}/expire`, {}); // Refused unless it is open.
-  return [200, { order: cancelled.id, cancelled: true }];
+  const { id } = await store.orders.cancel(order, { unless_bought: true });
+  if (payment) await provider(`/${encodeURIComponent(payment)}/expire`, {}); // Refused unless it is open.
+  return [200, { order: id, cancelled: true }];
 }
 
-/** The provider's callback: late, repeated or forged, so only the payment's present state counts. @type {Route} */
+// The provider's callback: late, repeated or forged, so only the payment's present state counts.
+/** @param {Json} request @returns {Promise<Reply>} */
 async function paid(request) {
-  const reply = await provider("GET", `/payments/${encodeURIComponent(given(request.payment))}`);
-  const payment = reply[0] === 404 ? {} : must(reply);
-  const { order, reviewed } = payment.metadata ?? {};
-  if (!order || reviewed) return [200, { outcome: "ignored" }];
+  const payment = await provider(`/${encodeURIComponent(request.payment)}`);
+  const { order, reviewed } = payment?.metadata ?? {};
+  if (!payment || !order || reviewed) return [200, { outcome: "ignored" }];
   try {
-    return [200, { outcome: await settle(payment), order }];
+    return [200, { outcome: await settle(payment, order), order }];
   } catch (error) {
-    if (!(error instanceof ReviewError)) throw error;
+    if (!(error instanceof ReviewError)) throw new Error(String(error)); // The provider calls again.
     console.error(`REVIEW payment ${payment.id}, order ${order}: ${error.message}`);
     return [200, { outcome: "review", order, detail: error.message }];
   }
 }
 
-/** Gives a payment its goods or its refund. Does only what is still to do. @param {Json} payment */
-async function settle(payment) {
-  const { id, status, amount, refunded, metadata } = payment;
-  const path = `/orders/${metadata.order}`;
-  if (status === "failed") must(await store("POST", `${path}/cancel`, {})); // It may have been bought while it was pending.
+// Gives a payment its goods or its refund. Does only what is still to do.
+/** @param {Json} payment @param {string} id */
+async function settle(payment, id) {
+  const { status, amount, subtotal, refunded, metadata } = payment;
+  if (status === "failed") await store.orders.cancel(id); // It may have been bought while it was pending.
   if (status !== "pending" && status !== "paid") return "unpaid";
-  const reply = await store("GET", `${path}?read=linearizable`);
-  const order = reply[0] === 404 ? await buy(payment) : must(reply);
+  if (payment.disputed) throw new ReviewError("the customer disputes the payment");
+  const order = await store.orders.get(id, { read: "linearizable" }).catch((error) => {
+    if (!(error instanceof NoSuchOrder)) throw error;
+    return refunded ? null : buy(payment, id);
+  });
+  if (!order && metadata.sold) throw new ReviewError("it may have been shipped, but the store has no order");
+  if (!order) await store.orders.cancel(id, { unless_bought: true }); // After this, no request that is on its way can buy it.
   if (status === "pending") return "pending";
-  if (!order || order.state === "cancelled") return refund(payment);
-  const costs = new Map(Array.from(order.lines, (line) => [line.item_number, line.unit_cost]));
-  let returned = 0;
-  for (const line of order.returned ?? []) returned += costs.get(line.item_number) * line.quantity;
-  if (amount !== order.total || refunded > returned) throw new ReviewError("the order stands, but the money does not match it");
+  if (!order || order.state === "cancelled") return refund(payment.id, amount, amount - refunded);
+  const costs = Object.fromEntries(order.lines.map((line) => [line.item_number, line.unit_cost]));
+  const returned = (order.returned ?? []).reduce((sum, line) => sum + costs[line.item_number] * line.quantity, 0);
+  const extras = returned ? Math.max(amount - subtotal, 0) : 0; // Tax and shipping.
+  if (!paysFor(payment, order) || (refunded - extras) * order.total > returned * subtotal) {
+    throw new ReviewError("the order stands, but the money does not match it");
+  }
   if (order.returned) return "returned"; // Perhaps for an exchange: whoever took the units back decides about the money.
   // The provider still knows this after the store is restored.
-  if (!metadata.sold) must(await provider("POST", `/payments/${id}`, { metadata: { sold: "yes" } }));
+  if (!metadata.sold && !(await provider(`/${payment.id}`, { metadata: { sold: "yes" } }))) throw new Error("it is not marked as sold");
   return "sold"; // Ship it, once for each order id.
 }
 
-/** Returns the payment's order, or null once it is certain that there will be none. @param {Json} payment */
-async function buy({ amount, refunded, metadata }) {
-  const path = `/holds/${metadata.order}`;
-  if (!refunded) {
-    let [status, hold] = await store("GET", `${path}?read=linearizable`);
-    if (status === 404 && isUnknown(hold)) {
+// Returns the payment's order, or null if the store says that there will be none.
+/** @param {Json} payment @param {string} id */
+async function buy(payment, id) {
+  let hold;
+  try {
+    hold = await store.holds.get(id, { read: "linearizable" }).catch((gone) => {
+      if (gone.code !== "no-such-hold" || gone.order || gone.cancelled || gone.released) throw gone;
       // After a restore: hold it again, under the same id.
-      const lines = Array.from(JSON.parse(metadata.lines), ([n, q, c]) => ({ item_number: n, quantity: q, max_unit_cost: c }));
-      [status, hold] = await store("POST", "/holds", { lines, customer: metadata.customer || undefined }, metadata.order);
-    }
-    if (status < 300 && hold.total !== amount) throw new ReviewError("the amount is not the total of the hold");
-    const [bought, order] = await store("POST", `${path}/order`, {});
-    if (bought === 201) return order;
-    if (isUnknown(order)) throw new ReviewError(`the store has no record of it, and cannot sell it again: ${hold.detail}`);
+      const lines = Array.from(JSON.parse(payment.metadata.lines), ([n, q, c]) => ({ item_number: n, quantity: q, max_unit_cost: c }));
+      return store.holds.create(lines, { key: id, customer: payment.metadata.customer || null });
+    });
+    if (!paysFor(payment, hold)) throw new ReviewError("the amount is not the total of the hold");
+    return await store.holds.buy(id);
+  } catch (error) {
+    if (!isFinal(error) || error.order) throw error; // With `order`, another callback was faster.
+    if (error.cancelled || error.released || error.code === "cancelled") return null;
+    if (hold && error.item_number && error.code !== "not-on-sale") return null; // It has ended, and its units are gone.
+    throw new ReviewError(`its sale is paused, or the store has lost it and cannot sell it again: ${error.message}`);
   }
-  if (metadata.sold) throw new ReviewError("it may have been shipped, but the store has no order");
-  // After this, no request that is still on its way can buy it.
-  must(await store("POST", `/orders/${metadata.order}/cancel`, { unless_bought: true }));
-  return null;
 }
 
-/** Whether a refusal leaves open what became of a hold. @param {Json} problem */
-const isUnknown = (problem) => !(problem.order || problem.cancelled || problem.released || problem.item_number);
-
-/** Gives back what is left. A second refund is refused, so the payment tells whether it has worked. @param {Json} payment */
-async function refund({ id, amount, refunded }) {
-  const [path, rest] = [`/payments/${id}`, amount - refunded];
-  if (rest > 0) {
-    await provider("POST", `${path}/refunds`, { amount: rest }, `refund-${id}-${rest}`);
-    if (must(await provider("GET", path)).refunded < amount) throw new ReviewError("the provider refuses the refund");
-  }
+// Gives back the rest of all that was paid. A second refund is refused, so the payment tells the result.
+/** @param {string} id @param {number} amount @param {number} rest */
+async function refund(id, amount, rest) {
+  if (rest > 0) await provider(`/${id}/refunds`, { amount: rest }, `refund-${id}-${rest}`);
+  if (rest > 0 && (await provider(`/${id}`))?.refunded !== amount) throw new ReviewError("the provider refuses the refund");
   return "refunded";
 }
 
-const store = api(`${STORE}/v1`, [401, 403, 408, 429], TOKEN);
-const provider = api(PROVIDER, [401, 403, 408, 409, 429]); // Here 409 means that a request with this key is still in progress.
-
-/**
- * Retries until the response is final. Every request here has the same effect if it is sent twice.
- * @type {(base: string, retried: number[], token?: string) => Api}
- */
-function api(base, retried, token) {
-  return async (method, path, body, key) => {
-    const headers = new Headers({ "Content-Type": "application/json" });
-    if (key) headers.set("Idempotency-Key", key);
-    if (token) headers.set("Authorization", `Bearer ${token}`);
-    let why;
-    for (const pause of PAUSES) {
-      await sleep(pause);
-      try {
-        const response = await fetch(base + path, { method, headers, body: JSON.stringify(body), signal: AbortSignal.timeout(TIMEOUT) });
-        const [status, text] = [response.status, await response.text()];
-        if (status < 500 && !retried.includes(status)) return [status, JSON.parse(text || "{}")];
-        why = `status ${status}`;
-      } catch (error) {
-        why = (error instanceof Error && error.cause) || error;
-      }
-    }
-    throw new RetryError(`${method} ${base}${path}: ${why}`);
-  };
+// The total in the provider's unit, or null if the provider cannot charge it exactly.
+/** @param {Json} purchase */
+function providerAmount({ total, currency }) {
+  const extra = EXTRA_DECIMALS.get(currency) ?? 0;
+  const amount = extra < 0 ? total / 10 ** -extra : total * 10 ** extra;
+  return amount % (IN_TENS.includes(currency) ? 10 : 1) === 0 ? amount : null;
 }
 
-/** @param {Reply} reply */
-function must([status, body]) {
-  if (status >= 300) throw new RetryError(JSON.stringify(body));
-  return body;
+// Compares the subtotal, because the provider may add tax and shipping, or take off a discount.
+/** @type {(payment: Json, purchase: Json) => boolean} */
+const paysFor = ({ currency, subtotal }, purchase) => [null, purchase.currency].includes(currency) && subtotal === providerAmount(purchase);
+
+/** @param {unknown} error @returns {error is Refused} */
+const isFinal = (error) => error instanceof Refused && ![401, 403].includes(error.status); // A wrong token settles nothing.
+
+// Null if the provider refuses. Throws without a definite answer: 409 means that the key is in progress.
+/** @param {string} path @param {Json} [body] @param {string} [key] @returns {Promise<Json | null>} */
+async function provider(path, body, key) {
+  const headers = { "Content-Type": "application/json", ...(key && { "Idempotency-Key": key }) };
+  const request = { method: body ? "POST" : "GET", headers, body: JSON.stringify(body), signal: /** @type {any} */ (AbortSignal).timeout(5000) };
+  return fetch(`${PROVIDER}/payments${path}`, request)
+    .then((reply) => (reply.ok ? reply.json() : [400, 402, 404, 422].includes(reply.status) ? null : Promise.reject(reply.status)))
+    .catch((why) => Promise.reject(new Error(`the provider has not answered: ${why}`)));
 }
 
-/** @param {unknown} text */
-function given(text) {
-  if (typeof text !== "string" || !text) throw new TypeError("an id or key is missing");
-  return text;
+/** @param {any} error @returns {Reply} */
+function failure(error) {
+  console.error(String(error));
+  const mayComeBack = (error.waiting || error.left + error.held >= error.wanted) && error instanceof OutOfStock;
+  if (mayComeBack) return [409, { ...error.problem, type: "/problems/in-other-baskets", title: "In other baskets" }];
+  if (isFinal(error)) return [error.status, error.problem]; // Sold out, another price: the page tells the customer.
+  if (error instanceof TypeError || error instanceof SyntaxError) return [400, { detail: `the request is malformed: ${error}` }];
+  return [503, { detail: "there is no answer yet: send the same again" }];
 }
 
-// Serves the page and the provider.
 const routes = new Map([["/checkout", checkout], ["/paid", paid], ["/cancel", cancel]]);
 const server = createServer(async (request, response) => {
-  /** @type {Reply} */
-  let reply = [404, { detail: "there is nothing at this path" }];
-  try {
-    const route = routes.get(request.url ?? "");
-    if (route) reply = await route(/** @type {Json} */ (await json(request)));
-  } catch (error) {
-    console.error(String(error));
-    if (error instanceof RetryError) reply = [503, { detail: "there is no answer yet: send the same again" }];
-    else reply = [400, { detail: `the request is malformed: ${error}` }];
-  }
-  response.writeHead(reply[0], { "Content-Type": "application/json" }).end(JSON.stringify(reply[1]));
+  const route = routes.get(request.url);
+  const [status, body] = route ? await json(request).then(route).catch(failure) : [404, { detail: "there is nothing at this path" }];
+  response.writeHead(status, { "Content-Type": "application/json" }).end(JSON.stringify(body));
 });
-server.listen(PORT, "127.0.0.1", () => {
-  const { port } = /** @type {import("node:net").AddressInfo} */ (server.address());
-  console.log(`the shop listens at http://127.0.0.1:${port}`);
-});
+server.listen(Number(process.env.PORT ?? 8000), "127.0.0.1", () => console.log(`the shop listens at http://127.0.0.1:${server.address().port}`));

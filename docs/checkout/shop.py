@@ -2,216 +2,181 @@
 
 import json
 import os
-import ssl
 import sys
-import time
 from datetime import datetime
-from http.client import HTTPException
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
-from urllib.error import HTTPError
 from urllib.parse import quote
-from urllib.request import Request, urlopen
 
-STORE = os.environ.get("STORE", "http://127.0.0.1:35303")
-TOKEN = os.environ.get("CATALOG_STORE_TOKEN")
-PROVIDER = os.environ.get("PROVIDER", "http://127.0.0.1:8001")
-PORT = int(os.environ.get("PORT", "8000"))
-HOLD_SECONDS = int(os.environ.get("HOLD_SECONDS", "2100"))  # A Stripe checkout lasts at least 30 minutes.
-MAX_METADATA = 500  # Stripe's limit for one value.
-TIMEOUT, PAUSES = 6, (0, 0.1, 0.3, 0.9)  # The store responds within 5 s.
-TLS = ssl.create_default_context()
-if "STORE_CA" in os.environ:
-    TLS.load_verify_locations(os.environ["STORE_CA"])  # In addition to the system's, which the provider needs.
+import httpx
+
+from catalog_store import NoSuchHold, NoSuchOrder, OutOfStock, Refused, Store, StoreError, types
 
 Json = dict[str, Any]
-Response = tuple[int, Json]
 
-
-class RetryError(Exception):
-    """There is no definite answer yet: the caller must send the same request again."""
+env = os.environ.get
+store = Store(env("STORE", "http://127.0.0.1:35303"), token=env("CATALOG_STORE_TOKEN"), ca=env("STORE_CA"))
+payments = httpx.Client(base_url=env("PROVIDER", "http://127.0.0.1:8001"))
+HOLD_SECONDS = int(env("HOLD_SECONDS", "2100"))  # A Stripe checkout lasts at least 30 minutes.
+EXTRA_DECIMALS = {"ISK": 2, "UGX": 2, "MGA": -2}  # Stripe has so many more than ISO 4217 and the store, or fewer.
+IN_TENS = ("BHD", "JOD", "KWD", "OMR", "TND")  # Of their three decimals, the last must be 0.
 
 
 class ReviewError(Exception):
     """The store and the provider disagree: a person must decide."""
 
 
-def checkout(request: Json) -> Response:
+def checkout(request: Json) -> tuple[int, Json]:
     """The customer presses "Buy". Without a response, the page sends the same again, with the same key."""
-    wanted: Json = {name: request[name] for name in ("lines", "customer", "replaces") if name in request}
-    status, hold = store("POST", "/holds", {**wanted, "seconds": HOLD_SECONDS}, given(request["key"]))
-    is_short = hold.get("type") == "/problems/out-of-stock"
-    if is_short and (hold["waiting"] or hold["left"] + hold["held"] >= hold["wanted"]):
-        return 409, {**hold, "type": "/problems/in-other-baskets", "title": "In other baskets"}  # They may come back.
-    if status != 201:
-        return status, hold  # Sold out, another price, a limit: the page tells the customer.
-    if hold["seconds_left"] == 0:
+    # Not `unit_cost`: the customer must not choose the price.
+    names = "item_number", "sku", "quantity", "max_unit_cost"
+    wanted: Any = [{name: line[name] for name in names if name in line} for line in request["lines"]]
+    options: Json = {name: request.get(name) for name in ("key", "customer", "replaces")}
+    hold = store.holds.create(wanted, seconds=HOLD_SECONDS, **options)
+    if hold.seconds_left == 0:
         return 409, {"type": "/problems/hold-ended", "detail": "the time is over: check out with a new key"}
-    # Everything comes from the hold, because a retry must have the same parameters.
-    began = datetime.fromisoformat(hold["time"].replace("Z", "+00:00"))
-    lines = json.dumps([[line["item_number"], line["quantity"], line["unit_cost"]] for line in hold["lines"]])
-    kept = lines if len(lines) <= MAX_METADATA else "[]"
-    metadata = {"order": hold["id"], "customer": hold.get("customer", ""), "lines": kept}
-    terms = {"amount": hold["total"], "expires_at": int(began.timestamp()) + HOLD_SECONDS, "metadata": metadata}
-    status, payment = provider("POST", "/payments", terms, hold["id"])
-    if status >= 300:
-        store("DELETE", f"/holds/{hold['id']}")
+    # Everything comes from the hold, because a retry must have the same parameters. Metadata has 500 characters.
+    lines = json.dumps([[line.item_number, line.quantity, line.unit_cost] for line in hold.lines])
+    metadata = {"order": hold.id, "customer": hold.customer or "", "lines": lines if len(lines) <= 500 else "[]"}
+    expires_at = int(datetime.fromisoformat(hold.time.replace("Z", "+00:00")).timestamp()) + HOLD_SECONDS
+    terms = {"amount": provider_amount(hold), "currency": hold.currency, "expires_at": expires_at, "metadata": metadata}
+    if terms["amount"] is None or not (payment := provider("", terms, hold.id)):
+        store.holds.release(hold.id)
         return 402, {"detail": "the payment provider refuses this payment"}
-    shown = {"total": hold["total"], "seconds_left": hold["seconds_left"], "pay_at": payment["pay_at"]}
-    return 201, {"order": hold["id"], "payment": payment["id"], **shown}
+    shown = {"total": hold.total, "seconds_left": hold.seconds_left, "pay_at": payment["pay_at"]}
+    return 201, {"order": hold.id, "payment": payment["id"], **shown}
 
 
-def cancel(request: Json) -> Response:
+def cancel(request: Json) -> tuple[int, Json]:
     """The customer gives up. If the money has come or still comes, its callback refunds it."""
-    order = quote(given(request["order"]), safe="")
-    status, cancelled = store("POST", f"/orders/{order}/cancel", {"unless_bought": True})
-    if status != 200:
-        return status, cancelled
+    cancelled = store.orders.cancel(request["order"], unless_bought=True)
     if request.get("payment"):
-        provider("POST", f"/payments/{quote(request['payment'], safe='')}/expire", {})  # Refused unless it is open.
-    return 200, {"order": cancelled["id"], "cancelled": True}
+        provider(f"/{quote(request['payment'], safe='')}/expire", {})  # Refused unless it is open.
+    return 200, {"order": cancelled.id, "cancelled": True}
 
 
-def paid(request: Json) -> Response:
+def paid(request: Json) -> tuple[int, Json]:
     """The provider's callback: late, repeated or forged, so only the payment's present state counts."""
-    response = provider("GET", f"/payments/{quote(given(request['payment']), safe='')}")
-    payment = {} if response[0] == 404 else must(response)
+    payment = provider(f"/{quote(request['payment'], safe='')}")
     metadata = payment.get("metadata") or {}
     if "order" not in metadata or metadata.get("reviewed"):
         return 200, {"outcome": "ignored"}
     try:
-        return 200, {"outcome": settle(payment), "order": metadata["order"]}
+        return 200, {"outcome": settle(payment, metadata["order"]), "order": metadata["order"]}
     except ReviewError as why:
         sys.stderr.write(f"REVIEW payment {payment['id']}, order {metadata['order']}: {why}\n")
         return 200, {"outcome": "review", "order": metadata["order"], "detail": str(why)}
+    except Refused as refusal:
+        return 503, refusal.problem  # The provider calls again.
 
 
-def settle(payment: Json) -> str:
+def settle(payment: Json, id: str) -> str:
     """Gives a payment its goods or its refund. Does only what is still to do."""
-    path = f"/orders/{payment['metadata']['order']}"
     if payment["status"] == "failed":  # It may have been bought while it was pending.
-        must(store("POST", f"{path}/cancel", {}))
+        store.orders.cancel(id)
     if payment["status"] not in ("pending", "paid"):
         return "unpaid"
-    response = store("GET", f"{path}?read=linearizable")
-    order = buy(payment) if response[0] == 404 else must(response)
+    if payment["disputed"]:
+        raise ReviewError("the customer disputes the payment")
+    try:
+        order: types.Order | None = store.orders.get(id, read="linearizable")
+    except NoSuchOrder:
+        order = None if payment["refunded"] else buy(payment, id)
+    if order is None:
+        if payment["metadata"].get("sold"):
+            raise ReviewError("it may have been shipped, but the store has no order")
+        store.orders.cancel(id, unless_bought=True)  # After this, no request that is on its way can buy it.
     if payment["status"] == "pending":
         return "pending"
-    if order is None or order.get("state") == "cancelled":
-        return refund(payment)
-    costs = {line["item_number"]: line["unit_cost"] for line in order["lines"]}
-    returned = sum(costs[line["item_number"]] * line["quantity"] for line in order.get("returned", []))
-    if payment["amount"] != order["total"] or payment["refunded"] > returned:
+    if order is None or order.state == "cancelled":
+        return refund(payment["id"], payment["amount"], payment["amount"] - payment["refunded"])
+    costs = {line.item_number: line.unit_cost for line in order.lines}
+    returned = sum(costs[line.item_number] * line.quantity for line in order.returned or [])
+    extras = max(payment["amount"] - payment["subtotal"], 0) if returned else 0  # Tax and shipping.
+    if not pays_for(payment, order) or (payment["refunded"] - extras) * order.total > returned * payment["subtotal"]:
         raise ReviewError("the order stands, but the money does not match it")
-    if order.get("returned"):
+    if order.returned:
         return "returned"  # Perhaps for an exchange: whoever took the units back decides about the money.
     if not payment["metadata"].get("sold"):  # The provider still knows this after the store is restored.
-        must(provider("POST", f"/payments/{payment['id']}", {"metadata": {"sold": "yes"}}))
+        payments.post(f"/payments/{payment['id']}", json={"metadata": {"sold": "yes"}}).raise_for_status()
     return "sold"  # Ship it, once for each order id.
 
 
-def buy(payment: Json) -> Json | None:
-    """Returns the payment's order, or None once it is certain that there will be none."""
-    metadata = payment["metadata"]
-    path = f"/holds/{metadata['order']}"
-    if not payment["refunded"]:
-        status, hold = store("GET", f"{path}?read=linearizable")
-        if status == 404 and is_unknown(hold):  # After a restore: hold it again, under the same id.
-            lines = [{"item_number": n, "quantity": q, "max_unit_cost": c} for n, q, c in json.loads(metadata["lines"])]
-            customer = {"customer": metadata["customer"]} if metadata.get("customer") else {}
-            status, hold = store("POST", "/holds", {"lines": lines, **customer}, metadata["order"])
-        if status < 300 and hold["total"] != payment["amount"]:
+def buy(payment: Json, id: str) -> types.Order | None:
+    """Returns the payment's order, or None if the store says that there will be none."""
+    hold = None
+    try:
+        try:
+            hold = store.holds.get(id, read="linearizable")
+        except NoSuchHold as gone:
+            if gone.order or gone.cancelled or gone.released:
+                raise
+            # After a restore: hold it again, under the same id.
+            kept = json.loads(payment["metadata"]["lines"])
+            lines: Any = [{"item_number": n, "quantity": q, "max_unit_cost": c} for n, q, c in kept]
+            hold = store.holds.create(lines, key=id, customer=payment["metadata"].get("customer") or None)
+        if not pays_for(payment, hold):
             raise ReviewError("the amount is not the total of the hold")
-        status, order = store("POST", f"{path}/order", {})
-        if status == 201:
-            return order
-        if is_unknown(order):
-            raise ReviewError(f"the store has no record of it, and cannot sell it again: {hold.get('detail')}")
-    if metadata.get("sold"):
-        raise ReviewError("it may have been shipped, but the store has no order")
-    # After this, no request that is still on its way can buy it.
-    must(store("POST", f"/orders/{metadata['order']}/cancel", {"unless_bought": True}))
-    return None
+        return store.holds.buy(id)
+    except Refused as refusal:
+        if refusal.order or refusal.status in (401, 403):  # Another callback was faster, or the token is wrong.
+            raise
+        if refusal.cancelled or refusal.released or refusal.code == "cancelled":
+            return None
+        if hold and refusal.item_number and refusal.code != "not-on-sale":  # It has ended, and its units are gone.
+            return None
+        raise ReviewError(f"its sale is paused, or the store has lost it and cannot sell it again: {refusal}") from None
 
 
-def is_unknown(problem: Json) -> bool:
-    """Whether a refusal leaves open what became of a hold."""
-    return not any(problem.get(member) for member in ("order", "cancelled", "released", "item_number"))
-
-
-def refund(payment: Json) -> str:
-    """Gives back what is left. A second refund is refused, so the payment tells whether it has worked."""
-    path, rest = f"/payments/{payment['id']}", payment["amount"] - payment["refunded"]
+def refund(id: str, amount: int, rest: int) -> str:
+    """Gives back the rest of all that was paid. A second refund is refused, so the payment tells the result."""
     if rest > 0:
-        provider("POST", f"{path}/refunds", {"amount": rest}, f"refund-{payment['id']}-{rest}")
-        if must(provider("GET", path))["refunded"] < payment["amount"]:
+        provider(f"/{id}/refunds", {"amount": rest}, f"refund-{id}-{rest}")
+        if provider(f"/{id}").get("refunded") != amount:
             raise ReviewError("the provider refuses the refund")
     return "refunded"
 
 
-def store(method: str, path: str, body: Json | None = None, key: str = "") -> Response:
-    headers = {"Idempotency-Key": key, "Authorization": f"Bearer {TOKEN}" if TOKEN else ""}
-    return send(method, f"{STORE}/v1{path}", body, headers, (401, 403, 408, 429))
+def provider_amount(purchase: types.Hold | types.Order) -> int | None:
+    """The total in the provider's unit. None if the provider cannot charge it exactly."""
+    extra = EXTRA_DECIMALS.get(purchase.currency or "", 0)
+    amount, rest = divmod(purchase.total * 10 ** max(extra, 0), 10 ** max(-extra, 0))
+    return None if rest or (purchase.currency in IN_TENS and amount % 10) else int(amount)
 
 
-def provider(method: str, path: str, body: Json | None = None, key: str = "") -> Response:
-    # Here 409 means that a request with this key is still in progress.
-    return send(method, PROVIDER + path, body, {"Idempotency-Key": key}, (401, 403, 408, 409, 429))
+def pays_for(payment: Json, purchase: types.Hold | types.Order) -> bool:
+    """Compares the subtotal, because the provider may add tax and shipping, or take off a discount."""
+    return payment["currency"] in (None, purchase.currency) and bool(payment["subtotal"] == provider_amount(purchase))
 
 
-def send(method: str, url: str, body: Json | None, headers: dict[str, str], retried: tuple[int, ...]) -> Response:
-    """Retries until the response is final. Every request here has the same effect if it is sent twice."""
-    headers = {"Content-Type": "application/json", **{name: value for name, value in headers.items() if value}}
-    request = Request(url, None if body is None else json.dumps(body).encode(), headers, method=method)
-    for pause in PAUSES:
-        time.sleep(pause)
-        try:
-            try:
-                response = urlopen(request, timeout=TIMEOUT, context=TLS)
-            except HTTPError as refusal:
-                response = refusal
-            with response:
-                if response.status < 500 and response.status not in retried:
-                    return response.status, json.loads(response.read() or b"{}")
-                why = f"status {response.status}"
-        except (OSError, HTTPException, json.JSONDecodeError) as error:
-            why = str(error)
-    raise RetryError(f"{method} {url}: {why}")
-
-
-def must(response: Response) -> Json:
-    if response[0] >= 300:
-        raise RetryError(response[1])
-    return response[1]
-
-
-def given(text: object) -> str:
-    if not isinstance(text, str) or not text:
-        raise ValueError("an id or key is missing")
-    return text
+def provider(path: str, body: Json | None = None, key: str = "") -> Json:
+    """Empty if the provider refuses. Raises without a definite answer: 409 means that the key is in progress."""
+    method, headers = "GET" if body is None else "POST", {"Idempotency-Key": key} if key else {}
+    response = payments.request(method, f"/payments{path}", json=body, headers=headers)
+    return {} if response.status_code in (400, 402, 404, 422) else dict(response.raise_for_status().json())
 
 
 class Shop(BaseHTTPRequestHandler):
-    """Serves the page and the provider."""
-
     def do_POST(self) -> None:
         try:
             request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
             status, body = {"/checkout": checkout, "/paid": paid, "/cancel": cancel}[self.path](request)
-        except RetryError as why:
-            self.log_error("%s", why)
+        except (StoreError, httpx.HTTPError) as error:
+            self.log_error("%s", error)
             status, body = 503, {"detail": "there is no answer yet: send the same again"}
+            if isinstance(error, Refused) and error.status not in (401, 403):
+                status, body = error.status, error.problem  # Sold out, another price: the page tells the customer.
+            if isinstance(error, OutOfStock) and (error.waiting or error.left + error.held >= error.wanted):
+                body.update(type="/problems/in-other-baskets", title="In other baskets")  # They may come back.
         except (KeyError, TypeError, ValueError) as error:
             status, body = 400, {"detail": f"the request is malformed: {error!r}"}
-        text = json.dumps(body).encode()
         self.send_response(status)
         self.send_header("Content-Type", "application/json")
-        self.send_header("Content-Length", str(len(text)))
         self.end_headers()
-        self.wfile.write(text)
+        self.wfile.write(json.dumps(body).encode())
 
 
 if __name__ == "__main__":
-    server = ThreadingHTTPServer(("127.0.0.1", PORT), Shop)
+    server = ThreadingHTTPServer(("127.0.0.1", int(env("PORT", "8000"))), Shop)
     print(f"the shop listens at http://127.0.0.1:{server.server_port}", flush=True)
     server.serve_forever()
