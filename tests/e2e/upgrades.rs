@@ -42,20 +42,25 @@ async fn replicas_are_upgraded_one_at_a_time_and_can_go_back_until_the_level_ris
             cluster.restart(node).await;
             some_buys(&shop, item.number).await;
         };
+        // The leader learns of the others' programs from their periodic reports.
+        let all_are_new = async || {
+            eventually("all are known to run the new version", || async {
+                let said = cluster.ctl(&["upgrade"]).await;
+                anyhow::ensure!(said.contains(&format!("rises from level 5 to {NEWEST} in")), "{said}");
+                Ok(())
+            })
+            .await;
+        };
         upgrade("catalog-2", false).await;
         let (succeeded, why) = cluster.runs("catalogctl", &["upgrade", "finish"]).await;
         assert!(!succeeded && why.contains("catalog-1 and catalog-3 must first run the new version"), "{why}");
         upgrade("catalog-3", false).await;
         upgrade("catalog-1", false).await;
-        eventually("all are known to run the new version", || async {
-            let said = cluster.ctl(&["upgrade"]).await;
-            anyhow::ensure!(said.contains(&format!("rises from level 5 to {NEWEST} in")), "{said}");
-            Ok(())
-        })
-        .await;
+        all_are_new().await;
         // Something is wrong with it: back again, with all data.
         upgrade("catalog-3", true).await;
         upgrade("catalog-3", false).await;
+        all_are_new().await;
         assert!(cluster.ctl(&["upgrade", "hold"]).await.contains("held at level 5"));
         cluster.ctl(&["snapshot"]).await;
         wait_for_level(&cluster, &shop, 5).await;

@@ -1,33 +1,48 @@
 //! Which program each replica runs, as it says when it connects.
 
-use std::{
-    collections::BTreeMap,
-    sync::Mutex,
-    time::{Duration, Instant},
-};
+use std::{collections::BTreeMap, sync::Mutex, time::Duration};
 
 use catalog_model::NodeId;
 use catalog_net::frame::ReplicaProgram;
 use catalogue::Level;
 use http_api::hint::{NODE, TOOL};
+use tokio::time::{Instant, sleep};
 
 /// How long a replica counts as running after its last report. Reports come every second.
 const HEARD_WITHIN: Duration = Duration::from_secs(5);
+/// How long after this replica's start the others' first reports may arrive. Each loses one report on its old connection.
+const FIRST_HEARD_WITHIN: Duration = Duration::from_secs(3);
 
 /// The programs of the other replicas.
-#[derive(Debug, Default)]
-pub struct Programs(Mutex<BTreeMap<NodeId, (ReplicaProgram, Instant)>>);
+#[derive(Debug)]
+pub struct Programs {
+    started: Instant,
+    known: Mutex<BTreeMap<NodeId, (ReplicaProgram, Instant)>>,
+}
+
+impl Default for Programs {
+    fn default() -> Self {
+        Self { started: Instant::now(), known: Mutex::default() }
+    }
+}
 
 impl Programs {
     /// Notes that a replica runs this program.
     pub fn heard(&self, id: NodeId, program: &ReplicaProgram) {
-        self.0.lock().expect(NOT_POISONED).insert(id, (program.clone(), Instant::now()));
+        self.known.lock().expect(NOT_POISONED).insert(id, (program.clone(), Instant::now()));
     }
 
     /// The program of a replica that runs.
     pub fn of(&self, id: NodeId) -> Option<ReplicaProgram> {
-        let known = self.0.lock().expect(NOT_POISONED);
+        let known = self.known.lock().expect(NOT_POISONED);
         known.get(&id).filter(|(_, heard)| heard.elapsed() < HEARD_WITHIN).map(|(program, _)| program.clone())
+    }
+
+    /// Waits until `others` have had time to report. Just after its own start, a replica would take them for stopped.
+    pub async fn wait_for_first_reports(&self, others: &[NodeId]) {
+        while self.started.elapsed() < FIRST_HEARD_WITHIN && others.iter().any(|id| self.of(*id).is_none()) {
+            sleep(Duration::from_millis(20)).await;
+        }
     }
 }
 
@@ -54,6 +69,26 @@ const NOT_POISONED: &str = "nothing panics while it holds this lock";
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_replica_that_has_just_started_waits_for_reports() {
+        let program = ReplicaProgram { version: "0.1.0".into(), newest_level: 4, since_ms: 0, group: 0 };
+        let (started, programs) = (Instant::now(), Programs::default());
+        let report = async {
+            sleep(Duration::from_secs(2)).await;
+            programs.heard(2, &program);
+        };
+        let look = async {
+            programs.wait_for_first_reports(&[2]).await;
+            programs.of(2)
+        };
+        assert!(tokio::join!(report, look).1.is_some());
+        assert!(started.elapsed() < FIRST_HEARD_WITHIN, "the report ends the wait");
+        for _ in 0..2 {
+            programs.wait_for_first_reports(&[2, 3]).await;
+            assert_eq!(started.elapsed().as_secs(), FIRST_HEARD_WITHIN.as_secs(), "replica 3 is stopped");
+        }
+    }
 
     #[test]
     fn old_programs_and_foreign_data_are_refused() {

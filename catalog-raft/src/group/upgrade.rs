@@ -64,6 +64,9 @@ impl Upgrades {
             let leader = leader.filter(|leader| *leader != self.identity.id);
             return Response::Refused(Refusal::NotLeader { leader });
         }
+        let membership = self.raft.metrics().borrow_watched().membership_config.membership().clone();
+        let others: Vec<_> = membership.nodes().map(|(id, _)| *id).filter(|id| *id != self.identity.id).collect();
+        self.programs.wait_for_first_reports(&others).await;
         let upgrade = self.look();
         let done = match (step, &upgrade.rise) {
             (UpgradeStep::Look, _) | (UpgradeStep::Finish, Rise::Done) => return Response::Upgrade(Box::new(upgrade)),
