@@ -25,15 +25,17 @@ pub async fn unready(cluster: &Cluster) -> BTreeMap<String, String> {
     join_all(checks).await.into_iter().flatten().collect()
 }
 
-/// Why stopping `node` now would stop the sales.
-pub async fn at_risk(cluster: &Cluster, node: &str) -> Option<String> {
+/// Why stopping `node` now would stop the sales. A node that is not ready counts as lost already only if it `was_unready` before
+/// too: an election or a slow answer makes a healthy one fail a single check.
+pub async fn at_risk(cluster: &Cluster, node: &str, was_unready: bool) -> Option<String> {
     let replicas = &cluster.layout.catalogs;
     // Fewer than three replicas never survive the loss of one.
     if replicas.len() < 3 || replicas.iter().all(|replica| replica.name != node) {
         return None;
     }
-    let unready = unready(cluster).await;
-    if unready.contains_key(node) || replicas.len() - unready.len() - 1 > replicas.len() / 2 {
+    let mut unready = unready(cluster).await;
+    let is_lost = unready.remove(node).is_some() && was_unready;
+    if is_lost || replicas.len() - unready.len() - 1 > replicas.len() / 2 {
         return None;
     }
     let others: Vec<_> = unready.iter().map(|(name, why)| format!("{name} is not ready ({why})")).collect();
@@ -41,10 +43,10 @@ pub async fn at_risk(cluster: &Cluster, node: &str) -> Option<String> {
 }
 
 /// As [`at_risk`], after the other replicas have had some time.
-pub async fn still_at_risk(cluster: &Cluster, node: &str) -> Option<String> {
+pub async fn still_at_risk(cluster: &Cluster, node: &str, was_unready: bool) -> Option<String> {
     let (deadline, mut progress) = (Deadline::within(TIMEOUT), Progress::default());
     loop {
-        let why = at_risk(cluster, node).await?;
+        let why = at_risk(cluster, node, was_unready).await?;
         if deadline.is_over() {
             return Some(why);
         }

@@ -95,6 +95,11 @@ impl MembershipChange {
         )
     }
 
+    /// The leader that answered last.
+    pub fn leader(&self) -> Option<NodeId> {
+        self.catalog.leader()
+    }
+
     /// Fails if the leader does not hear from a majority of the voters. A leader that has lost its majority still
     /// answers, but commits nothing.
     pub async fn ensure_quorum(&self) -> anyhow::Result<()> {

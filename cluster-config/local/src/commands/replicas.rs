@@ -14,7 +14,6 @@ use local_cluster::launch::{Cluster, free_addresses};
 use server_kit::say;
 
 use super::{membership::MembershipChange, services, signals::STOP_TIMEOUT, status};
-use crate::probe;
 
 /// Address of the new replica.
 #[derive(Debug, clap::Args)]
@@ -184,8 +183,7 @@ async fn begin_addition(
 pub async fn remove(cluster: Cluster, node: &str) -> anyhow::Result<()> {
     let mut change = MembershipChange::begin(cluster)?;
     let members = change.members().await?;
-    let statuses = probe::statuses(&change.cluster).await;
-    let leader = probe::leader(&statuses).map(|(name, _)| name.to_owned());
+    let leader = change.leader().map(name);
     let node = match node {
         "leader" => leader.clone().with_context(|| format!("there is no leader; see {TOOL} status"))?,
         node => node.to_owned(),

@@ -51,11 +51,12 @@ pub async fn restart(cluster: &Cluster, name: &str, from: Option<&Path>) -> anyh
     let leader = probe::leader(&statuses).map(|(name, _)| name);
     running.sort_by_key(|node| (!unready.contains_key(node), leader == Some(node)));
     for node in running {
+        let was_unready = unready.contains_key(&node);
         if is_rolling {
-            if let Some(why) = majority::still_at_risk(cluster, &node).await {
+            if let Some(why) = majority::still_at_risk(cluster, &node, was_unready).await {
                 bail!("{why}; mend that, and run this again");
             }
-        } else if let Some(why) = majority::at_risk(cluster, &node).await {
+        } else if let Some(why) = majority::at_risk(cluster, &node, was_unready).await {
             say!("sales stop until it is back: {why}");
         }
         cluster.stop(&node, STOP_TIMEOUT)?;
