@@ -145,8 +145,6 @@ async fn a_shop_with_all_features_is_recovered_to_before_a_wrong_import() {
     support::restore(cluster, &backup).await;
     assert!(!json!(*events.lock().unwrap()).to_string().contains("erased-ada"));
     events.lock().unwrap().clear();
-    // The front end drops its cache once it has noticed the restore.
-    read(cluster, "/v1/shop?read=linearizable").await;
     assert_eq!(facts(cluster).await, before);
     Shop::new(cluster).get(&format!("/v1/items:changes?after={}", cursor.as_str().unwrap())).await.expect(410);
     let retried = post(cluster, "/v1/orders", "ada", order).await;

@@ -91,7 +91,6 @@ async fn a_recovery_to_before_an_erasure_lacks_the_name() {
     let first = support::status(&archive, &cluster).await["store"]["history"].as_str().unwrap().to_owned();
     support::restore(&cluster, &backup).await;
     cluster.wait_archived().await.unwrap();
-    shop.wait_for_new_store().await;
     let ledger = shop.ledger("frontend-1").await;
     assert_eq!((ledger.len(), &ledger[0]["erased"]), (3, &json!(true)));
     cluster.ctl(&["erase-customer", "later-bob"]).await;

@@ -55,6 +55,7 @@ pub async fn restore(cluster: &TestCluster, backup: &Path) {
     let (is_staged, said) = cluster.restore(backup.to_str().unwrap()).await;
     assert!(is_staged, "{said}");
     cluster.start_all().await.unwrap();
+    Shop::new(cluster).wait_for_new_store().await;
 }
 
 /// `catalogctl archive status`.

@@ -15,7 +15,7 @@ fn server<'a>(servers: &'a Value, node: &str) -> &'a Value {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn operators_see_the_cluster_change_its_leader_and_build_snapshots() {
-    let cluster = TestCluster::start("ctl-operating", Options::new()).await;
+    let cluster = TestCluster::start("ctl-operating", Options::new().steady()).await;
     ctl(&cluster, &["buy", "1"]).await.expect(0);
     let leader = cluster.leader().await;
     let seen = ctl(&cluster, &["status", "-o", "json"]).await.expect(0).document();

@@ -107,7 +107,7 @@ async fn write(shop: &Shop<'_>, node: &str, get: &str, post: (&str, Value), expe
 /// Bytes of writes at each server that accepts them. A follower forwards them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn golden_writes() {
-    let cluster = TestCluster::start("golden-writes", Options::new()).await;
+    let cluster = TestCluster::start("golden-writes", Options::new().steady()).await;
     let shop = Shop::new(&cluster);
     for node in ["frontend-1", "catalog-1", "catalog-2", "catalog-3"] {
         let cost = json!({"item_number": 1, "cost": "10"});

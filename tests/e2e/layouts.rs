@@ -76,12 +76,12 @@ async fn the_cluster_document_names_all_servers() {
             |kind: &str| view[kind].as_array().is_some_and(|all| all.iter().any(|one| one["active"] != true));
         let leaders = view["catalogs"].as_array().map(|all| all.iter().filter(|one| one["role"] == "leader").count());
         // The document is as old as the front end's last look at each server.
-        let is_complete = !inactive("catalogs") && !inactive("orders") && leaders == Some(1);
+        let is_complete =
+            !inactive("catalogs") && !inactive("orders") && leaders == Some(1) && view["frontend"]["stream"] == "live";
         if is_complete { Ok(view) } else { Err(view.to_string()) }
     })
     .await;
     assert_eq!(view["frontend"]["node"], "frontend-1");
-    assert_eq!(view["frontend"]["stream"], "live");
     assert!(view["frontend"]["position"].as_u64().is_some_and(|position| position > 0), "{view}");
     assert!(view["frontend"]["stream_age_ms"].as_u64().is_some_and(|age| age < 5_000), "{view}");
     assert_eq!(view["leader"], cluster.leader().await);

@@ -35,7 +35,7 @@ fn prefix(node: &str) -> &str {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_server_has_the_documented_metrics_and_they_move() {
-    let cluster = TestCluster::start("metrics", Options::new()).await;
+    let cluster = TestCluster::start("metrics", Options::new().steady()).await;
     let shop = Shop::new(&cluster);
     let documented = documented();
     let nodes = cluster.cluster.nodes();

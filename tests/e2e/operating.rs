@@ -27,7 +27,9 @@ async fn stays(catalog: &CatalogClient, to: Option<u64>) -> String {
 /// A leader hands over to the named replica at once, and buyers do not notice.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_leader_hands_over_under_load_and_nothing_is_lost() {
-    let cluster = TestCluster::start("transfer", Options::new()).await;
+    // A third replica must not win while the successor syncs its vote.
+    let options = Options::new().raft("election_min_ms", 1000).raft("election_max_ms", 1500);
+    let cluster = TestCluster::start("transfer", options).await;
     let shop = Shop::new(&cluster);
     let catalog = direct_client(&cluster.cluster.layout);
     let item = shop.own_item(1, 1_000_000).await;
@@ -64,7 +66,7 @@ async fn the_leader_hands_over_under_load_and_nothing_is_lost() {
 /// A leader does not hand over to a replica that cannot lead, and says why.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_does_not_hand_over_to_a_replica_that_cannot_lead() {
-    let cluster = TestCluster::start("transfer-refused", Options::new()).await;
+    let cluster = TestCluster::start("transfer-refused", Options::new().steady()).await;
     let shop = Shop::new(&cluster);
     let catalog = direct_client(&cluster.cluster.layout);
     let leader = cluster.leader().await;

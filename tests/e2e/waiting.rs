@@ -64,6 +64,11 @@ async fn places_outlast_a_failover_a_restart_and_a_restore() {
     sh(cluster, "rm -r catalog-[123]; catalog-raft -i 1 --restore sale.backup", 0, "paused").await;
     cluster.start_all().await.expect("it serves again");
     assert_eq!(standings(&shop).await, drawn);
+    eventually("the leader's first entry has paused the sale", || async {
+        let list = shop.get("/v1/items/8/waiting-list").await.json();
+        if list["paused"] == true { Ok(()) } else { Err(list) }
+    })
+    .await;
     sh(cluster, "catalogctl waiting-list 8", 0, "--on-sale yes resumes it").await;
     cluster.ctl(&["change", "8", "--on-sale", "yes"]).await;
 

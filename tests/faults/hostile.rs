@@ -86,7 +86,7 @@ fn http_ports(cluster: &TestCluster) -> Vec<(String, String)> {
 /// Each malformed request gets its status or a closed connection, never an effect or a 5xx.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn oversized_and_malformed_requests_are_refused() {
-    let cluster = TestCluster::start("hostile-http", Options::new()).await;
+    let cluster = TestCluster::start("hostile-http", Options::new().steady()).await;
     let before = before(&cluster).await;
     let long = "a".repeat(1 << 20);
     let many: String = (0..2000).map(|at| format!("x-{at}: y\r\n")).collect();
@@ -157,7 +157,7 @@ async fn a_request_cannot_be_smuggled_in_a_body() {
 /// the slow connections.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn slow_clients_do_not_delay_others() {
-    let cluster = TestCluster::start("slow", Options::new().set("deadline_ms", 3_000)).await;
+    let cluster = TestCluster::start("slow", Options::new().steady().set("deadline_ms", 3_000)).await;
     let before = before(&cluster).await;
     let client = Client::new();
     let half_head = "GET /lookup/1 HTTP/1.1\r\nhost: x\r\nx-slow: ".to_owned();
@@ -225,7 +225,7 @@ fn frame(kind: u8, payload: &[u8]) -> Vec<u8> {
 /// Garbage, wrong lengths, unknown senders, and known replicas that misbehave, at the peer port.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn garbage_at_the_peer_port_does_no_harm() {
-    let cluster = TestCluster::start("hostile-peer", Options::new()).await;
+    let cluster = TestCluster::start("hostile-peer", Options::new().steady()).await;
     let before = before(&cluster).await;
     let name = cluster.cluster.layout.cluster.clone();
     let peer = cluster.cluster.layout.catalogs[0].listen_peer.clone();

@@ -46,6 +46,7 @@ async fn a_restored_group_goes_on_and_old_knowledge_does_no_harm() {
     }
     assert!(cluster.restore(file).await.0);
     cluster.start_all().await.expect("it serves again");
+    shop.wait_for_new_store().await;
 
     assert_eq!(shop.ledger("frontend-1").await, ledger, "all that was sold before, and nothing else");
     assert_eq!(shop.stock(item.number).await, stock);
@@ -106,6 +107,7 @@ async fn a_restore_that_is_killed_at_any_step_goes_on_with_the_next_start() {
         cluster.kill("catalog-1").await;
     }
     cluster.start_all().await.expect("it serves");
+    shop.wait_for_new_store().await;
     assert_eq!(shop.ledger("frontend-1").await, ledger);
     assert_eq!(shop.buy(1).await.text(), BOUGHT);
     cluster.wait_equal_hashes().await;

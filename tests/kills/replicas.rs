@@ -190,7 +190,7 @@ async fn a_change_that_would_cost_the_quorum_is_refused_and_changes_nothing() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_replicas_grow_to_five_and_shrink_back_under_load() {
-    let mut trial = Trial::begin_with("grow", 32, short_logs()).await;
+    let mut trial = Trial::begin_with("grow", 32, short_logs().steady()).await;
     for (voters, id) in [(4, 4), (5, 5)] {
         trial.run_for(STRETCH / 2).await;
         let said = trial.cluster_mut().operate(&["add"]).await;

@@ -110,10 +110,15 @@ async fn a_server_that_misses_a_step_of_an_exchange_is_named() {
     copy_files();
     step().await;
     logs(&cluster, "frontend-1", "reloaded certificates").await;
+    // Each server reloads its files on a timer of its own.
+    eventually("only the front end trusts both authorities", || async {
+        let rows: Vec<Value> = serde_json::from_str(&cluster.ctl(&["cert", "show", "-o", "json"]).await).unwrap();
+        let trusted: Vec<_> = rows.iter().filter_map(|row| row["trusts"].as_array()).map(Vec::len).collect();
+        if trusted == [1, 1, 2] { Ok(()) } else { Err(format!("{trusted:?}")) }
+    })
+    .await;
     says(&cluster, &["cert", "show"], "\nfrontend-1: the trusted authorities differ").await;
     says(&cluster, &["status"], "\nfrontend-1: the trusted authorities differ").await;
-    let rows: Vec<Value> = serde_json::from_str(&cluster.ctl(&["cert", "show", "-o", "json"]).await).unwrap();
-    assert_eq!(rows.iter().filter_map(|row| row["trusts"].as_array()).map(Vec::len).collect::<Vec<_>>(), [1, 1, 2]);
     assert_eq!(metrics(&cluster, "frontend-1").await.total("frontend_trusted_authority_info"), 2.0);
 }
 

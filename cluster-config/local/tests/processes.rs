@@ -148,10 +148,12 @@ fn wrong_pid_files_are_ignored() {
 #[test]
 fn a_process_without_a_pid_file_is_found() {
     let folder = tempfile::tempdir().expect("a folder");
-    let cluster = cluster(folder.path(), "while :; do sleep 0.05; done");
+    // The script forks nothing: a child would briefly have the same command line.
+    let cluster = cluster(folder.path(), "kill -STOP $$");
     let _cleanup = Cleanup(&cluster);
     cluster.start("catalog-1").expect("a start");
     cluster.start("catalog-2").expect("a start");
+    until("it runs its script", || state(&cluster, "catalog-1") == Some(State::Paused));
     let pid = cluster.pid("catalog-1").expect("it runs");
     std::fs::remove_file(cluster.run_dir.join("catalog-1.pid")).expect("it is there");
     assert_eq!(cluster.pid("catalog-1"), Some(pid));

@@ -253,7 +253,11 @@ fn crash(test: &TestFolder, node: &str, signal: Signal) -> Process {
 fn a_crashed_server_is_restarted_and_a_killed_one_stays_down() {
     let test = TestFolder::running(&["catalog-1", "order-1", "frontend-1"]);
     let mut supervisor = Supervisor::of(&test, &["catalog-1", "order-1"]);
-    let is_back = |node, before| test.cluster.process(node).is_some_and(|process| process != before);
+    // By the pid file: the script's command line changes when it executes `sleep`.
+    let is_back = |node: &str, before: Process| {
+        let supervised = local_cluster::launch::supervised_in(&test.cluster.run_dir);
+        supervised.iter().any(|(name, process)| name == node && *process != before && process.is_alive())
+    };
     for (node, signal) in [("catalog-1", Signal::KILL), ("order-1", Signal::ABORT)] {
         let before = crash(&test, node, signal);
         until("it runs again", || is_back(node, before));
@@ -274,10 +278,13 @@ fn a_crashed_server_is_restarted_and_a_killed_one_stays_down() {
 
 #[test]
 fn restarts_slow_down_and_report_what_the_server_printed() {
-    let test = TestFolder::new("[ -e \"$0.lost\" ] && { echo 'the disk is lost' >&2; exit 1; }\nexec sleep 1000");
+    let test = TestFolder::new(
+        "[ -e \"$0.lost\" ] && { echo 'the disk is lost' >&2; exit 1; }\n: >\"$0.up\"\nexec sleep 1000",
+    );
     test.cluster.install_binaries(&test.built()).expect("binaries");
     local_cluster::run_folder::remember(&test.cluster).expect("a file");
     assert!(test.cluster.start("catalog-2").expect("a start"));
+    until("it is past its check", || test.cluster.run_dir.join("bin/catalog-raft.up").exists());
     let supervisor = Supervisor::of(&test, &["catalog-2"]);
     std::fs::write(test.cluster.run_dir.join("bin/catalog-raft.lost"), "").expect("a file");
     let began = Instant::now();

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, fs, process::Command};
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tests::{Options, Request, TestCluster, release::NEWEST, shop::Shop};
+use tests::{Options, Request, TestCluster, eventually, release::NEWEST, shop::Shop};
 
 use super::sha256;
 use crate::reports::full_scan::{assert_reports_agree, sell_beyond_the_tail};
@@ -103,8 +103,11 @@ async fn restore_backup(release: Release) {
     assert!(restored, "{output}");
     cluster.start_all().await.expect("it serves");
     // Only the backup of 1.0.0 has sales with waiting lists, which a restore pauses.
-    let list = Shop::new(&cluster).get("/v1/items/820/waiting-list").await.json();
-    assert_eq!(list["paused"] == true, release.level == V1_0_0.level, "{list}");
+    let list = eventually("the leader's first entry has paused the sales", || async {
+        let list = Shop::new(&cluster).get("/v1/items/820/waiting-list").await.json();
+        if (list["paused"] == true) == (release.level == V1_0_0.level) { Ok(list) } else { Err(list) }
+    })
+    .await;
     if list["paused"] == true {
         cluster.ctl(&["change", "820", "821", "--on-sale", "yes"]).await;
     }

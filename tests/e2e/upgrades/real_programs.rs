@@ -199,6 +199,10 @@ async fn new_features_wait_for_the_end_of_an_upgrade() {
     for node in ["frontend-1", "order-1", "catalog-1"] {
         cluster.stop(node).await;
         start_from(&cluster, node, &new).await;
+        if node == "order-1" {
+            // The front end takes it for outdated for a second after its last refusal.
+            tokio::time::sleep(Duration::from_secs(1)).await;
+        }
         for (at, (route, _)) in writes.iter().enumerate() {
             assert_eq!(write(at).await.expect(409).json()["type"], "/problems/upgrade-required", "{node}: {route}");
         }
