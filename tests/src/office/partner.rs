@@ -1,7 +1,7 @@
 //! Another system of the shop. It receives webhooks and fails at random, and it keeps a copy of the items from the feed.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
@@ -34,6 +34,8 @@ struct State {
     failed: usize,
     subscriptions: Vec<String>,
     cursor: Option<String>,
+    /// The items whose withdrawal was pushed.
+    withdrawn: BTreeSet<Item>,
     seen: Integration,
 }
 
@@ -47,6 +49,18 @@ fn keep(items: &mut BTreeMap<Item, Value>, item: Value) {
 }
 
 impl State {
+    /// Follows "Write a receiver" in `docs/api/webhooks.md`: a former leader's event can arrive after a newer one.
+    fn keep_pushed(&mut self, item: Value) {
+        let number = item["item_number"].as_u64().expect("an item has a number");
+        let kept = self.seen.pushed_items.get(&number).and_then(|kept| kept["revision"].as_u64());
+        if item["withdrawn"] == true {
+            self.withdrawn.insert(number);
+        } else if self.withdrawn.contains(&number) || item["revision"].as_u64() <= kept {
+            return;
+        }
+        keep(&mut self.seen.pushed_items, item);
+    }
+
     fn react(&mut self, delivery: &Delivery) -> Reaction {
         let fails = self.rng.random_bool(self.failures);
         self.failed += usize::from(fails);
@@ -55,7 +69,7 @@ impl State {
         }
         for mut event in delivery.events() {
             if event["type"] == "item.changed" {
-                keep(&mut self.seen.pushed_items, event["data"].take());
+                self.keep_pushed(event["data"].take());
             } else {
                 self.seen.delivered.push(serde_json::from_value(event["data"].take()).expect("an entry"));
             }
@@ -68,8 +82,16 @@ impl State {
 impl Partner {
     /// Starts the receiver.
     pub async fn start(seed: u64) -> Self {
-        let (subscriptions, cursor, seen) = Default::default();
-        let state = State { rng: StdRng::seed_from_u64(seed), failures: 0.05, failed: 0, subscriptions, cursor, seen };
+        let (subscriptions, cursor, withdrawn, seen) = Default::default();
+        let state = State {
+            rng: StdRng::seed_from_u64(seed),
+            failures: 0.05,
+            failed: 0,
+            subscriptions,
+            cursor,
+            withdrawn,
+            seen,
+        };
         let state = Arc::new(Mutex::new(state));
         let shared = state.clone();
         let react = move |delivery| shared.lock().unwrap_or_else(PoisonError::into_inner).react(&delivery);
@@ -166,5 +188,21 @@ impl Partner {
             caller.write(Method::DELETE, path, &Value::Null).await?.success()?;
         }
         Ok(Some(seen))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_late_event_undoes_neither_a_change_nor_a_withdrawal() {
+        let partner = Partner::start(1).await;
+        let item = |number: Item, revision: u64| json!({"item_number": number, "revision": revision});
+        let withdrawn = json!({"item_number": 2, "withdrawn": true});
+        for event in [item(1, 90), item(1, 110), item(2, 95), withdrawn, item(1, 103), item(2, 103)] {
+            partner.state().keep_pushed(event);
+        }
+        assert_eq!(partner.state().seen.pushed_items, [(1, item(1, 110))].into());
     }
 }
