@@ -181,7 +181,7 @@ test-full: tools ## runs the other tests, which need root or a second build: hos
 	@$(tests) full
 
 test-rules: tools ## runs only the tests of the rules [ONLY=part_of_a_name]
-	@$(CARGO) test --locked --quiet -p catalogue --lib -- $(ONLY)
+	@$(CARGO) test --locked --quiet -p catalog-rules --lib -- $(ONLY)
 
 test-upgrade: tools ## tests a rolling upgrade from the real programs of an earlier release [FROM=8f07379]
 	@$(tests) upgrade '$(FROM)'

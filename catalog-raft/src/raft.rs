@@ -14,7 +14,7 @@ use catalog_model::{
 };
 use serde::{Deserialize, Serialize};
 
-use catalogue::Level;
+use catalog_rules::Level;
 
 pub use self::known_level::newest_level;
 
@@ -55,7 +55,7 @@ record! {
         commands: Vec<Command>,
     }
     optional {
-        /// See [`Catalogue::idle`](catalogue::Catalogue::idle).
+        /// See [`Catalogue::idle`](catalog_rules::Catalogue::idle).
         idle_ms: u32 = (tag 1, level 6),
     }
 }

@@ -12,7 +12,7 @@ use std::{
 
 use anyhow::{Context, bail, ensure};
 use catalog_net::Transport;
-use catalogue::Level;
+use catalog_rules::Level;
 use cluster_config::{CatalogNode, Layout};
 use rustix::{
     fs::{FlockOperation, flock},

@@ -17,7 +17,7 @@ use catalog_model::{
     encoding::encode,
     v2::{Action, Command, NewItem, Outcome, ShopPatch},
 };
-use catalogue::View;
+use catalog_rules::View;
 use cluster_config::Layout;
 use openraft::{ServerState, async_runtime::watch::WatchReceiver};
 
@@ -222,29 +222,29 @@ mod tests {
     #[test]
     fn only_an_interrupted_load_is_continued() {
         struct NoOrders;
-        impl catalogue::Ledger for NoOrders {
+        impl catalog_rules::Ledger for NoOrders {
             fn order(&self, _: CommandId) -> std::io::Result<Option<std::sync::Arc<catalog_model::Order>>> {
                 Ok(None)
             }
 
-            fn idempotency_keys(&self, _: CommandId) -> std::io::Result<Option<catalogue::IdempotencyKeyRow>> {
+            fn idempotency_keys(&self, _: CommandId) -> std::io::Result<Option<catalog_rules::IdempotencyKeyRow>> {
                 Ok(None)
             }
 
-            fn idempotency_keys_from(&self, _: u64) -> std::io::Result<Option<catalogue::IdempotencyKeyRow>> {
+            fn idempotency_keys_from(&self, _: u64) -> std::io::Result<Option<catalog_rules::IdempotencyKeyRow>> {
                 Ok(None)
             }
 
-            fn selling(&self, _: catalogue::rows::Table, _: &[u8]) -> std::io::Result<Option<Vec<u8>>> {
+            fn selling(&self, _: catalog_rules::rows::Table, _: &[u8]) -> std::io::Result<Option<Vec<u8>>> {
                 Ok(None)
             }
         }
         let mut rows = rows(9);
         rows[1].profile.get_or_insert_default().sku = Some(Some("MUG".into()));
-        let mut catalog = catalogue::Catalogue::new();
+        let mut catalog = catalog_rules::Catalogue::new();
         let mut act = |index: u64, action| {
             let command = Command::new(CommandId(index.into()), KeyOrigin::Made, 0, action);
-            catalog.apply(index, 0, catalogue::Level::NEWEST, &[command], &NoOrders).unwrap();
+            catalog.apply(index, 0, catalog_rules::Level::NEWEST, &[command], &NoOrders).unwrap();
             interrupted_at(catalog.items(), &rows)
         };
         assert_eq!(act(1, Action::LoadItems { items: rows[..4].to_vec() }), Some(4));

@@ -35,7 +35,7 @@ use std::{
 };
 
 use catalog_model::Revision;
-use catalogue::{
+use catalog_rules::{
     Catalogue, IdempotencyKeys, Level, Restore,
     rows::{RowWrite, Table},
 };

@@ -3,7 +3,7 @@
 use std::{io, sync::Arc};
 
 use catalog_model::{Action, Command, CommandId, KeyOrigin, NewItem, Order, OrderId, Revision};
-use catalogue::{Catalogue, IdempotencyKeyRow, Ledger, Level};
+use catalog_rules::{Catalogue, IdempotencyKeyRow, Ledger, Level};
 use criterion::{BatchSize, Criterion, Throughput};
 
 use crate::buys;
@@ -30,7 +30,7 @@ impl Ledger for Nothing {
         Ok(None)
     }
 
-    fn selling(&self, _: catalogue::rows::Table, _: &[u8]) -> io::Result<Option<Vec<u8>>> {
+    fn selling(&self, _: catalog_rules::rows::Table, _: &[u8]) -> io::Result<Option<Vec<u8>>> {
         Ok(None)
     }
 }

@@ -4,7 +4,7 @@ use catalog_raft::{
     disk::codec::{decode_entry, encode_entry},
     raft::{Batch, Commands, Entry, LogId},
 };
-use catalogue::Level;
+use catalog_rules::Level;
 use criterion::{Criterion, Throughput};
 use openraft::{EntryPayload, entry::RaftEntry};
 

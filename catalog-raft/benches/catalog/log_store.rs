@@ -5,7 +5,7 @@ use catalog_raft::{
     log::LogStore,
     raft::{Batch, Commands, Entry, LogId, TypeConfig},
 };
-use catalogue::Level;
+use catalog_rules::Level;
 use criterion::{Criterion, Throughput};
 use openraft::{
     EntryPayload,

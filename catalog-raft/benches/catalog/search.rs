@@ -1,7 +1,7 @@
 //! Searches of a large catalogue, with the index and by scanning all titles.
 
 use catalog_model::{Action, Command, CommandId, Item, KeyOrigin, NewItem, words};
-use catalogue::{Catalogue, Level};
+use catalog_rules::{Catalogue, Level};
 use criterion::Criterion;
 use rand::{Rng, SeedableRng, rngs::StdRng};
 

@@ -7,7 +7,7 @@ use std::{
 };
 
 use catalog_model::{NodeId, Revision};
-use catalogue::{SalesInBackup, rows::Meta};
+use catalog_rules::{SalesInBackup, rows::Meta};
 
 use crate::{Header, History, Reader};
 

@@ -3,7 +3,7 @@
 use std::io;
 
 use catalog_model::encoding::{decode, encode};
-use catalogue::rows::{Meta, Meta4, Meta5, MetaBefore};
+use catalog_rules::rows::{Meta, Meta4, Meta5, MetaBefore};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
 use crate::{FORMAT, OLDEST_FORMAT, WITH_META, WITH_META_4, WITH_META_5};

@@ -19,11 +19,11 @@ pub use self::{
 };
 
 /// The newest version of snapshot files. They are written in that of the group's level:
-/// [`Level::format`](catalogue::Level::format).
+/// [`Level::format`](catalog_rules::Level::format).
 pub const FORMAT: u32 = 8;
 /// The oldest version that can be read. In version 2 all rows of items are up to date, and the trailer has no hash. Up to version 3
-/// the state is a [`MetaBefore`](catalogue::rows::MetaBefore), in version 4 a [`Meta4`](catalogue::rows::Meta4), in
-/// version 5 a [`Meta5`](catalogue::rows::Meta5). Since version 7, rows and the state may end in optional fields.
+/// the state is a [`MetaBefore`](catalog_rules::rows::MetaBefore), in version 4 a [`Meta4`](catalog_rules::rows::Meta4), in
+/// version 5 a [`Meta5`](catalog_rules::rows::Meta5). Since version 7, rows and the state may end in optional fields.
 pub const OLDEST_FORMAT: u32 = 2;
 const WITH_META_4: u32 = 4;
 const WITH_META_5: u32 = 5;

@@ -7,7 +7,7 @@ use catalog_model::{
     encoding::decode,
     frame::{Frame, take_frame},
 };
-use catalogue::rows::{Hashes, Table};
+use catalog_rules::rows::{Hashes, Table};
 
 use crate::{HEADER, OLDEST_FORMAT, ROWS, TRAILER, compression::Content};
 

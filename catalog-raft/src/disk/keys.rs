@@ -1,12 +1,12 @@
 //! Names of column families, and encodings of keys. Integers are big-endian, so that RocksDB sorts them by value. Any change here needs
 //! a new [`FORMAT`].
 
-use catalogue::rows::Table;
+use catalog_rules::rows::Table;
 
 /// The newest version of what is on disk, checked at open. A disk is of the version that belongs to the group's level: see
-/// [`Level::format`](catalogue::Level::format).
+/// [`Level::format`](catalog_rules::Level::format).
 pub const FORMAT: u32 = 8;
-/// The version of a new disk, and of an older one once it is opened: that of [`Level::LOWEST_WRITTEN`](catalogue::Level).
+/// The version of a new disk, and of an older one once it is opened: that of [`Level::LOWEST_WRITTEN`](catalog_rules::Level).
 pub const FIRST_FORMAT: u32 = 5;
 /// The oldest version that can be opened. In version 2 all rows of items are up to date, and up to version 3 nothing is remembered for a
 /// day. Up to version 4 there are no holds, and nothing is known of orders but their lines. Up to version 5 the group has no id. Up to

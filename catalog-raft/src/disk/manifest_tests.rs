@@ -1,6 +1,6 @@
 //! Compares the repair of the manifest with RocksDB itself, for every cut of the last record.
 
-use catalogue::rows::Table;
+use catalog_rules::rows::Table;
 use rocksdb::WriteBatch;
 use tempfile::TempDir;
 

@@ -1,6 +1,6 @@
 //! RocksDB's options: write buffers, levels, filters, threads.
 
-use catalogue::rows::{Access, Table};
+use catalog_rules::rows::{Access, Table};
 use rocksdb::{BlockBasedOptions, Cache, DBCompressionType, DBRecoveryMode, Env, LogLevel, MemtableFactory, Options};
 
 use super::keys::CF_LOG;
@@ -148,7 +148,7 @@ pub(super) fn of_family(name: &str, cache: &Cache) -> Options {
 mod tests {
     use std::fs;
 
-    use catalogue::rows::Table;
+    use catalog_rules::rows::Table;
 
     use crate::disk::{Db, keys::CF_LOG};
 

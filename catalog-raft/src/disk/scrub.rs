@@ -11,7 +11,7 @@ use std::{
 };
 
 use catalog_model::Revision;
-use catalogue::rows::Table;
+use catalog_rules::rows::Table;
 use rocksdb::{BottommostLevelCompaction, CompactOptions, LiveFile, WriteBatch};
 
 use super::{

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use catalogue::Level;
+use catalog_rules::Level;
 use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
 use tokio::time::{Instant, sleep};
 

@@ -20,7 +20,7 @@ use catalog_model::{
     encoding::{decode_first, encode, encode_onto},
 };
 use catalog_net::frame::ReplicaProgram;
-use catalogue::Level;
+use catalog_rules::Level;
 use cluster_config::CatalogNode;
 use futures::future::join_all;
 use http_api::hint::{NODE, TOOL};

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Mutex, time::Duration};
 
 use catalog_model::NodeId;
 use catalog_net::frame::ReplicaProgram;
-use catalogue::Level;
+use catalog_rules::Level;
 use http_api::hint::{NODE, TOOL};
 use tokio::time::{Instant, sleep};
 

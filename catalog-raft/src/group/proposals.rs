@@ -16,7 +16,7 @@ use catalog_model::{
     v2::{Action, Answer, Command, Secret, legacy::Downgrade},
 };
 use catalog_net::batch::{Batcher, Limits, NoResult};
-use catalogue::{LONGEST_STEP_MS, Level};
+use catalog_rules::{LONGEST_STEP_MS, Level};
 use openraft::error::{ClientWriteError, ForwardReason, RaftError};
 use tokio::time::Instant;
 

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 
 use catalog_model::protocol::{Refusal, Release, Response, Rise, Upgrade, UpgradeStep};
 use catalog_net::frame::ReplicaProgram;
-use catalogue::Level;
+use catalog_rules::Level;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::sleep;
 

@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use catalogue::rows::Table;
+use catalog_rules::rows::Table;
 use openraft::storage::RaftLogStorage;
 use rand::{Rng, SeedableRng, rngs::StdRng};
 use rocksdb::WriteBatch;

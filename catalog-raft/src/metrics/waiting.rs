@@ -1,6 +1,6 @@
 //! Counters of waiting lists.
 
-use catalogue::WaitingCounts;
+use catalog_rules::WaitingCounts;
 use server_kit::metrics::{Counter, Exposition};
 
 const CAUSES: [&str; 4] = ["sold-out", "timed-out", "withdrawn", "left"];

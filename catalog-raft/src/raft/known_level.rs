@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use catalogue::Level;
+use catalog_rules::Level;
 
 /// The environment variable with the level that a program built for tests knows.
 const PRETENDED: &str = "CATALOG_TEST_NEWEST_LEVEL";

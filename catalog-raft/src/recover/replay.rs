@@ -13,7 +13,7 @@ use catalog_model::{
     CommandId, KeyOrigin, OrderId, Revision,
     v2::{Action, Command, Erasure, MAX_ERASED_IDS},
 };
-use catalogue::Level;
+use catalog_rules::Level;
 use futures::{StreamExt, stream};
 use openraft::{EntryPayload, entry::RaftEntry, storage::RaftStateMachine};
 use server_kit::{output::note, text::grouped};

@@ -115,7 +115,7 @@ mod tests {
     use std::time::UNIX_EPOCH;
 
     use archive::{HistoryId, Identities, Recipients, Segment, Store};
-    use catalogue::Level;
+    use catalog_rules::Level;
     use cluster_config::ArchiveUrl;
 
     use super::*;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use catalog_model::{NodeId, protocol::Refusal};
-use catalogue::Level;
+use catalog_rules::Level;
 use futures::future::join_all;
 use openraft::async_runtime::watch::WatchReceiver;
 use tokio::time::{Instant, sleep};

@@ -6,7 +6,7 @@ use catalog_model::{
     Revision,
     encoding::{decode, encode},
 };
-use catalogue::{
+use catalog_rules::{
     Level,
     rows::{Meta, Meta4, Meta5, MetaBefore},
 };

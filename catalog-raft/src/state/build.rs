@@ -9,7 +9,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard},
 };
 
-use catalogue::rows::Table;
+use catalog_rules::rows::Table;
 use openraft::RaftSnapshotBuilder;
 use rocksdb::ReadOptions;
 use tokio::sync::oneshot;
@@ -161,7 +161,7 @@ pub(super) fn verify_in_background(file: &SnapshotFile) {
 
 #[cfg(test)]
 mod tests {
-    use catalogue::rows::version_key;
+    use catalog_rules::rows::version_key;
 
     use super::*;
 

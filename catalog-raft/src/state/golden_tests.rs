@@ -1,9 +1,9 @@
-//! Fixes the bytes of everything that a replica stores. The catalogue's own rows are in `catalogue/src/tests/golden.rs`.
+//! Fixes the bytes of everything that a replica stores. The catalogue's own rows are in `rules/src/tests/golden.rs`.
 
 use std::{collections::BTreeMap, fs};
 
 use catalog_model::{Action, Command, CommandId, KeyOrigin};
-use catalogue::{
+use catalog_rules::{
     IdempotencyKeys, Level,
     rows::{Clock, Hashes, Meta, Table},
 };

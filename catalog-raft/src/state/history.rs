@@ -12,7 +12,7 @@ use bytes::Bytes;
 use catalog_model::{Revision, frame::MAX_PAYLOAD};
 use tokio::sync::watch;
 
-use catalogue::EncodedEvent;
+use catalog_rules::EncodedEvent;
 
 /// The most changes kept: about a minute at 3,500 entries a second of one popular item, and 3 s at 60,000 changes a second.
 pub const MAX_CHANGES: usize = 200_000;

@@ -5,7 +5,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use catalogue::IndexBuilder;
+use catalog_rules::IndexBuilder;
 
 use super::State;
 use crate::{disk::fatal, threads};

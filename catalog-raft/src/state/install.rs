@@ -5,7 +5,7 @@
 
 use std::io;
 
-use catalogue::{
+use catalog_rules::{
     Catalogue, IndexBuilder, Restore,
     rows::{Table, derived_rows},
 };

@@ -3,8 +3,8 @@
 use std::{io, thread};
 
 use catalog_model::ItemNumber;
-use catalogue::rows::Table;
-use catalogue::{ItemRange, rows::item_key};
+use catalog_rules::rows::Table;
+use catalog_rules::{ItemRange, rows::item_key};
 use rocksdb::{Range, ReadOptions};
 
 use crate::disk::db::Db;

@@ -7,7 +7,7 @@ use std::{
 };
 
 use catalog_model::{CommandId, Order, OrderId, Revision};
-use catalogue::{
+use catalog_rules::{
     self, IdempotencyKeyRow, Ledger,
     rows::{
         Access, RowWrite, Table, id_key, read_idempotency_key_id, read_order_id, read_orders, read_revision_key,
@@ -30,7 +30,7 @@ pub(super) struct Pending {
 
 impl Pending {
     /// Adds the rows of one more entry.
-    pub fn add(&mut self, applied: &catalogue::Applied) {
+    pub fn add(&mut self, applied: &catalog_rules::Applied) {
         self.orders.extend(applied.placed.iter().map(|order| (order.id, order.clone())));
         let is_looked_up = |row: &&RowWrite| {
             matches!(row.table().spec().access, Access::Lookup | Access::Seek)
@@ -114,7 +114,7 @@ fn lost(what: &str, id: CommandId, place: impl std::fmt::Display) -> io::Error {
 #[cfg(test)]
 mod tests {
     use catalog_model::{Action, Command, KeyOrigin};
-    use catalogue::{Catalogue, Level};
+    use catalog_rules::{Catalogue, Level};
 
     use super::*;
 

@@ -6,7 +6,7 @@
 
 use std::{fs, io, path::PathBuf, sync::Arc};
 
-use catalogue::Level;
+use catalog_rules::Level;
 use futures::{Stream, StreamExt};
 use openraft::{
     EntryPayload,
@@ -109,7 +109,7 @@ impl StateMachine {
                 tracing::warn!("after the restore, the sales of these items are paused: {items}");
             }
             rows.extend(applied.rows);
-            rows.extend(catalogue::reports::erased_rows(&applied.erased));
+            rows.extend(catalog_rules::reports::erased_rows(&applied.erased));
             events.extend(applied.event);
             let mut answers = applied.answers;
             if responder.is_some() {

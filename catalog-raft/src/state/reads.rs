@@ -6,7 +6,7 @@ use catalog_model::{
     CommandId, ItemNumber, OrderId, Revision, Stock,
     v2::{Absence, Data, HoldDetails, HoldQuery, ItemDetails, OrderDetails, Shop, Webhook},
 };
-use catalogue::{Catalogue, Level, View, rows::StoredWebhook};
+use catalog_rules::{Catalogue, Level, View, rows::StoredWebhook};
 
 use super::{
     Installing, State, fatal_read,

@@ -3,7 +3,7 @@
 use std::{path::Path, process::Command as Program};
 
 use catalog_model::{Action, Command, CommandId, KeyOrigin, Line, MAX_NUMBER};
-use catalogue::Level;
+use catalog_rules::Level;
 use futures::stream;
 use openraft::{EntryPayload, entry::RaftEntry, storage::RaftStateMachine};
 use rocksdb::{Direction, IteratorMode};

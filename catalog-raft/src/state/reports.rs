@@ -10,7 +10,7 @@ use catalog_model::{
     Revision,
     v2::{Data, ReadScope},
 };
-use catalogue::{
+use catalog_rules::{
     View,
     reports::{Reports, Rows, Tables},
     rows::Table,

@@ -14,7 +14,7 @@ use std::{
 };
 
 use catalog_model::{NodeId, Revision};
-use catalogue::Level;
+use catalog_rules::Level;
 use rocksdb::WriteBatch;
 use serde::{Deserialize, Serialize};
 

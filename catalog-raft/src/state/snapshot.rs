@@ -17,7 +17,7 @@ use std::{
 
 use bytes::{BufMut, BytesMut};
 use catalog_model::{encoding::encode, frame::put_frame};
-use catalogue::rows::{Table, row_hash};
+use catalog_rules::rows::{Table, row_hash};
 use snapshot_file::{HEADER, ROWS, TRAILER};
 
 pub use self::{reader::SnapshotReader, receiver::SnapshotReceiver};

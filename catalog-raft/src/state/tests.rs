@@ -6,7 +6,7 @@ use catalog_model::{
     Action, Command, CommandId, KeyOrigin, Line, NewItem, Version,
     v2::{Data, OrderDetails, OrderQuery, ReadScope},
 };
-use catalogue::{
+use catalog_rules::{
     self, Level, Row,
     rows::{Table, item_key, put_item, read_item},
 };
@@ -98,7 +98,7 @@ async fn a_change_repeated_under_its_key_takes_effect_once() {
     let mut machine = stocked(near.path()).await;
     apply(&mut machine, 2, vec![change(1, 1), change(2, 1)]).await;
     // Raft's own entries move the window as well.
-    let later = 2 + catalogue::WINDOW + 1;
+    let later = 2 + catalog_rules::WINDOW + 1;
     apply(&mut machine, later, vec![command(later - 1, Action::PlaceOrder { lines: vec![] })]).await;
     assert_eq!((machine.state().sizes().2, stock(&machine)), (1, 1_000_010));
     let taken = snapshot(&mut machine).await;

@@ -22,7 +22,7 @@ use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
     frame::{FrameReader, Purpose, accept, welcome, write_frame},
 };
-use catalogue::{Level, MemoryStore};
+use catalog_rules::{Level, MemoryStore};
 use http_body_util::{BodyExt, Full};
 use hyper::{server::conn::http1, service::service_fn};
 use hyper_util::rt::TokioIo;

@@ -1,6 +1,6 @@
 //! The journal as a stream.
 
-use catalogue::Level;
+use catalog_rules::Level;
 use frontend::front::MAX_JOURNAL_STREAMS;
 use reqwest::{Method, RequestBuilder};
 

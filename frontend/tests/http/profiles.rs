@@ -1,7 +1,7 @@
 //! Identifiers, attributes and switches of items, and the shop's settings. Each response must match the OpenAPI document.
 
 use catalog_model::v2::Data;
-use catalogue::Level;
+use catalog_rules::Level;
 use frontend::cache::{entries::CacheKey, response::view_of};
 use serde_json::{Value, json};
 

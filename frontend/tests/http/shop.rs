@@ -1,6 +1,6 @@
 //! Stock counts, order states and what became of holds, on the real rules. Each response must match the OpenAPI document.
 
-use catalogue::Level;
+use catalog_rules::Level;
 use serde_json::{Value, json};
 
 use crate::{

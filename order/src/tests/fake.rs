@@ -15,7 +15,7 @@ use catalog_model::{
     },
 };
 use catalog_net::frame::{Welcome, accept, answer_hello, write_frame};
-use catalogue::MemoryStore;
+use catalog_rules::MemoryStore;
 use tokio::net::{TcpListener, TcpStream};
 
 /// The revision before any order.

@@ -12,7 +12,7 @@ use catalog_model::{
     CommandId, Existing, KeyOrigin,
     v2::{Action, Command, ItemPatch},
 };
-use catalogue::MemoryStore;
+use catalog_rules::MemoryStore;
 use items_csv::{Currency, Faults, Options, Plan, Pricing, Sheet, StoredItem};
 
 /// A store that sells in euros.

@@ -1,6 +1,6 @@
 //! Damaged records and log entries.
 
-use catalogue::Level;
+use catalog_rules::Level;
 use fuzzing::{fuzz_values, made};
 use proptest::{collection::btree_set, collection::vec, prelude::*};
 

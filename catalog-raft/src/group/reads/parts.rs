@@ -22,7 +22,7 @@ pub struct Parts {
 
 /// The items that are still to be read. That takes no lock.
 struct ItemList {
-    view: catalogue::View,
+    view: catalog_rules::View,
     query: ItemQuery,
 }
 

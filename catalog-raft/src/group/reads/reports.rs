@@ -7,7 +7,7 @@ use catalog_model::{
     protocol::Refusal,
     v2::{ChangeQuery, Data, JournalQuery, ReadScope},
 };
-use catalogue::reports::check_sales_query;
+use catalog_rules::reports::check_sales_query;
 use tokio::time::{Instant, timeout_at};
 
 use super::{Reads, parts::unavailable};

@@ -6,7 +6,7 @@ use std::{
 };
 
 use catalog_model::Revision;
-use catalogue::{
+use catalog_rules::{
     reports::{IndexBatch, is_erased},
     rows::{RowWrite, Table},
 };

@@ -4,7 +4,7 @@ use catalog_model::{
     Buyer, CommandId, GuardedLine, KeyOrigin,
     v2::{Action, Command, Erasure, NewItem, OrderQuery, Purchase, SALES_STEP_MS, SalesQuery},
 };
-use catalogue::Level;
+use catalog_rules::Level;
 use futures::stream;
 use openraft::{EntryPayload, RaftSnapshotBuilder, entry::RaftEntry, storage::RaftStateMachine};
 

@@ -1,6 +1,6 @@
 //! Damaged snapshot files, with wrong and with right checksums.
 
-use catalogue::rows::{Hashes, Meta};
+use catalog_rules::rows::{Hashes, Meta};
 use fuzzing::{Spoiling, claimed_by, frugal, fuzz, made, spoil, spoilings};
 use proptest::{collection::vec, prelude::*, sample::Index};
 use snapshot_file::FORMAT;

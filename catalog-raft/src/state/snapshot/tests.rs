@@ -1,6 +1,6 @@
 //! Snapshot files: written, read, damaged and received.
 
-use catalogue::rows::Meta;
+use catalog_rules::rows::Meta;
 use snapshot_file::FORMAT;
 
 use super::*;

@@ -19,7 +19,7 @@ use catalog_model::{
     protocol::Refusal,
     v2::{Action, Answer, Command, Data, ItemPatch, ItemQuery, NewItem, OrderQuery, Purchase, ReadScope, Withdrawal},
 };
-use catalogue::{Level, MemoryStore};
+use catalog_rules::{Level, MemoryStore};
 use http_api::{
     backend::{Author, Backend, BoxFuture, Decided, LocalEndpoint, Origin, Placed, Read, ReadOptions, request::Call},
     key::Key,
