@@ -11,7 +11,7 @@ use anyhow::{Context, anyhow, bail, ensure};
 use catalog_model::{ItemNumber, v2::NewItem};
 use cluster_config::Layout;
 use csv_core::ReadFieldResult;
-use items_csv::{Currency, Faults, Found, Row, Rows, TOLD, WARNING, check_cost_currency};
+use item_files::{Currency, Faults, Found, Row, Rows, TOLD, WARNING, check_cost_currency};
 
 /// The most rows of a file. A replica holds all items in memory, at some hundred bytes each.
 const MAX_ROWS: usize = 10_000_000;

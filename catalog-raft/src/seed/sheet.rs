@@ -3,7 +3,7 @@
 use std::{collections::HashSet, io::Read};
 
 use catalog_model::{Existing, MAX_NUMBER, v2::NewItem};
-use items_csv::{Currency, Faults, Options, Plan, Pricing, Sheet, Unreadable, WARNING};
+use item_files::{Currency, Faults, Options, Plan, Pricing, Sheet, Unreadable, WARNING};
 
 /// Sorted by number. Every replica gets the same numbers from the same file.
 pub fn read(source: impl Read, name: &str, currency: Option<Currency>) -> Result<Vec<NewItem>, Faults> {

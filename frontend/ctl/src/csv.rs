@@ -18,7 +18,7 @@ impl CsvRow {
     #[must_use]
     pub fn text<'a>(mut self, text: impl Into<Option<&'a str>>) -> Self {
         if let Some(text) = text.into() {
-            items_csv::write_spreadsheet_text(&mut self.0, text);
+            item_files::write_spreadsheet_text(&mut self.0, text);
         }
         self.0.push(b',');
         self

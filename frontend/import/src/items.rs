@@ -4,7 +4,7 @@ use std::collections::HashSet;
 
 use catalog_model::v2;
 use http_api::json::{Item, LocationStock};
-use items_csv::{Entry, StoredItem, loose_key};
+use item_files::{Entry, StoredItem, loose_key};
 
 /// An item as item files know it.
 pub fn stored(item: Item) -> StoredItem {

@@ -1,4 +1,4 @@
-//! What an import of an item file does to a store, without I/O. items-csv reads the file and compares it with the items. This
+//! What an import of an item file does to a store, without I/O. item-files reads the file and compares it with the items. This
 //! package turns that plan into the documents of the API and into words, so that catalogctl and the page do and say the same.
 
 mod items;

@@ -1,7 +1,7 @@
 //! What the user says about an import, as options of a command or parameters of a request.
 
 use catalog_model::Existing;
-use items_csv::{AllLocations, Encoding, Options};
+use item_files::{AllLocations, Encoding, Options};
 use money::Decimal;
 
 /// The parameters of a preview.

@@ -3,7 +3,7 @@
 use std::io::Read;
 
 use http_api::json::{ImportPreview, Item, Location, PreviewChoice, PreviewColumn, PreviewError, PreviewRow};
-use items_csv::{Count, Faults, Outline, Plan, Pricing, Remedy, Sheet, Step, Unreadable, WARNING};
+use item_files::{Count, Faults, Outline, Plan, Pricing, Remedy, Sheet, Step, Unreadable, WARNING};
 use money::Currency;
 use serde::{Deserialize, Serialize};
 

@@ -4,7 +4,7 @@ use catalog_model::Existing;
 use http_api::json::{
     ImportBatch, ImportRow, Location, LocationChange, PreviewRequest, StockBatch, StockRow, UnitsAt, to_vec,
 };
-use items_csv::{Plan, Step};
+use item_files::{Plan, Step};
 use serde::Serialize;
 use serde_json::value::to_raw_value;
 

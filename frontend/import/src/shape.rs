@@ -1,7 +1,7 @@
 //! What kind of file is imported, and the defaults that follow from it.
 
 use catalog_model::Existing;
-use items_csv::Sheet;
+use item_files::Sheet;
 use serde::{Deserialize, Serialize};
 
 /// What kind of file it is.

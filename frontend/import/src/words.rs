@@ -2,7 +2,7 @@
 
 use catalog_model::v2::{Location, NewItem, Profile};
 use http_api::time::rfc3339;
-use items_csv::{Plan, StoredItem, WARNING};
+use item_files::{Plan, StoredItem, WARNING};
 use server_kit::text::shown;
 
 /// How many items are added, updated, and kept as they are.

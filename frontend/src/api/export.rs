@@ -10,7 +10,7 @@ use http_api::{
 };
 use hyper::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use import_plan::stored;
-use items_csv::{Currency, ExportColumns, For};
+use item_files::{Currency, ExportColumns, For};
 
 use super::item_pages::{pages, read_shop, with_origin};
 use crate::{

@@ -2,7 +2,7 @@
 
 use catalog_model::{MAX_NUMBER, MAX_TITLE, MAX_TOPIC};
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
-use items_csv::{For, write_header, write_row};
+use item_files::{For, write_header, write_row};
 use proptest::{collection::btree_map, collection::vec, prelude::*};
 
 use super::*;

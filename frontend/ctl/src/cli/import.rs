@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, ValueEnum, value_parser};
 use import_plan::{Shape, parse_all_locations, parse_decimal, parse_encoding};
-use items_csv::{AllLocations, ColumnChoice, Encoding, Options};
+use item_files::{AllLocations, ColumnChoice, Encoding, Options};
 use money::Decimal;
 use serde::{Deserialize, Serialize};
 

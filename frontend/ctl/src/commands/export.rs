@@ -12,7 +12,7 @@ use std::{
 use cluster_config::file::Replacement;
 use http_api::json::Item;
 use import_plan::stored;
-use items_csv::{ExportColumns, For, Rows};
+use item_files::{ExportColumns, For, Rows};
 use serde::Serialize;
 use tempfile::SpooledTempFile;
 

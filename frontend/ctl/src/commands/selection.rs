@@ -4,7 +4,7 @@ use std::{collections::HashSet, io::Read};
 
 use futures::{StreamExt, stream};
 use http_api::json::Item;
-use items_csv::{Options, Sheet, find_items};
+use item_files::{Options, Sheet, find_items};
 use server_kit::text::shown;
 
 use super::Tools;

@@ -5,7 +5,7 @@ use std::{
     io::Read,
 };
 
-pub use items_csv::{Faults, TOLD};
+pub use item_files::{Faults, TOLD};
 
 use super::rows::{Rows, Unreadable};
 

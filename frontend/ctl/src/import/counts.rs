@@ -13,7 +13,7 @@ use std::{
 use futures::{StreamExt, stream};
 use http_api::json::{Counted, StockBatch};
 use import_plan::{BATCH_ROWS, count_row, stored};
-use items_csv::StoredItem;
+use item_files::StoredItem;
 
 use super::{
     check::Faults,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use http_api::json::{ItemPage, Location, Shop};
 use import_plan::{Keys, Shape, words};
-use items_csv::{Entries, Entry, Options, Plan, Pricing, Rows, Sheet, StoredItem};
+use item_files::{Entries, Entry, Options, Plan, Pricing, Rows, Sheet, StoredItem};
 use money::Currency;
 
 use super::{listing, planned::Planned, preview, source::Source};

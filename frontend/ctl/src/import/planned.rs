@@ -8,7 +8,7 @@ use std::{fs, io, path::PathBuf};
 use cluster_config::layout::edit;
 use http_api::json::{ImportRow, Imported, Location};
 use import_plan::{Shape, row_of};
-use items_csv::{Plan, Step};
+use item_files::{Plan, Step};
 use serde::{Deserialize, Serialize};
 
 use super::{

@@ -4,7 +4,7 @@ use import_plan::{
     row_of,
     words::{addition, changes, quoted, sums},
 };
-use items_csv::{Count, Plan, StoredItem};
+use item_files::{Count, Plan, StoredItem};
 use money::Currency;
 use serde_json::json;
 

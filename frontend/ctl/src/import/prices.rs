@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use items_csv::{Unreadable, WARNING, check_cost_currency};
+use item_files::{Unreadable, WARNING, check_cost_currency};
 
 use super::{check::Checked, listing, plan, rows::Rows, source::Source};
 use crate::{

@@ -6,12 +6,12 @@ use std::{
     io::{self, Read},
 };
 
-pub use items_csv::{Found, Row, Unreadable};
+pub use item_files::{Found, Row, Unreadable};
 use xxhash_rust::xxh3::Xxh3;
 
 /// A reader of rows.
 #[derive(Debug)]
-pub struct Rows<R>(items_csv::Rows<Digested<R>>);
+pub struct Rows<R>(item_files::Rows<Digested<R>>);
 
 impl<R: Read> Rows<R> {
     /// Reads the header.
@@ -19,7 +19,7 @@ impl<R: Read> Rows<R> {
     /// # Errors
     /// When there is no header, or the file is no text.
     pub fn new(source: R) -> Result<Self, Unreadable> {
-        items_csv::Rows::new(Digested { inner: source, digest: Xxh3::new(), bytes: 0 }).map(Self)
+        item_files::Rows::new(Digested { inner: source, digest: Xxh3::new(), bytes: 0 }).map(Self)
     }
 
     /// The next row.

@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use items_csv::WARNING;
+use item_files::WARNING;
 use rustix::fs::{FlockOperation, flock};
 
 use super::{

@@ -13,7 +13,7 @@ use catalog_model::{
     v2::{Action, Command, ItemPatch},
 };
 use catalog_rules::MemoryStore;
-use items_csv::{Currency, Faults, Options, Plan, Pricing, Sheet, StoredItem};
+use item_files::{Currency, Faults, Options, Plan, Pricing, Sheet, StoredItem};
 
 /// A store that sells in euros.
 #[derive(Default)]

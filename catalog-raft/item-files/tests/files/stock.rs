@@ -1,6 +1,6 @@
 //! The columns `held`, `on_hand` and `per_customer`, and the largest numbers.
 
-use items_csv::{ExportColumns, For, Rows, StoredItem};
+use item_files::{ExportColumns, For, Rows, StoredItem};
 
 use crate::{HEADER, is_refused, read};
 

@@ -1,7 +1,7 @@
 //! The tables that people make themselves.
 
 use catalog_model::v2::{Action, NewItem};
-use items_csv::Options;
+use item_files::Options;
 
 use crate::{Shop, gives, says};
 

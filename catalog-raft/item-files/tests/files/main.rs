@@ -4,7 +4,7 @@ mod forms;
 mod fuzz;
 mod stock;
 
-use items_csv::{For, Row, Rows, write_header, write_row};
+use item_files::{For, Row, Rows, write_header, write_row};
 
 const HEADER: &str = "item_number,title,topic,cost,quantity\n";
 

@@ -1,7 +1,7 @@
 //! Generated items in all supported formats are read back unchanged, or refused with a reason.
 
 use fuzzing::fuzz;
-use items_csv::{For, Row, write_header, write_row};
+use item_files::{For, Row, write_header, write_row};
 use proptest::{collection::vec, prelude::*, sample::select};
 
 use crate::{read, row, utf16};

@@ -1,6 +1,6 @@
 //! A small file of each format, with its traps.
 
-use items_csv::{Encoding, Options};
+use item_files::{Encoding, Options};
 
 use crate::{Shop, gives, says};
 

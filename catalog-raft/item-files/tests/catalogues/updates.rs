@@ -1,6 +1,6 @@
 //! Files that change existing items.
 
-use items_csv::Options;
+use item_files::Options;
 
 use crate::{Shop, formats::SHOPIFY, says};
 

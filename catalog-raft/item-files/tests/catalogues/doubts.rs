@@ -1,6 +1,6 @@
 //! The import never guesses about price, stock or visibility: the result is right, or it is a refusal.
 
-use items_csv::Options;
+use item_files::Options;
 use proptest::{
     collection::vec,
     prelude::*,
@@ -37,11 +37,11 @@ fn offered_results(file: &str, options: &Options) -> Vec<Vec<String>> {
     let mut shop = Shop::default();
     let Err(faults) = shop.try_import(file.as_bytes(), options) else { return vec![shop.rows()] };
     assert!(shop.items().is_empty() && options.columns.len() < 9);
-    let follow = |remedy: &items_csv::Remedy| {
+    let follow = |remedy: &item_files::Remedy| {
         let mut options = options.clone();
         options
             .columns
-            .extend(remedy.arguments.chunks(2).map(|pair| pair[1].parse::<items_csv::ColumnChoice>().unwrap()));
+            .extend(remedy.arguments.chunks(2).map(|pair| pair[1].parse::<item_files::ColumnChoice>().unwrap()));
         offered_results(file, &options)
     };
     faults.remedies.iter().flat_map(follow).collect()

@@ -2,7 +2,7 @@
 
 use catalog_model::v2::Profile;
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
-use items_csv::{Currency, ExportColumns, For, Options, Sheet, StoredItem};
+use item_files::{Currency, ExportColumns, For, Options, Sheet, StoredItem};
 use money::Decimal;
 use proptest::{
     collection::{btree_map, vec},
