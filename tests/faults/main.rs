@@ -9,6 +9,7 @@ mod hostile;
 mod network;
 mod office;
 mod overload;
+mod processes;
 mod restore;
 mod seeded;
 mod silent_leader;

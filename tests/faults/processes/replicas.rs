@@ -7,7 +7,7 @@ use cluster_config::Layout;
 use local_cluster::launch::{Cluster, free_addresses};
 use tests::{Operator, Options, TestCluster, eventually, try_eventually};
 
-use crate::{
+use super::{
     STRETCH,
     trial::{Trial, items_csv},
 };
