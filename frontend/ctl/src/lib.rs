@@ -4,6 +4,7 @@
 
 pub mod access;
 pub mod advice;
+pub mod archiver;
 pub mod cli;
 pub mod commands;
 pub mod csv;
@@ -15,5 +16,6 @@ pub mod key;
 pub mod legacy_stock;
 pub mod output;
 pub mod problem;
+mod signals;
 pub mod sse;
 pub mod stock;

@@ -21,10 +21,7 @@ use rustix::process::nice;
 use serde::Serialize;
 use server_kit::text::grouped;
 use snapshot_file::Contents;
-use tokio::{
-    signal::unix::{SignalKind, signal},
-    time::{Instant, sleep},
-};
+use tokio::time::{Instant, sleep};
 
 use self::{
     receive::{Broken, Received, receive},
@@ -36,6 +33,7 @@ use crate::{
     cli::Backup,
     failure::{Exit, Failure},
     output::{Output, bar, note, spinner},
+    signals::interrupted,
 };
 
 /// The greatest `nice` value.
@@ -146,15 +144,6 @@ pub async fn backup(tools: &mut Tools, wanted: &Backup) -> Result<(), Failure> {
         let folder = wanted.target.display();
         Failure::refused(format_args!("the backup is complete, but older ones in {folder} cannot be removed: {error}"))
     })
-}
-
-/// Waits for Ctrl-C or SIGTERM.
-pub(super) async fn interrupted() -> io::Result<()> {
-    let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
-    tokio::select! {
-        _ = interrupt.recv() => Ok(()),
-        _ = terminate.recv() => Ok(()),
-    }
 }
 
 /// Asks one replica after another. Those that are busy with another backup are asked again until `timeout`.

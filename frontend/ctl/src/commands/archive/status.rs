@@ -13,8 +13,8 @@ use serde::Serialize;
 use server_kit::{security::transport, table::table, text::grouped};
 use tokio::time::timeout;
 
-use super::replicas::Link;
 use crate::{
+    archiver::Link,
     failure::Failure,
     output::{Output, spinner},
 };

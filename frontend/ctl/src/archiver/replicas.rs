@@ -123,7 +123,7 @@ impl Replicas {
 
 /// A connection to one replica at a time, which is made when it is needed.
 #[derive(Default)]
-pub(super) struct Link(Option<Connected>);
+pub(crate) struct Link(Option<Connected>);
 
 impl Link {
     /// The replica that it is connected to.
