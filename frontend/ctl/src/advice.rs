@@ -5,7 +5,7 @@ use std::fmt::Display;
 use catalog_model::v2::Cursor;
 use serde_json::Value;
 
-use crate::{cli::Units, commands::waiting::local_time, problem::Problem};
+use crate::{cli::Units, output::local_time, problem::Problem};
 
 /// What is wrong, and the next step.
 pub fn of(problem: &Problem) -> String {

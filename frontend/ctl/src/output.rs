@@ -7,6 +7,7 @@ use std::{
 
 use clap::ValueEnum;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
+use jiff::{Timestamp, tz::TimeZone};
 use serde::Serialize;
 pub use server_kit::output::note;
 use server_kit::text::{shown_json, shown_lines};
@@ -128,4 +129,10 @@ pub fn spinner(what: &str) -> ProgressBar {
 
 fn target() -> ProgressDrawTarget {
     if io::stderr().is_terminal() { ProgressDrawTarget::stderr_with_hz(5) } else { ProgressDrawTarget::hidden() }
+}
+
+/// A time of the store in this machine's zone, in which `--opens-at` is read too.
+pub fn local_time(time: &str) -> String {
+    let local = |time: Timestamp| time.to_zoned_datetime(TimeZone::system()).strftime("%F %T %Z").to_string();
+    time.parse().map_or_else(|_| time.to_owned(), local)
 }

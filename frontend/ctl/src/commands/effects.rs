@@ -9,12 +9,11 @@ use http_api::{
 };
 use jiff::Timestamp;
 
-use super::waiting::local_time;
 use crate::{
     failure::Failure,
     http::{Store, StoreRequest, path_with},
     key::Key,
-    output::{note, warn},
+    output::{local_time, note, warn},
 };
 
 /// The places that wait for an item. Like all counts here it is 0 if it cannot be read: the change does not depend on it.

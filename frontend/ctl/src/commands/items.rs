@@ -15,7 +15,7 @@ use crate::{
     failure::Failure,
     http::{Answer, StoreRequest, path_with},
     key::Key,
-    output::{note, warn},
+    output::{local_time, note, warn},
     stock,
 };
 
@@ -149,7 +149,7 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
         ("limit", item.per_customer.map(|units| format!("{units} for each customer"))),
         ("tracked", (!item.is_tracked()).then(|| "no: it never runs out".to_owned())),
         ("on sale", (!item.is_on_sale()).then(|| "no".to_owned())),
-        ("opens", item.opens_at.as_deref().map(waiting::local_time)),
+        ("opens", item.opens_at.as_deref().map(local_time)),
         ("sku", text(&item.sku)),
         ("barcode", text(&item.barcode)),
         ("product", text(&item.product)),

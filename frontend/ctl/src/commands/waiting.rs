@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use http_api::json::{Hold, HoldState, WaitingList};
-use jiff::{Timestamp, tz::TimeZone};
+use jiff::Timestamp;
 use tokio::time::sleep;
 
 use super::Tools;
@@ -12,7 +12,7 @@ use crate::{
     failure::Failure,
     http::{RequestError, StoreRequest},
     key,
-    output::note,
+    output::{local_time, note},
 };
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -60,12 +60,6 @@ fn print(tools: &mut Tools, list: &WaitingList) -> Result<(), Failure> {
     ];
     let mut rows = rows.into_iter().filter_map(|(name, value)| Some((name, value?)));
     rows.try_for_each(|(name, value)| tools.out.line(format_args!("{name:<10}{value}")))
-}
-
-/// A time of the store in this machine's zone, in which `--opens-at` is read too.
-pub fn local_time(time: &str) -> String {
-    let local = |time: Timestamp| time.to_zoned_datetime(TimeZone::system()).strftime("%F %T %Z").to_string();
-    time.parse().map_or_else(|_| time.to_owned(), local)
 }
 
 /// Replaces the value of `--opens-at` with the exact time. A retry must send the same body, and `+10m` would have moved.
