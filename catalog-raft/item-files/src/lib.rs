@@ -46,6 +46,7 @@ pub use notes::WARNING;
 pub use options::{AllLocations, Options};
 pub use outline::Outline;
 pub use plan::{Count, Plan, Step, find_items, loose_key};
+pub use remarks::escaped;
 pub use rows::{Found, Row, Rows};
 pub use sheet::Sheet;
 pub use values::check_cost_currency;

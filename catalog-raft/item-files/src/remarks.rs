@@ -86,7 +86,7 @@ pub fn shown(text: &str) -> String {
     escaped(&text.chars().take(40).collect::<String>())
 }
 
-/// The same without shortening.
+/// Escapes everything in `text` that could control a terminal.
 pub fn escaped(text: &str) -> String {
     let is_obeyed = |c: char| {
         c.is_control() || matches!(c, '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')

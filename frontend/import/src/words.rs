@@ -2,8 +2,8 @@
 
 use catalog_model::v2::{Location, NewItem, Profile};
 use http_api::time::rfc3339;
+use item_files::escaped;
 use item_files::{Plan, StoredItem, WARNING};
-use server_kit::text::shown;
 
 /// How many items are added, updated, and kept as they are.
 pub fn sums(plan: &Plan<'_>) -> [u64; 3] {
@@ -51,7 +51,7 @@ pub fn why_useless(plan: &Plan<'_>, rows: usize, columns: &str) -> Option<String
 
 /// A text of the user, in quotes and without control characters.
 pub fn quoted(text: &str) -> String {
-    format!("\"{}\"", shown(text))
+    format!("\"{}\"", escaped(text))
 }
 
 fn patched(before: &Profile, row: &NewItem) -> Profile {
