@@ -29,9 +29,6 @@ const MEMBERS_TIMEOUT: Duration = Duration::from_secs(2);
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// The replica whose peer address has the host `host`, or `host` followed by a domain.
-///
-/// # Errors
-/// Unless there is exactly one.
 pub fn find(layout: &Layout, host: &str) -> anyhow::Result<CatalogNode> {
     let is_at_host =
         |node: &&CatalogNode| node.peer.strip_prefix(host).is_some_and(|rest| rest.starts_with(['.', ':']));
@@ -43,9 +40,6 @@ pub fn find(layout: &Layout, host: &str) -> anyhow::Result<CatalogNode> {
 }
 
 /// Returns the layout `config` once it gives `host` an id that its folder may have. `None` if a signal ends the wait.
-///
-/// # Errors
-/// When the layout, the certificates or the folder cannot be used.
 pub async fn wait_for_usable_id(config: &str, host: &str, run_dir: &Path) -> anyhow::Result<Option<Layout>> {
     let waiting = async {
         let mut said = String::new();
@@ -100,9 +94,6 @@ async fn why_unusable(layout: &Layout, host: &str, run_dir: &Path) -> anyhow::Re
 
 /// Makes `node`, which is starting in this process, a voter in place of earlier members at its address. Returns when there are none.
 /// Each step follows from the members alone, so a restart continues.
-///
-/// # Errors
-/// When the certificates cannot be used.
 pub async fn take_place(layout: Layout, node: CatalogNode) -> anyhow::Result<()> {
     let (catalog, mut said) = (client(&layout, &node)?, String::new());
     loop {

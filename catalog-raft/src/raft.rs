@@ -82,9 +82,6 @@ impl Batch {
     }
 
     /// Decodes the commands and the level of their rules.
-    ///
-    /// # Errors
-    /// `InvalidData` when the bytes are damaged, or of a level that this program does not know.
     pub fn decode(&self) -> std::io::Result<(Level, Commands)> {
         let invalid = |what: String| std::io::Error::new(std::io::ErrorKind::InvalidData, what);
         let (first, rest) = self.0.split_first().ok_or_else(|| invalid("an empty batch".to_owned()))?;

@@ -70,9 +70,6 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(6);
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// Runs replica `node` of `layout` with its data below `run_dir` until a signal ends it.
-///
-/// # Errors
-/// Why it cannot serve, and what to do about it.
 pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::Result<()> {
     let data = run_dir.join(&node.name);
     disk::check_writable(&data, &[disk::DATABASE_FOLDER, disk::LOCK, mark::FILE, SNAPSHOTS])?;

@@ -38,9 +38,6 @@ pub enum Rescued {
 
 /// Writes all that the replica's folder `folder` has to `file`, with its whole log applied. That may include orders that were not
 /// committed when the other replicas were lost.
-///
-/// # Errors
-/// The folder is in use or has no data, or `file` exists. The message says what to do.
 pub fn rescue(folder: &Path, file: &Path) -> anyhow::Result<Rescued> {
     let (from, to) = (folder.display(), file.display());
     ensure!(

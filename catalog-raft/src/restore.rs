@@ -58,9 +58,6 @@ pub fn staged_paths(data: &Path) -> [PathBuf; 2] {
 }
 
 /// Checks `backup`, which may be a pipe or `-`, and lays it ready for the next start of replica `node`.
-///
-/// # Errors
-/// The backup is damaged, or the replica has data or does not found the group. The message says what to do.
 pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &Path) -> anyhow::Result<()> {
     let founder = layout.catalogs.iter().min_by_key(|node| node.id).context("the layout has no catalogs")?;
     ensure!(
@@ -174,9 +171,6 @@ fn copy(backup: &mut File, data: &Path) -> io::Result<NamedTempFile> {
 
 /// If a backup lies ready for replica `node`, waits until all others are up and empty, and puts it on the disk. Returns the line for
 /// the audit log then.
-///
-/// # Errors
-/// Another replica has data, the backup was not staged completely, or the disk's.
 pub async fn begin(
     layout: &Layout,
     node: &CatalogNode,

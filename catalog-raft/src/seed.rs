@@ -39,9 +39,6 @@ const PAUSE: Duration = Duration::from_millis(50);
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Checks the items that a new group would start with. This takes longer the more there are.
-///
-/// # Errors
-/// The file, the line, and what is wrong there.
 pub async fn check(layout: &Layout) -> anyhow::Result<()> {
     let layout = layout.clone();
     threads::run_blocking(move || file::first(&layout).map(drop)).await?
@@ -78,9 +75,6 @@ fn part(rows: &[NewItem], from: usize) -> &[NewItem] {
 }
 
 /// Proposes the missing first items whenever this replica leads. Returns only if Raft ends.
-///
-/// # Errors
-/// Raft has ended.
 pub async fn load_once(raft: &Raft, reads: &Reads, proposals: &Proposals, layout: &Layout) -> anyhow::Result<()> {
     let mut server = raft.server_metrics();
     while reads.check_loaded().is_err() {
@@ -124,9 +118,6 @@ pub async fn load_once(raft: &Raft, reads: &Reads, proposals: &Proposals, layout
 }
 
 /// Loads all missing items. Returns whether none is missing now.
-///
-/// # Errors
-/// What is wrong with the file.
 async fn load(state: &State, proposals: &Proposals, layout: &Layout) -> anyhow::Result<bool> {
     // If a snapshot is being installed, another replica leads.
     let Ok(view) = state.view() else { return Ok(false) };

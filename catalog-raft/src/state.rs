@@ -100,9 +100,6 @@ pub struct Installing;
 
 impl State {
     /// Reads the state from disk.
-    ///
-    /// # Errors
-    /// `InvalidData` when a row is damaged, or the rows do not match their stored hash.
     pub fn open(db: Db) -> io::Result<(Self, Applied)> {
         let applied = read_applied(&db)?;
         let catalog = restore(&db, &applied, threads::parallelism())?;

@@ -27,9 +27,6 @@ pub struct WorkFolder {
 
 impl WorkFolder {
     /// Creates `BACKUP.work`.
-    ///
-    /// # Errors
-    /// It exists, or cannot be made.
     pub fn beside(backup: &Path) -> anyhow::Result<Self> {
         let mut name = backup.file_name().map_or_else(OsString::new, OsString::from);
         name.push(".work");
@@ -46,9 +43,6 @@ impl WorkFolder {
     }
 
     /// Writes a snapshot as the backup, durably and readable by its owner alone.
-    ///
-    /// # Errors
-    /// The files'. Also if the backup exists by now.
     pub fn publish(&self, snapshot: &Path) -> io::Result<()> {
         let snapshot = File::open(snapshot)?;
         let next_chunk = || {

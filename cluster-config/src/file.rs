@@ -18,9 +18,6 @@ const ACL: &str = "system.posix_acl_access";
 const MAX_ACL_BYTES: usize = 64 << 10;
 
 /// Replaces the contents of `path`: see [`Replacement`].
-///
-/// # Errors
-/// If the file or its folder cannot be written.
 pub fn replace(path: &Path, contents: impl AsRef<[u8]>, mode_if_new: u32) -> io::Result<()> {
     let mut replacement = Replacement::begin(path, mode_if_new)?;
     replacement.write_all(contents.as_ref())?;
@@ -41,9 +38,6 @@ pub struct Replacement {
 
 impl Replacement {
     /// Starts a replacement. A file that does not exist yet gets `mode_if_new`, less the umask.
-    ///
-    /// # Errors
-    /// If the file's folder cannot be written.
     pub fn begin(path: &Path, mode_if_new: u32) -> io::Result<Self> {
         let old = match fs::metadata(path) {
             Err(error) if error.kind() == ErrorKind::NotFound => None,
@@ -66,9 +60,6 @@ impl Replacement {
     }
 
     /// Puts the new contents in place, and syncs them.
-    ///
-    /// # Errors
-    /// If the file cannot be written.
     pub fn commit(mut self) -> io::Result<()> {
         let Some(mut draft) = self.draft.take() else { return Ok(()) };
         self.file.sync_all()?;
@@ -101,9 +92,6 @@ impl Write for Replacement {
 }
 
 /// The absolute path that `path` finally links to. Unlike with [`fs::canonicalize`], it need not exist.
-///
-/// # Errors
-/// If the links form a loop.
 pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
     let mut path = std::path::absolute(path)?;
     for _ in 0..=MAX_LINKS {
@@ -114,9 +102,6 @@ pub fn follow_links(path: &Path) -> io::Result<PathBuf> {
 }
 
 /// Gives `new` the owner, ACL and mode of the file at `path`, whose metadata is `old`.
-///
-/// # Errors
-/// If this user may not assign them.
 pub fn copy_access(path: &Path, old: &Metadata, new: &File) -> io::Result<()> {
     fchown(new, Some(old.uid()), Some(old.gid()))?;
     let mut acl = vec![0_u8; MAX_ACL_BYTES];

@@ -177,9 +177,6 @@ const BUILT_IN: [&str; 4] = [
 impl Layout {
     /// Loads the layout that `selector` names. A number N means `cluster-config/config_N.toml` below the current
     /// folder, or else the built-in copy. Anything else is a path.
-    ///
-    /// # Errors
-    /// Names the mistake and its place.
     pub fn load(selector: &str) -> Result<Self, Error> {
         let (text, path) = Self::text(selector)?;
         let layout = Self::parse(&text, &path)?;
@@ -187,9 +184,6 @@ impl Layout {
     }
 
     /// The text of the layout that `selector` names, and its path for error messages.
-    ///
-    /// # Errors
-    /// When there is no such layout, or it cannot be read.
     pub fn text(selector: &str) -> Result<(String, PathBuf), Error> {
         let Ok(number) = selector.parse::<usize>() else {
             let text = std::fs::read_to_string(selector).map_err(|error| {
@@ -218,9 +212,6 @@ impl Layout {
     /// The same layout as TOML with other addresses, without TLS, roles and archive.
     /// `addresses` has the client and peer address of each catalog, then
     /// one address per order server and per front end.
-    ///
-    /// # Errors
-    /// When there are too few addresses.
     pub fn moved_to(&self, addresses: &[String]) -> Result<String, Error> {
         RawLayout::moved(self, addresses).map_err(Error::Invalid)
     }
@@ -237,9 +228,6 @@ impl Layout {
     }
 
     /// Parses `text`. `path` appears in errors, and a relative `items` is looked up in its folder.
-    ///
-    /// # Errors
-    /// Names the mistake and what to do.
     pub fn parse(text: &str, path: &Path) -> Result<Self, Error> {
         let invalid = |what: String| Error::Invalid(format!("{}: {what}", path.display()));
         let raw: RawLayout = crate::syntax::parse(text).map_err(|error| invalid(format!("not a layout: {error}")))?;

@@ -3,9 +3,6 @@
 use serde::de::DeserializeOwned;
 
 /// Parses a file that people edit.
-///
-/// # Errors
-/// The parser's message, and the look-alike character on its line if there is one.
 pub fn parse<T: DeserializeOwned>(text: &str) -> Result<T, String> {
     toml::from_str(text).map_err(|error| match error.span().and_then(|span| look_alike(text, span.start)) {
         Some(hint) => format!("{hint}\n{error}"),

@@ -38,9 +38,6 @@ impl Guard {
     }
 
     /// Checks all that needs no name service.
-    ///
-    /// # Errors
-    /// Why it is refused, and what would allow it.
     pub fn target(&self, url: &str) -> Result<Target, String> {
         let not_http = || "url must be an http or https URL, such as https://erp.example/hook".to_owned();
         let url = Url::parse(url).ok().filter(|url| matches!(url.scheme(), "http" | "https")).ok_or_else(not_http)?;
@@ -73,9 +70,6 @@ impl Guard {
     }
 
     /// The addresses to connect to. One that is not allowed refuses them all.
-    ///
-    /// # Errors
-    /// As [`Guard::target`], or the name has no address.
     pub fn addresses(&self, target: &Target, resolve: &dyn Fn(&str) -> Vec<IpAddr>) -> Result<Vec<SocketAddr>, String> {
         let (host, port) = &target.endpoint;
         let found = resolved(host, resolve);

@@ -7,9 +7,6 @@ use std::collections::BTreeMap;
 const ANY: char = '…';
 
 /// Compares line by line. Spaces at the end of lines and empty lines at the end are ignored.
-///
-/// # Errors
-/// The first line of the page that is missing, with the whole output.
 pub fn matches(page: &str, printed: &str) -> Result<(), String> {
     let (expected, got) = (lines(page), lines(printed));
     let mut reached = 0;
@@ -22,9 +19,6 @@ pub fn matches(page: &str, printed: &str) -> Result<(), String> {
 
 /// As [`matches`], for a page that shows the output of one run. Numbers, ids, times and roles may differ, and so may
 /// the width of columns. Hashes that are equal on the page must be equal in the output.
-///
-/// # Errors
-/// As for [`matches`].
 pub fn matches_figures(page: &str, printed: &str) -> Result<(), String> {
     let (mut expected, mut got) = (Vec::new(), Vec::new());
     let loosened = |text: &str, hashes: &mut Vec<String>| {

@@ -29,9 +29,6 @@ impl fmt::Display for Example {
 impl Page {
     /// Reads the blocks ` ```console `. A command begins with `$ ` and continues on the next line after a `\`. Its
     /// output follows.
-    ///
-    /// # Errors
-    /// When a command would not be run: it is in another kind of block, or the block does not begin with a command.
     pub fn parse(name: &str, text: &str) -> Result<Self, String> {
         let mut examples: Vec<Example> = Vec::new();
         let mut block: Option<&str> = None;

@@ -66,9 +66,6 @@ impl TestArchive {
     }
 
     /// Starts the archiver as the node `archiver`.
-    ///
-    /// # Errors
-    /// When it cannot be started.
     pub fn start(&self, cluster: &TestCluster) -> anyhow::Result<()> {
         let link = cluster.data("bin/catalogctl");
         if !link.exists() {
@@ -90,9 +87,6 @@ impl TestArchive {
     }
 
     /// Runs `--recover` with the key and these arguments. Returns the backup and what was printed.
-    ///
-    /// # Errors
-    /// What was printed, if it fails.
     pub async fn recover(&self, arguments: &[&str]) -> anyhow::Result<(PathBuf, String)> {
         let file = self.folder.path().join(format!("{}.backup", uuid::Uuid::new_v4()));
         let mut command = self.command("catalog-raft");
@@ -110,9 +104,6 @@ impl TestArchive {
     }
 
     /// What `catalogctl backup --check` says of a backup.
-    ///
-    /// # Errors
-    /// When it is damaged.
     pub async fn check(&self, backup: &Path) -> anyhow::Result<Value> {
         let output = self.command("catalogctl").args(["-o", "json", "backup", "--check"]).arg(backup).output().await?;
         serde_json::from_slice(&output.stdout).with_context(|| String::from_utf8_lossy(&output.stderr).into_owned())
@@ -127,18 +118,12 @@ impl Default for TestArchive {
 
 impl TestCluster {
     /// Up to which revision `node` has been told that the store can be recovered.
-    ///
-    /// # Errors
-    /// When it does not respond.
     pub async fn archived(&self, node: &str) -> anyhow::Result<u64> {
         let answer = Client::without_pool().try_send(Request::get(format!("{}/v1/status", self.url(node)))).await?;
         Ok(answer.json()["archive"]["revision"].as_u64().unwrap_or(0))
     }
 
     /// Waits until the archive has all that the leader has applied now, and returns that revision.
-    ///
-    /// # Errors
-    /// When that takes too long.
     pub async fn wait_archived(&self) -> anyhow::Result<u64> {
         let leader = self.leader().await;
         let revision = self.try_status(&leader).await?.applied;

@@ -124,9 +124,6 @@ impl Client {
     }
 
     /// Sends a request once.
-    ///
-    /// # Errors
-    /// When there is no complete answer.
     pub async fn try_send(&self, request: Request) -> anyhow::Result<Answer> {
         let what = format!("{} {}", request.method, request.url);
         let mut out = self.request(request.method, &request.url);

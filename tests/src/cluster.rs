@@ -178,18 +178,12 @@ impl TestCluster {
     }
 
     /// Starts a node on its own data unless it runs. Does not wait for it. Returns whether it was started.
-    ///
-    /// # Errors
-    /// When it cannot be started.
     pub fn start_node(&self, node: &str) -> anyhow::Result<bool> {
         let overrides = self.overrides.lock().unwrap_or_else(PoisonError::into_inner).get(node).cloned();
         self.cluster.start_with(node, &overrides.unwrap_or_default())
     }
 
     /// Starts all nodes that do not run, and waits until all serve.
-    ///
-    /// # Errors
-    /// When a node ends or does not serve in time.
     pub async fn start_all(&self) -> anyhow::Result<()> {
         for node in self.cluster.nodes() {
             self.start_node(&node)?;
@@ -198,9 +192,6 @@ impl TestCluster {
     }
 
     /// Waits until all of `nodes` serve. If a catalog is among them, a majority must also agree on a leader.
-    ///
-    /// # Errors
-    /// When a node ends or does not serve in time.
     pub async fn wait_serving<S: AsRef<str>>(&self, nodes: &[S]) -> anyhow::Result<()> {
         for node in nodes {
             let node = node.as_ref();
@@ -220,9 +211,6 @@ impl TestCluster {
     }
 
     /// Whether `node` answers `/readyz` with 200.
-    ///
-    /// # Errors
-    /// Why it is not ready.
     pub async fn ready(&self, node: &str) -> anyhow::Result<()> {
         let asked = self.http.try_send(Request::get(format!("{}/readyz", self.url(node))));
         let answer = tokio::time::timeout(STATE_TIMEOUT, asked).await.context("no answer in time")??;
@@ -352,9 +340,6 @@ impl Drop for TestCluster {
 }
 
 /// The folder of the servers' programs: `CATALOG_STORE_BIN`, which `make test` sets, or cargo's folder of programs.
-///
-/// # Errors
-/// When a program is missing.
 pub fn binaries() -> anyhow::Result<PathBuf> {
     let folder = match std::env::var_os("CATALOG_STORE_BIN") {
         Some(folder) => folder.into(),

@@ -56,9 +56,6 @@ pub struct Layer {
 
 impl Layer {
     /// A layer for the files below `root`. Its own files are in `journal`, on the same file system.
-    ///
-    /// # Errors
-    /// When its own files cannot be created.
     pub fn new(root: PathBuf, journal: PathBuf) -> anyhow::Result<Self> {
         std::fs::create_dir_all(&journal)?;
         let control = Control::create(&journal.join("control"))?;
@@ -66,9 +63,6 @@ impl Layer {
     }
 
     /// The layer with which this process was started: see [`Layer::environment`].
-    ///
-    /// # Errors
-    /// When there is none.
     pub fn of_this_process() -> anyhow::Result<Self> {
         let place = |name| std::env::var_os(name).map(PathBuf::from).context("started without the disk layer");
         let (root, journal) = (place("DISK_ROOT")?, place("DISK_JOURNAL")?);
@@ -87,9 +81,6 @@ impl Layer {
     }
 
     /// Current length of the journal.
-    ///
-    /// # Errors
-    /// When the journal cannot be read.
     pub fn journal_end(&self) -> std::io::Result<u64> {
         match std::fs::metadata(self.journal.join(journal::FILE)) {
             Ok(found) => Ok(found.len()),
@@ -100,9 +91,6 @@ impl Layer {
 
     /// Simulates a loss of power for the folder `part` of the root while this process goes on. No file there may be
     /// open. What was done there after position `since` of the journal is lost as by [`lose`].
-    ///
-    /// # Errors
-    /// When a file cannot be rewritten, or the journal is damaged.
     pub fn lose_part(&self, part: &Path, since: u64, seed: u64) -> std::io::Result<Loss> {
         power::lose_part(part, &self.journal, since, seed)
     }
@@ -121,9 +109,6 @@ impl Layer {
 
 impl Disk {
     /// Compiles the layer. Each server uses it from its next start on.
-    ///
-    /// # Errors
-    /// When there is no C compiler, or the folder cannot be written.
     pub fn prepare(cluster: &TestCluster) -> anyhow::Result<Self> {
         let run_dir = cluster.cluster.run_dir.canonicalize()?;
         let object = compile(&run_dir)?;
@@ -200,33 +185,21 @@ impl Disk {
 
     /// Flips a bit on the disk of the stopped `node`, and returns a description. Keeps the correct disk for
     /// [`Disk::repair`].
-    ///
-    /// # Errors
-    /// Errors of the file system.
     pub fn damage(&self, node: &str, seed: u64) -> anyhow::Result<String> {
         damage::damage(self.layer(node), seed).with_context(|| format!("the damage of {node}"))
     }
 
     /// Restores the disk of the stopped `node` to its state before [`Disk::damage`].
-    ///
-    /// # Errors
-    /// Errors of the file system.
     pub fn repair(&self, node: &str) -> anyhow::Result<()> {
         damage::repair(self.layer(node)).with_context(|| format!("the repair of {node}"))
     }
 
     /// Copies the disk of the stopped `node` for [`Disk::put_copy`].
-    ///
-    /// # Errors
-    /// Errors of the file system.
     pub fn copy(&self, node: &str) -> anyhow::Result<()> {
         damage::copy_disk(self.layer(node)).with_context(|| format!("the copy of {node}"))
     }
 
     /// Replaces the disk of the stopped `node` by its older copy until [`Disk::repair`].
-    ///
-    /// # Errors
-    /// Errors of the file system.
     pub fn put_copy(&self, node: &str) -> anyhow::Result<()> {
         damage::put_copy(self.layer(node)).with_context(|| format!("the older disk of {node}"))
     }
@@ -243,9 +216,6 @@ impl Disk {
 
     /// Simulates a loss of power at `node`: kills it if it runs, and rewrites its folder to what a disk could hold. The
     /// caller starts it again.
-    ///
-    /// # Errors
-    /// When it cannot be killed or its folder cannot be rewritten.
     pub fn lose_power(&self, node: &str, seed: u64) -> anyhow::Result<Loss> {
         if self.cluster.process(node).is_some() {
             self.cluster.kill(node)?;
@@ -257,9 +227,6 @@ impl Disk {
     }
 
     /// Simulates a loss of power at several replicas at the same time.
-    ///
-    /// # Errors
-    /// As for [`Disk::lose_power`].
     pub fn lose_power_at_once(&self, nodes: &[String], seed: u64) -> anyhow::Result<Vec<Loss>> {
         std::thread::scope(|scope| {
             let kills: Vec<_> = nodes.iter().map(|node| scope.spawn(|| self.cluster.kill(node))).collect();
@@ -271,9 +238,6 @@ impl Disk {
 }
 
 /// Compiles the layer into `folder`.
-///
-/// # Errors
-/// When there is no C compiler.
 pub fn compile(folder: &Path) -> anyhow::Result<PathBuf> {
     for (name, text) in SOURCES {
         std::fs::write(folder.join(name), text)?;

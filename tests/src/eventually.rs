@@ -11,9 +11,6 @@ pub const TIMEOUT: Duration = Duration::from_secs(30);
 const POLL: Duration = Duration::from_millis(20);
 
 /// Calls `look` until it returns `Ok`, and returns that.
-///
-/// # Errors
-/// When `timeout` is over. The error names `what` and the last failure.
 pub async fn try_eventually<T, E, F, Fut>(what: &str, timeout: Duration, mut look: F) -> anyhow::Result<T>
 where
     E: std::fmt::Display,

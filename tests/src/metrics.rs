@@ -21,9 +21,6 @@ pub struct Metrics(pub BTreeMap<String, Metric>);
 
 impl Metrics {
     /// Parses a page in OpenMetrics format.
-    ///
-    /// # Errors
-    /// When a line violates the format.
     pub fn parse(text: &str) -> anyhow::Result<Self> {
         let body = text.strip_suffix("# EOF\n").context("the page does not end with # EOF")?;
         let mut metrics = BTreeMap::new();

@@ -112,9 +112,6 @@ pub struct Net {
 
 impl Net {
     /// Starts a proxy before each of `ports`. Must be called within a tokio runtime.
-    ///
-    /// # Errors
-    /// When an address is taken.
     pub async fn start(ports: Vec<ProxiedPort>) -> std::io::Result<Self> {
         let rules = watch::Sender::new(Rules::default());
         let carried = Arc::new(AtomicU64::new(0));

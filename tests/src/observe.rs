@@ -84,17 +84,11 @@ pub struct Ledgers {
 }
 
 /// The stock of all items, from the server at `url`.
-///
-/// # Errors
-/// When the list cannot be read.
 pub async fn stock(client: &Client, url: &str) -> anyhow::Result<BTreeMap<Item, i64>> {
     Ok(items(client, url).await?.into_iter().map(|(item, (stock, _))| (item, stock)).collect())
 }
 
 /// Stock and cost of all items, from the server at `url`.
-///
-/// # Errors
-/// When the list cannot be read.
 pub async fn items(client: &Client, url: &str) -> anyhow::Result<BTreeMap<Item, (i64, u64)>> {
     let answer = client.try_send(Request::get(format!("{url}/list"))).await?;
     ensure!(answer.status == 200, "{url}/list: {answer:?}");
@@ -102,18 +96,12 @@ pub async fn items(client: &Client, url: &str) -> anyhow::Result<BTreeMap<Item, 
 }
 
 /// Stock and cost of all items in the body of a list.
-///
-/// # Errors
-/// When the body is not a list.
 pub fn parse_items(list: &[u8]) -> anyhow::Result<BTreeMap<Item, (i64, u64)>> {
     let items: Vec<Listed> = serde_json::from_slice(list).context("a list in another format")?;
     Ok(items.into_iter().map(|item| (item.item_number, (item.quantity, item.cost))).collect())
 }
 
 /// The topics and their items, from the server at `url`.
-///
-/// # Errors
-/// When the list cannot be read.
 pub async fn topics(client: &Client, url: &str) -> anyhow::Result<Vec<(String, Vec<Item>)>> {
     let answer = client.try_send(Request::get(format!("{url}/list"))).await?;
     ensure!(answer.status == 200, "{url}/list: {answer:?}");
@@ -126,9 +114,6 @@ pub async fn topics(client: &Client, url: &str) -> anyhow::Result<Vec<(String, V
 }
 
 /// Waits until all replicas have applied the same entries, and reads everything. Nothing may write meanwhile.
-///
-/// # Errors
-/// When something cannot be read.
 pub async fn observe(cluster: &TestCluster, before: &BTreeMap<Item, (i64, u64)>) -> anyhow::Result<Final> {
     let client = Client::new();
     cluster.try_equal_hashes().await?;
@@ -172,9 +157,6 @@ pub fn first_page() -> String {
 
 impl Ledgers {
     /// Adds the orders of a page. Returns the path of the next page.
-    ///
-    /// # Errors
-    /// When the body is not a page.
     pub fn add_page(&mut self, page: &[u8]) -> anyhow::Result<Option<String>> {
         let Page { orders, next } = serde_json::from_slice(page).context("a page in another format")?;
         for PagedOrder { id, revision, lines, customer, returned } in orders {
@@ -203,9 +185,6 @@ impl Ledgers {
 }
 
 /// What one replica has, read from its own state through its peer port. `items` are its stocks and costs.
-///
-/// # Errors
-/// When it cannot be read.
 pub async fn replica(
     layout: &Layout,
     node: &CatalogNode,

@@ -43,9 +43,6 @@ impl TestCluster {
     }
 
     /// Restarts the catalogs one after the other with this release, and finishes the upgrade.
-    ///
-    /// # Errors
-    /// When a replica does not serve again, or the level does not rise.
     pub async fn finish_upgrade(&self) -> anyhow::Result<()> {
         for node in self.catalogs() {
             self.set_earlier(&node, false);
@@ -57,9 +54,6 @@ impl TestCluster {
     }
 
     /// Finishes an upgrade after which all replicas run this release.
-    ///
-    /// # Errors
-    /// When the level does not rise.
     pub async fn raise_level(&self) -> anyhow::Result<()> {
         let catalog = direct_client(&self.cluster.layout);
         let finished = try_eventually("the upgrade is finished", FINISHED_WITHIN, || async {

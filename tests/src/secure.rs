@@ -53,9 +53,6 @@ impl SecurePort {
     }
 
     /// Shakes hands as a client without a certificate does.
-    ///
-    /// # Errors
-    /// If the cluster's present authorities do not vouch for the server.
     pub async fn greet(&self, socket: TcpStream) -> io::Result<Stream> {
         let mut roots = RootCertStore::empty();
         roots.add_parsable_certificates(CertificateDer::pem_slice_iter(&std::fs::read(&self.authorities)?).flatten());

@@ -101,18 +101,12 @@ pub fn topics(items: impl Iterator<Item = Item>) -> Vec<(String, Vec<Item>)> {
 
 impl Trial {
     /// Starts `clients` on a cluster that was started with [`ITEMS`]. `seed` decides their choices.
-    ///
-    /// # Errors
-    /// When the store cannot be read before the first write.
     pub async fn begin(cluster: TestCluster, seed: u64, clients: u64) -> anyhow::Result<Self> {
         Self::begin_with(cluster, seed, clients, false, None).await
     }
 
     /// As [`Trial::begin`]. `fronts_may_end` says whether front ends may be killed, and `selling` how much is held of
     /// [`HELD`], which the cluster must have then.
-    ///
-    /// # Errors
-    /// When the store cannot be read before the first write.
     pub async fn begin_with(
         cluster: TestCluster,
         seed: u64,
@@ -196,9 +190,6 @@ impl Trial {
     }
 
     /// Ends the load and checks its history. All servers must be up.
-    ///
-    /// # Errors
-    /// When the cluster cannot be read.
     pub async fn judge(mut self) -> anyhow::Result<(TestCluster, History, Report)> {
         let unexpected = match &mut self.office {
             Some(office) => office.stop().await,
@@ -241,9 +232,6 @@ impl Trial {
 }
 
 /// Reads the state of the cluster and checks the history against it.
-///
-/// # Errors
-/// When the cluster cannot be read.
 pub async fn judge(
     cluster: &TestCluster,
     before: &BTreeMap<Item, (i64, u64)>,

@@ -22,9 +22,6 @@ impl fmt::Debug for Recipients {
 
 impl Recipients {
     /// Reads keys such as `age-keygen` prints them, with or without `-pq`.
-    ///
-    /// # Errors
-    /// Names the key that is none. Also if the two kinds are mixed.
     #[expect(deprecated, reason = "X25519 is not post-quantum, but it is what age-keygen makes by default")]
     pub fn parse(keys: &[String]) -> anyhow::Result<Self> {
         let mut all = Self::default();
@@ -45,9 +42,6 @@ impl Recipients {
     }
 
     /// Sends to `output` what `write` writes, encrypted.
-    ///
-    /// # Errors
-    /// Those of `write` and of `output`.
     pub fn encrypt(
         &self,
         output: &mut dyn Write,
@@ -75,9 +69,6 @@ impl fmt::Debug for Identities {
 
 impl Identities {
     /// Reads files such as `age-keygen` writes them.
-    ///
-    /// # Errors
-    /// Names the file that has no key.
     pub fn load(files: &[PathBuf]) -> anyhow::Result<Self> {
         let mut all = Vec::new();
         for file in files {

@@ -37,9 +37,6 @@ pub struct Span {
 
 impl History {
     /// All histories, with their bases and without segments.
-    ///
-    /// # Errors
-    /// The store's.
     pub async fn all(store: &Store) -> anyhow::Result<Vec<Self>> {
         let mut all = Vec::new();
         for id in store.folders().await?.iter().filter_map(|name| name.parse().ok()) {
@@ -50,9 +47,6 @@ impl History {
     }
 
     /// One history, with its bases and without segments.
-    ///
-    /// # Errors
-    /// The store's.
     pub async fn with_bases(store: &Store, id: HistoryId) -> anyhow::Result<Self> {
         let mut history = Self { id, bases: Vec::new(), segments: Vec::new(), bytes: 0 };
         for object in store.list(&id.bases(), "", None).await? {
@@ -65,9 +59,6 @@ impl History {
     }
 
     /// Adds the segments that end after `after`, and at `upto` at the latest. A month of them takes minutes to list.
-    ///
-    /// # Errors
-    /// The store's.
     pub async fn list_segments(
         &mut self,
         store: &Store,

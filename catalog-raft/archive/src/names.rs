@@ -140,9 +140,6 @@ pub fn format_time(time_ms: u64) -> String {
 }
 
 /// The reverse of [`format_time`], with any offset.
-///
-/// # Errors
-/// It is no such time.
 pub fn parse_time(text: &str) -> anyhow::Result<u64> {
     u64::try_from(text.parse::<Timestamp>()?.as_millisecond()).context("it is before 1970")
 }

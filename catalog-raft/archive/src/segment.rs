@@ -45,9 +45,6 @@ impl Segment {
     }
 
     /// The name and the content of its object.
-    ///
-    /// # Errors
-    /// Memory is short.
     pub fn pack(&self, recipients: &Recipients) -> io::Result<(SegmentName, Vec<u8>)> {
         let mut object = Vec::new();
         recipients.encrypt(&mut object, |output| {

@@ -32,9 +32,6 @@ enum Backend {
 
 impl Store {
     /// The store at `url`. A bucket's endpoint and credentials come from the environment. This sends no request.
-    ///
-    /// # Errors
-    /// Says which setting is missing or wrong.
     pub fn open(url: &ArchiveUrl) -> anyhow::Result<Self> {
         let backend = match url {
             ArchiveUrl::Folder(path) => Backend::Folder(Folder::new(path)),
@@ -44,9 +41,6 @@ impl Store {
     }
 
     /// Makes a folder ready for writing: creates it, and removes the drafts that killed archivers left. A bucket must exist.
-    ///
-    /// # Errors
-    /// The folder's.
     pub async fn prepare(&self) -> anyhow::Result<()> {
         match &self.backend {
             Backend::Folder(folder) => folder.prepare().await.with_context(|| format!("{self} cannot be written")),
@@ -55,9 +49,6 @@ impl Store {
     }
 
     /// The names of the folders at the top.
-    ///
-    /// # Errors
-    /// The store's, also if it does not exist.
     pub async fn folders(&self) -> anyhow::Result<Vec<String>> {
         let listed = match &self.backend {
             Backend::Folder(folder) => folder.folders().await,
@@ -67,9 +58,6 @@ impl Store {
     }
 
     /// The objects below `folder` whose keys sort after `after` and before `before`, in that order.
-    ///
-    /// # Errors
-    /// The store's.
     pub async fn list(&self, folder: &str, after: &str, before: Option<&str>) -> anyhow::Result<Vec<Object>> {
         let listed = match &self.backend {
             Backend::Folder(root) => root.list(folder, after, before).await,
@@ -79,9 +67,6 @@ impl Store {
     }
 
     /// Writes an object to `output`.
-    ///
-    /// # Errors
-    /// The store's, or that of `output`.
     pub async fn read(&self, key: &str, output: &mut (impl Write + Send)) -> anyhow::Result<()> {
         let read = match &self.backend {
             Backend::Folder(folder) => folder.read(key, output),
@@ -91,9 +76,6 @@ impl Store {
     }
 
     /// Creates an object durably. If it exists, it stays as it is, which is no error.
-    ///
-    /// # Errors
-    /// The store's.
     pub async fn create(&self, key: &str, content: Bytes) -> anyhow::Result<()> {
         let created = match &self.backend {
             Backend::Folder(folder) => folder.create(key, content).await,
@@ -103,9 +85,6 @@ impl Store {
     }
 
     /// As [`Store::create`], for an object that is too large for memory.
-    ///
-    /// # Errors
-    /// The store's.
     pub async fn upload(&self, key: &str) -> anyhow::Result<Upload<'_>> {
         let parts = match &self.backend {
             Backend::Folder(folder) => folder.draft(key).await.map(Parts::Folder),
@@ -115,9 +94,6 @@ impl Store {
     }
 
     /// Deletes an object, if it exists.
-    ///
-    /// # Errors
-    /// The store's.
     pub async fn delete(&self, key: &str) -> anyhow::Result<()> {
         let deleted = match &self.backend {
             Backend::Folder(folder) => folder.delete(key).await,
@@ -151,9 +127,6 @@ impl Upload<'_> {
     pub const PART_BYTES: usize = 8 << 20;
 
     /// Appends a part.
-    ///
-    /// # Errors
-    /// The store's.
     pub async fn write(&mut self, part: Bytes) -> anyhow::Result<()> {
         let written = match &mut self.parts {
             Parts::Folder(draft) => draft.write(part).await,
@@ -163,9 +136,6 @@ impl Upload<'_> {
     }
 
     /// Creates the object.
-    ///
-    /// # Errors
-    /// The store's.
     pub async fn finish(self) -> anyhow::Result<()> {
         let finished = match self.parts {
             Parts::Folder(draft) => draft.finish().await,

@@ -27,9 +27,6 @@ impl Placed {
 
     /// The result for a command that was made before the store was reset or restored. Its revision means nothing there, and that is
     /// no fault of the client: a retry gets a new one.
-    ///
-    /// # Errors
-    /// If it [is untimely](Self::is_untimely).
     pub fn after_reset(self) -> Decided {
         if self.is_untimely() {
             Err(NotPlaced::Unavailable("the store was just reset or restored".to_owned()))

@@ -14,9 +14,6 @@ use crate::{
 };
 
 /// `parameter` looks up a query parameter.
-///
-/// # Errors
-/// 400 if the query is invalid.
 pub fn parse_query<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Result<JournalQuery, Problem> {
     let after = parse_after(parameter("after"), |text| text.parse().ok())?;
     let mut query = JournalQuery::new(after, parse_limit(parameter("limit"))?, is_newest_first(parameter("order"))?);

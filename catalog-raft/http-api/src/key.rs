@@ -31,9 +31,6 @@ impl Key {
     }
 
     /// The key that the header gives, or a new one without a header.
-    ///
-    /// # Errors
-    /// When the header's text cannot be a key.
     pub fn of_header(header: Option<&[u8]>) -> Result<Self, InvalidKey> {
         let Some(header) = header else { return Ok(Self::made()) };
         let text = std::str::from_utf8(header).map_err(|_| InvalidKey)?;
@@ -42,9 +39,6 @@ impl Key {
 }
 
 /// The id in a path, as it was sent: that of a hold or an order, or the `Idempotency-Key` that it was made under.
-///
-/// # Errors
-/// 400 when it can be neither.
 pub fn parse_id(segment: &str) -> Result<CommandId, Problem> {
     let key = path::decode(segment).and_then(|key| CommandId::from_key(&key).ok());
     key.ok_or_else(|| {

@@ -11,9 +11,6 @@ pub(crate) fn invalid(detail: impl Into<String>) -> Problem {
 }
 
 /// Checks the code of a location.
-///
-/// # Errors
-/// A sentence that says what a code is.
 pub fn parse_code(text: &str) -> Result<LocationCode, String> {
     is_location_code(text).then(|| text.into()).ok_or_else(|| {
         format!("the code of a location has 1 to {MAX_LOCATION_CODE} small letters, digits, - and _, such as berlin-2")

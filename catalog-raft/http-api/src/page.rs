@@ -114,9 +114,6 @@ pub(crate) fn digits(text: &str) -> Option<u64> {
 }
 
 /// Parses the item number in a path.
-///
-/// # Errors
-/// 400 unless it is an integer from 1 to [`MAX_NUMBER`].
 pub fn parse_number(text: &str) -> Result<ItemNumber, Problem> {
     digits(text)
         .filter(|number| (1..=MAX_NUMBER).contains(number))

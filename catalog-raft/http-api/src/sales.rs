@@ -30,9 +30,6 @@ pub struct SalesRequest {
 
 impl SalesRequest {
     /// `parameter` looks up a query parameter.
-    ///
-    /// # Errors
-    /// 400 if the query is invalid.
     pub fn parse<'a>(parameter: impl Fn(&str) -> Option<&'a str>, now: Timestamp) -> Result<Self, Problem> {
         let Period { from, to, zone } = Period::parse(parameter("from"), parameter("to"), parameter("zone"))?;
         let day_of = |time| zone.to_datetime(time).date();

@@ -27,9 +27,6 @@ pub struct Period {
 
 impl Period {
     /// Each bound is a time, or a date whose whole day belongs to the period.
-    ///
-    /// # Errors
-    /// 400 if a value is invalid, or the period is empty.
     pub fn parse(from: Option<&str>, to: Option<&str>, zone: Option<&str>) -> Result<Self, Problem> {
         let zone = zone.map_or(Ok(TimeZone::UTC), parse_zone)?;
         let from = from.map(|text| parse_bound("from", text, |day| start_of(day, &zone))).transpose()?;
@@ -42,9 +39,6 @@ impl Period {
 }
 
 /// Looks up a zone by its IANA name.
-///
-/// # Errors
-/// 400 if it is unknown.
 pub fn parse_zone(name: &str) -> Result<TimeZone, Problem> {
     let zone = TimeZone::get(name).ok().filter(|zone| !zone.is_unknown());
     zone.ok_or_else(|| bad_request("zone must be the IANA name of a time zone, such as Europe/Berlin or UTC"))

@@ -123,9 +123,6 @@ struct Reader<'a> {
 
 impl Sheet {
     /// Reads all items.
-    ///
-    /// # Errors
-    /// The rows that are wrong.
     pub fn entries(self, pricing: Pricing) -> Result<Entries, Faults> {
         use Field::*;
         let (mapping, header) = (&self.mapping, self.header.0);
@@ -168,9 +165,6 @@ impl Sheet {
     }
 
     /// Reads only what identifies each item, for [`find_items`](crate::find_items).
-    ///
-    /// # Errors
-    /// The rows whose keys are wrong.
     pub fn keys(self) -> Result<Vec<Entry>, Faults> {
         let variants = self.variants(&mut Notes::default())?;
         let mut reader = self.reader(Pricing::FormOnly, Separators::default(), Notes::default(), &variants);

@@ -48,9 +48,6 @@ struct Miss {
 }
 
 /// Reads up to the header.
-///
-/// # Errors
-/// If there is none.
 pub fn find<R: Read>(split: &mut Split<R>) -> Result<Header, Unreadable> {
     let expected = format!("the header is {}", COLUMNS.join(","));
     // The line with the most known columns.

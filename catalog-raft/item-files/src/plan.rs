@@ -62,9 +62,6 @@ pub struct Plan<'a> {
 
 impl<'a> Plan<'a> {
     /// `store` must have at least the items that share a number, a source id or the [`loose_key`] of a SKU with an entry.
-    ///
-    /// # Errors
-    /// The rows that conflict with the store.
     pub fn new(file: Entries, store: &'a [StoredItem], existing: Existing, sets_stock: bool) -> Result<Self, Faults> {
         let index = keys::Index::of(store);
         let (mut plan, mut notes) = (Self::default(), Notes::default());

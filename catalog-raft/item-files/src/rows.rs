@@ -52,9 +52,6 @@ pub struct Rows<R> {
 
 impl<R: Read> Rows<R> {
     /// Reads up to the header.
-    ///
-    /// # Errors
-    /// If there is no header, or the file is not text.
     pub fn new(source: R) -> Result<Self, Unreadable> {
         let mut split = Split::new(source)?;
         let header = header::find(&mut split)?;
@@ -63,9 +60,6 @@ impl<R: Read> Rows<R> {
     }
 
     /// The next row. Skips empty ones.
-    ///
-    /// # Errors
-    /// If the rest of the file cannot be read.
     pub fn read(&mut self) -> Option<Result<Found, Unreadable>> {
         let separator = self.header.separator;
         loop {

@@ -30,17 +30,11 @@ pub struct Sheet {
 
 impl Sheet {
     /// Reads a whole file.
-    ///
-    /// # Errors
-    /// If it is no table, or a column is missing or ambiguous.
     pub fn open(source: impl Read, options: &Options) -> Result<Self, Faults> {
         Self::open_outlined(source, options, &mut Outline::default())
     }
 
     /// As [`Sheet::open`], and fills in `outline` as far as it gets.
-    ///
-    /// # Errors
-    /// As [`Sheet::open`].
     pub fn open_outlined(source: impl Read, options: &Options, outline: &mut Outline) -> Result<Self, Faults> {
         let chosen: Vec<_> = options.columns.iter().filter(|choice| !choice.column.is_empty()).collect();
         let named: Vec<_> =

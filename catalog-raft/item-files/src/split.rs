@@ -27,9 +27,6 @@ pub struct Split<R> {
 
 impl<R: Read> Split<R> {
     /// Starts to read `source`.
-    ///
-    /// # Errors
-    /// If it is not text.
     pub fn new(source: R) -> Result<Self, Unreadable> {
         let text = Text::new(source).map_err(|why| Unreadable { line: 1, why })?;
         Ok(Self { text, line: 1, was_cr: false, row_end: b"\n", max_row: MAX_ROW })
@@ -41,9 +38,6 @@ impl<R: Read> Split<R> {
     }
 
     /// Reads a line without its end, whatever it contains. `None` after the last line.
-    ///
-    /// # Errors
-    /// If it cannot be read or is longer than a row may be.
     pub fn line(&mut self) -> Result<Option<(u64, Vec<u8>)>, Unreadable> {
         let mut line = Vec::new();
         let (number, has_ended) = self.walk(|byte| {
@@ -57,9 +51,6 @@ impl<R: Read> Split<R> {
     }
 
     /// Reads a row and returns the line where it starts. `None` after the last row.
-    ///
-    /// # Errors
-    /// If it cannot be read, its quotes do not match, or it is too long.
     pub fn row(&mut self, record: &mut Record, separator: u8) -> Result<Option<u64>, Unreadable> {
         record.clear();
         let (line, has_ended) = self.walk(|byte| record.push(byte, separator))?;

@@ -42,9 +42,6 @@ impl<R> fmt::Debug for Text<R> {
 
 impl<R: Read> Text<R> {
     /// Detects the type of the file.
-    ///
-    /// # Errors
-    /// If it cannot be read or is not text.
     pub fn new(source: R) -> Result<Self, String> {
         let mut text = Self {
             source,
@@ -73,9 +70,6 @@ impl<R: Read> Text<R> {
     }
 
     /// The next bytes, as many as are available; empty at the end.
-    ///
-    /// # Errors
-    /// If the file cannot be read any further.
     pub fn fill(&mut self) -> Result<&[u8], String> {
         if self.decoder.is_some() {
             self.decode()?;

@@ -57,9 +57,6 @@ fn is_of_word(c: char) -> bool {
 }
 
 /// Checks the length of a search.
-///
-/// # Errors
-/// What is wrong, in one sentence.
 pub fn check_query(q: &str) -> Result<(), String> {
     if q.len() > MAX_QUERY {
         return Err(format!("q is longer than {MAX_QUERY} bytes: search for fewer words"));

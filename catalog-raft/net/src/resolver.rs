@@ -25,9 +25,6 @@ static SYSTEM: Resolver = Resolver::new(|host| Ok((host, 0).to_socket_addrs()?.c
 
 /// The addresses of `host:port`. Waits for the name service only if this process has never resolved the host; a lookup goes on when
 /// its caller gives up.
-///
-/// # Errors
-/// It is no `host:port`, or the host has never been resolved and cannot be now.
 pub async fn resolve(address: &str) -> io::Result<Vec<SocketAddr>> {
     SYSTEM.resolve(address).await
 }

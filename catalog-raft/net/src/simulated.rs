@@ -8,9 +8,6 @@ pub use turmoil::net::{
 };
 
 /// Connects to `host:port`.
-///
-/// # Errors
-/// An error of the socket.
 pub async fn connect(address: &str) -> io::Result<TcpStream> {
     TcpStream::connect(address).await
 }
@@ -19,9 +16,6 @@ pub async fn connect(address: &str) -> io::Result<TcpStream> {
 pub async fn resolve_ahead(_address: &str) {}
 
 /// Does nothing: the simulated network has no acknowledgement timeout.
-///
-/// # Errors
-/// Never.
 pub fn detect_dead_peer(_stream: &TcpStream) -> io::Result<()> {
     Ok(())
 }

@@ -17,9 +17,6 @@ const ACKNOWLEDGED: Duration = Duration::from_millis(500);
 ///
 /// The default ports of the servers are in the range of ephemeral ports. The socket reuses its address so that a server
 /// can still listen on the port that this connection got.
-///
-/// # Errors
-/// An error of the socket.
 pub async fn connect(address: &str) -> io::Result<TcpStream> {
     let mut failed = io::Error::new(io::ErrorKind::InvalidInput, format!("{address} resolves to nothing"));
     for at in resolve(address).await? {
@@ -51,9 +48,6 @@ async fn connect_by(socket: TcpSocket, at: SocketAddr) -> io::Result<TcpStream> 
 /// server that is busy, stopped or waiting for its disk stays connected only while its receive buffer has room: the timeout
 /// also covers data that cannot be sent (tcp(7), `TCP_USER_TIMEOUT`). So this suits requests that can be retried elsewhere.
 /// Connections for Raft, snapshots and backups must outlast a slow receiver, and do not use it.
-///
-/// # Errors
-/// An error of the socket.
 pub fn detect_dead_peer(stream: &TcpStream) -> io::Result<()> {
     socket2::SockRef::from(stream).set_tcp_user_timeout(Some(ACKNOWLEDGED))
 }

@@ -27,9 +27,6 @@ pub type OwnedReadHalf = Either<sockets::OwnedReadHalf, ReadHalf<Stream>>;
 pub type OwnedWriteHalf = Either<sockets::OwnedWriteHalf, WriteHalf<Stream>>;
 
 /// Writes all bytes, and flushes them.
-///
-/// # Errors
-/// An error of the socket.
 pub async fn send(writer: &mut (impl AsyncWrite + Unpin), bytes: &[u8]) -> io::Result<()> {
     writer.write_all(bytes).await?;
     writer.flush().await

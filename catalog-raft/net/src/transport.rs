@@ -61,9 +61,6 @@ impl Transport {
     }
 
     /// Connects to `server`, such as `order-1`, at `host:port`. With TLS it must prove to be that one.
-    ///
-    /// # Errors
-    /// An error of the socket, or of a certificate.
     pub async fn connect(&self, server: &str, address: &str) -> io::Result<(Stream, Option<Peer>)> {
         let open = async || {
             let socket = sockets::connect(address).await?;
@@ -82,9 +79,6 @@ impl Transport {
 
     /// Answers the greeting of TLS if there is one. The caller limits the time, and refuses a plain connection in words that its
     /// client understands.
-    ///
-    /// # Errors
-    /// An error of the socket, or of a certificate.
     pub async fn accept(&self, mut socket: TcpStream, port: Port) -> io::Result<(Stream, Option<Peer>)> {
         // Otherwise an answer waits up to 40 ms until the client has acknowledged the one before.
         socket.set_nodelay(true)?;

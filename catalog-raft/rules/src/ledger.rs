@@ -19,20 +19,11 @@ pub trait Ledger {
     fn order(&self, id: OrderId) -> io::Result<Option<Arc<Order>>>;
 
     /// The row with the record of this command, if there is one.
-    ///
-    /// # Errors
-    /// As [`Ledger::order`].
     fn idempotency_keys(&self, id: CommandId) -> io::Result<Option<IdempotencyKeyRow>>;
 
     /// The first of those rows at or above a revision.
-    ///
-    /// # Errors
-    /// As [`Ledger::order`].
     fn idempotency_keys_from(&self, revision: Revision) -> io::Result<Option<IdempotencyKeyRow>>;
 
     /// The value of a row in a table with [`Access::Lookup`](super::rows::Access::Lookup).
-    ///
-    /// # Errors
-    /// As [`Ledger::order`].
     fn selling(&self, table: Table, key: &[u8]) -> io::Result<Option<Vec<u8>>>;
 }

@@ -50,9 +50,6 @@ impl Catalogue {
     }
 
     /// A hold or a place, also one within its grace period, or why there is none.
-    ///
-    /// # Errors
-    /// The ledger's.
     pub fn hold(&self, id: OrderId, ledger: &dyn Ledger) -> io::Result<Result<HoldDetails, Absence>> {
         Ok(match self.selling.hold_or_place(id) {
             Some(found) => found,
@@ -70,9 +67,6 @@ impl Catalogue {
     }
 
     /// An order, or why there is none.
-    ///
-    /// # Errors
-    /// The ledger's.
     pub fn order(&self, id: OrderId, ledger: &dyn Ledger) -> io::Result<Result<OrderDetails, Absence>> {
         Ok(match ledger.order(id)? {
             Some(order) if order.lines.is_empty() => Err(Absence::Cancelled),

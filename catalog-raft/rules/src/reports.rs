@@ -40,9 +40,6 @@ pub type Rows<'a> = Box<dyn Iterator<Item = io::Result<(Box<[u8]>, Box<[u8]>)>> 
 /// The stored rows at one moment.
 pub trait Tables {
     /// The value of a row.
-    ///
-    /// # Errors
-    /// The disk's.
     fn get(&self, table: Table, key: &[u8]) -> io::Result<Option<Vec<u8>>>;
 
     /// The rows from `key` on, inclusive, in ascending or descending order.

@@ -69,17 +69,11 @@ impl Restore {
     }
 
     /// Reads one row of [`Table::Items`].
-    ///
-    /// # Errors
-    /// `InvalidData` if the row is damaged or out of order.
     pub fn item(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
         self.items.item(key, value)
     }
 
     /// Adds the items of a range. Ranges must come in ascending order.
-    ///
-    /// # Errors
-    /// `InvalidData` if they are out of order.
     pub fn items(&mut self, items: ItemRange) -> io::Result<()> {
         let Some((view, hash, (first, last))) = items.finish() else { return Ok(()) };
         if self.last_item.is_some_and(|last| last >= first) {
@@ -97,9 +91,6 @@ impl Restore {
     }
 
     /// Reads one row of [`Table::Dedup`].
-    ///
-    /// # Errors
-    /// As [`Restore::item`].
     pub fn dedup(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
         let revision = rows::read_revision_key(key)?;
         if self.catalogue.window.newest_row().is_some_and(|last| last >= revision) {
@@ -114,9 +105,6 @@ impl Restore {
 
     /// Reads one row of [`Table::IdempotencyKeys`]. [`Restore::verified`] needs all of them, and [`Restore::trusting`] those from the
     /// horizon on.
-    ///
-    /// # Errors
-    /// As [`Restore::item`].
     pub fn idempotency_keys(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
         let revision = rows::read_revision_key(key)?;
         if self.last_idempotency_keys.is_some_and(|last| last >= revision) {
@@ -137,9 +125,6 @@ impl Restore {
 
     /// Reads one row of any table, in the order of [`Table::ALL`]. [`Restore::verified`] needs all rows of a snapshot, and
     /// [`Restore::trusting`] those from [`Table::load_from`] on.
-    ///
-    /// # Errors
-    /// As [`Restore::item`].
     pub fn row(&mut self, table: Table, key: &[u8], value: &[u8]) -> io::Result<()> {
         let selling = &mut self.catalogue.selling;
         match table {
@@ -188,9 +173,6 @@ impl Restore {
     /// Reads one row of [`Table::Orders`] and returns its orders. All items, and what is known of the orders besides, must come
     /// before. [`Restore::verified`] needs all
     /// rows, and [`Restore::trusting`] those from the horizon on.
-    ///
-    /// # Errors
-    /// As [`Restore::item`].
     pub fn orders(&mut self, key: &[u8], value: &[u8]) -> io::Result<Vec<Order>> {
         self.finish_items()?;
         let first = rows::read_version_key(key)?;
@@ -247,9 +229,6 @@ impl Restore {
 
     /// The catalogue at revision `applied`, from another replica's snapshot. Call this after all rows. The catalogue has no
     /// search index yet, see [`IndexBuilder`](super::IndexBuilder).
-    ///
-    /// # Errors
-    /// As [`Restore::trusting`].
     pub fn verified(mut self, applied: Revision, meta: &Meta) -> io::Result<Catalogue> {
         self.finish_items()?;
         let Self { mut catalogue, last_order, mut hashes, horizon, placed, mut others, idempotency_keys, .. } = self;

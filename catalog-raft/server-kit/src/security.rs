@@ -55,9 +55,6 @@ pub struct Security {
 
 impl Security {
     /// Reads the certificates and tokens of `node`, and reads them again whenever they change.
-    ///
-    /// # Errors
-    /// Which file cannot be used, and what to do.
     pub fn start(layout: &Layout, node: &str, run_dir: &Path) -> anyhow::Result<Arc<Self>> {
         if layout.tls.is_none() && layout.roles.is_none() {
             if audit::uses_stdout() {

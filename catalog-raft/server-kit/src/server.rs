@@ -73,9 +73,6 @@ pub fn ended(program: &str, result: anyhow::Result<()>) -> ExitCode {
 }
 
 /// The runtime of a server whose tasks never block, with as many threads as the layout says.
-///
-/// # Errors
-/// When the system has no threads to give.
 pub fn runtime(layout: &Layout) -> std::io::Result<Runtime> {
     match threads(layout) {
         // A thread of the multi-threaded runtime has a queue of 256 tasks. With more busy clients than that, some wait until others
@@ -86,9 +83,6 @@ pub fn runtime(layout: &Layout) -> std::io::Result<Runtime> {
 }
 
 /// The same for tasks that block for a while: another thread takes over their thread's tasks.
-///
-/// # Errors
-/// When the system has no threads to give.
 pub fn blocking_runtime(layout: &Layout) -> std::io::Result<Runtime> {
     Builder::new_multi_thread().worker_threads(threads(layout)).enable_all().build()
 }

@@ -44,17 +44,11 @@ impl Contents {
 }
 
 /// Reads a whole snapshot or backup, and checks all of it.
-///
-/// # Errors
-/// The file's; `InvalidData` when it is damaged.
 pub fn check(file: impl Read) -> io::Result<Contents> {
     check_with_sales(file).map(|(contents, _)| contents)
 }
 
 /// As [`check`], and finds the sales that a restore pauses.
-///
-/// # Errors
-/// As [`check`].
 pub fn check_with_sales(file: impl Read) -> io::Result<(Contents, SalesInBackup)> {
     let (mut reader, mut sales) = (Reader::new(file)?, SalesInBackup::default());
     let header: Header<LogId, Members> = Header::decode(reader.header())?;
@@ -63,17 +57,11 @@ pub fn check_with_sales(file: impl Read) -> io::Result<(Contents, SalesInBackup)
 }
 
 /// What the header of a snapshot or backup says. The rest is not read.
-///
-/// # Errors
-/// The file's; `InvalidData` when the header is damaged, or of a later release.
 pub fn peek(file: impl Read) -> io::Result<Contents> {
     Ok(contents(Header::decode(Reader::new(file)?.header())?))
 }
 
 /// The revision of a snapshot or backup, and the counts and hashes in its header.
-///
-/// # Errors
-/// As [`peek`].
 pub fn peek_state(file: impl Read) -> io::Result<(Revision, Meta)> {
     let header: Header<LogId, Members> = Header::decode(Reader::new(file)?.header())?;
     Ok((header.last_log_id.map_or(0, |(_, index)| index), header.state))

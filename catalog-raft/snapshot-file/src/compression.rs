@@ -16,9 +16,6 @@ const FIRST_COMPRESSED_FORMAT: u8 = 8;
 pub type Compressor<W> = Encoder<'static, W>;
 
 /// A [`Compressor`] that writes to `output`.
-///
-/// # Errors
-/// Memory is short.
 pub fn compressor<W: Write>(output: W) -> io::Result<Compressor<W>> {
     let mut encoder = Encoder::new(output, LEVEL)?;
     encoder.include_checksum(true)?;
@@ -26,9 +23,6 @@ pub fn compressor<W: Write>(output: W) -> io::Result<Compressor<W>> {
 }
 
 /// Reads what a [`Compressor`] wrote.
-///
-/// # Errors
-/// Memory is short.
 pub fn decompressor<R: Read>(input: R) -> io::Result<impl Read> {
     Decoder::new(input)
 }
@@ -43,9 +37,6 @@ pub enum BackupWriter<W: Write> {
 
 impl<W: Write> BackupWriter<W> {
     /// For the plain file that begins with `start`.
-    ///
-    /// # Errors
-    /// Memory is short.
     pub fn new(output: W, start: &[u8]) -> io::Result<Self> {
         // The format is the first byte of the header's payload.
         let is_compressed = start.get(frame::HEADER).is_some_and(|format| *format >= FIRST_COMPRESSED_FORMAT);
@@ -53,9 +44,6 @@ impl<W: Write> BackupWriter<W> {
     }
 
     /// Writes the next bytes of the plain file, from its start on.
-    ///
-    /// # Errors
-    /// The output's.
     pub fn write_all(&mut self, bytes: &[u8]) -> io::Result<()> {
         match self {
             Self::Plain(output) => output.write_all(bytes),
@@ -64,9 +52,6 @@ impl<W: Write> BackupWriter<W> {
     }
 
     /// Writes the end.
-    ///
-    /// # Errors
-    /// The output's.
     pub fn finish(self) -> io::Result<W> {
         match self {
             Self::Plain(output) => Ok(output),

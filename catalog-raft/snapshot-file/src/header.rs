@@ -40,9 +40,6 @@ impl<LogId: Clone + Serialize, Members: Clone + Serialize> Header<LogId, Members
 
 impl<LogId: DeserializeOwned, Members: DeserializeOwned> Header<LogId, Members> {
     /// Decodes a header of any format.
-    ///
-    /// # Errors
-    /// `InvalidData` when it is damaged, or of a format that this program does not know.
     pub fn decode(payload: &[u8]) -> io::Result<Self> {
         // The format comes first, and a small number takes one byte.
         match payload.first().map(|format| u32::from(*format)) {

@@ -31,9 +31,6 @@ pub struct Rows {
 
 impl<R: Read> Reader<R> {
     /// Reads the header.
-    ///
-    /// # Errors
-    /// The file's; `InvalidData` when it does not begin with one.
     pub fn new(file: R) -> io::Result<Self> {
         let mut frames = Frames { file: Content::of(file)?, buffer: BytesMut::new(), at: 0 };
         match frames.next() {
@@ -57,9 +54,6 @@ impl<R: Read> Reader<R> {
     }
 
     /// The next rows; `None` after the last ones, when the trailer has been checked.
-    ///
-    /// # Errors
-    /// `InvalidData` when the file is damaged or cut short.
     pub fn next_rows(&mut self) -> io::Result<Option<Rows>> {
         if self.done {
             return Ok(None);
@@ -94,9 +88,6 @@ impl<R: Read> Reader<R> {
     }
 
     /// Reads all rows, and checks them against the hashes in the header.
-    ///
-    /// # Errors
-    /// `InvalidData` when the file is damaged.
     pub fn verify(&mut self, claimed: Hashes) -> io::Result<()> {
         self.verify_with(claimed, |_, _, _| Ok(()))
     }

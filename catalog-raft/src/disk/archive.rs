@@ -20,9 +20,6 @@ const FOLDER: &str = "archive";
 const CHECK: Duration = Duration::from_secs(1);
 
 /// Keeps the archive of the database in `folder` empty while `database` exists.
-///
-/// # Errors
-/// The system has no thread left.
 pub(super) fn keep_empty<T: Send + Sync + 'static>(database: &Arc<T>, folder: &Path) -> io::Result<()> {
     let (database, archive) = (Arc::downgrade(database), folder.join(FOLDER));
     // A strong reference would make this thread close the database in the end.

@@ -154,9 +154,6 @@ pub fn to_bytes<T: Serialize>(value: &T) -> Vec<u8> {
 }
 
 /// Decodes a record.
-///
-/// # Errors
-/// `InvalidData` for another version or damaged bytes.
 pub fn from_bytes<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
     match bytes.split_first() {
         Some((&VERSION, rest)) => decode(rest),
@@ -173,9 +170,6 @@ pub fn encode_entry(entry: &Entry) -> Vec<u8> {
 }
 
 /// Decodes a log entry.
-///
-/// # Errors
-/// See [`from_bytes`].
 pub fn decode_entry(bytes: &[u8]) -> io::Result<Entry> {
     from_bytes::<StoredEntry>(bytes).map(Entry::from)
 }

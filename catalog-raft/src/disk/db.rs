@@ -62,9 +62,6 @@ struct Inner {
 
 impl Db {
     /// Opens the database in the replica's folder `dir`. Creates both if they do not exist, and syncs them before this returns.
-    ///
-    /// # Errors
-    /// Why the replica must not start.
     pub fn open(dir: &Path) -> Result<Self, OpenError> {
         let path = dir.join(DATABASE_FOLDER);
         let unsynced = make_folder(dir).map_err(OpenError::io(dir))?;
@@ -121,9 +118,6 @@ impl Db {
     }
 
     /// Makes every later sync end the process if the folder is no longer in its place.
-    ///
-    /// # Errors
-    /// The file system's.
     pub fn guard_folder(&self) -> io::Result<()> {
         let _ = self.inner.anchor.set(Anchor::of(self.dir())?);
         Ok(())

@@ -19,9 +19,6 @@ use super::{
 
 /// Refuses a folder in which this user cannot write the folder itself, or anything at or below the given names. A replica that ran
 /// as root once leaves such files, and most of them are needed only much later.
-///
-/// # Errors
-/// [`OpenError::NotWritable`].
 pub fn check_writable(dir: &Path, names: &[&str]) -> Result<(), OpenError> {
     let found = is_denied(dir).then(|| dir.to_owned());
     match found.or_else(|| names.iter().find_map(|name| first_denied(&dir.join(name)))) {

@@ -35,9 +35,6 @@ pub(super) struct Lock(File);
 
 impl Lock {
     /// Locks the replica's folder `dir`. Also refuses when a process of an older release, which lacks this lock, has the `database` open.
-    ///
-    /// # Errors
-    /// [`OpenError::Locked`], or the file system's.
     pub(super) fn take(dir: &Path, database: &Path) -> Result<Self, OpenError> {
         let path = dir.join(FILE);
         let file =
@@ -66,9 +63,6 @@ impl Drop for Lock {
 
 /// Whether a process has the replica's folder `dir` open, and keeps it open for a while: one that was killed may take a moment until it
 /// has closed all files. Changes nothing there.
-///
-/// # Errors
-/// The file system's.
 pub fn is_in_use(dir: &Path) -> io::Result<bool> {
     let until = Instant::now() + CLOSES_WITHIN;
     while is_open(dir)? {

@@ -29,9 +29,6 @@ enum End {
 }
 
 /// Cuts off a last record that was never written. `folder` is the database's.
-///
-/// # Errors
-/// The file system's, or damage.
 pub fn cut_hole(folder: &Path) -> Result<(), OpenError> {
     let Some(path) = current(folder)? else { return Ok(()) };
     let bytes = fs::read(&path).map_err(OpenError::io(&path))?;

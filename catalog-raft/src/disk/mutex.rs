@@ -5,9 +5,6 @@ use std::sync::{LockResult, Mutex, MutexGuard, TryLockError};
 use tokio::runtime::{Handle, RuntimeFlavor};
 
 /// As [`Mutex::lock`], but timers, heartbeats and a shutdown go on while this waits.
-///
-/// # Errors
-/// If a holder has panicked.
 pub fn lock_beside_writes<T>(mutex: &Mutex<T>) -> LockResult<MutexGuard<'_, T>> {
     let can_hand_over =
         || Handle::try_current().is_ok_and(|runtime| runtime.runtime_flavor() == RuntimeFlavor::MultiThread);

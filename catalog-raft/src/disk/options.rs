@@ -55,9 +55,6 @@ pub(super) fn block_cache() -> Cache {
 }
 
 /// Options of the whole database. An existing one without a WAL file cannot be opened with `chained_wals`.
-///
-/// # Errors
-/// RocksDB has no environment.
 pub(super) fn of_database(chained_wals: bool) -> Result<Options, rocksdb::Error> {
     let mut options = Options::default();
     if chained_wals {

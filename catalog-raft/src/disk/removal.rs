@@ -40,9 +40,6 @@ pub fn open(path: &Path) -> io::Result<File> {
 
 /// Removes a file, if it still exists: a snapshot may be built while another is installed, and both remove older ones. Takes longer the
 /// larger the file is.
-///
-/// # Errors
-/// It cannot be opened, or its name cannot be removed.
 pub fn remove(path: &Path) -> io::Result<()> {
     let opened = File::options().write(true).open(path);
     // Without its name nobody else can open the file. Present readers hold the lock, and later ones will not get it.

@@ -77,9 +77,6 @@ pub fn rewrite(db: &Db) -> io::Result<()> {
 }
 
 /// The files directly in `folder` that have this extension.
-///
-/// # Errors
-/// The folder cannot be read.
 pub fn files_with_extension(folder: &Path, extension: &str) -> io::Result<BTreeSet<PathBuf>> {
     let mut paths = fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<BTreeSet<_>>>()?;
     paths.retain(|path| path.extension().is_some_and(|found| found == extension));

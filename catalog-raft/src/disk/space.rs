@@ -76,9 +76,6 @@ impl Space {
     }
 
     /// Takes the reserve, and measures the space every 100 ms until the last owner of this is gone.
-    ///
-    /// # Errors
-    /// The system has no thread left.
     pub fn watch(self: &Arc<Self>) -> io::Result<()> {
         // A simulation does not use the machine's disk.
         if threads::IS_SIMULATED {

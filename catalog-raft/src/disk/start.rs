@@ -21,9 +21,6 @@ pub struct Start {
 
 /// Counts a new start, durably, because other replicas are told of it. On a full disk, where a write would wait, it counts as part of
 /// the last one.
-///
-/// # Errors
-/// The disk's; `InvalidData` when the row is damaged.
 pub fn begin(db: &Db) -> io::Result<Start> {
     let before: Start = read(db, META_START)?.unwrap_or_default();
     if db.space().is_low() {
@@ -37,9 +34,6 @@ pub fn begin(db: &Db) -> io::Result<Start> {
 
 /// Since when programs that know the level `newest` use this disk, in milliseconds since the Unix epoch. A disk that is still empty
 /// has had no other program, so that is 0.
-///
-/// # Errors
-/// See [`begin`].
 pub fn program_since(db: &Db, newest: u8, now_ms: u64, is_empty: bool) -> io::Result<u64> {
     match read::<(u8, u64)>(db, META_PROGRAM)? {
         Some((known, since_ms)) if known == newest => Ok(since_ms),
@@ -54,17 +48,11 @@ pub fn program_since(db: &Db, newest: u8, now_ms: u64, is_empty: bool) -> io::Re
 }
 
 /// Whether no program of an earlier level has used this disk.
-///
-/// # Errors
-/// See [`begin`].
 pub fn is_first_program(db: &Db) -> io::Result<bool> {
     Ok(matches!(read::<(u8, u64)>(db, META_PROGRAM)?, Some((_, 0))))
 }
 
 /// What the group remembers of its operators.
-///
-/// # Errors
-/// See [`begin`].
 pub fn read_notes<T: DeserializeOwned + Default>(db: &Db) -> io::Result<T> {
     Ok(read(db, META_NOTES)?.unwrap_or_default())
 }
@@ -77,9 +65,6 @@ pub fn write_notes<T: Serialize>(db: &Db, notes: &T) {
 }
 
 /// What this replica remembers of the others.
-///
-/// # Errors
-/// See [`begin`].
 pub fn read_known_replicas<T: DeserializeOwned + Default>(db: &Db) -> io::Result<T> {
     Ok(read(db, META_KNOWN_REPLICAS)?.unwrap_or_default())
 }
@@ -92,9 +77,6 @@ pub fn write_known_replicas<T: Serialize>(db: &Db, known: &T) {
 }
 
 /// Why this replica has stopped serving, if it has in this or an earlier process.
-///
-/// # Errors
-/// See [`begin`].
 pub fn read_fault(db: &Db) -> io::Result<Option<String>> {
     read(db, META_FAULT)
 }

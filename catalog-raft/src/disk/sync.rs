@@ -3,9 +3,6 @@
 use std::{fs::File, io, path::Path};
 
 /// Syncs a folder, so that the names in it are durable.
-///
-/// # Errors
-/// The file system's.
 pub fn sync_dir(dir: &Path) -> io::Result<()> {
     File::open(dir)?.sync_all()
 }

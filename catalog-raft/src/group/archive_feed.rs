@@ -38,9 +38,6 @@ pub struct ArchiveFeed {
 
 impl ArchiveFeed {
     /// Serves a connection whose first frame is `frame`. Calls `sends` before the first entries leave.
-    ///
-    /// # Errors
-    /// The socket's; `InvalidData` when the other side says something else.
     pub async fn serve(
         &self,
         mut frame: Frame,

@@ -55,9 +55,6 @@ impl Backups {
     }
 
     /// Serves one connection for a backup, after its [`first_frame`]. Calls `sends` before the first byte leaves.
-    ///
-    /// # Errors
-    /// The socket's; `InvalidData` when the other side says something else.
     pub async fn serve(
         &self,
         first: &Frame,
@@ -118,9 +115,6 @@ impl Backups {
 }
 
 /// Waits for the frame that tells whether the other side wants a backup or is an archiver.
-///
-/// # Errors
-/// The socket's.
 pub async fn first_frame(reader: &mut FrameReader<OwnedReadHalf>) -> io::Result<Frame> {
     next_frame(reader, READ_WITHIN).await
 }

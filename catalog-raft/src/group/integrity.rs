@@ -100,9 +100,6 @@ pub struct RefusedByGroup {
 
 impl IntegrityMonitor {
     /// For the replica `identity`, whose layout entry is `node`. Counts a new start of its folder.
-    ///
-    /// # Errors
-    /// The disk's.
     pub fn new(
         identity: Arc<Identity>,
         node: &CatalogNode,
@@ -169,9 +166,6 @@ impl IntegrityMonitor {
     }
 
     /// Asks the replicas of the layout before this one takes part in the group, so that an older folder never votes.
-    ///
-    /// # Errors
-    /// [`RefusedByGroup`].
     pub async fn check_before_start(&self, nodes: &[CatalogNode]) -> Result<(), RefusedByGroup> {
         let report = self.with_notes(&self.report().await);
         let others = nodes.iter().filter(|node| node.id != self.identity.id);
@@ -324,9 +318,6 @@ impl IntegrityMonitor {
     }
 
     /// Answers the report of another replica, which runs `program`. This replica's time follows the answer.
-    ///
-    /// # Errors
-    /// `InvalidData`.
     pub async fn answer(&self, raft: &Raft, program: Option<&ReplicaProgram>, payload: &[u8]) -> io::Result<Vec<u8>> {
         let (report, rest): (ReplicaReport, _) = decode_first(payload)?;
         if !rest.is_empty() {

@@ -82,9 +82,6 @@ impl Leadership {
     }
 
     /// Returns once a majority has answered, to questions sent after the call, that it has voted in no later term than `term`.
-    ///
-    /// # Errors
-    /// [`Unconfirmed`].
     pub async fn confirm(&self, term: u64, deadline: Instant) -> Result<(), Unconfirmed> {
         let inner = &*self.0;
         let membership = inner.raft.metrics().borrow_watched().membership_config.membership().clone();

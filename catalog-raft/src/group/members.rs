@@ -69,9 +69,6 @@ impl Membership {
     }
 
     /// The members as last committed here.
-    ///
-    /// # Errors
-    /// Raft has ended.
     pub async fn members(&self) -> Result<Members, Fatal<crate::raft::TypeConfig>> {
         Ok(self.group().await?.members)
     }

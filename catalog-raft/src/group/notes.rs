@@ -56,9 +56,6 @@ pub struct NoteBook {
 
 impl NoteBook {
     /// Reads them from disk.
-    ///
-    /// # Errors
-    /// The disk's; `InvalidData` when they are damaged.
     pub fn open(db: Db) -> io::Result<Self> {
         let notes = Mutex::new(disk::start::read_notes(&db)?);
         Ok(Self { db, notes })

@@ -109,9 +109,6 @@ impl Reads {
     }
 
     /// Refuses until the first items are known to be loaded.
-    ///
-    /// # Errors
-    /// [`Refusal::Unavailable`].
     pub fn check_loaded(&self) -> Result<(), Refusal> {
         self.check_fault()?;
         if self.is_loaded.load(Ordering::Relaxed) {
@@ -177,9 +174,6 @@ impl Reads {
     }
 
     /// As [`Reads::read_v2`], for a frozen scope.
-    ///
-    /// # Errors
-    /// See there.
     pub async fn read(&self, view: &protocol::ReadScope, at: ReadAt, wait: Duration) -> Result<Parts, Refusal> {
         self.read_v2(&view.clone().into(), at, wait).await
     }
@@ -196,9 +190,6 @@ impl Reads {
 
     /// As [`Reads::confirm_read_index`], but refuses until the first items are loaded. A front end or follower that starts here
     /// must not start with an empty store.
-    ///
-    /// # Errors
-    /// See there.
     pub async fn read_index(&self, deadline: Instant) -> Result<Revision, Refusal> {
         // Checked first: items that are loaded meanwhile may be beyond the revision. Reported last: a follower must answer
         // that it is not the leader.
@@ -275,9 +266,6 @@ impl Reads {
     }
 
     /// As [`Reads::read_index`], but a follower asks the leader. From the answer it also learns that the first items are loaded.
-    ///
-    /// # Errors
-    /// No leader with a quorum answered by the deadline.
     pub async fn read_index_from_leader(&self, deadline: Instant) -> Result<Revision, Refusal> {
         match self.read_index(deadline).await {
             Err(Refusal::NotLeader { .. }) => {}

@@ -47,9 +47,6 @@ impl Snapshots {
     }
 
     /// Requests a snapshot of what is applied now, unless the last one has all of it.
-    ///
-    /// # Errors
-    /// The disk is full or stalled.
     pub fn request(&self) -> Result<SnapshotAsked, Refusal> {
         let asked = SnapshotAsked { snapshot: self.last(), applied: self.state.applied() };
         if asked.is_there() {

@@ -106,9 +106,6 @@ pub struct Flusher {
 
 impl Flusher {
     /// Starts the worker. Only the worker writes the mark from now on.
-    ///
-    /// # Errors
-    /// The system has no thread left.
     pub fn start(db: Db, mark: MarkFile) -> std::io::Result<Self> {
         let stats = Arc::new(FlushStats::default());
         let worker = Worker::start(Syncing::new(db, mark, Arc::clone(&stats)))?;

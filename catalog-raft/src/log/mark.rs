@@ -60,9 +60,6 @@ pub struct Recovered {
 impl Mark {
     /// Checks that nothing synced is missing. The mark is lowered before each truncation, so its entry is in the log until it is
     /// purged.
-    ///
-    /// # Errors
-    /// What is missing, as a sentence.
     pub fn verify(&self, recovered: &Recovered) -> Result<(), String> {
         if let Some(synced) = self.log {
             let purged = recovered.purged.is_some_and(|purged| purged.index >= synced.index);
@@ -114,9 +111,6 @@ pub struct MarkFile {
 impl MarkFile {
     /// Opens the mark in the replica's folder `dir`. A missing one is created only if the log store is `fresh`: without a vote or an
     /// entry.
-    ///
-    /// # Errors
-    /// It is missing or damaged, or the file system's.
     pub fn open(dir: &Path, fresh: bool) -> Result<Self, OpenError> {
         let path = dir.join(FILE);
         if !path.exists() {
@@ -140,9 +134,6 @@ impl MarkFile {
     }
 
     /// Writes what has been synced. The file itself is not synced.
-    ///
-    /// # Errors
-    /// The file system's.
     pub fn write(&mut self, mark: Mark) -> io::Result<()> {
         if mark == self.mark {
             return Ok(());
@@ -153,9 +144,6 @@ impl MarkFile {
 
     /// Lowers the mark to `after`, before the entries behind it are truncated, and syncs it: if a power failure kept the truncation and
     /// lost the lower mark, a healthy disk would be refused. Both slots are written, so that none names a truncated entry.
-    ///
-    /// # Errors
-    /// The file system's.
     pub fn lower(&mut self, after: Option<StoredLogId>) -> io::Result<()> {
         if self.mark.log.map(|log| log.index) <= after.map(|after| after.index) {
             return Ok(());

@@ -102,9 +102,6 @@ impl PeerClient {
     }
 
     /// Whether the peer has free disk space.
-    ///
-    /// # Errors
-    /// It does not answer `within` this time.
     pub async fn has_space(&mut self, within: Duration) -> io::Result<bool> {
         let frame = self.ask(kind::SPACE, &[], kind::SPACE_ANSWER, within).await.map_err(io::Error::other)?;
         decode(&frame.payload)
@@ -112,9 +109,6 @@ impl PeerClient {
 
     /// The last term that the peer has voted in. `question` must be a new number each time: an answer to an older question would
     /// prove nothing.
-    ///
-    /// # Errors
-    /// It does not answer `within` this time.
     pub async fn term_voted(&mut self, question: u64, within: Duration) -> io::Result<u64> {
         let payload = encode(&question);
         let frame = self.ask(kind::TERM, &payload, kind::TERM_ANSWER, within).await.map_err(io::Error::other)?;

@@ -31,9 +31,6 @@ pub struct Identity {
 
 impl Identity {
     /// Connects to the replica `receiver` at `address`.
-    ///
-    /// # Errors
-    /// As [`frame::connect_over`].
     pub async fn connect(
         &self,
         receiver: NodeId,

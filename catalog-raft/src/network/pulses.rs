@@ -24,9 +24,6 @@ pub(super) fn interval(raft: &Raft) -> Duration {
 }
 
 /// Sends the pulses of the replica `own` until Raft ends.
-///
-/// # Errors
-/// The system has no thread left.
 pub fn start_pulses(own: Arc<Identity>, raft: &Raft) -> io::Result<()> {
     let (mut server, interval) = (raft.server_metrics(), interval(raft));
     threads::spawn_apart("pulses", async move {

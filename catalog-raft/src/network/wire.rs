@@ -87,9 +87,6 @@ impl AppendFrame {
     }
 
     /// Decodes a request.
-    ///
-    /// # Errors
-    /// `InvalidData`.
     pub fn decode(bytes: &[u8]) -> std::io::Result<AppendEntriesRequest<TypeConfig>> {
         let append: Self = decode(bytes)?;
         Ok(AppendEntriesRequest {
@@ -105,9 +102,6 @@ impl AppendFrame {
 pub type AppendRequest = AppendEntriesRequest<TypeConfig>;
 
 /// Decodes a frame of a connection that carries only appends.
-///
-/// # Errors
-/// `InvalidData`.
 pub fn decode_append(frame: Frame) -> std::io::Result<AppendRequest> {
     match frame.kind {
         kind::APPEND => AppendFrame::decode(&frame.payload),

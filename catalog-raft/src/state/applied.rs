@@ -74,9 +74,6 @@ pub fn encode_applied(applied: &Applied) -> Vec<u8> {
 }
 
 /// Decodes it from any version.
-///
-/// # Errors
-/// See [`from_bytes`].
 pub fn decode_applied(bytes: &[u8]) -> io::Result<Applied> {
     match bytes.split_first() {
         Some((&APPLIED_VERSION, rest)) => match decode::<Applied>(rest)? {

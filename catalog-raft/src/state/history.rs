@@ -95,9 +95,6 @@ impl History {
 
     /// The events after `after`, as many as fit into one frame. For a position that is not reached yet, an empty range that ends
     /// there.
-    ///
-    /// # Errors
-    /// [`Compacted`].
     pub fn since(&self, after: Revision) -> Result<EventRange, Compacted> {
         let kept = self.lock();
         if after < kept.floor {

@@ -48,9 +48,6 @@ pub(super) fn install(state: &State, file: &SnapshotFile) -> io::Result<Header> 
 }
 
 /// Repeats an installation that the end of the process has interrupted.
-///
-/// # Errors
-/// The file's; `InvalidData` when the file is missing.
 pub(super) fn resume(db: &Db, newest: Option<&SnapshotFile>) -> io::Result<()> {
     let Some(name) = db.raw().get_cf(db.cf(CF_STATE), STATE_INSTALLING).map_err(io::Error::other)? else {
         return Ok(());

@@ -13,9 +13,6 @@ use crate::disk::db::Db;
 const READ_AHEAD: usize = 1 << 20;
 
 /// All items, in at most `count` consecutive ranges.
-///
-/// # Errors
-/// The disk's; `InvalidData` when a row is damaged.
 pub(super) fn read(db: &Db, count: usize) -> io::Result<Vec<ItemRange>> {
     let ends: Vec<_> = boundaries(db, count as u64).into_iter().map(Some).chain([None]).collect();
     let starts = [None].into_iter().chain(ends.iter().copied());

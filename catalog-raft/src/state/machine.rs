@@ -55,9 +55,6 @@ enum NextSnapshot {
 
 impl StateMachine {
     /// Reads the state from disk, and first completes an installation that was interrupted.
-    ///
-    /// # Errors
-    /// The disk's; `InvalidData` when it is damaged.
     pub fn open(db: Db) -> io::Result<Self> {
         let folder = db.dir().join(SNAPSHOTS);
         fs::create_dir_all(&folder)?;

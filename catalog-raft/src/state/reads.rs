@@ -15,26 +15,17 @@ use super::{
 
 impl State {
     /// An item and the revision at which it was read.
-    ///
-    /// # Errors
-    /// [`Installing`].
     pub fn item(&self, item_number: ItemNumber) -> Result<(Revision, Option<ItemDetails>), Installing> {
         let catalog = self.readable()?;
         Ok((catalog.applied(), catalog.items().details(item_number)))
     }
 
     /// A view of all items that later changes do not affect.
-    ///
-    /// # Errors
-    /// [`Installing`].
     pub fn view(&self) -> Result<View, Installing> {
         Ok(self.readable()?.view())
     }
 
     /// Reads items of a view again, each together with its stock. One that was withdrawn meanwhile stays as the view had it.
-    ///
-    /// # Errors
-    /// [`Installing`].
     pub fn with_stock(&self, items: Vec<ItemDetails>) -> Result<(Revision, Vec<ItemDetails>), Installing> {
         let catalog = self.readable()?;
         let current = |listed: ItemDetails| {
@@ -46,17 +37,11 @@ impl State {
     }
 
     /// An order, or why there is none.
-    ///
-    /// # Errors
-    /// [`Installing`].
     pub fn order(&self, id: OrderId) -> Result<(Revision, Result<OrderDetails, Absence>), Installing> {
         self.read_ledger(|catalog, disk| catalog.order(id, disk))
     }
 
     /// A hold, or why there is none.
-    ///
-    /// # Errors
-    /// [`Installing`].
     pub fn hold(&self, id: OrderId) -> Result<(Revision, Result<HoldDetails, Absence>), Installing> {
         self.read_ledger(|catalog, disk| catalog.hold(id, disk))
     }
@@ -73,36 +58,24 @@ impl State {
     }
 
     /// A page of holds or places.
-    ///
-    /// # Errors
-    /// [`Installing`].
     pub fn holds(&self, query: &HoldQuery) -> Result<(Revision, Data), Installing> {
         let catalog = self.readable()?;
         Ok((catalog.applied(), catalog.hold_page(query)))
     }
 
     /// How far the waiting list of an item has come.
-    ///
-    /// # Errors
-    /// [`Installing`].
     pub fn waiting_list(&self, item_number: ItemNumber) -> Result<(Revision, Data), Installing> {
         let catalog = self.readable()?;
         Ok((catalog.applied(), Data::WaitingList(catalog.waiting_list(item_number))))
     }
 
     /// A view for the feed of changed items and the id of the group, if its level has the feed.
-    ///
-    /// # Errors
-    /// [`Installing`].
     pub fn view_for_changes(&self) -> Result<Option<(View, u128)>, Installing> {
         let catalog = self.readable()?;
         Ok((catalog.level() >= Level::Seven).then(|| (catalog.view(), catalog.group())))
     }
 
     /// All subscriptions, without their secrets.
-    ///
-    /// # Errors
-    /// [`Installing`].
     pub fn webhooks(&self) -> Result<(Revision, Vec<Webhook>), Installing> {
         let catalog = self.readable()?;
         Ok((catalog.applied(), catalog.webhooks().map(|stored| stored.webhook.clone()).collect()))
@@ -120,18 +93,12 @@ impl State {
     }
 
     /// The settings of the shop.
-    ///
-    /// # Errors
-    /// [`Installing`].
     pub fn shop(&self) -> Result<(Revision, Shop), Installing> {
         let catalog = self.readable()?;
         Ok((catalog.applied(), catalog.shop().clone()))
     }
 
     /// The stock of an item.
-    ///
-    /// # Errors
-    /// [`Installing`].
     pub fn stock(&self, item_number: ItemNumber) -> Result<(Revision, Option<Stock>), Installing> {
         let catalog = self.readable()?;
         Ok((catalog.applied(), catalog.stock(item_number)))

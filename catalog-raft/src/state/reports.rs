@@ -52,9 +52,6 @@ impl Tables for DiskTables<'_> {
 
 impl State {
     /// The current revision, once the database has all its rows.
-    ///
-    /// # Errors
-    /// [`Installing`].
     pub fn written_revision(&self) -> Result<Revision, Installing> {
         let catalog = self.readable()?;
         self.write_deferred();
@@ -62,9 +59,6 @@ impl State {
     }
 
     /// See [`Reports::read`]. `at_least` is a [`State::written_revision`].
-    ///
-    /// # Errors
-    /// [`Installing`].
     pub fn read_reports(
         &self,
         scope: &ReadScope,

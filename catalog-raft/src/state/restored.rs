@@ -48,18 +48,12 @@ pub struct Restored {
 
 impl Restored {
     /// For the backup in this file, of which only the beginning is read.
-    ///
-    /// # Errors
-    /// The file's; `InvalidData` when it does not begin like a backup.
     pub fn of(backup: &Path) -> io::Result<Self> {
         let Header { last_log_id, state, .. } = SnapshotReader::open(backup)?.header;
         Ok(Self { revision: last_log_id.map_or(0, |id| id.index), hash: state.hashes.sum() })
     }
 
     /// The backup that the group of this disk was founded with, if any.
-    ///
-    /// # Errors
-    /// The disk's.
     pub fn on(db: &Db) -> io::Result<Option<Self>> {
         let bytes = db.raw().get_pinned_cf(db.cf(CF_META), META_RESTORED).map_err(io::Error::other)?;
         bytes.map(|bytes| from_bytes(&bytes)).transpose()
@@ -68,9 +62,6 @@ impl Restored {
 
 /// Puts the state of `backup` on the empty disk of replica `founder`, as that of a new group with these members, who all know `level`.
 /// The next [`StateMachine::open`](super::StateMachine::open) installs it. If this is interrupted, the disk is still empty.
-///
-/// # Errors
-/// The files'; `InvalidData` when the backup is damaged, or of a higher level.
 pub fn bootstrap_from_backup(
     db: &Db,
     backup: &Path,

@@ -96,9 +96,6 @@ impl SnapshotFile {
     }
 
     /// Up to `length` bytes from `offset`.
-    ///
-    /// # Errors
-    /// The file's.
     pub async fn read_at(&self, offset: u64, length: usize) -> io::Result<Vec<u8>> {
         let file = self.file.clone();
         let length = length.min(usize::try_from(self.length - offset).unwrap_or(usize::MAX));
@@ -111,9 +108,6 @@ impl SnapshotFile {
     }
 
     /// Starts to read its rows.
-    ///
-    /// # Errors
-    /// `InvalidData` when it is damaged.
     pub fn read(&self) -> io::Result<SnapshotReader> {
         SnapshotReader::open(&self.path)
     }
@@ -136,9 +130,6 @@ pub struct SnapshotWriter {
 
 impl SnapshotWriter {
     /// Starts a file in `folder`.
-    ///
-    /// # Errors
-    /// The file's.
     pub fn begin(folder: &Path, header: Header) -> io::Result<Self> {
         let (unfinished, file) = Unfinished::create(folder)?;
         let mut writer = Self {
@@ -159,9 +150,6 @@ impl SnapshotWriter {
     }
 
     /// Adds a row.
-    ///
-    /// # Errors
-    /// The file's.
     pub fn row(&mut self, table: Table, key: &[u8], value: &[u8]) -> io::Result<()> {
         if table != self.table || self.pending.len() >= FRAME_BYTES {
             self.flush_rows()?;
@@ -179,9 +167,6 @@ impl SnapshotWriter {
     }
 
     /// Completes and syncs the file, and then gives it its name.
-    ///
-    /// # Errors
-    /// The file's.
     pub fn finish(mut self) -> io::Result<SnapshotFile> {
         self.flush_rows()?;
         let trailer = encode(&(self.rows, self.items));
@@ -219,9 +204,6 @@ impl SnapshotWriter {
 }
 
 /// Reads a complete file and checks its hashes, in little memory. The installation checks the items together with their orders.
-///
-/// # Errors
-/// `InvalidData` when it is damaged.
 pub fn verify(path: &Path) -> io::Result<Header> {
     SnapshotReader::open(path)?.verify(path)
 }
@@ -252,9 +234,6 @@ pub fn newest(folder: &Path) -> io::Result<Option<(Header, SnapshotFile)>> {
 }
 
 /// Removes all snapshots older than `kept`. This takes longer the larger they are.
-///
-/// # Errors
-/// The files'.
 pub fn remove_older(folder: &Path, kept: &SnapshotFile) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();
@@ -268,9 +247,6 @@ pub fn remove_older(folder: &Path, kept: &SnapshotFile) -> io::Result<()> {
 
 /// Gives a snapshot a second name, `before-level-LEVEL.backup` in `folder`, under which it stays when there are newer ones. Of such
 /// files only the last is kept. Other backups there are not ours to remove.
-///
-/// # Errors
-/// The file system's.
 pub fn keep_before(level: u8, file: &SnapshotFile, folder: &Path) -> io::Result<PathBuf> {
     let kept = folder.join(format!("{BEFORE}{level}")).with_extension(KEPT);
     for entry in fs::read_dir(folder)? {

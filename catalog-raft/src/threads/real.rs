@@ -9,9 +9,6 @@ use tokio::sync::oneshot;
 pub const IS_SIMULATED: bool = false;
 
 /// Runs blocking `work` on tokio's threads for that.
-///
-/// # Errors
-/// `work` panicked.
 pub async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
     Ok(tokio::task::spawn_blocking(work).await?)
 }
@@ -22,26 +19,17 @@ pub fn parallelism() -> usize {
 }
 
 /// Starts a thread for `work`.
-///
-/// # Errors
-/// The system has no thread left.
 pub fn spawn(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     thread::Builder::new().name(name.to_owned()).spawn(work).map(drop)
 }
 
 /// Runs `task` on a thread and a runtime of its own, where no other task can delay it.
-///
-/// # Errors
-/// The system has no thread or file descriptor left.
 pub fn spawn_apart(name: &str, task: impl Future<Output = ()> + Send + 'static) -> io::Result<()> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     spawn(name, move || runtime.block_on(task))
 }
 
 /// Starts a thread of low priority for `work`.
-///
-/// # Errors
-/// The system has no thread left.
 pub fn spawn_low_priority(name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     spawn(name, || {
         priority::lower();
@@ -50,9 +38,6 @@ pub fn spawn_low_priority(name: &str, work: impl FnOnce() + Send + 'static) -> i
 }
 
 /// Starts a thread for `work`, and returns when it is done, or after `timeout`.
-///
-/// # Errors
-/// The system has no thread left.
 pub fn spawn_and_wait(name: &str, timeout: Duration, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     let (done, is_done) = mpsc::channel::<()>();
     spawn(name, move || {
@@ -66,9 +51,6 @@ pub fn spawn_and_wait(name: &str, timeout: Duration, work: impl FnOnce() + Send 
 
 /// Starts a thread for `work`, and returns a receiver for its result once `work` has called the function that it is given. After that
 /// call the thread has a low priority.
-///
-/// # Errors
-/// The system has no thread left.
 pub async fn spawn_until_ready<T: Send + 'static>(
     name: &str,
     work: impl FnOnce(&dyn Fn()) -> T + Send + 'static,

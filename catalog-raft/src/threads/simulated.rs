@@ -48,9 +48,6 @@ pub(crate) fn coin_toss() -> bool {
 }
 
 /// Runs `work` after its time has passed.
-///
-/// # Errors
-/// Never.
 pub async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
     work_time().await;
     Ok(work())
@@ -62,44 +59,29 @@ pub fn parallelism() -> usize {
 }
 
 /// Does nothing: such threads look after the disk of the machine, which a simulation does not use.
-///
-/// # Errors
-/// Never.
 pub fn spawn(_name: &str, _work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     Ok(())
 }
 
 /// Runs `task` beside all others.
-///
-/// # Errors
-/// Never.
 pub fn spawn_apart(_name: &str, task: impl Future<Output = ()> + Send + 'static) -> io::Result<()> {
     tokio::spawn(task);
     Ok(())
 }
 
 /// Runs `work`.
-///
-/// # Errors
-/// Never.
 pub fn spawn_low_priority(_name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     work();
     Ok(())
 }
 
 /// Runs `work`.
-///
-/// # Errors
-/// Never.
 pub fn spawn_and_wait(_name: &str, _timeout: Duration, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     work();
     Ok(())
 }
 
 /// Runs `work` at once, and delivers its result when its time has passed.
-///
-/// # Errors
-/// Never.
 pub async fn spawn_until_ready<T: Send + 'static>(
     _name: &str,
     work: impl FnOnce(&dyn Fn()) -> T + Send + 'static,

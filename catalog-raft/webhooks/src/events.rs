@@ -94,9 +94,6 @@ pub(crate) fn scope(webhook: &Webhook, after: Position) -> ReadScope {
 }
 
 /// The result of [`scope`]: `None` if it has to be read again later.
-///
-/// # Errors
-/// If the position does not exist.
 pub(crate) fn page(data: Data, now_ms: u64) -> Result<Option<Page>, &'static str> {
     Ok(match data {
         Data::Journal(page) => {

@@ -74,8 +74,5 @@ pub struct Reply {
 /// The connection of one subscription to its receiver.
 pub trait Transport: Clone + Send + Sync + 'static {
     /// Sends a request. The caller limits the time.
-    ///
-    /// # Errors
-    /// Why there is no response.
     fn post(&mut self, url: &str, request: Request) -> impl Future<Output = Result<Reply, String>> + Send;
 }

@@ -67,9 +67,6 @@ pub struct Authority<'a> {
 
 impl<'a> Authority<'a> {
     /// Opens the authority of `layout`, or makes one if the cluster has no certificates yet.
-    ///
-    /// # Errors
-    /// What is missing or cannot be written, and what to do. The same holds for the methods below.
     pub fn open_or_make(layout: &'a Layout) -> anyhow::Result<Self> {
         let (folder, home) = folders(layout)?;
         if !folder.join(AUTHORITIES).exists() {

@@ -24,9 +24,6 @@ pub struct Signer {
 
 impl Signer {
     /// A new authority.
-    ///
-    /// # Errors
-    /// If the system has no random numbers.
     pub fn generate() -> anyhow::Result<Self> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         Ok(Self { certificate: own_fields(&key).self_signed(&key)?.pem(), key })
@@ -48,17 +45,11 @@ impl Signer {
     }
 
     /// A new key with a certificate for `names`: a role, then hosts.
-    ///
-    /// # Errors
-    /// If a name cannot stand in a certificate.
     pub fn issue(&self, names: &[String], ends: SystemTime) -> anyhow::Result<KeyPem> {
         self.issue_between(names, SystemTime::now() - EARLY, ends)
     }
 
     /// As [`Signer::issue`], valid from `begins`.
-    ///
-    /// # Errors
-    /// If a name cannot stand in a certificate.
     pub fn issue_between(&self, names: &[String], begins: SystemTime, ends: SystemTime) -> anyhow::Result<KeyPem> {
         let mut fields = CertificateParams::new(names)?;
         fields.distinguished_name.push(DnType::CommonName, names.first().context("a certificate needs a name")?);

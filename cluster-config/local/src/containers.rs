@@ -91,9 +91,6 @@ impl Compose {
     }
 
     /// Has the project run with TLS and tokens, whose files go into `folder`. Returns a token if there was none.
-    ///
-    /// # Errors
-    /// When a file cannot be written.
     pub fn secure(&mut self, folder: &Path) -> anyhow::Result<Option<String>> {
         let plain = self.file.with_file_name(LAYOUT);
         let text = std::fs::read_to_string(&plain).with_context(|| format!("cannot read {}", plain.display()))?;
@@ -101,9 +98,6 @@ impl Compose {
     }
 
     /// The layout. Its addresses are the names that containers have for each other.
-    ///
-    /// # Errors
-    /// When it cannot be read.
     pub fn layout(&self) -> anyhow::Result<Layout> {
         let path = match &self.secrets {
             Some(folder) => folder.join(secure::CONTAINERS_LAYOUT),
@@ -113,25 +107,16 @@ impl Compose {
     }
 
     /// Starts `services`, or all if there are none, and creates what they lack. Does not wait until they serve.
-    ///
-    /// # Errors
-    /// When Compose fails. The error has its message. The same holds for the methods below.
     pub fn up(&self, services: &[&str]) -> anyhow::Result<()> {
         self.compose(&[&["up", "--detach", "--no-build"], services].concat())
     }
 
     /// Removes the containers and networks after a graceful stop, and with `with_volumes` the data too.
-    ///
-    /// # Errors
-    /// As for [`Compose::up`].
     pub fn down(&self, with_volumes: bool) -> anyhow::Result<()> {
         self.compose(if with_volumes { &["down", "--volumes"] } else { &["down"] })
     }
 
     /// Runs another command of Compose, such as `stop` or `start`.
-    ///
-    /// # Errors
-    /// As for [`Compose::up`].
     pub fn compose(&self, arguments: &[&str]) -> anyhow::Result<()> {
         let mut command = compose()?;
         command.arg("-f").arg(&self.file);
@@ -145,50 +130,32 @@ impl Compose {
     }
 
     /// SIGKILL for the container of a service. It stays down until it is started.
-    ///
-    /// # Errors
-    /// When the container does not run.
     pub fn kill(&self, service: &str) -> anyhow::Result<()> {
         docker(&["kill", &self.id(service)?]).map(drop)
     }
 
     /// Starts the container of a service again.
-    ///
-    /// # Errors
-    /// When there is no container.
     pub fn start(&self, service: &str) -> anyhow::Result<()> {
         docker(&["start", &self.id(service)?]).map(drop)
     }
 
     /// Removes the container of a service, running or not. Its volume stays.
-    ///
-    /// # Errors
-    /// When there is no container.
     pub fn remove(&self, service: &str) -> anyhow::Result<()> {
         docker(&["rm", "--force", &self.id(service)?]).map(drop)
     }
 
     /// Disconnects a service from the network between replicas.
-    ///
-    /// # Errors
-    /// When it is not connected.
     pub fn cut(&self, service: &str) -> anyhow::Result<()> {
         docker(&["network", "disconnect", &self.network(PEERS), &self.id(service)?]).map(drop)
     }
 
     /// Connects a service to that network again, under its name.
-    ///
-    /// # Errors
-    /// When it is connected.
     pub fn heal(&self, service: &str) -> anyhow::Result<()> {
         docker(&["network", "connect", "--alias", service, &self.network(PEERS), &self.id(service)?]).map(drop)
     }
 
     /// Replaces each address in `layout` by the one at which this machine reaches the container. The front end gets its
     /// published address. Servers that do not run keep their address.
-    ///
-    /// # Errors
-    /// When Docker does not answer.
     pub fn reachable_layout(&self, mut layout: Layout) -> anyhow::Result<Layout> {
         let found = self.inspect()?;
         let host = |service: &str, network: &str| {
@@ -218,9 +185,6 @@ impl Compose {
     }
 
     /// The last lines of a service's log.
-    ///
-    /// # Errors
-    /// When there is no container.
     pub fn log_end(&self, service: &str, lines: usize) -> anyhow::Result<String> {
         let mut logs = Command::new("docker");
         logs.args(["logs", "--tail", &lines.to_string(), &self.id(service)?]).stdin(Stdio::null());
@@ -230,9 +194,6 @@ impl Compose {
     }
 
     /// The id of a service's container, running or not.
-    ///
-    /// # Errors
-    /// When there is no container.
     pub fn id(&self, service: &str) -> anyhow::Result<String> {
         let label = format!("label=com.docker.compose.service={service}");
         let ids = docker(&["ps", "-a", "-q", "--no-trunc", "-f", &self.label(), "-f", &label])?;
@@ -266,9 +227,6 @@ impl Compose {
 }
 
 /// A free `host:port` of this machine.
-///
-/// # Errors
-/// When there is none.
 pub fn free_address() -> anyhow::Result<String> {
     launch::free_addresses(1)?.pop().context("no free port")
 }

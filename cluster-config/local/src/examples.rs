@@ -14,9 +14,6 @@ const EMPTY_FILE: &str = "no-items.csv";
 
 /// Gives the layout an empty file of first items, unless it names a file already. It must be in the layout, because a
 /// leader loads the first items at any start at which the store is still empty.
-///
-/// # Errors
-/// If the store exists already, or a file cannot be written.
 pub fn leave_out(cluster: &mut Cluster) -> anyhow::Result<()> {
     if cluster.layout.items.is_some() {
         return Ok(());

@@ -106,17 +106,11 @@ impl Cluster {
     }
 
     /// Starts a node unless it runs. Returns whether it was started.
-    ///
-    /// # Errors
-    /// When the node cannot be started. The error says what to do.
     pub fn start(&self, node: &str) -> anyhow::Result<bool> {
         self.start_with(node, &Overrides::default())
     }
 
     /// As [`Cluster::start`], with `overrides` for this node.
-    ///
-    /// # Errors
-    /// When the node cannot be started. The error says what to do.
     pub fn start_with(&self, node: &str, overrides: &Overrides) -> anyhow::Result<bool> {
         let Node { binary, .. } = self.find(node)?;
         std::fs::create_dir_all(&self.run_dir).with_context(|| format!("cannot make {}", self.run_dir.display()))?;
@@ -164,9 +158,6 @@ impl Cluster {
 
     /// Runs `--check-config` for a node, with its program in the folder `from` or the installed one. Returns false if
     /// the program lacks that option, as when an upgrade is rolled back.
-    ///
-    /// # Errors
-    /// Why the node would not start.
     pub fn check_config(&self, node: &str, from: Option<&Path>) -> anyhow::Result<bool> {
         const OPTION: &str = "--check-config";
         let Node { binary, id, .. } = self.find(node)?;
@@ -187,9 +178,6 @@ impl Cluster {
     }
 
     /// Waits until the ports of a node are free.
-    ///
-    /// # Errors
-    /// When a port stays taken. The error names the program that holds it.
     pub fn wait_for_ports(&self, node: &str) -> anyhow::Result<()> {
         self.find(node)?.addresses.into_iter().try_for_each(|address| ports::wait_until_free(node, address))
     }
@@ -224,9 +212,6 @@ impl Cluster {
     }
 
     /// SIGKILL, and waits for the end. The node stays down.
-    ///
-    /// # Errors
-    /// When the node does not run.
     pub fn kill(&self, node: &str) -> anyhow::Result<()> {
         self.unsupervise(node)?;
         let process = self.running(node)?;
@@ -236,9 +221,6 @@ impl Cluster {
     }
 
     /// SIGTERM, and waits for the end. The node stays down.
-    ///
-    /// # Errors
-    /// When the node does not run, or does not end within `timeout`.
     pub fn stop(&self, node: &str, timeout: Duration) -> anyhow::Result<()> {
         self.unsupervise(node)?;
         let process = self.running(node)?;
@@ -255,33 +237,21 @@ impl Cluster {
     }
 
     /// SIGSTOP.
-    ///
-    /// # Errors
-    /// When the node does not run.
     pub fn pause(&self, node: &str) -> anyhow::Result<()> {
         self.running(node)?.signal(Signal::STOP).with_context(|| format!("cannot pause {node}"))
     }
 
     /// SIGCONT.
-    ///
-    /// # Errors
-    /// When the node does not run.
     pub fn resume(&self, node: &str) -> anyhow::Result<()> {
         self.running(node)?.signal(Signal::CONT).with_context(|| format!("cannot resume {node}"))
     }
 
     /// Copies the servers' programs from `from` to `run_dir/bin`.
-    ///
-    /// # Errors
-    /// When one is missing.
     pub fn install_binaries(&self, from: &Path) -> anyhow::Result<()> {
         BINARIES.iter().try_for_each(|name| self.install(&from.join(name)))
     }
 
     /// Copies a program to `run_dir/bin`. Replaces an older copy atomically; processes that run it keep the old one.
-    ///
-    /// # Errors
-    /// When the program is missing.
     pub fn install(&self, program: &Path) -> anyhow::Result<()> {
         let name = program.file_name().with_context(|| format!("{} names no program", program.display()))?;
         let bin = self.run_dir.join("bin");
@@ -353,9 +323,6 @@ impl Cluster {
 }
 
 /// Locks the file at `path` for this program. Returns `None` if another program holds the lock for all of `timeout`.
-///
-/// # Errors
-/// When the file cannot be written.
 pub fn lock_within(path: &Path, timeout: Duration) -> anyhow::Result<Option<File>> {
     let file = File::create(path).with_context(|| format!("cannot write {}", path.display()))?;
     let give_up = Instant::now() + timeout;

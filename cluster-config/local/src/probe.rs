@@ -61,9 +61,6 @@ pub struct Answer {
 
 /// Sends `GET path` to the plain server at `address`. Returns `None` if there is no answer within `time_limit`. Each request
 /// has its own connection and closes it, so that no open connection blocks the port of a server that is restarted.
-///
-/// # Errors
-/// When the connection fails.
 pub async fn get(address: &str, path: &str, time_limit: Duration) -> anyhow::Result<Option<Answer>> {
     timeout(time_limit, exchange(&Transport::default(), "", address, path))
         .await
@@ -79,17 +76,11 @@ async fn ask(cluster: &Cluster, node: &str, path: &str, time_limit: Duration) ->
 }
 
 /// Whether `node` is ready.
-///
-/// # Errors
-/// Why it is not, in a few words.
 pub async fn ready(cluster: &Cluster, node: &str) -> Result<(), String> {
     succeeds(cluster, node, "/readyz").await
 }
 
 /// Whether the catalog `node` answers searches. After a start it does so later than it answers everything else.
-///
-/// # Errors
-/// As [`ready`].
 pub async fn search_ready(cluster: &Cluster, node: &str) -> Result<(), String> {
     succeeds(cluster, node, "/v1/items?topic=any&limit=1").await
 }

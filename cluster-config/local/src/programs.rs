@@ -8,9 +8,6 @@ use local_cluster::launch::BINARIES;
 use crate::commands::down::is_run_folder;
 
 /// The folder to take programs from: `from`, else that of this program.
-///
-/// # Errors
-/// When a server is missing there, or `run_dir` belongs to something else.
 pub fn folder(from: Option<&Path>, run_dir: &Path) -> anyhow::Result<PathBuf> {
     if let Some(from) = from {
         return Ok(from.to_owned());
@@ -33,9 +30,6 @@ pub fn folder(from: Option<&Path>, run_dir: &Path) -> anyhow::Result<PathBuf> {
 }
 
 /// As [`folder`], but `None` if the copies that the cluster already has are the only ones.
-///
-/// # Errors
-/// As [`folder`].
 pub fn to_install(from: Option<&Path>, run_dir: &Path) -> anyhow::Result<Option<PathBuf>> {
     let copies = run_dir.join("bin");
     match folder(from, run_dir) {

@@ -35,17 +35,11 @@ impl Remembered {
 }
 
 /// The layout of the cluster in `run_dir`, if there is one: a number or an absolute path.
-///
-/// # Errors
-/// When the remembered layout cannot be read.
 pub fn selector(run_dir: &Path) -> anyhow::Result<Option<String>> {
     Ok(remembered(run_dir)?.map(|saved| saved.layout))
 }
 
 /// The cluster in `run_dir`.
-///
-/// # Errors
-/// When there is none.
 pub fn open(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
     let remembered = remembered(run_dir)?.with_context(|| format!("no cluster here: run {TOOL} up first"))?;
     let selector = match config {
@@ -61,9 +55,6 @@ pub fn installed(layout: &Path) -> Option<String> {
 }
 
 /// As [`open`]. If `run_dir` has no cluster, it opens the servers of the layout `config`, or else of the installed one.
-///
-/// # Errors
-/// When there is no cluster or no such layout.
 pub fn open_or_named(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
     let named = config.map(absolute).transpose()?.or_else(|| installed(Path::new(INSTALLED_LAYOUT)));
     let (Some(selector), None) = (named, remembered(run_dir)?) else { return open(config, run_dir) };
@@ -98,9 +89,6 @@ pub fn create(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
 
 /// Edits the cluster's layout by `change` and loads the result. A shipped layout stays as it is: the cluster gets its
 /// own copy, which is removed with its data.
-///
-/// # Errors
-/// When the file cannot be written, or the result is not a valid layout.
 pub fn rewrite(
     cluster: &mut Cluster,
     change: impl FnOnce(&str) -> Result<String, cluster_config::Error>,
@@ -126,9 +114,6 @@ pub fn rewrite(
 }
 
 /// Remembers the cluster's layout in its run folder.
-///
-/// # Errors
-/// When the file cannot be written.
 pub fn remember(cluster: &Cluster) -> anyhow::Result<()> {
     let known = remembered(&cluster.run_dir)?.filter(|saved| saved.layout == cluster.selector);
     let copy_of = known.and_then(|saved| saved.copy_of);

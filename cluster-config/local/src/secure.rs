@@ -18,9 +18,6 @@ use crate::{launch::Cluster, run_folder};
 pub const CONTAINERS_LAYOUT: &str = "layout.toml";
 
 /// Gives a cluster of processes TLS and roles unless it has them. Returns a token if there was none.
-///
-/// # Errors
-/// If it runs without them, or a file cannot be written.
 pub fn processes(cluster: &mut Cluster) -> anyhow::Result<Option<String>> {
     if cluster.layout.tls.is_none() || cluster.layout.roles.is_none() {
         ensure!(
@@ -35,9 +32,6 @@ pub fn processes(cluster: &mut Cluster) -> anyhow::Result<Option<String>> {
 }
 
 /// Issues the certificates that are missing, and puts those of this machine's servers where they look for them.
-///
-/// # Errors
-/// If a file cannot be written.
 pub fn certify(cluster: &Cluster, authority: &Authority<'_>) -> anyhow::Result<()> {
     authority.complete(None)?;
     let hosts = authority.hosts();
@@ -53,9 +47,6 @@ pub fn certify(cluster: &Cluster, authority: &Authority<'_>) -> anyhow::Result<(
 }
 
 /// Fills `folder` for containers whose plain layout is `text`. Returns a token if there was none.
-///
-/// # Errors
-/// If a file cannot be written.
 pub fn containers(text: &str, folder: &Path) -> anyhow::Result<Option<String>> {
     let made = DirBuilder::new().recursive(true).mode(0o700).create(folder);
     made.with_context(|| format!("cannot make {}", folder.display()))?;

@@ -96,18 +96,12 @@ impl Currency {
 
     /// The minor units of one typed price: `12.50`, `12,50`, `€1.234,50`, `12.50 EUR`. It reads what [`Self::format`]
     /// writes, so `1.234` has a decimal point in a currency with three decimals.
-    ///
-    /// # Errors
-    /// Why the text is no price in this currency.
     pub fn parse(self, text: &str) -> Result<u64, PriceError> {
         let as_formatted = (self.decimals == 3 && text.contains('.')).then_some(Decimal::Point);
         self.parse_with(text, Decimal::shown_by(text).or(as_formatted))
     }
 
     /// The minor units of a price with this decimal separator. Without one, it may have no point or comma.
-    ///
-    /// # Errors
-    /// Why the text is no price in this currency.
     pub fn parse_with(self, text: &str, decimal: Option<Decimal>) -> Result<u64, PriceError> {
         let (signs, digits) = split_price(text);
         if let Some(sign) = signs.into_iter().find(|sign| !sign.is_empty() && !self.has_sign(sign)) {
@@ -131,9 +125,6 @@ pub fn is_symbol(c: char) -> bool {
 }
 
 /// A number without any sign, times ten to the power of `decimals`.
-///
-/// # Errors
-/// Why that is not one whole number up to 2^53.
 pub fn scaled(text: &str, decimal: Option<Decimal>, decimals: u8) -> Result<u64, PriceError> {
     let (whole, fraction) = decimal.unwrap_or(Decimal::Point).read(text).ok_or(PriceError::Malformed)?;
     if decimal.is_none() && text.contains(['.', ',']) {

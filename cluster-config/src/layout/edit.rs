@@ -7,9 +7,6 @@ use toml_edit::{ArrayOfTables, DocumentMut, Item, Table, value};
 use super::{CatalogNode, Error};
 
 /// Adds `node` after the other replicas.
-///
-/// # Errors
-/// When the text is not a layout.
 pub fn add(text: &str, node: &CatalogNode) -> Result<String, Error> {
     let mut layout = parse(text)?;
     let mut table = Table::new();
@@ -19,9 +16,6 @@ pub fn add(text: &str, node: &CatalogNode) -> Result<String, Error> {
 }
 
 /// Replaces the replica `old` by `node` and retires its id.
-///
-/// # Errors
-/// When the text is not a layout, or has no such replica.
 pub fn replace(text: &str, old: u64, node: &CatalogNode) -> Result<String, Error> {
     let mut layout = parse(text)?;
     write(find(catalogs(&mut layout)?, old)?, node);
@@ -30,9 +24,6 @@ pub fn replace(text: &str, old: u64, node: &CatalogNode) -> Result<String, Error
 }
 
 /// Removes the replica `old` and retires its id.
-///
-/// # Errors
-/// When the text is not a layout, or has no such replica.
 pub fn remove(text: &str, old: u64) -> Result<String, Error> {
     let mut layout = parse(text)?;
     retire(&mut layout, old)?;
@@ -43,9 +34,6 @@ pub fn remove(text: &str, old: u64) -> Result<String, Error> {
 }
 
 /// Sets `items` to `path`, for a copy of the layout in another folder.
-///
-/// # Errors
-/// When the text is not a layout, or the path is not UTF-8.
 pub fn with_items(text: &str, path: &Path) -> Result<String, Error> {
     let mut layout = parse(text)?;
     let path = path.to_str().ok_or_else(|| invalid("the path of `items` must be UTF-8"))?;
@@ -54,9 +42,6 @@ pub fn with_items(text: &str, path: &Path) -> Result<String, Error> {
 }
 
 /// Adds the tables `tls` and `roles` unless they are there: anyone may browse, and `tokens` is the file of the tokens.
-///
-/// # Errors
-/// When the text is not a layout.
 pub fn secured(text: &str, tokens: &str) -> Result<String, Error> {
     let mut layout = parse(text)?;
     layout.entry("tls").or_insert(Table::from_iter([("folder", "tls")]).into());
@@ -67,9 +52,6 @@ pub fn secured(text: &str, tokens: &str) -> Result<String, Error> {
 }
 
 /// Writes a layout's file, as [`crate::file::replace`] does.
-///
-/// # Errors
-/// When the file cannot be written.
 pub fn save(path: &Path, text: &str) -> std::io::Result<()> {
     crate::file::replace(path, text, 0o666)
 }

@@ -33,17 +33,11 @@ pub struct Certificate {
 
 impl Certificate {
     /// Reads the first certificate of a PEM file.
-    ///
-    /// # Errors
-    /// If there is none.
     pub fn from_pem(pem: &[u8]) -> Result<Self, Error> {
         Self::from_der(&CertificateDer::from_pem_slice(pem).map_err(Error::about("no certificate in PEM form"))?)
     }
 
     /// Reads all certificates of a PEM file.
-    ///
-    /// # Errors
-    /// If one is damaged.
     pub fn all_from_pem(pem: &[u8]) -> Result<Vec<Self>, Error> {
         CertificateDer::pem_slice_iter(pem)
             .map(|der| Self::from_der(&der.map_err(Error::about("a damaged certificate"))?))

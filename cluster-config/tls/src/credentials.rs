@@ -39,9 +39,6 @@ impl KeyFiles {
     }
 
     /// Reads both.
-    ///
-    /// # Errors
-    /// Names the file that cannot be read.
     pub fn read(&self) -> Result<KeyPem, Error> {
         Ok(KeyPem { chain: read(&self.chain)?, key: read(&self.key)? })
     }
@@ -135,9 +132,6 @@ pub struct Credentials {
 
 impl Credentials {
     /// Reads and checks them.
-    ///
-    /// # Errors
-    /// What is wrong, and what to do.
     pub fn load(files: Files) -> Result<Self, Error> {
         let mut configs = files.load();
         for _ in 0..RETRIES.0 {
@@ -150,9 +144,6 @@ impl Credentials {
     }
 
     /// Takes them as they are, to find out whether a server accepts them.
-    ///
-    /// # Errors
-    /// If they cannot be parsed.
     pub fn unchecked(cluster: &str, pems: Pems) -> Result<Self, Error> {
         Ok(Self { cluster: cluster.to_owned(), files: None, current: watch::Sender::new(Configs::new(pems)?.into()) })
     }
@@ -203,9 +194,6 @@ impl Credentials {
     }
 
     /// Who has shown `chain` in a handshake that succeeded.
-    ///
-    /// # Errors
-    /// If it names no role of this cluster.
     pub fn peer(&self, chain: &[CertificateDer<'static>]) -> Result<Peer, Error> {
         let certificate = Certificate::from_der(chain.first().map_or(&[], AsRef::as_ref))?;
         let holder = Principal::of_role(certificate.name(), &self.cluster);

@@ -41,9 +41,6 @@ impl Validity {
     }
 
     /// Checks that the chain is valid at `now`.
-    ///
-    /// # Errors
-    /// When it ended, or when it begins.
     pub fn check(&self, now: SystemTime) -> Result<(), Error> {
         if self.ends < now {
             return Err(Error(format!("it ended on {}", day(self.ends))));

@@ -26,9 +26,6 @@ pub struct Access {
 
 impl Access {
     /// Gives a client its token and certificates.
-    ///
-    /// # Errors
-    /// When they cannot be used.
     pub fn apply(
         &self,
         mut client: ClientBuilder,

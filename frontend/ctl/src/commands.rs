@@ -97,9 +97,6 @@ impl Tools {
 }
 
 /// Runs the command.
-///
-/// # Errors
-/// Why it failed.
 pub async fn run(cli: Cli) -> Result<(), Failure> {
     cli.check().map_err(Failure::usage)?;
     let out = Output::new(cli.output);

@@ -73,17 +73,11 @@ impl Cluster {
 
 impl ClusterOptions {
     /// Finds the cluster. `environment` reads a variable.
-    ///
-    /// # Errors
-    /// When the arguments or variables do not name a cluster.
     pub fn find(&self, environment: impl Fn(&str) -> Option<String>) -> Result<Cluster, Failure> {
         Ok(Cluster { access: self.access.clone(), ..self.locate(environment)? })
     }
 
     /// The layout, for commands that work on the files beside it.
-    ///
-    /// # Errors
-    /// When the arguments or variables do not name one.
     pub fn layout(&self, environment: impl Fn(&str) -> Option<String>) -> Result<Layout, Failure> {
         if !self.address.is_empty() {
             return Err(Failure::usage(

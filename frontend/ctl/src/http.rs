@@ -42,9 +42,6 @@ pub struct Store {
 }
 
 /// An HTTP client without proxies, redirects and retries.
-///
-/// # Errors
-/// When it cannot be created.
 pub fn client(cluster: &Cluster) -> Result<Client, Failure> {
     cluster
         .access
@@ -66,9 +63,6 @@ pub fn client(cluster: &Cluster) -> Result<Client, Failure> {
 
 impl Store {
     /// `timeout`: time limit for one request, including its retries.
-    ///
-    /// # Errors
-    /// When no HTTP client can be created.
     pub fn new(cluster: Cluster, timeout: Duration) -> Result<Self, Failure> {
         Ok(Self { http: client(&cluster)?, cluster, at: AtomicUsize::new(0), timeout })
     }
@@ -94,18 +88,12 @@ impl Store {
     }
 
     /// Reads a document.
-    ///
-    /// # Errors
-    /// When the store refuses the request, or no front end answers.
     pub async fn read<T: DeserializeOwned>(&self, request: StoreRequest) -> Result<T, Failure> {
         self.send(&request).await.map_err(|error| self.failed(error, None))?.json()
     }
 
     /// Sends a request until it is answered, or no time is left. The time starts again whenever an index that it
     /// waits for has grown.
-    ///
-    /// # Errors
-    /// See [`RequestError`].
     pub async fn send(&self, request: &StoreRequest) -> Result<Answer, RequestError> {
         let (mut deadline, mut indexed) = (Instant::now() + self.timeout, None);
         let (mut doubt, mut attempts, mut pause) = (None, 0, PAUSES_MS.0);

@@ -19,9 +19,6 @@ pub fn fresh() -> String {
 }
 
 /// Checks a key that was given.
-///
-/// # Errors
-/// When the store would not accept it.
 pub fn parse(text: &str) -> Result<String, String> {
     CommandId::from_key(text)
         .map(|_| text.to_owned())

@@ -52,9 +52,6 @@ pub enum ChangeResult {
 }
 
 /// Reads an item, linearizable. `None` if it does not exist.
-///
-/// # Errors
-/// When the store cannot answer.
 pub async fn read(store: &Store, item_number: u64) -> Result<Option<ReadItem>, RequestError> {
     let answer = match store.send(&StoreRequest::get(format!("/v1/items/{item_number}?read=linearizable"))).await {
         Err(RequestError::Refused { problem, .. }) if matches!(problem.status, 404 | 410) => return Ok(None),
@@ -69,9 +66,6 @@ pub async fn read(store: &Store, item_number: u64) -> Result<Option<ReadItem>, R
 
 impl ReadItem {
     /// Checks that the stock can be set.
-    ///
-    /// # Errors
-    /// What to do about the holds of the item.
     pub fn check_no_holds(&self) -> Result<(), String> {
         if self.held == 0 {
             return Ok(());
@@ -94,9 +88,6 @@ impl ReadItem {
 
 impl Change {
     /// Sends the change. `was_sent`: whether an earlier run may have sent it.
-    ///
-    /// # Errors
-    /// Why it failed, or that its outcome is unknown.
     pub async fn send(&self, store: &Store, was_sent: bool) -> Result<ChangeResult, RequestError> {
         let change = ItemChange { add_quantity: Some(self.add_quantity.into()), ..ItemChange::default() };
         let body = serde_json::to_vec(&change).expect("a struct of numbers is always JSON");

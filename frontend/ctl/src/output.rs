@@ -46,26 +46,17 @@ impl Output {
     }
 
     /// Prints one or more lines. Control characters are escaped, so that they cannot change the terminal.
-    ///
-    /// # Errors
-    /// When it cannot be written.
     pub fn line(&mut self, text: impl Display) -> Result<(), Failure> {
         writeln!(self.out, "{}", shown_lines(&text.to_string())).map_err(|error| Failure::output(&error))
     }
 
     /// Prints a JSON document on a line.
-    ///
-    /// # Errors
-    /// When it cannot be written.
     pub fn json(&mut self, value: &impl Serialize) -> Result<(), Failure> {
         let text = serde_json::to_string(value).expect("structs of text and numbers are always JSON");
         self.line(shown_json(&text))
     }
 
     /// Prints a row of CSV.
-    ///
-    /// # Errors
-    /// When it cannot be written.
     pub fn csv(&mut self, row: CsvRow) -> Result<(), Failure> {
         if self.is_terminal {
             return self.line(String::from_utf8_lossy(&row.finish("")).trim_start_matches('\u{feff}'));
@@ -74,9 +65,6 @@ impl Output {
     }
 
     /// Prints data that a file or a pipe gets byte for byte. On a terminal, control characters are escaped.
-    ///
-    /// # Errors
-    /// When it cannot be written.
     pub fn data(&mut self, text: &[u8]) -> Result<(), Failure> {
         if self.is_terminal {
             return self.bytes(shown_lines(&String::from_utf8_lossy(text)).as_bytes());
@@ -85,17 +73,11 @@ impl Output {
     }
 
     /// Prints bytes as they are.
-    ///
-    /// # Errors
-    /// When they cannot be written.
     pub fn bytes(&mut self, bytes: &[u8]) -> Result<(), Failure> {
         self.out.write_all(bytes).map_err(|error| Failure::output(&error))
     }
 
     /// Writes everything that is buffered.
-    ///
-    /// # Errors
-    /// When it cannot be written.
     pub fn flush(&mut self) -> Result<(), Failure> {
         self.out.flush().map_err(|error| Failure::output(&error))
     }

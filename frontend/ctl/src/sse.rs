@@ -24,9 +24,6 @@ pub struct Parser {
 
 impl Parser {
     /// Takes the next bytes, and returns the events that they complete.
-    ///
-    /// # Errors
-    /// When a line is not UTF-8, or too long.
     pub fn feed(&mut self, bytes: &[u8]) -> Result<Vec<Event>, &'static str> {
         let mut events = Vec::new();
         for part in bytes.split_inclusive(|byte| *byte == b'\n') {

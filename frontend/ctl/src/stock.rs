@@ -6,9 +6,6 @@ use serde::de::DeserializeOwned;
 use crate::http::{Answer, RequestError, Store, StoreRequest};
 
 /// Reads the stock of an item, linearizable. `None` if there is no such item, or the servers are from before holds.
-///
-/// # Errors
-/// When the store does not answer.
 pub async fn read(store: &Store, item_number: u64) -> Result<Option<Stock>, RequestError> {
     match store.send(&StoreRequest::get(format!("/v1/items/{item_number}/stock"))).await {
         Err(RequestError::Refused { problem, .. }) if matches!(problem.status, 404 | 410) => Ok(None),
@@ -17,9 +14,6 @@ pub async fn read(store: &Store, item_number: u64) -> Result<Option<Stock>, Requ
 }
 
 /// Sends a request for a page with `stock=true`. `None` if the servers are too old for that.
-///
-/// # Errors
-/// When the store does not answer.
 pub async fn page(store: &Store, request: &StoreRequest) -> Result<Option<ItemPage>, RequestError> {
     match store.send(request).await {
         Err(RequestError::Refused { problem, .. }) if problem.needs_upgrade() => Ok(None),

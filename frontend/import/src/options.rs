@@ -14,9 +14,6 @@ pub struct Choices {
 
 impl Choices {
     /// Reads the query of a request. It ignores unknown names.
-    ///
-    /// # Errors
-    /// Which parameter is wrong, and what to write instead.
     pub fn parse(query: &[(String, String)]) -> Result<Self, String> {
         let mut choices = Self::default();
         for (name, value) in query {
@@ -53,18 +50,12 @@ impl Choices {
 }
 
 /// Reads the option `encoding`.
-///
-/// # Errors
-/// What to write instead.
 pub fn parse_encoding(label: &str) -> Result<&'static Encoding, &'static str> {
     Encoding::for_label_no_replacement(label.as_bytes())
         .ok_or("give a name such as windows-1252, macintosh or shift_jis")
 }
 
 /// Reads the option `decimal`.
-///
-/// # Errors
-/// What to write instead.
 pub fn parse_decimal(text: &str) -> Result<Decimal, &'static str> {
     match text {
         "point" | "dot" | "." => Ok(Decimal::Point),
@@ -74,9 +65,6 @@ pub fn parse_decimal(text: &str) -> Result<Decimal, &'static str> {
 }
 
 /// Reads the option `locations`.
-///
-/// # Errors
-/// What to write instead.
 pub fn parse_all_locations(text: &str) -> Result<AllLocations, &'static str> {
     match text {
         "all" => Ok(AllLocations::Each),

@@ -126,9 +126,6 @@ impl Upstream {
 
     /// A revision that includes every write that was acknowledged anywhere before the call. One question serves all
     /// reads that wait for it when it is sent.
-    ///
-    /// # Errors
-    /// When no leader with a quorum answered by `deadline`.
     pub async fn read_index(&self, deadline: Instant) -> Result<Revision, Refusal> {
         let asked = self.state.now();
         let index = self.indexes.run((), deadline).await.map_err(|failed| match failed {
@@ -142,9 +139,6 @@ impl Upstream {
     }
 
     /// Reads a key from the cache, or else from a replica.
-    ///
-    /// # Errors
-    /// When no replica answered by `deadline`.
     pub async fn read_cached(
         self: &Arc<Self>,
         key: CacheKey,
@@ -195,17 +189,11 @@ impl Upstream {
     }
 
     /// A permit to hold for as long as a list is streamed.
-    ///
-    /// # Errors
-    /// When too many are.
     pub fn stream_permit(&self) -> Result<OwnedSemaphorePermit, Refusal> {
         self.streams.clone().try_acquire_owned().map_err(|_| Refusal::Overloaded)
     }
 
     /// Reads a whole list, in parts.
-    ///
-    /// # Errors
-    /// When no replica sent the first part by `deadline`.
     pub async fn stream(
         &self,
         key: &CacheKey,

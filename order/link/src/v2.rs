@@ -51,9 +51,6 @@ impl Batch {
     }
 
     /// Decodes a body of either encoding.
-    ///
-    /// # Errors
-    /// `InvalidData` if it is neither.
     pub fn decode(body: &[u8]) -> io::Result<Self> {
         if let [MARKER, rest @ ..] = body {
             let PlaceBatch { commands, wait_ms } = decode(rest)?;

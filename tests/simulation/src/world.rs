@@ -144,18 +144,12 @@ impl<'a> World<'a> {
     }
 
     /// Advances the simulation by one step. Returns whether the clients have finished.
-    ///
-    /// # Errors
-    /// When a server has ended by itself.
     pub fn step(&mut self) -> turmoil::Result<bool> {
         self.let_through();
         self.sim.step()
     }
 
     /// Begins a fault.
-    ///
-    /// # Errors
-    /// When a disk cannot be rewritten.
     pub fn begin(&mut self, id: usize, planned: &Planned, leader: Option<String>) -> anyhow::Result<()> {
         self.servers.leader = leader;
         let effect = Effect::of(&planned.fault, &self.servers);
@@ -172,9 +166,6 @@ impl<'a> World<'a> {
     }
 
     /// Ends a fault.
-    ///
-    /// # Errors
-    /// As [`World::begin`].
     pub fn end(&mut self, id: usize) -> anyhow::Result<()> {
         tracing::info!("FAULT {id} ends");
         self.active.remove(&id);

@@ -6,9 +6,6 @@ use super::{CheckResult, broken, ledgers};
 use crate::history::{Final, History, added_up};
 
 /// Checks this property.
-///
-/// # Errors
-/// When it is broken.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     let asked: HashMap<_, _> = history.writes.iter().map(|write| (write.key, write)).collect();
     for (whose, ledger) in ledgers(end) {

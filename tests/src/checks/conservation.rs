@@ -6,9 +6,6 @@ use super::{CheckResult, broken};
 use crate::history::{Final, History, Operation, Outcome};
 
 /// Checks this property.
-///
-/// # Errors
-/// When it is broken.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     let mut supplied = end.initial.clone();
     for write in &history.writes {

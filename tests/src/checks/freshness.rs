@@ -9,9 +9,6 @@ use crate::history::{Final, History, Item, Outcome, Read, Revision};
 pub const BOUND: Duration = Duration::from_millis(1000);
 
 /// Checks this property.
-///
-/// # Errors
-/// When it is broken.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     let replay = Replay::of(history, end);
     let acknowledged = Acknowledged::of(history);

@@ -8,9 +8,6 @@ use crate::history::{
 };
 
 /// Checks this property.
-///
-/// # Errors
-/// When it is broken.
 pub fn check(history: &History, _: &Final) -> CheckResult {
     if let Some(unserved) = history.unserved.first() {
         return broken("liveness", format_args!("{unserved} (and {} more)", history.unserved.len() - 1));

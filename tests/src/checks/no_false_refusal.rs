@@ -4,9 +4,6 @@ use super::{CheckResult, broken, replay::Replay};
 use crate::history::{Final, History, Operation, Outcome};
 
 /// Checks this property.
-///
-/// # Errors
-/// When it is broken.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     let replay = Replay::of(history, end);
     for write in &history.writes {

@@ -4,9 +4,6 @@ use super::{CheckResult, broken, replay::Replay};
 use crate::history::{Final, History};
 
 /// Checks this property.
-///
-/// # Errors
-/// When it is broken.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     for replica in &end.replicas {
         if let Some((item, stock)) = replica.stock.iter().find(|(_, stock)| **stock < 0) {

@@ -4,9 +4,6 @@ use super::{CheckResult, broken};
 use crate::history::{Final, History};
 
 /// Checks this property.
-///
-/// # Errors
-/// When it is broken.
 pub fn check(history: &History, _: &Final) -> CheckResult {
     let decided = || history.writes.iter().filter_map(|write| Some((write, write.decided_at()?)));
     let mut by_end: Vec<_> = decided().collect();

@@ -7,9 +7,6 @@ use super::{CheckResult, broken};
 use crate::history::{Final, History, Sample};
 
 /// Checks this property.
-///
-/// # Errors
-/// When it is broken.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     let mut seen: HashMap<u64, &Sample> = HashMap::new();
     for sample in &history.samples {

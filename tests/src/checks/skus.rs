@@ -18,9 +18,6 @@ pub const NAME: &str = "skus";
 type State = BTreeMap<Item, Variant>;
 
 /// Checks this property, given the ledger's orders of these items. Returns the number of writes and reads checked.
-///
-/// # Errors
-/// When it is broken.
 pub fn check(history: &History, ledger: &[Sale]) -> Result<u64, Violation> {
     let mut writes = BTreeMap::new();
     let mut revisions: BTreeMap<Revision, (Vec<_>, Vec<_>)> = BTreeMap::new();

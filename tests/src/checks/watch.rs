@@ -7,9 +7,6 @@ use super::{CheckResult, broken, replay::Replay};
 use crate::history::{Final, History, Item, Revision, WatchRecord, selling::is_held};
 
 /// Checks this property.
-///
-/// # Errors
-/// When it is broken.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     let replay = Replay::of(history, end);
     for (watcher, records) in history.watched.iter().enumerate() {

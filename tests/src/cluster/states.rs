@@ -22,9 +22,6 @@ impl TestCluster {
     }
 
     /// `/v1/status` of a catalog.
-    ///
-    /// # Errors
-    /// When it does not answer within a second.
     pub async fn try_status(&self, node: &str) -> anyhow::Result<Status> {
         let asked = self.http.try_send(Request::get(format!("{}/v1/status", self.url(node))));
         let answer = tokio::time::timeout(STATE_TIMEOUT, asked).await.context("no answer in time")??;
@@ -110,9 +107,6 @@ impl TestCluster {
     }
 
     /// As [`TestCluster::wait_equal_hashes`].
-    ///
-    /// # Errors
-    /// When hashes differ at one revision, or the revisions stay different.
     pub async fn try_equal_hashes(&self) -> anyhow::Result<(u64, String)> {
         let running = self.catalogs().iter().filter(|node| self.cluster.may_answer(node)).count();
         let equal = try_eventually("equal revisions", TIMEOUT, || async {

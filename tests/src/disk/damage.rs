@@ -27,9 +27,6 @@ pub const FILES: [Files; 5] = [
 const CONTROL: &str = "control";
 
 /// Copies a folder with all its files.
-///
-/// # Errors
-/// Errors of the file system.
 pub fn copy(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {
@@ -53,9 +50,6 @@ pub fn files(root: &Path, (_, folder, is): Files) -> Vec<PathBuf> {
 }
 
 /// Flips a bit of a byte that is not zero, because zeros may never have been written. Returns the byte's position.
-///
-/// # Errors
-/// Errors of the file.
 pub fn flip(path: &Path, rng: &mut StdRng) -> io::Result<Option<u64>> {
     let bytes = fs::read(path)?;
     let written: Vec<usize> = (0..bytes.len()).filter(|at| bytes[*at] != 0).collect();

@@ -48,9 +48,6 @@ enum Fate {
 }
 
 /// Rewrites `root` to what a disk could hold if power had failed when the process ended.
-///
-/// # Errors
-/// When a file cannot be rewritten, or the journal is damaged.
 pub fn lose(root: &Path, journal: &Path, seed: u64) -> io::Result<Loss> {
     let loss = undo_some(root, journal, Pending::read(journal)?, seed)?;
     for entry in fs::read_dir(journal)? {
@@ -65,9 +62,6 @@ pub fn lose(root: &Path, journal: &Path, seed: u64) -> io::Result<Loss> {
 }
 
 /// As [`lose`], for one folder below the root and the changes after position `since` of the journal. The journal stays.
-///
-/// # Errors
-/// As for [`lose`].
 pub(super) fn lose_part(part: &Path, journal: &Path, since: u64, seed: u64) -> io::Result<Loss> {
     let mut pending = Pending::read_since(journal, since)?;
     pending.names.retain(|(_, name)| name.paths().iter().any(|path| path.starts_with(part)));

@@ -28,9 +28,6 @@ impl Volume {
     }
 
     /// Creates the folder `path` and mounts a volume of `megabytes` there.
-    ///
-    /// # Errors
-    /// When the mount fails.
     pub fn mount(path: &Path, megabytes: u64) -> anyhow::Result<Self> {
         fs::create_dir_all(path)?;
         let size = format!("size={megabytes}m");
@@ -40,17 +37,11 @@ impl Volume {
     }
 
     /// Fills the disk completely and returns the number of bytes written. Goes on while others free space.
-    ///
-    /// # Errors
-    /// Errors of the file, except for the expected one.
     pub fn fill(&self) -> io::Result<u64> {
         self.take(u64::MAX)
     }
 
     /// As [`Volume::fill`], but writes only what is free now. Space that a replica frees meanwhile stays free.
-    ///
-    /// # Errors
-    /// As for [`Volume::fill`].
     pub fn fill_what_is_free(&self) -> io::Result<u64> {
         let found = rustix::fs::statvfs(&self.path)?;
         self.take(found.f_bavail * found.f_frsize)
@@ -72,9 +63,6 @@ impl Volume {
     }
 
     /// Frees the space again.
-    ///
-    /// # Errors
-    /// Errors of the file system.
     pub fn clear(&self) -> io::Result<()> {
         fs::remove_file(self.path.join(FILLER))
     }

@@ -20,9 +20,6 @@ pub struct Disks {
 
 impl Disks {
     /// Prepares the disks that a plan needs. Call it before the servers start.
-    ///
-    /// # Errors
-    /// When there is no C compiler, or nothing can be mounted.
     pub fn prepare(cluster: &TestCluster, plan: &Plan) -> anyhow::Result<Self> {
         if plan.has(Kind::BlockedLog) {
             for node in cluster.cluster.nodes() {

@@ -179,9 +179,6 @@ impl Clients {
     }
 
     /// Lets each client end what it has begun, and tells of the last stretch.
-    ///
-    /// # Errors
-    /// When a client panicked, or has no answer in a minute.
     pub async fn finish(mut self) -> anyhow::Result<Stretch> {
         self.shared.over.store(true, SeqCst);
         let began = Instant::now();

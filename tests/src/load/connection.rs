@@ -56,9 +56,6 @@ struct Head {
 
 impl Connection {
     /// Connects to `host:port`.
-    ///
-    /// # Errors
-    /// As the network says.
     pub async fn open(address: &str) -> io::Result<Self> {
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;

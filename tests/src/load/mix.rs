@@ -115,9 +115,6 @@ pub struct Requests {
 
 impl Requests {
     /// Requests that are reads and writes in the share of `mix`, to items in this order.
-    ///
-    /// # Errors
-    /// When the order has an exponent that is none.
     pub fn new(mix: Mix, items: Items, order: Order, read: Template, write: Template) -> Result<Self, Error> {
         let choice = match order {
             _ if items.count == 1 => Choice::Only,

@@ -47,9 +47,6 @@ impl Direction {
 }
 
 /// Carries `first` and everything from `from` to `to`, and passes on the end of the stream.
-///
-/// # Errors
-/// Errors of the sockets.
 pub(super) async fn pump(
     direction: Direction,
     first: BytesMut,

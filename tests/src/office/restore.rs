@@ -42,9 +42,6 @@ impl RestoreProbe {
     pub const SALES: [Item; 2] = [OPEN, SCHEDULED];
 
     /// Fills two waiting lists, and lets the consumer of `history` catch up.
-    ///
-    /// # Errors
-    /// When a request fails.
     pub async fn before_backup(cluster: &TestCluster, history: OfficeHistory) -> anyhow::Result<Self> {
         let mut caller = Caller::new(Arc::new(Shared::new(&cluster.cluster.layout, Instant::now())), 0);
         caller.stop_all();
@@ -63,9 +60,6 @@ impl RestoreProbe {
     }
 
     /// Writes an entry that the restore will drop.
-    ///
-    /// # Errors
-    /// When a request fails.
     pub async fn after_backup(&mut self) -> anyhow::Result<()> {
         self.order().await?;
         let newest = self.caller.get("/v1/journal?order=newest&limit=1").await?.success()?;
@@ -74,9 +68,6 @@ impl RestoreProbe {
     }
 
     /// Compares the places, resumes the consumer across a new order, and checks the books again.
-    ///
-    /// # Errors
-    /// When a promise is broken.
     pub async fn after_restore(mut self, cluster: &TestCluster) -> anyhow::Result<()> {
         self.order().await?;
         let Self { mut caller, places, dropped } = self;

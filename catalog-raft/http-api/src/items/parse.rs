@@ -112,9 +112,6 @@ pub(super) fn in_range(name: &str, number: &Integer, least: u64) -> Result<u64, 
 }
 
 /// Parses `If-Match`: one entity tag, or `*` for any existing item.
-///
-/// # Errors
-/// 400 if it is neither.
 pub fn parse_if_match(header: Option<&str>) -> Result<Option<Version>, Problem> {
     // No item has this version, so unknown tags fail like outdated ones.
     const NEVER: Version = Version { revision: 0, n: 0 };

@@ -59,9 +59,6 @@ impl<'a> ItemPage<'a> {
 }
 
 /// Parses the query parameters.
-///
-/// # Errors
-/// 400 with what is wrong.
 pub fn parse_page(page: ItemPage<'_>) -> Result<ItemQuery, Problem> {
     let numbers = page.numbers.map(parse_numbers).transpose()?;
     let limit = match (&numbers, page.limit) {
@@ -100,9 +97,6 @@ pub fn parse_page(page: ItemPage<'_>) -> Result<ItemQuery, Problem> {
 }
 
 /// As [`parse_page`], with all values of `sku` in place of that in `page`, and with the parameter `attributes`.
-///
-/// # Errors
-/// 400 with what is wrong.
 pub fn parse_list(page: ItemPage<'_>, skus: &[&str], attributes: Option<&str>) -> Result<ItemQuery, Problem> {
     if skus.len() > MAX_SKUS {
         return Err(bad_request(format!("sku can be given at most {MAX_SKUS} times: ask for the rest separately")));

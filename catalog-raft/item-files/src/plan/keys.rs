@@ -45,9 +45,6 @@ pub fn loose_key(sku: &str) -> String {
 type Unmatched = Vec<(u64, String)>;
 
 /// The items of some entries, and the entries that have none.
-///
-/// # Errors
-/// The entries whose keys point at different items.
 pub fn find_items<'a>(entries: &[Entry], store: &'a [StoredItem]) -> Result<(Vec<&'a StoredItem>, Unmatched), Faults> {
     let (index, claims) = (Index::of(store), Claims::of(entries));
     let (mut found, mut unknown, mut faults) = (Vec::new(), Vec::new(), Faults::default());

@@ -43,9 +43,6 @@ pub enum BackupPart {
 
 impl BackupStream {
     /// Asks a replica for a backup of everything that was acknowledged before.
-    ///
-    /// # Errors
-    /// If it does not answer.
     pub async fn ask(options: &Options, transport: &Transport, replica: &ReplicaAddress) -> io::Result<Self> {
         let hello = options.hello(replica.id, Purpose::Backup);
         let mut connected = connect_over(transport, &replica.address, &hello, CONNECTS_WITHIN).await?;

@@ -52,9 +52,6 @@ impl<R: AsyncRead + Unpin> FrameReader<R> {
 }
 
 /// Writes one frame and flushes it.
-///
-/// # Errors
-/// An error of the socket.
 pub async fn write_frame<W: AsyncWrite + Unpin>(out: &mut W, kind: u8, payload: &[u8]) -> io::Result<()> {
     let mut bytes = BytesMut::with_capacity(HEADER + payload.len());
     put_frame(&mut bytes, kind, payload);

@@ -263,18 +263,12 @@ pub async fn accept(stream: impl Into<Stream>) -> io::Result<(Hello, FrameReader
 }
 
 /// Answers a [`Hello`].
-///
-/// # Errors
-/// An error of the socket.
 pub async fn answer_hello(writer: &mut OwnedWriteHalf, welcome: &Welcome) -> io::Result<()> {
     write_frame(writer, HANDSHAKE, &encode(welcome)).await
 }
 
 /// Accepts a connection as a replica that understands [`v2`](catalog_model::v2) requests, and names the newest level that it knows. A
 /// sender without [`Hello::program`] is not told: the first release refuses bytes behind a [`Welcome`].
-///
-/// # Errors
-/// An error of the socket.
 pub async fn welcome(
     writer: &mut OwnedWriteHalf,
     hello: &Hello,

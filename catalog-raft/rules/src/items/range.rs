@@ -29,9 +29,6 @@ pub struct ItemRange {
 
 impl ItemRange {
     /// Reads one row of [`Table::Items`].
-    ///
-    /// # Errors
-    /// `InvalidData` if the row is damaged or out of order.
     pub fn item(&mut self, key: &[u8], value: &[u8]) -> io::Result<()> {
         let item_number = rows::read_item_key(key)?;
         let mut row = rows::read_item(value)?;

@@ -43,9 +43,6 @@ pub struct IndexBatch {
 impl Reports<'_> {
     /// The next batch, or `None` if there is nothing to index. Below level 6 there never is: a return leaves no entry there, and an
     /// older program may still take over the disk.
-    ///
-    /// # Errors
-    /// The disk's; `InvalidData` if a row is damaged.
     pub fn next_batch(self) -> io::Result<Option<IndexBatch>> {
         let has_rows = |table| self.rows(table, &[], self.tail()).next().is_some();
         let is_due = self.meta.level >= Level::Six && (has_rows(Table::Orders) || has_rows(Table::Journal));

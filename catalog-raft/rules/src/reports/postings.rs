@@ -89,9 +89,6 @@ pub fn erased_rows(erased: &[(Arc<str>, Version)]) -> impl Iterator<Item = RowWr
 }
 
 /// Whether a row of [`IndexBatch::customers`](super::IndexBatch::customers) is for an order that has been erased since.
-///
-/// # Errors
-/// The disk's; `InvalidData` if a row is damaged.
 pub fn is_erased(tables: &dyn Tables, row: &RowWrite) -> io::Result<bool> {
     let extras = tables.get(Table::OrderExtras, &row.key()[HASH_BYTES..])?;
     extras.map_or(Ok(true), |value| Ok(read_value::<OrderExtras>(&value)?.buyer.customer.is_none()))

@@ -20,9 +20,6 @@ use crate::{
 };
 
 /// Checks the bounds of a query.
-///
-/// # Errors
-/// What they must be like.
 pub fn check_sales_query(SalesQuery { bounds_ms, .. }: &SalesQuery) -> Result<(), String> {
     let are_steps = bounds_ms.is_sorted() && bounds_ms.iter().all(|bound| bound % SALES_STEP_MS == 0);
     if are_steps && (2..=CHUNK + 1).contains(&bounds_ms.len()) {

@@ -41,33 +41,21 @@ pub fn customer_key(item_number: ItemNumber, customer: &str) -> [u8; 24] {
 }
 
 /// Reads what [`item_key`] wrote.
-///
-/// # Errors
-/// `InvalidData` if the length is wrong.
 pub fn read_item_key(key: &[u8]) -> io::Result<ItemNumber> {
     Ok(ItemNumber::from_be_bytes(fixed(key)?))
 }
 
 /// Reads what [`id_key`] wrote.
-///
-/// # Errors
-/// `InvalidData` if the length is wrong.
 pub fn read_id_key(key: &[u8]) -> io::Result<CommandId> {
     Ok(CommandId(u128::from_be_bytes(fixed(key)?)))
 }
 
 /// Reads what [`revision_key`] wrote.
-///
-/// # Errors
-/// `InvalidData` if the length is wrong.
 pub fn read_revision_key(key: &[u8]) -> io::Result<Revision> {
     Ok(Revision::from_be_bytes(fixed(key)?))
 }
 
 /// Reads what [`version_key`] wrote.
-///
-/// # Errors
-/// `InvalidData` if the length is wrong.
 pub fn read_version_key(key: &[u8]) -> io::Result<Version> {
     let key: [u8; 12] = fixed(key)?;
     Ok(Version { revision: u64::from_be_bytes(fixed(&key[..8])?), n: u32::from_be_bytes(fixed(&key[8..])?) })

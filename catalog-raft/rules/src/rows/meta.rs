@@ -138,9 +138,6 @@ pub fn meta_value(meta: &Meta) -> Vec<u8> {
 }
 
 /// Reads what [`meta_value`] wrote.
-///
-/// # Errors
-/// `InvalidData` if the bytes are damaged.
 pub fn read_meta(value: &[u8]) -> io::Result<Meta> {
     decode(value)
 }

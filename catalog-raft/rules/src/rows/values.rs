@@ -213,42 +213,27 @@ pub struct IdempotencyKeyRecords {
 }
 
 /// Reads a value of [`Table::Items`](super::Table::Items).
-///
-/// # Errors
-/// `InvalidData` if the bytes are damaged.
 pub fn read_item(value: &[u8]) -> io::Result<Row> {
     decode(value)
 }
 
 /// Reads a value of [`Table::Orders`](super::Table::Orders).
-///
-/// # Errors
-/// `InvalidData` if the bytes are damaged or the row has no order.
 pub fn read_orders(value: &[u8]) -> io::Result<Vec<Order>> {
     let orders: Vec<Order> = decode(value)?;
     if orders.is_empty() { Err(invalid("a row of orders has no order".to_owned())) } else { Ok(orders) }
 }
 
 /// Reads a value of [`Table::OrderIds`](super::Table::OrderIds).
-///
-/// # Errors
-/// `InvalidData` if the bytes are damaged.
 pub fn read_order_id(value: &[u8]) -> io::Result<Version> {
     decode(value)
 }
 
 /// Reads a value of [`Table::Dedup`](super::Table::Dedup): the records of one entry, each with its `n`.
-///
-/// # Errors
-/// `InvalidData` if the bytes are damaged.
 pub fn read_dedup(value: &[u8]) -> io::Result<Vec<(u32, DedupRecord)>> {
     decode(value)
 }
 
 /// Reads a value of [`Table::IdempotencyKeys`](super::Table::IdempotencyKeys).
-///
-/// # Errors
-/// `InvalidData` if the bytes are damaged or the row has no record.
 pub fn read_idempotency_keys(value: &[u8]) -> io::Result<IdempotencyKeyRecords> {
     let idempotency_keys: IdempotencyKeyRecords = decode(value)?;
     if idempotency_keys.records.is_empty() {
@@ -259,17 +244,11 @@ pub fn read_idempotency_keys(value: &[u8]) -> io::Result<IdempotencyKeyRecords> 
 }
 
 /// Reads a value of [`Table::IdempotencyKeyIds`](super::Table::IdempotencyKeyIds).
-///
-/// # Errors
-/// `InvalidData` if the bytes are damaged.
 pub fn read_idempotency_key_id(value: &[u8]) -> io::Result<Revision> {
     decode(value)
 }
 
 /// Reads a value of any other table.
-///
-/// # Errors
-/// `InvalidData` if the bytes are damaged.
 pub fn read_value<T: DeserializeOwned>(value: &[u8]) -> io::Result<T> {
     decode(value)
 }

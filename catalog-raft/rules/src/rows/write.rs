@@ -164,9 +164,6 @@ pub(crate) fn put_unshipped(key: &[u8]) -> RowWrite {
 }
 
 /// The index rows that follow from a row of a snapshot.
-///
-/// # Errors
-/// `InvalidData` if the row is damaged.
 pub fn derived_rows(table: Table, key: &[u8], value: &[u8]) -> io::Result<Vec<RowWrite>> {
     Ok(match table {
         Table::Orders => read_orders(value)?.iter().map(put_order_id).collect(),

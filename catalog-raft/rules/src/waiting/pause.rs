@@ -46,9 +46,6 @@ pub struct SalesInBackup {
 
 impl SalesInBackup {
     /// Reads a row of any table.
-    ///
-    /// # Errors
-    /// `InvalidData` if it is damaged.
     pub fn row(&mut self, table: Table, key: &[u8], value: &[u8]) -> io::Result<()> {
         if table == Table::Profiles {
             let (item_number, profile): (_, Profile) = (read_item_key(key)?, read_value(value)?);

@@ -54,9 +54,6 @@ impl Retired {
     }
 
     /// Refuses the certificate of a retired replica.
-    ///
-    /// # Errors
-    /// The reason, for its holder.
     pub fn check(&self, holder: Principal) -> Result<(), String> {
         let Principal::Catalog(id) = holder else { return Ok(()) };
         let members = self.members.read().unwrap_or_else(PoisonError::into_inner);

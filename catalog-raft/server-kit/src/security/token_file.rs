@@ -73,9 +73,6 @@ fn expiry<'de, D: Deserializer<'de>>(from: D) -> Result<Option<SystemTime>, D::E
 }
 
 /// Parses the expiry of a new token: a duration from now, a last day, or a time, in UTC.
-///
-/// # Errors
-/// If it is none of these, or not within the next 100 years.
 pub fn parse_expiry(text: &str) -> Result<SystemTime, &'static str> {
     let now = SystemTime::now();
     let time = parse_time(text).or_else(|| now.checked_add(humantime::parse_duration(text).ok()?));
@@ -105,17 +102,11 @@ struct Contents {
 }
 
 /// All tokens. A file that does not exist has none.
-///
-/// # Errors
-/// What is wrong with the file.
 pub fn read(path: &Path) -> anyhow::Result<Vec<Token>> {
     parse(&text(path)?, path)
 }
 
 /// Makes a token, and returns it. Nobody can learn it later.
-///
-/// # Errors
-/// If the name is taken or unfit, or the file cannot be changed.
 pub fn add(
     path: &Path,
     name: &str,
@@ -197,9 +188,6 @@ pub fn rotate(
 }
 
 /// Removes a token, and the one that it has replaced. Returns their names.
-///
-/// # Errors
-/// If there is none of this name, or the file cannot be changed.
 pub fn remove(path: &Path, name: &str) -> anyhow::Result<Vec<String>> {
     let mut removed = Vec::new();
     change(path, |tokens, tables| {

@@ -9,9 +9,6 @@ use cluster_config::{CatalogNode, Layout};
 use cluster_tls::{Credentials, Files, KeyFiles, Principal};
 
 /// How `holder`, a server of the layout or `operator`, connects.
-///
-/// # Errors
-/// Which file cannot be used, and what to do.
 pub fn of(layout: &Layout, holder: &str) -> anyhow::Result<Transport> {
     let Some(tls) = &layout.tls else { return Ok(Transport::default()) };
     let front = layout.frontends.iter().find(|node| node.name == holder);
@@ -33,9 +30,6 @@ pub fn tool_holder(layout: &Layout) -> Option<String> {
 }
 
 /// How a tool on this machine connects to servers.
-///
-/// # Errors
-/// If the cluster has TLS, and there is no certificate for it here.
 pub fn of_tool(layout: &Layout) -> anyhow::Result<Transport> {
     let Some(tls) = &layout.tls else { return Ok(Transport::default()) };
     let holder = tool_holder(layout).with_context(|| {

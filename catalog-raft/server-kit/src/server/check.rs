@@ -19,9 +19,6 @@ const TIMEOUT: Duration = Duration::from_secs(3);
 const MAX_ANSWER: u64 = 64 << 10;
 
 /// Asks `node`, which listens at `listen`, for `/readyz`, and prints what it says.
-///
-/// # Errors
-/// When it is not ready, with what it said; or does not answer.
 pub fn check(layout: &Layout, node: &str, listen: &str) -> anyhow::Result<()> {
     let transport = transport::of(layout, node)?;
     let asking = async { timeout(TIMEOUT, ask(&transport, node, listen)).await? };

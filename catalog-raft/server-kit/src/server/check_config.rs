@@ -12,9 +12,6 @@ use crate::{
 };
 
 /// Checks the certificates and tokens of `node`, whose layout has been loaded. Writes no file and binds no port.
-///
-/// # Errors
-/// Which file cannot be used, and what to do.
 pub fn check_config(layout: &Layout, node: &str) -> anyhow::Result<()> {
     super::log::log_filter()?;
     let mut checked = vec!["layout"];

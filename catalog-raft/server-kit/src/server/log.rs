@@ -52,9 +52,6 @@ impl Drop for LogGuard {
 
 /// Logs to `<run-dir>/<node>.log`, rotated by size, and to standard error when that is a terminal or the arguments say so.
 /// The level comes from `RUST_LOG`, default `info`. Panics are logged too, and SIGHUP no longer ends the process.
-///
-/// # Errors
-/// When the file cannot be made.
 pub fn start_log(args: &Args, node: &str, format: LogFormat) -> anyhow::Result<LogGuard> {
     let (filter, entry) = (log_filter()?, |has_priority| Entry { format, server: node.to_owned(), has_priority });
     if args.audit_stdout {

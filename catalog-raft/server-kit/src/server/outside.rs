@@ -22,9 +22,6 @@ const BIND_TIMEOUT: Duration = Duration::from_secs(3);
 const BIND_PAUSE: Duration = Duration::from_millis(50);
 
 /// Binds a listener, with `SO_REUSEADDR`; refuses an address beyond loopback unless the layout has TLS or says `insecure`.
-///
-/// # Errors
-/// Says what to do.
 pub async fn bind(layout: &Layout, address: &str) -> anyhow::Result<TcpListener> {
     let resolved: Vec<SocketAddr> = tokio::net::lookup_host(address)
         .await

@@ -8,9 +8,6 @@ use catalog_net::TcpListener;
 use cluster_config::layout::Layout;
 
 /// Binds a listener on the host that runs.
-///
-/// # Errors
-/// When the port is taken, or the address has none.
 pub async fn bind(_layout: &Layout, address: &str) -> anyhow::Result<TcpListener> {
     let port = address.rsplit(':').next().and_then(|port| port.parse::<u16>().ok()).context("an address has a port")?;
     TcpListener::bind(("0.0.0.0", port)).await.with_context(|| format!("cannot listen on {address}"))

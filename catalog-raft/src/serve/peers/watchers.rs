@@ -21,9 +21,6 @@ use crate::{
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Serves a watcher until it closes the connection or falls behind the history, or the replica stops.
-///
-/// # Errors
-/// The socket's, or `InvalidData`.
 pub(super) async fn serve(
     reads: &Reads,
     mut reader: FrameReader<OwnedReadHalf>,

@@ -17,9 +17,6 @@ pub struct SnapshotReader {
 
 impl SnapshotReader {
     /// Reads the first frame.
-    ///
-    /// # Errors
-    /// The file's; `InvalidData` when it does not begin like a snapshot.
     pub fn open(path: &Path) -> io::Result<Self> {
         let rows = Reader::new(removal::open(path)?).map_err(|error| named(path, error))?;
         let header = Header::decode(rows.header()).map_err(|error| named(path, error))?;
@@ -27,9 +24,6 @@ impl SnapshotReader {
     }
 
     /// The next rows; `None` after the last ones, when the trailer has been checked.
-    ///
-    /// # Errors
-    /// `InvalidData` when the file is damaged or cut short.
     pub fn next_rows(&mut self) -> io::Result<Option<Rows>> {
         self.rows.next_rows()
     }

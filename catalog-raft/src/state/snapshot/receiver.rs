@@ -19,9 +19,6 @@ pub struct SnapshotReceiver {
 
 impl SnapshotReceiver {
     /// Starts to receive a file of `length` bytes into `folder`.
-    ///
-    /// # Errors
-    /// The file's.
     pub async fn begin(folder: &Path, length: u64) -> io::Result<Self> {
         let folder = folder.to_owned();
         threads::run_blocking(move || {
@@ -32,9 +29,6 @@ impl SnapshotReceiver {
     }
 
     /// Writes the next bytes.
-    ///
-    /// # Errors
-    /// The file's; `InvalidData` when there are more than announced.
     pub async fn write(&mut self, bytes: Bytes) -> io::Result<()> {
         let offset = self.received;
         self.received += bytes.len() as u64;
@@ -46,9 +40,6 @@ impl SnapshotReceiver {
     }
 
     /// Syncs and verifies the file, and gives it its name.
-    ///
-    /// # Errors
-    /// The file's; `InvalidData` when it is damaged or does not match `meta`.
     pub async fn finish(mut self, meta: &raft::SnapshotMeta) -> io::Result<SnapshotFile> {
         let meta = meta.clone();
         threads::run_blocking(move || {

@@ -21,17 +21,11 @@ pub fn is_missing(cluster: &Cluster) -> bool {
 }
 
 /// Checks its settings, with the program in the folder `from` or the installed one.
-///
-/// # Errors
-/// Why it would not start.
 pub fn check(cluster: &Cluster, from: Option<&Path>) -> anyhow::Result<()> {
     if is_wanted(cluster) { cluster.check_config(ARCHIVER, from).map(drop) } else { Ok(()) }
 }
 
 /// Starts it if it is missing, and has it restarted if it crashes.
-///
-/// # Errors
-/// When it cannot be started.
 pub fn start(cluster: &Cluster) -> anyhow::Result<()> {
     let Some(archive) = cluster.layout.archive.as_ref().filter(|_| is_wanted(cluster)) else { return Ok(()) };
     if cluster.start(ARCHIVER)? {

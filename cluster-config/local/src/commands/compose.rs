@@ -20,9 +20,6 @@ const POLL: Duration = Duration::from_millis(100);
 const LOG_LINES: usize = 15;
 
 /// Starts the containers, waits until all servers are ready, and prints their addresses.
-///
-/// # Errors
-/// When a container cannot be started or its server is not ready in time.
 pub async fn up(compose: &Compose) -> anyhow::Result<()> {
     let mut cluster = in_containers(compose)?;
     compose.up(&[])?;
@@ -44,9 +41,6 @@ pub async fn up(compose: &Compose) -> anyhow::Result<()> {
 }
 
 /// The same with TLS and tokens, whose files go into `folder`.
-///
-/// # Errors
-/// As [`up`].
 pub async fn up_secure(compose: &mut Compose, folder: &Path) -> anyhow::Result<()> {
     let token = compose.secure(folder)?;
     let brought_up = up(compose).await;
@@ -59,9 +53,6 @@ pub async fn up_secure(compose: &mut Compose, folder: &Path) -> anyhow::Result<(
 }
 
 /// Removes the containers and networks, and with `volumes` the data too.
-///
-/// # Errors
-/// When Compose fails.
 pub fn down(compose: &Compose, volumes: bool) -> anyhow::Result<()> {
     compose.down(volumes)?;
     say!(
@@ -73,17 +64,11 @@ pub fn down(compose: &Compose, volumes: bool) -> anyhow::Result<()> {
 }
 
 /// The cluster of a Compose project. Its processes are not started by this program.
-///
-/// # Errors
-/// When its layout cannot be read.
 pub fn in_containers(compose: &Compose) -> anyhow::Result<Cluster> {
     Ok(Cluster { layout: compose.layout()?, selector: String::new(), run_dir: "run".into(), is_installed: false })
 }
 
 /// Waits until every server is ready, and updates the addresses in `cluster`.
-///
-/// # Errors
-/// When a server is not ready within [`TIMEOUT`]. The error has the end of its log.
 pub async fn wait(compose: &Compose, cluster: &mut Cluster) -> anyhow::Result<()> {
     let deadline = Deadline::within(TIMEOUT);
     let mut progress = Progress::default();
@@ -107,9 +92,6 @@ pub async fn wait(compose: &Compose, cluster: &mut Cluster) -> anyhow::Result<()
 }
 
 /// A Compose project with a name that no other run uses.
-///
-/// # Errors
-/// When this machine has no free port for its front end.
 pub fn own_project(file: &Path, name: &str, tag: &str) -> anyhow::Result<Compose> {
     let file = std::fs::canonicalize(file).with_context(|| format!("cannot find {}", file.display()))?;
     let project = format!("catalog-store-{name}-{}", std::process::id());

@@ -14,9 +14,6 @@ use super::{signals::STOP_TIMEOUT, supervisor};
 use crate::probe;
 
 /// Stops everything and keeps the data.
-///
-/// # Errors
-/// When a process survives SIGKILL.
 pub async fn down(cluster: &Cluster) -> anyhow::Result<()> {
     let runs = cluster.nodes().iter().map(String::as_str).chain([ARCHIVER]).any(|node| cluster.process(node).is_some());
     if supervised_in(&cluster.run_dir).is_empty() && !runs {
@@ -47,9 +44,6 @@ fn ensure_none_left(cluster: &Cluster) -> anyhow::Result<()> {
 
 /// Stops all servers and reports each through `say`. Front ends go first, so that no request is lost, then order
 /// servers, the archiver, and catalogs. The leader is the last, so that it does not hand over to a replica that stops next.
-///
-/// # Errors
-/// When a process survives SIGKILL.
 pub async fn stop_in_order(cluster: &Cluster, say: impl Fn(String) + Sync) -> anyhow::Result<()> {
     let layout = &cluster.layout;
     let names = |nodes: &[cluster_config::EdgeNode]| nodes.iter().map(|node| node.name.clone()).collect::<Vec<_>>();
@@ -66,9 +60,6 @@ pub async fn stop_in_order(cluster: &Cluster, say: impl Fn(String) + Sync) -> an
 
 /// Stops the running ones of `nodes` at the same time and reports each through `say`. Nodes that have crashed stay
 /// down.
-///
-/// # Errors
-/// When a process survives SIGKILL.
 pub fn stop_together(cluster: &Cluster, nodes: &[String], say: &(impl Fn(String) + Sync)) -> anyhow::Result<()> {
     for node in nodes {
         if cluster.unsupervise(node)? {
@@ -96,9 +87,6 @@ fn stop_or_kill(cluster: &Cluster, node: &str, say: &impl Fn(String)) -> anyhow:
 
 /// Removes a cluster's data from its run folder. The programs stay, because compiling them takes minutes. So do the
 /// certificates and tokens of containers, and backups.
-///
-/// # Errors
-/// When a server still runs.
 pub fn clean(run_dir: &Path) -> anyhow::Result<()> {
     if !run_dir.exists() {
         say!("nothing to clean");

@@ -8,9 +8,6 @@ use local_cluster::launch::Cluster;
 use super::resolve;
 
 /// Replaces this process by `tail -F`.
-///
-/// # Errors
-/// When there is no log or no `tail`.
 pub async fn logs(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
     let nodes = resolve(cluster, name).await?;
     let paths = nodes.iter().map(|node| cluster.run_dir.join(format!("{node}.log")));

@@ -35,9 +35,6 @@ impl NewAddress {
 }
 
 /// Replaces `node`, which is lost for good, by a replica with a new id.
-///
-/// # Errors
-/// When the change is refused or cannot go on. The error says what to do.
 pub async fn replace(cluster: Cluster, node: &str, at: &NewAddress) -> anyhow::Result<()> {
     let old = id_of(node)?;
     let mut change = MembershipChange::begin(cluster)?;
@@ -105,9 +102,6 @@ async fn begin_replacement(
 }
 
 /// Adds a voter: `node` of the layout, or an addition that was begun before, or a new replica.
-///
-/// # Errors
-/// When the change is refused or cannot go on. The error says what to do.
 pub async fn add(cluster: Cluster, node: Option<&str>, at: &NewAddress) -> anyhow::Result<()> {
     let mut change = MembershipChange::begin(cluster)?;
     let members = change.members().await?;
@@ -177,9 +171,6 @@ async fn begin_addition(
 }
 
 /// Removes `node` from the group, stops it, and deletes it from the layout.
-///
-/// # Errors
-/// When the change is refused or cannot go on. The error says what to do.
 pub async fn remove(cluster: Cluster, node: &str) -> anyhow::Result<()> {
     let mut change = MembershipChange::begin(cluster)?;
     let members = change.members().await?;

@@ -98,9 +98,6 @@ async fn start_and_wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<(
 
 /// Waits until `node` serves. A catalog must also answer searches and have applied everything that was committed when
 /// the wait began; its status is returned.
-///
-/// # Errors
-/// When the node ends, or the wait exceeds [`serving::TIMEOUT`].
 pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Result<Option<Status>> {
     let deadline = Deadline::within(serving::TIMEOUT);
     let is_catalog = cluster.layout.catalogs.iter().any(|known| known.name == node);

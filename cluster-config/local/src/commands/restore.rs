@@ -9,9 +9,6 @@ use local_cluster::{launch::Cluster, run_folder};
 use super::down;
 
 /// Has the replica that founds groups check the backup and take it.
-///
-/// # Errors
-/// When servers run, or the replica refuses. It has said why, and what to do.
 pub fn restore(cluster: &Cluster, from: &Path, backup: &Path) -> anyhow::Result<()> {
     if let Some(node) = down::running_in(&cluster.run_dir) {
         anyhow::bail!("{node} runs: stop all servers first with {TOOL} down");

@@ -53,10 +53,6 @@ impl Progress {
 }
 
 /// Waits until all of `nodes` serve. If catalogs are among them, a majority must agree on a leader.
-///
-/// # Errors
-/// When a node ends, or does not serve within [`TIMEOUT`] after the last progress of a catalog. The error has the end
-/// of its log.
 pub async fn wait(cluster: &Cluster, nodes: &[String]) -> anyhow::Result<()> {
     let deadline = Deadline::within(TIMEOUT);
     let mut progress = Progress::default();

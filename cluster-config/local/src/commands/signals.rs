@@ -13,33 +13,21 @@ use crate::probe;
 pub const STOP_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Kills a node (SIGKILL). It stays down.
-///
-/// # Errors
-/// When the node does not run.
 pub async fn kill(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
     each(cluster, name, "killed", true, |node| cluster.kill(node)).await
 }
 
 /// SIGTERM, and waits for the end. The node stays down.
-///
-/// # Errors
-/// When the node does not run or does not end in time.
 pub async fn stop(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
     each(cluster, name, "stopped", true, |node| cluster.stop(node, STOP_TIMEOUT)).await
 }
 
 /// SIGSTOP.
-///
-/// # Errors
-/// When the node does not run.
 pub async fn pause(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
     each(cluster, name, "paused", false, |node| cluster.pause(node)).await
 }
 
 /// SIGCONT.
-///
-/// # Errors
-/// When the node does not run.
 pub async fn resume(cluster: &Cluster, name: &str) -> anyhow::Result<()> {
     // A paused replica does not answer, so nobody can tell whether it leads.
     if name == "leader" {

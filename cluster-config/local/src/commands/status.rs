@@ -35,9 +35,6 @@ struct NodeState {
 }
 
 /// Prints a table of all nodes, or with `json` a JSON document.
-///
-/// # Errors
-/// When the JSON document cannot be written.
 pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
     let nodes = cluster.nodes();
     let (statuses, missing) = tokio::join!(probe::statuses(cluster), serving::missing(cluster, &nodes));

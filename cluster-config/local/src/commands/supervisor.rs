@@ -44,9 +44,6 @@ const PRINTED_BYTES: u64 = 2 << 10;
 const MOST_PRINTED: u64 = 1 << 20;
 
 /// Has the running ones of `nodes` restarted if they crash.
-///
-/// # Errors
-/// When the pid files cannot be written or the supervisor cannot be started.
 pub fn supervise<'a>(cluster: &Cluster, nodes: impl IntoIterator<Item = &'a String>) -> anyhow::Result<()> {
     nodes.into_iter().try_for_each(|node| cluster.supervise(node))?;
     if supervised_in(&cluster.run_dir).is_empty() || is_running(&cluster.run_dir) { Ok(()) } else { begin(cluster) }
@@ -101,9 +98,6 @@ fn begin(cluster: &Cluster) -> anyhow::Result<()> {
 }
 
 /// Restarts crashed servers until none is supervised. Returns at once if another supervisor runs.
-///
-/// # Errors
-/// When the run folder cannot be written.
 pub fn run(config: Option<&str>, run_dir: &Path) -> anyhow::Result<()> {
     let run_dir = std::path::absolute(run_dir)?;
     let mut servers = BTreeMap::new();

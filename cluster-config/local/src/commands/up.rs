@@ -18,9 +18,6 @@ use crate::probe;
 const INCOMPLETE: u8 = 3;
 
 /// Starts the cluster. Installs the programs from the folder `from` first, if a node has to be started.
-///
-/// # Errors
-/// When a node cannot be started or does not serve in time.
 pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::Result<ExitCode> {
     let here: Vec<String> = cluster.nodes().into_iter().filter(|node| cluster.is_local(node)).collect();
     ensure!(
@@ -80,9 +77,6 @@ pub async fn up(cluster: &Cluster, from: Option<&Path>, check: bool) -> anyhow::
 }
 
 /// The same with TLS and tokens.
-///
-/// # Errors
-/// As [`up`].
 pub async fn up_secure(mut cluster: Cluster, from: Option<&Path>) -> anyhow::Result<ExitCode> {
     let token = secure::processes(&mut cluster)?;
     let brought_up = up(&cluster, from, false).await;
@@ -120,9 +114,6 @@ async fn after_failure(cluster: &Cluster, started: &[String], are_slow: bool) ->
 const CLIENT: &str = "catalogctl";
 
 /// Installs the servers, this program and the command-line client.
-///
-/// # Errors
-/// When a program is missing.
 pub fn install(cluster: &Cluster, from: &Path) -> anyhow::Result<()> {
     cluster.install_binaries(from)?;
     let this = std::env::current_exe().context("cannot find this program's own file")?;

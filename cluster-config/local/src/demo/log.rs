@@ -12,9 +12,6 @@ pub struct DemoLog {
 
 impl DemoLog {
     /// Creates the file at `path`.
-    ///
-    /// # Errors
-    /// When the file cannot be written.
     pub fn create(path: &Path) -> anyhow::Result<Self> {
         let file = File::create(path).with_context(|| format!("cannot write {}", path.display()))?;
         Ok(Self { file, steps: 0 })

@@ -45,9 +45,6 @@ fn reserve(port: u16) -> std::io::Result<UnixDatagram> {
 }
 
 /// `count` different free addresses `127.0.0.1:port`, which no other process that calls this gets.
-///
-/// # Errors
-/// When there are not enough.
 pub fn free_addresses(count: usize) -> anyhow::Result<Vec<String>> {
     let mut given = GIVEN.lock().unwrap_or_else(PoisonError::into_inner);
     if given.len() > PORTS.len() / 2 {

@@ -73,9 +73,6 @@ impl Process {
     }
 
     /// Sends a signal. Succeeds if the process has just ended.
-    ///
-    /// # Errors
-    /// When the process belongs to another user.
     pub fn signal(self, signal: Signal) -> std::io::Result<()> {
         if !self.is_alive() {
             return Ok(());

@@ -10,9 +10,6 @@ pub(super) const MARK: &str = " kept";
 
 impl Cluster {
     /// Has a running node restarted if it crashes. This ends when a command kills, stops or starts the node.
-    ///
-    /// # Errors
-    /// When the pid file cannot be written.
     pub fn supervise(&self, node: &str) -> anyhow::Result<()> {
         if self.process(node).is_none() {
             return Ok(());
@@ -23,9 +20,6 @@ impl Cluster {
 
     /// Ends the supervision of a node, so that it stays down. Returns whether it had crashed and would have been
     /// restarted.
-    ///
-    /// # Errors
-    /// When the pid file cannot be written.
     pub fn unsupervise(&self, node: &str) -> anyhow::Result<bool> {
         if self.supervised(node).is_none() {
             return Ok(false);
@@ -41,9 +35,6 @@ impl Cluster {
     /// about to start it.
     ///
     /// Does not wait for its ports: the server does so itself and says who holds one.
-    ///
-    /// # Errors
-    /// When it cannot be started.
     pub fn restart_supervised(&self, node: &str) -> anyhow::Result<Option<Process>> {
         let lock = lock_within(&self.run_dir.join(format!("{node}.lock")), Duration::ZERO)?;
         if lock.is_none() || self.supervised(node).is_none() {

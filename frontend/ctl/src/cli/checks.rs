@@ -7,9 +7,6 @@ use crate::output::Format;
 
 impl Cli {
     /// Checks combinations of arguments that clap cannot check.
-    ///
-    /// # Errors
-    /// What is wrong, in one sentence.
     pub fn check(&self) -> Result<(), String> {
         let has_csv = matches!(
             self.command,

@@ -107,9 +107,6 @@ pub(super) fn line_count(words: &[LineWord]) -> usize {
 }
 
 /// Joins each SKU with the units that follow it.
-///
-/// # Errors
-/// When units follow no SKU.
 pub fn lines_of(words: &[LineWord]) -> Result<Vec<(&ItemRef, Units)>, Failure> {
     let lines = words.chunk_by(|_, next| next.item.is_none()).map(|line| match line {
         [LineWord { item: Some(item), units }]

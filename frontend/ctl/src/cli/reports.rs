@@ -115,18 +115,12 @@ pub struct PeriodOptions {
 
 impl PeriodOptions {
     /// The time zone of days.
-    ///
-    /// # Errors
-    /// If it is unknown.
     pub fn time_zone(&self) -> Result<TimeZone, Failure> {
         let zone = self.zone.as_deref().map_or_else(|| Ok(TimeZone::system()), parse_zone);
         zone.map_err(|problem| Failure::usage(format_args!("--{}", problem.detail)))
     }
 
     /// As [`PeriodOptions::query`], for a list that needs no period. Older servers know none of the parameters.
-    ///
-    /// # Errors
-    /// If they form no period.
     pub fn filters(&self) -> Result<Vec<(&'static str, Option<String>)>, Failure> {
         if self.from.is_none() && self.to.is_none() {
             return Ok(Vec::new());
@@ -139,9 +133,6 @@ impl PeriodOptions {
     }
 
     /// The query parameters `from`, `to` and `zone`.
-    ///
-    /// # Errors
-    /// If they form no period.
     pub fn query(&self) -> Result<[(&'static str, Option<String>); 3], Failure> {
         let name = self.zone.clone().unwrap_or_else(local_zone);
         let zone = parse_zone(&name).map_err(|problem| Failure::usage(format_args!("--{}", problem.detail)))?;

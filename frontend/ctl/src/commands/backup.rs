@@ -64,9 +64,6 @@ impl Summary {
 }
 
 /// `backup --check`, which needs no cluster.
-///
-/// # Errors
-/// The file is damaged, or cannot be read.
 pub fn check(mut out: Output, path: &Path) -> Result<(), Failure> {
     let is_stdin = path.as_os_str() == "-";
     let shown = if is_stdin { "standard input".into() } else { path.to_string_lossy() };

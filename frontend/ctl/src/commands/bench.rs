@@ -80,9 +80,6 @@ impl Counts {
 }
 
 /// `bench`.
-///
-/// # Errors
-/// When the store has no items, or does not answer.
 pub async fn bench(tools: &mut Tools, args: &Bench) -> Result<(), Failure> {
     let page: ItemPage =
         tools.store.read(StoreRequest::get(path_with("/v1/items", [("limit", args.items.to_string())]))).await?;

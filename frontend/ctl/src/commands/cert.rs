@@ -23,9 +23,6 @@ const POLL: Duration = Duration::from_millis(200);
 const INSTALLED: &str = "/etc/catalog-store";
 
 /// `cert`. `timeout`: how long servers may take to read new files.
-///
-/// # Errors
-/// When files cannot be written, or servers do not have them.
 pub async fn cert(mut out: Output, layout: &Layout, action: CertAction, timeout: Duration) -> Result<(), Failure> {
     match action {
         CertAction::Show => show::show(&mut out, layout).await?,

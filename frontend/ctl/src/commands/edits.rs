@@ -15,9 +15,6 @@ use crate::{
 const CONCURRENT_READS: usize = 16;
 
 /// `change`.
-///
-/// # Errors
-/// Why it failed.
 pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
     let (key, profile) = (args.key.get(), args.profile.patch());
     effects::check_opening(&profile, &key, None)?;
@@ -128,9 +125,6 @@ impl Customers {
 }
 
 /// `withdraw`.
-///
-/// # Errors
-/// Why it failed.
 pub async fn withdraw(tools: &mut Tools, args: &Withdraw) -> Result<(), Failure> {
     #[derive(Serialize)]
     struct Withdrawn {

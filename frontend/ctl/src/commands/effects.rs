@@ -69,9 +69,6 @@ pub fn opens_in_the_past(patch: &ProfilePatch) -> bool {
 
 /// Refuses an opening time that has passed, because an opening cannot be undone. A retry with its key may have one, unless that would
 /// open `item` ahead of its time.
-///
-/// # Errors
-/// That refusal.
 pub fn check_opening(patch: &ProfilePatch, key: &Key, item: Option<&Item>) -> Result<(), Failure> {
     let Some(at_ms) = patch.opens_at_ms.flatten().filter(|_| opens_in_the_past(patch)) else { return Ok(()) };
     let would_open = item.and_then(|item| item.profile().opens_at_ms).is_some_and(|scheduled| scheduled != at_ms);
@@ -85,9 +82,6 @@ pub fn check_opening(patch: &ProfilePatch, key: &Key, item: Option<&Item>) -> Re
 }
 
 /// Warns before items without a price go on sale. At a terminal it asks whether to go on.
-///
-/// # Errors
-/// If the answer is not yes.
 pub fn confirm_free_items(change: &ItemChange, items: &[Item]) -> Result<(), Failure> {
     let is_free =
         |item: &&Item| change.on_sale == Some(true) && change.cost.is_none() && !item.is_on_sale() && item.cost == 0;

@@ -22,9 +22,6 @@ use crate::{
 };
 
 /// `hold`.
-///
-/// # Errors
-/// Why nothing is held, or that the outcome is unknown.
 pub async fn hold(tools: &mut Tools, hold: &cli::Hold) -> Result<(), Failure> {
     let key = hold.key.get();
     let (locations, split) = hold.source.members();
@@ -77,9 +74,6 @@ fn state(hold: &Hold) -> HoldState {
 }
 
 /// `buy --hold`.
-///
-/// # Errors
-/// Why it was not bought, or that the outcome is unknown.
 pub async fn buy(tools: &mut Tools, hold: &str, ahead: bool) -> Result<(), Failure> {
     let path = path_with(&(key::path("/v1/holds", hold) + "/order"), orders::ahead_query(ahead));
     let request = StoreRequest::post(path, "{}", &key::fresh());
@@ -96,9 +90,6 @@ pub async fn buy(tools: &mut Tools, hold: &str, ahead: bool) -> Result<(), Failu
 }
 
 /// `extend`.
-///
-/// # Errors
-/// Why it still ends when it did, or that the outcome is unknown.
 pub async fn extend(tools: &mut Tools, hold: &str, seconds: u32) -> Result<(), Failure> {
     let body = body(&HoldChange { seconds: u64::from(seconds).into() });
     let request = StoreRequest::patch(key::path("/v1/holds", hold), body, &key::fresh());
@@ -107,9 +98,6 @@ pub async fn extend(tools: &mut Tools, hold: &str, seconds: u32) -> Result<(), F
 }
 
 /// `release`.
-///
-/// # Errors
-/// Why it was not released, or that the outcome is unknown.
 pub async fn release(tools: &mut Tools, hold: &str) -> Result<(), Failure> {
     #[derive(Serialize)]
     struct Released {
@@ -137,9 +125,6 @@ pub async fn release(tools: &mut Tools, hold: &str) -> Result<(), Failure> {
 }
 
 /// `holds ID`.
-///
-/// # Errors
-/// When it does not exist, or the store does not answer.
 pub async fn show(tools: &mut Tools, id: &str, follow: bool) -> Result<(), Failure> {
     let hold: Hold = tools.store.read(StoreRequest::get(key::path("/v1/holds", id))).await?;
     if follow { report_place(tools, hold, true).await } else { print(tools, &hold).await }
@@ -162,9 +147,6 @@ async fn print(tools: &mut Tools, hold: &Hold) -> Result<(), Failure> {
 }
 
 /// `holds`.
-///
-/// # Errors
-/// When the store does not answer.
 pub async fn list(tools: &mut Tools, args: cli::Holds) -> Result<(), Failure> {
     let filters = vec![
         ("customer", args.customer),

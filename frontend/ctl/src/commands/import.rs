@@ -45,9 +45,6 @@ struct Summary {
 }
 
 /// `import --dry-run`.
-///
-/// # Errors
-/// All errors of the file.
 pub fn check_only(args: &Import, mut out: Output) -> Result<(), Failure> {
     let source = Source::open(&args.file)?;
     let rows = plan::check_only(&source, args)?;
@@ -61,9 +58,6 @@ pub fn check_only(args: &Import, mut out: Output) -> Result<(), Failure> {
 }
 
 /// `import`.
-///
-/// # Errors
-/// The errors of the file, the rows that the store refuses, or why the store is unavailable.
 pub async fn import(tools: &mut Tools, args: &Import) -> Result<(), Failure> {
     let source = Source::open(&args.file)?;
     if args.preview {

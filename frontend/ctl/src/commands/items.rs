@@ -50,9 +50,6 @@ fn sku_row(item: &Item, prices: Prices) -> [String; 6] {
 }
 
 /// `list`, and `search` with its words and whether it is fuzzy. All pages are read from states at least as new as the first page.
-///
-/// # Errors
-/// When the store does not answer.
 pub async fn list(
     tools: &mut Tools,
     topic: Option<String>,
@@ -106,9 +103,6 @@ pub async fn list(
 }
 
 /// `show`.
-///
-/// # Errors
-/// When it does not exist, or the store does not answer.
 pub async fn show(tools: &mut Tools, item: &ItemRef, linearizable: bool) -> Result<(), Failure> {
     let item: Item = match item {
         ItemRef::Number(number) => {
@@ -125,9 +119,6 @@ pub async fn show(tools: &mut Tools, item: &ItemRef, linearizable: bool) -> Resu
 }
 
 /// Prints an item.
-///
-/// # Errors
-/// When it cannot be written.
 pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
     if tools.out.is_json() {
         return tools.out.json(item);
@@ -167,9 +158,6 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
 }
 
 /// `set-cost`.
-///
-/// # Errors
-/// Why it failed.
 pub async fn set_cost(
     tools: &mut Tools,
     item: &ItemRef,
@@ -183,9 +171,6 @@ pub async fn set_cost(
 }
 
 /// `add-stock`.
-///
-/// # Errors
-/// Why it failed.
 pub async fn add_stock(
     tools: &mut Tools,
     item: &ItemRef,
@@ -219,9 +204,6 @@ async fn patch(tools: &mut Tools, item: &ItemRef, change: &ItemChange, key: &Key
 }
 
 /// `add`.
-///
-/// # Errors
-/// Why it failed.
 pub async fn add(tools: &mut Tools, new: &Add) -> Result<(), Failure> {
     let key = new.key.get();
     let cost = tools.cost_of(new.price.as_deref(), &key).await?.or(new.cost);

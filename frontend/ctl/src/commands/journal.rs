@@ -24,9 +24,6 @@ use crate::{
 const POLL: Duration = Duration::from_millis(250);
 
 /// `journal`.
-///
-/// # Errors
-/// When the cursor is gone, or no front end answers for the time of `--timeout`.
 pub async fn journal(tools: &mut Tools, args: &Journal) -> Result<(), Failure> {
     let item = tools.item_filter(args.item.as_ref()).await?;
     let mut filters = vec![

@@ -20,9 +20,6 @@ struct Limit {
 }
 
 /// `limit`, without a number.
-///
-/// # Errors
-/// When the item does not exist, or the store does not answer.
 pub async fn show(tools: &mut Tools, item: &ItemRef) -> Result<(), Failure> {
     let item_number = match item {
         ItemRef::Number(number) => *number,
@@ -34,9 +31,6 @@ pub async fn show(tools: &mut Tools, item: &ItemRef) -> Result<(), Failure> {
 }
 
 /// `limit`.
-///
-/// # Errors
-/// Why the limit stays as it is, or that the outcome is unknown.
 pub async fn set(tools: &mut Tools, item: &ItemRef, limit: CustomerLimit, key: &Key) -> Result<(), Failure> {
     let item_number = tools.number_to_change(item, key).await?;
     let change = ItemChange { per_customer: Some(limit.0.map(Into::into)), ..ItemChange::default() };

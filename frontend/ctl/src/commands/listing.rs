@@ -62,9 +62,6 @@ impl<const N: usize> Listing<N> {
     }
 
     /// Prints a page.
-    ///
-    /// # Errors
-    /// When it cannot be written.
     pub async fn print<T: Listed<N>>(&mut self, tools: &mut Tools, records: &[T]) -> Result<(), Failure> {
         if self.columns.is_none() && tools.out.format == Format::Csv {
             tools.out.csv(CsvRow::header(&format!("{},day", T::CSV_HEADER)))?;
@@ -92,9 +89,6 @@ impl<const N: usize> Listing<N> {
     }
 
     /// Prints `if_empty` in place of a table without rows.
-    ///
-    /// # Errors
-    /// When it cannot be written.
     pub fn finish(self, tools: &mut Tools, if_empty: &str) -> Result<(), Failure> {
         if self.count == 0 && tools.out.format == Format::Table { tools.out.line(if_empty) } else { Ok(()) }
     }

@@ -32,9 +32,6 @@ struct Leads<'a> {
 }
 
 /// `snapshot`.
-///
-/// # Errors
-/// When a replica does not answer, or refuses.
 pub async fn snapshot(tools: &mut Tools, node: &str) -> Result<(), Failure> {
     let catalog = catalog(tools)?;
     let timeout = tools.store.timeout();
@@ -108,9 +105,6 @@ async fn snapshot_error(tools: &Tools, id: NodeId) -> Option<String> {
 }
 
 /// `transfer-leader`.
-///
-/// # Errors
-/// Why the leader did not change.
 pub async fn transfer_leader(tools: &mut Tools, node: Option<&str>) -> Result<(), Failure> {
     let catalog = catalog(tools)?;
     let timeout = tools.store.timeout();

@@ -20,9 +20,6 @@ use crate::{
 };
 
 /// The lines of a request.
-///
-/// # Errors
-/// When the words form no lines.
 pub fn new_lines(words: &[LineWord]) -> Result<Vec<NewLine>, Failure> {
     let lines = lines_of(words)?.into_iter().map(|(item, units)| {
         let (item_number, sku) = item.members();
@@ -51,9 +48,6 @@ fn state(order: &Order) -> OrderState {
 }
 
 /// `buy`, unless a hold is bought.
-///
-/// # Errors
-/// Why nothing was bought, or that the outcome is unknown.
 pub async fn buy(tools: &mut Tools, args: &Buy) -> Result<(), Failure> {
     let (BuyerOptions { customer, note, reference }, key) = (args.buyer.clone(), &args.key.get());
     let ((locations, split), shipped) = (args.source.members(), args.shipped.then_some(true));
@@ -79,9 +73,6 @@ fn not_bought(tools: &Tools, error: RequestError, key: &Key) -> Failure {
 }
 
 /// `orders ID`.
-///
-/// # Errors
-/// When it does not exist, or the store does not answer.
 pub async fn show(tools: &mut Tools, id: &str) -> Result<(), Failure> {
     key::parse(id).map_err(|why| Failure::refused(format_args!("there is no such order: {why}")))?;
     let order: Order = tools.store.read(StoreRequest::get(key::path("/v1/orders", id))).await?;
@@ -89,9 +80,6 @@ pub async fn show(tools: &mut Tools, id: &str) -> Result<(), Failure> {
 }
 
 /// Prints an order.
-///
-/// # Errors
-/// When it cannot be written.
 pub async fn print(tools: &mut Tools, order: &Order) -> Result<(), Failure> {
     if tools.out.is_json() {
         return tools.out.json(order);
@@ -134,9 +122,6 @@ fn to_ship(order: &Order) -> String {
 }
 
 /// Prints the lines of an order or hold.
-///
-/// # Errors
-/// When they cannot be written.
 pub fn print_lines(tools: &mut Tools, lines: &[OrderLine], prices: Prices) -> Result<(), Failure> {
     let [item, quantity, cost] = ["ITEM", "QUANTITY", "UNIT COST"].map(|heading| (heading, Align::Right));
     let [sku, title] = ["SKU", "TITLE"].map(|heading| (heading, Align::Left));
@@ -162,9 +147,6 @@ pub fn print_lines(tools: &mut Tools, lines: &[OrderLine], prices: Prices) -> Re
 }
 
 /// Prints the reference, who bought, and the note, where there are any.
-///
-/// # Errors
-/// When they cannot be written.
 pub fn print_texts(tools: &mut Tools, texts: [&Option<String>; 3]) -> Result<(), Failure> {
     for (name, text) in ["reference", "customer", "note"].into_iter().zip(texts) {
         if let Some(text) = text {
@@ -180,9 +162,6 @@ pub fn in_short(units: impl Iterator<Item = (u64, u64)>) -> String {
 }
 
 /// `orders`.
-///
-/// # Errors
-/// When the store does not answer.
 pub async fn list(tools: &mut Tools, args: &Orders) -> Result<(), Failure> {
     let mut filters = vec![
         ("order", args.newest.then(|| "newest".to_owned())),

@@ -13,9 +13,6 @@ use crate::{
 };
 
 /// The lines of a return, a shipment or a transfer. `None` without any, which means all that is left of an order.
-///
-/// # Errors
-/// When the words form no lines.
 pub fn unpriced_lines(words: &[LineWord]) -> Result<Option<Vec<ReturnLine>>, Failure> {
     let lines = lines_of(words)?.into_iter().map(|(item, units)| {
         let (item_number, sku) = item.members();
@@ -25,9 +22,6 @@ pub fn unpriced_lines(words: &[LineWord]) -> Result<Option<Vec<ReturnLine>>, Fai
 }
 
 /// `return`.
-///
-/// # Errors
-/// Why nothing was taken back, or that the outcome is unknown.
 pub async fn take_back(tools: &mut Tools, units: &Return) -> Result<(), Failure> {
     let key = units.key.get();
     let body = body(&NewReturn {
@@ -44,9 +38,6 @@ pub async fn take_back(tools: &mut Tools, units: &Return) -> Result<(), Failure>
 }
 
 /// `cancel`.
-///
-/// # Errors
-/// Why it is not cancelled, or that the outcome is unknown.
 pub async fn cancel(
     tools: &mut Tools,
     order: &str,

@@ -26,9 +26,6 @@ const MAX_LIST_BYTES: u64 = 256 << 20;
 
 /// The selected items, in order of their numbers. Keys that no item has are named and skipped, so that a withdrawal can be
 /// run again.
-///
-/// # Errors
-/// If the file is wrong, no key has an item, or the store does not answer.
 pub async fn items(tools: &Tools, selection: &Selection) -> Result<Vec<Item>, Failure> {
     let (mut named, mut entries, source) =
         (selection.items.clone(), Vec::new(), selection.file.as_deref().map(Source::open_to_read).transpose()?);
@@ -94,9 +91,6 @@ fn list_in(source: &Source) -> Result<Option<Vec<ItemRef>>, Failure> {
 }
 
 /// Prints the items for `--preview`.
-///
-/// # Errors
-/// When they cannot be written.
 pub fn preview(tools: &mut Tools, items: &[Item], verb: &str) -> Result<(), Failure> {
     if tools.out.is_json() {
         return items.iter().try_for_each(|item| tools.out.json(item));
@@ -108,9 +102,6 @@ pub fn preview(tools: &mut Tools, items: &[Item], verb: &str) -> Result<(), Fail
 }
 
 /// Sends a request for each item, under a key of its own that follows from `key`. Stops when the store does not answer.
-///
-/// # Errors
-/// Why some items were not `verb`. The others stay so.
 pub async fn send_each(
     tools: &mut Tools,
     items: &[Item],

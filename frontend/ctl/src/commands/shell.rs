@@ -20,9 +20,6 @@ const NAME: &str = "catalogctl";
 const PREAMBLE: &str = ".ie \\n(.g .ds Aq \\(aq\n.el .ds Aq '\n";
 
 /// `completions`.
-///
-/// # Errors
-/// When it cannot be written.
 pub fn completions(mut out: Output, shell: Shell) -> Result<(), Failure> {
     let mut text = Vec::new();
     clap_complete::generate(shell, &mut Cli::command(), NAME, &mut text);
@@ -31,9 +28,6 @@ pub fn completions(mut out: Output, shell: Shell) -> Result<(), Failure> {
 }
 
 /// `man`.
-///
-/// # Errors
-/// When the command does not exist, or a page cannot be written.
 pub fn manual(mut out: Output, command: Option<&str>, folder: Option<&Path>) -> Result<(), Failure> {
     let pages = pages();
     if let Some(folder) = folder {

@@ -10,9 +10,6 @@ use crate::{cli::NewCurrency, failure::Failure, http::StoreRequest, key::Key, ou
 const EXAMPLE_COST: u64 = 1250;
 
 /// `shop`.
-///
-/// # Errors
-/// Why it failed.
 pub async fn shop(
     tools: &mut Tools,
     name: Option<String>,
@@ -38,9 +35,6 @@ pub async fn shop(
 }
 
 /// `currency`.
-///
-/// # Errors
-/// Why it failed.
 pub async fn currency(tools: &mut Tools, new: Option<NewCurrency>, key: &Key) -> Result<(), Failure> {
     let currency = new.map(|new| new.0.map(|currency| currency.to_string()));
     let before = if new.is_some() { tools.shop(true).await.ok() } else { None };

@@ -115,9 +115,6 @@ enum Replica {
 }
 
 /// `status`.
-///
-/// # Errors
-/// When nothing can be bought. The message says what is down, and what to do.
 pub async fn status(tools: &mut Tools, watch: bool) -> Result<(), Failure> {
     loop {
         let began = Instant::now();

@@ -17,9 +17,6 @@ use crate::{
 };
 
 /// `set-stock`.
-///
-/// # Errors
-/// Why it failed.
 pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure> {
     let key = args.key.get();
     let count = StockCount {

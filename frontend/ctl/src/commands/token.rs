@@ -19,9 +19,6 @@ use crate::{
 };
 
 /// `token`. `own_token` and `timeout` are for asking the servers.
-///
-/// # Errors
-/// When the layout has no roles, the file cannot be changed so, or a server keeps a removed token.
 pub async fn run(
     mut out: Output,
     layout: &Layout,

@@ -31,9 +31,6 @@ struct Replica<'a> {
 }
 
 /// `upgrade`.
-///
-/// # Errors
-/// No leader answers, or a replica does not run the new version yet.
 pub async fn upgrade(tools: &mut Tools, action: Option<UpgradeAction>) -> Result<(), Failure> {
     let catalog = operate::catalog(tools)?;
     let step = match action {

@@ -18,9 +18,6 @@ use crate::{
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// `waiting-list`.
-///
-/// # Errors
-/// When the item does not exist, or the store does not answer.
 pub async fn show(tools: &mut Tools, item: &ItemRef) -> Result<(), Failure> {
     let path = format!("/v1/items/{}/waiting-list", tools.number_of(item).await?);
     let list = tools.store.read(StoreRequest::get(path)).await?;
@@ -28,9 +25,6 @@ pub async fn show(tools: &mut Tools, item: &ItemRef) -> Result<(), Failure> {
 }
 
 /// `open`.
-///
-/// # Errors
-/// Why the sale was not opened, or that the outcome is unknown.
 pub async fn open(tools: &mut Tools, item: &ItemRef) -> Result<(), Failure> {
     let key = key::Key { text: key::fresh(), is_given: false };
     let path = format!("/v1/items/{}/open", tools.number_to_change(item, &key).await?);

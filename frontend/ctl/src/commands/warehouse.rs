@@ -13,9 +13,6 @@ use crate::{
 };
 
 /// All locations. Servers that are too old to know them list none.
-///
-/// # Errors
-/// When the store does not answer.
 pub async fn locations(store: &Store) -> Result<Vec<Location>, Failure> {
     match store.send(&StoreRequest::get("/v1/locations?read=linearizable")).await {
         Ok(answer) => Ok(answer.json::<LocationList>()?.locations),
@@ -25,9 +22,6 @@ pub async fn locations(store: &Store) -> Result<Vec<Location>, Failure> {
 }
 
 /// Adds the locations that an import needs.
-///
-/// # Errors
-/// Why one was not added. Those before it stay.
 pub async fn add_all(store: &Store, locations: &[Location]) -> Result<(), Failure> {
     for (path, change) in locations.iter().map(import_plan::location_request) {
         let request = StoreRequest::put(path, body(&change), &key::fresh());
@@ -37,9 +31,6 @@ pub async fn add_all(store: &Store, locations: &[Location]) -> Result<(), Failur
 }
 
 /// `location`.
-///
-/// # Errors
-/// Why it failed.
 pub async fn location(tools: &mut Tools, action: LocationAction) -> Result<(), Failure> {
     let listed = match action {
         LocationAction::List => tools.store.read::<LocationList>(StoreRequest::get("/v1/locations")).await?.locations,
@@ -69,9 +60,6 @@ pub async fn location(tools: &mut Tools, action: LocationAction) -> Result<(), F
 }
 
 /// `transfer`.
-///
-/// # Errors
-/// Why nothing was moved, or that the outcome is unknown.
 pub async fn transfer(tools: &mut Tools, args: cli::Transfer) -> Result<(), Failure> {
     let (key, lines) = (args.key.get(), unpriced_lines(&args.lines)?.unwrap_or_default());
     let body = body(&NewTransfer { from: args.from, to: args.to, lines, reason: args.why.reason });
@@ -84,9 +72,6 @@ pub async fn transfer(tools: &mut Tools, args: cli::Transfer) -> Result<(), Fail
 }
 
 /// `ship`.
-///
-/// # Errors
-/// Why nothing was shipped, or that the outcome is unknown.
 pub async fn ship(tools: &mut Tools, args: cli::Ship) -> Result<(), Failure> {
     let (key, lines) = (args.key.get(), unpriced_lines(&args.lines)?);
     let body = body(&NewShipment { lines, location: args.location, reference: args.reference });

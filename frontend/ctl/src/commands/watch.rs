@@ -55,9 +55,6 @@ struct Watching<'a> {
 }
 
 /// `watch`.
-///
-/// # Errors
-/// When no front end answers for the time of `--timeout`, or the store no longer keeps the changes.
 pub async fn watch(tools: &mut Tools, after: Option<u64>, count: Option<u64>) -> Result<(), Failure> {
     let columns = Columns::new([
         ("REVISION", Align::Right),

@@ -22,9 +22,6 @@ fn path(id: &str, rest: &str) -> String {
 }
 
 /// `webhook`.
-///
-/// # Errors
-/// Why it failed.
 pub async fn webhook(tools: &mut Tools, action: WebhookAction) -> Result<(), Failure> {
     let pause = |paused| WebhookChange { paused: Some(paused), ..WebhookChange::default() };
     let webhook = match action {

@@ -33,9 +33,6 @@ pub struct Answer {
 
 impl Answer {
     /// Parses the body.
-    ///
-    /// # Errors
-    /// When it has another form: the server is probably not a front end.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T, Failure> {
         serde_json::from_slice(&self.body).map_err(|error| {
             Failure::unavailable(format_args!(

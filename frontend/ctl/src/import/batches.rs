@@ -68,9 +68,6 @@ impl<'a> Batches<'a> {
     }
 
     /// The next batch.
-    ///
-    /// # Errors
-    /// When a row is invalid: the file has changed since the check.
     pub fn cut(&mut self) -> Result<Option<Batch>, Unreadable> {
         let mut body = b"{\"items\":[".to_vec();
         let mut lines = Vec::new();

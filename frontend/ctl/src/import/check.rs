@@ -26,9 +26,6 @@ pub struct Checked {
 }
 
 /// Reads the whole file. `tell` is called from time to time with the number of bytes read.
-///
-/// # Errors
-/// All errors of the file.
 pub fn check(source: impl Read, mut tell: impl FnMut(u64)) -> Result<Checked, Faults> {
     let mut faults = Faults::default();
     let mut rows = match Rows::new(source) {

@@ -15,9 +15,6 @@ use crate::{
 const CONCURRENT_READS: usize = 16;
 
 /// Calls `take` with each page, at least once. Returns the revision of the first; no later one is older.
-///
-/// # Errors
-/// When the store does not answer, or `take` fails.
 pub async fn each_page(
     store: &Store,
     min_revision: u64,

@@ -37,9 +37,6 @@ fn streamable(source: &Source, args: &Import) -> Result<Streamable, Failure> {
 }
 
 /// Checks a file without a store, and returns its number of items.
-///
-/// # Errors
-/// The errors of the file.
 pub fn check_only(source: &Source, args: &Import) -> Result<u64, Failure> {
     if streamable(source, args)? == Streamable::All {
         return Ok(source.check()?.rows);
@@ -51,9 +48,6 @@ pub fn check_only(source: &Source, args: &Import) -> Result<u64, Failure> {
 }
 
 /// The plan of an interrupted import, or a new one. `None` if the file is streamed.
-///
-/// # Errors
-/// The errors of the file, or why the store does not answer.
 pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Option<Planned>, Failure> {
     let streamable = streamable(source, args)?;
     if !args.restart && source.progress.as_ref().is_some_and(|path| path.exists()) {
@@ -88,9 +82,6 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
 }
 
 /// `import --preview`.
-///
-/// # Errors
-/// As [`prepare`].
 pub async fn preview(store: &Store, out: &mut Output, source: &Source, args: &Import) -> Result<(), Failure> {
     let file = File::read(store, source, args).await?;
     let revision = newest_revision(store).await.map_err(|error| store.failed(error, None))?;

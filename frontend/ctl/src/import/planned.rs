@@ -75,9 +75,6 @@ impl Planned {
     }
 
     /// The plan of an interrupted import. `None` if that was streamed.
-    ///
-    /// # Errors
-    /// When it is missing or damaged, or was made with other options.
     pub fn load(source: &Source, args: &Import, is_streamable: bool) -> Result<Option<Self>, Failure> {
         let Some(path) = path_of(source).filter(|path| path.exists() || !is_streamable) else { return Ok(None) };
         let why =
@@ -93,9 +90,6 @@ impl Planned {
     }
 
     /// Call this before anything is sent.
-    ///
-    /// # Errors
-    /// When it cannot be written.
     pub fn save(&self, source: &Source) -> Result<(), Failure> {
         let Some(path) = path_of(source) else { return Ok(()) };
         let text = serde_json::to_string(self).expect("a struct of text and numbers is always JSON");
@@ -103,9 +97,6 @@ impl Planned {
     }
 
     /// What the progress file needs to know.
-    ///
-    /// # Errors
-    /// When the imported file cannot be read.
     pub fn checked(&self, source: &Source) -> Result<Checked, Failure> {
         let digest = digest_of(source.again()?)
             .map_err(|error| Failure::refused(format_args!("{} cannot be read: {error}", source.name)))?;

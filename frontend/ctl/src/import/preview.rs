@@ -11,9 +11,6 @@ use serde_json::json;
 use crate::{failure::Failure, output::Output};
 
 /// One line for each step and count, then their sums.
-///
-/// # Errors
-/// When the output cannot be written.
 pub fn print(out: &mut Output, name: &str, plan: &Plan<'_>, currency: Option<Currency>) -> Result<(), Failure> {
     let price = |cost: u64| currency.map_or_else(|| cost.to_string(), |currency| currency.format(cost));
     for step in &plan.steps {

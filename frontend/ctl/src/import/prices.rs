@@ -11,9 +11,6 @@ use crate::{
 };
 
 /// Refuses costs in another currency than the store's.
-///
-/// # Errors
-/// That, or why the store does not answer.
 pub async fn check_currency(store: &Store, source: &Source, checked: &Checked) -> Result<(), Failure> {
     let Some(code) = &checked.currency else { return Ok(()) };
     let warning = if may_read(store, "/v1/shop").await? {
@@ -27,9 +24,6 @@ pub async fn check_currency(store: &Store, source: &Source, checked: &Checked) -
 }
 
 /// The number of items whose cost differs from the file's. `None` without the right to list them.
-///
-/// # Errors
-/// When the file has changed, or the store does not answer.
 pub async fn count_changes(store: &Store, source: &Source) -> Result<Option<u64>, Failure> {
     if !may_read(store, "/v1/items?limit=1&on_sale=any").await? {
         source.tell(&[format!("{WARNING}prices may change; they are counted only with the right read besides edit")]);

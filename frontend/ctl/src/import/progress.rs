@@ -83,9 +83,6 @@ pub fn path_of(file: &Path) -> PathBuf {
 
 impl Journal {
     /// Reads the progress file at `path`, or starts a new one, which is not written yet.
-    ///
-    /// # Errors
-    /// When there is one that does not belong to this import.
     pub fn open(path: Option<PathBuf>, checked: &Checked, existing: Existing, stock: Stock) -> Result<Self, Unusable> {
         let known = path.as_deref().map(read).transpose()?.flatten();
         if let Some(known) = &known {
@@ -201,9 +198,6 @@ impl Journal {
     }
 
     /// Replaces the progress file atomically. Removes it if nothing is done or may be done.
-    ///
-    /// # Errors
-    /// The error of the file system.
     pub fn save(&self) -> io::Result<()> {
         let Some(path) = &self.path else { return Ok(()) };
         if !self.is_begun() {
@@ -214,18 +208,12 @@ impl Journal {
     }
 
     /// Removes the progress file, because the import is complete.
-    ///
-    /// # Errors
-    /// The error of the file system.
     pub fn remove(self) -> io::Result<()> {
         self.path.as_deref().map_or(Ok(()), remove)
     }
 }
 
 /// Removes a progress file.
-///
-/// # Errors
-/// The error of the file system.
 pub fn remove(path: &Path) -> io::Result<()> {
     match fs::remove_file(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),

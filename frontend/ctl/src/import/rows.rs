@@ -15,17 +15,11 @@ pub struct Rows<R>(item_files::Rows<Digested<R>>);
 
 impl<R: Read> Rows<R> {
     /// Reads the header.
-    ///
-    /// # Errors
-    /// When there is no header, or the file is no text.
     pub fn new(source: R) -> Result<Self, Unreadable> {
         item_files::Rows::new(Digested { inner: source, digest: Xxh3::new(), bytes: 0 }).map(Self)
     }
 
     /// The next row.
-    ///
-    /// # Errors
-    /// When the rest of the file cannot be read.
     pub fn read(&mut self) -> Option<Result<Found, Unreadable>> {
         self.0.read()
     }
@@ -57,9 +51,6 @@ impl<R: Read> Rows<R> {
 }
 
 /// The digest of a whole file.
-///
-/// # Errors
-/// When it cannot be read.
 pub fn digest_of(source: impl Read) -> io::Result<String> {
     let mut source = Digested { inner: source, digest: Xxh3::new(), bytes: 0 };
     io::copy(&mut source, &mut io::sink())?;

@@ -82,9 +82,6 @@ pub struct Leniency {
 
 /// Sends `batch` with `key`. `may_be_done`: whether an earlier run sent it without learning its outcome. Also returns
 /// the lines that were left out because their items are withdrawn.
-///
-/// # Errors
-/// Why it is not done, or that the outcome is unknown.
 pub async fn send(
     store: &Store,
     batch: &Batch,

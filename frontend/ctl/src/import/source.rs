@@ -43,9 +43,6 @@ impl Drop for Source {
 
 impl Source {
     /// Opens and locks the file.
-    ///
-    /// # Errors
-    /// When it cannot be read, or another import of it is running.
     pub fn open(path: &Path) -> Result<Self, Failure> {
         if path.as_os_str() == "-" {
             note("reading standard input: an interrupted import of it cannot continue; use a file for that");
@@ -59,9 +56,6 @@ impl Source {
     }
 
     /// Opens the file without a lock.
-    ///
-    /// # Errors
-    /// When it cannot be read.
     pub fn open_to_read(path: &Path) -> Result<Self, Failure> {
         if path.as_os_str() == "-" {
             // The file is read twice and may be larger than memory.
@@ -88,9 +82,6 @@ impl Source {
     }
 
     /// The file, rewound to its start.
-    ///
-    /// # Errors
-    /// When it cannot be rewound.
     pub fn again(&self) -> Result<&File, Failure> {
         let mut file = &self.file;
         let rewound = file.rewind();
@@ -101,9 +92,6 @@ impl Source {
     }
 
     /// Checks the whole file, and notes what was ignored.
-    ///
-    /// # Errors
-    /// What is wrong with it.
     pub fn check(&self) -> Result<Checked, Failure> {
         let bar = output::bar(self.file.metadata().map_or(0, |data| data.len()), "checking (bytes)");
         let checked = check::check(self.again()?, |bytes| bar.set_position(bytes));
@@ -150,9 +138,6 @@ impl Source {
     }
 
     /// The progress of its import.
-    ///
-    /// # Errors
-    /// When the progress file belongs to another import.
     pub fn journal(
         &self,
         checked: &Checked,

@@ -11,9 +11,6 @@ use super::{Source, Upstream};
 
 impl Upstream {
     /// Reads from a replica, and makes sure that no older cached response follows.
-    ///
-    /// # Errors
-    /// When no replica answered by `deadline`.
     pub async fn read_uncached(
         &self,
         scope: &ReadScope,

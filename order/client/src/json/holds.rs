@@ -27,9 +27,6 @@ pub fn parse_extension(hold: OrderId, content_type: Option<&str>, body: &[u8]) -
 }
 
 /// Reads `limit` and `after` of `GET /v1/holds`.
-///
-/// # Errors
-/// 400 when they are none.
 pub fn parse_hold_page(limit: Option<&str>, after: Option<&str>) -> Result<ReadScope, Problem> {
     parse_hold_query(limit, after).map(|query| ReadScope::Holds { after: query.after, limit: query.limit })
 }

@@ -17,9 +17,6 @@ pub struct PageOf {
 
 impl PageOf {
     /// What is read for it. `order` is that of the query: `oldest` first, as without it, or `newest`.
-    ///
-    /// # Errors
-    /// 400 when it is neither.
     pub fn view(self, order: Option<&str>) -> Result<ReadScope, Problem> {
         let Self { after, limit } = self;
         Ok(match is_newest_first(order)? {
@@ -29,9 +26,6 @@ impl PageOf {
     }
 
     /// As [`PageOf::view`], for orders with all that is known of them.
-    ///
-    /// # Errors
-    /// As [`PageOf::view`].
     pub fn full_view(self, order: Option<&str>) -> Result<ReadScope, Problem> {
         let Self { after, limit } = self;
         Ok(match is_newest_first(order)? {
@@ -42,9 +36,6 @@ impl PageOf {
 }
 
 /// Reads `limit` and `after` of `GET /v1/orders`.
-///
-/// # Errors
-/// 400 when they are none.
 pub fn parse_page(limit: Option<&str>, after: Option<&str>) -> Result<PageOf, Problem> {
     parse_order_query(limit, after, None).map(|query| PageOf { after: query.after, limit: query.limit })
 }

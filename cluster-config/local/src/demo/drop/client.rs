@@ -40,9 +40,6 @@ pub(super) struct Answer {
 
 impl Answer {
     /// The document in the body of a success.
-    ///
-    /// # Errors
-    /// The refusal, or a body of another form.
     pub fn read<T: DeserializeOwned>(&self) -> anyhow::Result<T> {
         self.success()?;
         Ok(serde_json::from_slice(&self.body)?)
@@ -76,9 +73,6 @@ impl Client {
     }
 
     /// Sends a request until it is answered by something else than "try again".
-    ///
-    /// # Errors
-    /// When that takes too long.
     pub async fn send(
         &self,
         method: Method,
