@@ -9,7 +9,6 @@ use server_kit::metrics::{Counter, Gauge, Histogram};
 pub use stages::{Micros, Point, Stages};
 pub use waiting::WaitingMetrics;
 
-/// Why requests were refused.
 const REASONS: [&str; 5] = ["not-leader", "overloaded", "unavailable", "outcome-unknown", "invalid"];
 
 /// Counters since the start, and current numbers.
@@ -23,7 +22,6 @@ pub struct Metrics {
     pub watchers: Gauge,
     /// Connections of servers, for any purpose.
     pub peers: Gauge,
-    /// Connections of HTTP clients.
     pub clients: Gauge,
     /// Holds that ended because their time was over.
     pub ended_holds: Counter,

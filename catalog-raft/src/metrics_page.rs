@@ -29,15 +29,10 @@ use crate::{
 /// Where the metrics come from.
 #[derive(Debug)]
 pub struct MetricsPage {
-    /// The Raft group.
     pub raft: Raft,
-    /// The state.
     pub state: Arc<State>,
-    /// The log.
     pub log: LogStore,
-    /// Which replicas' states differ.
     pub integrity: Arc<IntegrityMonitor>,
-    /// Proposes commands.
     pub proposals: Proposals,
     /// Certificates and the audit log.
     pub security: Arc<Security>,

@@ -33,13 +33,11 @@ openraft::declare_raft_types!(
 pub type LogId = openraft::type_config::alias::LogIdOf<TypeConfig>;
 /// A vote, granted or asked for.
 pub type Vote = openraft::type_config::alias::VoteOf<TypeConfig>;
-/// A log entry.
 pub type Entry = openraft::type_config::alias::EntryOf<TypeConfig>;
 /// The voters and learners of the group.
 pub type Membership = openraft::Membership<NodeId, Peer>;
 /// A membership and its log id.
 pub type StoredMembership = openraft::type_config::alias::StoredMembershipOf<TypeConfig>;
-/// Describes a snapshot.
 pub type SnapshotMeta = openraft::type_config::alias::SnapshotMetaOf<TypeConfig>;
 
 /// The commands of one log entry, encoded once by the proposer. Cheap to clone for each follower.
@@ -55,7 +53,6 @@ record! {
         commands: Vec<Command>,
     }
     optional {
-        /// See [`Catalogue::idle`](catalog_rules::Catalogue::idle).
         idle_ms: u32 = (tag 1, level 6),
     }
 }

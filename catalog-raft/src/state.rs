@@ -87,7 +87,6 @@ pub struct State {
 #[derive(Debug)]
 pub(super) struct Unwritten {
     pub rows: Vec<RowWrite>,
-    /// [`Applied`], encoded.
     pub applied: Vec<u8>,
     /// The new format of the disk, if the group's level has risen.
     pub format: Option<u32>,
@@ -121,7 +120,6 @@ impl State {
         ))
     }
 
-    /// The database.
     pub fn db(&self) -> &Db {
         &self.db
     }
@@ -131,12 +129,10 @@ impl State {
         self.db.dir()
     }
 
-    /// The latest changes.
     pub fn history(&self) -> &History {
         &self.history
     }
 
-    /// The current revision.
     pub fn applied(&self) -> Revision {
         self.read_lock().applied()
     }
@@ -189,7 +185,6 @@ impl State {
         self.read_lock().waiting_places() as u64
     }
 
-    /// The number of orders.
     pub fn orders_placed(&self) -> u64 {
         self.read_lock().orders()
     }
@@ -200,7 +195,6 @@ impl State {
         (catalog.applied(), catalog.next_end())
     }
 
-    /// See [`Catalogue::has_backlog`].
     pub fn has_backlog(&self) -> bool {
         self.read_lock().has_backlog()
     }
@@ -210,7 +204,6 @@ impl State {
         self.read_lock().due_to_open(time_ms).take(limit).collect()
     }
 
-    /// See [`Catalogue::next_grace_end`].
     pub fn next_grace_end(&self) -> Option<u64> {
         self.read_lock().next_grace_end()
     }

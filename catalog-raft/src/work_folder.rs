@@ -37,7 +37,6 @@ impl WorkFolder {
         Ok(Self { folder, backup: backup.to_owned() })
     }
 
-    /// The folder.
     pub fn path(&self) -> &Path {
         &self.folder
     }

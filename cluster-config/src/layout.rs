@@ -21,7 +21,6 @@ mod raw;
 mod security;
 mod webhooks;
 
-/// A validated layout.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Layout {
     /// The file that it was loaded from, if that can be read again.
@@ -86,7 +85,6 @@ pub struct Layout {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, serde::Deserialize, serde::Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LogFormat {
-    /// Lines for people.
     #[default]
     Text,
     /// One JSON object per line.

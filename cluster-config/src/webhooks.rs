@@ -9,7 +9,6 @@ use crate::layout::{Layout, PUBLIC};
 
 type Endpoint = (Host, u16);
 
-/// What a layout allows.
 #[derive(Debug, Clone)]
 pub struct Guard {
     allow: Vec<String>,
@@ -19,7 +18,6 @@ pub struct Guard {
 /// A URL that is allowed, unless its name resolves to an address that is not.
 #[derive(Debug, Clone)]
 pub struct Target {
-    /// The URL.
     pub url: Url,
     endpoint: Endpoint,
     /// Whether the layout names it, so that it may have a private address.

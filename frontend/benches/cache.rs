@@ -1,14 +1,11 @@
 //! Measures hits, fills and changes of the front end's cache. Run it with `make microbench`.
 
-#![allow(missing_docs, reason = "criterion's macros make public functions")]
-
 use std::sync::Arc;
 
 use catalog_model::{Change, Event, Item, Version};
 use criterion::{Criterion, criterion_group, criterion_main};
 use frontend::cache::entries::{Bounds, Cache, CacheKey};
 
-/// Number of cached items.
 const ITEMS: u64 = 10_000;
 const WEIGHT: usize = 600;
 

@@ -121,7 +121,6 @@ fn plain_number(text: &str) -> Option<u64> {
     if plain { text.parse().ok() } else { None }
 }
 
-/// Answers any request.
 pub fn answer(front: Arc<Front>, mut request: Request) -> Answering {
     // The compatible surface has its own parser of paths, so it need not pay for the router.
     if methods_of(request.uri().path()).is_some() {

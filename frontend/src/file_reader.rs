@@ -32,7 +32,6 @@ pub static PROGRAM: OnceLock<PathBuf> = OnceLock::new();
 
 /// The most memory of the process. Under a memory limit it gets half of what is left.
 const MAX_MEMORY: u64 = 1 << 30;
-/// Its most time.
 const MAX_TIME: Duration = Duration::from_secs(60);
 /// The largest preview, in bytes.
 const MAX_OUTPUT: usize = 96 << 20;

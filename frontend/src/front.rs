@@ -47,21 +47,13 @@ const LEADS_FOR: Duration = Duration::from_secs(2);
 /// the front end knows of them is void. Another one takes its place, see [`Front::current`].
 #[derive(Debug)]
 pub struct Front {
-    /// `frontend-1`.
     pub node: String,
-    /// Which server is where.
     pub layout: Layout,
-    /// The catalog.
     pub catalog: CatalogClient,
-    /// Reads.
     pub upstream: Arc<Upstream>,
-    /// Writes.
     pub writes: Writes,
-    /// The values of `Cache-Status`.
     pub cache_status: CacheStatus,
-    /// The changes of late.
     pub feed: Arc<Feed>,
-    /// Places for watchers.
     pub watchers: Arc<Semaphore>,
     /// Places for those of them that are behind.
     pub behind: Arc<Semaphore>,
@@ -75,14 +67,12 @@ pub struct Front {
     pub file_reading: Arc<Mutex<()>>,
     /// What requests pass before they are answered.
     pub gate: Gate,
-    /// Connections of clients.
     pub connections: Gauge,
     /// Refusals since the start, by reason.
     pub refusals: Arc<Refusals>,
     /// Cancelled when the process ends, or another has taken this one's place.
     pub stopping: CancellationToken,
     started: Instant,
-    /// What follows the catalog.
     following: AbortHandle,
     next: OnceLock<Arc<Self>>,
 }

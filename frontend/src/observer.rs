@@ -30,7 +30,6 @@ const SAMPLE_EVERY: Duration = Duration::from_secs(1);
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 /// Samples kept: the last five minutes.
 const MAX_SAMPLES: usize = 300;
-/// Events kept.
 const MAX_EVENTS: usize = 200;
 
 /// The history, and a signal after each look. One for the process.
@@ -66,7 +65,6 @@ pub struct News {
 }
 
 impl Observer {
-    /// An empty history.
     pub fn new() -> Self {
         let base = Instant::now();
         Self { base, history: Mutex::default(), looks: watch::Sender::new(()) }

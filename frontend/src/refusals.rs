@@ -22,7 +22,6 @@ fn reasons() -> impl Iterator<Item = &'static str> {
     REFUSALS.into_iter().chain(OWN)
 }
 
-/// Refusals since the start.
 #[derive(Debug, Default)]
 pub struct Refusals([Counter; COUNT]);
 

@@ -17,7 +17,6 @@ use crate::cache::{fill::Source, response::CachedResponse};
 #[error("{0}")]
 pub struct CutShort(pub String);
 
-/// An answer.
 pub type Reply = Response<Body>;
 
 /// The values of `Cache-Status` for this front end.

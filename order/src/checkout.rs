@@ -109,7 +109,6 @@ impl Checkout {
         self.seen.leader_within(LEADER_KNOWN_FOR)
     }
 
-    /// How many orders wait.
     pub(crate) fn queued(&self) -> usize {
         self.batcher.queued()
     }

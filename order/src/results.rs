@@ -40,12 +40,10 @@ fn name_of(result: &Result<Placed, NotPlaced>) -> &'static str {
     }
 }
 
-/// Commands since the start.
 #[derive(Debug, Default)]
 pub(crate) struct Results([Counter; COUNT]);
 
 impl Results {
-    /// Counts one command.
     pub(crate) fn count(&self, result: &Result<Placed, NotPlaced>) {
         let name = name_of(result);
         let which = names().position(|one| one == name);

@@ -58,7 +58,6 @@ pub async fn restore(cluster: &TestCluster, backup: &Path) {
     Shop::new(cluster).wait_for_new_store().await;
 }
 
-/// `catalogctl archive status`.
 pub async fn status(archive: &TestArchive, cluster: &TestCluster) -> Value {
     let arguments = ["-c", &cluster.cluster.selector, "-o", "json", "archive", "status"];
     let output = archive.command("catalogctl").args(arguments).output().await.unwrap();

@@ -27,9 +27,7 @@ use tokio::process::{Child, Command};
 pub struct Run {
     /// The exit code. `None` if a signal ended the program.
     pub status: Option<i32>,
-    /// Standard output.
     pub out: String,
-    /// Standard error.
     pub err: String,
 }
 

@@ -50,7 +50,6 @@ async fn an_item_is_added_changed_and_withdrawn() {
     is_problem(&shop.post("/v1/items", again).await, 409, "number-taken");
 }
 
-/// Invalid items.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn invalid_items_are_refused() {
     let cluster = TestCluster::start("items", Options::new()).await;

@@ -17,7 +17,6 @@ mod partitions;
 mod slow;
 mod snapshots;
 
-/// Number of clients.
 const CLIENTS: u64 = 24;
 /// Load before, between and after faults.
 const STRETCH: Duration = Duration::from_millis(1000);
@@ -71,7 +70,6 @@ impl NetworkTest {
         (leader, term)
     }
 
-    /// The other catalogs.
     fn others(&self, than: &[&str]) -> Vec<String> {
         self.cluster().catalogs().into_iter().filter(|node| !than.contains(&node.as_str())).collect()
     }
@@ -117,7 +115,6 @@ fn servers(cluster: &TestCluster, kind: &str) -> Vec<String> {
     cluster.cluster.nodes().into_iter().filter(|node| node.starts_with(kind)).collect()
 }
 
-/// Distinct names in `all`.
 fn distinct(all: &[String]) -> usize {
     all.iter().collect::<HashSet<_>>().len()
 }

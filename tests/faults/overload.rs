@@ -15,9 +15,7 @@ use hdrhistogram::Histogram;
 use tests::{Options, TestCluster, load::connection::Connection, try_eventually};
 use tokio::time::{sleep, sleep_until};
 
-/// Connections of the overload.
 const CONNECTIONS: u64 = 2000;
-/// Connections of normal work.
 const NORMAL: u64 = 64;
 /// How long normal work is measured.
 const MEASURED: Duration = Duration::from_secs(3);
@@ -35,7 +33,6 @@ const ACCEPTED_WITHIN: Duration = Duration::from_secs(5);
 /// How soon after the overload buys must be as fast as before. Generous for a busy machine; the value is printed.
 const NORMAL_AGAIN: Duration = Duration::from_secs(10);
 
-/// What clients measured.
 struct Seen {
     accepted: Histogram<u64>,
     refused: Histogram<u64>,

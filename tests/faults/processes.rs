@@ -20,7 +20,6 @@ mod trial;
 
 /// Load before, between and after faults.
 const STRETCH: Duration = Duration::from_millis(1200);
-/// Faults in one trial.
 const ROUNDS: usize = 3;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

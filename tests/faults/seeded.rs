@@ -10,7 +10,6 @@ use tests::{
     net::Cut,
 };
 
-/// Number of episodes.
 const EPISODES: u64 = 3;
 /// Duration of the load in each episode.
 const LASTS: Duration = Duration::from_secs(15);

@@ -2,7 +2,6 @@
 
 use crate::{file, pages_in, read};
 
-/// The pages outside `docs`.
 const OTHER_PAGES: [&str; 4] = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "tests/README.md"];
 /// The manual's tables of contents.
 const INDEXES: [&str; 3] = ["docs/index.md", "docs/http.md", "docs/operating.md"];

@@ -83,7 +83,6 @@ fn all(expected: &[&str], got: &[&str], at: usize, reached: &mut usize) -> bool 
     got.split_first().is_some_and(|(line, others)| one(first, line) && all(rest, others, at + 1, reached))
 }
 
-/// Whether a line matches.
 fn one(expected: &str, got: &str) -> bool {
     let mut parts = expected.split(ANY);
     let Some(mut rest) = parts.next().and_then(|first| got.strip_prefix(first)) else { return false };

@@ -10,12 +10,10 @@ use tokio::{
 };
 use tokio_rustls::TlsAcceptor;
 
-/// A request.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Call {
     pub method: String,
     pub path: String,
-    /// The `Idempotency-Key`.
     pub key: Option<String>,
     pub body: Value,
 }

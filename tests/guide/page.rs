@@ -7,16 +7,13 @@ use std::fmt;
 pub struct Example {
     /// Line number on the page, from 1.
     pub line: usize,
-    /// The shell command.
     pub command: String,
-    /// The output.
     pub expected: String,
 }
 
 /// The examples of a page.
 #[derive(Debug)]
 pub struct Page {
-    /// The examples in order.
     pub examples: Vec<Example>,
 }
 

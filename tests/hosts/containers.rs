@@ -12,7 +12,6 @@ use tokio::time::sleep;
 
 use crate::{must_be_kept, project::Project, stock_up};
 
-/// Number of clients.
 const CLIENTS: u64 = 16;
 /// Load before, between and after faults.
 const STRETCH: Duration = Duration::from_millis(1500);

@@ -11,7 +11,6 @@ use crate::{
     must_be_kept, stock_up,
 };
 
-/// Number of clients.
 const CLIENTS: u64 = 16;
 /// How often a host disappears. The median is checked, because an election may need two rounds.
 const ROUNDS: usize = 7;

@@ -148,7 +148,6 @@ impl Lab {
         }
     }
 
-    /// Undoes [`Lab::cut`].
     pub fn heal(&self, host: &str) {
         if !self.by_rule.load(Ordering::Relaxed) {
             return self.link(host, "up");

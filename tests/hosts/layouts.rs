@@ -22,7 +22,6 @@ use crate::{
 pub const CLIENT: &str = "client";
 /// Its address, in the same range as the examples of layouts 1 and 3.
 const CLIENT_ADDRESS: &str = "192.0.2.99/24";
-/// Number of clients.
 const CLIENTS: u64 = 16;
 /// Load before, between and after faults.
 const STRETCH: Duration = Duration::from_millis(1500);

@@ -35,7 +35,6 @@ static IMAGES: OnceCell<(String, Guard)> = OnceCell::const_new();
 /// A project. Dropping it removes everything.
 #[derive(Debug)]
 pub struct Project {
-    /// The containers.
     pub compose: Compose,
     name: String,
     _guard: Guard,

@@ -51,7 +51,6 @@ const ARGUMENTS: [&str; 11] = [
      SpareRendererForSitePerProcess,OptimizationHints,MediaRouter,Translate",
 ];
 
-/// Size of the screen.
 #[derive(Debug, Clone, Copy)]
 pub struct Screen {
     pub name: &'static str,
@@ -177,12 +176,10 @@ impl Browser {
         Ok(browser)
     }
 
-    /// Loads a page.
     pub async fn go(&self, url: &str) {
         must(url, self.client.goto(url)).await;
     }
 
-    /// The current tab.
     pub async fn tab(&self) -> WindowHandle {
         must("the current tab", self.client.window()).await
     }
@@ -195,7 +192,6 @@ impl Browser {
         tab
     }
 
-    /// Switches to a tab.
     pub async fn turn_to(&self, tab: &WindowHandle) {
         must("another tab", self.client.switch_to_window(tab.clone())).await;
     }
@@ -266,7 +262,6 @@ impl Browser {
         self.own("Input.dispatchKeyEvent", event).await;
     }
 
-    /// Types into an element.
     pub async fn type_into(&self, css: &str, text: &str) {
         let element = self.element(css).await;
         must(css, element.send_keys(text)).await;
@@ -365,7 +360,6 @@ impl Drop for Browser {
     }
 }
 
-/// Folder of the pictures.
 fn pictures() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../run/page")
 }

@@ -22,7 +22,6 @@ use crate::{
 /// An archive. What it has in a folder is removed when this is dropped.
 #[derive(Debug)]
 pub struct TestArchive {
-    /// Its URL.
     pub url: String,
     /// What its programs get: the endpoint and the credentials of a bucket.
     pub environment: Vec<(&'static str, String)>,
@@ -43,7 +42,6 @@ impl TestArchive {
         Self { url, environment: Vec::new(), recipient: Some(key.to_public().to_string()), folder }
     }
 
-    /// The same without encryption.
     pub fn unencrypted() -> Self {
         Self { recipient: None, ..Self::new() }
     }

@@ -28,7 +28,6 @@ pub mod waiting;
 pub mod warehouse;
 pub mod watch;
 
-/// A broken promise.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error, serde::Serialize)]
 #[error("{property}: {what}")]
 pub struct Violation {
@@ -49,10 +48,8 @@ pub(crate) fn finding(property: &'static str, result: anyhow::Result<usize>) -> 
     (property, result.map(|count| count as u64).or_else(|error| broken(property, format_args!("{error:#}"))))
 }
 
-/// A property.
 type Check = fn(&History, &Final) -> CheckResult;
 
-/// All properties.
 const ALL: [Check; 13] = [
     liveness::check,
     no_lost_ack::check,

@@ -19,14 +19,10 @@ pub struct Client {
     http: reqwest::Client,
 }
 
-/// An HTTP response.
 #[derive(Debug, Clone)]
 pub struct Answer {
-    /// The HTTP status.
     pub status: u16,
-    /// The headers.
     pub headers: HeaderMap,
-    /// The body.
     pub body: Bytes,
 }
 
@@ -45,7 +41,6 @@ impl Request {
         Self { method, url: url.into(), headers: Vec::new(), body: None }
     }
 
-    /// GET.
     pub fn get(url: impl Into<String>) -> Self {
         Self::new(Method::GET, url)
     }
@@ -60,12 +55,10 @@ impl Request {
         Self::new(Method::PATCH, url).json(json)
     }
 
-    /// DELETE.
     pub fn delete(url: impl Into<String>) -> Self {
         Self::new(Method::DELETE, url)
     }
 
-    /// Adds a header.
     #[must_use]
     pub fn header(mut self, name: &str, value: impl ToString) -> Self {
         self.headers.push((name.to_owned(), value.to_string()));
@@ -123,7 +116,6 @@ impl Client {
         }
     }
 
-    /// Sends a request once.
     pub async fn try_send(&self, request: Request) -> anyhow::Result<Answer> {
         let what = format!("{} {}", request.method, request.url);
         let mut out = self.request(request.method, &request.url);

@@ -51,7 +51,6 @@ static SLOTS: Semaphore = Semaphore::const_new(CLUSTERS_AT_ONCE);
 /// folder.
 #[derive(Debug)]
 pub struct TestCluster {
-    /// The processes.
     pub cluster: Cluster,
     /// A token that may do everything, if it was started with roles.
     pub token: Option<String>,
@@ -235,7 +234,6 @@ impl TestCluster {
         self.url("frontend-1")
     }
 
-    /// Names of the catalogs.
     pub fn catalogs(&self) -> Vec<String> {
         self.cluster.layout.catalogs.iter().map(|node| node.name.clone()).collect()
     }

@@ -7,7 +7,6 @@ use std::{
 
 /// How long most conditions may take. Generous, because the machine may be busy.
 pub const TIMEOUT: Duration = Duration::from_secs(30);
-/// Pause between two checks.
 const POLL: Duration = Duration::from_millis(20);
 
 /// Calls `look` until it returns `Ok`, and returns that.

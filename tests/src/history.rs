@@ -24,9 +24,7 @@ pub enum Operation {
     Buy(Item),
     /// An order by `/v1`: items and units. An item may occur in several lines.
     Order(Vec<(Item, u64)>),
-    /// A change of stock.
     AddStock(Item, i64),
-    /// A new cost.
     SetCost(Item, u64),
 }
 
@@ -46,9 +44,7 @@ pub enum Outcome {
 /// A command under one key, however often it was sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Write {
-    /// Its `Idempotency-Key`.
     pub key: Uuid,
-    /// What it asks for.
     pub operation: Operation,
     /// When it was first sent. All times count from the start of the history.
     pub start: Duration,
@@ -58,14 +54,12 @@ pub struct Write {
     pub tries: u32,
     /// The front end that answered with `outcome`.
     pub front: usize,
-    /// Its result.
     pub outcome: Outcome,
 }
 
 /// A write that was sent again after its outcome was known.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Repeat {
-    /// Its `Idempotency-Key`.
     pub key: Uuid,
     /// `host:port` of the server.
     pub server: String,
@@ -76,17 +70,12 @@ pub struct Repeat {
 /// A read of one item through a front end.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Read {
-    /// The item.
     pub item: Item,
-    /// When it was sent.
     pub start: Duration,
-    /// When it was answered.
     pub end: Duration,
     /// `X-Revision`.
     pub revision: Revision,
-    /// Units in stock.
     pub quantity: i64,
-    /// Its cost.
     pub cost: u64,
     /// The front end that was asked.
     pub front: usize,
@@ -99,9 +88,7 @@ pub struct Read {
 pub struct Listing {
     /// The items that belong to the list. None is added or withdrawn during a run.
     pub of: Vec<Item>,
-    /// When it was sent.
     pub start: Duration,
-    /// When it was answered.
     pub end: Duration,
     /// `X-Revision`.
     pub revision: Revision,
@@ -131,9 +118,7 @@ pub enum WatchRecord {
 /// The state hash of a replica at one moment.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sample {
-    /// Name of the replica.
     pub name: String,
-    /// Last applied revision.
     pub applied: Revision,
     /// Hash of the state at `applied`.
     pub state_hash: String,
@@ -150,7 +135,6 @@ pub struct History {
     pub listings: Vec<Listing>,
     /// All writes that were sent again although their outcome was known.
     pub repeats: Vec<Repeat>,
-    /// What each watcher received.
     pub watched: Vec<Vec<WatchRecord>>,
     /// State hashes sampled during the run.
     pub samples: Vec<Sample>,
@@ -160,13 +144,11 @@ pub struct History {
     pub unserved: Vec<String>,
     /// Correct answers with status 429 or 503 that promise that nothing was done.
     pub refused: u64,
-    /// Answers that said `outcome-unknown`.
     pub unknown: u64,
     /// What customers did who hold, return and cancel.
     pub selling: Selling,
     /// The writes of the clients that use SKUs.
     pub sku_writes: Vec<skus::SkuWrite>,
-    /// Their reads.
     pub sku_reads: Vec<skus::SkuRead>,
     /// What the back office saw. It is set once, at the end of a trial.
     pub office: reports::OfficeHistory,
@@ -189,9 +171,7 @@ pub struct LedgerOrder {
 /// The state of one replica.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Replica {
-    /// Its name.
     pub name: String,
-    /// Last applied revision.
     pub applied: Revision,
     /// The state hash that it reports.
     pub state_hash: String,
@@ -199,7 +179,6 @@ pub struct Replica {
     pub stock: BTreeMap<Item, i64>,
     /// Costs, read from the replica itself.
     pub costs: BTreeMap<Item, u64>,
-    /// Its ledger, in order.
     pub ledger: Vec<LedgerOrder>,
     /// The same of items that are held.
     pub sold: Sold,
@@ -214,7 +193,6 @@ pub struct Final {
     pub costs: BTreeMap<Item, u64>,
     /// The ledger, read page by page from the front end.
     pub ledger: Vec<LedgerOrder>,
-    /// All replicas.
     pub replicas: Vec<Replica>,
     /// Stock before the first write, of items that are held.
     pub held: BTreeMap<Item, i64>,

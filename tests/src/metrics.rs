@@ -9,7 +9,6 @@ use anyhow::{Context, bail, ensure};
 pub struct Metric {
     /// `counter`, `gauge` or `histogram`.
     pub kind: String,
-    /// The help text.
     pub help: String,
     /// The samples: the text before the value, and the value.
     pub samples: BTreeMap<String, f64>,

@@ -21,9 +21,7 @@ mod pump;
 /// How bytes travel from one server to another.
 #[derive(Debug, Clone, Copy, PartialEq, Default)]
 pub struct Link {
-    /// Whether bytes arrive.
     pub cut: Cut,
-    /// Delay of each piece.
     pub latency: Duration,
     /// Greatest additional random delay of each piece. The order is kept.
     pub jitter: Duration,
@@ -34,10 +32,8 @@ pub struct Link {
     pub rate: Option<u64>,
 }
 
-/// Whether bytes arrive.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Cut {
-    /// They arrive.
     #[default]
     Open,
     /// They vanish without an error. Connections stall until the link is restored.
@@ -47,7 +43,6 @@ pub enum Cut {
 }
 
 impl Link {
-    /// A cut link.
     pub fn cut(how: Cut) -> Self {
         Self { cut: how, ..Self::default() }
     }
@@ -151,12 +146,10 @@ impl Net {
         self.rules.send_modify(|rules| rules.links = links);
     }
 
-    /// Makes all links normal.
     pub fn heal(&self) {
         self.rules.send_modify(|rules| rules.links.clear());
     }
 
-    /// Bytes carried so far.
     pub fn carried(&self) -> u64 {
         self.carried.load(Relaxed)
     }

@@ -25,7 +25,6 @@ use crate::{
     },
 };
 
-/// Orders per page.
 const PAGE: u32 = 1000;
 /// How long one read may take.
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
@@ -79,7 +78,6 @@ pub struct Ledgers {
     pub plain: Vec<LedgerOrder>,
     /// Orders of items that are held.
     pub sales: Vec<Sale>,
-    /// Orders by SKU.
     pub sku_sales: Vec<Sale>,
 }
 

@@ -76,7 +76,6 @@ impl Options {
         self
     }
 
-    /// Lets webhooks call `host:port`.
     #[must_use]
     pub fn webhooks_to(self, address: &str) -> Self {
         self.set("webhooks", format!("{{ allow = [\"{address}\"] }}"))

@@ -11,14 +11,11 @@ use tokio::{
 };
 use tokio_util::task::AbortOnDropHandle;
 
-/// One request.
 #[derive(Debug, Clone)]
 pub struct Delivery {
-    /// Its path.
     pub path: String,
     /// Its headers, by their names in lower case.
     pub headers: BTreeMap<String, String>,
-    /// Its body.
     pub body: Bytes,
 }
 
@@ -38,9 +35,7 @@ impl Delivery {
 pub enum Reaction {
     /// Answers with this status, a `Location` and a short body.
     Status(u16),
-    /// Closes the connection.
     Close,
-    /// Never answers.
     Hang,
 }
 

@@ -15,7 +15,6 @@ const NEWEST_LEVEL: &str = "CATALOG_TEST_NEWEST_LEVEL";
 pub const EARLIER_LEVEL: u8 = 5;
 /// The newest level of this release.
 pub const NEWEST: u8 = 7;
-/// Its storage format.
 pub const FORMAT: u32 = 8;
 /// How long an upgrade may take to finish once all replicas run this release.
 const FINISHED_WITHIN: Duration = Duration::from_secs(10);

@@ -17,25 +17,19 @@ pub const UNAVAILABLE: &str = "\"Item is unavailable.\"";
 /// A cluster and a client for it. Requests go to the first front end unless a node is named.
 #[derive(Debug)]
 pub struct Shop<'a> {
-    /// The cluster.
     pub cluster: &'a TestCluster,
-    /// Its client.
     pub client: Client,
 }
 
 /// An item that only one test uses.
 #[derive(Debug, Clone)]
 pub struct OwnItem {
-    /// `item_number`.
     pub number: u64,
-    /// Unique title.
     pub title: String,
-    /// Unique topic.
     pub topic: String,
 }
 
 impl<'a> Shop<'a> {
-    /// A customer of `cluster`.
     pub fn new(cluster: &'a TestCluster) -> Self {
         Self { cluster, client: Client::new() }
     }
@@ -45,7 +39,6 @@ impl<'a> Shop<'a> {
         self.get_at("frontend-1", path).await
     }
 
-    /// GET from a node.
     pub async fn get_at(&self, node: &str, path: &str) -> Answer {
         self.client.get(self.cluster.url(node) + path).await
     }
@@ -71,7 +64,6 @@ impl<'a> Shop<'a> {
         self.post_at("frontend-1", path, body).await
     }
 
-    /// POST to a node.
     pub async fn post_at(&self, node: &str, path: &str, body: Value) -> Answer {
         self.client.post(self.cluster.url(node) + path, body.to_string()).await
     }
@@ -98,7 +90,6 @@ impl<'a> Shop<'a> {
         OwnItem { number, title, topic }
     }
 
-    /// Withdraws an item.
     pub async fn withdraw(&self, item: &OwnItem) {
         self.client
             .send(Request::delete(format!("{}/v1/items/{}", self.cluster.front(), item.number)))

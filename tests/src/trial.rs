@@ -36,10 +36,8 @@ pub const ITEMS: [(Item, u64); 8] =
 /// and the very last is counted.
 pub const HELD: [(Item, u64); 6] = [(101, 1_000_000), (102, 100_000), (103, 120), (104, 40), (105, 8), (106, 20)];
 
-/// A cluster under load.
 #[derive(Debug)]
 pub struct Trial {
-    /// The cluster.
     pub cluster: TestCluster,
     /// The back office, if [`Trial::start_office`] was called.
     pub office: Option<Office>,
@@ -53,7 +51,6 @@ pub struct Trial {
 /// The result of a trial.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Report {
-    /// Number of requests.
     pub operations: u64,
     /// Answers with an unknown outcome.
     pub unknowns: u64,
@@ -69,11 +66,9 @@ pub struct Report {
     pub changes_checked: u64,
     /// Pairs of state hashes that were compared.
     pub hashes_compared: u64,
-    /// Holds that were made.
     pub holds: u64,
     /// How much each check of holds, returns and the like has looked at.
     pub selling_checked: BTreeMap<&'static str, u64>,
-    /// Broken promises.
     pub violations: Vec<Violation>,
 }
 
@@ -90,7 +85,6 @@ fn topic(item: Item) -> String {
     if is_held(item) { "Held".to_owned() } else { format!("Shelf_{}", item % 3) }
 }
 
-/// The topics of `items`.
 pub fn topics(items: impl Iterator<Item = Item>) -> Vec<(String, Vec<Item>)> {
     let mut topics: BTreeMap<String, Vec<Item>> = BTreeMap::new();
     for item in items {

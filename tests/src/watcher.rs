@@ -145,9 +145,7 @@ pub fn each_replica(layout: &Layout) -> (CatalogClient, Vec<NodeId>) {
 
 /// A front end's stream of changes.
 pub trait Front: Send {
-    /// Its name for messages.
     fn name(&self) -> &str;
-    /// Its current revision.
     fn current_revision(&self) -> impl Future<Output = anyhow::Result<Revision>> + Send;
     /// Opens a stream after a revision. Returns the status and the body.
     fn open(&self, after: Revision) -> impl Future<Output = anyhow::Result<(u16, Body)>> + Send;

@@ -62,14 +62,12 @@ pub struct Plan {
     pub selling: Option<(Vec<Item>, Selling)>,
 }
 
-/// A running load.
 #[derive(Debug)]
 pub struct Workload {
     plan: Plan,
     began: Instant,
     enough: Arc<AtomicBool>,
     clients: Vec<JoinHandle<History>>,
-    /// History of [`Workload::first_buy`].
     extra: History,
 }
 
@@ -87,7 +85,6 @@ impl Plan {
 }
 
 impl Workload {
-    /// Start of the history.
     pub fn began(&self) -> Instant {
         self.began
     }
@@ -153,7 +150,6 @@ impl Workload {
     }
 }
 
-/// Runs one client.
 async fn work(mut buyer: Buyer, mut rng: StdRng, plan: Plan, enough: Arc<AtomicBool>) -> History {
     let items = &plan.items;
     while !enough.load(Ordering::Relaxed) {

@@ -36,7 +36,6 @@ impl Recipients {
         Ok(all)
     }
 
-    /// Whether there are any.
     pub fn encrypts(&self) -> bool {
         !self.0.is_empty()
     }
@@ -57,7 +56,6 @@ impl Recipients {
     }
 }
 
-/// Private keys.
 #[derive(Default)]
 pub struct Identities(Vec<Box<dyn age::Identity + Send + Sync>>);
 

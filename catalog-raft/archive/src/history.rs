@@ -12,7 +12,6 @@ use crate::{
 /// The objects of a history, or some of them.
 #[derive(Debug, Clone)]
 pub struct History {
-    /// Its id.
     pub id: HistoryId,
     /// Its bases by revision, each with the time of its upload.
     pub bases: Vec<(BaseName, SystemTime)>,

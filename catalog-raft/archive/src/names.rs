@@ -61,7 +61,6 @@ impl FromStr for HistoryId {
 /// What the name of a base says.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct BaseName {
-    /// Its history.
     pub history: HistoryId,
     /// It has everything up to this revision.
     pub revision: Revision,
@@ -69,7 +68,6 @@ pub struct BaseName {
     pub time_ms: u64,
     /// The history from whose backup this one was restored.
     pub parent: Option<HistoryId>,
-    /// Whether it is encrypted.
     pub is_encrypted: bool,
 }
 
@@ -91,17 +89,13 @@ impl BaseName {
 /// What the name of a segment says.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct SegmentName {
-    /// Its history.
     pub history: HistoryId,
-    /// Its first revision.
     pub first: Revision,
-    /// Its last revision.
     pub last: Revision,
     /// The greatest time of its entries, in milliseconds since the Unix epoch; 0 if none has a time.
     pub time_ms: u64,
     /// Whether it erases a customer.
     pub has_erasure: bool,
-    /// Whether it is encrypted.
     pub is_encrypted: bool,
 }
 

@@ -19,14 +19,10 @@ const VERSION: u8 = 1;
 /// Twice what a replica can send. It bounds the memory that a damaged object takes.
 const MAX_BYTES: u64 = 64 << 20;
 
-/// Consecutive committed entries.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Segment {
-    /// Their history.
     pub history: HistoryId,
-    /// The first revision.
     pub first: Revision,
-    /// The last revision.
     pub last: Revision,
     /// The greatest time of the entries, in milliseconds since the Unix epoch; 0 if none has a time.
     pub time_ms: u64,

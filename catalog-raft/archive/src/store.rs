@@ -126,7 +126,6 @@ impl Upload<'_> {
     /// The size of each part but the last. S3 takes 10,000 parts of at least 5 MiB, so an object can have 78 GiB.
     pub const PART_BYTES: usize = 8 << 20;
 
-    /// Appends a part.
     pub async fn write(&mut self, part: Bytes) -> anyhow::Result<()> {
         let written = match &mut self.parts {
             Parts::Folder(draft) => draft.write(part).await,
@@ -135,7 +134,6 @@ impl Upload<'_> {
         written.with_context(|| format!("{} cannot be written", self.store))
     }
 
-    /// Creates the object.
     pub async fn finish(self) -> anyhow::Result<()> {
         let finished = match self.parts {
             Parts::Folder(draft) => draft.finish().await,

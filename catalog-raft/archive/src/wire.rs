@@ -31,9 +31,7 @@ pub enum Request {
 /// The response of a replica. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Response {
-    /// For [`Request::Position`].
     Position(Position),
-    /// For [`Request::Entries`].
     Segment(crate::Segment),
     /// It has no such entries: there are none yet, they are purged, or it has another history.
     NoEntries,
@@ -41,12 +39,10 @@ pub enum Response {
     Refused(String),
 }
 
-/// What a replica has.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Position {
     /// Its history, unless its group has no id yet.
     pub history: Option<HistoryId>,
-    /// Its revision.
     pub applied: Revision,
     /// Its log begins after this revision.
     pub purged: Revision,

@@ -1,8 +1,6 @@
 //! What one replica spends on an entry, part by part: `make microbench`. Without network and Raft, and without a disk unless the
 //! name of a benchmark says so.
 
-#![allow(missing_docs, reason = "criterion's macros make public functions")]
-
 mod apply;
 mod codec;
 mod log_store;

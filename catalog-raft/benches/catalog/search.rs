@@ -7,11 +7,9 @@ use rand::{Rng, SeedableRng, rngs::StdRng};
 
 use crate::apply::Nothing;
 
-/// Items in the catalogue.
 const ITEMS: u64 = 200_000;
 /// Different words in titles. The n-th is n times as rare as the first.
 const WORDS: u64 = 50_000;
-/// The searches.
 const PAGE: usize = 100;
 
 /// The n-th word, of a few syllables.

@@ -3,6 +3,8 @@
 //!
 //! Every item here works in all later releases. The crates that it re-exports from are internal.
 
+#![warn(missing_docs)]
+
 #[cfg(test)]
 mod golden;
 

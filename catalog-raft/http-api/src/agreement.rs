@@ -9,7 +9,6 @@ use crate::hint::{NODE, TOOL};
 pub struct ReplicaState<'a> {
     /// `catalog-2`.
     pub name: &'a str,
-    /// Its revision.
     pub applied: u64,
     /// The hash of its state at that revision.
     pub state_hash: &'a str,

@@ -46,7 +46,6 @@ pub trait Backend: Send + Sync {
         })))
     }
 
-    /// Reads from a replica.
     fn read(&self, scope: ReadScope, options: ReadOptions, deadline: Instant) -> BoxFuture<'_, Result<Read, Refusal>>;
 
     /// The whole response for an item or a page of items, if this server caches such responses.
@@ -131,9 +130,7 @@ pub struct ReadOptions {
 /// The result of a read.
 #[derive(Debug)]
 pub struct Read {
-    /// The data.
     pub data: Data,
-    /// Where it comes from.
     pub origin: Origin,
 }
 
@@ -151,10 +148,8 @@ impl Read {
     }
 }
 
-/// Where data comes from.
 #[derive(Debug)]
 pub struct Origin {
-    /// Its revision.
     pub revision: Revision,
     /// The replica that served it.
     pub replica: NodeId,

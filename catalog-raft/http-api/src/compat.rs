@@ -19,7 +19,6 @@ pub use self::parse::{methods_of, parse_get, parse_post, path_writes};
 use self::json::Writer;
 use crate::refusals::UNREADABLE;
 
-/// A malformed request.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct BadRequest {
@@ -141,12 +140,10 @@ impl ListWriter {
     }
 }
 
-/// The body of `/list`.
 pub fn list_body<'a>(items: impl IntoIterator<Item = &'a Item>) -> Bytes {
     array(Rows::List, items)
 }
 
-/// The body of `/search`.
 pub fn search_body<'a>(items: impl IntoIterator<Item = &'a Item>) -> Bytes {
     array(Rows::Search, items)
 }

@@ -15,7 +15,6 @@ pub type Decided = Result<Placed, NotPlaced>;
 pub struct Placed {
     /// The leader that decided it; 0 if no order server could take it there.
     pub leader: NodeId,
-    /// The outcome.
     pub answer: Answer,
 }
 
@@ -40,7 +39,6 @@ impl Placed {
 /// id may have.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 pub enum NotPlaced {
-    /// Too much waits already.
     #[error("overloaded")]
     Overloaded,
     /// No order server, or no quorum, by the deadline.

@@ -8,11 +8,9 @@ use std::{env, fmt, path::Path, sync::LazyLock};
 pub const TOOL: Tool = Tool;
 /// Precedes the name of a node.
 pub const NODE: Argument = Argument { make: "NODE=", installed: "" };
-/// Precedes a layout.
 pub const LAYOUT: Argument = Argument { make: "LAYOUT=", installed: "-c " };
 /// Turns on TLS and tokens.
 pub const SECURE: Argument = Argument { make: "SECURE=yes", installed: "--secure" };
-/// Starts an empty store.
 pub const NO_EXAMPLES: Argument = Argument { make: "EXAMPLES=no", installed: "--no-examples" };
 /// The addresses of a new replica.
 pub const ADDRESSES: Argument =
@@ -41,7 +39,6 @@ pub fn unit(node: &str) -> String {
     format!("{}@{id}", if kind == "catalog" { "catalog-raft" } else { kind })
 }
 
-/// See [`TOOL`].
 #[derive(Debug, Clone, Copy)]
 pub struct Tool;
 

@@ -3,6 +3,8 @@
 //! Doc comments here are the descriptions in `/openapi.json`. A response member that older servers do not send is an
 //! `Option`, so that a client can read both during an upgrade.
 
+#![warn(missing_docs)]
+
 mod access;
 mod changes;
 mod customers;

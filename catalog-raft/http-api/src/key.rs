@@ -10,16 +10,13 @@ use crate::{
 /// What identifies a command: the client's `Idempotency-Key`, or an id made here.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Key {
-    /// The id.
     pub id: CommandId,
-    /// Who made it.
     pub origin: KeyOrigin,
     /// The header's text in the answer: the client's own, or the id.
     pub text: String,
 }
 
 impl Key {
-    /// A new one.
     pub fn made() -> Self {
         let id = CommandId::new();
         Self { id, origin: KeyOrigin::Made, text: id.to_string() }

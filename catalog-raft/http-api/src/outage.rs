@@ -4,7 +4,6 @@ use std::net::{IpAddr, SocketAddr};
 
 use crate::hint::{TOOL, unit};
 
-/// One server.
 #[derive(Debug, Clone, Copy)]
 pub struct Server<'a> {
     /// Its name in the layout: `catalog-2`, `order-1`, `frontend-1`.

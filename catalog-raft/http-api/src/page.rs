@@ -68,7 +68,6 @@ fn parse_order_state(text: &str) -> Result<OrderState, Problem> {
     }
 }
 
-/// The same without filters.
 pub fn parse_order_query(limit: Option<&str>, after: Option<&str>, order: Option<&str>) -> Result<OrderQuery, Problem> {
     let cursor = |text: &str| {
         let (revision, n) = text.split_once('.')?;

@@ -14,13 +14,11 @@ pub const CONTENT_TYPE: &str = "application/problem+json";
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 #[error("{code}: {detail}")]
 pub struct Problem {
-    /// HTTP status.
     pub status: u16,
     /// The stable code of the problem, such as `out-of-stock`. The `type` is `/problems/<code>`.
     pub code: &'static str,
     /// What is wrong and, where it helps, what to do, in one sentence.
     pub detail: String,
-    /// Additional members, by name.
     pub members: Map<String, Value>,
 }
 
@@ -46,7 +44,6 @@ impl Problem {
         Self::new(status.unwrap_or(500), code, detail)
     }
 
-    /// Adds a member.
     #[must_use]
     pub fn with(mut self, name: &str, value: impl Into<Value>) -> Self {
         self.members.insert(name.to_owned(), value.into());
@@ -60,7 +57,6 @@ impl Problem {
         Self { detail, ..self }.with("order", index)
     }
 
-    /// [`Problem::value`] as bytes.
     pub fn body(&self) -> Bytes {
         self.value().to_string().into()
     }

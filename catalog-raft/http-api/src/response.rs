@@ -20,23 +20,16 @@ use crate::{
 /// The `Retry-After` of a 429 or 503.
 pub const RETRY_SECONDS: &str = "1";
 
-/// `X-Revision`
 pub const REVISION: HeaderName = HeaderName::from_static("x-revision");
-/// `X-Served-By`
 pub const SERVED_BY: HeaderName = HeaderName::from_static("x-served-by");
-/// `Cache-Status`, RFC 9211
 pub const CACHE_STATUS: HeaderName = HeaderName::from_static("cache-status");
-/// `Idempotency-Key`
 pub const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
-/// `Idempotent-Replayed`
 pub const REPLAYED: HeaderName = HeaderName::from_static("idempotent-replayed");
-/// `X-Min-Revision`
 pub const MIN_REVISION: HeaderName = HeaderName::from_static("x-min-revision");
 /// `Cache-Control` of reads. Caches on the way must revalidate, because nobody tells them about changes.
 pub const NO_CACHE: HeaderValue = HeaderValue::from_static("no-cache");
 /// `Cache-Control` of everything else.
 pub const NO_STORE: HeaderValue = HeaderValue::from_static("no-store");
-/// The `Content-Type` of documents.
 pub const JSON: HeaderValue = HeaderValue::from_static("application/json");
 /// The `Content-Type` of errors of `/v1`.
 pub const PROBLEM: HeaderValue = HeaderValue::from_static(problem::CONTENT_TYPE);
@@ -44,7 +37,6 @@ pub const PROBLEM: HeaderValue = HeaderValue::from_static(problem::CONTENT_TYPE)
 /// The media type of Server-Sent Events.
 pub const EVENT_STREAM: &str = "text/event-stream";
 
-/// What a handler returns.
 pub type Handled = Result<Response, Refused>;
 
 /// The two surfaces, which have different forms for errors.
@@ -110,12 +102,10 @@ pub fn put(reply: &mut Response, name: HeaderName, text: &str) {
 #[derive(Debug)]
 pub struct Refused {
     problem: Problem,
-    /// Further headers.
     headers: Vec<(HeaderName, String)>,
 }
 
 impl Refused {
-    /// A refusal.
     pub fn new(status: u16, code: &'static str, detail: impl Into<String>) -> Self {
         Problem::new(status, code, detail).into()
     }
@@ -141,7 +131,6 @@ impl Refused {
         &self.problem
     }
 
-    /// Adds a header.
     #[must_use]
     pub fn with(mut self, name: HeaderName, value: impl Into<String>) -> Self {
         self.headers.push((name, value.into()));
@@ -195,7 +184,6 @@ impl From<BadRequest> for Refused {
     }
 }
 
-/// A read that failed.
 impl From<Refusal> for Refused {
     fn from(refusal: Refusal) -> Self {
         match refusal {

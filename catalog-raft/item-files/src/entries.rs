@@ -41,7 +41,6 @@ pub enum Pricing {
 pub struct Entry {
     /// The line where its row starts.
     pub line: u64,
-    /// Its number.
     pub item_number: Option<u64>,
     pub(crate) title: Option<Arc<str>>,
     pub(crate) topic: Option<Arc<str>>,
@@ -122,7 +121,6 @@ struct Reader<'a> {
 }
 
 impl Sheet {
-    /// Reads all items.
     pub fn entries(self, pricing: Pricing) -> Result<Entries, Faults> {
         use Field::*;
         let (mapping, header) = (&self.mapping, self.header.0);

@@ -16,17 +16,13 @@ use crate::{
 /// An item as a store has it.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct StoredItem {
-    /// Its number.
     pub item_number: u64,
-    /// Its title.
     pub title: String,
-    /// Its topic.
     pub topic: String,
     /// Its price in minor units.
     pub cost: u64,
     /// Units that are available.
     pub quantity: u64,
-    /// Units in live holds.
     pub held: u64,
     /// The limit for each customer.
     pub per_customer: Option<u64>,
@@ -93,7 +89,6 @@ impl ExportColumns {
         self.profile = std::array::from_fn(|at| self.profile[at] || needed[at]);
     }
 
-    /// Writes the header.
     pub fn write_header(&self, to: &mut Vec<u8>, reader: For) {
         let stock = ["held", "per_customer"].into_iter().filter(|_| self.stock);
         let currency = self.currency.map(|_| "currency");

@@ -6,7 +6,6 @@ pub const TOLD: usize = 20;
 /// Why the rest of a file cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Unreadable {
-    /// The line.
     pub line: u64,
     /// The reason, and what to do.
     pub why: String,
@@ -15,7 +14,6 @@ pub struct Unreadable {
 /// Options of the import that would settle an error.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Remedy {
-    /// The arguments to add.
     pub arguments: Vec<String>,
     /// When they are the right ones: `if the file has no prices`.
     pub condition: String,
@@ -52,7 +50,6 @@ impl Faults {
         Self { remedies, ..Unreadable { line, why }.into() }
     }
 
-    /// Adds an error.
     pub fn add(&mut self, line: u64, why: String) {
         self.count += 1;
         if self.first.len() < TOLD {

@@ -111,7 +111,6 @@ pub const NAMES: [(Field, &str); 28] = {
 };
 
 impl Field {
-    /// Its name for `--column`.
     pub fn name(self) -> Option<&'static str> {
         NAMES.iter().find(|(field, _)| *field == self).map(|(_, name)| *name)
     }

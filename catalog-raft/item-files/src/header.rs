@@ -14,7 +14,6 @@ const SEPARATORS: [u8; 3] = *b",;\t";
 /// The maximum number of non-empty lines above the header.
 pub const MAX_ABOVE: usize = 20;
 
-/// A parsed header.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Header {
     pub separator: u8,
@@ -42,7 +41,6 @@ impl Header {
 
 /// Why a line is not a header with a given separator.
 struct Miss {
-    /// Number of known columns.
     known: usize,
     why: String,
 }

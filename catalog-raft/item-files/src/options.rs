@@ -8,11 +8,9 @@ use crate::ColumnChoice;
 /// What the user says about a file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Options {
-    /// The meanings of columns.
     pub columns: Vec<ColumnChoice>,
     /// The encoding of a text without a byte-order mark.
     pub encoding: Option<&'static Encoding>,
-    /// The decimal separator.
     pub decimal: Option<Decimal>,
     /// The location whose stock counts.
     pub location: Option<String>,
@@ -27,6 +25,5 @@ pub struct Options {
 pub enum AllLocations {
     /// Each at the store's location of that name.
     Each,
-    /// Added up.
     Sum,
 }

@@ -16,7 +16,6 @@ const DEFAULT_TOPIC: &str = "Other";
 /// A row that adds or changes an item.
 #[derive(Debug)]
 pub struct Step<'a> {
-    /// Its line.
     pub line: u64,
     /// The item that it changes.
     pub before: Option<&'a StoredItem>,
@@ -27,9 +26,7 @@ pub struct Step<'a> {
 /// A row whose quantity differs from the stock of its existing item.
 #[derive(Debug)]
 pub struct Count<'a> {
-    /// Its line.
     pub line: u64,
-    /// The item.
     pub before: &'a StoredItem,
     /// The units in the file: on hand, or on the shelf if the file counts that.
     pub on_hand: u64,

@@ -39,21 +39,18 @@ enum State {
 pub enum Step {
     /// The row continues.
     On,
-    /// The row has ended.
     Ended,
     /// The byte follows a closing quote, where no text is allowed.
     Stray,
 }
 
 impl Record {
-    /// Removes all values.
     pub fn clear(&mut self) {
         self.bytes.clear();
         self.values.clear();
         (self.state, self.began, self.is_quoted) = (State::Before, 0, false);
     }
 
-    /// Parses the next byte.
     pub fn push(&mut self, byte: u8, separator: u8) -> Step {
         match self.state {
             State::Quoted if byte == b'"' => self.state = State::Quote,
@@ -92,14 +89,12 @@ impl Record {
         self.state == State::Quoted
     }
 
-    /// Ends the current value.
     pub fn end_value(&mut self) {
         let end = self.bytes.len();
         self.values.push(Value { end, is_quoted: self.is_quoted });
         (self.state, self.began, self.is_quoted) = (State::Before, end, false);
     }
 
-    /// Number of values.
     pub fn len(&self) -> usize {
         self.values.len()
     }

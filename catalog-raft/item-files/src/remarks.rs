@@ -23,7 +23,6 @@ pub enum Remark {
 /// The warnings about a file.
 #[derive(Debug, Default)]
 pub struct Remarks {
-    /// Warnings about the header.
     header: Vec<String>,
     /// For each kind of warning, their number and the first line.
     texts: [(u64, u64); 3],

@@ -15,7 +15,6 @@ use crate::{
     values,
 };
 
-/// One row.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Row {
     /// From 1 to `MAX_NUMBER`.

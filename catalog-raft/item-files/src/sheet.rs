@@ -29,7 +29,6 @@ pub struct Sheet {
 }
 
 impl Sheet {
-    /// Reads a whole file.
     pub fn open(source: impl Read, options: &Options) -> Result<Self, Faults> {
         Self::open_outlined(source, options, &mut Outline::default())
     }
@@ -90,7 +89,6 @@ impl Sheet {
         self.mapping.has(Field::Currency)
     }
 
-    /// Whether it has quantities.
     pub fn has_stock(&self) -> bool {
         self.mapping.has_stock()
     }

@@ -26,7 +26,6 @@ pub struct Split<R> {
 }
 
 impl<R: Read> Split<R> {
-    /// Starts to read `source`.
     pub fn new(source: R) -> Result<Self, Unreadable> {
         let text = Text::new(source).map_err(|why| Unreadable { line: 1, why })?;
         Ok(Self { text, line: 1, was_cr: false, row_end: b"\n", max_row: MAX_ROW })

@@ -15,7 +15,6 @@ const BUFFER: usize = 8 << 10;
 const BEGINNING: usize = 128;
 const UTF8_MARK: &[u8] = b"\xEF\xBB\xBF";
 
-/// A decoded file.
 pub struct Text<R> {
     source: R,
     raw: Vec<u8>,
@@ -30,7 +29,6 @@ pub struct Text<R> {
     at: usize,
     /// Whether the whole file is decoded.
     is_decoded: bool,
-    /// Whether invalid UTF-16 follows.
     is_broken: bool,
 }
 
@@ -82,7 +80,6 @@ impl<R: Read> Text<R> {
         Ok(&self.raw[self.from..self.to])
     }
 
-    /// Marks bytes as consumed.
     pub fn consume(&mut self, count: usize) {
         if self.decoder.is_some() { self.at += count } else { self.from += count }
     }

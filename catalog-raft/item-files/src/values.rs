@@ -105,7 +105,6 @@ pub fn text(
     Ok(text.to_owned())
 }
 
-/// Parses a whole number.
 pub fn number(column: &str, bytes: &[u8], least: u64) -> Result<u64, String> {
     let text = utf8(column, bytes)?.trim_matches(is_blank);
     let whole = without_zeros(text, column == "cost").map(str::to_owned).or_else(|| without_exponent(text));

@@ -14,7 +14,6 @@ pub enum For {
     Spreadsheets,
 }
 
-/// Writes the header.
 pub fn write_header(to: &mut Vec<u8>, reader: For) {
     write_names(to, reader, &COLUMNS);
 }
@@ -27,7 +26,6 @@ pub(crate) fn write_names(to: &mut Vec<u8>, reader: For, names: &[&str]) {
     end(to, reader, false);
 }
 
-/// Writes an item.
 pub fn write_row(to: &mut Vec<u8>, reader: For, item_number: u64, texts: [&str; 2], [cost, quantity]: [u64; 2]) {
     write_cells(to, reader, item_number, texts, &format!("{cost},{quantity}"));
 }

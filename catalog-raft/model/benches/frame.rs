@@ -1,7 +1,5 @@
 //! Frames on a peer port: a submission of buys as its bytes, and the frame around them. `make microbench`.
 
-#![allow(missing_docs, reason = "criterion's macros make public functions")]
-
 use bytes::BytesMut;
 use catalog_model::{
     Action, Command, CommandId, KeyOrigin, Line,

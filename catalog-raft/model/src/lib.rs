@@ -2,6 +2,8 @@
 //!
 //! This crate is internal. Programs use catalog-client, which re-exports the released part of it.
 
+#![warn(missing_docs)]
+
 pub mod encoding;
 pub mod frame;
 #[cfg(test)]

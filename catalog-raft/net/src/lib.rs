@@ -3,6 +3,8 @@
 //! This crate is internal. Programs use catalog-client, which re-exports the released part of it. The feature `simulation` replaces
 //! the sockets with a simulated network: see `tests/simulation`.
 
+#![warn(missing_docs)]
+
 pub mod batch;
 pub mod client;
 pub mod deliveries;

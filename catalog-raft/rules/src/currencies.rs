@@ -16,7 +16,6 @@ pub(crate) fn era_at(shop: &Shop, version: Version) -> Era {
     shop.former_currencies.partition_point(|(until, _)| *until < version) as Era
 }
 
-/// The present era.
 pub(crate) fn present_era(shop: &Shop) -> Era {
     shop.former_currencies.len() as Era
 }

@@ -21,7 +21,6 @@ pub(super) struct EntryChanges {
     /// Items that were changed by something else than an order.
     rewritten: Vec<(ItemNumber, Before)>,
     pub placed: Vec<Arc<Order>>,
-    /// See [`Applied::notes`](crate::Applied::notes).
     pub notes: Vec<(usize, Notes)>,
     /// Records for the dedup window of commands that placed no order, each with its `n`.
     pub others: Vec<(u32, DedupRecord)>,

@@ -36,7 +36,6 @@ pub enum Level {
 const _: () = assert!(Level::NEWEST as u8 == catalog_model::wire::NEWEST_LEVEL);
 
 impl Level {
-    /// The newest level.
     pub const NEWEST: Self = Self::Seven;
     /// The lowest level of new entries. All programs that can share a group know it.
     pub const LOWEST_WRITTEN: Self = Self::Four;

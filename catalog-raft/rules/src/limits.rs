@@ -22,17 +22,13 @@ pub const LASTING_KEYS: u64 = 100_000_000;
 /// The bounds of what is remembered. They decide outcomes, so every replica must have the same: they are not configurable.
 #[derive(Debug, Clone, Copy)]
 pub struct Limits {
-    /// See [`WINDOW`].
     pub revisions: u64,
     /// See [`WINDOW_RECORDS`]. The commands of the last entry stay, even if they are more.
     pub records: usize,
-    /// See [`LASTS_MS`].
     pub lasts_ms: u64,
     /// See [`LASTING_KEYS`]. The commands of the last entry and of the window stay, even if they are more.
     pub idempotency_key_count: u64,
-    /// See [`MAX_HOLDS`].
     pub holds: u64,
-    /// See [`MAX_PLACES`].
     pub places: u64,
     /// The most opening entries, and the most steps of each kind in waiting lists, that one entry adds to its commands.
     pub steps: usize,

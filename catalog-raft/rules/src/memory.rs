@@ -49,7 +49,6 @@ impl MemoryStore {
         Self { catalogue: Catalogue { group: 1, ..Catalogue::new() }, ledger: MemoryLedger::default(), level }
     }
 
-    /// The state.
     pub fn catalogue(&self) -> &Catalogue {
         &self.catalogue
     }
@@ -75,7 +74,6 @@ impl MemoryStore {
         batch.customers.iter().chain(&batch.rows).for_each(|row| self.ledger.write(row));
     }
 
-    /// As [`MemoryStore::submit`], without indexing.
     pub(crate) fn apply(&mut self, time_ms: u64, mut commands: Vec<Command>) -> Applied {
         let downgrade = Downgrade::to_level(&mut commands, self.level as u8);
         let index = self.catalogue.applied() + 1;

@@ -21,7 +21,6 @@ impl Catalogue {
         &self.selling.shop
     }
 
-    /// All subscriptions.
     pub fn webhooks(&self) -> impl Iterator<Item = &StoredWebhook> {
         self.selling.webhooks.values()
     }

@@ -37,7 +37,6 @@ use crate::items::profiles::Profiles;
 #[derive(Debug, Clone, Default)]
 pub(super) struct Index {
     topics: Sets,
-    /// The words of titles.
     titles: Dictionary,
     /// What only a fuzzy search finds: see [`Described::each_term`].
     terms: Dictionary,

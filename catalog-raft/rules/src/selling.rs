@@ -33,9 +33,7 @@ pub(super) struct Selling {
     pub max_places: u64,
     pub waiting: Waiting,
     pub journal: JournalStart,
-    /// See [`Meta::erased_at`](crate::rows::Meta::erased_at).
     pub erased_at: Revision,
-    /// See [`Meta::must_pause_sales`](crate::rows::Meta::must_pause_sales).
     pub must_pause_sales: bool,
 }
 

@@ -204,7 +204,6 @@ fn converted(commands: &[Command]) -> Vec<v2::Command> {
     commands.iter().cloned().map(Into::into).collect()
 }
 
-/// The event for watchers.
 fn event(applied: &Applied) -> Option<Event> {
     applied.event.as_ref().map(|event| decode(&event.encoded).expect("an event decodes"))
 }

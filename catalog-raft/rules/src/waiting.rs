@@ -14,9 +14,7 @@ pub(crate) mod set;
 /// What one entry did to places, for metrics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub struct WaitingCounts {
-    /// New places.
     pub joined: u64,
-    /// Places that became holds.
     pub served: u64,
     /// Places that were sold out.
     pub sold_out: u64,
@@ -26,6 +24,5 @@ pub struct WaitingCounts {
     pub withdrawn: u64,
     /// Places that were released or cancelled.
     pub left: u64,
-    /// Sales that opened.
     pub openings: u64,
 }

@@ -61,7 +61,6 @@ pub struct Limits {
 pub struct Open(GracefulShutdown);
 
 impl Open {
-    /// How many there are.
     pub fn count(&self) -> usize {
         self.0.count()
     }

@@ -36,7 +36,6 @@ impl Gauge {
         Arc::downgrade(&self.0)
     }
 
-    /// How many there are.
     pub fn get(&self) -> usize {
         Arc::weak_count(&self.0)
     }
@@ -92,7 +91,6 @@ impl Exposition<'_> {
         self.family(name, help, label, values.into_iter().map(|(of, value)| (of, ConstCounter::new(value))));
     }
 
-    /// A gauge.
     pub fn gauge(&mut self, name: &str, help: &str, value: u64) {
         self.single(name, help, Some(gauge(value)));
     }
@@ -118,7 +116,6 @@ impl Exposition<'_> {
         self.single(name, help, Some(ConstGauge::new(value)));
     }
 
-    /// A histogram.
     pub fn histogram(&mut self, name: &str, help: &str, values: &Histogram) {
         self.single(name, help, Some(values));
     }

@@ -17,7 +17,6 @@ const ESTABLISHED: u8 = 0x01;
 const LISTENS: u8 = 0x0a;
 const CLOSE_WAIT: u8 = 0x08;
 
-/// What occupies a port.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Holder {
     state: u8,

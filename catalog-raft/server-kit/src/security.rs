@@ -42,7 +42,6 @@ use crate::{
 pub struct Security {
     /// How it connects and is connected to.
     pub transport: Transport,
-    /// Its audit log.
     pub audit: Audit,
     /// The replicas whose certificates it refuses.
     pub retired: Retired,

@@ -29,7 +29,6 @@ pub struct Columns<'a, const N: usize> {
 }
 
 impl<'a, const N: usize> Columns<'a, N> {
-    /// Columns under these headings.
     pub fn new(columns: [(&'a str, Align); N]) -> Self {
         let headings = columns.map(|(heading, _)| heading);
         Self { headings: Some(headings), aligned: columns.map(|(_, align)| align), widths: headings.map(|h| h.width()) }

@@ -11,7 +11,6 @@ use catalog_rules::{SalesInBackup, rows::Meta};
 
 use crate::{Header, History, Reader};
 
-/// Term and index.
 type LogId = (u64, u64);
 /// The voters, and of each member its name, address and disk.
 type Members = (Vec<BTreeSet<NodeId>>, BTreeMap<NodeId, (String, String, u128)>);
@@ -19,12 +18,10 @@ type Members = (Vec<BTreeSet<NodeId>>, BTreeMap<NodeId, (String, String, u128)>)
 /// The last time that RFC 3339 can express: the end of the year 9999.
 const LAST_TIME_MS: u64 = 253_402_300_799_999;
 
-/// What a file holds.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Contents {
     /// Everything up to this revision.
     pub revision: Revision,
-    /// The number of orders.
     pub orders: u64,
     /// The time of the last write, in RFC 3339. The oldest formats have none.
     pub last_write: Option<String>,

@@ -29,9 +29,7 @@ pub fn decompressor<R: Read>(input: R) -> io::Result<impl Read> {
 
 /// Writes a plain file as a backup. While a group can go back to a release that reads only plain files, it stays plain.
 pub enum BackupWriter<W: Write> {
-    /// As it is.
     Plain(W),
-    /// With zstd.
     Compressed(Compressor<W>),
 }
 
@@ -51,7 +49,6 @@ impl<W: Write> BackupWriter<W> {
         }
     }
 
-    /// Writes the end.
     pub fn finish(self) -> io::Result<W> {
         match self {
             Self::Plain(output) => Ok(output),

@@ -17,7 +17,6 @@ pub struct Header<LogId, Members, State = Meta> {
     pub last_log_id: Option<LogId>,
     /// The log id of its membership.
     pub membership_log_id: Option<LogId>,
-    /// Its membership.
     pub membership: Members,
     /// Hashes and counts of its rows. It must stay last, because it may end in optional fields.
     pub state: State,

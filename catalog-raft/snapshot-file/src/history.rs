@@ -3,7 +3,6 @@
 
 use std::collections::BTreeSet;
 
-/// Identifies a history.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct History {
     /// The id of the group, or 0 if it had none yet.

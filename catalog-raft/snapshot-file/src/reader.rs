@@ -11,7 +11,6 @@ use catalog_rules::rows::{Hashes, Table};
 
 use crate::{HEADER, OLDEST_FORMAT, ROWS, TRAILER, compression::Content};
 
-/// Reads a snapshot file.
 #[derive(Debug)]
 pub struct Reader<R> {
     frames: Frames<R>,
@@ -24,13 +23,11 @@ pub struct Reader<R> {
 /// Rows of one table, in the order of their keys.
 #[derive(Debug)]
 pub struct Rows {
-    /// Their table.
     pub table: Table,
     bytes: Bytes,
 }
 
 impl<R: Read> Reader<R> {
-    /// Reads the header.
     pub fn new(file: R) -> io::Result<Self> {
         let mut frames = Frames { file: Content::of(file)?, buffer: BytesMut::new(), at: 0 };
         match frames.next() {

@@ -19,12 +19,10 @@ use crate::raft::{Batch, Entry, LogId, Membership, Peer, Vote};
 /// The version of these records.
 const VERSION: u8 = 1;
 
-/// Term and index.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct StoredLogId {
     /// Term of the leader that proposed it.
     pub term: u64,
-    /// Index.
     pub index: u64,
 }
 
@@ -40,10 +38,8 @@ impl From<StoredLogId> for LogId {
     }
 }
 
-/// A vote.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredVote {
-    /// Term.
     pub term: u64,
     /// The replica that it is for.
     pub node: NodeId,
@@ -104,12 +100,9 @@ impl From<StoredMembership> for Membership {
     }
 }
 
-/// A log entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredEntry {
-    /// Term and index.
     pub log_id: StoredLogId,
-    /// Its content.
     pub payload: StoredPayload,
 }
 
@@ -118,9 +111,7 @@ pub struct StoredEntry {
 pub enum StoredPayload {
     /// A new leader's first entry.
     Blank,
-    /// Commands.
     Batch(Bytes),
-    /// A membership.
     Membership(StoredMembership),
 }
 
@@ -153,7 +144,6 @@ pub fn to_bytes<T: Serialize>(value: &T) -> Vec<u8> {
     bytes
 }
 
-/// Decodes a record.
 pub fn from_bytes<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
     match bytes.split_first() {
         Some((&VERSION, rest)) => decode(rest),
@@ -164,12 +154,10 @@ pub fn from_bytes<T: serde::de::DeserializeOwned>(bytes: &[u8]) -> io::Result<T>
     }
 }
 
-/// Encodes a log entry.
 pub fn encode_entry(entry: &Entry) -> Vec<u8> {
     to_bytes(&StoredEntry::from(entry))
 }
 
-/// Decodes a log entry.
 pub fn decode_entry(bytes: &[u8]) -> io::Result<Entry> {
     from_bytes::<StoredEntry>(bytes).map(Entry::from)
 }

@@ -97,7 +97,6 @@ impl Db {
         self.inner.incarnation
     }
 
-    /// The replica's folder.
     pub fn dir(&self) -> &Path {
         &self.inner.dir
     }
@@ -107,7 +106,6 @@ impl Db {
         &self.inner.space
     }
 
-    /// Its unfinished syncs.
     pub fn syncs(&self) -> &Syncs {
         &self.inner.syncs
     }

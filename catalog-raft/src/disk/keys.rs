@@ -20,7 +20,6 @@ pub const CF_LOG: &str = "log";
 /// Single values of the state machine: [`STATE_APPLIED`], [`STATE_INSTALLING`].
 pub const CF_STATE: &str = "state";
 
-/// All column families.
 pub fn all() -> impl Iterator<Item = &'static str> {
     [CF_META, CF_LOG, CF_STATE].into_iter().chain(Table::ALL.iter().map(|table| table.spec().name))
 }
@@ -29,7 +28,6 @@ pub fn all() -> impl Iterator<Item = &'static str> {
 pub const META_FORMAT: &[u8] = b"format";
 /// The disk's incarnation, u128.
 pub const META_INCARNATION: &[u8] = b"incarnation";
-/// The vote.
 pub const META_VOTE: &[u8] = b"vote";
 /// The log id up to which the log is purged.
 pub const META_PURGED: &[u8] = b"purged";

@@ -17,7 +17,6 @@ use crate::disk::OpenError;
 /// The least zeros of a hole. No record ends in that many, because its fields are short and each has a tag.
 const HOLE: usize = 8;
 
-/// How a manifest ends.
 #[derive(Debug, PartialEq, Eq)]
 enum End {
     /// With a complete record, or one that is shorter than its length says. RocksDB ignores such a one.

@@ -12,7 +12,6 @@ use crate::raft::newest_level;
 /// Why a replica's folder cannot be opened.
 #[derive(Debug, thiserror::Error)]
 pub enum OpenError {
-    /// Another process holds it.
     #[error("{0} is in use by another process: stop that one first, or name another data folder")]
     Locked(PathBuf),
     /// It was written by another version of this program.
@@ -22,19 +21,13 @@ pub enum OpenError {
         newest_level().format()
     )]
     Format {
-        /// The database.
         path: PathBuf,
         /// The format that it has.
         found: u32,
     },
     /// The data is damaged, or something synced is missing.
     #[error("{path}: {what}; do not start it again under this id: replace the replica by one with a new id")]
-    Damaged {
-        /// The file or folder.
-        path: PathBuf,
-        /// What is wrong.
-        what: String,
-    },
+    Damaged { path: PathBuf, what: String },
     /// This user may not write something in it.
     #[error(
         "user {user} cannot write {path}, most likely because the replica once ran as another user: run \
@@ -43,29 +36,15 @@ pub enum OpenError {
     NotWritable {
         /// The first such file or folder.
         path: PathBuf,
-        /// The replica's folder.
         dir: PathBuf,
         /// The user that the replica runs as.
         user: u32,
-        /// Its group.
         group: u32,
     },
-    /// RocksDB refuses.
     #[error("cannot open the database {path}: {source}")]
-    Database {
-        /// The database.
-        path: PathBuf,
-        /// Its error.
-        source: rocksdb::Error,
-    },
-    /// The file system refuses.
+    Database { path: PathBuf, source: rocksdb::Error },
     #[error("{path}: {source}")]
-    Io {
-        /// The file or folder.
-        path: PathBuf,
-        /// Its error.
-        source: io::Error,
-    },
+    Io { path: PathBuf, source: io::Error },
 }
 
 impl OpenError {
@@ -74,7 +53,6 @@ impl OpenError {
         |source| Self::Io { path: path.to_owned(), source }
     }
 
-    /// Damage found in `path`.
     pub(crate) fn damaged(path: &Path, what: impl Display) -> Self {
         Self::Damaged { path: path.to_owned(), what: what.to_string() }
     }

@@ -43,7 +43,6 @@ const BUFFER_FILTER: f64 = 0.02;
 const BACKGROUND_JOBS: i32 = 2;
 /// Bytes of a table file after which its write-back starts, so that a sync of the WAL does not wait for all of it.
 const BYTES_PER_SYNC: u64 = 1 << 20;
-/// Files kept open.
 const MAX_OPEN_FILES: i32 = 512;
 /// Bytes and number of RocksDB's own log files.
 const INFO_LOG_BYTES: usize = 4 << 20;

@@ -102,7 +102,6 @@ impl Space {
         self.low.load(Relaxed)
     }
 
-    /// As [`Space::is_low`], measured now.
     pub(super) fn is_low_now(&self) -> bool {
         if *self.reserve.lock().unwrap_or_else(PoisonError::into_inner) != Reserve::Unused {
             self.check(false);

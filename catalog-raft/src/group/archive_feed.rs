@@ -25,12 +25,9 @@ use crate::{disk::codec::encode_entry, log::LogStore, raft::Entry, threads};
 /// How long an archiver may be silent, or take to read a response.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// Serves archivers.
 #[derive(Debug)]
 pub struct ArchiveFeed {
-    /// Reads the state.
     pub reads: Reads,
-    /// The log.
     pub log: LogStore,
     /// `None` if the layout has no `[archive]`.
     pub progress: Option<Arc<ArchiveProgress>>,

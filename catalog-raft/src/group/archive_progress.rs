@@ -51,7 +51,6 @@ struct Sample {
 }
 
 impl ArchiveProgress {
-    /// Notes an archiver's report.
     pub fn report(&self, archived: Revision) {
         let mut known = self.lock();
         if known.reported.is_none_or(|(before, at)| archived >= before || at.elapsed() > REPORT_LIFETIME) {
@@ -70,7 +69,6 @@ impl ArchiveProgress {
         self.lock().samples.front().map_or(Duration::ZERO, |oldest| oldest.since.elapsed())
     }
 
-    /// Both.
     pub fn status(&self) -> ArchiveStatus {
         let revision = self.lock().reported.map(|(revision, _)| revision);
         ArchiveStatus { revision, lag_seconds: self.lag().as_secs() }

@@ -10,7 +10,6 @@ use catalog_model::NodeId;
 /// A greater offset is a warning, in milliseconds. A comparison itself may be off by 500.
 const TOLERATED_MS: u64 = 2_000;
 
-/// The latest comparisons.
 #[derive(Debug, Default)]
 pub struct Clocks(Mutex<Compared>);
 

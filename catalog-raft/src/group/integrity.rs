@@ -77,7 +77,6 @@ pub struct IntegrityMonitor {
     start: Start,
     reports_sent: AtomicU64,
     known: Mutex<BTreeMap<NodeId, KnownReplica>>,
-    /// See [`ReplicaReport::synced`].
     synced: tokio::sync::Mutex<u64>,
     /// For each replica, how many checks in a row did not find it at the group's address.
     misses: Mutex<BTreeMap<NodeId, u32>>,

@@ -17,7 +17,6 @@ const CLOCK_SLACK_MS: u64 = 10 * 60 * 1000;
 pub struct Notes {
     /// The group does not rise by itself from this level.
     pub held_at: u8,
-    /// The last backup.
     pub backup: Option<Backup>,
 }
 
@@ -55,13 +54,11 @@ pub struct NoteBook {
 }
 
 impl NoteBook {
-    /// Reads them from disk.
     pub fn open(db: Db) -> io::Result<Self> {
         let notes = Mutex::new(disk::start::read_notes(&db)?);
         Ok(Self { db, notes })
     }
 
-    /// What is known now.
     pub fn get(&self) -> Notes {
         *disk::lock_beside_writes(&self.notes).expect(NOT_POISONED)
     }

@@ -89,7 +89,6 @@ impl Reads {
         self.load_error.lock().expect(NOT_POISONED).clone()
     }
 
-    /// Sets or clears it.
     pub fn set_load_error(&self, why: Option<String>) {
         *self.load_error.lock().expect(NOT_POISONED) = why;
     }
@@ -139,12 +138,10 @@ impl Reads {
         &self.peers
     }
 
-    /// The state.
     pub fn state(&self) -> &Arc<State> {
         &self.state
     }
 
-    /// Runs expensive reads.
     pub fn bulk(&self) -> &BulkPool {
         &self.bulk
     }

@@ -29,16 +29,11 @@ const READER_TIMEOUT: Duration = Duration::from_secs(4 * 60);
 const STEP_TIMEOUT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(500);
 
-/// Scrubs one replica.
 #[derive(Debug)]
 pub struct Scrubber {
-    /// The Raft group.
     pub raft: Raft,
-    /// The state.
     pub state: Arc<State>,
-    /// The log.
     pub log: LogStore,
-    /// Takes snapshots.
     pub snapshots: Snapshots,
     /// How far the archive has come, if there is one.
     pub archive: Option<Arc<ArchiveProgress>>,

@@ -41,7 +41,6 @@ pub struct Snapshots {
 }
 
 impl Snapshots {
-    /// For the replica `name`.
     pub fn new(name: &str, raft: Raft, state: Arc<State>, space: Arc<Space>) -> Self {
         Self { name: name.into(), raft, state, space, requested: Arc::default() }
     }

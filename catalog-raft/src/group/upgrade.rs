@@ -24,18 +24,14 @@ const LOOK_EVERY: Duration = Duration::from_millis(250);
 /// How long all members must have run the new program before the level rises by itself.
 const TRIAL_MS: u64 = 24 * 60 * 60 * 1000;
 
-/// Watches and finishes upgrades.
 #[derive(Debug)]
 pub struct Upgrades {
-    /// This replica.
     pub identity: Arc<Identity>,
-    /// The Raft group.
     pub raft: Raft,
     /// Its state, which has the level.
     pub state: Arc<State>,
     /// Proposes the entry that raises it.
     pub proposals: Proposals,
-    /// What the others run.
     pub programs: Arc<Programs>,
     /// Whether an operator holds the upgrade.
     pub notes: Arc<NoteBook>,

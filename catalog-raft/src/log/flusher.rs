@@ -34,14 +34,11 @@ const SLOW_SYNC: Duration = Duration::from_millis(100);
 pub enum Flush {
     /// Entries were appended up to `last`.
     Append {
-        /// The last entry.
         last: LogId,
         /// Called when they are durable.
         callback: IOFlushed<TypeConfig>,
     },
-    /// A vote was written.
     Vote {
-        /// The vote.
         vote: Vote,
         /// Notified when it is durable.
         done: oneshot::Sender<()>,
@@ -85,7 +82,6 @@ impl FlushStats {
         &self.sizes
     }
 
-    /// Duration of each sync.
     pub fn times(&self) -> &Histogram {
         &self.times
     }
@@ -112,7 +108,6 @@ impl Flusher {
         Ok(Self { worker, stats })
     }
 
-    /// Sends a request.
     pub fn send(&self, flush: Flush) {
         if !self.worker.send(flush) {
             // The worker ends only with this handle, or by a panic. Then nothing can be made durable any more.
@@ -129,7 +124,6 @@ impl Flusher {
         }
     }
 
-    /// Its counters.
     pub fn stats(&self) -> &Arc<FlushStats> {
         &self.stats
     }

@@ -35,12 +35,9 @@ const SLOT_BYTES: usize = 128;
 /// Checksum and length.
 const HEADER: usize = 8;
 
-/// What was last synced.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Mark {
-    /// The last log entry.
     pub log: Option<StoredLogId>,
-    /// The vote.
     pub vote: Option<StoredVote>,
 }
 
@@ -49,11 +46,9 @@ pub struct Mark {
 pub struct Recovered {
     /// The last entry; without entries, the last one purged.
     pub last: Option<StoredLogId>,
-    /// The last entry purged.
     pub purged: Option<StoredLogId>,
     /// The entry at the mark's index, if there is one.
     pub at_mark: Option<StoredLogId>,
-    /// The vote.
     pub vote: Option<StoredVote>,
 }
 
@@ -128,7 +123,6 @@ impl MarkFile {
         }
     }
 
-    /// The newest mark.
     pub fn mark(&self) -> Mark {
         self.mark
     }

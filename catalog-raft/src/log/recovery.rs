@@ -17,14 +17,11 @@ use crate::{
     state::read_applied,
 };
 
-/// The recovered log.
 #[derive(Debug)]
 pub struct Found {
-    /// The vote.
     pub vote: Option<Vote>,
     /// The last entry known to be committed.
     pub committed: Option<LogId>,
-    /// The last entry purged.
     pub purged: Option<LogId>,
     /// The last entry; without entries, the last one purged.
     pub last: Option<LogId>,

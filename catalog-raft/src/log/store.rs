@@ -44,7 +44,6 @@ pub struct LogStore {
     pub(super) inner: Arc<Inner>,
 }
 
-/// What the clones share.
 #[derive(Debug)]
 pub(super) struct Inner {
     pub(super) db: Db,
@@ -117,7 +116,6 @@ impl LogStore {
         self.vote().map_or(0, |vote| StoredVote::from(vote).term)
     }
 
-    /// The last saved vote.
     pub(super) fn vote(&self) -> Option<Vote> {
         self.inner.read_memory().vote
     }

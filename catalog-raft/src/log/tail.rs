@@ -31,12 +31,10 @@ pub struct Tail {
 }
 
 impl Tail {
-    /// Holds at most `max_bytes`.
     pub fn new(max_bytes: usize) -> Self {
         Self { entries: VecDeque::new(), bytes: 0, max_bytes }
     }
 
-    /// The indexes held.
     pub fn range(&self) -> Range<u64> {
         match (self.entries.front(), self.entries.back()) {
             (Some(first), Some(last)) => first.log_id.index..last.log_id.index + 1,

@@ -16,7 +16,6 @@ use crate::raft::{Batch, Entry, LogId, TypeConfig};
 /// Bytes of commands in an entry, where a test does not care.
 pub const PAYLOAD: usize = 100;
 
-/// A log id.
 pub fn id(term: u64, index: u64) -> LogId {
     LogId::new_term_index(term, index)
 }

@@ -41,7 +41,6 @@ async fn bounds(store: &mut LogStore) -> (Option<LogId>, Option<LogId>) {
     (state.last_purged_log_id, state.last_log_id)
 }
 
-/// The largest WAL file.
 fn wal(dir: &Path) -> PathBuf {
     let files = fs::read_dir(dir.join("db")).unwrap().map(|file| file.unwrap().path());
     let logs = files.filter(|path| path.extension().is_some_and(|extension| extension == "log"));

@@ -64,7 +64,6 @@ impl Default for Stages {
 }
 
 impl Stages {
-    /// The current time.
     pub fn now(&self) -> Micros {
         // 2^64 microseconds are half a million years.
         self.base.elapsed().as_micros() as Micros + 1

@@ -51,7 +51,6 @@ pub struct Network {
 }
 
 impl Network {
-    /// For the replica `own`.
     pub fn new(own: Arc<Identity>) -> Self {
         Self { own, votes: Arc::default() }
     }

@@ -75,7 +75,6 @@ type Successor = (NodeId, Option<StoredLogId>);
 /// The polls about one leader.
 struct Poll<'a> {
     vote: Vote,
-    /// Its name.
     leader: &'a str,
     configs: &'a [BTreeSet<NodeId>],
     /// The other voters, without the leader.
@@ -85,7 +84,6 @@ struct Poll<'a> {
 }
 
 impl Failover {
-    /// For the replica `own`.
     pub fn new(own: Arc<Identity>, raft: Raft, db: Db) -> Arc<Self> {
         Arc::new(Self { own, raft, db, silence: Silence::default(), lost: Mutex::default() })
     }

@@ -13,19 +13,15 @@ use crate::raft::newest_level;
 /// The identity of this replica.
 #[derive(Debug)]
 pub struct Identity {
-    /// The cluster's name.
     pub cluster: String,
     /// `catalog-2`.
     pub name: String,
-    /// Its id.
     pub id: NodeId,
     /// The incarnation of its disk.
     pub incarnation: u128,
-    /// See [`ReplicaProgram::since_ms`].
     pub since_ms: u64,
     /// The id of its group, as soon as there is one.
     pub group: OnceLock<u128>,
-    /// How it proves that.
     pub transport: Transport,
 }
 

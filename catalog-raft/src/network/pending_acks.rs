@@ -29,7 +29,6 @@ impl PendingAcks {
         Self { bytes: BytesMut::new(), last: None, due: Instant::now() }
     }
 
-    /// Adds the next answer.
     pub fn add(&mut self, answer: AppendAnswer, now: Instant) {
         if self.bytes.is_empty() {
             self.due = now + MAX_DELAY;

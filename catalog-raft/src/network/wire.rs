@@ -76,7 +76,6 @@ pub struct AppendFrame {
 }
 
 impl AppendFrame {
-    /// Encodes a request.
     pub fn encode(request: &AppendEntriesRequest<TypeConfig>) -> Vec<u8> {
         encode(&Self {
             vote: request.vote.into(),
@@ -86,7 +85,6 @@ impl AppendFrame {
         })
     }
 
-    /// Decodes a request.
     pub fn decode(bytes: &[u8]) -> std::io::Result<AppendEntriesRequest<TypeConfig>> {
         let append: Self = decode(bytes)?;
         Ok(AppendEntriesRequest {
@@ -236,7 +234,6 @@ pub enum TransferAnswer {
     VoteChanged {
         /// As the leader saw it.
         expected: StoredVote,
-        /// As it is.
         actual: StoredVote,
     },
     /// It lacks entries, or has not synced them.
@@ -251,13 +248,11 @@ pub enum TransferAnswer {
 /// Starts the transfer of a snapshot.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnapshotBegin {
-    /// The leader's vote.
     pub vote: StoredVote,
     /// The last entry that the snapshot includes.
     pub last_log_id: Option<StoredLogId>,
     /// The log id of its membership.
     pub membership_log_id: Option<StoredLogId>,
-    /// Its membership.
     pub membership: StoredMembership,
     /// The length of the file, in bytes.
     pub length: u64,
@@ -266,7 +261,6 @@ pub struct SnapshotBegin {
 /// The answer to a complete snapshot.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SnapshotInstalled {
-    /// The follower's vote.
     pub vote: StoredVote,
 }
 

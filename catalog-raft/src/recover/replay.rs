@@ -34,7 +34,6 @@ const DOWNLOADS: usize = 32;
 /// Between two lines of progress.
 const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 
-/// The state so far.
 pub(super) struct Replay {
     pub machine: StateMachine,
     db: Db,

@@ -10,10 +10,8 @@ use server_kit::output::note;
 
 use super::source::{Source, with_advice};
 
-/// Where a recovery stops.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Until {
-    /// After this revision.
     Revision(Revision),
     /// Before the first entry that is later than this, in milliseconds since the Unix epoch.
     Time(u64),

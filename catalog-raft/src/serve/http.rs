@@ -44,7 +44,6 @@ const LIMITS: http::Limits = http::Limits { connections: 4_096, head: Duration::
 /// How long the leader and a majority may take to answer a readiness check, and this replica to catch up with that answer.
 const READY_TIMEOUT: Duration = Duration::from_millis(500);
 
-/// What the routes use.
 #[derive(Debug)]
 pub struct Api {
     /// Reads the state, and reaches the leader.
@@ -53,7 +52,6 @@ pub struct Api {
     pub integrity: Arc<IntegrityMonitor>,
     /// Whether snapshots can be written.
     pub snapshots: Snapshots,
-    /// The text of `/metrics`.
     pub metrics: Arc<MetricsPage>,
     /// How long a request may take in all.
     pub deadline: Duration,

@@ -52,29 +52,20 @@ const MAX_NAME: usize = 64;
 pub struct Peers {
     /// The identity of this replica.
     pub identity: Arc<Identity>,
-    /// The Raft group.
     pub raft: Raft,
-    /// Watches its leader.
     pub failover: Arc<Failover>,
-    /// Its log.
     pub log: LogStore,
-    /// This replica's snapshots.
     pub snapshots: Snapshots,
     /// The folder for received snapshots.
     pub received: PathBuf,
-    /// Proposes commands.
     pub proposals: Proposals,
-    /// Reads the state.
     pub reads: Reads,
     /// Reads and changes the members of the group.
     pub membership: Arc<Membership>,
     /// Answers the other replicas' integrity reports.
     pub integrity: Arc<IntegrityMonitor>,
-    /// Makes backups.
     pub backups: Backups,
-    /// Serves archivers.
     pub archive: ArchiveFeed,
-    /// Watches and finishes upgrades.
     pub upgrades: Arc<Upgrades>,
     /// Refused connections that were logged.
     pub refusals: RefusalLog,

@@ -29,11 +29,9 @@ const WITH_META_5: u8 = 3;
 /// Written in the same batch as the rows of each entry.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Applied<State = Meta> {
-    /// The last entry applied.
     pub last_log_id: Option<StoredLogId>,
     /// The log id of the membership.
     pub membership_log_id: Option<StoredLogId>,
-    /// The membership.
     pub membership: StoredMembership,
     /// The catalogue's hashes and counts. They must stay last, because they may end in optional fields.
     pub state: State,

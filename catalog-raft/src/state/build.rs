@@ -75,9 +75,7 @@ pub struct SnapshotBuilder {
 /// Where the file comes from.
 #[derive(Debug)]
 pub(super) enum Source {
-    /// It is complete.
     Saved(Box<SavedSnapshot>),
-    /// It is being written.
     Writing(oneshot::Receiver<io::Result<SavedSnapshot>>),
 }
 

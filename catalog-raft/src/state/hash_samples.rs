@@ -12,7 +12,6 @@ const INTERVAL: u64 = 1_024;
 /// Samples that are kept: nine seconds at the highest rate measured, about 3,500 entries a second.
 const MAX_SAMPLES: usize = 32;
 
-/// The latest samples.
 #[derive(Debug, Default)]
 pub struct HashSamples(Mutex<VecDeque<(Revision, u128)>>);
 

@@ -21,7 +21,6 @@ const FRAME_CHANGES: usize = 2_000;
 /// The most bytes of events in one frame. The rest of a frame takes less than 64.
 const FRAME_BYTES: usize = MAX_PAYLOAD - 64;
 
-/// The latest changes.
 #[derive(Debug)]
 pub struct History {
     kept: Mutex<Kept>,
@@ -42,7 +41,6 @@ struct Kept {
 pub struct EventRange {
     /// Every event up to here is included.
     pub upto: Revision,
-    /// The encoded events.
     pub events: Vec<Bytes>,
 }
 

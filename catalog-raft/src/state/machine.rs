@@ -72,7 +72,6 @@ impl StateMachine {
         Ok(Self { state, applied, folder, current, next: NextSnapshot::None })
     }
 
-    /// The state, for readers.
     pub fn state(&self) -> Arc<State> {
         self.state.clone()
     }

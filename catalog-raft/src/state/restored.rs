@@ -40,7 +40,6 @@ const REVISIONS_PER_TERM: u64 = 10_000;
 /// Which backup a group was founded with.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Restored {
-    /// Its revision.
     pub revision: Revision,
     /// The hash of its state.
     pub hash: u128,

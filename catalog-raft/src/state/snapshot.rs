@@ -60,7 +60,6 @@ pub fn header_of(applied: &super::Applied) -> Header {
     }
 }
 
-/// The same for openraft.
 pub fn meta_of(header: &Header) -> raft::SnapshotMeta {
     let membership = header.membership.clone().into();
     raft::SnapshotMeta {
@@ -90,7 +89,6 @@ impl SnapshotFile {
         self.length
     }
 
-    /// Its path.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -113,7 +111,6 @@ impl SnapshotFile {
     }
 }
 
-/// Writes a snapshot file.
 #[derive(Debug)]
 pub struct SnapshotWriter {
     folder: PathBuf,
@@ -149,7 +146,6 @@ impl SnapshotWriter {
         Ok(writer)
     }
 
-    /// Adds a row.
     pub fn row(&mut self, table: Table, key: &[u8], value: &[u8]) -> io::Result<()> {
         if table != self.table || self.pending.len() >= FRAME_BYTES {
             self.flush_rows()?;

@@ -21,7 +21,6 @@ struct Failures {
 }
 
 impl SnapshotFailures {
-    /// Counts and logs one.
     pub(super) fn add(&self, why: String) {
         tracing::error!("a snapshot could not be written, the log stays longer: {why}");
         let mut failures = self.lock();

@@ -69,13 +69,11 @@ pub fn spawn_apart(_name: &str, task: impl Future<Output = ()> + Send + 'static)
     Ok(())
 }
 
-/// Runs `work`.
 pub fn spawn_low_priority(_name: &str, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     work();
     Ok(())
 }
 
-/// Runs `work`.
 pub fn spawn_and_wait(_name: &str, _timeout: Duration, work: impl FnOnce() + Send + 'static) -> io::Result<()> {
     work();
     Ok(())
@@ -95,7 +93,6 @@ pub async fn spawn_until_ready<T: Send + 'static>(
     Ok(result)
 }
 
-/// Runs `work`.
 pub fn at_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     work()
 }

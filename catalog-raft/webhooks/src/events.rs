@@ -17,7 +17,6 @@ pub(crate) const MAX_BODY: usize = 1 << 20;
 /// The fewest events that are read at once.
 const MIN_PAGE: u32 = 100;
 
-/// One event.
 #[derive(Debug, Clone)]
 pub(crate) struct Event {
     /// The same at every leader.

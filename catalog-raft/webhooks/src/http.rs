@@ -31,7 +31,6 @@ pub struct Http {
 }
 
 impl Http {
-    /// Calls what `guard` allows.
     pub fn new(guard: Guard) -> Self {
         Self { guard: Arc::new(guard), client: None }
     }

@@ -18,7 +18,6 @@ pub struct Subscription {
     pub secrets: Vec<Secret>,
 }
 
-/// The replica that leads.
 pub trait Store: Send + Sync + 'static {
     /// The ids of all subscriptions.
     fn ids(&self) -> Vec<CommandId>;
@@ -26,7 +25,6 @@ pub trait Store: Send + Sync + 'static {
     /// One of them, as it is now.
     fn subscription(&self, id: CommandId) -> Option<Subscription>;
 
-    /// The applied revision.
     fn revisions(&self) -> watch::Receiver<Revision>;
 
     /// Reads a page of the journal or of changed items, or `None` if that is not possible now. It may block.
@@ -38,7 +36,6 @@ pub trait Store: Send + Sync + 'static {
     /// Milliseconds since the Unix epoch.
     fn now_ms(&self) -> u64;
 
-    /// Where attempts are counted.
     fn counters(&self) -> &Counters;
 }
 
@@ -47,13 +44,11 @@ pub trait Store: Send + Sync + 'static {
 pub struct Counters {
     /// Requests that a receiver accepted.
     pub delivered: AtomicU64,
-    /// Requests that failed.
     pub failed: AtomicU64,
     /// Events in the accepted requests.
     pub events: AtomicU64,
 }
 
-/// A signed POST.
 #[derive(Debug, Clone)]
 pub struct Request {
     /// The `webhook-id`, `webhook-timestamp` and `webhook-signature`.
@@ -65,9 +60,7 @@ pub struct Request {
 /// What matters of a response.
 #[derive(Debug, Clone, Copy)]
 pub struct Reply {
-    /// Its status.
     pub status: u16,
-    /// Its `Retry-After`.
     pub retry_after: Option<Duration>,
 }
 

@@ -37,7 +37,6 @@ const PUBLIC: u32 = 0o644;
 /// How far an exchange of the authority is.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Exchange {
-    /// None is under way.
     Done,
     /// The new authority is trusted beside the old one.
     BothTrusted,
@@ -50,9 +49,7 @@ pub enum Exchange {
 pub struct Host {
     /// Its name or address. `None` for this machine, where nothing has to be copied.
     pub name: Option<String>,
-    /// Its files.
     pub folder: PathBuf,
-    /// Whose certificates they are.
     pub holders: Vec<String>,
 }
 

@@ -23,7 +23,6 @@ pub struct Signer {
 }
 
 impl Signer {
-    /// A new authority.
     pub fn generate() -> anyhow::Result<Self> {
         let key = KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)?;
         Ok(Self { certificate: own_fields(&key).self_signed(&key)?.pem(), key })

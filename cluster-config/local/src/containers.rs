@@ -27,7 +27,6 @@ pub const SECRETS: &str = "containers";
 /// The port of the front end inside its container.
 const FRONT_PORT: &str = "35303/tcp";
 
-/// A Compose project.
 #[derive(Debug, Clone)]
 pub struct Compose {
     /// Prefix of the names of containers and networks.

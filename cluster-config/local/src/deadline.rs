@@ -10,7 +10,6 @@ pub struct Deadline {
 }
 
 impl Deadline {
-    /// Starts now.
     pub fn within(timeout: Duration) -> Self {
         Self { began: Instant::now(), timeout }
     }
@@ -20,12 +19,10 @@ impl Deadline {
         self.began.elapsed() >= self.timeout
     }
 
-    /// Time since the start.
     pub fn elapsed(&self) -> Duration {
         self.began.elapsed()
     }
 
-    /// The whole time allowed.
     pub fn connect_timeout(&self) -> Duration {
         self.timeout
     }

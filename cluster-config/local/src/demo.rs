@@ -42,7 +42,6 @@ pub enum Target<'a> {
     Containers { file: &'a Path, tag: &'a str },
 }
 
-/// What the demo tells.
 pub enum Story<'a> {
     /// Replicas are killed: this one, or `catalog-2` and then the leader.
     Crash { victim: Option<&'a str> },

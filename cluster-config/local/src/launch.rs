@@ -30,7 +30,6 @@ pub use supervised::supervised_in;
 
 use cluster_config::layout::{self, Layout};
 
-/// The servers' programs.
 pub const BINARIES: [&str; 3] = ["catalog-raft", "order", "frontend"];
 /// The name of `catalogctl archive run`. It starts and stops like a node, but has no port, so [`Cluster::nodes`] lacks it.
 pub const ARCHIVER: &str = "archiver";
@@ -46,7 +45,6 @@ const KILL_TIMEOUT: Duration = Duration::from_secs(10);
 /// A cluster of processes with a common run folder.
 #[derive(Debug, Clone)]
 pub struct Cluster {
-    /// Its nodes and settings.
     pub layout: Layout,
     /// The value of `-c`: an absolute path or a number.
     pub selector: String,
@@ -61,9 +59,7 @@ pub struct Cluster {
 pub struct Overrides {
     /// The value of `-c` instead of the cluster's. This layout can give the other nodes other addresses.
     pub selector: Option<String>,
-    /// Added to the environment.
     pub environment: Vec<(OsString, OsString)>,
-    /// Added to the arguments.
     pub arguments: Vec<OsString>,
 }
 

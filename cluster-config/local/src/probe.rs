@@ -27,11 +27,9 @@ const MAX_ANSWER: usize = 16 << 20;
 /// The fields of a catalog's `GET /v1/status` that this program uses.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Status {
-    /// `leader`, `follower`, …
     pub role: String,
     /// The leader, if the replica knows one.
     pub leader: Option<u64>,
-    /// Raft term.
     pub term: u64,
     /// Index of the last log entry.
     pub last_log: u64,
@@ -52,7 +50,6 @@ pub struct Status {
     pub archive: Option<server_kit::archive_status::ArchiveStatus>,
 }
 
-/// An HTTP response.
 #[derive(Debug)]
 pub struct Answer {
     pub status: StatusCode,
@@ -75,7 +72,6 @@ async fn ask(cluster: &Cluster, node: &str, path: &str, time_limit: Duration) ->
     answer.map_or(Ok(None), |answer| answer.map(Some))
 }
 
-/// Whether `node` is ready.
 pub async fn ready(cluster: &Cluster, node: &str) -> Result<(), String> {
     succeeds(cluster, node, "/readyz").await
 }

@@ -20,7 +20,6 @@ pub const INSTALLED_LAYOUT: &str = "/etc/catalog-store/layout.toml";
 
 #[derive(Serialize, Deserialize)]
 struct Remembered {
-    /// The value of `-c`.
     layout: String,
     /// The number of the shipped layout, if `layout` is a copy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -39,7 +38,6 @@ pub fn selector(run_dir: &Path) -> anyhow::Result<Option<String>> {
     Ok(remembered(run_dir)?.map(|saved| saved.layout))
 }
 
-/// The cluster in `run_dir`.
 pub fn open(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
     let remembered = remembered(run_dir)?.with_context(|| format!("no cluster here: run {TOOL} up first"))?;
     let selector = match config {

@@ -65,7 +65,6 @@ impl Currency {
         Some(Self { iso, decimals: iso.exponent()?.try_into().ok()? })
     }
 
-    /// Three capital letters.
     pub fn code(self) -> &'static str {
         self.iso.code()
     }

@@ -4,11 +4,9 @@ use std::{fmt, path::PathBuf, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
-/// Continuous backup.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
 pub struct Archive {
-    /// Where the archive is.
     pub url: ArchiveUrl,
     /// The public age keys that it is encrypted to.
     #[serde(default)]

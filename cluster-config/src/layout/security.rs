@@ -4,7 +4,6 @@ use std::{fmt, path::PathBuf, str::FromStr};
 
 use serde::{Deserialize, Serialize};
 
-/// Encrypted connections.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Tls {
@@ -20,7 +19,6 @@ impl Default for Tls {
     }
 }
 
-/// Who may do what.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct Roles {
@@ -53,7 +51,6 @@ pub enum Right {
 }
 
 impl Right {
-    /// All rights.
     pub const ALL: [Self; 5] = [Self::Browse, Self::Read, Self::Buy, Self::Edit, Self::Operate];
 
     /// Whether this right permits all that `needed` does. Only `read` includes another one: `browse`.

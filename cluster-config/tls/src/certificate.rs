@@ -23,7 +23,6 @@ pub struct Certificate {
     pub subject: String,
     /// The authority that has signed it.
     pub issuer: String,
-    /// When it becomes valid.
     pub begins: SystemTime,
     /// When it stops being valid.
     pub ends: SystemTime,
@@ -57,7 +56,6 @@ impl Certificate {
         })
     }
 
-    /// Its first name.
     pub fn name(&self) -> &str {
         self.names.first().map_or("nobody", String::as_str)
     }

@@ -26,7 +26,6 @@ pub const ALPN: &[u8] = b"ctlg";
 pub struct KeyPem {
     /// The certificate first.
     pub chain: String,
-    /// The key.
     pub key: String,
 }
 
@@ -69,7 +68,6 @@ pub struct Configs {
     pub validity: Validity,
     /// The validity of the chain for browsers, if there is one.
     pub public_validity: Option<Validity>,
-    /// The trusted authorities.
     pub authorities: Vec<Certificate>,
     pub(crate) chain: Vec<CertificateDer<'static>>,
     pub(crate) pems: Pems,

@@ -28,7 +28,6 @@ const RETRIES: (u32, Duration) = (5, Duration::from_millis(100));
 pub struct KeyFiles {
     /// The certificate, with its chain.
     pub chain: PathBuf,
-    /// The key.
     pub key: PathBuf,
 }
 
@@ -38,7 +37,6 @@ impl KeyFiles {
         Self { chain: folder.join(format!("{holder}.crt")), key: folder.join(format!("{holder}.key")) }
     }
 
-    /// Reads both.
     pub fn read(&self) -> Result<KeyPem, Error> {
         Ok(KeyPem { chain: read(&self.chain)?, key: read(&self.key)? })
     }
@@ -55,7 +53,6 @@ impl KeyFiles {
 /// Where the certificates of a server or an operator are.
 #[derive(Debug, Clone)]
 pub struct Files {
-    /// The cluster's name.
     pub cluster: String,
     /// `catalog-2`, or `operator`.
     pub holder: String,
@@ -115,9 +112,7 @@ fn read(path: &Path) -> Result<String, Error> {
 /// The other side of a connection, as its certificate has proven it.
 #[derive(Debug, Clone)]
 pub struct Peer {
-    /// Who it is.
     pub holder: Principal,
-    /// What it has shown.
     pub certificate: Certificate,
     chain: Vec<CertificateDer<'static>>,
 }
@@ -131,7 +126,6 @@ pub struct Credentials {
 }
 
 impl Credentials {
-    /// Reads and checks them.
     pub fn load(files: Files) -> Result<Self, Error> {
         let mut configs = files.load();
         for _ in 0..RETRIES.0 {
@@ -183,12 +177,10 @@ impl Credentials {
         self.current.borrow().clone()
     }
 
-    /// The cluster's name.
     pub fn cluster(&self) -> &str {
         &self.cluster
     }
 
-    /// Whose they are.
     pub fn holder(&self) -> Option<Principal> {
         Principal::of_role(self.configs().own.name(), &self.cluster)
     }

@@ -11,16 +11,13 @@ use crate::certificate::sha256;
 pub enum Principal {
     /// The replica with this id.
     Catalog(u64),
-    /// An order server.
     Order(u64),
-    /// A front end.
     Frontend(u64),
     /// Whoever runs `catalogctl` or `cluster-config`.
     Operator,
 }
 
 impl Principal {
-    /// Parses `catalog-2` or `operator`.
     pub fn parse(name: &str) -> Option<Self> {
         match name.split_once('-') {
             Some(("catalog", id)) => id.parse().ok().map(Self::Catalog),

@@ -61,14 +61,12 @@ impl Validity {
 /// Who issues a certificate, which decides how it is renewed.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum CertificateKind {
-    /// The cluster's own authority.
     Cluster,
     /// An authority that browsers know.
     Public,
 }
 
 impl CertificateKind {
-    /// Its label in metrics.
     pub fn label(self) -> &'static str {
         match self {
             Self::Cluster => "cluster",

@@ -42,12 +42,10 @@ use crate::{
     output::Output,
 };
 
-/// What every command needs.
 #[derive(Debug)]
 pub struct Tools {
     /// The client of the store.
     pub store: Store,
-    /// Standard output.
     pub out: Output,
     /// Whether a write has succeeded. A later failure must not have a status that means "nothing was done".
     has_written: bool,
@@ -68,7 +66,6 @@ fn body(document: &impl Serialize) -> Vec<u8> {
 }
 
 impl Tools {
-    /// Sends a write.
     async fn write(&mut self, request: &StoreRequest) -> Result<Answer, RequestError> {
         let answer = self.store.send(request).await.map_err(|error| match error {
             RequestError::Refused { problem, doubt: true } if problem.is_from_old_server() => {
@@ -96,7 +93,6 @@ impl Tools {
     }
 }
 
-/// Runs the command.
 pub async fn run(cli: Cli) -> Result<(), Failure> {
     cli.check().map_err(Failure::usage)?;
     let out = Output::new(cli.output);

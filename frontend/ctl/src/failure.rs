@@ -47,22 +47,18 @@ pub enum Failure {
 }
 
 impl Failure {
-    /// See [`Exit::Refused`].
     pub fn refused(message: impl fmt::Display) -> Self {
         Self::Exit(Exit::Refused, message.to_string())
     }
 
-    /// See [`Exit::Usage`].
     pub fn usage(message: impl fmt::Display) -> Self {
         Self::Exit(Exit::Usage, message.to_string())
     }
 
-    /// See [`Exit::Unavailable`].
     pub fn unavailable(message: impl fmt::Display) -> Self {
         Self::Exit(Exit::Unavailable, message.to_string())
     }
 
-    /// See [`Exit::Unknown`].
     pub fn unknown(message: impl fmt::Display) -> Self {
         Self::Exit(Exit::Unknown, message.to_string())
     }
@@ -86,7 +82,6 @@ impl Failure {
         }
     }
 
-    /// The exit status.
     pub fn status(&self) -> u8 {
         match self {
             Self::Exit(exit, _) => *exit as u8,

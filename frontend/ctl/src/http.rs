@@ -33,7 +33,6 @@ const TO_ANSWER: Duration = Duration::from_millis(200);
 /// A client of the store. It keeps connections open.
 #[derive(Debug)]
 pub struct Store {
-    /// The cluster.
     pub cluster: Cluster,
     http: Client,
     /// Selects the front end that is asked: the one that answered last.
@@ -72,12 +71,10 @@ impl Store {
         self.timeout
     }
 
-    /// The HTTP client.
     pub fn client(&self) -> &Client {
         &self.http
     }
 
-    /// The current front end.
     pub fn front(&self) -> &str {
         &self.cluster.fronts[self.at.load(Relaxed) % self.cluster.fronts.len()]
     }
@@ -87,7 +84,6 @@ impl Store {
         self.at.fetch_add(1, Relaxed);
     }
 
-    /// Reads a document.
     pub async fn read<T: DeserializeOwned>(&self, request: StoreRequest) -> Result<T, Failure> {
         self.send(&request).await.map_err(|error| self.failed(error, None))?.json()
     }

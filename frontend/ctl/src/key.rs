@@ -7,13 +7,11 @@ use uuid::Uuid;
 /// The idempotency key of a command.
 #[derive(Debug, Clone)]
 pub struct Key {
-    /// As it is sent.
     pub text: String,
     /// Whether it was given with `--key`. Then an earlier run may have used it.
     pub is_given: bool,
 }
 
-/// A new key.
 pub fn fresh() -> String {
     CommandId::new().to_string()
 }

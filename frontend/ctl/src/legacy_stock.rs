@@ -18,7 +18,6 @@ pub const REASON_IGNORED: &str = "--reason is ignored, because the store is belo
 /// An item as it was read.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ReadItem {
-    /// The item.
     pub item: Item,
     /// The revision of the read.
     pub revision: u64,
@@ -30,7 +29,6 @@ pub struct ReadItem {
 /// condition fails.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Change {
-    /// The item.
     pub item_number: u64,
     /// The stock after the change.
     pub quantity: u64,

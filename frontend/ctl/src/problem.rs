@@ -6,13 +6,11 @@ use server_kit::text::shown;
 /// A refusal: problem details of RFC 9457.
 #[derive(Debug, Clone, PartialEq)]
 pub struct Problem {
-    /// The HTTP status.
     pub status: u16,
     /// The last part of its `type`: `out-of-stock`.
     pub code: String,
     /// What is wrong, in one sentence.
     pub detail: String,
-    /// All of its members.
     pub members: Value,
 }
 

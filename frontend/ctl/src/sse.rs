@@ -3,7 +3,6 @@
 /// The longest line. The event of a batch with a thousand long titles is shorter.
 const MAX_LINE: usize = 64 << 20;
 
-/// One event.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Event {
     /// `id:`, if it has one.

@@ -49,13 +49,11 @@ impl Choices {
     }
 }
 
-/// Reads the option `encoding`.
 pub fn parse_encoding(label: &str) -> Result<&'static Encoding, &'static str> {
     Encoding::for_label_no_replacement(label.as_bytes())
         .ok_or("give a name such as windows-1252, macintosh or shift_jis")
 }
 
-/// Reads the option `decimal`.
 pub fn parse_decimal(text: &str) -> Result<Decimal, &'static str> {
     match text {
         "point" | "dot" | "." => Ok(Decimal::Point),
@@ -64,7 +62,6 @@ pub fn parse_decimal(text: &str) -> Result<Decimal, &'static str> {
     }
 }
 
-/// Reads the option `locations`.
 pub fn parse_all_locations(text: &str) -> Result<AllLocations, &'static str> {
     match text {
         "all" => Ok(AllLocations::Each),

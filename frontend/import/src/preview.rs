@@ -19,7 +19,6 @@ const MAX_NAMED: usize = 20;
 pub struct StoreFacts {
     /// The code of the shop's currency.
     pub currency: Option<String>,
-    /// Its locations.
     pub locations: Vec<Location>,
 }
 

@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 pub struct Shape {
     /// It has no titles.
     pub is_partial: bool,
-    /// It has quantities.
     pub has_stock: bool,
     /// It has our five columns.
     pub is_own_format: bool,

@@ -69,7 +69,6 @@ struct Follower {
     permit: Option<OwnedSemaphorePermit>,
 }
 
-/// When to read again.
 #[derive(Clone, Copy)]
 enum Next {
     Now,

@@ -88,7 +88,6 @@ struct ChangeStream {
     follower: Follower,
     /// The client's own stream, while it is behind the feed.
     replica: Option<ReplicaStream>,
-    /// Messages to be sent.
     ready: VecDeque<Bytes>,
     /// All changes up to this revision have been sent or are in `ready`.
     position: Revision,

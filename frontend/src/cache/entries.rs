@@ -67,7 +67,6 @@ pub struct Bounds {
     pub tombstones: usize,
 }
 
-/// What a change invalidates.
 #[derive(Debug, Clone, Copy, Hash)]
 enum Tag<'a> {
     Item(ItemNumber),
@@ -108,12 +107,10 @@ pub struct Cache<V> {
     counts: Counts,
 }
 
-/// Counts since the start.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Counts {
     /// Entries dropped because of a change.
     pub invalidations: u64,
-    /// Accepted fills.
     pub fills: u64,
     /// Refused fills: their item has changed since, or they were too heavy.
     pub refused: u64,
@@ -247,7 +244,6 @@ impl<V: Clone> Cache<V> {
         self.known_from = self.known_from.max(self.applied);
     }
 
-    /// Number of entries.
     pub fn len(&self) -> usize {
         self.entries.len()
     }
@@ -257,12 +253,10 @@ impl<V: Clone> Cache<V> {
         self.entries.is_empty()
     }
 
-    /// Weight of all entries.
     pub fn weight(&self) -> usize {
         self.weight
     }
 
-    /// Counts since the start.
     pub fn counts(&self) -> Counts {
         self.counts
     }

@@ -51,7 +51,6 @@ const CATCH_UP: Duration = Duration::from_millis(20);
 /// Where an answer comes from, as `Cache-Status` reports it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Source {
-    /// The cache.
     Hit,
     /// A replica, because the cache had no suitable entry.
     Miss,
@@ -70,7 +69,6 @@ pub struct Upstream {
     calls: Semaphore,
     bulk_calls: Semaphore,
     streams: Arc<Semaphore>,
-    /// Renders long responses.
     pub bulk: BulkPool,
     indexes: Batcher<(), Revision, client::Error>,
     /// Times of successful calls to replicas.

@@ -21,7 +21,6 @@ pub const MAX_CACHED_ITEMS: usize = 10_000;
 pub struct CachedResponse {
     /// 200, or 404 for an unknown item on `/v1`.
     pub status: StatusCode,
-    /// The body.
     pub body: Bytes,
     /// `X-Revision`.
     pub revision: HeaderValue,
@@ -29,14 +28,12 @@ pub struct CachedResponse {
     pub served_by: HeaderValue,
     /// `ETag`, of an item or its waiting list on `/v1`.
     pub etag: Option<HeaderValue>,
-    /// See [`Owners`].
     pub owners: Owners,
 }
 
 /// The value of a key.
 #[derive(Debug, Clone)]
 pub enum CachedValue {
-    /// The answer.
     Response(Arc<CachedResponse>),
     /// The list has more than [`MAX_CACHED_ITEMS`] items.
     TooLong,
@@ -77,7 +74,6 @@ impl CachedValue {
         }
     }
 
-    /// See [`Owners`].
     pub fn owners(&self) -> Owners {
         match self {
             Self::Response(response) => response.owners.clone(),

@@ -46,24 +46,19 @@ pub struct Stream {
 /// The result of a lookup.
 #[derive(Debug)]
 pub enum Lookup {
-    /// The cached value.
     Hit(CachedValue),
-    /// Ask a replica.
     Miss,
 }
 
 /// Counters of the cache since the start.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Counters {
-    /// Entries now.
     pub entries: usize,
     /// Their weight in bytes.
     pub weight: usize,
-    /// Reads answered from it.
     pub hits: u64,
     /// Reads that had to ask a replica.
     pub misses: u64,
-    /// Counts of its entries.
     pub counts: Counts,
 }
 
@@ -145,7 +140,6 @@ impl State {
         *self.stream.borrow()
     }
 
-    /// Counters of the cache.
     pub fn counters(&self) -> Counters {
         let of_cache = self.cache().map(|cache| (cache.len(), cache.weight(), cache.counts()));
         let (entries, weight, counts) = of_cache.unwrap_or_default();

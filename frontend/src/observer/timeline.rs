@@ -20,14 +20,11 @@ pub struct Look {
     pub stream: bool,
 }
 
-/// Something that happened.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Event {
     /// When it was seen: milliseconds since the front end began.
     pub at_ms: u64,
-    /// To whom.
     pub node: String,
-    /// What.
     #[serde(flatten)]
     pub what: What,
 }
@@ -36,12 +33,9 @@ pub struct Event {
 #[derive(Debug, Clone, PartialEq, Serialize)]
 #[serde(tag = "what", rename_all = "kebab-case")]
 pub enum What {
-    /// It no longer answers.
     Down {
-        /// Whether it led.
         led: bool,
     },
-    /// It answers again.
     Up {
         /// How long it did not.
         after_ms: u64,
@@ -55,9 +49,7 @@ pub enum What {
         /// How long that took.
         after_ms: u64,
     },
-    /// It leads.
     Elected {
-        /// In this term.
         term: u64,
         /// How long nobody had led, if that was seen.
         after_ms: Option<u64>,
@@ -69,7 +61,6 @@ pub enum What {
     },
     /// The voters of the group are others than before.
     Voters {
-        /// Their ids.
         voters: Vec<u64>,
     },
     /// The stream of changes broke.
@@ -87,7 +78,6 @@ pub struct Timeline {
     replicas: BTreeMap<String, Replica>,
     orders: BTreeMap<String, Seen>,
     leader: Option<(String, u64)>,
-    /// Since when nobody leads.
     leaderless: Option<u64>,
     voters: Vec<u64>,
     stream: Seen,

@@ -137,7 +137,6 @@ impl Described {
         self.send(status, method, path, request.body(body.to_string())).await
     }
 
-    /// Opens a stream.
     pub async fn stream(&self, path: &str, place: &str) -> Stream<'_> {
         let request = self.frontend.request(Method::GET, place).header("accept", "text/event-stream");
         let response = request.send().await.unwrap();
@@ -180,7 +179,6 @@ impl Stream<'_> {
     }
 }
 
-/// Parses JSON.
 pub fn value(text: &str) -> Value {
     serde_json::from_str(text).unwrap_or_else(|error| panic!("{error}: {text}"))
 }

@@ -46,7 +46,6 @@ pub struct CatalogState {
     events: Vec<Event>,
     /// While this is true, reads wait. They are answered from the state at which they arrived.
     pub hold_reads: bool,
-    /// Whether changes are sent.
     pub stream: bool,
     /// Whether a ReadIndex, a write or a linearizable read is answered.
     pub quorum: bool,

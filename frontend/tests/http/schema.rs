@@ -22,7 +22,6 @@ impl Document {
         schema
     }
 
-    /// All errors of `value`.
     pub fn errors(&self, schema: &Value, value: &Value) -> Vec<String> {
         let mut root = json!({"allOf": [schema], "components": {"schemas": self.0["components"]["schemas"]}});
         close_objects(&mut root);

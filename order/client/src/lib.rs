@@ -2,6 +2,8 @@
 //!
 //! Every item here works in all later releases. The crates that it re-exports from are internal.
 
+#![warn(missing_docs)]
+
 pub mod json;
 
 pub use order_link::{

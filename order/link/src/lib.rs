@@ -2,6 +2,8 @@
 //!
 //! This crate is internal. Programs use order-client, which re-exports the released part of it.
 
+#![warn(missing_docs)]
+
 mod delivery;
 mod exchange;
 mod orders;

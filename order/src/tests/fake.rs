@@ -21,7 +21,6 @@ use tokio::net::{TcpListener, TcpStream};
 /// The revision before any order.
 pub(super) const START: u64 = 10;
 
-/// What the replica does.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Mode {
     Answer,

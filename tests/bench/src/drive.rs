@@ -28,12 +28,10 @@ pub struct Ask {
 }
 
 impl Ask {
-    /// A GET.
     pub fn get(path: impl Into<String>) -> Self {
         Self { path: path.into(), body: None, items: (1, 1), in_turn: false }
     }
 
-    /// A POST.
     pub fn post(path: impl Into<String>, body: String) -> Self {
         Self { body: Some(body), ..Self::get(path) }
     }
@@ -44,7 +42,6 @@ impl Ask {
         Self { items: (from, to), ..self }
     }
 
-    /// One after another instead.
     #[must_use]
     pub fn in_turn(self) -> Self {
         Self { in_turn: true, ..self }
@@ -60,14 +57,12 @@ impl Ask {
     }
 }
 
-/// Drives HTTP servers.
 #[derive(Debug)]
 pub struct Driver {
     folder: Arc<Folder>,
     wrk: Option<PathBuf>,
 }
 
-/// What wrk's script prints.
 #[derive(Deserialize)]
 struct Printed {
     answers: u64,
@@ -95,7 +90,6 @@ impl Driver {
         Self { folder, wrk: wrk.then(|| find("wrk")).flatten() }
     }
 
-    /// Its name.
     pub fn name(&self) -> &'static str {
         if self.wrk.is_some() { "wrk" } else { "loadgen" }
     }

@@ -3,7 +3,6 @@
 use serde::{Deserialize, Serialize};
 use server_kit::text::grouped;
 
-/// What one turn gave.
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Sample {
     /// The figure itself: for a load what was done in a second, without refusals.
@@ -34,14 +33,11 @@ impl From<f64> for Sample {
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Bound {
-    /// Not below.
     AtLeast(f64),
-    /// Not above.
     AtMost(f64),
 }
 
 impl Bound {
-    /// Whether it was reached.
     pub fn is_met(self, value: f64) -> bool {
         match self {
             Self::AtLeast(least) => value >= least,
@@ -53,11 +49,8 @@ impl Bound {
 /// The middle of some values, and their ends.
 #[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Spread {
-    /// The median.
     pub median: f64,
-    /// The least.
     pub least: f64,
-    /// The most.
     pub most: f64,
 }
 
@@ -75,7 +68,6 @@ impl Spread {
 /// Something that was measured beside a figure, in the same rounds.
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub struct Beside {
-    /// What.
     pub what: String,
     /// One a round.
     pub samples: Vec<Sample>,
@@ -91,7 +83,6 @@ pub struct Beside {
 pub struct Figure {
     /// The row that it belongs to.
     pub row: String,
-    /// What it is.
     pub what: String,
     /// In which circumstances: how many clients, how large a store.
     pub at: String,
@@ -128,7 +119,6 @@ impl Figure {
         }
     }
 
-    /// Held against a target.
     #[must_use]
     pub fn bound(mut self, bound: Bound) -> Self {
         self.bound = Some(bound);
@@ -159,7 +149,6 @@ impl Figure {
         }
     }
 
-    /// Of its values.
     pub fn spread(&self) -> Option<Spread> {
         Spread::of(self.samples.iter().map(|sample| sample.value))
     }

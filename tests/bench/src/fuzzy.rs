@@ -26,7 +26,6 @@ const MATERIALS: [&str; 8] =
     ["Diamond", "Silver", "Cotton", "Leather", "Walnut", "Ceramic", "Smørrebrød", "静岡県産緑茶"];
 const KINDS: [&str; 7] = ["necklace", "T-Shirt", "bottle", "knife", "battery", "board", "ice cream spoon"];
 const WORDS: f64 = 50_000.0;
-/// Requests for each median.
 const SAMPLES: u64 = 60;
 
 /// Makes a query from the words of an item.

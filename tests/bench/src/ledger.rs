@@ -11,19 +11,14 @@ use catalog_model::{Action, Command, CommandId, KeyOrigin, Line, MAX_LINES, Orde
 use catalog_net::client::CatalogClient;
 use futures::{StreamExt, stream};
 
-/// Orders in one batch.
 const BATCH: u64 = 2_048;
-/// Batches under way.
 const UNDER_WAY: usize = 4;
 /// How long one batch may take, retries among it.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// What was placed.
 #[derive(Debug, Clone)]
 pub struct Placed {
-    /// Orders a second.
     pub per_second: f64,
-    /// One of each batch.
     pub some: Vec<OrderId>,
 }
 

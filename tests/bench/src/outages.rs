@@ -36,7 +36,6 @@ const SILENT_TARGET_MS: f64 = 250.0;
 const BETWEEN_PAUSES: Duration = Duration::from_secs(8);
 /// What all buy and look up meanwhile.
 const ITEM: u64 = 139_999;
-/// Clients that buy.
 const BUYERS: u32 = 64;
 /// Clients that look the item up, and how often in a second, all together.
 const READERS: u32 = 8;
@@ -56,7 +55,6 @@ const GONE: Duration = Duration::from_secs(2);
 /// Between two looks at what the front end sees.
 const LOOK: Duration = Duration::from_millis(5);
 
-/// How a replica goes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Way {
     LeaderKilled,

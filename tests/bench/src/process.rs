@@ -60,7 +60,6 @@ impl Folder {
         Ok(path)
     }
 
-    /// Removes what [`Self::turn`] made.
     pub fn clear(&self) -> anyhow::Result<()> {
         let path = self.dir.path().join(TURN);
         if !path.exists() {
@@ -139,12 +138,10 @@ impl Server {
         Ok(server)
     }
 
-    /// Its process id.
     pub fn pid(&self) -> i32 {
         self.pid.as_raw_nonzero().get()
     }
 
-    /// That it still runs.
     pub fn check(&mut self) -> anyhow::Result<()> {
         if let Some(status) = self.child.try_wait()? {
             bail!("{} has ended ({status}): {}", self.name, self.log_end());

@@ -21,7 +21,6 @@ use crate::{
     store::Store,
 };
 
-/// Clients that buy meanwhile.
 const CLIENTS: u32 = 64;
 /// The most orders that a replica is made to miss.
 const MISSED: u64 = 1_000_000;

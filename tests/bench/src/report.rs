@@ -23,7 +23,6 @@ const RESULTS: &str = "results.json";
 /// All figures of a run.
 #[derive(Debug)]
 pub struct Report {
-    /// The rows to measure.
     pub rows: Vec<&'static str>,
     results: Results,
     settings: Settings,
@@ -97,7 +96,6 @@ impl Report {
         self.save()
     }
 
-    /// Tells a step.
     pub fn step(&self, what: &str) {
         say!("[{:>5.0} s] {}", self.began.elapsed().as_secs_f64(), what.trim_end());
     }

@@ -68,7 +68,6 @@ pub struct Load {
     pub row: &'static str,
     /// Which of our stores is asked.
     pub kind: Kind,
-    /// What is asked.
     pub work: Work,
     /// How many connections ask, each with one request outstanding.
     pub connections: &'static [u32],
@@ -204,18 +203,14 @@ impl Work {
 /// a slow minute of the machine is a slow minute for all that are compared.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Cell {
-    /// How many connections.
     pub connections: u32,
     /// Whether it is about writes.
     writes: bool,
-    /// Of whom.
     pub kind: Kind,
-    /// What.
     pub work: Work,
 }
 
 impl Cell {
-    /// A figure.
     pub fn new(kind: Kind, work: Work, connections: u32) -> Self {
         let reads =
             [Work::Plain, Work::Mixed, Work::Miss, Work::Linearizable].contains(&work) || Work::CACHED.contains(&work);

@@ -16,9 +16,7 @@ const HIQLITE_MANIFEST: &str = include_str!("../peers/hiqlite/Cargo.toml");
 /// What must be equal for figures to belong to one run.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Setup {
-    /// Our version and commit.
     pub build: String,
-    /// Processor and memory.
     pub machine: String,
     /// The versions of the other systems.
     pub peers: String,

@@ -34,7 +34,6 @@ const IDLE: (Duration, f64) = (Duration::from_secs(3), 0.3);
 /// A store. Its processes and data are gone when this is dropped.
 #[derive(Debug)]
 pub struct Store {
-    /// Its processes.
     pub cluster: TestCluster,
     /// How many items it began with.
     pub items: u64,
@@ -46,13 +45,10 @@ pub struct Store {
 pub struct Return {
     /// Until it first said how far it is.
     pub speaks: Duration,
-    /// Until it served.
     pub serves: Duration,
     /// Until it had applied all that was committed when it was started.
     pub caught_up: Duration,
-    /// What it said first.
     pub first: Status,
-    /// What it said last.
     pub last: Status,
 }
 
@@ -140,7 +136,6 @@ impl Store {
         }
     }
 
-    /// Some follower.
     pub async fn follower(&self) -> anyhow::Result<String> {
         self.cluster.followers().await.pop().context("no follower runs")
     }

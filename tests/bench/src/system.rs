@@ -43,9 +43,7 @@ pub enum Kind {
     Redis,
     /// PostgreSQL with one synchronous standby.
     Postgres,
-    /// etcd with three members.
     Etcd,
-    /// hiqlite with three members.
     Hiqlite,
 }
 
@@ -82,7 +80,6 @@ impl fmt::Display for Kind {
     }
 }
 
-/// A peer that runs.
 #[derive(Debug)]
 pub struct Peer {
     /// Where it is asked: `host:port`, or the folder of its socket.
@@ -107,7 +104,6 @@ impl Peer {
 /// Our store, and whatever runs beside it.
 #[derive(Debug)]
 pub struct Systems {
-    /// All data.
     pub folder: Arc<Folder>,
     /// Our store. Others start on new data each time; this one keeps its own.
     pub ours: Store,

@@ -138,7 +138,6 @@ async fn beside_a_buyer(
 struct Sale<'a> {
     store: &'a Store,
     item: u64,
-    /// The customers so far.
     customers: Cell<u64>,
 }
 

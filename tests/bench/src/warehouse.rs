@@ -18,7 +18,6 @@ use crate::{
 };
 
 const CONNECTIONS: u32 = 64;
-/// The locations besides main.
 const OTHERS: [&str; 2] = ["north", "south"];
 /// Of each item at each of them.
 const STOCK: u64 = 1_000_000_000;

@@ -148,7 +148,6 @@ impl Messages {
     }
 }
 
-/// How events were delivered.
 #[derive(Debug, PartialEq)]
 struct Delivery {
     half_ms: f64,

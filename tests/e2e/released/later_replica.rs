@@ -13,10 +13,8 @@ use tests::TIMEOUT;
 use tokio::net::{TcpListener, TcpStream};
 use tokio_util::task::AbortOnDropHandle;
 
-/// How it encodes responses.
 #[derive(Clone, Copy)]
 pub enum Encodes {
-    /// As replicas do.
     ForTheClientsLevel,
     /// With the new variants as they are, which shows that the client does not know them.
     Carelessly,

@@ -13,7 +13,6 @@ pub use tests::trial::items_csv;
 /// How long the first buy after a fault may take. The goal is 2 s; a busy machine gets more.
 const FIRST_BUY_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// A cluster under load.
 pub struct Trial {
     inner: trial::Trial,
 }
@@ -33,7 +32,6 @@ impl Trial {
         Self { inner }
     }
 
-    /// The cluster.
     pub fn cluster(&self) -> &TestCluster {
         &self.inner.cluster
     }

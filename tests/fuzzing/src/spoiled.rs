@@ -21,15 +21,12 @@ const LENGTHS: [u64; 12] = [
 /// A change to some bytes. Positions are taken modulo their length.
 #[derive(Debug, Clone)]
 pub enum Spoiling {
-    /// Flips a bit.
     Flip(Index, u8),
-    /// Sets a byte.
     Set(Index, u8),
     /// Removes everything after a position.
     Cut(Index),
     /// Removes the bytes between two positions.
     Remove(Index, Index),
-    /// Inserts bytes.
     Insert(Index, Vec<u8>),
     /// Repeats the bytes between two positions.
     Repeat(Index, Index),
@@ -37,7 +34,6 @@ pub enum Spoiling {
     Number(Index, u64),
     /// Replaces four bytes by a number, little or big endian.
     Word(Index, u32, bool),
-    /// Replaces everything.
     Replace(Vec<u8>),
 }
 

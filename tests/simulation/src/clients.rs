@@ -40,7 +40,6 @@ use crate::{runner::Report, world::CLIENTS};
 const FIRST_SERVES_WITHIN: Duration = Duration::from_secs(20);
 /// How long one request may take.
 const LOOK_TIMEOUT: Duration = Duration::from_secs(3);
-/// Pause between two checks.
 const PAUSE: Duration = Duration::from_millis(50);
 /// Most clients of the workload. Few are enough, because simulated clients work as fast as real ones.
 const CLIENTS_AT_MOST: u64 = 8;
@@ -48,15 +47,12 @@ const CLIENTS_AT_MOST: u64 = 8;
 /// State shared by the clients and the driver of the simulation.
 #[derive(Debug, Default)]
 pub struct SharedState {
-    /// The load runs.
     pub is_working: bool,
     /// The driver has ended all faults.
     pub faults_are_over: bool,
-    /// The last known leader.
     pub leader: Option<String>,
     /// How often the leader has changed.
     pub elections: u64,
-    /// The clients have finished.
     pub verdict: Option<CheckedHistory>,
 }
 

@@ -44,7 +44,6 @@ const APART: Duration = Duration::from_millis(12);
 enum Step {
     #[default]
     Begins,
-    /// This replica leads.
     Led(NodeId),
     /// The answers of its followers are held back.
     Unanswered,

@@ -30,13 +30,10 @@ pub const TRACE: &str = "trace.log";
 /// The result of a seed.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Report {
-    /// Number of requests.
     pub operations: u64,
-    /// Reads that were checked.
     pub reads: u64,
     /// How much each check of holds, returns and the like has looked at.
     pub selling_checked: BTreeMap<String, u64>,
-    /// Injected faults.
     pub faults: u64,
     /// How often a replica lost its unsynced data.
     pub power_losses: u64,
@@ -44,14 +41,11 @@ pub struct Report {
     pub lost_changes: u64,
     /// How often the leader changed.
     pub elections: u64,
-    /// Simulated time.
     pub simulated_ms: u64,
-    /// Violations: property and sentence.
     pub violations: Vec<(String, String)>,
 }
 
 impl Report {
-    /// Adds a violation.
     pub fn broken(&mut self, violation: Violation) {
         self.violations.push((violation.property.to_owned(), violation.what));
     }

@@ -24,7 +24,6 @@ use turmoil::{Builder, Sim};
 
 /// The host of all clients.
 pub const CLIENTS: &str = "clients";
-/// Simulated time per step.
 const TICK: Duration = Duration::from_millis(1);
 /// Longest delay of a message without faults. The mean is a fifth of it.
 const LATENCY: Duration = Duration::from_millis(5);
@@ -47,7 +46,6 @@ enum Connection {
     Lost,
 }
 
-/// All hosts.
 pub struct World<'a> {
     sim: Sim<'static>,
     layer: &'a Layer,
@@ -133,7 +131,6 @@ impl<'a> World<'a> {
         }
     }
 
-    /// The simulation.
     pub fn sim(&mut self) -> &mut Sim<'static> {
         &mut self.sim
     }
@@ -149,7 +146,6 @@ impl<'a> World<'a> {
         self.sim.step()
     }
 
-    /// Begins a fault.
     pub fn begin(&mut self, id: usize, planned: &Planned, leader: Option<String>) -> anyhow::Result<()> {
         self.servers.leader = leader;
         let effect = Effect::of(&planned.fault, &self.servers);
@@ -165,7 +161,6 @@ impl<'a> World<'a> {
         self.settle(&powerless)
     }
 
-    /// Ends a fault.
     pub fn end(&mut self, id: usize) -> anyhow::Result<()> {
         tracing::info!("FAULT {id} ends");
         self.active.remove(&id);

@@ -5,7 +5,6 @@ use std::collections::HashMap;
 use super::{CheckResult, broken, ledgers};
 use crate::history::{Final, History, added_up};
 
-/// Checks this property.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     let asked: HashMap<_, _> = history.writes.iter().map(|write| (write.key, write)).collect();
     for (whose, ledger) in ledgers(end) {

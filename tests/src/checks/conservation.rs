@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use super::{CheckResult, broken};
 use crate::history::{Final, History, Operation, Outcome};
 
-/// Checks this property.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     let mut supplied = end.initial.clone();
     for write in &history.writes {

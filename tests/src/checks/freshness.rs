@@ -8,7 +8,6 @@ use crate::history::{Final, History, Item, Outcome, Read, Revision};
 /// The default of `freshness_ms`.
 pub const BOUND: Duration = Duration::from_millis(1000);
 
-/// Checks this property.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     let replay = Replay::of(history, end);
     let acknowledged = Acknowledged::of(history);

@@ -12,7 +12,6 @@ use crate::history::{
     reports::{Consumed, Integration},
 };
 
-/// Runs the checks.
 pub fn judge(seen: &Integration, journal: &[JournalEntry]) -> Findings {
     vec![
         finding("webhooks", first_deliveries(&seen.delivered, journal)),

@@ -49,7 +49,6 @@ impl Model for Book {
     }
 }
 
-/// Checks this property.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     for (item, ops) in by_item(history, end) {
         let Some(stock) = end.initial.get(&item).copied() else { continue };

@@ -7,7 +7,6 @@ use crate::history::{
     selling::{Ask, Reply},
 };
 
-/// Checks this property.
 pub fn check(history: &History, _: &Final) -> CheckResult {
     if let Some(unserved) = history.unserved.first() {
         return broken("liveness", format_args!("{unserved} (and {} more)", history.unserved.len() - 1));

@@ -6,7 +6,6 @@ use std::collections::{HashMap, HashSet};
 use super::{CheckResult, broken, ledgers};
 use crate::history::{Final, History, Outcome};
 
-/// Checks this property.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     let writes: HashMap<_, _> = history.writes.iter().map(|write| (write.key, write)).collect();
     if writes.len() != history.writes.len() {

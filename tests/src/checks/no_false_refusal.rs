@@ -3,7 +3,6 @@
 use super::{CheckResult, broken, replay::Replay};
 use crate::history::{Final, History, Operation, Outcome};
 
-/// Checks this property.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     let replay = Replay::of(history, end);
     for write in &history.writes {

@@ -6,7 +6,6 @@ use std::collections::HashMap;
 use super::{CheckResult, broken, ledgers, replay::Replay};
 use crate::history::{Final, History, Outcome};
 
-/// Checks this property.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     for (whose, ledger) in ledgers(end) {
         let placed: HashMap<_, _> = ledger.iter().map(|order| (order.key, order.revision)).collect();

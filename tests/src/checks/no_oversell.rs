@@ -3,7 +3,6 @@
 use super::{CheckResult, broken, replay::Replay};
 use crate::history::{Final, History};
 
-/// Checks this property.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     for replica in &end.replicas {
         if let Some((item, stock)) = replica.stock.iter().find(|(_, stock)| **stock < 0) {

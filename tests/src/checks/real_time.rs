@@ -3,7 +3,6 @@
 use super::{CheckResult, broken};
 use crate::history::{Final, History};
 
-/// Checks this property.
 pub fn check(history: &History, _: &Final) -> CheckResult {
     let decided = || history.writes.iter().filter_map(|write| Some((write, write.decided_at()?)));
     let mut by_end: Vec<_> = decided().collect();

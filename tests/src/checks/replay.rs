@@ -10,7 +10,6 @@ struct Step {
     /// Units taken and units added. Their order within the revision is unknown.
     taken: i64,
     added: i64,
-    /// Stock after the revision.
     after: i64,
 }
 

@@ -6,7 +6,6 @@ use std::collections::HashMap;
 use super::{CheckResult, broken};
 use crate::history::{Final, History, Sample};
 
-/// Checks this property.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     let mut seen: HashMap<u64, &Sample> = HashMap::new();
     for sample in &history.samples {

@@ -31,7 +31,6 @@ use lives::Facts;
 /// How much a check has looked at, or what is broken.
 type Judged = Result<u64, Violation>;
 
-/// A check.
 type Check = fn(&Facts<'_>) -> Judged;
 
 /// All checks, by the names that a report has them under.

@@ -6,7 +6,6 @@ use std::{collections::BTreeMap, time::Duration};
 use super::{CheckResult, broken, greatest_by_then, replay::Replay};
 use crate::history::{Final, History, Item, Outcome, Read, Revision};
 
-/// Checks this property.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     for listing in &history.listings {
         let mut items: Vec<Item> = listing.books.iter().map(|(item, ..)| *item).collect();

@@ -9,7 +9,6 @@ use crate::history::{
     selling::{Selling, Sold},
 };
 
-/// The key number `n`.
 pub(super) fn key(n: u128) -> Uuid {
     Uuid::from_u128(n)
 }

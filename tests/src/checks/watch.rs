@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 use super::{CheckResult, broken, replay::Replay};
 use crate::history::{Final, History, Item, Revision, WatchRecord, selling::is_held};
 
-/// Checks this property.
 pub fn check(history: &History, end: &Final) -> CheckResult {
     let replay = Replay::of(history, end);
     for (watcher, records) in history.watched.iter().enumerate() {

@@ -21,7 +21,6 @@ impl TestCluster {
         crate::eventually(&format!("{node} logs {words:?}"), look).await;
     }
 
-    /// `/v1/status` of a catalog.
     pub async fn try_status(&self, node: &str) -> anyhow::Result<Status> {
         let asked = self.http.try_send(Request::get(format!("{}/v1/status", self.url(node))));
         let answer = tokio::time::timeout(STATE_TIMEOUT, asked).await.context("no answer in time")??;
@@ -106,7 +105,6 @@ impl TestCluster {
         self.try_equal_hashes().await.unwrap_or_else(|error| panic!("{error:#}"))
     }
 
-    /// As [`TestCluster::wait_equal_hashes`].
     pub async fn try_equal_hashes(&self) -> anyhow::Result<(u64, String)> {
         let running = self.catalogs().iter().filter(|node| self.cluster.may_answer(node)).count();
         let equal = try_eventually("equal revisions", TIMEOUT, || async {

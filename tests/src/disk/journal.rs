@@ -22,7 +22,6 @@ pub(super) struct Change {
     pub length: Option<u64>,
     /// Length of the file before.
     pub size: u64,
-    /// The overwritten bytes.
     pub old: Vec<u8>,
     /// Whether its sync has failed. It is never durable then.
     lost: bool,
@@ -53,7 +52,6 @@ pub(super) struct Pending {
     /// Changes of files by inode.
     pub files: BTreeMap<u64, Vec<Change>>,
     pub names: Vec<(u64, Name)>,
-    /// Number of durable changes.
     pub durable: usize,
 }
 

@@ -62,7 +62,6 @@ impl Volume {
         Ok(took)
     }
 
-    /// Frees the space again.
     pub fn clear(&self) -> io::Result<()> {
         fs::remove_file(self.path.join(FILLER))
     }

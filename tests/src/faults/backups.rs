@@ -16,7 +16,6 @@ use crate::{
     trial::Trial,
 };
 
-/// Between two backups.
 const PAUSE: Duration = Duration::from_secs(3);
 /// One of so many episodes ends with a restore.
 const RESTORES: u64 = 4;

@@ -6,7 +6,6 @@ use tokio::time::sleep;
 
 use crate::cluster::TestCluster;
 
-/// Between two commands.
 const PAUSE: Duration = Duration::from_secs(2);
 
 /// Renews the certificates and exchanges the authority in turn, until `is_over`. Returns how often each succeeded. A fault may

@@ -14,11 +14,8 @@ const JUMPS_MS: [i64; 4] = [-3_600_000, -200, 200, 3_600_000];
 /// Names of all servers, and the current leader.
 #[derive(Debug, Clone, Default)]
 pub struct Servers {
-    /// The catalogs.
     pub catalogs: Vec<String>,
-    /// The order servers.
     pub orders: Vec<String>,
-    /// The front ends.
     pub fronts: Vec<String>,
     /// The leader, if there is one.
     pub leader: Option<String>,
@@ -27,7 +24,6 @@ pub struct Servers {
 /// What a fault does while it lasts.
 #[derive(Debug, Clone, Default)]
 pub struct Effect {
-    /// Servers that are down.
     pub down: Vec<String>,
     /// Whether they end by SIGTERM instead of SIGKILL.
     pub by_sigterm: bool,
@@ -51,7 +47,6 @@ pub struct Effect {
     pub overloaded: Vec<String>,
     /// Servers with slow disks, and the additional time per sync.
     pub slow: Vec<(String, Duration)>,
-    /// Servers whose syncs hang.
     pub hung: Vec<String>,
     /// Servers whose log is blocked.
     pub blocked_logs: Vec<String>,
@@ -59,7 +54,6 @@ pub struct Effect {
     pub slow_dns: Vec<(String, Duration)>,
     /// Servers with a wrong wall clock, and the difference in milliseconds.
     pub clocks: Vec<(String, i64)>,
-    /// Paused servers.
     pub paused: Vec<String>,
     /// Links that are not normal.
     pub links: Vec<(Pair, Link)>,

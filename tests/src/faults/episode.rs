@@ -29,15 +29,12 @@ const PLAIN_SHOPS: u64 = 4;
 pub struct Episode {
     /// The seed. It repeats the episode.
     pub seed: u64,
-    /// Number of catalogs.
     pub catalogs: u64,
     /// How often each kind of fault was injected.
     pub faults: BTreeMap<&'static str, u64>,
     /// How often each command of `catalogctl cert` succeeded meanwhile.
     pub certificates: BTreeMap<&'static str, u64>,
-    /// Result of the checks.
     pub report: Report,
-    /// Duration in milliseconds.
     pub took_ms: u64,
     /// The cluster's folder, which is kept after a violation.
     pub kept: Option<PathBuf>,
@@ -49,7 +46,6 @@ impl Episode {
         Self::run_plan(Plan::draw(seed, lasts, disks::skipped().is_none()), secure).await
     }
 
-    /// Runs a given plan.
     pub async fn run_plan(plan: Plan, secure: bool) -> Self {
         let began = Instant::now();
         let (seed, catalogs) = (plan.seed, plan.catalogs);
@@ -68,12 +64,10 @@ impl Episode {
         Self { report: Report { violations: vec![harness(why)], ..Report::default() }, ..Self::default() }
     }
 
-    /// Number of injected faults.
     pub fn faults(&self) -> u64 {
         self.faults.values().sum()
     }
 
-    /// A line for people.
     pub fn line(&self) -> String {
         let Report { operations, unknowns, reads_checked, violations, .. } = &self.report;
         let (seed, catalogs, faults, broken) = (self.seed, self.catalogs, self.faults(), violations.len());
@@ -162,7 +156,6 @@ async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> E
     episode
 }
 
-/// Whether most catalogs run.
 fn has_majority(cluster: &TestCluster) -> bool {
     let catalogs = cluster.catalogs();
     catalogs.iter().filter(|node| cluster.cluster.process(node).is_some()).count() * 2 > catalogs.len()

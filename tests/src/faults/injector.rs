@@ -56,7 +56,6 @@ pub struct FaultInjector<'a> {
 }
 
 impl<'a> FaultInjector<'a> {
-    /// A cluster without faults.
     pub fn new(cluster: &'a TestCluster, disks: &'a Disks, plan: &Plan) -> Self {
         let names = |kind: &str| cluster.cluster.nodes().into_iter().filter(|node| node.starts_with(kind)).collect();
         let (catalogs, orders, fronts) = (cluster.catalogs(), names("order"), names("frontend"));
@@ -147,7 +146,6 @@ impl<'a> FaultInjector<'a> {
         }
     }
 
-    /// Ends a fault.
     pub fn end(&mut self, now: Duration, id: usize, planned: &Planned) {
         self.note(now, &format!("ends {id}"));
         let Some(effect) = self.active.remove(&id) else { return };

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use serde::Serialize;
 
-/// A kind of fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
@@ -44,7 +43,6 @@ pub enum Kind {
     CutOrder,
     /// Latency and jitter on every link.
     Delay,
-    /// Loss on every link.
     Loss,
     /// Limits the link to a catalog to one megabit per second or less.
     Narrow,
@@ -83,7 +81,6 @@ pub enum Kind {
 /// What a kind of fault needs of the disks. An episode has only one sort.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Needs {
-    /// Nothing.
     Nothing,
     /// The layer between servers and libc (`disk.rs`).
     Layer,
@@ -92,7 +89,6 @@ pub enum Needs {
 }
 
 impl Kind {
-    /// All kinds.
     pub const ALL: [Self; 35] = [
         Self::KillOne,
         Self::KillTwo,
@@ -172,7 +168,6 @@ impl Kind {
         }
     }
 
-    /// Relative frequency.
     pub const fn weight(self) -> u32 {
         match self {
             // Rare, because little can go wrong without a majority.

@@ -29,10 +29,8 @@ pub enum Victim {
     Nth(usize),
 }
 
-/// One fault.
 #[derive(Debug, Clone, Serialize)]
 pub struct Fault {
-    /// Kind of fault.
     pub kind: Kind,
     /// The server that it hits.
     pub victim: Victim,
@@ -46,33 +44,25 @@ pub struct Fault {
 /// A fault with its time since the start of the plan.
 #[derive(Debug, Clone, Serialize)]
 pub struct Planned {
-    /// When it starts.
     pub start: Duration,
-    /// When it ends.
     pub end: Duration,
-    /// The fault.
     pub fault: Fault,
 }
 
 /// A step of a fault.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Step {
-    /// The fault begins.
     Begin,
     /// The fault takes effect. For most kinds this is at once.
     TakeEffect,
-    /// The fault ends.
     End,
 }
 
-/// A plan.
 #[derive(Debug, Clone)]
 pub struct Plan {
     /// The seed that it was drawn from.
     pub seed: u64,
-    /// Number of catalogs.
     pub catalogs: u64,
-    /// Number of clients.
     pub clients: u64,
     /// Whether snapshots are frequent and the log is short.
     pub snapshots: bool,
@@ -86,7 +76,6 @@ pub struct Plan {
     pub threads: u64,
     /// The faults, ordered by start.
     pub faults: Vec<Planned>,
-    /// Total duration.
     pub lasts: Duration,
 }
 
@@ -137,7 +126,6 @@ impl Plan {
         self.faults.iter().any(|planned| planned.fault.kind == kind)
     }
 
-    /// The cluster to start.
     pub fn options(&self) -> Options {
         let options = Options::new().catalogs(self.catalogs).frontends(2).proxied();
         let options = options.items_csv(trial::items_csv(&[&trial::ITEMS[..], &trial::HELD].concat()));

@@ -11,7 +11,6 @@ use super::{Episode, Kind};
 pub struct Summary {
     /// Seed of the first episode. Each further one has the next number.
     pub seed: u64,
-    /// The episodes in order.
     pub episodes: Vec<Episode>,
 }
 
@@ -20,7 +19,6 @@ impl Summary {
         self.episodes.iter().map(of).sum()
     }
 
-    /// Number of violations.
     pub fn violations(&self) -> u64 {
         self.sum(|episode| episode.report.violations.len() as u64)
     }
@@ -43,7 +41,6 @@ impl Summary {
         checked
     }
 
-    /// The table.
     pub fn table(&self) -> String {
         let mut text = String::new();
         let mut row = |name: &str, figure: String| writeln!(text, "  {name:<52} {figure:>12}").expect("text");

@@ -26,7 +26,6 @@ pub fn is_office_item(item: Item) -> bool {
 /// An entry of the journal, as a consumer gets it over HTTP.
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
 pub struct Consumed {
-    /// Its position.
     pub cursor: String,
     kind: String,
     order: Option<Uuid>,
@@ -77,7 +76,6 @@ pub struct OfficeHistory {
     pub orders: Vec<Uuid>,
     /// The orders of erased customers.
     pub erased: Vec<ErasedOrder>,
-    /// The limited sales.
     pub sales: Vec<LimitedSale>,
     /// What each clerk of the warehouse did, by its first item.
     pub shifts: BTreeMap<Item, Shift>,
@@ -92,7 +90,6 @@ pub struct Integration {
     pub delivered: Vec<Consumed>,
     /// Its copy of the items from the feed.
     pub pulled_items: BTreeMap<Item, Value>,
-    /// Its copy from `item.changed`.
     pub pushed_items: BTreeMap<Item, Value>,
     /// The items of the store.
     pub items: BTreeMap<Item, Value>,
@@ -101,9 +98,7 @@ pub struct Integration {
 /// The books of one replica at rest.
 #[derive(Debug, Clone)]
 pub struct Reports {
-    /// The replica's name.
     pub name: String,
-    /// Its whole journal.
     pub journal: Vec<JournalEntry>,
     /// All orders, read without an index.
     pub orders: Vec<OrderDetails>,

@@ -20,29 +20,22 @@ pub fn is_held(item: Item) -> bool {
 /// Units that a customer wants.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Wanted {
-    /// The item.
     pub item: Item,
-    /// How many.
     pub units: u64,
     /// The most that one may cost.
     pub max_cost: Option<u64>,
 }
 
-/// Units with their price.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Priced {
-    /// The item.
     pub item: Item,
-    /// How many.
     pub units: u64,
-    /// What one costs.
     pub cost: u64,
 }
 
 /// A stock count: sets the units on hand, which include the held ones.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Count {
-    /// The item.
     pub item: Item,
     /// The units that were counted.
     pub on_hand: u64,
@@ -57,21 +50,17 @@ pub struct Count {
 pub enum Ask {
     /// Keeps units for so many seconds.
     Hold(Vec<Wanted>, u64),
-    /// Buys units at once.
     Order(Vec<Wanted>),
     /// Has a hold end so many seconds from now.
     Extend(u64),
     /// Makes an order of a hold.
     BuyHold,
-    /// Ends a hold.
     Release,
     /// Takes back units, and whether they can be sold again.
     Return(Vec<(Item, u64)>, bool),
     /// Takes back all of an order, or keeps it from ever being placed.
     Cancel,
-    /// A new cost.
     SetCost(Item, u64),
-    /// More units, or fewer.
     AddStock(Item, i64),
     /// How many units one customer can have.
     SetLimit(Item, u64),
@@ -84,18 +73,15 @@ pub enum Ask {
 pub struct Shown {
     /// The revision at which it was made.
     pub revision: Revision,
-    /// Its lines.
     pub lines: Vec<Priced>,
 }
 
 /// What became of a request, as far as its client knows.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Reply {
-    /// The hold.
     Held(Shown),
     /// The order: bought, or with what was taken back.
     Order(Shown),
-    /// It took effect.
     Done,
     /// The store has decided against it: the code of the problem, and the item that it names.
     Refused(String, Option<Item>),
@@ -108,13 +94,11 @@ pub enum Reply {
 /// A request, however often it was sent.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Asked {
-    /// Its `Idempotency-Key`.
     pub key: Uuid,
     /// The hold or order that it is about. A new one has the key as its id.
     pub id: Uuid,
     /// Who asks, if anybody is named.
     pub customer: Option<String>,
-    /// What it asks for.
     pub ask: Ask,
     /// The hold that a new hold replaces.
     pub replaces: Option<Uuid>,
@@ -126,7 +110,6 @@ pub struct Asked {
     pub tries: u32,
     /// The revision of the answer.
     pub revision: Option<Revision>,
-    /// The answer.
     pub reply: Reply,
 }
 
@@ -135,30 +118,23 @@ pub struct Asked {
 pub struct HoldPage {
     /// When it was asked for.
     pub start: Duration,
-    /// When it was answered.
     pub end: Duration,
-    /// Its revision.
     pub revision: Revision,
     /// It has the holds with ids above this one,
     pub after: Uuid,
     /// up to this one.
     pub upto: Uuid,
-    /// Their ids.
     pub ids: Vec<Uuid>,
 }
 
 /// The stock of an item at one revision.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct StockRead {
-    /// Who said so.
     pub server: String,
-    /// The item.
     pub item: Item,
-    /// The revision.
     pub revision: Revision,
     /// Units that could be bought.
     pub available: u64,
-    /// Units in holds.
     pub held: u64,
 }
 
@@ -176,7 +152,6 @@ pub struct ClockStep {
 /// What customers did who hold, return and cancel.
 #[derive(Debug, Clone, Default)]
 pub struct Selling {
-    /// All requests.
     pub asked: Vec<Asked>,
     /// Requests that were sent again after they had been decided: the key, and the answer.
     pub repeats: Vec<(Uuid, Reply)>,
@@ -184,7 +159,6 @@ pub struct Selling {
     pub pages: Vec<HoldPage>,
     /// Stocks, from front ends and from each replica.
     pub stocks: Vec<StockRead>,
-    /// When clocks were set.
     pub clocks: Vec<ClockStep>,
     /// The greatest term of a replica, and when it said so.
     pub terms: Vec<(Duration, u64)>,
@@ -193,7 +167,6 @@ pub struct Selling {
 }
 
 impl Selling {
-    /// Adds what others did.
     pub fn merge(&mut self, more: Self) {
         self.asked.extend(more.asked);
         self.repeats.extend(more.repeats);
@@ -208,15 +181,11 @@ impl Selling {
 /// An order in the ledger.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Sale {
-    /// Its id.
     pub id: Uuid,
     /// The revision at which it was placed.
     pub revision: Revision,
-    /// Who bought.
     pub customer: Option<String>,
-    /// What was bought.
     pub lines: Vec<Priced>,
-    /// What was taken back.
     pub returned: BTreeMap<Item, u64>,
 }
 

@@ -12,7 +12,6 @@ pub fn is_variant(item: Item) -> bool {
     VARIANTS.iter().any(|(variant, _)| *variant == item)
 }
 
-/// A write.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SkuCommand {
     /// Adds [`VARIANTS`] without SKUs, unless they are there.
@@ -21,16 +20,13 @@ pub enum SkuCommand {
     Assign(Item, Option<char>),
     /// Sets the SKUs of all items in one batch.
     AssignAll([char; 3]),
-    /// Switches tracking.
     Track(Item, bool),
-    /// Orders units by SKU.
     Order(char, u64),
 }
 
 /// What became of a write.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum SkuOutcome {
-    /// The items were changed.
     Changed,
     /// The order has this item, with this SKU.
     Sold(Item, char),
@@ -41,9 +37,7 @@ pub enum SkuOutcome {
 /// A write, or a later retry of it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SkuWrite {
-    /// Its `Idempotency-Key`.
     pub key: Uuid,
-    /// What it asked for.
     pub command: SkuCommand,
     /// Where and how it was decided; `None` if the client never learnt that.
     pub decision: Option<(Revision, SkuOutcome)>,
@@ -52,11 +46,8 @@ pub struct SkuWrite {
 /// An item, as a page shows it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Deserialize)]
 pub struct Variant {
-    /// Its number.
     pub item_number: Item,
-    /// Its SKU.
     pub sku: Option<char>,
-    /// Its stock.
     pub quantity: u64,
     /// Absent while it is tracked.
     pub tracked: Option<bool>,
@@ -69,6 +60,5 @@ pub struct SkuRead {
     pub sku: Option<char>,
     /// The revision of the page.
     pub revision: Revision,
-    /// Its items.
     pub items: Vec<Variant>,
 }

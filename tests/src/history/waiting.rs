@@ -26,7 +26,6 @@ pub enum PlaceState {
 /// A place or a hold in a response.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Deserialize)]
 pub struct PlaceView {
-    /// Its state.
     pub state: PlaceState,
     /// When the place joined, or the hold got its units.
     pub revision: Revision,
@@ -39,7 +38,6 @@ pub struct PlaceView {
 /// An acknowledged place, or a hold that never waited.
 #[derive(Debug, Clone)]
 pub struct Place {
-    /// Its id.
     pub id: Uuid,
     /// The units that it wants.
     pub quantity: u64,
@@ -103,9 +101,7 @@ impl Pause {
 /// One sale. Its item has an opening time from the start, and its seller never removes stock.
 #[derive(Debug, Clone, Default)]
 pub struct LimitedSale {
-    /// The item.
     pub item: Item,
-    /// All places and holds.
     pub places: Vec<Place>,
     /// Those who could not join.
     pub rejections: Vec<Rejection>,

@@ -13,9 +13,7 @@ pub type Place = (Item, String);
 /// The stock of an item at a location. It is signed so that a check, not the parser, finds a negative number.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Deserialize)]
 pub struct Shelf {
-    /// Free units.
     pub available: i64,
-    /// Units in holds.
     pub held: i64,
     /// Units that are sold and not shipped.
     pub committed: i64,
@@ -27,7 +25,6 @@ pub type Stocks = BTreeMap<Place, Shelf>;
 /// An order or a hold that was refused for lack of units.
 #[derive(Debug, Clone, Default)]
 pub struct Shortage {
-    /// What it wanted.
     pub lines: Vec<(Item, i64)>,
     /// The locations that could give them.
     pub candidates: Vec<String>,
@@ -38,9 +35,7 @@ pub struct Shortage {
 /// What a request did to one line of an order, and what the response shows of that line.
 #[derive(Debug, Clone, Copy, Default)]
 pub struct LineEvent {
-    /// The order.
     pub order: Uuid,
-    /// The item.
     pub item: Item,
     /// The units that it sold.
     pub sold: i64,
@@ -52,7 +47,6 @@ pub struct LineEvent {
     pub shown: [i64; 2],
 }
 
-/// One decided request.
 #[derive(Debug, Clone, Default)]
 pub struct Step {
     /// The request and its response, for messages.
@@ -63,11 +57,9 @@ pub struct Step {
     pub carried: Vec<(Place, i64)>,
     /// An accepted count of the shelf.
     pub counted: Option<(Place, i64)>,
-    /// A refusal.
     pub shortage: Option<Shortage>,
     /// The lines of the order that it concerns.
     pub lines: Vec<LineEvent>,
-    /// The stock afterwards.
     pub after: Stocks,
 }
 

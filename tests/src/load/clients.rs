@@ -37,12 +37,10 @@ const END_TIMEOUT: Duration = Duration::from_secs(60);
 /// The most answers that are remembered.
 const MOST_REMEMBERED: usize = 100_000;
 
-/// What clients do.
 #[derive(Debug)]
 pub struct Plan {
     /// `host:port`.
     pub address: String,
-    /// What they ask for.
     pub requests: Requests,
     /// Each has a connection of its own, with at most one request outstanding.
     pub clients: u32,
@@ -52,7 +50,6 @@ pub struct Plan {
     pub insists: bool,
     /// Answers are remembered that took at least so long.
     pub remembers: Option<Duration>,
-    /// Of all chance.
     pub seed: u64,
 }
 
@@ -77,15 +74,12 @@ pub struct Remembered {
 /// What clients saw in a stretch of time.
 #[derive(Debug)]
 pub struct Stretch {
-    /// When it began.
     pub began: Instant,
-    /// Counts and times.
     pub stats: Stats,
     /// The longest time without a good answer, one of a status of 200 to 299.
     pub pause: Duration,
     /// When that ended, if it did.
     pub resumed: Option<Instant>,
-    /// See [`Plan::remembers`].
     pub remembered: Vec<Remembered>,
     last: Instant,
 }
@@ -120,7 +114,6 @@ struct Shared {
     outstanding: AtomicU64,
     /// No more requests are begun.
     over: AtomicBool,
-    /// All is dropped.
     gone: Notify,
 }
 
@@ -206,7 +199,6 @@ impl Drop for Clients {
     }
 }
 
-/// One client's loop.
 async fn client(plan: Rc<Plan>, shared: Arc<Shared>, place: u64) {
     let mut rng = SmallRng::seed_from_u64(plan.seed.wrapping_mul(0x9E37_79B9_7F4A_7C15).wrapping_add(place));
     let (mut request, mut open) = (Vec::new(), None);

@@ -27,19 +27,16 @@ pub struct Connection {
 /// What was answered. Borrows the connection's buffer.
 #[derive(Debug)]
 pub struct Answer<'a> {
-    /// HTTP status.
     pub status: u16,
     /// `X-Revision`, when it is there and a number.
     pub revision: Option<u64>,
     /// `Retry-After`, when it is there and a number of seconds.
     pub retry_after: Option<u64>,
-    /// `Idempotency-Key`.
     pub key: Option<&'a str>,
     /// Whether a cache answered, when `Cache-Status` is there.
     pub hit: Option<bool>,
     /// Whether the server keeps the connection. If not, open another one.
     pub keeps: bool,
-    /// The body.
     pub body: &'a [u8],
 }
 
@@ -55,7 +52,6 @@ struct Head {
 }
 
 impl Connection {
-    /// Connects to `host:port`.
     pub async fn open(address: &str) -> io::Result<Self> {
         let stream = TcpStream::connect(address).await?;
         stream.set_nodelay(true)?;

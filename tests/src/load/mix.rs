@@ -24,10 +24,8 @@ pub struct Items {
     count: u64,
 }
 
-/// Which item comes next.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub enum Order {
-    /// All are equally popular.
     Uniform,
     /// The k-th is asked for in proportion to `1 / k^exponent`. The exponent is above 0.
     Zipf(f64),
@@ -38,13 +36,10 @@ pub enum Order {
 /// Something that is no mix or no list of items.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
-    /// No mix.
     #[error("`{0}` is no mix: write buy, lookup, or mixed:<percent of lookups>")]
     Mix(String),
-    /// No items.
     #[error("`{0}` is no list of items: write 1, 1,3,5, 1-7, or several of these joined by commas")]
     Items(String),
-    /// No exponent.
     #[error("{0} is no exponent of popularity: it is a number above 0")]
     Exponent(String),
 }
@@ -103,7 +98,6 @@ enum Choice {
     InTurn(Cell<u64>),
 }
 
-/// Makes requests.
 #[derive(Debug)]
 pub struct Requests {
     mix: Mix,

@@ -15,7 +15,6 @@ const DIGITS: u8 = 3;
 pub struct Stats {
     times: Histogram<u64>,
     statuses: BTreeMap<u16, u64>,
-    /// Answers of a cache.
     hits: u64,
     /// Answers that a cache did not have, as it says.
     misses: u64,
@@ -23,7 +22,6 @@ pub struct Stats {
     pub broken: u64,
 }
 
-/// What was measured.
 #[derive(Debug, Clone, Serialize)]
 pub struct Load {
     /// What was asked: `buy`, `lookup`, `mixed:<percent>`.
@@ -37,12 +35,9 @@ pub struct Load {
 /// A run's result, as `--json` writes it.
 #[derive(Debug, Serialize)]
 pub struct Report {
-    /// What was measured.
     #[serde(flatten)]
     pub load: Load,
-    /// How long it took.
     pub seconds: f64,
-    /// Answers of any status.
     pub answers: u64,
     /// Answers of any status a second.
     pub per_second: f64,
@@ -50,17 +45,11 @@ pub struct Report {
     pub ok_per_second: f64,
     /// Times of all answers, in microseconds: from when the request was sent, in an open loop from when it was due.
     pub p50_us: u64,
-    /// See `p50_us`.
     pub p90_us: u64,
-    /// See `p50_us`.
     pub p99_us: u64,
-    /// See `p50_us`.
     pub p999_us: u64,
-    /// See `p50_us`.
     pub max_us: u64,
-    /// See `p50_us`.
     pub mean_us: f64,
-    /// Answers by status.
     pub statuses: BTreeMap<u16, u64>,
     /// The share of answers that a cache gave, from 0 to 1, among those that say so.
     pub hit_rate: Option<f64>,
@@ -103,14 +92,12 @@ impl Stats {
         self.broken += other.broken;
     }
 
-    /// Forgets everything.
     pub fn clear(&mut self) {
         self.times.reset();
         self.statuses.clear();
         (self.hits, self.misses, self.broken) = (0, 0, 0);
     }
 
-    /// Answers of any status.
     pub fn answers(&self) -> u64 {
         self.times.len()
     }

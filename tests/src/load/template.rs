@@ -5,10 +5,8 @@ use std::io::Write;
 /// What stands for the item's number.
 const HOLE: &str = "{item}";
 
-/// How something is asked.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Method {
-    /// Without a body.
     Get,
     /// With a body, of JSON.
     Post,
@@ -27,7 +25,6 @@ pub struct Template {
 #[derive(Debug, Clone)]
 struct Text {
     parts: Vec<Vec<u8>>,
-    /// Bytes of all parts.
     length: usize,
 }
 

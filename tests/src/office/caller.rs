@@ -47,7 +47,6 @@ impl Shared {
     }
 }
 
-/// One client.
 #[derive(Debug)]
 pub(super) struct Caller {
     pub shared: Arc<Shared>,
@@ -56,7 +55,6 @@ pub(super) struct Caller {
     pub revision: Revision,
 }
 
-/// A final response.
 #[derive(Debug)]
 pub(super) struct Reply {
     pub request: String,

@@ -80,7 +80,6 @@ impl State {
 }
 
 impl Partner {
-    /// Starts the receiver.
     pub async fn start(seed: u64) -> Self {
         let (subscriptions, cursor, withdrawn, seen) = Default::default();
         let state = State {

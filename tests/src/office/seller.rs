@@ -50,7 +50,6 @@ impl Kind {
     pub const ALL: [Self; 3] = [Self::Timed, Self::Manual, Self::Blocked];
 }
 
-/// A running sale.
 pub(super) struct Sale {
     pub item: Item,
     kind: Kind,

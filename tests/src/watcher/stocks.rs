@@ -23,7 +23,6 @@ use crate::{
     trial::HELD,
 };
 
-/// Pause between two looks.
 const EVERY: Duration = Duration::from_millis(100);
 /// How long a replica may take to answer.
 const TIMEOUT: Duration = Duration::from_millis(500);

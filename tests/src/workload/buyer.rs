@@ -134,7 +134,6 @@ impl Buyer {
         true
     }
 
-    /// Reads one item.
     pub async fn look(&mut self, item: Item, linearizable: bool) {
         let start = self.began.elapsed();
         let how = if linearizable { "?read=linearizable" } else { "" };

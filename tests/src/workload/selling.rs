@@ -28,7 +28,6 @@ use shopper::Shopper;
 /// How much later than asked holds end, and how long after that they are all to be gone.
 const ENDS_WITHIN: Duration = Duration::from_secs(7);
 
-/// How much is held.
 #[derive(Debug, Clone, Copy)]
 pub struct Selling {
     /// Number of customers who hold.

@@ -15,7 +15,6 @@ use tempfile::NamedTempFile;
 
 use super::object::Object;
 
-/// The folder of drafts.
 const DRAFTS: &str = ".drafts";
 /// Nobody writes to a draft that has not changed for so long.
 const ABANDONED: Duration = Duration::from_secs(60 * 60);

@@ -7,8 +7,6 @@ use std::time::SystemTime;
 pub struct Object {
     /// Its path below the archive's URL.
     pub key: String,
-    /// Its size.
     pub bytes: u64,
-    /// When it was written.
     pub modified: SystemTime,
 }

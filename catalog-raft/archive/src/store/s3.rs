@@ -187,7 +187,6 @@ impl S3 {
     }
 }
 
-/// An upload in parts.
 #[derive(Debug)]
 pub(super) struct Multipart<'a> {
     s3: &'a S3,

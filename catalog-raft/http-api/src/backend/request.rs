@@ -135,7 +135,6 @@ impl Call {
         })
     }
 
-    /// The method.
     pub fn method(&self) -> &Method {
         &self.method
     }
@@ -170,7 +169,6 @@ impl Call {
         self.deadline = deadline;
     }
 
-    /// See [`Backend::image_origins`].
     pub fn image_origins(&self) -> &[String] {
         self.backend.image_origins()
     }
@@ -231,7 +229,6 @@ impl Call {
         self.header(ACCEPT).is_some_and(|accept| accept.contains(EVENT_STREAM))
     }
 
-    /// The `Content-Type`.
     pub fn content_type(&self) -> Option<&str> {
         self.header(CONTENT_TYPE)
     }

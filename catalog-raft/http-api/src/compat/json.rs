@@ -11,12 +11,10 @@ const HEX: &[u8; 16] = b"0123456789abcdef";
 pub(super) struct Writer(Vec<u8>);
 
 impl Writer {
-    /// Appends `text` unchanged.
     pub(super) fn raw(&mut self, text: &str) {
         self.0.extend_from_slice(text.as_bytes());
     }
 
-    /// Appends a number.
     pub(super) fn number(&mut self, number: u64) {
         write!(self.0, "{number}").expect("writing to memory does not fail");
     }
@@ -38,7 +36,6 @@ impl Writer {
         self.0.push(b'"');
     }
 
-    /// The text.
     pub(super) fn finish(self) -> Bytes {
         self.0.into()
     }

@@ -58,7 +58,6 @@ impl<'a> ItemPage<'a> {
     }
 }
 
-/// Parses the query parameters.
 pub fn parse_page(page: ItemPage<'_>) -> Result<ItemQuery, Problem> {
     let numbers = page.numbers.map(parse_numbers).transpose()?;
     let limit = match (&numbers, page.limit) {

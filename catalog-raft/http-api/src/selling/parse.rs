@@ -31,7 +31,6 @@ pub const MAX_ORDERS: usize = 1_000;
 /// How long a hold lasts by default.
 const DEFAULT_SECONDS: u32 = 600;
 
-/// Parses a [`json::NewOrder`].
 pub fn parse_purchase(content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
     purchase("an order", parse("an order", content_type, body)?).map(Action::Buy)
 }
@@ -73,7 +72,6 @@ pub fn parse_purchases(
     orders.map(|(index, order)| one(index, order).map_err(|problem| problem.of_order(index))).collect()
 }
 
-/// Parses a [`json::NewHold`].
 pub fn parse_hold(content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
     let new = parse("a hold", content_type, body)?;
     let wait = wait_of(&new)?;
@@ -119,13 +117,11 @@ fn wait_of(hold: &json::NewHold) -> Result<Option<Wait>, Problem> {
     Ok(Some(Wait::new(claim_seconds.unwrap_or(DEFAULT_CLAIM_SECONDS), wait_seconds)))
 }
 
-/// Parses a [`json::HoldChange`].
 pub fn parse_extension(hold: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
     let json::HoldChange { seconds } = parse("a change of a hold", content_type, body)?;
     Ok(Action::ExtendHold { hold, seconds: within("seconds", &seconds, 1..=MAX_HOLD_SECONDS)? })
 }
 
-/// Parses an optional [`json::NewReturn`].
 pub fn parse_return(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
     let json::NewReturn { lines, restock, reason, location, unshipped } =
         if body.is_empty() { json::NewReturn::default() } else { parse("a return", content_type, body)? };

@@ -5,31 +5,24 @@
 
 use std::{fmt, marker::PhantomData};
 
-/// Stays empty.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub struct Histogram<T = ()>(PhantomData<T>);
 
 impl<T> Histogram<T> {
-    /// An empty one.
     pub fn new() -> Self {
         Self(PhantomData)
     }
 
-    /// Discards a value.
     pub fn record(&mut self, _value: u64) {}
 
-    /// Discards a repeated value.
     pub fn record_n(&mut self, _value: u64, _times: u64) {}
 
-    /// Those of no samples.
     pub fn percentile_stats(&self) -> PercentileStats {
         PercentileStats::default()
     }
 }
 
-/// All zero.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-#[allow(missing_docs, reason = "the number of samples, and their percentiles")]
 pub struct PercentileStats {
     pub samples: u64,
     pub p0_1: u64,
@@ -48,17 +41,14 @@ impl fmt::Display for PercentileStats {
     }
 }
 
-/// A chart of nothing.
 #[derive(Debug, Default)]
 pub struct AsciiChart;
 
 impl AsciiChart {
-    /// An empty one.
     pub fn new() -> Self {
         Self
     }
 
-    /// Leaves it empty.
     #[must_use]
     pub fn add(self, _name: &str, _histogram: Histogram) -> Self {
         self

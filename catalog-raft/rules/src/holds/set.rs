@@ -56,7 +56,6 @@ impl Holds {
         self.elsewhere.get(&item_number).into_iter().flatten().map(|(code, units)| (code, *units))
     }
 
-    /// Those at one location.
     pub fn held_at(&self, item_number: ItemNumber, code: &str) -> u64 {
         let others = self.held_elsewhere(item_number).filter(|(other, _)| code == MAIN || ***other == *code);
         let units = others.map(|(_, units)| units).sum();

@@ -21,14 +21,11 @@ const CHANGE_BYTES: usize = 96;
 /// What stands before the item in an encoded [`Change::Put`].
 const PUT: u8 = 0;
 
-/// An encoded [`Event`].
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct EncodedEvent {
-    /// The event's revision.
     pub revision: Revision,
     /// The number of changes in it.
     pub changes: usize,
-    /// The whole event.
     pub encoded: Bytes,
 }
 

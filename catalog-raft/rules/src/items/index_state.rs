@@ -48,7 +48,6 @@ impl IndexState {
         }
     }
 
-    /// See [`Index::add`].
     pub fn add(&mut self, items: &mut [Item], profiles: &Profiles) {
         match self {
             Self::Ready(index) => index.add(items, profiles),
@@ -56,7 +55,6 @@ impl IndexState {
         }
     }
 
-    /// See [`Index::change`].
     pub fn change(&mut self, before: Described<'_>, now: Described<'_>) {
         match self {
             Self::Ready(index) => index.change(before, now),
@@ -64,7 +62,6 @@ impl IndexState {
         }
     }
 
-    /// See [`Index::remove`].
     pub fn remove(&mut self, described: Described<'_>) {
         match self {
             Self::Ready(index) => index.remove(described),

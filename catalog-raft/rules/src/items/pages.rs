@@ -94,7 +94,6 @@ pub(crate) struct Located<'a, V> {
 }
 
 impl<'a, V> Located<'a, V> {
-    /// The value.
     pub fn value(&self) -> &'a V {
         self.value
     }
@@ -117,7 +116,6 @@ impl<V> Default for Pages<V> {
 }
 
 impl<V: Clone> Pages<V> {
-    /// The number of values.
     pub fn len(&self) -> usize {
         self.len
     }
@@ -197,7 +195,6 @@ impl<V: Clone> Pages<V> {
         pages.flat_map(|(page, kept)| kept.numbered(page)).skip_while(move |(number, _)| *number <= after)
     }
 
-    /// The greatest number.
     pub fn greatest(&self) -> Option<ItemNumber> {
         let (block, kept) = self.blocks.get_max()?;
         let (page, kept) = kept.numbered(*block).next_back()?;

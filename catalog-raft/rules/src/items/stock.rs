@@ -7,7 +7,6 @@ use crate::{context::Context, items::view::View, level::Level, selling::Selling}
 /// Why the available units of an item change.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Cause {
-    /// An order takes units.
     Sale,
     /// A hold takes units, or gives them back. They stay on hand.
     Hold,
@@ -17,7 +16,6 @@ pub(crate) enum Cause {
     Cancellation,
     /// The shop adds or removes units.
     Adjustment,
-    /// The shop has counted.
     Count,
     /// Tracking is switched on or off, so held units leave or rejoin the quantity.
     Tracking,

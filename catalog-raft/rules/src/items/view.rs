@@ -48,7 +48,6 @@ pub(crate) struct NewRow {
 }
 
 impl View {
-    /// The revision.
     pub fn applied(&self) -> Revision {
         self.applied
     }
@@ -201,7 +200,6 @@ impl View {
         }
     }
 
-    /// Replaces a live item.
     pub(crate) fn replace(&mut self, item: Item) {
         let number = item.item_number;
         let Some(place) = self.item_mut(number) else {

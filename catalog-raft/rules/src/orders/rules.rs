@@ -17,7 +17,6 @@ use crate::{
     warehouse::{allocation::named, locations::is_pooled},
 };
 
-/// Places an order.
 pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, purchase: &Purchase, body: &Body) -> Result<Outcome, Stop> {
     let (customer, supply) =
         (purchase.buyer.customer.as_deref(), if purchase.ahead { Supply::Ahead } else { Supply::FREE });

@@ -8,7 +8,6 @@ use catalog_model::{
 };
 use serde::{Deserialize, Serialize};
 
-/// Where the journal begins.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct JournalStart {
     /// The first revision of level 6, or 0 before it. Earlier orders are not entries.
@@ -40,7 +39,6 @@ record! {
 /// An entry in a [`JournalRow`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredEntry {
-    /// What it records.
     pub kind: EntryKind,
     /// The order of a return or a cancellation.
     pub order: Option<OrderId>,

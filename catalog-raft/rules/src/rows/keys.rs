@@ -32,7 +32,6 @@ pub fn id_key(id: CommandId) -> [u8; 16] {
     id.0.to_be_bytes()
 }
 
-/// The key in [`Table::CustomerUnits`].
 pub fn customer_key(item_number: ItemNumber, customer: &str) -> [u8; 24] {
     let mut key = [0; 24];
     key[..8].copy_from_slice(&item_key(item_number));
@@ -40,22 +39,18 @@ pub fn customer_key(item_number: ItemNumber, customer: &str) -> [u8; 24] {
     key
 }
 
-/// Reads what [`item_key`] wrote.
 pub fn read_item_key(key: &[u8]) -> io::Result<ItemNumber> {
     Ok(ItemNumber::from_be_bytes(fixed(key)?))
 }
 
-/// Reads what [`id_key`] wrote.
 pub fn read_id_key(key: &[u8]) -> io::Result<CommandId> {
     Ok(CommandId(u128::from_be_bytes(fixed(key)?)))
 }
 
-/// Reads what [`revision_key`] wrote.
 pub fn read_revision_key(key: &[u8]) -> io::Result<Revision> {
     Ok(Revision::from_be_bytes(fixed(key)?))
 }
 
-/// Reads what [`version_key`] wrote.
 pub fn read_version_key(key: &[u8]) -> io::Result<Version> {
     let key: [u8; 12] = fixed(key)?;
     Ok(Version { revision: u64::from_be_bytes(fixed(&key[..8])?), n: u32::from_be_bytes(fixed(&key[8..])?) })

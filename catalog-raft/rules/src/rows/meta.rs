@@ -37,7 +37,6 @@ record! {
         group: u128,
     }
     optional {
-        /// Where the journal begins.
         journal: JournalStart = (tag 1, level 6),
         /// The revision of the last erasure, or 0. Files with older data must be rewritten.
         erased_at: Revision = (tag 2, level 6),
@@ -93,20 +92,15 @@ impl IdempotencyKeys {
 /// hash can be subtracted when the row is deleted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct Hashes {
-    /// Of [`Table::Items`].
     pub items: u128,
-    /// Of [`Table::Orders`].
     pub orders: u128,
-    /// Of [`Table::Dedup`].
     pub dedup: u128,
-    /// Of [`Table::IdempotencyKeys`].
     pub idempotency_keys: u128,
     /// Of all other tables but indexes.
     pub selling: u128,
 }
 
 impl Hashes {
-    /// The state hash.
     pub fn sum(&self) -> u128 {
         [self.orders, self.dedup, self.idempotency_keys, self.selling].into_iter().fold(self.items, u128::wrapping_add)
     }
@@ -137,7 +131,6 @@ pub fn meta_value(meta: &Meta) -> Vec<u8> {
     bytes
 }
 
-/// Reads what [`meta_value`] wrote.
 pub fn read_meta(value: &[u8]) -> io::Result<Meta> {
     decode(value)
 }

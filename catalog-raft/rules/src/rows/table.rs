@@ -12,7 +12,6 @@ pub struct TableSpec {
     /// The part of the state hash that its rows count towards. `None` for an index, which is in no snapshot either: see
     /// [`derived_rows`](super::derived_rows).
     pub hash: Option<HashPart>,
-    /// How `apply` reads it.
     pub access: Access,
     /// What a start loads of it.
     pub load: Load,
@@ -20,14 +19,10 @@ pub struct TableSpec {
     pub since: Level,
 }
 
-/// A member of [`Hashes`](super::Hashes).
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum HashPart {
-    /// Items.
     Items,
-    /// Orders.
     Orders,
-    /// The dedup window.
     Dedup,
     /// Outcomes that are kept for a day.
     IdempotencyKeys,
@@ -51,11 +46,9 @@ pub enum Access {
 /// What a start loads of a table.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Load {
-    /// All rows.
     All,
     /// Its keys begin with a revision: the rows from [`Meta::horizon`](super::Meta::horizon) on.
     FromHorizon,
-    /// No row.
     Nothing,
 }
 

@@ -48,11 +48,9 @@ impl Row {
 /// which the command was executed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DedupRecord {
-    /// The command's id.
     pub id: CommandId,
     /// A hash of the command's body. The same id with another body is refused.
     pub fingerprint: u64,
-    /// The command's outcome.
     pub outcome: Remembered,
 }
 
@@ -79,7 +77,6 @@ impl From<&v2::Outcome> for Remembered {
 }
 
 record! {
-    /// A hold in [`Table::Holds`](super::Table::Holds).
     pub struct StoredHold: Row {
         /// The change that made it.
         version: Version,

@@ -9,7 +9,6 @@ use catalog_model::{
 use serde::{Deserialize, Serialize};
 
 record! {
-    /// A place in [`Table::Places`](super::Table::Places).
     pub struct StoredPlace: Row {
         /// The change that made it.
         version: Version,
@@ -75,10 +74,8 @@ record! {
     optional {}
 }
 
-/// A draw in progress.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Draw {
-    /// The leader's random number.
     pub seed: u64,
     /// The ticket to draw next.
     pub next_ticket: u64,
@@ -87,7 +84,6 @@ pub struct Draw {
 /// What a hold keeps of the place that it was.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Claim {
-    /// The place's ticket.
     pub ticket: u64,
     /// How long the hold can last from its first extension on.
     pub seconds: u32,

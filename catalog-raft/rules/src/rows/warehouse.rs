@@ -16,7 +16,6 @@ record! {
 /// The units of an item at one location, besides held ones.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Shelf {
-    /// The location.
     pub location: LocationCode,
     /// Free units. Always 0 for main.
     pub available: u64,
@@ -27,9 +26,7 @@ pub struct Shelf {
 /// What became of the units of one line of an order at one location.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Source {
-    /// The item.
     pub item_number: ItemNumber,
-    /// The location.
     pub location: LocationCode,
     /// The units that the order took when it was placed. This is part of its journal entry, so it stays if a shipment moves them.
     pub ordered: u64,

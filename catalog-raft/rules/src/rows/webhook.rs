@@ -6,7 +6,6 @@ use catalog_model::{
 };
 
 record! {
-    /// A subscription in [`Table::Webhooks`](super::Table::Webhooks).
     pub struct StoredWebhook: Row {
         /// What clients see of it.
         webhook: Webhook,

@@ -32,12 +32,10 @@ pub struct RowWrite {
 }
 
 impl RowWrite {
-    /// The row's table.
     pub fn table(&self) -> Table {
         self.table
     }
 
-    /// The row's key.
     pub fn key(&self) -> &[u8] {
         &self.bytes[1..=self.table.spec().key_length]
     }

@@ -55,7 +55,6 @@ impl Dictionary {
         std::iter::successors(first_from('\0'), move |last| first_from((*last..=char::MAX).nth(1)?))
     }
 
-    /// Adds sorted words.
     pub fn add(&mut self, words: &[Entry]) {
         add(&mut self.words, words);
         self.add_to_prefixes(words, 0);

@@ -26,7 +26,6 @@ pub(crate) trait Lookup {
     fn with_barcode(&self, barcode: &str) -> Vec<ItemNumber>;
 }
 
-/// A search.
 pub(crate) struct Fuzzy<'a> {
     pub(super) dictionaries: [&'a Dictionary; 2],
     /// The sets of the topic to which it is limited. Its result depends on no item outside, as the cache of a front end requires.

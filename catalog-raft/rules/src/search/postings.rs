@@ -135,7 +135,6 @@ impl Postings {
         }
     }
 
-    /// All pages, in order.
     pub fn pages(&self) -> Vec<Page> {
         let (mut cursor, mut from) = (self.cursor(), 0);
         let next = || {

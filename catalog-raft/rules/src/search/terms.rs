@@ -81,7 +81,6 @@ pub(super) fn transliterated(word: &str) -> Cow<'_, str> {
     plain.into()
 }
 
-/// A kind of characters.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Script {
     Digits,

@@ -21,7 +21,6 @@ fn change_of(n: u128) -> Command {
     client(command(1000 + n, change(1, 1)))
 }
 
-/// Applies a change now.
 fn send(replica: &mut Replica, n: u128) -> Outcome {
     let command = again(replica, &change_of(n));
     replica.one(command).outcome

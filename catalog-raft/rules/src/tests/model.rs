@@ -28,7 +28,6 @@ pub struct Model {
     level: Option<Level>,
     age_ms: u64,
     time_ms: u64,
-    /// Every command ever executed.
     executed: Vec<Executed>,
 }
 

@@ -12,7 +12,6 @@ use super::refusal_at;
 /// The locations of a shop that has never changed one.
 static DEFAULT: LazyLock<[Location; 1]> = LazyLock::new(|| [Location::with_code(MAIN.into())]);
 
-/// The code of main.
 pub(crate) fn main() -> &'static LocationCode {
     &DEFAULT[0].code
 }

@@ -36,13 +36,11 @@ pub(super) struct Origins {
 /// What to do with a request.
 #[derive(Debug, PartialEq)]
 pub(super) enum Decision {
-    /// Answer it.
     Serve,
     /// Answer it, and let pages of this origin read the answer.
     Share(HeaderValue),
     /// It is a preflight: permit pages of this origin what the browser asks for.
     Permit(HeaderValue),
-    /// Refuse it.
     Refuse(Problem),
 }
 

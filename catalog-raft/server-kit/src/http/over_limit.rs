@@ -27,7 +27,6 @@ const TIMEOUT: Duration = Duration::from_secs(1);
 /// The log says at most this often that connections were refused.
 const LOG_EVERY: Duration = Duration::from_secs(10);
 
-/// Refuses connections.
 #[derive(Debug)]
 pub(super) struct OverLimit {
     limit: usize,

@@ -30,7 +30,6 @@ pub(super) struct Headers {
 pub struct Ids {
     /// The client's `X-Request-Id`, or else a number.
     pub request: String,
-    /// The client's `traceparent`.
     pub traceparent: Option<String>,
 }
 

@@ -40,7 +40,6 @@ pub(super) fn uses_stdout() -> bool {
     USES_STDOUT.load(Relaxed)
 }
 
-/// Who does something.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Actor {
     /// The name of a token, the holder of a certificate, or `anyone`.
@@ -69,9 +68,7 @@ impl Actor {
 /// What a line says, beside its time and its server.
 #[derive(Debug, Clone, Default, Serialize)]
 pub struct Line {
-    /// See [`Actor::who`].
     pub who: String,
-    /// See [`Actor::from`].
     pub from: Option<SocketAddr>,
     /// The request or the act.
     pub what: String,
@@ -84,7 +81,6 @@ pub struct Line {
     /// Whether it took effect, if that is known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub done: Option<bool>,
-    /// Why not.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub why: Option<String>,
     /// The revision at which it was decided.
@@ -122,7 +118,6 @@ impl Audit {
         Ok(Self { server: server.to_owned(), acts: Some(file(ACTS)?), refusals: Some(file(REFUSALS)?) })
     }
 
-    /// Whether lines are written.
     pub fn is_on(&self) -> bool {
         self.acts.is_some()
     }

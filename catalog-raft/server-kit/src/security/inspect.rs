@@ -19,12 +19,10 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 /// The most bytes of its metrics.
 const MAX_ANSWER: u64 = 4 << 20;
 
-/// What a server presents.
 #[derive(Debug, Clone)]
 pub struct Presented {
     /// Its certificate within the cluster.
     pub certificate: Certificate,
-    /// What it reports.
     pub report: Report,
 }
 

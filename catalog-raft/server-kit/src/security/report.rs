@@ -94,7 +94,6 @@ fn label(labels: &str, name: &str) -> Option<String> {
 }
 
 impl Report {
-    /// Reads a server's `/metrics`.
     pub fn parse(metrics: &str) -> Self {
         let raised = |name| samples(metrics, name).filter(|(_, value)| *value > 0.0).map(|(labels, _)| labels);
         let expiry = |kind: CertificateKind| {
@@ -132,7 +131,6 @@ impl Report {
 /// Something that an operator should mend.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Warning {
-    /// The servers concerned.
     pub nodes: Vec<String>,
     /// What is wrong, and what to do.
     pub text: String,

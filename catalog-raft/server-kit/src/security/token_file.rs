@@ -31,9 +31,7 @@ const NO_TOKENS: &str = "# Tokens are added by catalogctl token add.";
 pub struct Token {
     /// Who has it, for the audit log.
     pub name: String,
-    /// Its hash, in hexadecimal.
     pub sha256: String,
-    /// What it may do.
     pub can: BTreeSet<Right>,
     /// The most requests a second at each server.
     pub rate: Option<NonZeroU32>,

@@ -139,7 +139,6 @@ pub(super) fn log_filter() -> anyhow::Result<EnvFilter> {
     }
 }
 
-/// Opens `<run_dir>/<node>.log`.
 fn log_file(run_dir: &Path, node: &str) -> anyhow::Result<LogFile> {
     let path = run_dir.join(format!("{node}.log"));
     let mut file = LogFile::new(path.clone(), LOG_FILE_BYTES as u64, 0o666);

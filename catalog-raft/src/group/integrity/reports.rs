@@ -12,7 +12,6 @@ use crate::{disk::Start, raft::Membership};
 /// What a replica reports about itself. Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplicaReport {
-    /// Its id.
     pub id: NodeId,
     /// The incarnation of its disk.
     pub incarnation: u128,

@@ -45,7 +45,6 @@ pub(super) struct Group {
 pub(super) enum Decision {
     /// The group is as requested.
     AlreadyDone,
-    /// Make the change.
     Make(Changes),
     /// Finish the change of voters that is half done. The requested one has to be decided again after it.
     Finish,

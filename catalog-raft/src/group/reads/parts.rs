@@ -38,7 +38,6 @@ impl ItemList {
         Ok(Box::new(Self { view, query: query.clone() }))
     }
 
-    /// Reads one part.
     fn read(mut self: Box<Self>) -> Parts {
         let Self { view, query } = &mut *self;
         let count = query.limit.map_or(CHUNK, |limit| CHUNK.min(limit as usize));

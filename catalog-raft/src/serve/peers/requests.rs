@@ -142,7 +142,6 @@ fn wait(wait_ms: u32) -> Duration {
     Duration::from_millis(u64::from(wait_ms)).min(MAX_WAIT)
 }
 
-/// Counts a refusal.
 fn counted<T>(reads: &Reads, result: Result<T, Refusal>) -> Result<T, Refusal> {
     result.inspect_err(|refusal| reads.metrics().refused(refusal))
 }
@@ -150,7 +149,6 @@ fn counted<T>(reads: &Reads, result: Result<T, Refusal>) -> Result<T, Refusal> {
 /// The kind and the payload of a frame.
 type EncodedResponse = (u8, Vec<u8>);
 
-/// Answers one request.
 struct Reply {
     id: u64,
     encoding: ResponseEncoding,

@@ -10,13 +10,11 @@ use crate::disk::removal;
 /// Reads a snapshot file row by row. A damaged or truncated file is an error.
 #[derive(Debug)]
 pub struct SnapshotReader {
-    /// The first frame.
     pub header: Header,
     rows: Reader<File>,
 }
 
 impl SnapshotReader {
-    /// Reads the first frame.
     pub fn open(path: &Path) -> io::Result<Self> {
         let rows = Reader::new(removal::open(path)?).map_err(|error| named(path, error))?;
         let header = Header::decode(rows.header()).map_err(|error| named(path, error))?;

@@ -7,7 +7,6 @@ use bytes::Bytes;
 use super::{SnapshotFile, Unfinished, invalid, meta_of, verify};
 use crate::{raft, threads};
 
-/// Receives one snapshot file.
 #[derive(Debug)]
 pub struct SnapshotReceiver {
     folder: PathBuf,
@@ -28,7 +27,6 @@ impl SnapshotReceiver {
         .await?
     }
 
-    /// Writes the next bytes.
     pub async fn write(&mut self, bytes: Bytes) -> io::Result<()> {
         let offset = self.received;
         self.received += bytes.len() as u64;

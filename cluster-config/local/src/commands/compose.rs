@@ -14,7 +14,6 @@ use server_kit::{say, table::table};
 use super::serving::{Progress, TIMEOUT};
 use crate::{deadline::Deadline, probe};
 
-/// Pause between two checks.
 const POLL: Duration = Duration::from_millis(100);
 /// Log lines shown with a failure.
 const LOG_LINES: usize = 15;

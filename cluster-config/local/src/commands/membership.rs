@@ -68,7 +68,6 @@ impl MembershipChange {
         Ok(Self { cluster, catalog, steps: 0, _lock: lock })
     }
 
-    /// Prints a numbered step.
     pub fn say(&mut self, what: impl Display) {
         self.steps += 1;
         say!("{:>2}. {what}", self.steps);
@@ -136,7 +135,6 @@ impl MembershipChange {
         services::command(&self.cluster, "restart", if self.cluster.is_installed { "catalog-ID" } else { "NAME" })
     }
 
-    /// Edits the layout's file.
     pub fn rewrite(
         &mut self,
         what: &str,
@@ -148,7 +146,6 @@ impl MembershipChange {
         Ok(())
     }
 
-    /// Fails if `member` answers.
     pub async fn ensure_silent(&self, member: &Member) -> anyhow::Result<()> {
         let began = Instant::now();
         loop {
@@ -283,7 +280,6 @@ impl MembershipChange {
         Ok(())
     }
 
-    /// Removes a learner.
     pub async fn drop_learner(&mut self, id: NodeId) -> anyhow::Result<()> {
         self.change(|members| members.get(id).map(|_| MemberChange::RemoveLearner(id))).await?;
         self.say(format_args!("replica {id}, a learner, is no longer a member"));

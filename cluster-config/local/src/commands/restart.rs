@@ -20,7 +20,6 @@ use crate::{
     probe::{self, Status},
 };
 
-/// Pause between two checks.
 const POLL: Duration = Duration::from_millis(10);
 
 /// Restarts the nodes that `name` means. Those that are down start together, because serving needs a majority. Then the

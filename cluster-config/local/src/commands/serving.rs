@@ -20,7 +20,6 @@ use crate::{
 
 /// How long nodes may take until they serve.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
-/// Pause between two checks.
 const POLL: Duration = Duration::from_millis(25);
 /// Pause before each progress line.
 const SAY_EVERY: Duration = Duration::from_secs(3);

@@ -127,7 +127,6 @@ pub fn run(config: Option<&str>, run_dir: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A supervised server.
 struct Supervised {
     node: String,
     log: PathBuf,

@@ -26,12 +26,10 @@ const BUYS: u32 = 20;
 const NOTICE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long replicas may take to agree after the last write.
 const AGREE_TIMEOUT: Duration = Duration::from_secs(10);
-/// Pause between two checks.
 const POLL: Duration = Duration::from_millis(5);
 /// Pause between two requests of the customer. The demo needs no load.
 const CUSTOMER_PAUSE: Duration = Duration::from_millis(10);
 
-/// What the customer saw.
 #[derive(Default)]
 struct CustomerReport {
     buys: u32,

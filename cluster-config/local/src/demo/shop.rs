@@ -25,16 +25,13 @@ pub struct Item {
     pub item_number: u64,
     pub topic: String,
     pub cost: u64,
-    /// Units in stock.
     pub quantity: u64,
 }
 
-/// Answer to a lookup.
 #[derive(Debug, Deserialize)]
 pub struct Book {
     pub title: String,
     pub cost: u64,
-    /// Units in stock.
     pub quantity: u64,
 }
 
@@ -61,7 +58,6 @@ impl Shop {
         Self { address }
     }
 
-    /// `host:port` of the server.
     pub fn address(&self) -> &str {
         &self.address
     }
@@ -71,7 +67,6 @@ impl Shop {
         Self { address: address.to_owned() }
     }
 
-    /// All items.
     pub async fn list(&self) -> anyhow::Result<Vec<Item>> {
         self.get("/list").await
     }
@@ -81,7 +76,6 @@ impl Shop {
         self.get(&format!("/search/{topic}")).await
     }
 
-    /// One book.
     pub async fn lookup(&self, item: u64) -> anyhow::Result<Book> {
         self.get(&format!("/lookup/{item}")).await
     }

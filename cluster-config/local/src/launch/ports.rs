@@ -26,7 +26,6 @@ const PORTS: std::ops::Range<u16> = 10_000..32_000;
 const PORT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Pause between two checks of a port that is held by a closing connection.
 const CLOSING_PAUSE: Duration = Duration::from_millis(500);
-/// Tries per address.
 const TRIES: usize = 1000;
 
 /// Ports that this process has handed out. A free one may belong to a server that was killed and will be restarted.

@@ -12,12 +12,9 @@ pub struct Process {
     started: u64,
 }
 
-/// State of a process.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum State {
-    /// Running or sleeping.
     Running,
-    /// Stopped by SIGSTOP.
     Paused,
 }
 
@@ -52,7 +49,6 @@ impl Process {
         Some(Self { pid: Pid::from_raw(pid.parse().ok()?)?, started: started.parse().ok()? })
     }
 
-    /// Its id.
     pub fn pid(self) -> i32 {
         self.pid.as_raw_nonzero().get()
     }

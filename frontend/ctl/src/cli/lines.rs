@@ -58,7 +58,6 @@ fn number(text: &str, min: u64) -> Option<u64> {
 /// What follows the item in a line: `x2`, `:2`, `@50`, `x2@50`, or nothing.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Units {
-    /// How many.
     pub quantity: u64,
     /// The most that a unit may cost.
     pub max_unit_cost: Option<u64>,

@@ -59,7 +59,6 @@ struct Report {
     kinds: Vec<KindReport>,
 }
 
-/// What all connections share.
 #[derive(Debug)]
 struct Load {
     items: Vec<u64>,
@@ -79,7 +78,6 @@ impl Counts {
     }
 }
 
-/// `bench`.
 pub async fn bench(tools: &mut Tools, args: &Bench) -> Result<(), Failure> {
     let page: ItemPage =
         tools.store.read(StoreRequest::get(path_with("/v1/items", [("limit", args.items.to_string())]))).await?;

@@ -14,7 +14,6 @@ use crate::{
 
 const CONCURRENT_READS: usize = 16;
 
-/// `change`.
 pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
     let (key, profile) = (args.key.get(), args.profile.patch());
     effects::check_opening(&profile, &key, None)?;
@@ -124,7 +123,6 @@ impl Customers {
     }
 }
 
-/// `withdraw`.
 pub async fn withdraw(tools: &mut Tools, args: &Withdraw) -> Result<(), Failure> {
     #[derive(Serialize)]
     struct Withdrawn {

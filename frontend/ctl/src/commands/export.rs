@@ -37,7 +37,6 @@ struct Opening {
     opens_at: String,
 }
 
-/// `export`.
 pub async fn export(tools: &mut Tools, file: Option<&Path>, for_spreadsheet: bool) -> Result<(), Failure> {
     let reader = if for_spreadsheet { For::Spreadsheets } else { For::Programs };
     let Some(path) = file.filter(|path| !["-", "/dev/stdout"].map(Path::new).contains(path)) else {

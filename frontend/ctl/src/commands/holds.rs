@@ -21,7 +21,6 @@ use crate::{
     output::note,
 };
 
-/// `hold`.
 pub async fn hold(tools: &mut Tools, hold: &cli::Hold) -> Result<(), Failure> {
     let key = hold.key.get();
     let (locations, split) = hold.source.members();
@@ -73,7 +72,6 @@ fn state(hold: &Hold) -> HoldState {
     hold.state.unwrap_or(if hold.seconds_left > 0 { HoldState::Held } else { HoldState::Ended })
 }
 
-/// `buy --hold`.
 pub async fn buy(tools: &mut Tools, hold: &str, ahead: bool) -> Result<(), Failure> {
     let path = path_with(&(key::path("/v1/holds", hold) + "/order"), orders::ahead_query(ahead));
     let request = StoreRequest::post(path, "{}", &key::fresh());
@@ -89,7 +87,6 @@ pub async fn buy(tools: &mut Tools, hold: &str, ahead: bool) -> Result<(), Failu
     orders::print(tools, &answer.json()?).await
 }
 
-/// `extend`.
 pub async fn extend(tools: &mut Tools, hold: &str, seconds: u32) -> Result<(), Failure> {
     let body = body(&HoldChange { seconds: u64::from(seconds).into() });
     let request = StoreRequest::patch(key::path("/v1/holds", hold), body, &key::fresh());
@@ -97,7 +94,6 @@ pub async fn extend(tools: &mut Tools, hold: &str, seconds: u32) -> Result<(), F
     print(tools, &answer.json()?).await
 }
 
-/// `release`.
 pub async fn release(tools: &mut Tools, hold: &str) -> Result<(), Failure> {
     #[derive(Serialize)]
     struct Released {
@@ -124,7 +120,6 @@ pub async fn release(tools: &mut Tools, hold: &str) -> Result<(), Failure> {
     tools.out.line(format_args!("hold {id} is released"))
 }
 
-/// `holds ID`.
 pub async fn show(tools: &mut Tools, id: &str, follow: bool) -> Result<(), Failure> {
     let hold: Hold = tools.store.read(StoreRequest::get(key::path("/v1/holds", id))).await?;
     if follow { report_place(tools, hold, true).await } else { print(tools, &hold).await }
@@ -146,7 +141,6 @@ async fn print(tools: &mut Tools, hold: &Hold) -> Result<(), Failure> {
     orders::print_texts(tools, [&hold.reference, &hold.customer, &hold.note])
 }
 
-/// `holds`.
 pub async fn list(tools: &mut Tools, args: cli::Holds) -> Result<(), Failure> {
     let filters = vec![
         ("customer", args.customer),

@@ -44,7 +44,6 @@ struct Summary {
     changed_prices: Option<u64>,
 }
 
-/// `import --dry-run`.
 pub fn check_only(args: &Import, mut out: Output) -> Result<(), Failure> {
     let source = Source::open(&args.file)?;
     let rows = plan::check_only(&source, args)?;
@@ -57,7 +56,6 @@ pub fn check_only(args: &Import, mut out: Output) -> Result<(), Failure> {
     out.flush()
 }
 
-/// `import`.
 pub async fn import(tools: &mut Tools, args: &Import) -> Result<(), Failure> {
     let source = Source::open(&args.file)?;
     if args.preview {

@@ -19,7 +19,6 @@ use crate::{
     stock,
 };
 
-/// Items in one page.
 pub const PAGE: u64 = 1000;
 /// How long `show` waits for held units. They need a leader, and the item does not.
 const STOCK_TIMEOUT: Duration = Duration::from_secs(3);
@@ -102,7 +101,6 @@ pub async fn list(
     Ok(())
 }
 
-/// `show`.
 pub async fn show(tools: &mut Tools, item: &ItemRef, linearizable: bool) -> Result<(), Failure> {
     let item: Item = match item {
         ItemRef::Number(number) => {
@@ -118,7 +116,6 @@ pub async fn show(tools: &mut Tools, item: &ItemRef, linearizable: bool) -> Resu
     print(tools, &item).await
 }
 
-/// Prints an item.
 pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
     if tools.out.is_json() {
         return tools.out.json(item);
@@ -157,7 +154,6 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
     print_locations(tools, &item.locations)
 }
 
-/// `set-cost`.
 pub async fn set_cost(
     tools: &mut Tools,
     item: &ItemRef,
@@ -170,7 +166,6 @@ pub async fn set_cost(
     patch(tools, item, &ItemChange { cost: cost.map(Into::into), reason, ..ItemChange::default() }, key).await
 }
 
-/// `add-stock`.
 pub async fn add_stock(
     tools: &mut Tools,
     item: &ItemRef,
@@ -203,7 +198,6 @@ async fn patch(tools: &mut Tools, item: &ItemRef, change: &ItemChange, key: &Key
     print(tools, &item).await
 }
 
-/// `add`.
 pub async fn add(tools: &mut Tools, new: &Add) -> Result<(), Failure> {
     let key = new.key.get();
     let cost = tools.cost_of(new.price.as_deref(), &key).await?.or(new.cost);

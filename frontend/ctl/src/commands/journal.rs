@@ -23,7 +23,6 @@ use crate::{
 /// The pause at the end of the journal.
 const POLL: Duration = Duration::from_millis(250);
 
-/// `journal`.
 pub async fn journal(tools: &mut Tools, args: &Journal) -> Result<(), Failure> {
     let item = tools.item_filter(args.item.as_ref()).await?;
     let mut filters = vec![

@@ -19,7 +19,6 @@ struct Limit {
     revision: u64,
 }
 
-/// `limit`, without a number.
 pub async fn show(tools: &mut Tools, item: &ItemRef) -> Result<(), Failure> {
     let item_number = match item {
         ItemRef::Number(number) => *number,
@@ -30,7 +29,6 @@ pub async fn show(tools: &mut Tools, item: &ItemRef) -> Result<(), Failure> {
     print(tools, &Limit { item_number, per_customer, revision })
 }
 
-/// `limit`.
 pub async fn set(tools: &mut Tools, item: &ItemRef, limit: CustomerLimit, key: &Key) -> Result<(), Failure> {
     let item_number = tools.number_to_change(item, key).await?;
     let change = ItemChange { per_customer: Some(limit.0.map(Into::into)), ..ItemChange::default() };

@@ -61,7 +61,6 @@ impl<const N: usize> Listing<N> {
         [("limit", Some(limit)), ("after", after)].into_iter().chain(filters.iter().cloned()).collect()
     }
 
-    /// Prints a page.
     pub async fn print<T: Listed<N>>(&mut self, tools: &mut Tools, records: &[T]) -> Result<(), Failure> {
         if self.columns.is_none() && tools.out.format == Format::Csv {
             tools.out.csv(CsvRow::header(&format!("{},day", T::CSV_HEADER)))?;
@@ -95,7 +94,6 @@ impl<const N: usize> Listing<N> {
 }
 
 impl Tools {
-    /// Reads a document.
     pub(super) async fn query<T: DeserializeOwned>(&self, path: &str, query: Query) -> Result<T, Failure> {
         let given = query.into_iter().filter_map(|(name, value)| Some((name, value?)));
         self.store.read(StoreRequest::get(path_with(path, given))).await

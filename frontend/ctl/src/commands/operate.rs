@@ -31,7 +31,6 @@ struct Leads<'a> {
     leader: &'a str,
 }
 
-/// `snapshot`.
 pub async fn snapshot(tools: &mut Tools, node: &str) -> Result<(), Failure> {
     let catalog = catalog(tools)?;
     let timeout = tools.store.timeout();
@@ -104,7 +103,6 @@ async fn snapshot_error(tools: &Tools, id: NodeId) -> Option<String> {
     Some(status.get("snapshot_error")?.as_str()?.to_owned())
 }
 
-/// `transfer-leader`.
 pub async fn transfer_leader(tools: &mut Tools, node: Option<&str>) -> Result<(), Failure> {
     let catalog = catalog(tools)?;
     let timeout = tools.store.timeout();

@@ -72,14 +72,12 @@ fn not_bought(tools: &Tools, error: RequestError, key: &Key) -> Failure {
     tools.store.failed(error, Some(&hint))
 }
 
-/// `orders ID`.
 pub async fn show(tools: &mut Tools, id: &str) -> Result<(), Failure> {
     key::parse(id).map_err(|why| Failure::refused(format_args!("there is no such order: {why}")))?;
     let order: Order = tools.store.read(StoreRequest::get(key::path("/v1/orders", id))).await?;
     print(tools, &order).await
 }
 
-/// Prints an order.
 pub async fn print(tools: &mut Tools, order: &Order) -> Result<(), Failure> {
     if tools.out.is_json() {
         return tools.out.json(order);
@@ -161,7 +159,6 @@ pub fn in_short(units: impl Iterator<Item = (u64, u64)>) -> String {
     units.map(|(item_number, quantity)| format!("{item_number}x{quantity}")).collect::<Vec<_>>().join(" ")
 }
 
-/// `orders`.
 pub async fn list(tools: &mut Tools, args: &Orders) -> Result<(), Failure> {
     let mut filters = vec![
         ("order", args.newest.then(|| "newest".to_owned())),

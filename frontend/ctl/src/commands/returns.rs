@@ -21,7 +21,6 @@ pub fn unpriced_lines(words: &[LineWord]) -> Result<Option<Vec<ReturnLine>>, Fai
     Ok((!words.is_empty()).then(|| lines.collect()))
 }
 
-/// `return`.
 pub async fn take_back(tools: &mut Tools, units: &Return) -> Result<(), Failure> {
     let key = units.key.get();
     let body = body(&NewReturn {
@@ -37,7 +36,6 @@ pub async fn take_back(tools: &mut Tools, units: &Return) -> Result<(), Failure>
     orders::print(tools, &answer.json()?).await
 }
 
-/// `cancel`.
 pub async fn cancel(
     tools: &mut Tools,
     order: &str,

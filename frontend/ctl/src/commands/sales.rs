@@ -17,7 +17,6 @@ use crate::{
     output::{Format, note, spinner},
 };
 
-/// `sales`.
 pub async fn sales(tools: &mut Tools, args: &Sales) -> Result<(), Failure> {
     let first = read(tools, args, args.currency.map(|currency| currency.to_string())).await?;
     let others = if args.currency.is_some() { Vec::new() } else { first.other_currencies.clone() };

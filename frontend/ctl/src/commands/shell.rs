@@ -19,7 +19,6 @@ const NAME: &str = "catalogctl";
 /// clap_mangen starts everything it renders with this definition of the apostrophe.
 const PREAMBLE: &str = ".ie \\n(.g .ds Aq \\(aq\n.el .ds Aq '\n";
 
-/// `completions`.
 pub fn completions(mut out: Output, shell: Shell) -> Result<(), Failure> {
     let mut text = Vec::new();
     clap_complete::generate(shell, &mut Cli::command(), NAME, &mut text);
@@ -27,7 +26,6 @@ pub fn completions(mut out: Output, shell: Shell) -> Result<(), Failure> {
     out.flush()
 }
 
-/// `man`.
 pub fn manual(mut out: Output, command: Option<&str>, folder: Option<&Path>) -> Result<(), Failure> {
     let pages = pages();
     if let Some(folder) = folder {

@@ -9,7 +9,6 @@ use crate::{cli::NewCurrency, failure::Failure, http::StoreRequest, key::Key, ou
 /// The cost that is shown if the shop has no priced item.
 const EXAMPLE_COST: u64 = 1250;
 
-/// `shop`.
 pub async fn shop(
     tools: &mut Tools,
     name: Option<String>,
@@ -34,7 +33,6 @@ pub async fn shop(
     if shop.shipments == Some(true) { tools.out.line("shipments yes") } else { Ok(()) }
 }
 
-/// `currency`.
 pub async fn currency(tools: &mut Tools, new: Option<NewCurrency>, key: &Key) -> Result<(), Failure> {
     let currency = new.map(|new| new.0.map(|currency| currency.to_string()));
     let before = if new.is_some() { tools.shop(true).await.ok() } else { None };

@@ -59,7 +59,6 @@ struct ServerView {
     applied: Option<u64>,
 }
 
-/// A replica's `GET /v1/status`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct Status {
     role: String,
@@ -108,13 +107,15 @@ struct Server {
 #[derive(Debug, Clone, Serialize)]
 #[serde(untagged)]
 enum Replica {
-    /// Reported by itself.
     Reported(Status),
     /// Reported by a front end, because the replica cannot be reached from here.
-    Viewed { role: Option<String>, term: Option<u64>, applied: Option<u64> },
+    Viewed {
+        role: Option<String>,
+        term: Option<u64>,
+        applied: Option<u64>,
+    },
 }
 
-/// `status`.
 pub async fn status(tools: &mut Tools, watch: bool) -> Result<(), Failure> {
     loop {
         let began = Instant::now();

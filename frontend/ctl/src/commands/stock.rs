@@ -16,7 +16,6 @@ use crate::{
     stock,
 };
 
-/// `set-stock`.
 pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure> {
     let key = args.key.get();
     let count = StockCount {

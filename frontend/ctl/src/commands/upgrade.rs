@@ -30,7 +30,6 @@ struct Replica<'a> {
     newest_level: Option<u8>,
 }
 
-/// `upgrade`.
 pub async fn upgrade(tools: &mut Tools, action: Option<UpgradeAction>) -> Result<(), Failure> {
     let catalog = operate::catalog(tools)?;
     let step = match action {

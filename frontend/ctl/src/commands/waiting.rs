@@ -17,14 +17,12 @@ use crate::{
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
-/// `waiting-list`.
 pub async fn show(tools: &mut Tools, item: &ItemRef) -> Result<(), Failure> {
     let path = format!("/v1/items/{}/waiting-list", tools.number_of(item).await?);
     let list = tools.store.read(StoreRequest::get(path)).await?;
     print(tools, &list)
 }
 
-/// `open`.
 pub async fn open(tools: &mut Tools, item: &ItemRef) -> Result<(), Failure> {
     let key = key::Key { text: key::fresh(), is_given: false };
     let path = format!("/v1/items/{}/open", tools.number_to_change(item, &key).await?);

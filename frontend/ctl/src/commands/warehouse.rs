@@ -30,7 +30,6 @@ pub async fn add_all(store: &Store, locations: &[Location]) -> Result<(), Failur
     Ok(())
 }
 
-/// `location`.
 pub async fn location(tools: &mut Tools, action: LocationAction) -> Result<(), Failure> {
     let listed = match action {
         LocationAction::List => tools.store.read::<LocationList>(StoreRequest::get("/v1/locations")).await?.locations,
@@ -59,7 +58,6 @@ pub async fn location(tools: &mut Tools, action: LocationAction) -> Result<(), F
     tools.out.line(Columns::new(columns).part(&listed.into_iter().map(row).collect::<Vec<_>>()))
 }
 
-/// `transfer`.
 pub async fn transfer(tools: &mut Tools, args: cli::Transfer) -> Result<(), Failure> {
     let (key, lines) = (args.key.get(), unpriced_lines(&args.lines)?.unwrap_or_default());
     let body = body(&NewTransfer { from: args.from, to: args.to, lines, reason: args.why.reason });
@@ -71,7 +69,6 @@ pub async fn transfer(tools: &mut Tools, args: cli::Transfer) -> Result<(), Fail
     tools.out.line(format_args!("moved from {} to {}: {units}", moved.from, moved.to))
 }
 
-/// `ship`.
 pub async fn ship(tools: &mut Tools, args: cli::Ship) -> Result<(), Failure> {
     let (key, lines) = (args.key.get(), unpriced_lines(&args.lines)?);
     let body = body(&NewShipment { lines, location: args.location, reference: args.reference });

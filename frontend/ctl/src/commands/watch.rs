@@ -25,11 +25,9 @@ const PAUSE: Duration = Duration::from_millis(200);
 enum End {
     /// The wanted number of changes was printed.
     Enough,
-    /// The connection was lost.
     Cut(String),
     /// The store no longer keeps the changes after the position.
     Compacted,
-    /// The command fails.
     Failed(Failure),
 }
 
@@ -54,7 +52,6 @@ struct Watching<'a> {
     last_received: Instant,
 }
 
-/// `watch`.
 pub async fn watch(tools: &mut Tools, after: Option<u64>, count: Option<u64>) -> Result<(), Failure> {
     let columns = Columns::new([
         ("REVISION", Align::Right),

@@ -21,7 +21,6 @@ fn path(id: &str, rest: &str) -> String {
     key::path("/v1/webhooks", id) + rest
 }
 
-/// `webhook`.
 pub async fn webhook(tools: &mut Tools, action: WebhookAction) -> Result<(), Failure> {
     let pause = |paused| WebhookChange { paused: Some(paused), ..WebhookChange::default() };
     let webhook = match action {

@@ -16,23 +16,19 @@ use crate::{failure::Failure, problem::Problem};
 /// How the message about a refused certificate ends.
 pub(super) const CERTIFICATE_ADVICE: &str = "see catalogctl cert show";
 
-/// A successful answer.
 #[derive(Debug, Clone)]
 pub struct Answer {
     /// The revision that was read, or at which the write was committed.
     pub revision: Option<u64>,
     /// The entity tag of the item in the body.
     pub etag: Option<String>,
-    /// All headers.
     pub headers: HeaderMap,
-    /// The body.
     pub body: Bytes,
     /// Whether an earlier attempt, whose response was lost, may have taken effect.
     pub doubt: bool,
 }
 
 impl Answer {
-    /// Parses the body.
     pub fn json<T: DeserializeOwned>(&self) -> Result<T, Failure> {
         serde_json::from_slice(&self.body).map_err(|error| {
             Failure::unavailable(format_args!(

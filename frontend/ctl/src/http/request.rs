@@ -8,9 +8,7 @@ use crate::problem::Problem;
 /// Why a request was not successful.
 #[derive(Debug, Clone, PartialEq)]
 pub enum RequestError {
-    /// The store refused it.
     Refused {
-        /// Why.
         problem: Problem,
         /// Whether an earlier attempt, whose answer was lost, may have taken effect.
         doubt: bool,
@@ -40,7 +38,6 @@ impl StoreRequest {
         Self { method, path, body: None, key, min_revision: None, if_match: None, is_repeated: false }
     }
 
-    /// A read.
     pub fn get(path: impl Into<String>) -> Self {
         Self::new(Method::GET, path, None)
     }
@@ -60,7 +57,6 @@ impl StoreRequest {
         Self { body: Some(json.into()), ..Self::new(Method::PUT, path, Some(key)) }
     }
 
-    /// A DELETE.
     pub fn delete(path: impl Into<String>, key: &str) -> Self {
         Self::new(Method::DELETE, path, Some(key))
     }

@@ -19,7 +19,6 @@ pub struct Batch {
     pub body: Vec<u8>,
 }
 
-/// Rows with their lines.
 pub type Feed<'a> = Box<dyn Iterator<Item = Result<(u64, ImportRow), Unreadable>> + 'a>;
 
 /// The rows of a checked file. Ends with an error if the file no longer has this digest.
@@ -47,7 +46,6 @@ pub fn streamed<'a>(mut rows: Rows<impl Read + 'a>, existing: Existing, digest: 
     Box::new(std::iter::from_fn(move || next().transpose()))
 }
 
-/// Cuts rows into batches.
 pub struct Batches<'a> {
     feeds: VecDeque<Feed<'a>>,
     existing: &'static str,
@@ -67,7 +65,6 @@ impl<'a> Batches<'a> {
         Self { feeds: feeds.into(), existing, number: 0, held: None }
     }
 
-    /// The next batch.
     pub fn cut(&mut self) -> Result<Option<Batch>, Unreadable> {
         let mut body = b"{\"items\":[".to_vec();
         let mut lines = Vec::new();

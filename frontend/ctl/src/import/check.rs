@@ -15,9 +15,7 @@ pub const MAX_ROWS: u64 = 10_000_000;
 /// The result for a file without errors.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Checked {
-    /// Digest of all bytes.
     pub digest: String,
-    /// Number of rows.
     pub rows: u64,
     /// What was ignored or looks damaged, one sentence each.
     pub remarks: Vec<String>,

@@ -40,11 +40,8 @@ const MAX_GAP: u64 = 16;
 /// The stock that a row gives an item.
 #[derive(Debug)]
 pub struct WantedCount {
-    /// The row's line.
     pub line: u64,
-    /// The item.
     pub item_number: u64,
-    /// Its units.
     pub on_hand: u64,
     /// Where, if the file says so.
     pub location: Option<String>,

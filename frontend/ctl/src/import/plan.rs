@@ -81,7 +81,6 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
     Ok(Some(Planned::new(file.plan(source, args, &items)?, shape, new_locations, args, revision)))
 }
 
-/// `import --preview`.
 pub async fn preview(store: &Store, out: &mut Output, source: &Source, args: &Import) -> Result<(), Failure> {
     let file = File::read(store, source, args).await?;
     let revision = newest_revision(store).await.map_err(|error| store.failed(error, None))?;

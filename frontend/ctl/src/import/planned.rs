@@ -27,7 +27,6 @@ use crate::{
 #[derive(Debug, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Planned {
-    /// Of the file.
     pub shape: Shape,
     /// The options with which it was read.
     options: String,

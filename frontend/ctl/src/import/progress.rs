@@ -65,7 +65,6 @@ pub struct Journal {
 pub enum Unusable {
     /// It belongs to another version of the file, or to other options.
     Other {
-        /// What is different.
         what: &'static str,
         /// Number of rows that are done.
         rows: u64,
@@ -120,7 +119,6 @@ impl Journal {
         self.progress.rows > 0 || !self.progress.in_doubt.is_empty() || is_stock_begun
     }
 
-    /// Progress of setting stock.
     pub fn stock_progress(&mut self) -> &mut StockProgress {
         self.progress.stock_progress.get_or_insert_default()
     }
@@ -213,7 +211,6 @@ impl Journal {
     }
 }
 
-/// Removes a progress file.
 pub fn remove(path: &Path) -> io::Result<()> {
     match fs::remove_file(path) {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),

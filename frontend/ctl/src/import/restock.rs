@@ -27,7 +27,6 @@ const REMEMBERED: u64 = 1000;
 /// Why the setting of stock stopped.
 #[derive(Debug)]
 pub enum Stopped {
-    /// A request failed.
     Failed(RequestError),
     /// An item has holds, and the store is below level 6.
     Held(String),

@@ -9,17 +9,14 @@ use std::{
 pub use item_files::{Found, Row, Unreadable};
 use xxhash_rust::xxh3::Xxh3;
 
-/// A reader of rows.
 #[derive(Debug)]
 pub struct Rows<R>(item_files::Rows<Digested<R>>);
 
 impl<R: Read> Rows<R> {
-    /// Reads the header.
     pub fn new(source: R) -> Result<Self, Unreadable> {
         item_files::Rows::new(Digested { inner: source, digest: Xxh3::new(), bytes: 0 }).map(Self)
     }
 
-    /// The next row.
     pub fn read(&mut self) -> Option<Result<Found, Unreadable>> {
         self.0.read()
     }

@@ -48,7 +48,6 @@ pub struct Refused {
     pub why: String,
     /// The first wrong lines, and what is wrong there.
     pub lines: Vec<(u64, String)>,
-    /// Number of wrong lines.
     pub count: u64,
     /// The positions of the named rows whose items are withdrawn.
     withdrawn: BTreeSet<usize>,

@@ -26,7 +26,6 @@ use crate::{
 #[derive(Debug)]
 pub struct Source {
     file: File,
-    /// Its name in messages.
     pub name: String,
     /// The path of the progress file. `None` for standard input.
     pub progress: Option<PathBuf>,

@@ -46,7 +46,6 @@ pub enum Reply {
     Answer(u16, &'static str),
 }
 
-/// A request that arrived.
 #[derive(Debug, Clone)]
 pub struct Received {
     pub path: String,

@@ -15,7 +15,6 @@ use serde::Deserialize;
 use server_kit::server::{raise_file_limit, terminated};
 use tokio::net::TcpListener;
 
-/// What is answered.
 #[derive(Deserialize)]
 struct Answer {
     headers: Vec<(String, String)>,

@@ -22,9 +22,7 @@ use crate::{
     process::{Folder, Server, find},
 };
 
-/// How many members.
 const MEMBERS: usize = 3;
-/// Where a put goes.
 pub const PUT_PATH: &str = "/v3/kv/put";
 /// `item` and `1`, in etcd's JSON.
 pub const PUT: &str = r#"{"key": "aXRlbQ==", "value": "MQ=="}"#;

@@ -11,7 +11,6 @@ use crate::process::{Folder, Server, find};
 
 /// The program of a member, which `make bench-peers` builds.
 pub const PROGRAM: &str = "hiqlite-node";
-/// How many members.
 const MEMBERS: usize = 3;
 
 /// Starts the members. It is asked at its leader, to which updates go without a detour.

@@ -13,7 +13,6 @@ use crate::{
     process::{Folder, Server, find, output},
 };
 
-/// Rows of the table.
 const ROWS: u64 = 100_000;
 /// What pgbench gets to connect a few clients, in seconds; a hundred more take a second more on a busy machine.
 const CONNECTING: u32 = 1;

@@ -45,7 +45,6 @@ listen = "b.example:5"
 id = 9
 address = "localhost:7"
 "#;
-/// Values that replace others.
 const VALUES: [&str; 14] = [
     "0",
     "-1",

@@ -10,7 +10,6 @@ use std::{collections::HashSet, hash::Hash, time::Duration};
 
 use rand::{Rng, SeedableRng, rngs::StdRng};
 
-/// A sequential object.
 pub(super) trait Model: Copy + Eq + Hash + std::fmt::Debug {
     /// An operation with its answer.
     type Action: std::fmt::Debug;
@@ -22,20 +21,16 @@ pub(super) trait Model: Copy + Eq + Hash + std::fmt::Debug {
 /// An operation with its times.
 #[derive(Debug, Clone)]
 pub(super) struct Op<D> {
-    /// When it was sent.
     pub start: Duration,
     /// When it was answered. An unanswered operation may take effect at any time or never.
     pub end: Option<Duration>,
     /// Its likely position. Candidates are tried in this order.
     pub hint: (u64, u64),
-    /// The operation.
     pub action: D,
 }
 
-/// Result of a search.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Found {
-    /// There is an order.
     Order,
     /// There is no order. The text describes the longest attempt.
     None(String),

@@ -9,7 +9,6 @@ use crate::history::{Item, Revision};
 struct Level {
     /// Changes with the last revision at which units can have come, and the first at which they can have gone.
     late: Vec<(Revision, i64)>,
-    /// The other way round.
     early: Vec<(Revision, i64)>,
 }
 

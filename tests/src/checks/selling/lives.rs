@@ -21,7 +21,6 @@ const ENTRY_EVERY: Duration = Duration::from_secs(1);
 pub(super) struct Life<'a> {
     /// The request that made it.
     pub hold: &'a Asked,
-    /// Its first answer.
     pub shown: &'a Shown,
     /// What else was asked about it.
     pub about: &'a [&'a Asked],
@@ -76,7 +75,6 @@ impl<'a> Facts<'a> {
         Self { history, end, times: Times::of(history), about, replacements, counts, sales }
     }
 
-    /// All requests.
     pub fn asked(&self) -> impl Iterator<Item = &'a Asked> {
         self.history.selling.asked.iter()
     }
@@ -201,7 +199,6 @@ fn lasts(ask: &Ask) -> Option<Duration> {
     }
 }
 
-/// Units as a change.
 pub(super) fn signed(units: u64) -> i64 {
     i64::try_from(units).unwrap_or(i64::MAX)
 }

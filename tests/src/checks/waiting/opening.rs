@@ -6,7 +6,6 @@ use anyhow::ensure;
 
 use super::Facts;
 
-/// Counts the tickets.
 pub(super) fn check(facts: &Facts<'_>) -> anyhow::Result<usize> {
     let sale = facts.sale;
     for (before, after) in sale.lists.iter().zip(sale.lists.iter().skip(1)) {

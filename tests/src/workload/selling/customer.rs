@@ -23,7 +23,6 @@ const PAGE: usize = 500;
 pub(super) struct Customer {
     buyer: Buyer,
     began: Instant,
-    /// What it did.
     pub history: History,
 }
 

@@ -35,7 +35,6 @@ pub(super) enum Plan {
     Release,
     Extend,
     Replace,
-    /// The same request again.
     Repeat,
 }
 

@@ -35,7 +35,6 @@ pub(super) struct Received {
     pub draft: Option<NamedTempFile>,
 }
 
-/// What has gone wrong.
 pub(super) enum Broken {
     /// The replica is making another backup.
     Busy(String),

@@ -20,7 +20,6 @@ const EXTENSION: &str = ".backup";
 const DAY: usize = 8;
 const HOUR: usize = 11;
 
-/// How many backups stay.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Retention {
     last: usize,

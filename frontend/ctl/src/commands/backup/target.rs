@@ -25,7 +25,6 @@ const ABANDONED_AFTER: Duration = Duration::from_secs(10 * 60);
 /// Symbolic links that are followed, as in Linux.
 const MAX_LINKS: usize = 40;
 
-/// Where a backup goes.
 pub(super) enum Target {
     StandardOutput(File),
     /// A pipe or a character device.

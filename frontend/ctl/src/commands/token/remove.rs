@@ -19,7 +19,6 @@ const REMOTE_WAIT: Duration = Duration::from_millis(1500);
 struct Rollout<'a> {
     current: Vec<&'a str>,
     outdated: Vec<&'a str>,
-    /// With the reason.
     unknown: BTreeMap<&'a str, String>,
 }
 

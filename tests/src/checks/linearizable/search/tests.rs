@@ -30,7 +30,6 @@ fn op(start: u32, end: Option<u32>, hint: u64, action: Action) -> Op<Action> {
     Op { start: MS * start, end: end.map(|end| MS * end), hint: (hint, 0), action }
 }
 
-/// Tries every order.
 fn exists(state: Counter, left: &[Op<Action>]) -> bool {
     if left.iter().all(|op| op.end.is_none()) {
         return true;
