@@ -180,7 +180,7 @@ pub struct Replica {
     /// Costs, read from the replica itself.
     pub costs: BTreeMap<Item, u64>,
     pub ledger: Vec<LedgerOrder>,
-    /// The same of items that are held.
+    /// The ledger of the items that are held.
     pub sold: Sold,
 }
 

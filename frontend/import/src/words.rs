@@ -2,8 +2,7 @@
 
 use catalog_model::v2::{Location, NewItem, Profile};
 use http_api::time::rfc3339;
-use item_files::escaped;
-use item_files::{Plan, StoredItem, WARNING};
+use item_files::{Plan, StoredItem, WARNING, escaped};
 
 /// How many items are added, updated, and kept as they are.
 pub fn sums(plan: &Plan<'_>) -> [u64; 3] {
