@@ -20,7 +20,7 @@ use crate::{
         plan,
         planned::{self, Planned},
         prices,
-        progress::Journal,
+        progress::Tracker,
         restock::Stopped,
         rows::{Found, Rows, Unreadable},
         send::{self, Leniency, NotDone, Refused},
@@ -76,9 +76,9 @@ async fn carry_out(
 ) -> Result<(), Failure> {
     let checked = planned.map_or_else(|| source.check(), |planned| planned.checked(source))?;
     let (existing, stock) = args.modes(planned.map(|planned| planned.shape).unwrap_or_default());
-    let journal = source.journal(&checked, args.restart, (existing, stock))?;
+    let tracker = source.tracker(&checked, args.restart, (existing, stock))?;
     let mut changed_prices = planned.and_then(|planned| planned.changed_prices);
-    if !journal.is_begun() {
+    if !tracker.is_begun() {
         planned::remove_unless_begun(source);
         if let Some(planned) = planned {
             warehouse::add_all(&tools.store, &planned.new_locations).await?;
@@ -91,16 +91,16 @@ async fn carry_out(
         }
     }
     source.print_notes();
-    if journal.is_begun() {
+    if tracker.is_begun() {
         note(format_args!(
             "continues after line {}: {} of {} rows are in already",
-            journal.line(),
-            journal.rows(),
+            tracker.line(),
+            tracker.rows(),
             checked.rows
         ));
     }
     let bar = output::bar(checked.rows, "importing");
-    let mut run = Run { tools, source, planned, checked: &checked, journal, bar, stopped: None };
+    let mut run = Run { tools, source, planned, checked: &checked, tracker, bar, stopped: None };
     let interrupted = tokio::select! {
         done = run.all(args, existing, stock) => { done?; false }
         interrupted = tokio::signal::ctrl_c() => interrupted.is_ok(),
@@ -109,13 +109,13 @@ async fn carry_out(
     if interrupted {
         return Err(Failure::Exit(Exit::Interrupted, run.so_far("interrupted")));
     }
-    let mut sum = run.journal.sum();
-    let stock_progress = (stock == Stock::Set).then(|| run.journal.stock_progress().clone());
+    let mut sum = run.tracker.sum();
+    let stock_progress = (stock == Stock::Set).then(|| run.tracker.stock_progress().clone());
     if planned.is_some_and(|planned| !planned.counts.is_empty()) && sum.revision == 0 {
         // Only counts were sent, and the revision that is reported should include them.
         sum.revision = plan::newest_revision(&run.tools.store).await.unwrap_or(0);
     }
-    let removed = run.journal.remove();
+    let removed = run.tracker.remove();
     tools.has_written = true;
     removed.map_err(|error| source.not_saved(&error))?;
     let Imported { added, updated, kept, revision } = planned.map_or(sum, |planned| planned.total(sum));
@@ -157,7 +157,7 @@ struct Run<'a> {
     source: &'a Source,
     planned: Option<&'a Planned>,
     checked: &'a Checked,
-    journal: Journal,
+    tracker: Tracker,
     bar: ProgressBar,
     /// The batch that stopped the import, and why. No further batch is sent.
     stopped: Option<(u64, NotDone)>,
@@ -188,7 +188,7 @@ impl Run<'_> {
             };
             self.bar.set_length(self.planned.map_or(self.checked.rows, |planned| planned.counts.len() as u64));
             let bar = &self.bar;
-            let done = counts::count_all(&self.tools.store, wanted, &args.count, &mut self.journal, |rows| {
+            let done = counts::count_all(&self.tools.store, wanted, &args.count, &mut self.tracker, |rows| {
                 bar.set_position(rows)
             })
             .await;
@@ -212,7 +212,7 @@ impl Run<'_> {
         if self.planned.is_none() && existing == Existing::Update && rows()?.per_customer().is_some() {
             note("existing items get the limit in the column per_customer; an empty cell removes their limit");
         }
-        self.bar.set_position(self.journal.rows());
+        self.bar.set_position(self.tracker.rows());
         self.bar.set_length(self.checked.rows);
         self.bar.reset_eta();
         let mut batches = match self.planned {
@@ -242,19 +242,19 @@ impl Run<'_> {
             while under_way.len() + begun.len() < most && !all_begun && self.stopped.is_none() {
                 match batches.cut().map_err(|at| self.with_progress(self.source.changed(&at)))? {
                     None => all_begun = true,
-                    Some(batch) if self.journal.is_done(batch.number) => {
-                        self.journal.passed(batch.number, &batch.lines)
+                    Some(batch) if self.tracker.is_done(batch.number) => {
+                        self.tracker.passed(batch.number, &batch.lines)
                     }
                     Some(batch) => {
-                        self.journal.begin(batch.number);
+                        self.tracker.begin(batch.number);
                         begun.push(batch);
                     }
                 }
             }
             // One write covers the batches that are sent next and the answers since the last write.
-            self.journal.save().map_err(|error| self.with_progress(self.source.not_saved(&error)))?;
+            self.tracker.save().map_err(|error| self.with_progress(self.source.not_saved(&error)))?;
             for batch in begun {
-                let (key, may_be_done) = (self.journal.key(batch.number), self.journal.may_be_done(batch.number));
+                let (key, may_be_done) = (self.tracker.key(batch.number), self.tracker.may_be_done(batch.number));
                 under_way.push(async move {
                     let done = send::send(store, &batch, &key, may_be_done, leniency).await;
                     (batch, done)
@@ -277,13 +277,13 @@ impl Run<'_> {
                         note(format_args!("{}:{line}: skipped, because its item was withdrawn", self.source.name))
                     });
                 }
-                self.journal.finish(batch.number, &batch.lines, added);
-                self.bar.set_position(self.journal.rows());
+                self.tracker.finish(batch.number, &batch.lines, added);
+                self.bar.set_position(self.tracker.rows());
             }
             Err(why) => {
                 // A batch that an earlier run left in doubt stays in doubt.
-                if !matches!(why, NotDone::Unknown(_)) && !self.journal.may_be_done(batch.number) {
-                    self.journal.give_back(batch.number);
+                if !matches!(why, NotDone::Unknown(_)) && !self.tracker.may_be_done(batch.number) {
+                    self.tracker.give_back(batch.number);
                 }
                 // Report the first refusal in the file, because the user has to act on it. Without one, report the
                 // first batch that failed.
@@ -309,7 +309,7 @@ impl Run<'_> {
 
     /// What is done and stays so.
     fn progress(&self) -> String {
-        format!("{} of {} rows are in{}", self.journal.rows(), self.checked.rows, self.journal.stock_summary())
+        format!("{} of {} rows are in{}", self.tracker.rows(), self.checked.rows, self.tracker.stock_summary())
     }
 
     /// For failures that do not wait for the batches in flight.
@@ -336,10 +336,10 @@ impl Run<'_> {
             text += &format!("\n... and {others} more");
         }
         text += &format!("\n{}; ", self.progress());
-        text + if !self.journal.stock_summary().is_empty() {
+        text + if !self.tracker.stock_summary().is_empty() {
             "correct the file, and run this again with --restart --existing update, but without --stock set, which would bring \
              back units that were sold since"
-        } else if self.journal.is_begun() {
+        } else if self.tracker.is_begun() {
             "correct the file, and run this again with --restart --existing keep, which skips rows that are in, or with \
              --restart --existing update"
         } else {

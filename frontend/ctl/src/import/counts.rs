@@ -17,7 +17,7 @@ use item_files::StoredItem;
 
 use super::{
     check::Faults,
-    progress::Journal,
+    progress::Tracker,
     restock::{self, AT_A_TIME, Stopped},
     rows::Unreadable,
     stock_progress::{Count, ItemStock, PendingCount},
@@ -63,31 +63,31 @@ pub async fn count_all(
     store: &Store,
     mut rows: Wanted<'_>,
     options: &CountOptions,
-    journal: &mut Journal,
+    tracker: &mut Tracker,
     mut report: impl FnMut(u64),
 ) -> Result<(), Stopped> {
-    for _ in 0..journal.stock_progress().rows {
+    for _ in 0..tracker.stock_progress().rows {
         let _ = rows.next();
     }
-    restock::resume(store, journal).await?;
+    restock::resume(store, tracker).await?;
     let mut has_reason = options.reason.is_some();
     loop {
         let part = next_part(&mut rows).map_err(Stopped::Changed)?;
         if part.is_empty() {
             return Ok(());
         }
-        if count_part(store, &part, options, journal).await? {
-            journal.stock_progress().pending = None;
-            journal.stock_progress().rows += part.len() as u64;
-            journal.save().map_err(Stopped::NotSaved)?;
+        if count_part(store, &part, options, tracker).await? {
+            tracker.stock_progress().pending = None;
+            tracker.stock_progress().rows += part.len() as u64;
+            tracker.save().map_err(Stopped::NotSaved)?;
         } else {
             if std::mem::take(&mut has_reason) {
                 note(legacy_stock::REASON_IGNORED);
             }
             let wanted: Vec<_> = part.values().map(|count| (count.item_number, count.on_hand)).collect();
-            restock::set(store, journal, &wanted).await?;
+            restock::set(store, tracker, &wanted).await?;
         }
-        report(journal.stock_progress().rows);
+        report(tracker.stock_progress().rows);
     }
 }
 
@@ -100,16 +100,16 @@ async fn count_part(
     store: &Store,
     part: &Part,
     options: &CountOptions,
-    journal: &mut Journal,
+    tracker: &mut Tracker,
 ) -> Result<bool, Stopped> {
-    if let Some(pending) = journal.stock_progress().pending.clone()
+    if let Some(pending) = tracker.stock_progress().pending.clone()
         && pending.sent_at.elapsed().is_ok_and(|age| age < KEY_LIFETIME)
-        && send(store, journal, pending, true).await?.is_ok()
+        && send(store, tracker, pending, true).await?.is_ok()
     {
         return Ok(true);
     }
     let Some(current) = read_stock(store, part).await.map_err(Stopped::Failed)? else {
-        if journal.stock_progress().pending.is_some() {
+        if tracker.stock_progress().pending.is_some() {
             let why = "an earlier run sent a count, and this front end is too old to tell its outcome";
             return Err(Stopped::Failed(RequestError::Unknown(why.to_owned())));
         }
@@ -125,7 +125,7 @@ async fn count_part(
     };
     let mut counts: Vec<Count> =
         part.values().filter_map(count).filter(|count| count.on_hand != count.before.on_hand).collect();
-    let progress = journal.stock_progress();
+    let progress = tracker.stock_progress();
     if let Some(forgotten) = progress.pending.take() {
         let touched = counts.iter().filter(|count| !forgotten.counts.contains(count));
         progress.unsure.extend(touched.map(|count| count.item_number));
@@ -140,7 +140,7 @@ async fn count_part(
         options: options.clone(),
         counts: counts.clone(),
     };
-    match send(store, journal, batch, false).await? {
+    match send(store, tracker, batch, false).await? {
         Ok(()) => Ok(true),
         Err(problem) if problem.needs_upgrade() && counts.iter().all(|count| count.location.is_none()) => Ok(false),
         Err(problem) if problem.code == "below-held" => Err(Stopped::BelowHeld(below_held(part, &counts, &problem))),
@@ -148,10 +148,10 @@ async fn count_part(
     }
 }
 
-/// Sends a batch. The inner error is a definite refusal. The batch stays in the journal unless it certainly had no effect.
+/// Sends a batch. The inner error is a definite refusal. The batch stays in the progress file unless it certainly had no effect.
 async fn send(
     store: &Store,
-    journal: &mut Journal,
+    tracker: &mut Tracker,
     batch: PendingCount,
     was_sent: bool,
 ) -> Result<Result<(), Problem>, Stopped> {
@@ -163,14 +163,14 @@ async fn send(
     };
     let body = serde_json::to_vec(&body).expect("a struct of text and numbers is always JSON");
     let request = StoreRequest::post("/v1/stock:batch", body, &batch.key).repeated(was_sent);
-    journal.stock_progress().pending = Some(batch);
-    journal.save().map_err(Stopped::NotSaved)?;
+    tracker.stock_progress().pending = Some(batch);
+    tracker.save().map_err(Stopped::NotSaved)?;
     let unknown = |why| Stopped::Failed(RequestError::Unknown(why));
     let not_done = match store.send(&request).await {
         Ok(answer) => {
             let counted: Counted = answer.json().map_err(|_| unknown("the response has an unknown form".to_owned()))?;
-            journal.stock_progress().set += counted.changed;
-            journal.stock_progress().ended_holds += counted.ended_holds;
+            tracker.stock_progress().set += counted.changed;
+            tracker.stock_progress().ended_holds += counted.ended_holds;
             return Ok(Ok(()));
         }
         Err(RequestError::Unknown(why)) => return Err(unknown(why)),
@@ -180,8 +180,8 @@ async fn send(
         Err(RequestError::Refused { problem, .. }) => Ok(Err(problem)),
         Err(error @ RequestError::Unavailable(_)) => Err(Stopped::Failed(error)),
     };
-    journal.stock_progress().pending = None;
-    journal.save().map_err(Stopped::NotSaved)?;
+    tracker.stock_progress().pending = None;
+    tracker.save().map_err(Stopped::NotSaved)?;
     not_done
 }
 

@@ -51,7 +51,7 @@ pub struct Progress {
 
 /// The progress of an import, and its file. Standard input has no such file.
 #[derive(Debug)]
-pub struct Journal {
+pub struct Tracker {
     path: Option<PathBuf>,
     progress: Progress,
     /// Number and last line of batches that are done while an earlier one is not.
@@ -80,7 +80,7 @@ pub fn path_of(file: &Path) -> PathBuf {
     name.into()
 }
 
-impl Journal {
+impl Tracker {
     /// Reads the progress file at `path`, or starts a new one, which is not written yet.
     pub fn open(path: Option<PathBuf>, checked: &Checked, existing: Existing, stock: Stock) -> Result<Self, Unusable> {
         let known = path.as_deref().map(read).transpose()?.flatten();
@@ -159,7 +159,7 @@ impl Journal {
         self.progress.sum
     }
 
-    /// Marks `batch` as in doubt. Call [`Journal::save`] before sending it.
+    /// Marks `batch` as in doubt. Call [`Tracker::save`] before sending it.
     pub fn begin(&mut self, batch: u64) {
         self.progress.in_doubt.insert(batch);
     }
@@ -244,20 +244,20 @@ mod tests {
         let folder = tempfile::tempdir().expect("a folder");
         let path = path_of(&folder.path().join("items.csv"));
         assert!(path.ends_with("items.csv.import-progress"));
-        let open = || Journal::open(Some(path.clone()), &checked("d"), Existing::Refuse, Stock::Keep).expect("a note");
-        let mut journal = open();
-        assert!(!journal.is_begun());
+        let open = || Tracker::open(Some(path.clone()), &checked("d"), Existing::Refuse, Stock::Keep).expect("a note");
+        let mut tracker = open();
+        assert!(!tracker.is_begun());
         for batch in 0..5 {
-            journal.begin(batch);
+            tracker.begin(batch);
         }
-        journal.give_back(4);
-        assert!(!journal.may_be_done(2), "this run knows what it sends");
+        tracker.give_back(4);
+        assert!(!tracker.may_be_done(2), "this run knows what it sends");
         let one = |revision| Imported { added: 2, updated: 0, kept: 1, revision };
-        journal.finish(2, &[8, 9], one(70));
-        assert_eq!((journal.line(), journal.rows()), (1, 2));
-        journal.finish(0, &[2, 3], one(60));
-        assert_eq!(journal.line(), 3);
-        journal.save().expect("a file");
+        tracker.finish(2, &[8, 9], one(70));
+        assert_eq!((tracker.line(), tracker.rows()), (1, 2));
+        tracker.finish(0, &[2, 3], one(60));
+        assert_eq!(tracker.line(), 3);
+        tracker.save().expect("a file");
 
         let mut next = open();
         assert!(next.is_begun());
@@ -266,7 +266,7 @@ mod tests {
             [0, 1, 2, 3, 4].map(is),
             [(true, false), (false, true), (true, false), (false, true), (false, false)]
         );
-        assert_eq!([0, 1, 2].map(|batch| next.key(batch)), [0, 1, 2].map(|batch| journal.key(batch)));
+        assert_eq!([0, 1, 2].map(|batch| next.key(batch)), [0, 1, 2].map(|batch| tracker.key(batch)));
         assert_eq!((next.rows(), next.sum()), (4, Imported { added: 4, updated: 0, kept: 2, revision: 70 }));
         next.finish(1, &[4, 7], one(80));
         // The next run reads past a batch that is done.
@@ -281,13 +281,13 @@ mod tests {
     fn an_import_that_did_nothing_leaves_no_progress_file() {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("note");
-        let mut journal =
-            Journal::open(Some(path.clone()), &checked("d"), Existing::Refuse, Stock::Keep).expect("a note");
-        journal.begin(0);
-        journal.save().expect("a file");
+        let mut tracker =
+            Tracker::open(Some(path.clone()), &checked("d"), Existing::Refuse, Stock::Keep).expect("a note");
+        tracker.begin(0);
+        tracker.save().expect("a file");
         assert!(path.exists());
-        journal.give_back(0);
-        journal.save().expect("a file");
+        tracker.give_back(0);
+        tracker.save().expect("a file");
         assert!(!path.exists());
     }
 
@@ -295,15 +295,15 @@ mod tests {
     fn progress_of_another_file_or_other_options_is_refused() {
         let folder = tempfile::tempdir().expect("a folder");
         let path = folder.path().join("note");
-        let open = |digest: &str, existing| Journal::open(Some(path.clone()), &checked(digest), existing, Stock::Keep);
-        let mut journal = open("d", Existing::Keep).expect("a note");
-        journal.begin(0);
-        journal.finish(0, &[2], Imported::default());
-        journal.save().expect("a file");
+        let open = |digest: &str, existing| Tracker::open(Some(path.clone()), &checked(digest), existing, Stock::Keep);
+        let mut tracker = open("d", Existing::Keep).expect("a note");
+        tracker.begin(0);
+        tracker.finish(0, &[2], Imported::default());
+        tracker.save().expect("a file");
         let error = open("other", Existing::Keep).expect_err("another file");
         assert_eq!(error, Unusable::Other { what: "the file has changed since", rows: 1 });
         assert!(matches!(open("d", Existing::Update), Err(Unusable::Other { .. })));
-        let error = Journal::open(Some(path.clone()), &checked("d"), Existing::Keep, Stock::Set).expect_err("another");
+        let error = Tracker::open(Some(path.clone()), &checked("d"), Existing::Keep, Stock::Set).expect_err("another");
         assert_eq!(error, Unusable::Other { what: "it was started with another --stock", rows: 1 });
         assert!(open("d", Existing::Keep).expect("the same").is_begun());
         for text in ["", "{}", "{\"version\": 1"] {

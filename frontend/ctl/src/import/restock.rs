@@ -12,7 +12,7 @@ use std::io;
 
 use futures::{StreamExt, TryStreamExt, stream};
 
-use super::{check::Faults, progress::Journal, rows::Unreadable};
+use super::{check::Faults, progress::Tracker, rows::Unreadable};
 use crate::{
     http::{RequestError, Store},
     key,
@@ -39,16 +39,16 @@ pub enum Stopped {
 }
 
 /// Sends the changes that an earlier run left in doubt.
-pub(super) async fn resume(store: &Store, journal: &mut Journal) -> Result<(), Stopped> {
-    let left = std::mem::take(&mut journal.stock_progress().in_doubt);
-    send_all(store, journal, left, true).await
+pub(super) async fn resume(store: &Store, tracker: &mut Tracker) -> Result<(), Stopped> {
+    let left = std::mem::take(&mut tracker.stock_progress().in_doubt);
+    send_all(store, tracker, left, true).await
 }
 
 /// Sets the stock for the next rows of the file, given as item number and quantity.
-pub(super) async fn set(store: &Store, journal: &mut Journal, wanted: &[(u64, u64)]) -> Result<(), Stopped> {
+pub(super) async fn set(store: &Store, tracker: &mut Tracker, wanted: &[(u64, u64)]) -> Result<(), Stopped> {
     let changes = compare(store, wanted).await?;
-    journal.stock_progress().rows += wanted.len() as u64;
-    send_all(store, journal, changes, false).await
+    tracker.stock_progress().rows += wanted.len() as u64;
+    send_all(store, tracker, changes, false).await
 }
 
 /// Reads an item, and refuses one with holds.
@@ -74,13 +74,13 @@ async fn compare(store: &Store, wanted: &[(u64, u64)]) -> Result<Vec<Change>, St
 /// Sends changes, and new ones for items that are sold meanwhile. `were_sent`: whether an earlier run may have sent them.
 async fn send_all(
     store: &Store,
-    journal: &mut Journal,
+    tracker: &mut Tracker,
     mut changes: Vec<Change>,
     mut were_sent: bool,
 ) -> Result<(), Stopped> {
     loop {
-        journal.stock_progress().in_doubt.clone_from(&changes);
-        journal.save().map_err(Stopped::NotSaved)?;
+        tracker.stock_progress().in_doubt.clone_from(&changes);
+        tracker.save().map_err(Stopped::NotSaved)?;
         if changes.is_empty() {
             return Ok(());
         }
@@ -90,7 +90,7 @@ async fn send_all(
         let (mut conflicts, mut failed) = (Vec::new(), None);
         while let Some((result, change)) = under_way.next().await {
             match result {
-                Ok(ChangeResult::Done(_)) => journal.stock_progress().set += 1,
+                Ok(ChangeResult::Done(_)) => tracker.stock_progress().set += 1,
                 Ok(ChangeResult::Conflict) => {
                     conflicts.push(change);
                     continue;
@@ -102,14 +102,14 @@ async fn send_all(
                     break;
                 }
             }
-            journal.stock_progress().in_doubt.retain(|other| *other != change);
+            tracker.stock_progress().in_doubt.retain(|other| *other != change);
         }
         drop(under_way);
         if let Some(error) = failed {
-            journal.save().map_err(Stopped::NotSaved)?;
+            tracker.save().map_err(Stopped::NotSaved)?;
             return Err(Stopped::Failed(error));
         }
-        changes = retry_conflicts(store, journal, conflicts, were_sent).await?;
+        changes = retry_conflicts(store, tracker, conflicts, were_sent).await?;
         were_sent = false;
     }
 }
@@ -117,7 +117,7 @@ async fn send_all(
 /// New changes for items that somebody else changed in between.
 async fn retry_conflicts(
     store: &Store,
-    journal: &mut Journal,
+    tracker: &mut Tracker,
     conflicts: Vec<Change>,
     were_sent: bool,
 ) -> Result<Vec<Change>, Stopped> {
@@ -126,7 +126,7 @@ async fn retry_conflicts(
         let Some(item) = read(store, change.item_number).await? else { continue };
         let is_forgotten = were_sent && item.revision > change.revision + REMEMBERED;
         match item.change_to(change.quantity, key::fresh()) {
-            Some(_) if is_forgotten => journal.stock_progress().unsure.push(change.item_number),
+            Some(_) if is_forgotten => tracker.stock_progress().unsure.push(change.item_number),
             Some(change) => changes.push(change),
             None => {}
         }

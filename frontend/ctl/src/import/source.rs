@@ -12,7 +12,7 @@ use rustix::fs::{FlockOperation, flock};
 
 use super::{
     check::{self, Checked, Faults},
-    progress::{self, Journal, Unusable},
+    progress::{self, Tracker, Unusable},
     rows::Unreadable,
 };
 use crate::{
@@ -137,17 +137,17 @@ impl Source {
     }
 
     /// The progress of its import.
-    pub fn journal(
+    pub fn tracker(
         &self,
         checked: &Checked,
         restart: bool,
         (existing, stock): (Existing, Stock),
-    ) -> Result<Journal, Failure> {
+    ) -> Result<Tracker, Failure> {
         if let (true, Some(path)) = (restart, &self.progress) {
             progress::remove(path).map_err(|error| self.not_saved(&error))?;
         }
         let name = &self.name;
-        Journal::open(self.progress.clone(), checked, existing, stock).map_err(|unusable| match unusable {
+        Tracker::open(self.progress.clone(), checked, existing, stock).map_err(|unusable| match unusable {
             Unusable::Other { what, rows } => Failure::refused(format_args!(
                 "an import of {name} was interrupted with {rows} rows done, and {what}: undo that to continue, or start over with \
                  --restart"
