@@ -1,6 +1,5 @@
 //! The database of a replica and the files beside it. Log and state share one RocksDB and its WAL, so the log is never behind the state.
 
-mod archive;
 pub mod codec;
 pub mod db;
 mod folder;
@@ -9,6 +8,7 @@ pub mod keys;
 mod lock;
 mod manifest;
 mod mutex;
+mod old_wal;
 mod open_error;
 mod options;
 pub mod removal;

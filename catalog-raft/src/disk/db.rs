@@ -13,12 +13,11 @@ use rocksdb::{
 };
 
 use super::{
-    archive,
     folder::Anchor,
     fragments,
     keys::{self, CF_META, FIRST_FORMAT, META_FORMAT, META_INCARNATION, OLDEST_FORMAT},
     lock::{DATABASE_FOLDER, Lock},
-    manifest,
+    manifest, old_wal,
     open_error::OpenError,
     options,
     space::Space,
@@ -78,7 +77,7 @@ impl Db {
         let (syncs, anchor) = Default::default();
         let inner = Inner { db, dir: dir.to_owned(), incarnation, space, syncs, anchor, metrics, _lock: lock };
         let inner = Arc::new(inner);
-        archive::keep_empty(&inner, &path).map_err(OpenError::io(&path))?;
+        old_wal::keep_empty(&inner, &path).map_err(OpenError::io(&path))?;
         Ok(Self { inner })
     }
 

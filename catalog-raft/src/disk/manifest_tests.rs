@@ -49,7 +49,7 @@ fn open(dir: &Path) -> Result<(), OpenError> {
 fn with_manifest(of: &Path, manifest: &Path, bytes: &[u8]) -> TempDir {
     let copy = TempDir::new().unwrap();
     fs::create_dir(copy.path().join("db")).unwrap();
-    // RocksDB's archive folder is not needed.
+    // RocksDB's folder of old WAL files is not needed.
     for file in fs::read_dir(of.join("db")).unwrap().map(|file| file.unwrap().path()).filter(|file| file.is_file()) {
         fs::copy(&file, copy.path().join("db").join(file.file_name().unwrap())).unwrap();
     }

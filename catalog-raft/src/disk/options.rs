@@ -24,9 +24,9 @@ const CHAINED_WALS: &str = "track_and_verify_wals=true";
 /// Total bytes of the WAL files. A rarely written family (`meta`, `items`) would keep them forever; beyond this limit RocksDB flushes
 /// such families. It is also the most that a restart replays, which takes less than a second.
 const MAX_WAL: u64 = 128 << 20;
-/// The age in seconds at which RocksDB frees archived WAL files at once and whole. Ten years, because `archive.rs` frees them earlier
+/// The age in seconds at which RocksDB frees old WAL files at once and whole. Ten years, because `old_wal.rs` frees them earlier
 /// and in pieces.
-const ARCHIVED: u64 = 10 * 365 * 24 * 3600;
+const OLD_WAL_TTL: u64 = 10 * 365 * 24 * 3600;
 /// Files of the log that start a compaction: 8 of 32 MB. Most purged entries are never written, and compacting the others gains
 /// nothing, because reads of the log start from a known key.
 const LOG_COMPACTION_TRIGGER: i32 = 8;
@@ -66,7 +66,7 @@ pub(super) fn of_database(chained_wals: bool) -> Result<Options, rocksdb::Error>
     options.set_wal_recovery_mode(DBRecoveryMode::PointInTime);
     options.set_paranoid_checks(true);
     options.set_max_total_wal_size(MAX_WAL);
-    options.set_wal_ttl_seconds(ARCHIVED);
+    options.set_wal_ttl_seconds(OLD_WAL_TTL);
     // fdatasync is enough on Linux: it writes the size of the file too.
     options.set_use_fsync(false);
     // A recycled WAL file has old records behind its end, so that the end is harder to find.

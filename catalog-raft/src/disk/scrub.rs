@@ -15,11 +15,11 @@ use catalog_rules::rows::Table;
 use rocksdb::{BottommostLevelCompaction, CompactOptions, LiveFile, WriteBatch};
 
 use super::{
-    Db, archive,
+    Db,
     codec::{from_bytes, to_bytes},
     keys::{self, CF_META, META_SCRUBBED},
     lock::DATABASE_FOLDER,
-    sync_dir,
+    old_wal, sync_dir,
 };
 
 /// Large tables that an erasure never changes. All others are rewritten, so a new table is covered by default.
@@ -72,7 +72,7 @@ pub fn rewrite(db: &Db) -> io::Result<()> {
     }
     old.extend(files_with_extension(&folder, "sst")?);
     wait_for_deletion(db, &folder, old)?;
-    archive::empty_now(&folder)?;
+    old_wal::empty_now(&folder)?;
     sync_dir(&folder)
 }
 
