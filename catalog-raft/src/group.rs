@@ -1,8 +1,8 @@
 //! This replica as a member of its group: it proposes commands, answers reads, changes the members, hands the leadership over, and
 //! checks its disk and state against the other replicas.
 
-pub mod archive_feed;
 pub mod archive_progress;
+pub mod archive_source;
 pub mod backlog;
 pub mod backups;
 pub mod clocks;

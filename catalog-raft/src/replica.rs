@@ -26,8 +26,8 @@ use tokio::{
 use crate::{
     disk::{self, Db, Space},
     group::{
-        archive_feed::ArchiveFeed,
         archive_progress::{ArchiveProgress, MAX_KEPT_ENTRIES},
+        archive_source::ArchiveSource,
         backlog,
         backups::Backups,
         deliveries, disk_check, founding, handover, hold_clock,
@@ -165,7 +165,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         membership: membership.clone(),
         integrity: integrity.clone(),
         backups,
-        archive: ArchiveFeed { reads: reads.clone(), log: log.clone(), progress: archive.clone() },
+        archive: ArchiveSource { reads: reads.clone(), log: log.clone(), progress: archive.clone() },
         upgrades: upgrades.clone(),
         refusals: RefusalLog::default(),
         log_requests: layout.log_requests,

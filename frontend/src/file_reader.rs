@@ -58,7 +58,7 @@ pub(crate) async fn read(
     let mut child = command.kill_on_drop(true).spawn().map_err(unavailable)?;
     let (input, output) = child.stdin.take().zip(child.stdout.take()).expect("both are pipes");
     let run = async {
-        let ((), preview) = tokio::try_join!(feed(input, &job, file, pages), collect(output))?;
+        let ((), preview) = tokio::try_join!(send_input(input, &job, file, pages), collect(output))?;
         match child.wait().await.map_err(unavailable)? {
             status if status.success() => Ok(preview),
             // A failed allocation aborts the process.
@@ -80,7 +80,7 @@ pub(crate) async fn read(
 }
 
 /// A write fails if the process has ended, which it does early for a file with errors. Its status tells the rest.
-async fn feed(
+async fn send_input(
     mut input: ChildStdin,
     job: &Job,
     file: Bytes,

@@ -22,8 +22,8 @@ use tokio::{
 use tokio_util::sync::CancellationToken;
 
 use crate::{
+    broadcast::Broadcast,
     cache::{fill::Upstream, follow, state::State},
-    feed::Feed,
     observer::{self, Counted, Look, Observer, Totals, answers},
     refusals::Refusals,
     reply::CacheStatus,
@@ -53,7 +53,7 @@ pub struct Front {
     pub upstream: Arc<Upstream>,
     pub writes: Writes,
     pub cache_status: CacheStatus,
-    pub feed: Arc<Feed>,
+    pub broadcast: Arc<Broadcast>,
     pub watchers: Arc<Semaphore>,
     /// Places for those of them that are behind.
     pub behind: Arc<Semaphore>,
@@ -81,7 +81,7 @@ pub struct Front {
 struct Known {
     upstream: Arc<Upstream>,
     writes: Writes,
-    feed: Arc<Feed>,
+    broadcast: Arc<Broadcast>,
     following: AbortHandle,
 }
 
@@ -90,10 +90,10 @@ impl Known {
     fn new(layout: &Layout, catalog: &CatalogClient, orders: Orders) -> Self {
         let state = Arc::new(State::new(layout.cache.then_some(layout.cache_entries), layout.freshness));
         let upstream = Upstream::new(catalog.clone(), state.clone());
-        let feed = Arc::<Feed>::default();
-        let following = follow::run(catalog.clone(), upstream.clone(), feed.clone(), layout.freshness);
+        let broadcast = Arc::<Broadcast>::default();
+        let following = follow::run(catalog.clone(), upstream.clone(), broadcast.clone(), layout.freshness);
         let following = tokio::spawn(following).abort_handle();
-        Self { upstream, writes: Writes::new(catalog.clone(), orders, state, layout.queue), feed, following }
+        Self { upstream, writes: Writes::new(catalog.clone(), orders, state, layout.queue), broadcast, following }
     }
 }
 
@@ -106,12 +106,12 @@ impl Front {
         let orders =
             Orders::with_transport(node.to_owned(), servers.collect(), layout.queue, security.transport.clone());
         let groups = catalog.groups();
-        let Known { upstream, writes, feed, following } = Known::new(&layout, &catalog, orders);
+        let Known { upstream, writes, broadcast, following } = Known::new(&layout, &catalog, orders);
         let front = Arc::new(Self {
             node: node.to_owned(),
             writes,
             cache_status: CacheStatus::new(node),
-            feed,
+            broadcast,
             watchers: Arc::new(Semaphore::new(MAX_WATCHERS)),
             behind: Arc::new(Semaphore::new(MAX_BEHIND)),
             observer: Arc::default(),
@@ -153,7 +153,7 @@ impl Front {
 
     /// Has another take this one's place, which knows nothing of the catalog yet, and ends all streams of this one.
     fn give_way(&self) {
-        let Known { upstream, writes, feed, following } =
+        let Known { upstream, writes, broadcast, following } =
             Known::new(&self.layout, &self.catalog, self.writes.orders().clone());
         let next = Self {
             node: self.node.clone(),
@@ -162,7 +162,7 @@ impl Front {
             upstream,
             writes,
             cache_status: CacheStatus::new(&self.node),
-            feed,
+            broadcast,
             watchers: self.watchers.clone(),
             behind: self.behind.clone(),
             observer: self.observer.clone(),

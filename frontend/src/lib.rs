@@ -4,8 +4,8 @@
 //! `observer` keeps five minutes of figures for it.
 
 mod api;
+mod broadcast;
 pub mod cache;
-mod feed;
 pub mod file_reader;
 pub mod front;
 mod metrics;

@@ -26,7 +26,7 @@ use tokio::{
 
 use crate::{
     group::{
-        archive_feed::ArchiveFeed,
+        archive_source::ArchiveSource,
         backups::{self, Backups},
         founding,
         integrity::IntegrityMonitor,
@@ -65,7 +65,7 @@ pub struct Peers {
     /// Answers the other replicas' integrity reports.
     pub integrity: Arc<IntegrityMonitor>,
     pub backups: Backups,
-    pub archive: ArchiveFeed,
+    pub archive: ArchiveSource,
     pub upgrades: Arc<Upgrades>,
     /// Refused connections that were logged.
     pub refusals: RefusalLog,

@@ -25,7 +25,7 @@ use tokio::{
 
 use super::watch::LAST_EVENT_ID;
 use crate::{
-    feed::message,
+    broadcast::message,
     front::{Front, MAX_JOURNAL_STREAMS},
     reply::{self, Refused, Reply},
 };

@@ -23,7 +23,7 @@ use tokio::{
 };
 
 use crate::{
-    feed::{Follower, message},
+    broadcast::{Follower, message},
     front::{Front, MAX_WATCHERS},
     reply::{self, CutShort, Refused, Reply},
 };
@@ -34,7 +34,7 @@ const IDLE: Duration = Duration::from_secs(1);
 const HOLD: Duration = Duration::from_secs(1);
 /// How long to wait for a position that is ahead of this front end, before a replica is asked for it.
 const CATCH_UP: Duration = Duration::from_millis(200);
-/// The shortest time between two reads of the feed. It limits the work for thousands of clients when changes come fast.
+/// The shortest time between two reads of the broadcast. It limits the work for thousands of clients when changes come fast.
 const PACE: Duration = Duration::from_millis(10);
 pub(super) const LAST_EVENT_ID: HeaderName = HeaderName::from_static("last-event-id");
 
@@ -86,7 +86,7 @@ impl From<NotBegun> for Refused {
 struct ChangeStream {
     front: Arc<Front>,
     follower: Follower,
-    /// The client's own stream, while it is behind the feed.
+    /// The client's own stream, while it is behind the broadcast.
     replica: Option<ReplicaStream>,
     ready: VecDeque<Bytes>,
     /// All changes up to this revision have been sent or are in `ready`.
@@ -120,19 +120,19 @@ impl ReplicaStream {
 
 /// The next event of a stream.
 enum Step {
-    /// Encoded messages from the feed, and the revision up to which they go.
-    Feed(Vec<Bytes>, Revision),
+    /// Encoded messages from the broadcast, and the revision up to which they go.
+    Broadcast(Vec<Bytes>, Revision),
     /// An update from the client's own stream.
     Replica(Update),
-    /// The feed no longer has the changes after the position.
+    /// The broadcast no longer has the changes after the position.
     Behind,
 }
 
 impl ChangeStream {
     fn new(front: Arc<Front>, after: Option<Revision>, permit: OwnedSemaphorePermit) -> Self {
-        let follower = front.feed.follow();
+        let follower = front.broadcast.follow();
         let stream = front.state().stream();
-        // Without a live stream, the feed may be behind the catalog.
+        // Without a live stream, the broadcast may be behind the catalog.
         let is_known = stream.live && stream.begun;
         let position = after.unwrap_or_else(|| follower.upto());
         let shares = is_known && follower.has(position);
@@ -144,7 +144,7 @@ impl ChangeStream {
     /// Waits for the first changes. If there are none, sends a bookmark.
     async fn begin(&mut self, deadline: Instant) -> Result<(), NotBegun> {
         if self.replica.is_none() {
-            // The first changes are in the feed already.
+            // The first changes are in the broadcast already.
             if let Some(range) = self.follower.since(self.position) {
                 self.take_messages(range.messages, range.upto);
             }
@@ -213,14 +213,14 @@ impl ChangeStream {
         sleep_until(self.last_sent + PACE).await;
         self.follower.moved(self.position).await;
         match self.follower.since(self.position) {
-            Some(range) => Step::Feed(range.messages, range.upto),
+            Some(range) => Step::Broadcast(range.messages, range.upto),
             None => Step::Behind,
         }
     }
 
     async fn take(&mut self, step: Step) {
         match step {
-            Step::Feed(messages, upto) => self.take_messages(messages, upto),
+            Step::Broadcast(messages, upto) => self.take_messages(messages, upto),
             Step::Replica(Update::Events { upto, events, .. }) => self.take_events(events, upto).await,
             Step::Replica(Update::Compacted { oldest }) => self.end_compacted(oldest).await,
             Step::Replica(Update::Connected { .. } | Update::Disconnected { .. }) => {}
@@ -228,7 +228,7 @@ impl ChangeStream {
         }
     }
 
-    /// Takes messages from the feed. The cache has their changes already, so no older answer can follow.
+    /// Takes messages from the broadcast. The cache has their changes already, so no older answer can follow.
     fn take_messages(&mut self, messages: Vec<Bytes>, upto: Revision) {
         self.ready.extend(messages);
         self.position = upto;

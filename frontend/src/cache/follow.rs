@@ -1,4 +1,4 @@
-//! Follows the catalog: applies its changes to the cache and to the feed, and regularly proves that the cache is fresh.
+//! Follows the catalog: applies its changes to the cache and to the broadcast, and regularly proves that the cache is fresh.
 
 use std::{sync::Arc, time::Duration};
 
@@ -10,8 +10,8 @@ use catalog_net::{
 use tokio::time::{Instant, MissedTickBehavior, interval, sleep};
 
 use crate::{
+    broadcast::Broadcast,
     cache::{fill::Upstream, state::State},
-    feed::Feed,
 };
 
 /// How often freshness is proven.
@@ -23,13 +23,13 @@ const FIRST_PAUSE: Duration = Duration::from_millis(100);
 const LINE_EVERY: Duration = Duration::from_secs(1);
 
 /// Follows the catalog until the task is aborted. `freshness`: how old a default read may be. Changes go to the cache
-/// first, then to `feed`.
-pub async fn run(catalog: CatalogClient, upstream: Arc<Upstream>, feed: Arc<Feed>, freshness: Duration) {
+/// first, then to `broadcast`.
+pub async fn run(catalog: CatalogClient, upstream: Arc<Upstream>, broadcast: Arc<Broadcast>, freshness: Duration) {
     let position = begin(&upstream).await;
-    feed.restart(position);
+    broadcast.restart(position);
     tracing::info!(position, "ready: the cache follows the catalog from here");
     let proofs = prove(&upstream, freshness);
-    let changes = follow(catalog, upstream.state(), &feed, position);
+    let changes = follow(catalog, upstream.state(), &broadcast, position);
     tokio::join!(proofs, changes);
 }
 
@@ -75,7 +75,7 @@ async fn prove(upstream: &Upstream, freshness: Duration) {
     }
 }
 
-async fn follow(catalog: CatalogClient, state: &State, feed: &Feed, from: Revision) {
+async fn follow(catalog: CatalogClient, state: &State, broadcast: &Broadcast, from: Revision) {
     let mut watch = Watch::new(catalog.clone(), Some(from));
     let mut log = DropLog::new();
     loop {
@@ -86,14 +86,14 @@ async fn follow(catalog: CatalogClient, state: &State, feed: &Feed, from: Revisi
             }
             Update::Events { upto, events, .. } => {
                 let dropped = state.apply(&events, upto);
-                feed.publish(&events, upto);
+                broadcast.publish(&events, upto);
                 log.add(dropped, upto);
             }
             Update::Compacted { oldest } => {
                 let position = oldest.max(state.coherence().need(0));
                 tracing::warn!(oldest, position, "changes are missing: the whole cache is dropped");
                 state.restart(position);
-                feed.restart(position);
+                broadcast.restart(position);
                 watch.restart(Some(position));
             }
             Update::Disconnected { replica, reason } => {

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
-/// CSV, .xlsx, .ods or an XML feed, of at most 32 MiB.
+/// CSV, .xlsx, .ods or an XML product feed, of at most 32 MiB.
 #[derive(Debug, ToSchema)]
 #[schema(value_type = String, format = Binary)]
 pub struct ItemFile(pub Vec<u8>);

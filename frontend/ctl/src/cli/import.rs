@@ -30,7 +30,7 @@ Both are removed when the import is complete.";
 /// Arguments of `import`.
 #[derive(Debug, Args)]
 pub struct Import {
-    /// The file: CSV, .xlsx, .ods or an XML feed. - reads standard input, but then an interrupted import cannot continue
+    /// The file: CSV, .xlsx, .ods or an XML product feed. - reads standard input, but then an interrupted import cannot continue
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
     /// What to do with rows whose item exists. The default is refuse, and update for a file without titles

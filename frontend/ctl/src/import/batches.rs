@@ -19,10 +19,10 @@ pub struct Batch {
     pub body: Vec<u8>,
 }
 
-pub type Feed<'a> = Box<dyn Iterator<Item = Result<(u64, ImportRow), Unreadable>> + 'a>;
+pub type RowStream<'a> = Box<dyn Iterator<Item = Result<(u64, ImportRow), Unreadable>> + 'a>;
 
 /// The rows of a checked file. Ends with an error if the file no longer has this digest.
-pub fn streamed<'a>(mut rows: Rows<impl Read + 'a>, existing: Existing, digest: &'a str) -> Feed<'a> {
+pub fn streamed<'a>(mut rows: Rows<impl Read + 'a>, existing: Existing, digest: &'a str) -> RowStream<'a> {
     let mut next = move || {
         let Some(found) = rows.read().transpose()? else {
             // All rows may still be valid, but the progress file describes other ones.
@@ -47,7 +47,7 @@ pub fn streamed<'a>(mut rows: Rows<impl Read + 'a>, existing: Existing, digest: 
 }
 
 pub struct Batches<'a> {
-    feeds: VecDeque<Feed<'a>>,
+    streams: VecDeque<RowStream<'a>>,
     existing: &'static str,
     number: u64,
     /// A row that did not fit into the last batch.
@@ -55,14 +55,14 @@ pub struct Batches<'a> {
 }
 
 impl<'a> Batches<'a> {
-    /// No batch has rows of two feeds.
-    pub fn new(feeds: impl Into<VecDeque<Feed<'a>>>, existing: Existing) -> Self {
+    /// No batch has rows of two streams.
+    pub fn new(streams: impl Into<VecDeque<RowStream<'a>>>, existing: Existing) -> Self {
         let existing = match existing {
             Existing::Refuse => "refuse",
             Existing::Keep => "keep",
             Existing::Update => "update",
         };
-        Self { feeds: feeds.into(), existing, number: 0, held: None }
+        Self { streams: streams.into(), existing, number: 0, held: None }
     }
 
     pub fn cut(&mut self) -> Result<Option<Batch>, Unreadable> {
@@ -81,7 +81,7 @@ impl<'a> Batches<'a> {
             lines.push(line);
         }
         if lines.is_empty() {
-            return if self.feeds.pop_front().is_some() { self.cut() } else { Ok(None) };
+            return if self.streams.pop_front().is_some() { self.cut() } else { Ok(None) };
         }
         body.extend(format!("],\"existing\":\"{}\"}}", self.existing).bytes());
         let number = self.number;
@@ -93,7 +93,7 @@ impl<'a> Batches<'a> {
         if let Some(held) = self.held.take() {
             return Ok(Some(held));
         }
-        let Some((line, row)) = self.feeds.front_mut().and_then(Iterator::next).transpose()? else { return Ok(None) };
+        let Some((line, row)) = self.streams.front_mut().and_then(Iterator::next).transpose()? else { return Ok(None) };
         Ok(Some((line, serde_json::to_vec(&row).expect("a struct of text and numbers is always JSON"))))
     }
 }

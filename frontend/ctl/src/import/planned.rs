@@ -12,7 +12,7 @@ use item_files::{Plan, Step};
 use serde::{Deserialize, Serialize};
 
 use super::{
-    batches::{Batches, Feed},
+    batches::{Batches, RowStream},
     check::Checked,
     counts::WantedCount,
     rows::digest_of,
@@ -123,8 +123,8 @@ impl Planned {
 
     /// Existing items were refused by the plan already. With `keep`, a batch can be repeated at any time.
     pub fn batches(&self, existing: Existing) -> Batches<'_> {
-        let feeds = [&self.releases, &self.rows].map(|rows| Box::new(rows.iter().cloned().map(Ok)) as Feed<'_>);
-        Batches::new(feeds, if existing == Existing::Refuse { Existing::Keep } else { existing })
+        let streams = [&self.releases, &self.rows].map(|rows| Box::new(rows.iter().cloned().map(Ok)) as RowStream<'_>);
+        Batches::new(streams, if existing == Existing::Refuse { Existing::Keep } else { existing })
     }
 
     /// The result for the whole file, from that of the batches.

@@ -1,7 +1,7 @@
 //! The latest changes, encoded once for all clients that watch.
 //!
 //! The front end follows the catalog with one stream. A watching client is only a position in the messages from it. The
-//! feed keeps at most [`MAX_BYTES`] of them, and none while nobody watches. A client that is further behind has to ask
+//! broadcast keeps at most [`MAX_BYTES`] of them, and none while nobody watches. A client that is further behind has to ask
 //! a replica.
 
 use std::{
@@ -26,7 +26,7 @@ const ENOUGH_BYTES: usize = 64 << 10;
 
 /// The latest changes. One for each process.
 #[derive(Debug)]
-pub struct Feed {
+pub struct Broadcast {
     buffer: Mutex<Buffer>,
     progress: watch::Sender<Revision>,
 }
@@ -50,13 +50,13 @@ pub struct EventRange {
     pub messages: Vec<Bytes>,
 }
 
-impl Default for Feed {
+impl Default for Broadcast {
     fn default() -> Self {
         Self { buffer: Mutex::default(), progress: watch::Sender::new(0) }
     }
 }
 
-impl Feed {
+impl Broadcast {
     /// Adds all events since the last call, up to `upto`. The cache must have applied them.
     pub fn publish(&self, events: &[Event], upto: Revision) {
         let is_followed = self.lock().followers > 0;
@@ -87,7 +87,7 @@ impl Feed {
     /// Keeps messages from now on, until the returned follower is dropped.
     pub fn follow(self: &Arc<Self>) -> Follower {
         self.lock().followers += 1;
-        Follower { feed: self.clone(), progress: self.progress.subscribe() }
+        Follower { broadcast: self.clone(), progress: self.progress.subscribe() }
     }
 
     fn move_to(&self, upto: Revision) {
@@ -118,29 +118,29 @@ impl Buffer {
     }
 }
 
-/// A reader of the feed.
+/// A reader of the broadcast.
 #[derive(Debug)]
 pub struct Follower {
-    feed: Arc<Feed>,
+    broadcast: Arc<Broadcast>,
     progress: watch::Receiver<Revision>,
 }
 
 impl Follower {
-    /// The revision of the feed.
+    /// The revision of the broadcast.
     pub fn upto(&self) -> Revision {
-        self.feed.lock().upto
+        self.broadcast.lock().upto
     }
 
-    /// Whether the feed can continue from `position`: it is neither too old nor in the future.
+    /// Whether the broadcast can continue from `position`: it is neither too old nor in the future.
     pub fn has(&self, position: Revision) -> bool {
-        let buffer = self.feed.lock();
+        let buffer = self.broadcast.lock();
         (buffer.floor..=buffer.upto).contains(&position)
     }
 
     /// The messages after `position`, at most [`MAX_MESSAGES`] and little more than [`ENOUGH_BYTES`]. None yet for a
     /// position in the future. Returns `None` if some of them are no longer kept.
     pub fn since(&self, position: Revision) -> Option<EventRange> {
-        let buffer = self.feed.lock();
+        let buffer = self.broadcast.lock();
         if position < buffer.floor {
             return None;
         }
@@ -158,10 +158,10 @@ impl Follower {
         Some(EventRange { upto: upto.max(position), messages })
     }
 
-    /// Waits until the feed is beyond `position`. Cancel safe.
+    /// Waits until the broadcast is beyond `position`. Cancel safe.
     pub async fn moved(&mut self, position: Revision) {
         if self.progress.wait_for(|upto| *upto > position).await.is_err() {
-            // The process is ending, so the feed will not move again.
+            // The process is ending, so the broadcast will not move again.
             std::future::pending().await
         }
     }
@@ -169,7 +169,7 @@ impl Follower {
 
 impl Drop for Follower {
     fn drop(&mut self) {
-        let mut buffer = self.feed.lock();
+        let mut buffer = self.broadcast.lock();
         buffer.followers -= 1;
         if buffer.followers == 0 {
             let at = buffer.upto;
@@ -217,19 +217,19 @@ mod tests {
 
     #[test]
     fn a_follower_gets_each_event_once_and_in_order() {
-        let feed = Arc::new(Feed::default());
-        feed.restart(10);
-        let follower = feed.follow();
+        let broadcast = Arc::new(Broadcast::default());
+        broadcast.restart(10);
+        let follower = broadcast.follow();
         assert_eq!((follower.upto(), follower.since(9)), (10, None));
-        feed.publish(&[event(11, "t"), event(13, "t")], 15);
-        feed.publish(&[], 16);
+        broadcast.publish(&[event(11, "t"), event(13, "t")], 15);
+        broadcast.publish(&[], 16);
         let all = follower.since(10).unwrap();
         assert_eq!((ids(&all), all.upto), (vec![11, 13], 16));
         assert_eq!(ids(&follower.since(11).unwrap()), [13]);
         assert_eq!(follower.since(20), Some(EventRange { upto: 20, messages: vec![] }));
 
         let many: Vec<_> = (17..1_017).map(|revision| event(revision, "t")).collect();
-        feed.publish(&many, 1_020);
+        broadcast.publish(&many, 1_020);
         let (mut seen, mut position) = (Vec::new(), 16);
         while position < 1_020 {
             let range = follower.since(position).unwrap();
@@ -242,30 +242,30 @@ mod tests {
 
     #[test]
     fn nothing_is_kept_without_followers_and_a_late_follower_notices() {
-        let feed = Arc::new(Feed::default());
-        feed.publish(&[event(1, "t")], 1);
-        let follower = feed.follow();
+        let broadcast = Arc::new(Broadcast::default());
+        broadcast.publish(&[event(1, "t")], 1);
+        let follower = broadcast.follow();
         assert_eq!((follower.since(0), follower.since(1).map(|range| range.upto)), (None, Some(1)));
-        feed.publish(&[event(2, "t")], 2);
-        drop(feed.follow());
+        broadcast.publish(&[event(2, "t")], 2);
+        drop(broadcast.follow());
         assert_eq!(ids(&follower.since(1).unwrap()), [2]);
         drop(follower);
-        assert!(feed.lock().messages.is_empty() && feed.follow().since(1).is_none());
-        feed.restart(9);
-        assert!(feed.follow().since(8).is_none());
+        assert!(broadcast.lock().messages.is_empty() && broadcast.follow().since(1).is_none());
+        broadcast.restart(9);
+        assert!(broadcast.follow().since(8).is_none());
     }
 
     #[test]
-    fn the_feed_is_bounded_and_a_slow_follower_notices_that_it_is_behind() {
-        let feed = Arc::new(Feed::default());
-        let follower = feed.follow();
+    fn the_broadcast_is_bounded_and_a_slow_follower_notices_that_it_is_behind() {
+        let broadcast = Arc::new(Broadcast::default());
+        let follower = broadcast.follow();
         let topic = "t".repeat(1 << 20);
         for revision in 1..40 {
-            feed.publish(&[event(revision, &topic)], revision);
-            assert!(feed.lock().bytes <= MAX_BYTES);
+            broadcast.publish(&[event(revision, &topic)], revision);
+            assert!(broadcast.lock().bytes <= MAX_BYTES);
         }
         assert_eq!(follower.since(0), None);
-        let mut position = feed.lock().floor;
+        let mut position = broadcast.lock().floor;
         assert!(position > 20);
         while position < 39 {
             // One message is enough bytes.
@@ -273,19 +273,19 @@ mod tests {
             position += 1;
         }
         // A message that is too large by itself is not kept.
-        feed.publish(&[event(40, &"t".repeat(MAX_BYTES + 1))], 40);
-        assert_eq!((follower.since(39), feed.lock().messages.len()), (None, 0));
+        broadcast.publish(&[event(40, &"t".repeat(MAX_BYTES + 1))], 40);
+        assert_eq!((follower.since(39), broadcast.lock().messages.len()), (None, 0));
     }
 
     #[tokio::test]
     async fn a_follower_wakes_when_there_are_changes_after_its_position() {
-        let feed = Arc::new(Feed::default());
-        let mut follower = feed.follow();
+        let broadcast = Arc::new(Broadcast::default());
+        let mut follower = broadcast.follow();
         let moves = async {
             tokio::task::yield_now().await;
-            feed.publish(&[], 4);
+            broadcast.publish(&[], 4);
             tokio::task::yield_now().await;
-            feed.publish(&[event(5, "t")], 5);
+            broadcast.publish(&[event(5, "t")], 5);
         };
         tokio::join!(moves, follower.moved(4));
         assert_eq!(ids(&follower.since(4).unwrap()), [5]);

@@ -26,14 +26,14 @@ use crate::{disk::codec::encode_entry, log::LogStore, raft::Entry, threads};
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
-pub struct ArchiveFeed {
+pub struct ArchiveSource {
     pub reads: Reads,
     pub log: LogStore,
     /// `None` if the layout has no `[archive]`.
     pub progress: Option<Arc<ArchiveProgress>>,
 }
 
-impl ArchiveFeed {
+impl ArchiveSource {
     /// Serves a connection whose first frame is `frame`. Calls `sends` before the first entries leave.
     pub async fn serve(
         &self,
