@@ -89,7 +89,7 @@ pub async fn load_once(raft: &Raft, reads: &Reads, proposals: &Proposals, layout
             tokio::time::sleep(PAUSE).await;
             continue;
         };
-        let mut progress = reads.state().history().progress();
+        let mut progress = reads.state().watch_buffer().progress();
         progress.wait_for(|applied| *applied >= revision).await.context("the state has ended")?;
         if reads.state().orders_placed() > 0 {
             reads.set_loaded();

@@ -1,4 +1,4 @@
-//! The applied state: the catalogue in memory, its rows on disk, and the history of its changes.
+//! The applied state: the catalogue in memory, its rows on disk, and its latest changes.
 //!
 //! Entries change the memory under a lock. Their rows are written a moment later, or earlier by a reader that needs the disk. So a
 //! reader that holds the lock sees the same revision in both.
@@ -6,7 +6,6 @@
 mod applied;
 mod build;
 mod hash_samples;
-pub mod history;
 mod index;
 mod install;
 mod items;
@@ -17,6 +16,7 @@ mod reports;
 mod restored;
 mod snapshot;
 mod snapshot_failures;
+pub mod watch_buffer;
 
 #[cfg(test)]
 pub mod golden_tests;
@@ -57,7 +57,7 @@ use crate::{
         lock_beside_writes,
     },
     raft::TypeConfig,
-    state::{hash_samples::HashSamples, history::History},
+    state::{hash_samples::HashSamples, watch_buffer::WatchBuffer},
     threads,
 };
 
@@ -72,7 +72,7 @@ pub struct State {
     db: Db,
     catalog: RwLock<Catalogue>,
     unwritten: Mutex<Option<Unwritten>>,
-    history: History,
+    watch_buffer: WatchBuffer,
     hash_samples: HashSamples,
     installing: AtomicBool,
     /// Rises when an installation begins or ends, so that a reader without the lock can tell.
@@ -102,13 +102,13 @@ impl State {
     pub fn open(db: Db) -> io::Result<(Self, Applied)> {
         let applied = read_applied(&db)?;
         let catalog = restore(&db, &applied, threads::parallelism())?;
-        let history = History::new(applied.revision());
+        let watch_buffer = WatchBuffer::new(applied.revision());
         Ok((
             Self {
                 db,
                 catalog: RwLock::new(catalog),
                 unwritten: Mutex::default(),
-                history,
+                watch_buffer,
                 hash_samples: HashSamples::default(),
                 installing: AtomicBool::new(false),
                 generation: AtomicU64::new(0),
@@ -129,8 +129,8 @@ impl State {
         self.db.dir()
     }
 
-    pub fn history(&self) -> &History {
-        &self.history
+    pub fn watch_buffer(&self) -> &WatchBuffer {
+        &self.watch_buffer
     }
 
     pub fn applied(&self) -> Revision {

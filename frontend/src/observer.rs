@@ -1,7 +1,7 @@
 //! What the page shows over time: a sample of the counts each second, and what happened to the servers.
 //!
 //! One task looks five times a second at what the front end has in memory anyway, whether or not somebody watches, so that the page
-//! also shows what happened before it was opened. It asks no server, and keeps a bounded history.
+//! also shows what happened before it was opened. It asks no server, and keeps a bounded number of samples and events.
 
 mod samples;
 mod timeline;
@@ -32,21 +32,21 @@ const LOOK_EVERY: Duration = Duration::from_millis(200);
 const MAX_SAMPLES: usize = 300;
 const MAX_EVENTS: usize = 200;
 
-/// The history, and a signal after each look. One for the process.
+/// The recent samples and events, and a signal after each look. One for the process.
 #[derive(Debug)]
 pub struct Observer {
     base: Instant,
-    history: Mutex<History>,
+    recent: Mutex<Recent>,
     looks: watch::Sender<()>,
 }
 
 #[derive(Debug, Default)]
-struct History {
+struct Recent {
     samples: Numbered<Sample>,
     events: Numbered<Event>,
 }
 
-/// How much of the history a client has received.
+/// How many samples and events a client has received.
 #[derive(Debug, Default)]
 pub struct Cursor {
     samples: u64,
@@ -67,7 +67,7 @@ pub struct News {
 impl Observer {
     pub fn new() -> Self {
         let base = Instant::now();
-        Self { base, history: Mutex::default(), looks: watch::Sender::new(()) }
+        Self { base, recent: Mutex::default(), looks: watch::Sender::new(()) }
     }
 
     /// Signals each look from now on.
@@ -77,9 +77,9 @@ impl Observer {
 
     /// What is new since `cursor`, which moves to the end.
     pub fn news(&self, cursor: &mut Cursor) -> News {
-        let history = self.history();
-        let samples = history.samples.after(&mut cursor.samples);
-        let events = history.events.after(&mut cursor.events);
+        let recent = self.recent();
+        let samples = recent.samples.after(&mut cursor.samples);
+        let events = recent.events.after(&mut cursor.events);
         News { now_ms: self.now_ms(), samples, events }
     }
 
@@ -88,8 +88,8 @@ impl Observer {
         self.base.elapsed().as_millis() as u64
     }
 
-    fn history(&self) -> MutexGuard<'_, History> {
-        self.history.lock().unwrap_or_else(PoisonError::into_inner)
+    fn recent(&self) -> MutexGuard<'_, Recent> {
+        self.recent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
@@ -110,12 +110,12 @@ pub async fn run(observer: Arc<Observer>, observe: impl Fn() -> Option<(Look, To
         let Some((look, totals)) = observe() else { return };
         let now_ms = observer.now_ms();
         let events = timeline.observe(now_ms, &look);
-        observer.history().events.extend(events, MAX_EVENTS);
+        observer.recent().events.extend(events, MAX_EVENTS);
         // Totals that began anew cannot be compared with those before.
         let earlier = last.as_ref().filter(|earlier| earlier.since == totals.since);
         if earlier.is_none_or(|earlier| totals.at - earlier.at >= SAMPLE_EVERY) {
             let sample = earlier.map(|earlier| Sample::between(earlier, &totals, now_ms, &look));
-            observer.history().samples.extend(sample, MAX_SAMPLES);
+            observer.recent().samples.extend(sample, MAX_SAMPLES);
             last = Some(totals);
         }
         observer.looks.send_replace(());

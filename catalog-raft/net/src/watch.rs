@@ -204,7 +204,7 @@ impl Watch {
                 Some(Update::Events { prev, upto, events })
             }
             WatchFrame::Compacted { oldest } => {
-                // A replica that has just started has no history yet, while others may have all of it.
+                // A replica that has just started has an empty watch buffer, while others may have all changes.
                 self.compacted.insert(replica, oldest);
                 let mut live = self.catalog.replicas().filter(|replica| self.catalog.is_live(replica.id));
                 if live.any(|replica| !self.compacted.contains_key(&replica.id)) {

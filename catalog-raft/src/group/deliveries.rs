@@ -82,7 +82,7 @@ impl Store for Leader {
     }
 
     fn revisions(&self) -> watch::Receiver<Revision> {
-        self.state.history().progress()
+        self.state.watch_buffer().progress()
     }
 
     // Not in the pool for expensive reads: that rests while many orders come, which is when there are most events.

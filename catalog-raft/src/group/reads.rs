@@ -73,7 +73,7 @@ impl Reads {
         is_loaded: bool,
     ) -> Self {
         let (is_loaded, load_error) = (Arc::new(is_loaded.into()), Arc::default());
-        let progress = state.history().progress();
+        let progress = state.watch_buffer().progress();
         let bulk = BulkPool::start(move || *progress.borrow());
         let indexer = Indexer::start(&state);
         Self { name: name.into(), bulk, indexer, raft, leadership, state, peers, fault, is_loaded, load_error }
@@ -179,7 +179,7 @@ impl Reads {
     pub fn read_now(&self, view: &ReadScope, at: ReadAt) -> Option<Result<Parts, Refusal>> {
         let reached = match at {
             ReadAt::Local => true,
-            ReadAt::AtLeast(revision) => revision <= *self.state.history().progress().borrow(),
+            ReadAt::AtLeast(revision) => revision <= *self.state.watch_buffer().progress().borrow(),
             ReadAt::Linearizable => false,
         };
         (reached && !is_bulk(view)).then(|| self.read_state(view))
@@ -290,7 +290,7 @@ impl Reads {
     /// # Errors
     /// It has not by the deadline, or its disk is stalled, so that another replica will be faster.
     pub async fn wait_for(&self, revision: Revision, deadline: Instant) -> Result<(), Refusal> {
-        let mut progress = self.state.history().progress();
+        let mut progress = self.state.watch_buffer().progress();
         if *progress.borrow() < revision
             && let Some(stall) = self.state.db().syncs().stall()
         {

@@ -42,7 +42,7 @@ pub(super) fn install(state: &State, file: &SnapshotFile) -> io::Result<Header> 
     let replaced = std::mem::replace(&mut *state.write_lock(), installed);
     // Dropped without the lock: that takes a while for a large catalogue.
     drop(replaced);
-    state.history().restart(revision);
+    state.watch_buffer().restart(revision);
     state.set_installing(false);
     Ok(header)
 }

@@ -128,7 +128,7 @@ impl StateMachine {
             self.keep_rollback_snapshot(level);
         }
 
-        self.state.history().publish(events, self.applied.revision());
+        self.state.watch_buffer().publish(events, self.applied.revision());
         self.state.db().metrics().stages.reached(Point::Applied, self.applied.revision());
         for (responder, answers) in responses {
             if let Some(responder) = responder {

@@ -48,7 +48,7 @@ impl CachedResponse {
     }
 
     /// A page that is known to be valid at `revision`, with that revision in its body. Clients start to watch from there, and the
-    /// revision at which the page was read may have left the history long ago.
+    /// revision at which the page was read may have left the watch buffer long ago.
     pub(super) fn page_at(self: Arc<Self>, revision: Revision) -> Arc<Self> {
         // The page's own member comes after those of its items and their attributes.
         const MEMBER: &[u8] = br#""revision":"#;

@@ -1,4 +1,4 @@
-//! Streams the history of changes to one watcher.
+//! Streams the changes to one watcher.
 
 use std::{io, time::Duration};
 
@@ -14,13 +14,13 @@ use tokio::time::timeout;
 
 use crate::{
     group::reads::Reads,
-    state::history::{Compacted, EventRange},
+    state::watch_buffer::{Compacted, EventRange},
 };
 
 /// How long a watcher may take to read one frame.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Serves a watcher until it closes the connection or falls behind the history, or the replica stops.
+/// Serves a watcher until it closes the connection or falls behind the buffer, or the replica stops.
 pub(super) async fn serve(
     reads: &Reads,
     mut reader: FrameReader<OwnedReadHalf>,
@@ -31,8 +31,8 @@ pub(super) async fn serve(
         Some(frame) => return Err(unexpected(frame.kind)),
         None => return Ok(()),
     };
-    let history = reads.state().history();
-    let mut progress = history.progress();
+    let buffer = reads.state().watch_buffer();
+    let mut progress = buffer.progress();
     let mut position = from.after.unwrap_or_else(|| *progress.borrow());
     let mut is_idle = true;
     // Whether the log is known to reach the requested position.
@@ -44,13 +44,13 @@ pub(super) async fn serve(
             // Other replicas may have applied more, or the position may be from a former store under this name.
             match reads.log_end().await {
                 Some(end) if end < position => {
-                    write(&mut writer, &encode(&WatchFrame::Compacted { oldest: history.oldest() })).await?;
+                    write(&mut writer, &encode(&WatchFrame::Compacted { oldest: buffer.oldest() })).await?;
                     return Ok(());
                 }
                 end => is_in_log = end.is_some(),
             }
         }
-        let (frame, upto) = match history.since(position) {
+        let (frame, upto) = match buffer.since(position) {
             Ok(EventRange { upto, events }) => (events_frame(position, upto, &events), upto),
             Err(Compacted { oldest }) => {
                 write(&mut writer, &encode(&WatchFrame::Compacted { oldest })).await?;

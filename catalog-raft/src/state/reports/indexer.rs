@@ -43,7 +43,7 @@ impl Indexer {
     /// Starts the only indexer of `state`.
     pub fn start(state: &Arc<State>) -> Self {
         let indexer = Self::default();
-        tokio::spawn(indexer.clone().run(Arc::downgrade(state), state.history().progress()));
+        tokio::spawn(indexer.clone().run(Arc::downgrade(state), state.watch_buffer().progress()));
         indexer
     }
 

@@ -1,7 +1,7 @@
 //! Checks the rules of coherence with random schedules: writes, changes that arrive late, slow reads that overtake each
 //! other, cuts and compactions of the stream, and late answers to a ReadIndex.
 //!
-//! The model keeps the whole history of every item. So it knows the range of revisions in which an answer was true for
+//! The model keeps all versions of every item. So it knows the range of revisions in which an answer was true for
 //! an item. This range must not end before any revision of the item that the front end had revealed when the read
 //! began, or that was acknowledged elsewhere longer ago than the freshness bound.
 
@@ -102,7 +102,7 @@ struct World {
     now: Micros,
     step: usize,
     /// For each item, its state after each change.
-    history: Vec<BTreeMap<Revision, State>>,
+    versions: Vec<BTreeMap<Revision, State>>,
     /// The item that has the SKU from each revision on.
     owners: BTreeMap<Revision, Option<ItemNumber>>,
     events: Vec<Event>,
@@ -128,7 +128,7 @@ impl World {
         Self {
             now: 100,
             step: 0,
-            history: (0..=ITEMS).map(|_| BTreeMap::from([(1, first.clone())])).collect(),
+            versions: (0..=ITEMS).map(|_| BTreeMap::from([(1, first.clone())])).collect(),
             owners: BTreeMap::from([(0, Some(1))]),
             events: Vec::new(),
             last: 1,
@@ -154,7 +154,7 @@ impl World {
 
     /// The range of revisions around `at` in which `key` shows `item` as it does at `at`.
     fn valid_range(&self, key: &CacheKey, item: ItemNumber, at: Revision) -> RangeInclusive<Revision> {
-        let history = &self.history[item as usize];
+        let versions = &self.versions[item as usize];
         let portion = |state: &State, changed: Revision| match key {
             CacheKey::Search(topic) => (**topic == *topic_name(state.topic)).then_some(state.named),
             CacheKey::Page(page) => {
@@ -163,7 +163,7 @@ impl World {
             _ => Some(changed),
         };
         let mut ranges: Vec<(Option<Revision>, Revision)> = Vec::new();
-        for (&changed, state) in history {
+        for (&changed, state) in versions {
             let shown = portion(state, changed);
             if ranges.last().is_none_or(|(last, _)| *last != shown) {
                 ranges.push((shown, changed));
@@ -199,13 +199,13 @@ impl World {
     fn write(&mut self, item: ItemNumber, topic: Option<u64>, here: bool, ack: usize) {
         self.last += 1;
         let at = self.last;
-        let history = &mut self.history[item as usize];
-        let before = history.values().next_back().expect("it has a first state").clone();
+        let versions = &mut self.versions[item as usize];
+        let before = versions.values().next_back().expect("it has a first state").clone();
         let state = match topic {
             Some(topic) => State { topic, named: at },
             None => before.clone(),
         };
-        history.insert(at, state.clone());
+        versions.insert(at, state.clone());
         let old_topic = (state.topic != before.topic).then(|| topic_name(before.topic));
         let row = row(item, state.topic, at);
         self.events.push(Event { revision: at, changes: vec![Change::Put { item: row.clone(), old_topic }] });
@@ -225,7 +225,7 @@ impl World {
         let owner = self.owner_at(self.last);
         self.write(owner.unwrap_or(item), Some(0), here && owner.is_none(), ack);
         self.owners.insert(self.last, owner.is_none().then_some(item));
-        self.history[OWNERSHIP as usize].insert(self.last, State { topic: 0, named: self.last });
+        self.versions[OWNERSHIP as usize].insert(self.last, State { topic: 0, named: self.last });
     }
 
     fn owner_at(&self, revision: Revision) -> Option<ItemNumber> {

@@ -1,4 +1,4 @@
-//! The bounded history of changes that all watchers share.
+//! The bounded buffer of changes that all watchers share.
 //!
 //! A watcher is only a position in it. One that is too slow finds its position gone and has to reload, however many watchers there
 //! are. An event too large for a frame is dropped at once, so that watchers reload instead of receiving what they must refuse.
@@ -22,7 +22,7 @@ const FRAME_CHANGES: usize = 2_000;
 const FRAME_BYTES: usize = MAX_PAYLOAD - 64;
 
 #[derive(Debug)]
-pub struct History {
+pub struct WatchBuffer {
     kept: Mutex<Kept>,
     progress: watch::Sender<Revision>,
 }
@@ -44,15 +44,15 @@ pub struct EventRange {
     pub events: Vec<Bytes>,
 }
 
-/// The history no longer reaches back to the requested position.
+/// The buffer no longer reaches back to the requested position.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Compacted {
     /// The oldest position from which a watcher can resume.
     pub oldest: Revision,
 }
 
-impl History {
-    /// An empty history that starts after `at`.
+impl WatchBuffer {
+    /// An empty buffer that starts after `at`.
     pub fn new(at: Revision) -> Self {
         let kept = Kept { events: VecDeque::new(), changes: 0, floor: at, upto: at };
         Self { kept: Mutex::new(kept), progress: watch::Sender::new(at) }
@@ -150,10 +150,10 @@ mod tests {
         range.events.iter().map(|event| decode(event).expect("kept events are valid")).collect()
     }
 
-    fn watch_from(history: &History, mut position: Revision) -> Vec<Revision> {
+    fn watch_from(buffer: &WatchBuffer, mut position: Revision) -> Vec<Revision> {
         let mut seen = Vec::new();
         loop {
-            let range = history.since(position).unwrap();
+            let range = buffer.since(position).unwrap();
             seen.extend(decoded(&range).iter().map(|event| event.revision));
             if range.upto == position {
                 return seen;
@@ -164,28 +164,28 @@ mod tests {
 
     #[test]
     fn a_watcher_sees_each_event_once_and_in_order() {
-        let history = History::new(10);
+        let buffer = WatchBuffer::new(10);
         for revision in 11..=5_000 {
             let events = if revision % 3 == 0 { vec![] } else { vec![event(revision)] };
-            history.publish(events, revision);
+            buffer.publish(events, revision);
         }
         let expected: Vec<_> = (11..=5_000).filter(|revision| revision % 3 != 0).collect();
-        assert_eq!(watch_from(&history, 10), expected);
-        assert_eq!(watch_from(&history, 4_000), expected.iter().copied().filter(|r| *r > 4_000).collect::<Vec<_>>());
-        assert_eq!(history.since(6_000), Ok(EventRange { upto: 6_000, events: vec![] }));
+        assert_eq!(watch_from(&buffer, 10), expected);
+        assert_eq!(watch_from(&buffer, 4_000), expected.iter().copied().filter(|r| *r > 4_000).collect::<Vec<_>>());
+        assert_eq!(buffer.since(6_000), Ok(EventRange { upto: 6_000, events: vec![] }));
     }
 
     #[test]
     fn only_a_dropped_position_is_compacted() {
-        let history = History::new(0);
+        let buffer = WatchBuffer::new(0);
         for revision in 1..=MAX_CHANGES as u64 + 100 {
-            history.publish([event(revision)], revision);
+            buffer.publish([event(revision)], revision);
         }
-        assert_eq!(history.since(99), Err(Compacted { oldest: 100 }));
-        assert_eq!(decoded(&history.since(100).unwrap())[0].revision, 101);
-        history.restart(1_000_000);
-        assert_eq!(history.since(999_999), Err(Compacted { oldest: 1_000_000 }));
-        assert_eq!(history.since(1_000_000), Ok(EventRange { upto: 1_000_000, events: vec![] }));
+        assert_eq!(buffer.since(99), Err(Compacted { oldest: 100 }));
+        assert_eq!(decoded(&buffer.since(100).unwrap())[0].revision, 101);
+        buffer.restart(1_000_000);
+        assert_eq!(buffer.since(999_999), Err(Compacted { oldest: 1_000_000 }));
+        assert_eq!(buffer.since(1_000_000), Ok(EventRange { upto: 1_000_000, events: vec![] }));
     }
 
     /// An event with the longest encoding of every number, with `changes` changes and titles of `title` bytes.
@@ -202,25 +202,25 @@ mod tests {
 
     #[test]
     fn an_event_too_large_for_a_frame_is_compacted_and_later_ones_are_streamed() {
-        let history = History::new(10);
-        history.publish([event(11), large_event(12, 35_000, 1000), event(13)], 14);
-        assert_eq!(history.since(10), Err(Compacted { oldest: 12 }));
-        assert_eq!(history.since(11), Err(Compacted { oldest: 12 }));
-        assert_eq!(watch_from(&history, 12), [13]);
-        history.publish([event(15)], 15);
-        assert_eq!(watch_from(&history, 12), [13, 15]);
+        let buffer = WatchBuffer::new(10);
+        buffer.publish([event(11), large_event(12, 35_000, 1000), event(13)], 14);
+        assert_eq!(buffer.since(10), Err(Compacted { oldest: 12 }));
+        assert_eq!(buffer.since(11), Err(Compacted { oldest: 12 }));
+        assert_eq!(watch_from(&buffer, 12), [13]);
+        buffer.publish([event(15)], 15);
+        assert_eq!(watch_from(&buffer, 12), [13, 15]);
     }
 
     #[test]
     fn all_kept_events_fit_into_frames() {
-        let history = History::new(0);
+        let buffer = WatchBuffer::new(0);
         let sizes = [(1, 1), (9_000, 1000), (1_999, 1000), (1_999, 16_000), (30_000, 1000), (1, 10), (150_000, 100)];
         for (at, (changes, title)) in (1..).zip(sizes) {
-            history.publish([large_event(at, changes, title)], at);
+            buffer.publish([large_event(at, changes, title)], at);
         }
         let mut position = 0;
         while position < sizes.len() as u64 {
-            let EventRange { upto, events } = history.since(position).unwrap();
+            let EventRange { upto, events } = buffer.since(position).unwrap();
             let frame = events_frame(u64::MAX, u64::MAX, &events);
             assert!(frame.len() <= MAX_PAYLOAD, "{} bytes after {position}", frame.len());
             assert!(upto > position);
