@@ -74,7 +74,6 @@ pub async fn measure(systems: &Systems, driver: &Driver, cell: Cell, seconds: u3
         }
         Kind::Bare | Kind::Nginx | Kind::NginxTls => Ask::get(cell.work.cached_path()),
         Kind::Etcd => Ask::post(etcd::PUT_PATH, etcd::PUT.to_owned()),
-        Kind::Hiqlite => Ask::get("/buy/1"),
     };
     driver.ask(systems.address()?, &ask, connections, seconds).await
 }

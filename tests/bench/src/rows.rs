@@ -81,21 +81,11 @@ pub static LOADS: [Load; 22] = {
     const fn load(row: &'static str, work: W, connections: &'static [u32], beside: &'static [(K, W, f64)]) -> Load {
         Load { row, kind: K::Ours, work, connections, beside }
     }
-    const BUYS: &[(K, W, f64)] =
-        &[(K::Etcd, W::Buy, 5.0), (K::Hiqlite, W::Buy, 0.0), (K::Postgres, W::Buy, 20.0), (K::Redis, W::Buy, 0.45)];
-    const ALONE: &[(K, W, f64)] = &[
-        (K::Etcd, W::Buy, 1.1),
-        (K::Hiqlite, W::Buy, 0.0),
-        (K::Postgres, W::Buy, 0.0),
-        (K::Redis, W::Buy, 0.0),
-        (K::Disk, W::ThreeFiles, 0.0),
-    ];
-    const MEMORY: &[(K, W, f64)] = &[
-        (K::Etcd, W::Memory, 0.0),
-        (K::Hiqlite, W::Memory, 0.0),
-        (K::Postgres, W::Memory, 0.0),
-        (K::Redis, W::Memory, 0.0),
-    ];
+    const BUYS: &[(K, W, f64)] = &[(K::Etcd, W::Buy, 5.0), (K::Postgres, W::Buy, 20.0), (K::Redis, W::Buy, 0.45)];
+    const ALONE: &[(K, W, f64)] =
+        &[(K::Etcd, W::Buy, 1.1), (K::Postgres, W::Buy, 0.0), (K::Redis, W::Buy, 0.0), (K::Disk, W::ThreeFiles, 0.0)];
+    const MEMORY: &[(K, W, f64)] =
+        &[(K::Etcd, W::Memory, 0.0), (K::Postgres, W::Memory, 0.0), (K::Redis, W::Memory, 0.0)];
     [
         load("item", W::Item, &[64], &[(K::Nginx, W::Item, 1.2)]),
         load("topic", W::Topic, &[64], &[(K::Nginx, W::Topic, 1.0)]),
@@ -255,7 +245,7 @@ impl fmt::Display for Cell {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let what = match (self.kind, self.work) {
             (Kind::Etcd, Work::Buy) => "puts of one key",
-            (Kind::Postgres | Kind::Hiqlite, Work::Buy) => "updates of one row",
+            (Kind::Postgres, Work::Buy) => "updates of one row",
             (Kind::Postgres, Work::Uniform) => "updates of 100,000 rows",
             (Kind::Redis, Work::Buy) => "decrements of one key",
             (_, Work::Lookup | Work::Plain) => "cached lookup",
@@ -292,7 +282,7 @@ mod tests {
         let buys = LOADS.iter().filter(|load| load.row == "buy");
         let cells: BTreeSet<Cell> = buys.flat_map(Load::cells).collect();
         let order: Vec<_> = cells.iter().map(|cell| (cell.connections, cell.kind)).collect();
-        let kinds = [Kind::Ours, Kind::Redis, Kind::Postgres, Kind::Etcd, Kind::Hiqlite];
+        let kinds = [Kind::Ours, Kind::Redis, Kind::Postgres, Kind::Etcd];
         assert_eq!(order, [64, 256].map(|connections| kinds.map(|kind| (connections, kind))).concat());
     }
 

@@ -7,11 +7,8 @@ use tokio::process::Command;
 
 use crate::{
     process::{find, output},
-    system::{hiqlite, postgres},
+    system::postgres,
 };
-
-/// Pins the version of hiqlite, which is a library and cannot be asked.
-const HIQLITE_MANIFEST: &str = include_str!("../peers/hiqlite/Cargo.toml");
 
 /// What must be equal for figures to belong to one run.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,10 +29,8 @@ impl Setup {
         if cfg!(debug_assertions) {
             build += ", **not a release build**";
         }
-        let pinned = HIQLITE_MANIFEST.lines().find(|line| line.starts_with("hiqlite ="));
         let peers = [
             ("etcd", version_of(find("etcd"), "--version").await),
-            ("hiqlite", find(hiqlite::PROGRAM).and(pinned).and_then(version_in)),
             ("nginx", version_of(find("nginx"), "-v").await),
             ("PostgreSQL", version_of(postgres::programs().map(|bin| bin.join("postgres")), "--version").await),
             ("Redis", version_of(find("redis-server"), "--version").await),

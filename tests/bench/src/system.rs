@@ -2,7 +2,6 @@
 
 pub mod bare;
 pub mod etcd;
-pub mod hiqlite;
 pub mod nginx;
 pub mod postgres;
 pub mod redis;
@@ -44,7 +43,6 @@ pub enum Kind {
     /// PostgreSQL with one synchronous standby.
     Postgres,
     Etcd,
-    Hiqlite,
 }
 
 impl Kind {
@@ -55,7 +53,6 @@ impl Kind {
             Self::Disk | Self::Ours | Self::OursTls | Self::Bare => (true, ""),
             Self::Nginx | Self::NginxTls => (there(&["nginx"]), "nginx-light"),
             Self::Etcd => (there(&["etcd"]), "etcd-server"),
-            Self::Hiqlite => (there(&[hiqlite::PROGRAM]), "its program"),
             Self::Postgres => (there(&["pgbench"]) && postgres::programs().is_some(), "postgresql"),
             Self::Redis => (there(&["redis-server", "redis-cli", "redis-benchmark"]), "redis-server and redis-tools"),
         };
@@ -75,7 +72,6 @@ impl fmt::Display for Kind {
             Self::Redis => "Redis",
             Self::Postgres => "PostgreSQL",
             Self::Etcd => "etcd",
-            Self::Hiqlite => "hiqlite",
         })
     }
 }
@@ -151,7 +147,6 @@ impl Systems {
                 Some(nginx)
             }
             Kind::Etcd => Some(etcd::start(folder).await?),
-            Kind::Hiqlite => Some(hiqlite::start(folder).await?),
             Kind::Postgres => Some(postgres::start(folder).await?),
             Kind::Redis => Some(redis::start(folder).await?),
         };
