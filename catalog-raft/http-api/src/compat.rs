@@ -74,7 +74,7 @@ pub fn command_action(operation: &Operation) -> Option<Action> {
     }
 }
 
-/// Which members the items of a list have.
+/// Which fields the items of a list have.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Rows {
     List,

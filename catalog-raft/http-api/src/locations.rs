@@ -1,4 +1,4 @@
-//! Validates the members of requests that name locations.
+//! Validates the fields of requests that name locations.
 
 use catalog_model::v2::{
     Location, LocationCode, MAIN, MAX_LOCATION_CODE, MAX_LOCATIONS, Shop, Sourcing, is_location_code,
@@ -21,7 +21,7 @@ pub(crate) fn optional_code(text: Option<&str>) -> Result<Option<LocationCode>, 
     text.map(parse_code).transpose().map_err(invalid)
 }
 
-/// The members `locations` and `split` of an order or a hold.
+/// The fields `locations` and `split` of an order or a hold.
 pub(crate) fn sourcing(locations: Option<Vec<String>>, split: Option<bool>) -> Result<Option<Box<Sourcing>>, String> {
     if locations.as_ref().is_some_and(|codes| !(1..=MAX_LOCATIONS).contains(&codes.len())) {
         return Err(format!("locations has 1 to {MAX_LOCATIONS} codes: leave it out for all that sell always"));
@@ -37,7 +37,7 @@ pub(crate) fn sourcing(locations: Option<Vec<String>>, split: Option<bool>) -> R
     Ok((sourcing != Sourcing::default()).then(|| Box::new(sourcing)))
 }
 
-/// The member `locations` of a new item.
+/// The field `locations` of a new item.
 pub(crate) fn first_stock(locations: Option<Vec<json::UnitsAt>>) -> Result<Vec<(LocationCode, u64)>, Problem> {
     let mut elsewhere = Vec::new();
     for json::UnitsAt { location, quantity } in locations.into_iter().flatten() {

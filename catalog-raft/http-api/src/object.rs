@@ -50,7 +50,7 @@ pub(crate) fn optional_object<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     Ok(Option::deserialize(deserializer)?.map(|Object(value)| value))
 }
 
-/// For `deserialize_with`: tells null (`Some(None)`) from an absent member (`None`).
+/// For `deserialize_with`: tells null (`Some(None)`) from an absent field (`None`).
 pub(crate) fn nullable<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     deserializer: D,
 ) -> Result<Option<Option<T>>, D::Error> {

@@ -33,7 +33,7 @@ pub fn nothing_done(has_own_key: bool) -> &'static str {
 }
 
 impl Problem {
-    /// A problem without additional members.
+    /// A problem without additional fields.
     pub fn new(status: u16, code: &'static str, detail: impl Into<String>) -> Self {
         Self { status, code, detail: detail.into(), members: Map::new() }
     }
@@ -61,7 +61,7 @@ impl Problem {
         self.value().to_string().into()
     }
 
-    /// `type`, `title`, `status`, `detail` and the additional members.
+    /// `type`, `title`, `status`, `detail` and the additional fields.
     pub fn value(&self) -> Value {
         let mut body = json!({
             "type": format!("/problems/{}", self.code),
@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_problem_has_the_members_of_the_rfc_and_its_own() {
+    fn a_problem_has_the_fields_of_the_rfc_and_its_own() {
         let problem = Problem::new(409, "out-of-stock", "2 \"left\"").with("left", 2);
         let body: Value = serde_json::from_slice(&problem.body()).unwrap();
         let expected = json!({

@@ -90,7 +90,7 @@ pub(crate) fn problem_of(refusal: &WarehouseRefusal) -> Problem {
         item_number.unwrap_or(0),
         location.as_ref().map_or_else(String::new, |code| format!(" at {code}"))
     );
-    let (detail, members): (_, &[_]) = match fault {
+    let (detail, fields): (_, &[_]) = match fault {
         NoSuchLocation => (format!("there is no location {code}: GET /v1/locations lists them"), &[]),
         CodeUsed => {
             (format!("{code} was the code of a location that is removed, and is never reused: choose another"), &[])
@@ -146,7 +146,7 @@ pub(crate) fn problem_of(refusal: &WarehouseRefusal) -> Problem {
         _ => ("the request does not fit the locations, and nothing was done".to_owned(), &[]),
     };
     let mut problem = Problem::of(&Outcome::WarehouseRefused(refusal.clone()), detail);
-    problem.members.extend(members.iter().map(|(name, units)| ((*name).to_owned(), (*units).into())));
+    problem.members.extend(fields.iter().map(|(name, units)| ((*name).to_owned(), (*units).into())));
     problem.members.extend(item_number.map(|number| ("item_number".to_owned(), number.into())));
     problem.members.extend(location.as_deref().map(|code| ("location".to_owned(), code.into())));
     problem

@@ -1,4 +1,4 @@
-//! The member `archive` of a replica's `GET /v1/status`, and how `status` commands show it.
+//! The field `archive` of a replica's `GET /v1/status`, and how `status` commands show it.
 
 use std::fmt;
 

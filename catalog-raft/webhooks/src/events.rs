@@ -122,7 +122,7 @@ pub(crate) struct Message {
 impl Message {
     /// The first of `events`, which must not be empty, or as many as fit into a batch.
     pub fn of(events: &[Event], batch: u32) -> Self {
-        /// More than the members of a batch besides its events need.
+        /// More than the fields of a batch besides its events need.
         const ENVELOPE: usize = 512;
         let first = &events[0];
         if batch == 1 {

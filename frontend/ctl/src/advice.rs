@@ -9,24 +9,24 @@ use crate::{cli::Units, output::local_time, problem::Problem};
 
 /// What is wrong, and the next step.
 pub fn of(problem: &Problem) -> String {
-    let member = |name: &str| problem.members.get(name).map(plain).unwrap_or_default();
-    let (detail, item) = (&problem.detail, member("item_number"));
+    let field = |name: &str| problem.fields.get(name).map(plain).unwrap_or_default();
+    let (detail, item) = (&problem.detail, field("item_number"));
     match problem.code.as_str() {
         "price-changed" => {
-            let (cost, most) = (member("cost"), member("max_unit_cost"));
+            let (cost, most) = (field("cost"), field("max_unit_cost"));
             format!(
                 "item {item} costs {cost}, more than {most}, and nothing was done: to accept that, run it again with \
                  {item}@{cost}, and with a new --key if you gave one"
             )
         }
-        "no-such-item" if problem.members["sku"].is_string() => unknown_sku(&member("sku")),
+        "no-such-item" if problem.fields["sku"].is_string() => unknown_sku(&field("sku")),
         "not-on-sale" => format!("{detail}: catalogctl change {item} --on-sale yes puts it on sale"),
         "out-of-stock" if is_worth_waiting(problem) => {
             format!("{detail}: held units may come back, and catalogctl hold --wait joins the list for them")
         }
         "not-open" => format!(
             "the sale of item {item} opens at {}: catalogctl hold --wait joins its list, and catalogctl open {item} opens it now",
-            local_time(&member("opens_at"))
+            local_time(&field("opens_at"))
         ),
         "already-waiting" => format!("{detail}; see catalogctl holds --state waiting --item {item} --customer NAME"),
         "still-waiting" => "this place has no units yet: catalogctl holds ID --follow waits for its turn".to_owned(),
@@ -38,23 +38,23 @@ pub fn of(problem: &Problem) -> String {
         "below-held" => format!(
             "item {item}: {} units are held, more than the {} counted: wait for the holds to end, or end the newest ones \
              with --end-holds, and with a new --key if you gave one",
-            member("held"),
-            member("on_hand")
+            field("held"),
+            field("on_hand")
         ),
-        "stock-changed" if problem.members["on_shelf"].is_u64() => detail.clone(),
+        "stock-changed" if problem.fields["on_shelf"].is_u64() => detail.clone(),
         "location-needed" => format!(
             "item {item} has units outside main, and nothing was done: give set-stock --location, or import a file with a column \
              location and --locations all"
         ),
         "below-committed" => {
-            let orders: Vec<_> = problem.members["orders"].as_array().into_iter().flatten().map(plain).collect();
+            let orders: Vec<_> = problem.fields["orders"].as_array().into_iter().flatten().map(plain).collect();
             format!("{detail}; see catalogctl orders --fulfilment unshipped --item {item}\n{}", orders.join("\n"))
         }
-        "no-such-location" => format!("there is no location {}: see catalogctl location", member("location")),
+        "no-such-location" => format!("there is no location {}: see catalogctl location", field("location")),
         "cannot-fill" => "no single location has all lines: leave out --no-split, and use a new --key if you gave one".to_owned(),
         "shipments-off" => "the shop has no shipments: catalogctl shop --shipments yes turns them on for new orders".to_owned(),
         "units-committed" => format!("{detail}: see catalogctl orders --fulfilment unshipped"),
-        "stock-changed" => stock_changed(item, member("on_hand")),
+        "stock-changed" => stock_changed(item, field("on_hand")),
         "no-such-hold" if problem.flag("cancelled") => {
             "the hold was cancelled, and its id is blocked: make a new hold with a new key".to_owned()
         }
@@ -65,8 +65,8 @@ pub fn of(problem: &Problem) -> String {
         "no-such-hold" if problem.flag("ended") => {
             "the hold has ended: make a new one, or use catalogctl buy --hold while its units are in stock".to_owned()
         }
-        "no-such-hold" if problem.members["order"].is_string() => {
-            format!("the hold was bought: see catalogctl orders {}", member("order"))
+        "no-such-hold" if problem.fields["order"].is_string() => {
+            format!("the hold was bought: see catalogctl orders {}", field("order"))
         }
         "no-such-hold" => {
             "no such hold was found: the id is wrong, or the hold is over; see catalogctl holds".to_owned()
@@ -75,10 +75,10 @@ pub fn of(problem: &Problem) -> String {
             "the order was cancelled before it was placed, and its id is blocked".to_owned()
         }
         "already-bought" => {
-            format!("it was bought already, and is left as it is: see catalogctl orders {}", member("order"))
+            format!("it was bought already, and is left as it is: see catalogctl orders {}", field("order"))
         }
         "no-such-order" => format!("{detail}: see catalogctl orders"),
-        "cursor-gone" if member("resume_after") == Cursor::START.to_string() => {
+        "cursor-gone" if field("resume_after") == Cursor::START.to_string() => {
             "the journal has no entry with this cursor, which may be from another store or another restore: discard all that you \
              read, and start from the beginning, without --after"
                 .to_owned()
@@ -86,12 +86,12 @@ pub fn of(problem: &Problem) -> String {
         "cursor-gone" => format!(
             "the journal has no entry with this cursor, as after a restore from a backup: discard what you read after {0}, \
              and continue with --after {0}",
-            member("resume_after")
+            field("resume_after")
         ),
         "token-needed" => {
             format!(
                 "this needs a valid token that may {}: give one in CATALOG_STORE_TOKEN, or with --token",
-                member("right")
+                field("right")
             )
         }
         "not-permitted" => format!("{detail}: the operator makes one with catalogctl token add"),
@@ -103,7 +103,7 @@ pub fn of(problem: &Problem) -> String {
 }
 
 fn is_worth_waiting(problem: &Problem) -> bool {
-    let [wanted, left, held] = ["wanted", "left", "held"].map(|name| problem.members[name].as_u64().unwrap_or(0));
+    let [wanted, left, held] = ["wanted", "left", "held"].map(|name| problem.fields[name].as_u64().unwrap_or(0));
     held > 0 && wanted <= left.saturating_add(held)
 }
 
@@ -122,7 +122,7 @@ pub fn stock_changed(item_number: impl Display, on_hand: impl Display) -> String
     format!("item {item_number} has {on_hand} units on hand, which differs from --if-on-hand: count again")
 }
 
-/// A member as text, without quotes.
+/// A field as text, without quotes.
 fn plain(value: &Value) -> String {
     value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }

@@ -11,12 +11,12 @@ pub struct Problem {
     pub code: String,
     /// What is wrong, in one sentence.
     pub detail: String,
-    pub members: Value,
+    pub fields: Value,
 }
 
 impl Problem {
     /// Whether the request needs newer servers or a higher level. Older front ends reject routes, parameters and
-    /// members that they do not know, and have no problem type for that.
+    /// fields that they do not know, and have no problem type for that.
     pub fn needs_upgrade(&self) -> bool {
         const UNKNOWN: [&str; 3] = ["there is no argument", "unknown field", "needs no body"];
         matches!(&*self.code, "upgrade-required" | "not-found" | "method-not-allowed")
@@ -29,16 +29,16 @@ impl Problem {
         self.needs_upgrade() && self.code != "upgrade-required"
     }
 
-    /// Whether this member is `true`.
+    /// Whether this field is `true`.
     pub fn flag(&self, name: &str) -> bool {
-        self.members[name] == true
+        self.fields[name] == true
     }
 
     /// Parses a body. `None` if it is not a problem document.
     pub fn parse(status: u16, body: &[u8]) -> Option<Self> {
-        let members: Value = serde_json::from_slice(body).ok()?;
-        let code = members.get("type")?.as_str()?.rsplit('/').next()?.to_owned();
-        let detail = shown(members.get("detail")?.as_str()?).into_owned();
-        Some(Self { status, code, detail, members })
+        let fields: Value = serde_json::from_slice(body).ok()?;
+        let code = fields.get("type")?.as_str()?.rsplit('/').next()?.to_owned();
+        let detail = shown(fields.get("detail")?.as_str()?).into_owned();
+        Some(Self { status, code, detail, fields })
     }
 }

@@ -15,7 +15,7 @@ pub const BATCH_ROWS: usize = 1000;
 /// The most bytes of rows as JSON. Every release accepts a body of 1 MiB, which also has a few bytes around the rows.
 pub const BATCH_BYTES: usize = 1_000_000;
 
-/// The row of a step. With `is_complete`, it has all five members, which stores below level 6 require.
+/// The row of a step. With `is_complete`, it has all five fields, which stores below level 6 require.
 pub fn row_of(Step { row, before, .. }: &Step<'_>, is_complete: bool) -> ImportRow {
     let json = ImportRow {
         item_number: row.item_number.map(Into::into),

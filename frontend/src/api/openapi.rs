@@ -43,8 +43,8 @@ mod tests {
         match value {
             Value::Object(object) => {
                 found(at, object);
-                for (name, member) in object {
-                    objects(&format!("{at}/{}", name.replace('~', "~0").replace('/', "~1")), member, found);
+                for (name, field) in object {
+                    objects(&format!("{at}/{}", name.replace('~', "~0").replace('/', "~1")), field, found);
                 }
             }
             Value::Array(values) => {

@@ -50,14 +50,14 @@ impl CachedResponse {
     /// A page that is known to be valid at `revision`, with that revision in its body. Clients start to watch from there, and the
     /// revision at which the page was read may have left the watch buffer long ago.
     pub(super) fn page_at(self: Arc<Self>, revision: Revision) -> Arc<Self> {
-        // The page's own member comes after those of its items and their attributes.
-        const MEMBER: &[u8] = br#""revision":"#;
+        // The page's own field comes after those of its items and their attributes.
+        const FIELD: &[u8] = br#""revision":"#;
         let revision = HeaderValue::from(revision);
         if revision == self.revision {
             return self;
         }
-        let Some(at) = self.body.windows(MEMBER.len()).rposition(|bytes| bytes == MEMBER) else { return self };
-        let (before, rest) = self.body.split_at(at + MEMBER.len());
+        let Some(at) = self.body.windows(FIELD.len()).rposition(|bytes| bytes == FIELD) else { return self };
+        let (before, rest) = self.body.split_at(at + FIELD.len());
         let body = [before, revision.as_bytes(), &rest[self.revision.len()..]].concat().into();
         Arc::new(Self { body, revision, ..Self::clone(&self) })
     }

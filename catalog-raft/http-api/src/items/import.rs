@@ -41,7 +41,7 @@ pub fn parse_import(body: &[u8]) -> Result<Action, Problem> {
             return Err(of_row(index, bad_request("give item_number, source_id or sku")));
         }
         if *row == (ImportRow { item_number: row.item_number.clone(), ..ImportRow::default() }) {
-            return Err(of_row(index, bad_request("give title, cost or another member besides item_number")));
+            return Err(of_row(index, bad_request("give title, cost or another field besides item_number")));
         }
     }
     Ok(Action::ImportItems { items: check_rows(items, MAX_IMPORT, |row| row.item_number.clone(), item_of)?, existing })

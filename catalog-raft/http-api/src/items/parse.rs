@@ -63,7 +63,7 @@ pub fn parse_change(item_number: ItemNumber, if_match: Option<Version>, body: &[
     patch.add_quantity = body.add_quantity.map(|delta| delta.signed().ok_or_else(wrong_delta)).transpose()?;
     patch.per_customer = body.per_customer.map(nullable_limit).transpose()?;
     if patch == ItemPatch::new(item_number) {
-        return Err(bad_request("nothing to change: give title, topic, cost, add_quantity or another member"));
+        return Err(bad_request("nothing to change: give title, topic, cost, add_quantity or another field"));
     }
     patch.location = optional_code(body.location.as_deref())?;
     if patch.location.is_some() && patch.add_quantity.is_none() {

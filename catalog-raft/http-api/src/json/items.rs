@@ -15,7 +15,7 @@ use crate::{
     time::rfc3339,
 };
 
-/// What is stocked and sold: a product, or one variant of it. Optional members are left out at their defaults.
+/// What is stocked and sold: a product, or one variant of it. Optional fields are left out at their defaults.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Item {
     /// Its number.
@@ -67,7 +67,7 @@ pub struct Item {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, default = true)]
     pub on_sale: Option<bool>,
-    /// When its sale opens. It cannot be ordered until the opening removes this member.
+    /// When its sale opens. It cannot be ordered until the opening removes this field.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime, nullable = false)]
     pub opens_at: Option<String>,
@@ -147,7 +147,7 @@ with_profile! {
 }
 
 with_profile! {
-    /// A change of an item, with at least one member. Null removes what an item can do without, and otherwise counts
+    /// A change of an item, with at least one field. Null removes what an item can do without, and otherwise counts
     /// as absent.
     #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     #[serde(deny_unknown_fields)]
@@ -189,7 +189,7 @@ with_profile! {
 }
 
 with_profile! {
-    /// What an editor has seen of an item. Only the given members and attributes are compared. Null stands for an
+    /// What an editor has seen of an item. Only the given fields and attributes are compared. Null stands for an
     /// absent one, where a change can remove it with null.
     #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     #[serde(deny_unknown_fields)]
@@ -228,7 +228,7 @@ pub struct ImportBatch {
 }
 
 with_profile! {
-    /// A row of an import. Its key is `item_number`, else `source_id`, else `sku`. In an update, absent members stay as
+    /// A row of an import. Its key is `item_number`, else `source_id`, else `sku`. In an update, absent fields stay as
     /// they are, and null removes what an item can do without.
     #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
     #[serde(deny_unknown_fields)]

@@ -9,7 +9,7 @@ use utoipa::{
 use super::schema;
 use crate::problem_types::PROBLEM_TYPES;
 
-/// An error (RFC 9457). Which further members it has depends on its `type`.
+/// An error (RFC 9457). Which further fields it has depends on its `type`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Problem {
     /// `/problems/<code>`: stable, for programs.

@@ -1,4 +1,4 @@
-//! The members that identify and describe an item, which all requests that write items share.
+//! The fields that identify and describe an item, which all requests that write items share.
 
 use std::fmt;
 
@@ -8,12 +8,12 @@ use serde::{
     de::{MapAccess, Visitor},
 };
 
-/// Declares a request with the members of a profile. `#[serde(flatten)]` would let unknown members pass.
+/// Declares a request with the fields of a profile. `#[serde(flatten)]` would let unknown fields pass.
 macro_rules! with_profile {
-    ($(#[$($attribute:tt)*])* pub struct $name:ident { $($members:tt)* }) => {
+    ($(#[$($attribute:tt)*])* pub struct $name:ident { $($fields:tt)* }) => {
         $(#[$($attribute)*])*
         pub struct $name {
-            $($members)*
+            $($fields)*
             /// The stock keeping unit. No two items have the same.
             #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
             #[schema(value_type = Option<schema::Identifier>)]
@@ -51,7 +51,7 @@ macro_rules! with_profile {
         }
 
         impl $name {
-            /// Sets the members of the profile. One request cannot both clear attributes and name some: then it only names them.
+            /// Sets the fields of the profile. One request cannot both clear attributes and name some: then it only names them.
             #[must_use]
             pub fn with_profile(self, patch: &ProfilePatch) -> Self {
                 let text = |text: &Option<Arc<str>>| text.as_deref().map(String::from);

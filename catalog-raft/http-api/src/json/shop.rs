@@ -41,7 +41,7 @@ pub struct Shop {
     pub image_origins: Vec<String>,
 }
 
-/// A change of the shop's settings, with at least one member. Null removes a setting.
+/// A change of the shop's settings, with at least one field. Null removes a setting.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(min_properties = 1)]

@@ -44,7 +44,7 @@ pub struct LocationList {
     pub revision: u64,
 }
 
-/// The settings of a location. Absent members stay as they are.
+/// The settings of a location. Absent fields stay as they are.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct LocationChange {

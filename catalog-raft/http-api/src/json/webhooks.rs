@@ -26,7 +26,7 @@ pub struct NewWebhook {
     pub batch: Option<u32>,
 }
 
-/// A change of a subscription, with at least one member.
+/// A change of a subscription, with at least one field.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(min_properties = 1)]

@@ -32,7 +32,7 @@ pub(crate) const NUMBER_TAKEN: &str = "`number-taken`: a number belongs or belon
 pub(crate) const ITEM_CONFLICT: &str = "`sku-taken`, `source-id-taken`: `item_number` has it; in a batch, `index` is \
     the row. `below-held`: an item that is to be tracked again has more units `held` than `on_hand`. \
     `sale-running`: `opens_at` cannot be set while customers of an open sale wait. \
-    `upgrade-required`: a member needs `catalogctl upgrade finish` first.";
+    `upgrade-required`: a field needs `catalogctl upgrade finish` first.";
 pub(crate) const CHANGED_SINCE: &str = "`changed-since`: the condition does not hold. `etag` is the current tag.";
 pub(crate) const NOT_COUNTED: &str = "`below-held`: more units of `item_number` are `held` than were counted. \
     `stock-changed`: `on_hand` differs from `if_on_hand`, or `on_shelf` from `if_on_shelf`. `below-committed`: the `orders` have \

@@ -182,7 +182,7 @@ async fn import(mut call: Call) -> Handled {
     .await
 }
 
-/// Changes an item: all given members or none
+/// Changes an item: all given fields or none
 #[utoipa::path(
     patch, path = "/v1/items/{n}", operation_id = "changeItem", tag = "items",
     params(ItemNumber, IfMatch, IfNoneMatch, IdempotencyKey),

@@ -47,7 +47,7 @@ pub(super) async fn delegate(endpoint: LocalEndpoint, call: Call) -> Handled {
 /// Starts now, or after the revision `after`. A client that reconnects sends the last `id` as `Last-Event-ID`, which
 /// overrides `after`, and misses nothing.
 ///
-/// Events cover items that are not on sale too, and have none of an item's optional members. To mirror a list, read the
+/// Events cover items that are not on sale too, and have none of an item's optional fields. To mirror a list, read the
 /// changed items with `GET /v1/items?numbers=` and `X-Min-Revision`, and drop those that it leaves out.
 ///
 /// With `Accept: text/event-stream`, which every `EventSource` sends, the status is always 200: the stream waits instead

@@ -72,7 +72,7 @@ fn explained(bytes: &[u8]) -> Option<Bytes> {
         ),
         _ => return None,
     };
-    // The target was not parsed, so the body has the members of both surfaces.
+    // The target was not parsed, so the body has the fields of both surfaces.
     let body = Problem::new(status.parse().ok()?, code, detail.as_str()).with("error", detail).body();
     let head = text.trim_end().replace("content-length: 0", &format!("content-length: {}", body.len()));
     let more = format!("content-type: {}\r\ncache-control: no-store", problem::CONTENT_TYPE);

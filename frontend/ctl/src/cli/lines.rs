@@ -20,8 +20,8 @@ pub enum ItemRef {
 }
 
 impl ItemRef {
-    /// The members `item_number` and `sku` of a request.
-    pub fn members(&self) -> (Option<Integer>, Option<String>) {
+    /// The fields `item_number` and `sku` of a request.
+    pub fn fields(&self) -> (Option<Integer>, Option<String>) {
         match self {
             Self::Number(number) => (Some((*number).into()), None),
             Self::Sku(sku) => (None, Some(sku.clone())),

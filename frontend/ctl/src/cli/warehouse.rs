@@ -61,8 +61,8 @@ pub struct SourceOptions {
 }
 
 impl SourceOptions {
-    /// The members `locations` and `split`. Defaults are left out, because older servers know neither.
-    pub fn members(&self) -> (Option<Vec<String>>, Option<bool>) {
+    /// The fields `locations` and `split`. Defaults are left out, because older servers know neither.
+    pub fn fields(&self) -> (Option<Vec<String>>, Option<bool>) {
         ((!self.location.is_empty()).then(|| self.location.clone()), self.no_split.then_some(false))
     }
 }

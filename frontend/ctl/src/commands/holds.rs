@@ -23,7 +23,7 @@ use crate::{
 
 pub async fn hold(tools: &mut Tools, hold: &cli::Hold) -> Result<(), Failure> {
     let key = hold.key.get();
-    let (locations, split) = hold.source.members();
+    let (locations, split) = hold.source.fields();
     let body = body(&NewHold {
         locations,
         split,

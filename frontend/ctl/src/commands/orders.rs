@@ -22,7 +22,7 @@ use crate::{
 /// The lines of a request.
 pub fn new_lines(words: &[LineWord]) -> Result<Vec<NewLine>, Failure> {
     let lines = lines_of(words)?.into_iter().map(|(item, units)| {
-        let (item_number, sku) = item.members();
+        let (item_number, sku) = item.fields();
         NewLine {
             item_number,
             sku,
@@ -50,7 +50,7 @@ fn state(order: &Order) -> OrderState {
 /// `buy`, unless a hold is bought.
 pub async fn buy(tools: &mut Tools, args: &Buy) -> Result<(), Failure> {
     let (BuyerOptions { customer, note, reference }, key) = (args.buyer.clone(), &args.key.get());
-    let ((locations, split), shipped) = (args.source.members(), args.shipped.then_some(true));
+    let ((locations, split), shipped) = (args.source.fields(), args.shipped.then_some(true));
     let body = body(&NewOrder { lines: new_lines(&args.lines)?, customer, note, locations, split, shipped, reference });
     let request =
         StoreRequest::post(path_with("/v1/orders", ahead_query(args.ahead)), body, &key.text).repeated(key.is_given);

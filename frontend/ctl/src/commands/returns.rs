@@ -15,7 +15,7 @@ use crate::{
 /// The lines of a return, a shipment or a transfer. `None` without any, which means all that is left of an order.
 pub fn unpriced_lines(words: &[LineWord]) -> Result<Option<Vec<ReturnLine>>, Failure> {
     let lines = lines_of(words)?.into_iter().map(|(item, units)| {
-        let (item_number, sku) = item.members();
+        let (item_number, sku) = item.fields();
         ReturnLine { item_number, sku, quantity: units.quantity.into() }
     });
     Ok((!words.is_empty()).then(|| lines.collect()))

@@ -85,7 +85,7 @@ struct LastBackup {
     age_seconds: u64,
 }
 
-/// The state of one server. `make status` prints the same JSON members.
+/// The state of one server. `make status` prints the same JSON fields.
 #[derive(Debug, Serialize)]
 struct Server {
     node: String,
@@ -277,7 +277,7 @@ async fn get<T: DeserializeOwned>(http: &Client, front: &str, path: &str) -> Opt
 /// The reason that a refusal gives.
 fn why(body: &[u8]) -> String {
     let document: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
-    let reason = ["error", "detail"].iter().find_map(|member| document.get(member)?.as_str());
+    let reason = ["error", "detail"].iter().find_map(|field| document.get(field)?.as_str());
     reason.unwrap_or("not ready").to_owned()
 }
 

@@ -90,7 +90,7 @@ fn classify(front: &str, status: u16, headers: &HeaderMap, body: Bytes) -> Attem
             Attempt::Unknown(format!("{front}: timed out waiting for a response"), wait)
         }
         Some(problem) if problem.code == "index-not-ready" => {
-            Attempt::Indexing(problem.members["percent"].as_u64().unwrap_or(0), wait)
+            Attempt::Indexing(problem.fields["percent"].as_u64().unwrap_or(0), wait)
         }
         Some(problem) if matches!(status, 408 | 429 | 503) => {
             Attempt::NotDone(format!("{front}: {}", reason(&problem.detail)), wait)

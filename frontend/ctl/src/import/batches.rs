@@ -30,7 +30,7 @@ pub fn streamed<'a>(mut rows: Rows<impl Read + 'a>, existing: Existing, digest: 
             return if rows.digest() == digest { Ok(None) } else { Err(changed) };
         };
         let row = found.row.map_err(|why| Unreadable { line: found.line, why })?;
-        // Only an update has a limit to remove. Without the member, stores below level 6 accept the row too.
+        // Only an update has a limit to remove. Without the field, stores below level 6 accept the row too.
         let limit = rows.per_customer().filter(|limit| limit.is_some() || existing == Existing::Update);
         let row = ImportRow {
             item_number: Some(row.item_number.into()),

@@ -189,9 +189,9 @@ async fn send(
 fn below_held(part: &Part, counts: &[Count], problem: &Problem) -> Faults {
     let mut faults = Faults::default();
     for Count { item_number, location, on_hand, before, .. } in counts {
-        let is_named = problem.members["item_number"] == *item_number
-            && problem.members["location"].as_str() == location.as_deref();
-        let held = problem.members["held"].as_u64().filter(|_| is_named).unwrap_or(before.held);
+        let is_named =
+            problem.fields["item_number"] == *item_number && problem.fields["location"].as_str() == location.as_deref();
+        let held = problem.fields["held"].as_u64().filter(|_| is_named).unwrap_or(before.held);
         if held > *on_hand || is_named {
             faults.add(
                 part[&(*item_number, location.clone())].line,

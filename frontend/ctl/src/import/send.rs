@@ -53,7 +53,7 @@ pub struct Refused {
     withdrawn: BTreeSet<usize>,
 }
 
-/// The members of a problem document that list wrong rows.
+/// The fields of a problem document that list wrong rows.
 #[derive(Deserialize)]
 struct WrongRows {
     #[serde(default)]
@@ -190,11 +190,11 @@ async fn refused(store: &Store, batch: &Batch, problem: &Problem, doubt: bool) -
 
 fn refusal(batch: &Batch, problem: &Problem) -> Refused {
     let wrong: WrongRows =
-        serde_json::from_value(problem.members.clone()).unwrap_or(WrongRows { items: Vec::new(), count: None });
+        serde_json::from_value(problem.fields.clone()).unwrap_or(WrongRows { items: Vec::new(), count: None });
     let count = wrong.count.unwrap_or(wrong.items.len() as u64);
     let withdrawn = wrong.items.iter().filter(|row| row.why == "withdrawn" && row.index < batch.lines.len());
     let withdrawn = withdrawn.map(|row| row.index).collect();
-    let single = problem.members["index"].as_u64().and_then(|index| batch.lines.get(index as usize));
+    let single = problem.fields["index"].as_u64().and_then(|index| batch.lines.get(index as usize));
     let single = single.map(|line| (*line, "this row was refused".to_owned()));
     let line = |row: WrongRow| {
         let why = match row.why.as_str() {

@@ -35,7 +35,7 @@ pub(super) struct ReplicaStatus {
     version: String,
 }
 
-/// Something that happened to a server. Which optional members it has depends on `what`.
+/// Something that happened to a server. Which optional fields it has depends on `what`.
 #[derive(ToSchema)]
 #[allow(dead_code, reason = "describes `observer::Event`, whose enum would generate as eight unnamed models")]
 pub(super) struct ClusterEvent {

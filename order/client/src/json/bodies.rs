@@ -40,5 +40,5 @@ pub fn bad_request(detail: String) -> Problem {
 }
 
 pub(super) fn frozen(action: v2::Action) -> Result<Action, Problem> {
-    action.to_legacy().ok_or_else(|| bad_request("the body has members that cannot be used here".to_owned()))
+    action.to_legacy().ok_or_else(|| bad_request("the body has fields that cannot be used here".to_owned()))
 }

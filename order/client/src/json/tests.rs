@@ -205,17 +205,17 @@ fn refusals_say_what_and_what_to_do() {
     assert_eq!(status(Outcome::Expired), Err(422));
     assert_eq!(status(Outcome::TooLarge), Err(422));
     assert_eq!(status(Outcome::Cancelled), Err(409));
-    let members = |outcome: Outcome| {
+    let fields = |outcome: Outcome| {
         let problem = order_of(&outcome).unwrap_err();
         (problem.status, problem.code, Value::Object(problem.members))
     };
     let price = Outcome::PriceChanged { item_number: 4, cost: 7, max_unit_cost: 5 };
     let expected = json!({"item_number": 4, "cost": 7, "max_unit_cost": 5});
-    assert_eq!(members(price), (409, "price-changed", expected));
+    assert_eq!(fields(price), (409, "price-changed", expected));
     let limit = Outcome::LimitReached { item_number: 4, limit: 2, has: 1 };
-    assert_eq!(members(limit), (409, "limit-reached", json!({"item_number": 4, "limit": 2, "has": 1})));
+    assert_eq!(fields(limit), (409, "limit-reached", json!({"item_number": 4, "limit": 2, "has": 1})));
     let nobody = Outcome::CustomerNeeded { item_number: 4 };
-    assert_eq!(members(nobody), (422, "customer-needed", json!({"item_number": 4})));
+    assert_eq!(fields(nobody), (422, "customer-needed", json!({"item_number": 4})));
 }
 
 #[test]

@@ -39,9 +39,9 @@ fn a_body_is_an_action() {
 
 #[test]
 fn malformed_bodies_are_refused() {
-    let with = |member: &str, value: Value| {
+    let with = |field: &str, value: Value| {
         let mut row = row(8);
-        row[member] = value;
+        row[field] = value;
         json!({ "items": [row] })
     };
     for bad in [
@@ -67,9 +67,9 @@ fn malformed_bodies_are_refused() {
 
 #[test]
 fn wrong_rows_are_listed_by_position() {
-    let with = |item_number: u64, member: &str, value: Value| {
+    let with = |item_number: u64, field: &str, value: Value| {
         let mut row = row(item_number);
-        row[member] = value;
+        row[field] = value;
         row
     };
     let rows = [

@@ -146,19 +146,19 @@ pub fn describe(action: &Action) -> Option<Value> {
     if let Some(limit) = per_customer {
         change["per_customer"] = json!(limit);
     }
-    if let Some(Value::Object(members)) = profile.map(describe_profile) {
-        change.as_object_mut()?.extend(members);
+    if let Some(Value::Object(fields)) = profile.map(describe_profile) {
+        change.as_object_mut()?.extend(fields);
     }
     Some(change)
 }
 
 /// Attributes are only named, because their texts can be long.
 fn describe_profile(patch: &ProfilePatch) -> Value {
-    let mut members = json!(ItemChange::default().with_profile(patch));
+    let mut fields = json!(ItemChange::default().with_profile(patch));
     if !patch.attributes.is_empty() {
-        members["attributes"] = patch.attributes.iter().map(|(name, _)| &**name).collect();
+        fields["attributes"] = patch.attributes.iter().map(|(name, _)| &**name).collect();
     }
-    members
+    fields
 }
 
 fn describe_lines(lines: &[catalog_model::Line], sku_lines: &[SkuLine]) -> Value {
