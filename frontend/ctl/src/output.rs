@@ -109,6 +109,13 @@ pub fn spinner(what: &str) -> ProgressBar {
     bar.with_style(ProgressStyle::with_template(&template).expect("the template above"))
 }
 
+/// Shows how long a step has taken that has nothing to count.
+pub fn busy(what: &str) -> ProgressBar {
+    let bar = ProgressBar::with_draw_target(None, target());
+    let template = format!("{what}: {{elapsed}}");
+    bar.with_style(ProgressStyle::with_template(&template).expect("the template above"))
+}
+
 fn target() -> ProgressDrawTarget {
     if io::stderr().is_terminal() { ProgressDrawTarget::stderr_with_hz(5) } else { ProgressDrawTarget::hidden() }
 }

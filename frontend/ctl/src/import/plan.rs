@@ -13,7 +13,7 @@ use crate::{
     commands::warehouse,
     failure::Failure,
     http::{RequestError, Store, StoreRequest},
-    output::{Output, note, spinner},
+    output::{Output, busy, note},
 };
 
 /// The most rows that an import names for one reason. A preview names all.
@@ -134,7 +134,7 @@ impl File {
 }
 
 fn reading<T>(work: impl FnOnce() -> T) -> T {
-    let progress = spinner("rows sent; reading the file");
+    let progress = busy("reading the file");
     progress.enable_steady_tick(Duration::from_millis(200));
     let result = work();
     progress.finish_and_clear();
