@@ -1,4 +1,4 @@
-//! The counters of a replica, shared by all its parts. `metrics.rs` publishes them.
+//! The counters of a replica, shared by all its parts. `metrics_page.rs` publishes them.
 
 mod stages;
 mod waiting;
