@@ -6,10 +6,10 @@
 
 mod control;
 pub mod damage;
-mod journal;
 mod power;
 #[cfg(test)]
 mod tests;
+mod undo_log;
 mod volume;
 
 use std::{
@@ -50,24 +50,24 @@ pub struct Disk {
 #[derive(Debug)]
 pub struct Layer {
     root: PathBuf,
-    journal: PathBuf,
+    undo_dir: PathBuf,
     control: Control,
 }
 
 impl Layer {
-    /// A layer for the files below `root`. Its own files are in `journal`, on the same file system.
-    pub fn new(root: PathBuf, journal: PathBuf) -> anyhow::Result<Self> {
-        std::fs::create_dir_all(&journal)?;
-        let control = Control::create(&journal.join("control"))?;
-        Ok(Self { root, journal, control })
+    /// A layer for the files below `root`. Its own files are in `undo_dir`, on the same file system.
+    pub fn new(root: PathBuf, undo_dir: PathBuf) -> anyhow::Result<Self> {
+        std::fs::create_dir_all(&undo_dir)?;
+        let control = Control::create(&undo_dir.join("control"))?;
+        Ok(Self { root, undo_dir, control })
     }
 
     /// The layer with which this process was started: see [`Layer::environment`].
     pub fn of_this_process() -> anyhow::Result<Self> {
         let place = |name| std::env::var_os(name).map(PathBuf::from).context("started without the disk layer");
-        let (root, journal) = (place("DISK_ROOT")?, place("DISK_JOURNAL")?);
-        let control = Control::open(&journal.join("control"))?;
-        Ok(Self { root, journal, control })
+        let (root, undo_dir) = (place("DISK_ROOT")?, place("DISK_UNDO_DIR")?);
+        let control = Control::open(&undo_dir.join("control"))?;
+        Ok(Self { root, undo_dir, control })
     }
 
     /// The folder whose files go through the layer.
@@ -80,9 +80,9 @@ impl Layer {
         self.control.shift_clock(ms);
     }
 
-    /// Current length of the journal.
-    pub fn journal_end(&self) -> std::io::Result<u64> {
-        match std::fs::metadata(self.journal.join(journal::FILE)) {
+    /// Current length of the undo log.
+    pub fn undo_log_end(&self) -> std::io::Result<u64> {
+        match std::fs::metadata(self.undo_dir.join(undo_log::FILE)) {
             Ok(found) => Ok(found.len()),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(0),
             Err(error) => Err(error),
@@ -90,9 +90,9 @@ impl Layer {
     }
 
     /// Simulates a loss of power for the folder `part` of the root while this process goes on. No file there may be
-    /// open. What was done there after position `since` of the journal is lost as by [`lose`].
+    /// open. What was done there after position `since` of the undo log is lost as by [`lose`].
     pub fn lose_part(&self, part: &Path, since: u64, seed: u64) -> std::io::Result<Loss> {
-        power::lose_part(part, &self.journal, since, seed)
+        power::lose_part(part, &self.undo_dir, since, seed)
     }
 
     /// The environment variables that load the layer into a program.
@@ -101,8 +101,8 @@ impl Layer {
         vec![
             pair("LD_PRELOAD", object),
             pair("DISK_ROOT", &self.root),
-            pair("DISK_CONTROL", &self.journal.join("control")),
-            pair("DISK_JOURNAL", &self.journal),
+            pair("DISK_CONTROL", &self.undo_dir.join("control")),
+            pair("DISK_UNDO_DIR", &self.undo_dir),
         ]
     }
 }
@@ -223,7 +223,7 @@ impl Disk {
         let layer = self.layer(node);
         // A kill that has not happened does not apply to the next start.
         layer.control.die_at(0, "");
-        lose(&layer.root, &layer.journal, seed).with_context(|| format!("the power loss of {node}, seed {seed}"))
+        lose(&layer.root, &layer.undo_dir, seed).with_context(|| format!("the power loss of {node}, seed {seed}"))
     }
 
     /// Simulates a loss of power at several replicas at the same time.

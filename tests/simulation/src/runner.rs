@@ -130,7 +130,7 @@ fn memory() -> PathBuf {
 
 fn one(folder: &Path, object: &Path, seed: u64, args: &Args) -> anyhow::Result<Report> {
     fs::create_dir_all(folder.join("data"))?;
-    let layer = disk::Layer::new(folder.join("data"), folder.join("journal"))?;
+    let layer = disk::Layer::new(folder.join("data"), folder.join("undo"))?;
     let output = fs::File::create(folder.join("output.log"))?;
     let mut child = Command::new(std::env::current_exe()?)
         .args(["--seed", &seed.to_string(), "--seconds", &args.seconds.to_string(), "--one"])

@@ -55,7 +55,7 @@ pub struct World<'a> {
     /// Set while a replica's host is started without its program.
     starts_empty: Rc<Cell<bool>>,
     connections: BTreeMap<(String, String), (Connection, Duration)>,
-    /// Position in the disk layer's journal at the last start of each replica.
+    /// Position in the disk layer's undo log at the last start of each replica.
     since: BTreeMap<String, u64>,
     seed: u64,
     losses: (u64, u64),
@@ -208,7 +208,7 @@ impl<'a> World<'a> {
     fn lose_power(&mut self, node: &str) -> anyhow::Result<()> {
         let since = self.since.get(node).copied().unwrap_or(0);
         let loss = self.layer.lose_part(&self.layer.root().join(node), since, self.seed)?;
-        self.since.insert(node.to_owned(), self.layer.journal_end()?);
+        self.since.insert(node.to_owned(), self.layer.undo_log_end()?);
         tracing::info!("FAULT {node} has lost power: {loss:?}");
         self.losses.0 += 1;
         self.losses.1 += (loss.undone + loss.names_undone) as u64;

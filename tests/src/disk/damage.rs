@@ -98,11 +98,11 @@ pub(super) fn put_copy(layer: &Layer) -> io::Result<()> {
 }
 
 fn put_aside(layer: &Layer) -> io::Result<()> {
-    let (disk, journal) = aside(layer);
+    let (disk, undo_dir) = aside(layer);
     fs::rename(&layer.root, &disk)?;
-    // The journal describes the disk that is moved away, not the copy.
-    fs::create_dir_all(&journal)?;
-    move_all_but_control(&layer.journal, &journal)
+    // The undo log describes the disk that is moved away, not the copy.
+    fs::create_dir_all(&undo_dir)?;
+    move_all_but_control(&layer.undo_dir, &undo_dir)
 }
 
 fn copy_path(layer: &Layer) -> PathBuf {
@@ -111,17 +111,17 @@ fn copy_path(layer: &Layer) -> PathBuf {
 
 /// Restores the disk of a stopped process.
 pub(super) fn repair(layer: &Layer) -> io::Result<()> {
-    let (disk, journal) = aside(layer);
+    let (disk, undo_dir) = aside(layer);
     fs::remove_dir_all(&layer.root)?;
     fs::rename(&disk, &layer.root)?;
-    for entry in others_than_control(&layer.journal)? {
+    for entry in others_than_control(&layer.undo_dir)? {
         fs::remove_file(entry)?;
     }
-    move_all_but_control(&journal, &layer.journal)
+    move_all_but_control(&undo_dir, &layer.undo_dir)
 }
 
 fn aside(layer: &Layer) -> (PathBuf, PathBuf) {
-    (layer.root.with_extension("aside"), layer.journal.with_extension("journal-aside"))
+    (layer.root.with_extension("aside"), layer.undo_dir.with_extension("undo-aside"))
 }
 
 fn others_than_control(folder: &Path) -> io::Result<Vec<PathBuf>> {

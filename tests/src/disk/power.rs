@@ -12,7 +12,7 @@ use std::{
 
 use rand::{Rng, RngCore, SeedableRng, rngs::StdRng};
 
-use super::journal::{Change, FILE, Name, Pending};
+use super::undo_log::{Change, FILE, Name, Pending};
 
 /// Unit of a disk's write. An overwritten sector is old or new, never mixed.
 const SECTOR: u64 = 512;
@@ -48,11 +48,11 @@ enum Fate {
 }
 
 /// Rewrites `root` to what a disk could hold if power had failed when the process ended.
-pub fn lose(root: &Path, journal: &Path, seed: u64) -> io::Result<Loss> {
-    let loss = undo_some(root, journal, Pending::read(journal)?, seed)?;
-    for entry in fs::read_dir(journal)? {
+pub fn lose(root: &Path, undo_dir: &Path, seed: u64) -> io::Result<Loss> {
+    let loss = undo_some(root, undo_dir, Pending::read(undo_dir)?, seed)?;
+    for entry in fs::read_dir(undo_dir)? {
         let entry = entry?;
-        // Everything is durable now, so the next start begins with an empty journal.
+        // Everything is durable now, so the next start begins with an empty undo log.
         let name = entry.file_name();
         if name == FILE || name.to_string_lossy().contains('-') {
             fs::remove_file(entry.path())?;
@@ -61,19 +61,19 @@ pub fn lose(root: &Path, journal: &Path, seed: u64) -> io::Result<Loss> {
     Ok(loss)
 }
 
-/// As [`lose`], for one folder below the root and the changes after position `since` of the journal. The journal stays.
-pub(super) fn lose_part(part: &Path, journal: &Path, since: u64, seed: u64) -> io::Result<Loss> {
-    let mut pending = Pending::read_since(journal, since)?;
+/// As [`lose`], for one folder below the root and the changes after position `since` of the undo log, which is kept.
+pub(super) fn lose_part(part: &Path, undo_dir: &Path, since: u64, seed: u64) -> io::Result<Loss> {
+    let mut pending = Pending::read_since(undo_dir, since)?;
     pending.names.retain(|(_, name)| name.paths().iter().any(|path| path.starts_with(part)));
-    undo_some(part, journal, pending, seed)
+    undo_some(part, undo_dir, pending, seed)
 }
 
-fn undo_some(root: &Path, journal: &Path, pending: Pending, seed: u64) -> io::Result<Loss> {
+fn undo_some(root: &Path, undo_dir: &Path, pending: Pending, seed: u64) -> io::Result<Loss> {
     let mut random = StdRng::seed_from_u64(seed);
     // Losing all unsynced data finds the most errors, so it is the most frequent choice.
     let all_is_lost = random.random_bool(0.5);
     let mut loss = Loss { durable: pending.durable, names: pending.names.len(), ..Loss::default() };
-    let places = inodes(&[root, journal])?;
+    let places = inodes(&[root, undo_dir])?;
     for (inode, changes) in &pending.files {
         // A file without a name is lost completely.
         let Some(path) = places.get(inode) else { continue };

@@ -2,11 +2,11 @@
  * Injects disk faults into an unchanged server: loaded by LD_PRELOAD, it stands between the program and libc for all
  * files below one folder.
  *
- * It keeps a journal of everything that a loss of power could undo, from which `power.rs` simulates the loss. Each record
+ * It keeps an undo log of the changes that are not yet durable, from which `power.rs` simulates a power loss. Each record
  * is written before the change itself, so that a process killed in between is undone correctly. It also injects the faults
  * that the control page sets: slow, hung or failing syncs, slow writes, a kill at the n-th change.
  *
- * Environment: DISK_ROOT (the folder), DISK_CONTROL (the control page), DISK_JOURNAL (a folder outside DISK_ROOT on the
+ * Environment: DISK_ROOT (the folder), DISK_CONTROL (the control page), DISK_UNDO_DIR (a folder outside DISK_ROOT on the
  * same file system). Without them it does nothing.
  */
 #define _GNU_SOURCE
@@ -29,7 +29,7 @@
 
 #include "control.h"
 
-/* A record of the journal: this header, then `name`, `other` and `data` bytes. */
+/* A record of the undo log: this header, then `name`, `other` and `data` bytes. */
 enum kind { CREATE = 1, WRITE, TRUNCATE, SYNCED, RENAME, UNLINK, LINK, MKDIR, DIR_SYNCED, SYNC_FAILED };
 struct head {
     uint32_t kind, name, other, data;
@@ -42,9 +42,9 @@ static struct { uint64_t inode; char *path; int is_dir; } fds[MAX_FDS];
 static struct { uint64_t at; char *path, *dir; } aside[MAX_ASIDE];
 static int asides;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static const char *root, *journal_dir;
+static const char *root, *undo_dir;
 static size_t root_length;
-static int journal = -1;
+static int undo_log = -1;
 static struct control nothing;
 struct control *control = &nothing;
 
@@ -56,8 +56,8 @@ static void broken(const char *what) {
 __attribute__((constructor)) static void begin(void) {
     const char *page = getenv("DISK_CONTROL");
     root = getenv("DISK_ROOT");
-    journal_dir = getenv("DISK_JOURNAL");
-    if (!page || !root || !journal_dir) { root = NULL; return; }
+    undo_dir = getenv("DISK_UNDO_DIR");
+    if (!page || !root || !undo_dir) { root = NULL; return; }
     root_length = strlen(root);
     int fd = syscall(SYS_openat, AT_FDCWD, page, O_RDWR | O_CLOEXEC);
     if (fd < 0) broken(page);
@@ -65,16 +65,16 @@ __attribute__((constructor)) static void begin(void) {
     if (control == MAP_FAILED) broken(page);
     syscall(SYS_close, fd);
     char path[PATH_MAX];
-    snprintf(path, sizeof path, "%s/journal", journal_dir);
-    journal = syscall(SYS_openat, AT_FDCWD, path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-    if (journal < 0) broken(path);
+    snprintf(path, sizeof path, "%s/undo-log", undo_dir);
+    undo_log = syscall(SYS_openat, AT_FDCWD, path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+    if (undo_log < 0) broken(path);
 }
 
-/* ---- the journal ---- */
+/* ---- the undo log ---- */
 
-static uint64_t journal_end(void) {
+static uint64_t undo_log_end(void) {
     struct stat st;
-    if (fstat(journal, &st)) broken("the journal");
+    if (fstat(undo_log, &st)) broken("the undo log");
     return st.st_size;
 }
 
@@ -84,7 +84,7 @@ static void record(enum kind kind, uint64_t inode, uint64_t offset, uint64_t len
     struct iovec parts[4] = { { &head, sizeof head }, { (void *)name, head.name }, { (void *)other, head.other },
                               { (void *)data, bytes } };
     ssize_t all = sizeof head + head.name + head.other + bytes;
-    if (syscall(SYS_writev, journal, parts, 4) != all) broken("the journal cannot be written");
+    if (syscall(SYS_writev, undo_log, parts, 4) != all) broken("the undo log cannot be written");
 }
 
 static void pause_us(uint64_t us) {
@@ -135,17 +135,17 @@ static void keep_aside(const char *path, char out[PATH_MAX]) {
     out[0] = 0;
     struct stat st;
     if (!inode_of(path, &st)) return;
-    snprintf(out, PATH_MAX, "%s/%d-%lu", journal_dir, getpid(), ++number);
+    snprintf(out, PATH_MAX, "%s/%d-%lu", undo_dir, getpid(), ++number);
     if (syscall(SYS_linkat, AT_FDCWD, path, AT_FDCWD, out, 0)) broken(out);
     if (asides == MAX_ASIDE) broken("too many files are kept aside");
     char *dir = strdup(path);
     *strrchr(dir, '/') = 0;
-    aside[asides].at = journal_end();
+    aside[asides].at = undo_log_end();
     aside[asides].path = strdup(out);
     aside[asides++].dir = dir;
 }
 
-/* Removes the kept files of a folder up to a position in the journal: the folder's names are durable. */
+/* Removes the kept files of a folder up to a position in the undo log: the folder's names are durable. */
 static void forget_aside(const char *dir, uint64_t upto) {
     int kept = 0;
     for (int i = 0; i < asides; i++) {
@@ -287,7 +287,7 @@ static int do_sync(int fd, long call) {
     step(path);
     __atomic_add_fetch(&control->syncs, 1, __ATOMIC_SEQ_CST);
     pthread_mutex_lock(&lock);
-    uint64_t upto = journal_end();
+    uint64_t upto = undo_log_end();
     pthread_mutex_unlock(&lock);
     int fails = control->fail_syncs != 0;
     int done = fails ? -1 : syscall(call, fd), error = fails ? EIO : errno;

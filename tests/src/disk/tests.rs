@@ -26,10 +26,10 @@ fn fates(script: &str, seeds: std::ops::Range<u64>) -> Vec<(Option<Vec<u8>>, Los
         .map(|seed| {
             let root = folder.path().join(format!("root-{seed}"));
             fs::create_dir_all(&root).unwrap();
-            let layer = Layer::new(root.clone(), folder.path().join(format!("journal-{seed}"))).unwrap();
+            let layer = Layer::new(root.clone(), folder.path().join(format!("undo-{seed}"))).unwrap();
             let script = script.replace("ROOT", root.to_str().unwrap());
             assert!(through_the_layer(&layer, &object, &script));
-            let loss = lose(&root, &layer.journal, seed).unwrap();
+            let loss = lose(&root, &layer.undo_dir, seed).unwrap();
             (fs::read(root.join("file")).ok(), loss)
         })
         .collect()
@@ -118,7 +118,7 @@ fn syncs_fail_on_request() {
     let object = compile(folder.path()).unwrap();
     let root = folder.path().join("root");
     fs::create_dir_all(&root).unwrap();
-    let layer = Layer::new(root.clone(), folder.path().join("journal")).unwrap();
+    let layer = Layer::new(root.clone(), folder.path().join("undo")).unwrap();
     layer.control.fail_syncs(true);
     let script = SYNCED.replace("ROOT", root.to_str().unwrap());
     assert!(!through_the_layer(&layer, &object, &script), "an fsync that fails is an error to the program");

@@ -1,4 +1,4 @@
-//! Reads the layer's journal: the changes to files and names that a loss of power may undo.
+//! Reads the layer's undo log: the changes to files and names that a loss of power may undo.
 
 use std::{
     collections::BTreeMap,
@@ -7,8 +7,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-/// Name of the journal in the layer's folder.
-pub(super) const FILE: &str = "journal";
+/// Name of the undo log in the layer's folder.
+pub(super) const FILE: &str = "undo-log";
 /// Length of the fixed part of a record.
 const HEAD: usize = 48;
 
@@ -56,12 +56,12 @@ pub(super) struct Pending {
 }
 
 impl Pending {
-    /// Reads the journal of a stopped process.
+    /// Reads the undo log of a stopped process.
     pub(super) fn read(folder: &Path) -> io::Result<Self> {
         Self::read_since(folder, 0)
     }
 
-    /// Reads the journal from position `since` on. Earlier changes count as durable.
+    /// Reads the undo log from position `since` on. Earlier changes count as durable.
     pub(super) fn read_since(folder: &Path, since: u64) -> io::Result<Self> {
         let bytes = match fs::read(folder.join(FILE)) {
             Ok(bytes) => bytes,
