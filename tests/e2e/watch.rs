@@ -2,9 +2,8 @@
 
 use std::time::Duration;
 
-use futures::StreamExt;
 use serde_json::Value;
-use tests::{Options, Request, TestCluster, eventually};
+use tests::{Options, Request, TestCluster, eventually, sse};
 use tokio::time::timeout;
 
 use crate::shop::Shop;
@@ -13,7 +12,7 @@ use crate::shop::Shop;
 const SILENCE: Duration = Duration::from_secs(20);
 
 /// A block of an event stream.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Block {
     id: Option<u64>,
     data: String,
@@ -31,7 +30,7 @@ impl Block {
 
 /// A client of an event stream.
 struct Stream {
-    bytes: futures::stream::BoxStream<'static, reqwest::Result<bytes::Bytes>>,
+    response: reqwest::Response,
     buffer: String,
 }
 
@@ -49,29 +48,13 @@ impl Stream {
         let kind = answer.headers()["content-type"].to_str().unwrap_or_default();
         assert!(kind.starts_with("text/event-stream"), "{kind}");
         shop.cluster.say(&format!("watching {url}"));
-        Self { bytes: answer.bytes_stream().boxed(), buffer: String::new() }
+        Self { response: answer, buffer: String::new() }
     }
 
     async fn next(&mut self) -> Block {
-        loop {
-            if let Some((block, rest)) = self.buffer.split_once("\n\n") {
-                let mut parsed = Block::default();
-                for line in block.lines() {
-                    let (field, value) = line.split_once(':').unwrap_or((line, ""));
-                    let value = value.strip_prefix(' ').unwrap_or(value);
-                    match field {
-                        "id" => parsed.id = value.parse().ok(),
-                        "data" => parsed.data += value,
-                        _ => {}
-                    }
-                }
-                self.buffer = rest.to_owned();
-                return parsed;
-            }
-            let part = timeout(SILENCE, self.bytes.next()).await.expect("no bookmark in time");
-            let part = part.expect("the stream has ended").expect("the stream broke");
-            self.buffer += std::str::from_utf8(&part).expect("UTF-8");
-        }
+        let message = sse::next_message(&mut self.response, &mut self.buffer, SILENCE).await;
+        let id = sse::field(&message, "id").and_then(|id| id.parse().ok());
+        Block { id, data: sse::field(&message, "data").unwrap_or_default().to_owned() }
     }
 
     /// The next change of `item`, with its revision. Checks that ids ascend.

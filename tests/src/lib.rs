@@ -28,6 +28,7 @@ pub mod secure;
 mod seed;
 pub mod shop;
 mod skip;
+pub mod sse;
 pub mod trial;
 pub mod watcher;
 pub mod workload;

@@ -28,6 +28,7 @@ use tokio::{
 use crate::{
     Client, Request,
     history::{History, Item, MAX_UNEXPECTED, Sample, WatchRecord, selling::Selling},
+    sse,
 };
 
 mod stocks;
@@ -241,9 +242,8 @@ async fn watch_stream(
     while !enough.load(Relaxed) {
         let Ok(Some(more)) = timeout_at(until, bytes.next()).await else { break };
         text.push_str(std::str::from_utf8(&more?)?);
-        while let Some((message, rest)) = text.split_once("\n\n") {
-            let next = read_message(message).map_err(|error| UnexpectedAnswer(format!("{error:#}: {message}")))?;
-            text = rest.to_owned();
+        while let Some(message) = sse::take_message(&mut text) {
+            let next = read_message(&message).map_err(|error| UnexpectedAnswer(format!("{error:#}: {message}")))?;
             if next == WatchRecord::Compacted {
                 *position = None;
                 received.push(next);
@@ -261,7 +261,7 @@ async fn watch_stream(
 
 /// Parses one message of the stream.
 fn read_message(message: &str) -> anyhow::Result<WatchRecord> {
-    let field = |name: &str| message.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(": "));
+    let field = |name: &str| sse::field(message, name);
     let data = field("data").context("a message without data")?;
     let id: Revision = field("id").context("a message without id")?.parse()?;
     match field("event") {

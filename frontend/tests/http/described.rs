@@ -10,6 +10,7 @@ use serde_json::{Map, Value};
 
 use crate::{
     schema::Document,
+    sse,
     test_frontend::{Reply, TestFrontend, book},
 };
 
@@ -159,16 +160,9 @@ impl Stream<'_> {
     /// The data of the next event with this name.
     pub async fn next(&mut self, wanted: &str) -> Value {
         loop {
-            while !self.rest.contains("\n\n") {
-                let chunk = tokio::time::timeout(Duration::from_secs(20), self.response.chunk()).await;
-                let chunk = chunk.expect("the stream is silent").unwrap().expect("the stream has ended");
-                self.rest.push_str(std::str::from_utf8(&chunk).unwrap());
-            }
-            let message = self.rest.clone();
-            let (message, rest) = message.split_once("\n\n").unwrap();
-            self.rest = rest.to_owned();
-            let line = |name: &str| message.lines().find_map(|line| line.strip_prefix(name)).unwrap_or_default();
-            let (kind, data) = (line("event: "), value(line("data: ")));
+            let message = sse::next_message(&mut self.response, &mut self.rest, Duration::from_secs(20)).await;
+            let field = |name: &str| sse::field(&message, name).unwrap_or_default();
+            let (kind, data) = (field("event"), value(field("data")));
             let schema = self.events.get(kind).unwrap_or_else(|| panic!("{kind} is not described"));
             let errors = self.document.errors(schema, &data);
             assert!(errors.is_empty(), "{kind}: {errors:#?}");

@@ -20,6 +20,8 @@ mod schema;
 mod selling;
 mod shop;
 mod skus;
+#[path = "../../../tests/src/sse.rs"]
+mod sse;
 mod storm;
 mod test_frontend;
 mod v1;

@@ -6,7 +6,7 @@ use frontend::front::MAX_LOOKERS;
 use reqwest::{Method, Response};
 use serde_json::Value;
 
-use crate::{fake_catalog::eventually, test_frontend::TestFrontend};
+use crate::{fake_catalog::eventually, sse, test_frontend::TestFrontend};
 
 async fn look(frontend: &TestFrontend) -> Response {
     frontend.request(Method::GET, "/v1/cluster").header("accept", "text/event-stream").send().await.unwrap()
@@ -14,16 +14,9 @@ async fn look(frontend: &TestFrontend) -> Response {
 
 /// The next message of a stream.
 async fn next(stream: &mut Response, rest: &mut String) -> Value {
-    loop {
-        if let Some((message, behind)) = rest.split_once("\n\n") {
-            let data = message.strip_prefix("event: cluster\ndata: ").unwrap_or_else(|| panic!("{message}"));
-            let value = serde_json::from_str(data).unwrap();
-            *rest = behind.to_owned();
-            return value;
-        }
-        let chunk = tokio::time::timeout(Duration::from_secs(10), stream.chunk()).await.expect("silent for long");
-        rest.push_str(std::str::from_utf8(&chunk.unwrap().expect("the stream has ended")).unwrap());
-    }
+    let message = sse::next_message(stream, rest, Duration::from_secs(10)).await;
+    let data = message.strip_prefix("event: cluster\ndata: ").unwrap_or_else(|| panic!("{message}"));
+    serde_json::from_str(data).unwrap()
 }
 
 #[tokio::test]

@@ -10,7 +10,7 @@ use serde::Deserialize;
 use tokio::time::timeout;
 
 use super::caller::{Caller, POLL_MS};
-use crate::history::reports::Consumed;
+use crate::{history::reports::Consumed, sse};
 
 #[derive(Deserialize)]
 struct Page {
@@ -85,16 +85,14 @@ async fn follow(caller: &mut Caller) -> anyhow::Result<()> {
     let mut text = String::new();
     while let Ok(Some(chunk)) = response.chunk().await {
         text.push_str(&String::from_utf8_lossy(&chunk));
-        let Some((complete, rest)) = text.rsplit_once("\n\n") else { continue };
-        for message in complete.split("\n\n") {
-            let field = |name: &str| message.lines().find_map(|line| line.strip_prefix(name));
+        while let Some(message) = sse::take_message(&mut text) {
+            let field = |name: &str| sse::field(&message, name);
             ensure!(!message.contains("cursor-gone"), "{url} does not know a cursor: {message}");
-            if field("event: ") == Some("entry") {
-                let (id, data) = field("id: ").zip(field("data: ")).with_context(|| format!("{url} sent {message}"))?;
+            if field("event") == Some("entry") {
+                let (id, data) = field("id").zip(field("data")).with_context(|| format!("{url} sent {message}"))?;
                 commit(caller, vec![serde_json::from_str(data)?], id.to_owned());
             }
         }
-        text = rest.to_owned();
     }
     Ok(())
 }
