@@ -19,7 +19,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 /// A connection that was unused for longer is replaced: servers close idle ones, and on a busy machine an episode lasts that long.
 const MAX_IDLE: Duration = Duration::from_secs(20);
 /// Stands in the body of a 503 if the write may still have taken effect.
-pub(super) const UNKNOWN: &[u8] = b"outcome-unknown";
+const UNKNOWN: &[u8] = b"outcome-unknown";
 
 /// A client and its history.
 #[derive(Debug)]
@@ -190,13 +190,7 @@ impl Buyer {
             self.record_unexpected(format!("another Idempotency-Key than {}: {answer}", write.key));
         }
         if is_valid_refusal(answer) {
-            let unknown = answer.body.windows(UNKNOWN.len()).any(|part| part == UNKNOWN);
-            let (count, outcome) = match unknown {
-                true => (&mut self.history.unknown, Outcome::Unknown),
-                false => (&mut self.history.refused, Outcome::Refused),
-            };
-            *count += 1;
-            return outcome;
+            return if self.count_refusal(answer) { Outcome::Unknown } else { Outcome::Refused };
         }
         let decided = match (&write.operation, answer.status, answer.body.as_slice()) {
             (Operation::Buy(_), 200, b"\"Record successfully bought\"") => Some(true),
@@ -234,6 +228,14 @@ impl Buyer {
         let answer = Answer::of(&answer);
         self.connection = keeps.then(|| (connection, Instant::now()));
         Ok(answer)
+    }
+
+    /// Counts a valid refusal of a write. Returns whether the write may still have taken effect.
+    pub(super) fn count_refusal(&mut self, answer: &Answer) -> bool {
+        let unknown = answer.body.windows(UNKNOWN.len()).any(|part| part == UNKNOWN);
+        let count = if unknown { &mut self.history.unknown } else { &mut self.history.refused };
+        *count += 1;
+        unknown
     }
 
     /// Records a missing answer. It is expected if servers may be killed, but a time-out never is.

@@ -7,7 +7,7 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::{
-    super::buyer::{Answer, Buyer, UNKNOWN, is_valid_refusal},
+    super::buyer::{Answer, Buyer, is_valid_refusal},
     request::request,
 };
 use crate::history::{
@@ -129,13 +129,7 @@ impl Customer {
 
     fn interpret(&mut self, asked: &Asked, answer: &Answer) -> Reply {
         if is_valid_refusal(answer) {
-            let unknown = answer.body.windows(UNKNOWN.len()).any(|part| part == UNKNOWN);
-            let (count, reply) = match unknown {
-                true => (&mut self.history.unknown, Reply::Unknown),
-                false => (&mut self.history.refused, Reply::Undone),
-            };
-            *count += 1;
-            return reply;
+            return if self.buyer.count_refusal(answer) { Reply::Unknown } else { Reply::Undone };
         }
         read_reply(asked, answer).unwrap_or_else(|| {
             self.buyer.record_unexpected(format!("{asked:?} was answered {answer}"));
