@@ -26,13 +26,7 @@ pub struct Checked {
 /// Reads the whole file. `tell` is called from time to time with the number of bytes read.
 pub fn check(source: impl Read, mut tell: impl FnMut(u64)) -> Result<Checked, Faults> {
     let mut faults = Faults::default();
-    let mut rows = match Rows::new(source) {
-        Ok(rows) => rows,
-        Err(Unreadable { line, why }) => {
-            faults.add(line, why);
-            return Err(faults);
-        }
-    };
+    let mut rows = Rows::new(source)?;
     let mut seen: HashMap<u64, u32> = HashMap::new();
     let mut count = 0;
     while let Some(found) = rows.read() {
