@@ -1,5 +1,5 @@
-//! Which broken variant is on. The patches beside this file ask; it is put among the sources of `catalog-client` in the copy
-//! that they are applied to.
+//! Tells the patches beside this file which planted bug is on. `.ci/build/mutants` adds this module to `catalog-model` in
+//! the copy of the sources that it patches.
 
 use std::{env, sync::OnceLock};
 

@@ -1,4 +1,4 @@
-//! Waits for a condition with a deadline. Tests wait in no other way.
+//! Polls for a condition until it holds or a timeout expires.
 
 use std::{
     future::Future,
