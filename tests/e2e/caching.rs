@@ -1,7 +1,12 @@
 //! Distribution of reads over the replicas, the cache, and its invalidation.
 
-use std::{cell::RefCell, collections::BTreeMap};
+use std::{
+    cell::RefCell,
+    collections::BTreeMap,
+    sync::atomic::{AtomicUsize, Ordering},
+};
 
+use futures::future::join_all;
 use serde_json::json;
 use tests::{Answer, Options, Request, TestCluster, eventually};
 
@@ -188,4 +193,77 @@ async fn the_cache_can_be_switched_off() {
             assert_eq!(answer.json()["quantity"], left);
         }
     }
+}
+
+/// A restarted server has an empty cache.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_cache_does_not_outlive_a_restart() {
+    let cluster = TestCluster::start("cache-restart", Options::new()).await;
+    let shop = Shop::new(&cluster);
+    shop.warm("/lookup/1").await;
+    cluster.kill("frontend-1").await;
+    shop.get_at("catalog-1", "/update_c/1/77").await.expect(200);
+    cluster.restart("frontend-1").await;
+    let first = shop.get("/lookup/1").await.expect(200);
+    assert!(!first.is_hit(), "{first:?}");
+    assert_eq!(first.json()["cost"], 77, "the first answer after a restart is fresh");
+}
+
+/// A late cache fill must not bring back an old value. Reads wait at a paused replica while the other replicas
+/// commit writes of the same items. Then the replica continues and answers with the old state.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_late_fill_never_brings_an_old_value_back() {
+    let cluster = TestCluster::start("late-fill", Options::new()).await;
+    let shop = Shop::new(&cluster);
+    let mut forced = 0;
+    for round in 1..=12 {
+        let mut items = Vec::new();
+        for _ in 0..9 {
+            items.push(shop.own_item(1, 10).await.number);
+        }
+        let (late, old) = race_fills_with_writes(&shop, &items).await;
+        cluster.say(&format!("round {round}: {late} reads were answered after the writes, {old} answers are old"));
+        forced += usize::from(late > 0);
+        for _ in 0..20 {
+            for item in &items {
+                let read = shop.get(&format!("/lookup/{item}")).await.expect(200);
+                assert_eq!(read.json()["cost"], 2, "item {item}: {read:?}");
+            }
+        }
+        if forced == 3 {
+            return;
+        }
+    }
+    panic!("only {forced} of 12 rounds had reads that were still under way when the writes were acknowledged");
+}
+
+/// Reads all of `items` while a replica is paused, sets their cost to 2, and resumes the replica. Returns how many
+/// reads were answered after the writes, and how many of the answers are older than the writes.
+async fn race_fills_with_writes(shop: &Shop<'_>, items: &[u64]) -> (usize, usize) {
+    let cluster = shop.cluster;
+    let paused = cluster.followers().await.pop().expect("two follow");
+    cluster.wait_caught_up().await;
+    cluster.pause(&paused).await;
+    let answered = AtomicUsize::new(0);
+    let reads = join_all(items.iter().map(async |item| {
+        let read = shop.get(&format!("/lookup/{item}")).await.expect(200);
+        answered.fetch_add(1, Ordering::Relaxed);
+        read.json()["cost"].as_u64()
+    }));
+    let writes = async {
+        // Reads that go to the other replicas are answered at once. The remaining ones wait at the paused replica.
+        eventually("some reads are answered", || async {
+            if answered.load(Ordering::Relaxed) > 0 { Ok(()) } else { Err("none") }
+        })
+        .await;
+        let paths: Vec<_> = items.iter().map(|item| format!("/update_c/{item}/2")).collect();
+        for written in join_all(paths.iter().map(|path| shop.get(path))).await {
+            assert_eq!(written.status, 200, "{written:?}");
+        }
+        let late = items.len() - answered.load(Ordering::Relaxed);
+        cluster.resume(&paused);
+        late
+    };
+    let (costs, late) = tokio::join!(reads, writes);
+    (late, costs.iter().filter(|cost| **cost == Some(1)).count())
 }

@@ -8,7 +8,6 @@ mod crash;
 mod csrf;
 mod disk;
 mod faulty_peers;
-mod flaws;
 mod golden;
 mod histories;
 mod idle;

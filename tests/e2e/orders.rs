@@ -4,7 +4,7 @@ use futures::future::join_all;
 use serde_json::{Value, json};
 use tests::{Options, Request, TestCluster, eventually};
 
-use crate::shop::Shop;
+use crate::shop::{BOUGHT, Shop};
 
 fn lines(of: &[(u64, u64)]) -> Value {
     let lines: Vec<_> = of.iter().map(|(item, units)| json!({"item_number": item, "quantity": units})).collect();
@@ -216,4 +216,36 @@ async fn orders_are_listed_the_newest_first_while_others_are_placed() {
         }
     }
     shop.get("/v1/orders?order=cheapest").await.expect(400);
+}
+
+/// A buy that is repeated with its key buys once, through any server, also if the tries run at the same time.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_retry_does_not_buy_twice() {
+    let cluster = TestCluster::start("retry", Options::new()).await;
+    let shop = Shop::new(&cluster);
+    let item = shop.own_item(4, 10).await;
+    let key = format!("customer-7/{}", item.number);
+    let body = json!({"item_number": item.number});
+    let mut revisions = Vec::new();
+    for node in ["frontend-1", "order-1", "order-2", "frontend-1"] {
+        let answer = shop.post_under(&key, node, "/buy/", body.clone()).await.expect(200);
+        assert_eq!((answer.text().as_str(), answer.header("idempotency-key")), (BOUGHT, Some(key.as_str())), "{node}");
+        revisions.push(answer.revision());
+    }
+    assert!(revisions.iter().all(|revision| *revision == revisions[0]), "one outcome: {revisions:?}");
+    assert_eq!(shop.stock(item.number).await, 9);
+    assert_eq!(shop.units_ordered(item.number).await, 1);
+    let other = json!({"item_number": 1});
+    for node in ["frontend-1", "order-2"] {
+        assert_eq!(shop.post_under(&key, node, "/buy/", other.clone()).await.status, 422, "{node}");
+    }
+    let concurrent = join_all((0..8).map(|n| {
+        let node = ["frontend-1", "order-1", "order-2"][n % 3];
+        shop.post_under("the-same-key-at-once", node, "/buy/", body.clone())
+    }));
+    for answer in concurrent.await {
+        assert_eq!(answer.expect(200).text(), BOUGHT);
+    }
+    assert_eq!(shop.stock(item.number).await, 8, "eight tries at once under one key buy once");
+    shop.withdraw(&item).await;
 }

@@ -151,20 +151,26 @@ async fn a_restarted_replica_catches_up_and_serves_again() {
     .await;
 }
 
-/// Buy, kill catalog 2, write, restart it, wait until it has caught up, buy again.
+/// Buys and updates continue without any one replica. After its restart, it has what was written meanwhile.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_scenario_of_the_original_store() {
-    let cluster = TestCluster::start("scenario", Options::new()).await;
+async fn no_replica_is_a_single_point_of_failure() {
+    let cluster = TestCluster::start("each-replica", Options::new()).await;
     let shop = Shop::new(&cluster);
     client_flow(&shop, 100).await;
-    cluster.kill("catalog-2").await;
-    shop.get("/update_c/1/20").await.expect(200);
-    assert_eq!(shop.buy(1).await.text(), BOUGHT);
-    let began = Instant::now();
-    cluster.restart("catalog-2").await;
-    let (applied, hash) = cluster.wait_equal_hashes().await;
-    cluster.say(&format!("caught up after {:.2} s: applied {applied}, hash {hash}", began.elapsed().as_secs_f64()));
-    client_flow(&shop, 98).await;
+    for (victim, cost) in cluster.catalogs().into_iter().zip(61_u64..) {
+        cluster.kill(&victim).await;
+        for item in [1, 2, 5] {
+            let set = shop.get(&format!("/update_c/{item}/{cost}")).await.expect(200);
+            assert_eq!(set.text(), format!("\"Cost of item :{item} successfully updated to:{cost}\""));
+            assert_eq!(shop.lookup(item).await["cost"], cost);
+            assert_eq!(shop.buy(item).await.expect(200).text(), BOUGHT);
+        }
+        cluster.restart(&victim).await;
+        let read = shop.get_at(&victim, "/lookup/1").await.expect(200);
+        assert_eq!((read.served_by(), read.json()["cost"].as_u64()), (victim.as_str(), Some(cost)));
+        cluster.wait_equal_hashes().await;
+    }
+    client_flow(&shop, 96).await;
 }
 
 /// SIGTERM loses no request. A leader hands over first, and other servers finish their requests.
@@ -211,4 +217,26 @@ async fn a_refused_repetition_says_that_an_earlier_try_may_have_succeeded() {
     cluster.start_all().await.expect("all start again");
     assert_eq!(order().await.expect(201).json(), lost);
     assert_eq!(shop.units_ordered(1).await, 1);
+}
+
+/// A restart of all catalogs keeps items and orders.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_plain_restart_keeps_the_table() {
+    let cluster = TestCluster::start("plain-restart", Options::new()).await;
+    let shop = Shop::new(&cluster);
+    shop.get("/update_c/1/33").await.expect(200);
+    assert_eq!(shop.buy(1).await.text(), BOUGHT);
+    let list = shop.get("/list").await.expect(200).text();
+    let (_, hash) = cluster.wait_equal_hashes().await;
+    for node in cluster.catalogs() {
+        cluster.stop(&node).await;
+    }
+    cluster.start_all().await.expect("all are back");
+    assert_eq!(cluster.wait_equal_hashes().await.1, hash);
+    let after = eventually("the list is served", || async {
+        let answer = shop.get("/list").await;
+        if answer.status == 200 { Ok(answer.text()) } else { Err(format!("{answer:?}")) }
+    });
+    assert_eq!(after.await, list);
+    assert_eq!(shop.ledger("frontend-1").await.len(), 1);
 }

@@ -157,3 +157,32 @@ async fn all_orders_can_be_listed() {
         assert!(revisions.is_sorted(), "orders come as they were placed: {revisions:?}");
     }
 }
+
+/// Concurrent writes through all servers have one order. Replicas are equal afterwards, and no update is lost.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn replicas_do_not_diverge() {
+    let cluster = TestCluster::start("no-divergence", Options::new()).await;
+    let shop = Shop::new(&cluster);
+    let nodes = ["frontend-1", "catalog-1", "catalog-2", "catalog-3", "order-1", "order-2"];
+    let writers = join_all(nodes.iter().flat_map(|node| [(node, 0), (node, 1)]).map(|(node, n)| {
+        let shop = &shop;
+        async move {
+            for step in 0..25 {
+                let path = match (node.starts_with("order-"), n) {
+                    (true, _) => "/buy/1".to_owned(),
+                    (false, 0) => "/update_q/1/7".to_owned(),
+                    (false, _) => format!("/update_c/2/{step}"),
+                };
+                let answer = shop.get_at(node, &path).await.expect(200);
+                assert!(!answer.text().contains("error") && answer.text() != UNAVAILABLE, "{answer:?}");
+            }
+        }
+    }));
+    writers.await;
+    let (applied, hash) = cluster.wait_equal_hashes().await;
+    cluster.say(&format!("300 writes through 6 servers: applied {applied}, hash {hash} everywhere"));
+    let expected = 100 + 4 * 25 * 7 - 4 * 25;
+    for node in cluster.catalogs() {
+        assert_eq!(shop.get_at(&node, "/lookup/1").await.json()["quantity"], expected, "{node}");
+    }
+}

@@ -7,6 +7,7 @@ use tests::{
     Client, Options, TestCluster, eventually,
     history::{History, Operation, Outcome},
     observe,
+    shop::Shop,
     trial::judge,
     workload::buyer::Buyer,
 };
@@ -216,6 +217,12 @@ async fn sixty_four_clients_buy_exactly_the_five_hundred_there_are() {
     let sold = history.count(|outcome| matches!(outcome, Outcome::Ok(_)));
     let refused = history.count(|outcome| matches!(outcome, Outcome::OutOfStock(_)));
     assert_eq!((sold, refused), (STOCK, CLIENTS * BUYS_EACH - STOCK));
+    let shop = Shop::new(&cluster);
+    assert_eq!((shop.lookup(1).await["quantity"].as_u64(), shop.units_ordered(1).await), (Some(0), STOCK as u64));
+    for node in cluster.catalogs() {
+        assert_eq!(shop.get_at(&node, "/get_quantity/1").await.expect(200).json()["quantity"], 0, "{node}");
+        assert_eq!(cluster.status(&node).await.orders, STOCK as u64, "{node}");
+    }
 }
 
 /// A leader that cannot reach a replica tries again with pauses. No server spins.
