@@ -54,22 +54,15 @@ async fn one_replica_works_the_same_way() {
     assert_eq!(shop.post("/v1/orders", order).await.expect(201).json()["total"], 3 * 51);
 }
 
-/// All servers answer `/livez` and `/readyz`.
+/// All servers answer health checks, and the front end sees them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn all_servers_answer_health_checks() {
+async fn the_cluster_document_names_all_servers() {
     let cluster = tests::TestCluster::start("layouts", Options::new()).await;
     let shop = Shop::new(&cluster);
     for node in cluster.cluster.nodes() {
         shop.get_at(&node, "/livez").await.expect(200);
         shop.get_at(&node, "/readyz").await.expect(200);
     }
-}
-
-/// The cluster as a front end sees it.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_cluster_document_names_all_servers() {
-    let cluster = tests::TestCluster::start("layouts", Options::new()).await;
-    let shop = Shop::new(&cluster);
     let view = eventually("every server is active", || async {
         let view = shop.get("/v1/cluster").await.expect(200).json();
         let inactive =
