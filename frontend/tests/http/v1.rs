@@ -132,3 +132,106 @@ async fn a_watch_starts_resumes_and_reports_compaction() {
     let gone = frontend.get("/v1/watch?after=4").await;
     assert_eq!((gone.status, gone.header("content-type")), (410, "application/problem+json"));
 }
+
+#[track_caller]
+fn assert_problem(reply: &Reply, status: u16, code: &str) {
+    assert_eq!((reply.status, &value(reply)["type"]), (status, &json!(format!("/problems/{code}"))), "{reply:?}");
+}
+
+/// A request with one header, and a JSON body unless `body` is null.
+async fn send_with(frontend: &TestFrontend, method: Method, path: &str, header: (&str, &str), body: &Value) -> Reply {
+    let request = frontend.request(method, path).header(header.0, header.1);
+    frontend.send(if body.is_null() { request } else { request.json(body) }).await
+}
+
+#[tokio::test]
+async fn a_refused_change_changes_nothing_and_a_withdrawn_number_stays_taken() {
+    let frontend = TestFrontend::open().await;
+    let new = r#"{"title": "Tünnes & Schäl", "topic": "x", "cost": 7, "quantity": 3}"#;
+    let added = frontend.json(Method::POST, "/v1/items", new).await;
+    assert_eq!((added.status, added.revision, &value(&added)["title"]), (201, 6, &json!("Tünnes & Schäl")));
+    assert_eq!(value(&frontend.get("/v1/items/4").await), value(&added));
+    let patch = |body| frontend.json(Method::PATCH, "/v1/items/4", body);
+    let changed = patch(r#"{"cost": 9, "add_quantity": -1, "title": "Tünnes"}"#).await;
+    let expected = json!({"item_number": 4, "title": "Tünnes", "topic": "x", "cost": 9, "quantity": 2, "revision": 7});
+    assert_eq!((changed.status, changed.revision, &value(&changed)), (200, 7, &expected));
+    assert_eq!(value(&frontend.get("/v1/items/4").await), expected);
+    assert_problem(&patch(r#"{"add_quantity": -3}"#).await, 409, "below-zero");
+    assert_problem(&patch(r#"{"add_quantity": -3, "cost": 1}"#).await, 409, "below-zero");
+    assert_eq!(value(&frontend.get("/v1/items/4").await), expected);
+
+    let withdraw = || frontend.send(frontend.request(Method::DELETE, "/v1/items/4"));
+    assert_eq!(withdraw().await.status, 204);
+    for gone in [frontend.get("/v1/items/4").await, patch(r#"{"cost": 1}"#).await, withdraw().await] {
+        assert_problem(&gone, 404, "no-such-item");
+    }
+    let again = r#"{"item_number": 4, "title": "a", "topic": "b", "cost": 1, "quantity": 1}"#;
+    assert_problem(&frontend.json(Method::POST, "/v1/items", again).await, 409, "number-taken");
+}
+
+#[tokio::test]
+async fn invalid_items_are_refused() {
+    let frontend = TestFrontend::open().await;
+    for (field, wrong, status) in [
+        ("title", json!("x".repeat(1025)), 422),
+        ("topic", json!("x".repeat(257)), 422),
+        ("cost", json!(9_007_199_254_740_993_u64), 422),
+        ("cost", json!(-1), 422),
+        ("quantity", json!(-1), 422),
+        ("item_number", json!(0), 422),
+        ("more", json!(1), 400),
+        ("title", json!(5), 400),
+    ] {
+        let mut body = json!({"title": "a", "topic": "b", "cost": 1, "quantity": 1});
+        body[field] = wrong;
+        assert_eq!(frontend.json(Method::POST, "/v1/items", &body.to_string()).await.status, status, "{body}");
+    }
+    for (method, path, body) in [
+        (Method::POST, "/v1/items", r#"{"title": "a"}"#),
+        (Method::POST, "/v1/items", "[]"),
+        (Method::PATCH, "/v1/items/1", "{}"),
+        (Method::PATCH, "/v1/items/1", r#"{"quantity": 1}"#),
+    ] {
+        assert_eq!(frontend.json(method, path, body).await.status, 400, "{body}");
+    }
+    let two_types = frontend.request(Method::POST, "/v1/items").json(&json!({})).header("content-type", "text/plain");
+    assert!(matches!(frontend.send(two_types).await.status, 400 | 415));
+}
+
+#[tokio::test]
+async fn one_of_two_changes_of_the_same_version_succeeds() {
+    let (frontend, path, tag) = (TestFrontend::open().await, "/v1/items/1", "\"2.0\"");
+    for tags in [tag, r#""0.0", "2.0""#, r#"W/"2.0""#, "*"] {
+        let known = send_with(&frontend, Method::GET, path, ("if-none-match", tags), &Value::Null).await;
+        assert_eq!((known.status, known.body.as_str(), known.header("etag")), (304, "", tag), "{tags}");
+    }
+    let change =
+        async |cost: u64| send_with(&frontend, Method::PATCH, path, ("if-match", tag), &json!({"cost": cost})).await;
+    let (one, other) = tokio::join!(change(55), change(60));
+    let (winner, loser) = if one.status == 200 { (one, other) } else { (other, one) };
+    assert_eq!(winner.status, 200, "{winner:?}");
+    assert_problem(&loser, 412, "changed-since");
+    let now = frontend.get(path).await;
+    assert_eq!((value(&now), now.header("etag")), (value(&winner), winner.header("etag")));
+    let withdraw = |tag| send_with(&frontend, Method::DELETE, path, ("if-match", tag), &Value::Null);
+    assert_problem(&withdraw(tag).await, 412, "changed-since");
+    assert_eq!(withdraw(winner.header("etag")).await.status, 204);
+}
+
+#[tokio::test]
+async fn a_repeated_key_gets_the_first_outcome() {
+    let frontend = TestFrontend::open().await;
+    let add = async |cost: u64| {
+        let item = json!({"title": "Once", "topic": "x", "cost": cost, "quantity": 1});
+        send_with(&frontend, Method::POST, "/v1/items", ("idempotency-key", "add"), &item).await
+    };
+    let (first, again) = (add(1).await, add(1).await);
+    assert_eq!((first.status, again.status), (201, 201));
+    assert_eq!((value(&first), first.revision), (value(&again), again.revision));
+    assert_problem(&add(2).await, 422, "key-reused");
+    for _ in 0..3 {
+        let more = json!({"add_quantity": 5});
+        let changed = send_with(&frontend, Method::PATCH, "/v1/items/4", ("idempotency-key", "more"), &more).await;
+        assert_eq!((changed.status, value(&changed)["quantity"].as_u64()), (200, Some(6)));
+    }
+}
