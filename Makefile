@@ -9,6 +9,11 @@ endif
 CARGO_TARGET_DIR ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/catalog-store/target
 export CARGO_TARGET_DIR
 
+# `source` compiles RocksDB even where micromamba could install a prebuilt one. What ships or is measured always compiles it.
+ROCKSDB ?=
+export ROCKSDB
+bench growth questions microbench test-systemd test-kubernetes: override ROCKSDB = source
+
 # The layout: a number for cluster-config/config_N.toml or a path. Empty: the one that runs here, else 4.
 LAYOUT ?=
 NODE ?=
@@ -72,6 +77,7 @@ layout := $(if $(LAYOUT),-c '$(LAYOUT)')
 $(if $(filter-out yes no,$(SECURE)),$(error SECURE is yes or no, not $(SECURE)))
 secure := $(if $(filter yes,$(SECURE)),--secure)
 $(if $(filter-out yes no,$(EXAMPLES)),$(error EXAMPLES is yes or no, not $(EXAMPLES)))
+$(if $(filter-out source,$(ROCKSDB)),$(error ROCKSDB is source or empty, not $(ROCKSDB)))
 examples := $(if $(filter no,$(EXAMPLES)),--no-examples)
 
 .DEFAULT_GOAL := help
@@ -80,7 +86,7 @@ examples := $(if $(filter no,$(EXAMPLES)),--no-examples)
 help: ## shows this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-15s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
 
-up: ## builds, starts the cluster, waits until it serves [LAYOUT=4 SECURE=yes EXAMPLES=no]
+up: ## builds, starts the cluster, waits until it serves [LAYOUT=4 SECURE=yes EXAMPLES=no ROCKSDB=source]
 	@if [ -x $(INSTALLED) ] && [ -z '$(secure)$(examples)' ]; then \
 		$(INSTALLED) $(layout) up --check && exit 0; \
 		[ $$? -eq 3 ] || exit 1; \
