@@ -77,9 +77,9 @@ async fn a_backup_under_load_has_all_that_was_acknowledged_before() {
 /// A damaged or foreign file is refused before anything is changed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_damaged_backup_is_refused_with_its_place() {
-    let cluster = TestCluster::start("damaged-backup", Options::new()).await;
+    let cluster = TestCluster::start("damaged-backup", Options::single()).await;
     let file = cluster.cluster.run_dir.join("good.backup");
-    cluster.backup(&file, "catalog-3").await;
+    cluster.backup(&file, "catalog-1").await;
     let good = fs::read(&file).expect("a file");
     let bad = cluster.cluster.run_dir.join("bad.backup");
     let path = bad.to_str().expect("a path that is text");

@@ -132,7 +132,7 @@ async fn a_write_invalidates_at_every_front_end() {
 /// A write invalidates only its own item.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_write_keeps_the_entries_of_other_items() {
-    let cluster = TestCluster::start("caching", Options::new().set("freshness_ms", 30_000)).await;
+    let cluster = TestCluster::start("caching", Options::single().set("freshness_ms", 30_000)).await;
     let shop = Shop::new(&cluster);
     let (written, left_alone) = (shop.own_item(5, 9).await, shop.own_item(6, 9).await);
     let filled = shop.warm(&format!("/lookup/{}", left_alone.number)).await;
@@ -148,7 +148,7 @@ async fn a_write_keeps_the_entries_of_other_items() {
 /// The compatible `/invalidate` removes the entries of one item.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn invalidate_drops_the_items_entries() {
-    let cluster = TestCluster::start("caching", Options::new()).await;
+    let cluster = TestCluster::start("caching", Options::single()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(5, 9).await;
     let lookup = format!("/lookup/{}", item.number);

@@ -81,7 +81,7 @@ fn client_of(layout: &Layout, receiver: u64) -> Hello {
 /// accept a valid handshake, and the peer port does not accept HTTP.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn internal_requests_are_answered_only_at_internal_ports() {
-    let cluster = TestCluster::start("faulty-peers", Options::new()).await;
+    let cluster = TestCluster::start("faulty-peers", Options::single()).await;
     let layout = &cluster.cluster.layout;
     let node = &layout.catalogs[0];
     let hello = client_of(layout, node.id);
@@ -153,7 +153,7 @@ async fn the_purpose_of_a_connection_limits_its_frames() {
 /// A program of a later release may ask what this one does not know. It is told so, and can go on.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_unknown_request_is_refused_without_closing_the_connection() {
-    let cluster = TestCluster::start("faulty-peers", Options::new()).await;
+    let cluster = TestCluster::start("faulty-peers", Options::single()).await;
     let node = &cluster.cluster.layout.catalogs[0];
     let hello = client_of(&cluster.cluster.layout, node.id);
     let mut connected = connect(&node.peer, &hello, TIMEOUT).await.expect("a hello that is right");
@@ -175,7 +175,7 @@ async fn an_unknown_request_is_refused_without_closing_the_connection() {
 /// Garbage closes only its own connection.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn garbage_at_the_peer_port_does_no_harm() {
-    let cluster = TestCluster::start("faulty-peers", Options::new()).await;
+    let cluster = TestCluster::start("faulty-peers", Options::single()).await;
     let shop = Shop::new(&cluster);
     let pids: Vec<_> = cluster.catalogs().iter().map(|node| cluster.cluster.pid(node)).collect();
     let mut flipped = BytesMut::new();

@@ -48,7 +48,7 @@ fn counts(answer: &Answer) -> (u64, u64, u64) {
 /// A malformed import is refused as a whole. Each wrong row is named.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn malformed_imports_are_refused() {
-    let cluster = TestCluster::start("import", Options::new()).await;
+    let cluster = TestCluster::start("import", Options::single()).await;
     let shop = Shop::new(&cluster);
     let front = cluster.front();
     let before = shop.get("/v1/items?limit=1000&read=linearizable").await.expect(200).json()["items"].clone();
@@ -89,7 +89,7 @@ async fn malformed_imports_are_refused() {
 /// the connection too early.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_client_that_sends_too_much_gets_413() {
-    let cluster = TestCluster::start("import", Options::new()).await;
+    let cluster = TestCluster::start("import", Options::single()).await;
     let address = cluster.front().trim_start_matches("http://").to_owned();
     for (path, length) in [(PATH, 12 << 20), ("/v1/orders", 1 << 20), ("/buy", 1 << 20)] {
         let mut stream = TcpStream::connect(&address).await.expect("the port is open");

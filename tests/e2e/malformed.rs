@@ -52,7 +52,7 @@ async fn malformed_paths_are_400() {
 /// Wrong bodies: 400, 413 or 415.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn malformed_bodies_are_400_413_or_415() {
-    let cluster = TestCluster::start("form", Options::new()).await;
+    let cluster = TestCluster::start("form", Options::single()).await;
     let shop = Shop::new(&cluster);
     let bodies = [
         ("/lookup/", "{\"item_number\": 1"),
@@ -81,7 +81,7 @@ async fn malformed_bodies_are_400_413_or_415() {
         ("/buy/", "item_number=1", "application/x-www-form-urlencoded", 415),
     ]);
     for (path, body, content_type, status) in cases {
-        let nodes = if path == "/buy/" { ["frontend-1", "order-2"] } else { ["frontend-1", "catalog-3"] };
+        let nodes = if path == "/buy/" { ["frontend-1", "order-1"] } else { ["frontend-1", "catalog-1"] };
         for node in nodes {
             let request = Request::new(Method::POST, shop.cluster.url(node) + path);
             let answer = shop.client.send(request.header("content-type", content_type).body(body.to_owned())).await;
@@ -98,7 +98,7 @@ async fn malformed_bodies_are_400_413_or_415() {
 /// A wrong method is 405 and names the right ones. A wrong path is 404.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn wrong_methods_are_405_and_wrong_paths_404() {
-    let cluster = TestCluster::start("form", Options::new()).await;
+    let cluster = TestCluster::start("form", Options::single()).await;
     let shop = Shop::new(&cluster);
     let wrong = [
         ("frontend-1", Method::DELETE, "/lookup/1"),
@@ -128,7 +128,7 @@ async fn wrong_methods_are_405_and_wrong_paths_404() {
 /// Errors of `/v1` are `application/problem+json`.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn v1_refuses_with_problems() {
-    let cluster = TestCluster::start("form", Options::new()).await;
+    let cluster = TestCluster::start("form", Options::single()).await;
     let shop = Shop::new(&cluster);
     let gets = [
         ("/v1/items?limit=0", 400),

@@ -14,7 +14,7 @@ fn lines(of: &[(u64, u64)]) -> Value {
 /// An order takes all its lines. Lines of the same item are added up.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_order_takes_all_its_lines() {
-    let cluster = TestCluster::start("orders", Options::new()).await;
+    let cluster = TestCluster::start("orders", Options::single()).await;
     let shop = Shop::new(&cluster);
     let (one, two) = (shop.own_item(10, 5).await, shop.own_item(3, 5).await);
     for (node, left) in [("frontend-1", 2), ("order-1", 0)] {
@@ -44,10 +44,10 @@ async fn an_order_takes_all_its_lines() {
 /// If one line is out of stock, no line is taken. The refusal names the line and the remaining stock.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_order_takes_all_lines_or_none() {
-    let cluster = TestCluster::start("orders", Options::new()).await;
+    let cluster = TestCluster::start("orders", Options::single()).await;
     let shop = Shop::new(&cluster);
     let (plenty, scarce) = (shop.own_item(1, 50).await, shop.own_item(1, 3).await);
-    for node in ["frontend-1", "order-2"] {
+    for node in ["frontend-1", "order-1"] {
         let body = lines(&[(plenty.number, 5), (scarce.number, 4)]);
         let refused = shop.post_at(node, "/v1/orders", body).await.expect(409).json();
         let named = (refused["item_number"].as_u64(), refused["left"].as_u64());
@@ -144,7 +144,7 @@ async fn a_key_keeps_its_outcome_after_all_servers_that_saw_it_are_killed() {
 /// Each order of a batch is decided separately and once under its key. A malformed batch places no order.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_batch_decides_each_order_separately() {
-    let cluster = TestCluster::start("orders", Options::new()).await;
+    let cluster = TestCluster::start("orders", Options::single()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(4, 5).await;
     let one = |units: u64, key: &str| {

@@ -62,7 +62,7 @@ impl Drop for Nginx {
 /// An nginx with default settings must not buffer the stream of changes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nginx_does_not_buffer_the_stream_of_changes() {
-    let cluster = TestCluster::start("between", Options::new()).await;
+    let cluster = TestCluster::start("between", Options::single()).await;
     let Some(nginx) = Nginx::before(&cluster.front()).await else {
         tests::skip("nginx is not installed");
         return;

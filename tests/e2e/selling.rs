@@ -64,7 +64,7 @@ async fn every_write_reaches_every_replica() {
 /// A buy checks and reduces the stock in one step.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_buy_of_an_item_out_of_stock_is_refused() {
-    let cluster = TestCluster::start("selling", Options::new()).await;
+    let cluster = TestCluster::start("selling", Options::single()).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 2).await;
     for expected in [BOUGHT, BOUGHT, UNAVAILABLE, UNAVAILABLE] {

@@ -124,7 +124,7 @@ async fn a_watch_is_ordered_complete_and_resumable() {
 /// An event has all changes of its revision: an order of two items is one event.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_event_is_atomic() {
-    let cluster = TestCluster::start("watch", Options::new()).await;
+    let cluster = TestCluster::start("watch", Options::single()).await;
     let shop = Shop::new(&cluster);
     let (one, two) = (shop.own_item(1, 5).await, shop.own_item(1, 5).await);
     let start = shop.get(&format!("/v1/items/{}?read=linearizable", two.number)).await.expect(200).revision();

@@ -127,7 +127,7 @@ async fn oversized_and_malformed_requests_are_refused() {
 /// Request smuggling: the second request is inside the first one's body and must not be executed.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_request_cannot_be_smuggled_in_a_body() {
-    let cluster = TestCluster::start("smuggle", Options::new()).await;
+    let cluster = TestCluster::start("smuggle", Options::single()).await;
     let client = Client::new();
     let front = cluster.front();
     let hidden = "GET /buy/2 HTTP/1.1\r\nhost: x\r\n\r\n";

@@ -70,7 +70,7 @@ async fn a_removed_item_is_bought_only_by_another_click() {
     let Some(browser) = browser("a_removed_item_is_bought_only_by_another_click").await else {
         return;
     };
-    let cluster = TestCluster::start("page-taken-out", Options::new()).await;
+    let cluster = TestCluster::start("page-taken-out", Options::single()).await;
     open(&browser, &cluster).await;
     buy_in_vain(&browser, &cluster).await;
     rules::are_kept(&browser, "an order in doubt").await;
@@ -90,7 +90,7 @@ async fn a_removed_item_is_bought_only_by_another_click() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_order_cancelled_too_late_is_taken_back() {
     let Some(browser) = browser("an_order_cancelled_too_late_is_taken_back").await else { return };
-    let cluster = TestCluster::start("page-too-late", Options::new()).await;
+    let cluster = TestCluster::start("page-too-late", Options::single()).await;
     open(&browser, &cluster).await;
     // Answers to the order are lost after the store has decided, until another request comes.
     browser

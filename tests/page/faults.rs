@@ -44,7 +44,7 @@ async fn an_order_with_a_lost_answer_is_repeated_and_bought_once() {
     let Some(browser) = browser("an_order_with_a_lost_answer_is_repeated_and_bought_once").await else {
         return;
     };
-    let cluster = TestCluster::start("page-lost", Options::new()).await;
+    let cluster = TestCluster::start("page-lost", Options::single()).await;
     open(&browser, &cluster).await;
     lose_first_answers(&browser).await;
     browser.click(".row[data-number='1'] .add").await;

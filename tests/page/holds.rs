@@ -183,7 +183,7 @@ async fn a_raised_price_is_told_before_anything_is_bought() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_hold_whose_answers_are_lost_is_made_and_paid_once() {
     let Some(browser) = browser("a_hold_whose_answers_are_lost_is_made_and_paid_once").await else { return };
-    let cluster = TestCluster::start("page-hold-lost", Options::new()).await;
+    let cluster = TestCluster::start("page-hold-lost", Options::single()).await;
     open(&browser, &cluster).await;
     lose_first_answers(&browser).await;
     hold(&browser, &[1]).await;

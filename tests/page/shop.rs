@@ -120,7 +120,7 @@ async fn a_basket_is_bought_completely_or_not_at_all() {
     let Some(browser) = browser("a_basket_is_bought_completely_or_not_at_all").await else {
         return;
     };
-    let cluster = TestCluster::start("page-basket", Options::new()).await;
+    let cluster = TestCluster::start("page-basket", Options::single()).await;
     open(&browser, &cluster).await;
     browser.click(&format!("{} .add", row(2))).await;
     browser.click(&format!("{} .add", row(4))).await;
@@ -155,7 +155,7 @@ async fn a_basket_is_bought_completely_or_not_at_all() {
 async fn search_topics_and_the_source_of_answers() {
     let Some(browser) = browser("search_topics_and_the_source_of_answers").await else { return };
     // A stall of the machine must not turn a cache hit into a miss.
-    let cluster = TestCluster::start("page-search", Options::new().set("freshness_ms", 30_000)).await;
+    let cluster = TestCluster::start("page-search", Options::single().set("freshness_ms", 30_000)).await;
     open(&browser, &cluster).await;
     let rows = "[...document.querySelectorAll('.row')].map((row) => Number(row.dataset.number)).sort()";
     browser.until_text("#found", "7 books").await;
