@@ -1,5 +1,15 @@
-//! Raft's messages between replicas. Each purpose has a long-lived connection of its own, so that heartbeats and votes never wait
-//! behind entries.
+//! Raft's messages between replicas.
+//!
+//! Replicas send frames of bincode over TCP or TLS, not HTTP requests: Raft needs ordered, pipelined streams, and every
+//! write waits for several small messages. Each purpose has a long-lived connection of its own, so that heartbeats and
+//! votes never wait behind entries.
+//!
+//! # Invariants
+//!
+//! - No vote comes from another disk under a member's id, or from a disk that has lost something that it had synced
+//!   (`log/mark.rs`).
+//! - No election or order waits without a bound for DNS, for the server's own log output, or for another replica's
+//!   disk.
 
 mod channel;
 mod client;

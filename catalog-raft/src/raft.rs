@@ -1,4 +1,14 @@
 //! The types that this store gives to openraft. openraft is not visible outside this package.
+//!
+//! openraft is pinned to an alpha of 0.10, because 0.9 waits for a sync after each entry, so one sync could not serve
+//! many. What is stored and sent has types of our own, so openraft can be updated without changing a format.
+//! `patches/base2histogram` replaces the crate behind its statistics.
+//!
+//! Three faults of this alpha are guarded against. Check each when you update it:
+//!
+//! - It can send a commit index of a later term (`network/wire.rs`). This guard must stay while a peer may run 1.0.0.
+//! - It can read a part of the log that is purged (`log/reader.rs`).
+//! - Its responses to heartbeats wait for a sync (`network/heartbeats.rs`).
 
 mod known_level;
 

@@ -1,4 +1,11 @@
 //! Dispatches requests: cache hits first, then the compatible surface, then the shared routes.
+//!
+//! Cache hits bypass axum. A cached response needs only the head of a request, so [`cached_reply`] finds it without a
+//! router, a body or an `.await`. The compatible surface parses its own paths, and bypasses axum too.
+//!
+//! # Invariants
+//!
+//! - The shortcut takes only plain requests that the cache can answer. All others, invalid ones too, go to [`answer`].
 
 mod backend;
 mod cluster;

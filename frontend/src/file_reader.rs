@@ -1,7 +1,15 @@
-//! Reads item files in a process of their own, so that no file can take the memory, the time or the life of the front end.
+//! Reads item files in a child process, so that no file can exhaust the front end's memory, stall it or crash it.
 //!
-//! The process is this program again, with [`ARGUMENT`]. Its standard input has a line with the `Job`, the file, a line with each
-//! page of the store's items, and a line with `null`. Its standard output is the preview.
+//! A thread would be simpler, but only a process can be capped in memory and killed. It returns a preview with ordinary
+//! requests, which the page then sends. So front ends keep no state of an import.
+//!
+//! The process is this program again, with [`ARGUMENT`]. Its standard input has a line with the `Job`, the file, a line
+//! with each page of the store's items, and a line with `null`. Its standard output is the preview.
+//!
+//! # Invariants
+//!
+//! - The memory, time and output of the process are bounded, and it is killed when its request is dropped.
+//! - It changes nothing in the store.
 
 use std::{
     io::{self, BufRead, Read, Write},

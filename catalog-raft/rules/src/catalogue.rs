@@ -1,4 +1,20 @@
 //! [`Catalogue::apply`]: executes the commands of a log entry and collects everything that follows from them.
+//!
+//! Every decision of the store is made here. For one entry, `apply` advances the store's time and ends the holds that
+//! are due, answers each command in order, and takes a bounded number of steps of long work such as a draw. It writes
+//! and sends nothing: it returns answers, rows and an event as [`Applied`], and the replica stores and delivers them.
+//!
+//! The log carries commands, not their effects. So the leader proposes an order without checking stock or taking a
+//! lock, and the order of the log alone decides who gets the last unit. In return, every replica must compute the same
+//! result, also in a later release and when it replays an archive.
+//!
+//! # Invariants
+//!
+//! - The result depends on the log alone. Time comes from the entry: there is no clock and no random number generator.
+//! - Entries are applied in order, each once.
+//! - A command takes effect at most once while its id is remembered. A retry gets the first answer.
+//! - No right is checked here. Only `http/rights.rs` of server-kit and `serve/peers/rights.rs` of a replica do that.
+//! - The rules of a level never change: see [`Level`].
 
 use std::{hint::black_box, io, sync::Arc};
 

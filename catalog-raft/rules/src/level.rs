@@ -1,8 +1,9 @@
 //! The version of the rules by which an entry is applied.
 //!
-//! Each entry in the log names its level, and the rules of a level never change. So a replica that applies an entry after an
-//! upgrade decides like those that applied it before. What is stored follows the level too: until the group's level rises, a
-//! program of before the upgrade can read it.
+//! Each entry in the log names its level, and the rules and stored formats of a level never change: a new rule gets a
+//! new level. So a replica that applies an entry after an upgrade decides like those that applied it before. The group
+//! reaches a level only when all members know it. Until then a program of before the upgrade can read what is stored,
+//! so a replica can go back.
 
 use catalog_model::Version;
 use serde::{Deserialize, Serialize};

@@ -1,8 +1,17 @@
 //! Queries of the ledger and the journal, and the indexes that serve them.
 //!
-//! The indexes cover all revisions below a stored watermark. They are derived: not hashed, in no snapshot, and never read by `apply`.
-//! A query takes candidates from an index, scans the short tail beyond the watermark, and checks each against its filters. So its
-//! result does not depend on how far the indexer has come.
+//! An order is its own journal entry: a page of the journal merges the ledger's orders with the stored entries of other
+//! kinds. The indexes are built in the background. Writing a journal row and index rows in `apply` would be simpler,
+//! but every sale would pay for them.
+//!
+//! The indexes cover all revisions below a stored watermark. A query takes candidates from an index, scans the short
+//! tail beyond the watermark, and checks each against its filters. If the tail is too long, the query waits for the
+//! indexer.
+//!
+//! # Invariants
+//!
+//! - The result for a revision does not depend on how far the indexer has come.
+//! - The indexes are derived: not hashed, in no snapshot, and never read by `apply`.
 
 mod indexer;
 mod journal;

@@ -1,9 +1,19 @@
 //! The search index: the numbers of the items with a topic, and of those with a word.
 //!
+//! The index is part of the state: `apply` updates it with the items, and a view has both. So a search is answered at
+//! an exact revision, and a front end caches it like any list. A separate search engine could do neither. Plurals,
+//! divided words and typos are tried at search time (`fuzzy`), so they take no memory.
+//!
+//! # Invariants
+//!
+//! - Once it is built, the index has all live items of its view, and no others.
+//! - It is derived from the items, and never stored.
+//!
 //! # What a search costs
 //!
-//! The sets of all words and of the topic are read together, page by page of 64 numbers. Each skips to where the others are, until
-//! enough items are found. The worst search finds nothing: it takes as many steps as its smallest set has pages.
+//! The sets of all words and of the topic are read together, page by page of 64 numbers. Each skips to where the others
+//! are, until enough items are found. The worst search finds nothing: it takes as many steps as its smallest set has
+//! pages.
 
 mod dictionary;
 mod fuzzy;

@@ -1,4 +1,13 @@
 //! The leader's own proposals: it opens sales on time, and keeps entries coming while the catalogue has work left.
+//!
+//! Long work takes many entries. Draws, promotions from waiting lists and the journal's opening entries advance by at
+//! most 500 steps in each, since doing it all in one would delay every order behind it. A background task cannot do it
+//! either: the state changes only in `apply`. So while work is left, the leader sees to it that another entry follows,
+//! even if nobody writes.
+//!
+//! # Invariants
+//!
+//! - The progress of the work is in the replicated state, not here. A new leader simply continues.
 
 use std::time::Duration;
 

@@ -1,11 +1,20 @@
 //! Starts an election at once when a majority has evidence that the leader is gone.
 //!
-//! Each follower keeps an idle connection to the leader. Its evidence is that this connection has closed and a new one is refused, or
-//! that the leader's pulses have stopped (`silence.rs`). It then polls the other voters, which check for themselves at that moment. If
-//! a majority has evidence, the voter with the longest log is told to stand, as in a handover.
+//! Raft's election timeout must be long enough for a busy leader, and no order commits while it runs. A shorter one
+//! would depose healthy leaders, so followers look for evidence instead.
 //!
-//! The election is an ordinary one and no read relies on a lease, so a false alarm costs an election and nothing else. An older
-//! replica closes the connection when it is polled, and counts as a voter without evidence.
+//! Each follower keeps an idle connection to the leader. Its evidence is that this connection has closed and a new one
+//! is refused, or that it has missed six of the leader's pulses (`silence.rs`). It then polls the other voters, which
+//! check for themselves at that moment. If a majority has evidence, the voter with the longest log is told to stand, as
+//! in a handover. Otherwise Raft's timeouts take over.
+//!
+//! # Invariants
+//!
+//! - Neither a busy leader nor a paused follower is evidence: pulses have a thread of their own, and followers count
+//!   ticks, not time.
+//! - The election is an ordinary one and no read relies on a lease, so a false alarm costs an election and nothing
+//!   else.
+//! - An older replica closes the connection when it is polled, and counts as a voter without evidence.
 
 use std::{
     cmp::Reverse,

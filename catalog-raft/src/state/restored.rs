@@ -1,10 +1,17 @@
 //! Makes a backup the first state of a new group.
 //!
-//! The new group's revisions and terms lie far beyond those of the old one, so that none is given twice: clients that know later
-//! revisions than the backup has learn that those are gone, and commands that were under way are refused as expired.
+//! The new group's revisions and terms lie far beyond those of the old one. So clients that know later revisions than
+//! the backup has learn that those are gone, and commands that were under way are refused as expired.
 //!
-//! A backup cannot know that it was restored before, so the first revision comes from the clock: microseconds since 2025. No group
-//! appends a million entries a second, so each restore starts beyond all earlier groups.
+//! A fixed jump from the backup's revision would not do: a backup cannot know that it was restored before, so two
+//! restores would use the same revisions. The first revision comes from the clock instead: microseconds since 2025. No
+//! group appends a million entries a second, so each restore starts beyond all earlier groups. If the clock is
+//! implausible, the jump is random.
+//!
+//! # Invariants
+//!
+//! - With a correct clock, no revision is given twice, however often a backup is restored.
+//! - Each restore begins a new history, with a new group id.
 
 use std::{
     fs, io,

@@ -1,7 +1,15 @@
 //! Sends the events of subscriptions. The leader runs [`run`], outside `apply`, so no receiver can delay a sale.
 //!
-//! Each subscription has a `worker`, which reads from the journal or the feed of changed items, and sends one request at a time.
-//! Its position goes through the log once a second, so the next leader repeats about a second of events and skips none.
+//! A subscription is a cursor, not a queue. The journal and the items are kept anyway, so a sale stores nothing for a
+//! webhook, and no events pile up for a receiver that is down. Each subscription has a `worker`, which reads from the
+//! journal or the feed of changed items. Its position goes through the log once a second (`group/deliveries.rs` of a
+//! replica).
+//!
+//! # Invariants
+//!
+//! - A worker sends one request at a time, in order.
+//! - The stored position never passes an event that was not delivered. So the next leader repeats about a second of
+//!   events, and skips none.
 
 mod backoff;
 mod events;

@@ -1,6 +1,14 @@
 //! The archiver: the daemon behind `catalogctl archive run`.
 //!
-//! The archiver keeps nothing itself. At its start it learns from the names in the store where to continue.
+//! The archiver pulls. Each second it asks a replica for the committed entries after the last one in the archive, and
+//! it tells all replicas how far it is, so that they keep the rest, within limits. If replicas pushed, each would need
+//! the bucket's credentials, and the work would have to follow the leader. A recovery runs the replica's own state
+//! machine over the archived entries (`recover.rs` of a replica).
+//!
+//! # Invariants
+//!
+//! - The archiver keeps no state. At its start it learns from the names in the archive where to continue.
+//! - Only committed entries are archived, and no write waits for the archiver.
 
 mod base;
 mod copier;

@@ -1,4 +1,7 @@
-//! HTTP requests to order servers, over a few connections that are kept open. Uses hyper itself because every buy waits for one.
+//! HTTP requests to order servers, over a few connections that are kept open.
+//!
+//! Tools and tests use reqwest. This uses hyper itself, because every order waits for such a request, and because hyper
+//! tells whether a failed request was ever sent. Only one that was not sent certainly had no effect.
 
 use std::{
     collections::HashMap,

@@ -1,7 +1,13 @@
-//! The feed of changed items.
+//! The feed of changed items: each item once, in the order of its last change.
 //!
-//! No list is kept in this order, since each sale would have to move its item. A page scans the items instead, and skips each run
-//! of 64 or 4,096 in which nothing has changed since its cursor.
+//! The feed has no index, since each sale would have to move its item in it. Instead each page of 64 items, and each
+//! block of 4,096, carries the revision of its last change, and a sale only writes that number. A read scans the items,
+//! and skips the pages and blocks in which nothing has changed since its cursor.
+//!
+//! # Invariants
+//!
+//! - Every change of an item, a sale too, marks its page. So a reader that follows its cursor misses no item.
+//! - A cursor of another history, or beyond this revision, is refused.
 
 use std::collections::BinaryHeap;
 

@@ -1,4 +1,13 @@
-//! The profiles of live items in memory, with their indexes. An item without a profile takes no room here.
+//! The profiles of live items in memory, with their indexes.
+//!
+//! A profile has an item's SKU, options, attributes and other optional fields. It is a row of its own, not part of the
+//! item's row, so a sale does not copy, hash or send it. The cost is that events lack it: a watcher that shows
+//! profiles, such as the shop's page, reads changed items again.
+//!
+//! # Invariants
+//!
+//! - Only live items have a profile. An item without one takes no room here.
+//! - The indexes hold exactly what the profiles say.
 
 use std::sync::Arc;
 

@@ -1,7 +1,17 @@
 //! The units of items at each location.
 //!
-//! An item's quantity is the sum of its free units at the locations that sell always. Main has what the others leave of that, and of
-//! the held units. So an item that is only at main needs no row, and a sale from there changes nothing here.
+//! An item's row keeps the pooled quantity: the sum of its free units at the locations that always sell. A second row,
+//! its shelves, has its free units at locations other than `main`, and its committed units. The free and held units at
+//! `main` are not stored: they are what the other locations leave of the totals.
+//!
+//! With a row for each item and location, every shop would pay for locations. This way a shop without them stores
+//! nothing more, and caches, watchers and waiting lists see only the quantity. The orders that are left to ship are in
+//! a table that `apply` keeps, so that list never waits for an index.
+//!
+//! # Invariants
+//!
+//! - An item's quantity is at least the sum of its pooled shelves, so `main` never has a negative stock.
+//! - An item that is only at `main`, with no committed units, needs no row here.
 
 use catalog_model::{
     ItemNumber,

@@ -1,7 +1,16 @@
-//! Decides whether a change of the group's members is allowed. Depends on its arguments alone: no clock, task or socket.
+//! Decides whether a change of the group's members is allowed. Depends on its arguments alone: no clock, task or
+//! socket.
 //!
-//! The rules: an id is never used again. A new voter has been a learner and has caught up. Changes are made one at a time. A
-//! leader that is to leave hands over first. Of the old voters and of the new ones, a majority answers.
+//! A replacement is one change of the voters, in which the new replica joins and the old one leaves. Adding it first
+//! would make four voters, and with the old one down, each commit would need all of the other three.
+//!
+//! # Invariants
+//!
+//! - An id is never used again.
+//! - A new voter has been a learner and has caught up.
+//! - No change begins before the previous one is committed.
+//! - A leader that is to leave hands over first.
+//! - Of the old voters and of the new ones, a majority responds.
 
 use std::collections::BTreeSet;
 
