@@ -1,6 +1,7 @@
 //! The commands of the program, one file each, and how they resolve node names.
 
 mod archiver;
+pub mod clean;
 pub mod compose;
 pub mod down;
 pub mod logs;

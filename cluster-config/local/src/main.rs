@@ -50,7 +50,7 @@ enum Command {
     },
     /// Stops everything and keeps the data.
     Down,
-    /// Removes data and logs of a cluster that is down. Programs and backups stay.
+    /// Removes data and logs of a cluster that is down. Programs, backups and all other files stay.
     Clean,
     /// Shows all nodes: state, role, term, applied entries, lag.
     Status {
@@ -256,7 +256,7 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
         return commands::supervisor::run(config, &cli.run_dir).map(|()| ExitCode::SUCCESS);
     }
     if let Command::Clean = &cli.command {
-        return commands::down::clean(&cli.run_dir).map(|()| ExitCode::SUCCESS);
+        return commands::clean::clean(&cli.run_dir).map(|()| ExitCode::SUCCESS);
     }
     if let Command::Replace { .. } | Command::Add { .. } | Command::Remove { .. } = &cli.command {
         let cluster = run_folder::open_or_named(config, &cli.run_dir)?;

@@ -5,14 +5,14 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, ensure};
 use local_cluster::launch::BINARIES;
 
-use crate::commands::down::is_run_folder;
+use crate::commands::clean::is_run_folder;
 
 /// The folder to take programs from: `from`, else that of this program.
 pub fn folder(from: Option<&Path>, run_dir: &Path) -> anyhow::Result<PathBuf> {
     if let Some(from) = from {
         return Ok(from.to_owned());
     }
-    // An installed program runs in any folder, and `clean` would later delete what is there.
+    // An installed program runs in any folder, and must not mix its files with those of others.
     ensure!(
         is_run_folder(run_dir) || !run_dir.read_dir().is_ok_and(|mut entries| entries.next().is_some()),
         "the folder {} has files that are not a cluster's: go to another folder, or name a new one with --run-dir",

@@ -38,6 +38,11 @@ pub fn selector(run_dir: &Path) -> anyhow::Result<Option<String>> {
     Ok(remembered(run_dir)?.map(|saved| saved.layout))
 }
 
+/// Whether `run_dir` has the cluster's own copy of a shipped layout.
+pub fn has_layout_copy(run_dir: &Path) -> bool {
+    matches!(remembered(run_dir), Ok(Some(Remembered { copy_of: Some(_), .. })))
+}
+
 pub fn open(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
     let remembered = remembered(run_dir)?.with_context(|| format!("no cluster here: run {TOOL} up first"))?;
     let selector = match config {

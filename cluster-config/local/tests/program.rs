@@ -176,6 +176,7 @@ fn clean_removes_data_and_keeps_programs() {
     let other = test.run(&["clean"]);
     assert!(other.status == Some(1) && other.err.contains("nothing was removed"), "{other:?}");
     std::fs::write(run_dir.join("cluster.json"), "{}").expect("a file");
+    std::fs::remove_file(run_dir.join("letter")).expect("it is still there");
     assert_eq!(test.run(&["clean"]).status, Some(0));
     assert!(!run_dir.exists());
     assert_eq!(test.run(&["clean"]).out, "nothing to clean\n");
@@ -311,17 +312,31 @@ fn restarts_slow_down_and_report_what_the_server_printed() {
 }
 
 #[test]
-fn clean_keeps_backups() {
+fn clean_keeps_and_names_what_no_cluster_made() {
     let test = TestFolder::running(&[]);
     let run_dir = &test.cluster.run_dir;
-    for file in ["rescued.backup", "nightly/shop.backup", "catalog-1/before-level-5.backup"] {
-        let file = run_dir.join(file);
+    let kept = "catalog-1.backup catalog-1.old/db dist/store.deb layout.toml nightly/shop.backup notes.log tls/key.pem";
+    let removed = "catalog-1/before-level-5.backup catalog-1.log.2 frontend-1.audit.jsonl.1 archiver.log demo/x";
+    for file in kept.split(' ').chain(removed.split(' ')).map(|file| run_dir.join(file)) {
         std::fs::create_dir_all(file.parent().expect("a folder")).expect("a folder");
         std::fs::write(file, "orders").expect("a file");
     }
     let cleaned = test.run(&["clean"]);
-    assert!(cleaned.status == Some(0) && cleaned.out.contains("rescued.backup: backups are not"), "{cleaned:?}");
-    assert_eq!(files(run_dir), ["bin", "built", "nightly", "rescued.backup"]);
+    assert_eq!(cleaned.status, Some(0), "{cleaned:?}");
+    let kept: Vec<_> = kept.split(' ').filter_map(|file| file.split('/').next()).collect();
+    assert_eq!(files(run_dir), [&["bin", "built"], &kept[..]].concat());
+    assert!(kept.iter().all(|name| cleaned.out.contains(&format!("/{name}: it is not"))), "{cleaned:?}");
+}
+
+#[test]
+fn clean_removes_the_layout_and_secrets_that_the_cluster_made() {
+    let test = TestFolder::new("exit 1");
+    let run_dir = &test.cluster.run_dir;
+    let mut cluster = local_cluster::run_folder::create(None, run_dir).expect("a cluster");
+    local_cluster::examples::leave_out(&mut cluster).expect("an empty file of items");
+    local_cluster::secure::processes(&mut cluster).expect("certificates and a token");
+    assert_eq!(test.run(&["clean"]).status, Some(0));
+    assert_eq!(files(run_dir), ["built"]);
 }
 
 #[test]

@@ -1,13 +1,10 @@
-//! `down` and `clean`: stops the cluster and removes its data.
+//! `down`: stops the cluster.
 
-use std::{ffi::OsStr, path::Path};
+use std::path::Path;
 
-use anyhow::{Context, bail, ensure};
+use anyhow::bail;
 use http_api::hint::TOOL;
-use local_cluster::{
-    containers::SECRETS,
-    launch::{ARCHIVER, Cluster, Process, supervised_in},
-};
+use local_cluster::launch::{ARCHIVER, Cluster, Process, supervised_in};
 use server_kit::say;
 
 use super::{signals::STOP_TIMEOUT, supervisor};
@@ -83,73 +80,6 @@ fn stop_or_kill(cluster: &Cluster, node: &str, say: &impl Fn(String)) -> anyhow:
         }
     }
     Ok(())
-}
-
-/// Removes a cluster's data from its run folder. The programs stay, because compiling them takes minutes. So do the
-/// certificates and tokens of containers, and backups.
-pub fn clean(run_dir: &Path) -> anyhow::Result<()> {
-    if !run_dir.exists() {
-        say!("nothing to clean");
-        return Ok(());
-    }
-    if let Some(node) = running_in(run_dir) {
-        bail!("{node} is running: run {TOOL} down first; nothing was removed");
-    }
-    if let Some(node) = running_in(&run_dir.join("demo")) {
-        bail!(
-            "{node} of a demo is running: let it end, or run {TOOL} demo, which ends what an earlier one left; nothing was removed"
-        );
-    }
-    ensure!(
-        is_run_folder(run_dir),
-        "{} does not look like the run folder of a cluster; nothing was removed",
-        run_dir.display()
-    );
-    let entries = std::fs::read_dir(run_dir).with_context(|| format!("cannot read {}", run_dir.display()))?;
-    let entries: Vec<_> = entries.collect::<Result<_, _>>()?;
-    let (programs, data): (Vec<_>, Vec<_>) =
-        entries.into_iter().partition(|entry| holds_programs(&entry.file_name()) || entry.file_name() == SECRETS);
-    let (backups, data): (Vec<_>, Vec<_>) = data.into_iter().partition(|entry| holds_backups(&entry.path()));
-    for entry in &backups {
-        say!("kept {}: backups are not removed", entry.path().display());
-    }
-    if data.is_empty() {
-        say!("nothing to clean");
-        return Ok(());
-    }
-    for entry in data {
-        let path = entry.path();
-        let removed =
-            if entry.file_type()?.is_dir() { std::fs::remove_dir_all(&path) } else { std::fs::remove_file(&path) };
-        removed.with_context(|| format!("cannot remove {}", path.display()))?;
-    }
-    if programs.is_empty() && backups.is_empty() {
-        std::fs::remove_dir(run_dir).with_context(|| format!("cannot remove {}", run_dir.display()))?;
-        say!("removed {}", run_dir.display());
-    } else {
-        say!("removed the data in {}", run_dir.display());
-    }
-    Ok(())
-}
-
-/// Whether a cluster or a build has used this folder.
-pub fn is_run_folder(folder: &Path) -> bool {
-    ["bin", "built", "demo", "cluster.json"].iter().any(|name| folder.join(name).exists())
-}
-
-/// Whether a folder of this name holds programs: `bin`, or a name that begins with `built`.
-fn holds_programs(name: &OsStr) -> bool {
-    name == "bin" || name.to_string_lossy().starts_with("built")
-}
-
-/// Whether this is a backup, a folder with one, or an archive. A replica's folder does not count: it would keep the data too.
-fn holds_backups(path: &Path) -> bool {
-    let is_backup = |path: &Path| path.extension().is_some_and(|extension| extension == "backup");
-    let id = path.file_name().and_then(|name| name.to_str()?.strip_prefix("catalog-"));
-    let is_replica = id.is_some_and(|id| id.parse::<u64>().is_ok());
-    let mut inside = std::fs::read_dir(path).into_iter().flatten().flatten();
-    is_backup(path)
-        || (!is_replica && inside.any(|entry| is_backup(&entry.path()) || entry.path().join("base").is_dir()))
 }
 
 /// A node of `folder` that runs or is about to be restarted, whatever layout it belongs to.
