@@ -270,8 +270,7 @@ questions: tools ## measures what caching gains and costs, and what a crash does
 
 # Built as what ships by default; PROFILE=dev is a quick look at what tests run.
 microbench: tools ## runs microbenchmarks: apply, codecs, log store, cache [PROFILE=dev ONLY=apply]
-	@$(CARGO) bench --locked --profile '$(or $(PROFILE),dist)' \
-		-p catalog-raft -p catalog-model -p frontend --bench catalog --bench frame --bench cache -- '$(ONLY)'
+	@$(CARGO) bench --locked --profile '$(or $(PROFILE),dist)' -p microbench -- '$(ONLY)'
 
 faults: harness ## injects random faults under load, and checks the history [MINUTES=10 SEED=... EPISODES=... SECONDS=25 SECURE=yes THREADS=4]
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' $(BUILT)/faults --minutes '$(or $(MINUTES),10)' --seconds '$(or $(SECONDS),25)' \
