@@ -6,7 +6,7 @@ use std::{
     os::unix::process::CommandExt,
     path::{Path, PathBuf},
     process::{Child, ChildStdin, Command, Stdio},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use anyhow::{Context, bail};
@@ -26,7 +26,7 @@ use tempfile::TempDir;
 use tests::eventually;
 use tokio::{
     sync::{Semaphore, SemaphorePermit},
-    time::timeout,
+    time::{sleep, timeout},
 };
 use url::Url;
 
@@ -34,6 +34,8 @@ use url::Url;
 static PLACES: Semaphore = Semaphore::const_new(2);
 /// How long a step may take.
 const TIMEOUT: Duration = Duration::from_secs(60);
+/// The longest extra pause between two looks at a page.
+const MAX_PAUSE: Duration = Duration::from_millis(100);
 /// Arguments of each browser. Chromium has no sandbox for root, and containers have little shared memory.
 const ARGUMENTS: [&str; 11] = [
     "--headless=new",
@@ -213,9 +215,14 @@ impl Browser {
 
     /// Waits until an expression is true.
     pub async fn until(&self, expression: &str) {
+        let began = Instant::now();
         eventually(expression, || async {
-            let value = self.value(&format!("!!({expression})")).await;
-            if value == true { Ok(()) } else { Err("it is not") }
+            if self.value(&format!("!!({expression})")).await == true {
+                return Ok(());
+            }
+            // Each look keeps the driver and the browser busy, so a long wait looks less often.
+            sleep((began.elapsed() / 5).min(MAX_PAUSE)).await;
+            Err("it is not")
         })
         .await;
     }
@@ -307,8 +314,12 @@ impl Browser {
         self.own("Emulation.setTimezoneOverride", json!({"timezoneId": zone})).await;
     }
 
-    /// Saves a picture of the screen or the whole page in `run/page`.
+    /// Waits until the page is drawn. With `TESTS_PICTURES=yes`, saves a picture of the screen or the whole page in `run/page`.
     pub async fn picture(&self, name: &str, whole: bool) {
+        if !std::env::var("TESTS_PICTURES").is_ok_and(|value| value == "yes") {
+            self.value("new Promise((drawn) => requestAnimationFrame(() => requestAnimationFrame(drawn)))").await;
+            return;
+        }
         let shot = self.own("Page.captureScreenshot", json!({"captureBeyondViewport": whole})).await;
         let bytes = BASE64_STANDARD.decode(shot["data"].as_str().unwrap_or_default()).expect("a picture");
         let folder = pictures();
