@@ -44,6 +44,8 @@ async fn damaged_data_is_never_served() {
             cluster.kill(&victim).await;
             let (data, backup) = (cluster.data(&victim), cluster.cluster.run_dir.join("backup"));
             let _ = fs::remove_dir_all(&backup);
+            // The space that it reserves holds no data, and a copy would write 64 MiB to the disk that all tests sync.
+            let _ = fs::remove_file(data.join("reserve"));
             copy(&data, &backup).expect("its folder can be copied");
             let candidates = files(&data, kind);
             if candidates.is_empty() {
