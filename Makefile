@@ -246,8 +246,7 @@ dist: tools ## builds a tarball and a Debian package in run/dist
 # where temporary files are kept in memory, syncing costs nothing.
 define measure
 	@.ci/build/programs $(BUILT)-dist --bench --profile dist
-	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)-dist' TMPDIR="$${TMPDIR:-/var/tmp}" PATH="$$PATH:$(CARGO_TARGET_DIR)/peers/release" \
-		CATALOG_STORE_RELEASED_BIN="$$(.ci/build/released 8f07379)" \
+	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)-dist' TMPDIR="$${TMPDIR:-/var/tmp}" \
 		$(BUILT)-dist/bench --only '$(or $(ONLY),$(1))' $(if $(ROUNDS),--rounds '$(ROUNDS)') \
 		$(if $(SECONDS),--seconds '$(SECONDS)') $(if $(TIMES),--times '$(TIMES)') $(if $(ITEMS),--items '$(ITEMS)') \
 		$(if $(ORDERS),--orders '$(ORDERS)') $(if $(WATCHERS),--watchers '$(WATCHERS)') $(if $(RESUME),--resume) \
