@@ -1,8 +1,8 @@
-# The images catalog-raft, order and frontend, one a target: docker build --target order .
+# One target for each of the images catalog-raft, order and frontend: docker build --target order .
 #
-# BUILDER compiles the programs and lays out what they need (.ci/build/image-root): any image with Rust 1.89 and apt-get. A context
-# that brings `image/` laid out, as `make images` makes one where no registry can be reached, is taken as it is, and any
-# image with a shell will do as BUILDER. RUNTIME is what the images add to: nothing by default.
+# BUILDER is any image with Rust 1.89 and apt-get. It compiles the programs and collects their libraries (.ci/build/image-root). If
+# the context already has `image/`, as `make images` provides when no registry can be reached, BUILDER needs only a shell.
+# RUNTIME is the base of the final images.
 ARG BUILDER=rust:1-bookworm
 ARG RUNTIME=scratch
 

@@ -1,11 +1,10 @@
-# The store's commands. Each is explained by `make help`; the program behind most of them is cluster-config.
+# `make help` lists the commands. Most of them run the program cluster-config, which is built from the package local-cluster.
 
 ifneq ($(shell uname -s),Linux)
 $(error The store needs Linux, Rust 1.89 and a C++ compiler. On this system, run: docker compose up --build)
 endif
 
-# Where cargo builds. Shared by all clones on this machine, so that dependencies are compiled once; CARGO_TARGET_DIR in the
-# environment wins.
+# All clones on this machine share cargo's target folder, so that dependencies are compiled once. The environment can override it.
 CARGO_TARGET_DIR ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/catalog-store/target
 export CARGO_TARGET_DIR
 
@@ -14,62 +13,64 @@ ROCKSDB ?=
 export ROCKSDB
 bench growth questions microbench test-systemd test-kubernetes: override ROCKSDB = source
 
-# The layout: a number for cluster-config/config_N.toml or a path. Empty: the one that runs here, else 4.
+# A number for cluster-config/config_N.toml, or a path. Default: the layout that is running, or else 4.
 LAYOUT ?=
 NODE ?=
-# `yes` has `make up`, `make compose-up` and `make faults` use TLS and tokens.
+# SECURE=yes turns on TLS and tokens for `make up`, `make compose-up` and `make faults`.
 SECURE ?=
-# `no` has `make up` start a new store without the seven books.
+# EXAMPLES=no starts a new store without the seven example books.
 EXAMPLES ?=
-# Where `make add` and `make replace` have a new replica, if not here: host:port of its two ports.
+# The two addresses (host:port) of the new replica in `make add` and `make replace`. Default: free ports on this machine.
 CLIENT ?=
 PEER ?=
-# Where `make backup` puts a backup, and which one `make restore` is to begin with.
+# The folder that `make backup` writes to, and the file that `make restore` reads.
 TO ?= backups
 BACKUP ?=
-# What `make demo` kills: a catalog, `leader`, or empty for catalog-2 and then the leader.
+# The replica that `make demo` kills: a name or `leader`. Default: catalog-2, then the leader.
 VICTIM ?=
-# How many customers of `make drop` want how many units.
+# The size of the sale in `make drop`.
 CUSTOMERS ?=
 UNITS ?=
-# How long `make faults` goes on, from which seed, in episodes of how many seconds (25). How long `make overload` does (60).
+# For `make faults`: its duration, first seed, number of episodes, and seconds per episode (25). SECONDS is also the duration of
+# `make overload` (60).
 MINUTES ?=
 SEED ?=
 EPISODES ?=
 SECONDS ?=
-# How many seeds `make simulate` runs; with MINUTES it goes on for so long instead.
+# The number of seeds that `make simulate` runs, unless MINUTES is set.
 SEEDS ?= 100
-# Narrows a run: to some tests, one planted bug of `make faults-mutants`, or rows of `make bench` and `make microbench`.
+# Selects tests by name, one planted bug of `make faults-mutants`, or rows of `make bench` and `make microbench`.
 ONLY ?=
 # The commit of the release that `make test-upgrade` starts from.
 FROM ?= 8f07379
-# A folder of built programs, which `make test-systemd` and `make test-kubernetes` then take instead of building them.
+# A folder of built programs, for `make test-systemd` and `make test-kubernetes`. Default: build them.
 PROGRAMS ?=
-# How often `make bench` takes each figure (3), for how long (SECONDS, 3), and how often a replica is killed or stopped (20).
+# For `make bench`: samples per figure (3), each of SECONDS (3), and the number of failovers (20).
 ROUNDS ?=
 TIMES ?=
-# `yes` has `make bench` replace all figures of docs/benchmarks.md; use it with ONLY=page.
+# DOCS=yes replaces all figures in docs/benchmarks.md. Use it with `make bench ONLY=page`.
 DOCS ?=
-# `yes` has `make bench` continue its last run.
+# RESUME=yes continues the last run of `make bench`.
 RESUME ?=
-# How large the store becomes that `make growth` measures.
+# The final size of the store in `make growth`.
 ITEMS ?=
 ORDERS ?=
 WATCHERS ?=
-# How `make microbench` builds: dist, or dev.
+# The cargo profile of `make microbench`: dist (default) or dev.
 PROFILE ?=
-# `loadgen` drives by it what wrk would.
+# DRIVER=loadgen uses our load generator instead of wrk.
 DRIVER ?=
-# A folder with the programs of another version, which `make bench` then measures too.
+# Another version for `make bench` to compare with: 1.0.0, or a folder with its programs.
 BASELINE ?=
 
-# The tag of images; where this machine's clients find the containers' front end (127.0.0.1:35303); `yes` has `make
-# compose-down` remove the data too.
+# The tag of the container images.
 TAG ?= local
+# The address at which the containers' front end is published (127.0.0.1:35303).
 PUBLISH ?=
+# VOLUMES=yes makes `make compose-down` remove the data too.
 VOLUMES ?=
 
-# Freshly built programs of this clone; a running cluster has copies of its own.
+# This clone's latest build. A running cluster has its own copies in run/bin.
 BUILT := run/built
 INSTALLED := run/bin/cluster-config
 CARGO := .ci/build/with-target cargo
@@ -99,7 +100,7 @@ demo: build ## demonstrates a crash and recovery, with timings [VICTIM=catalog-2
 drop: build ## demonstrates a limited sale with failing payments and a killed leader [CUSTOMERS=10000 UNITS=500]
 	@$(BUILT)/cluster-config $(layout) drop --from $(BUILT) $(if $(CUSTOMERS),--customers '$(CUSTOMERS)') $(if $(UNITS),--units '$(UNITS)')
 
-# What needs a cluster that is here already: never builds.
+# For commands on an existing cluster. They never build.
 define installed
 	@if [ ! -x $(INSTALLED) ]; then echo 'no cluster here: run make up first' >&2; exit 1; fi
 	@$(INSTALLED) $(layout)
@@ -159,13 +160,13 @@ logs: ## follows a node's log [NODE=...]
 	$(needs_node)
 	$(installed) logs '$(NODE)'
 
-# Down and clean are content when there is nothing to do. A clone that only ran tests or the demo has no INSTALLED.
+# `down` and `clean` succeed if nothing is running. A clone that has only run tests or the demo has no INSTALLED.
 program = $(firstword $(wildcard $(INSTALLED) $(BUILT)/cluster-config))
 
 down: ## stops everything, keeps data
 	@if [ ! -x $(INSTALLED) ]; then echo 'nothing is running'; else $(INSTALLED) $(layout) down; fi
 
-clean: ## removes the data of a cluster that is down
+clean: ## removes the data and logs of a cluster that is down, and keeps all other files
 	@if [ -z '$(program)' ]; then echo 'nothing to clean'; else $(program) clean; fi
 
 tools:
@@ -174,7 +175,7 @@ tools:
 build: tools
 	@.ci/build/programs $(BUILT)
 
-# With what drives fault tests.
+# The programs, and the fault injector.
 harness: tools
 	@.ci/build/programs $(BUILT) --harness
 
@@ -199,7 +200,7 @@ test-systemd: $(if $(PROGRAMS),,build) ## tests the Debian package under a real 
 test-kubernetes: $(if $(PROGRAMS),,build) ## tests the Helm chart on a real Kubernetes; needs root, Docker and micromamba [PROGRAMS=FOLDER]
 	@tests/deploy/kubernetes '$(or $(PROGRAMS),$(BUILT))'
 
-# What the tests of the page need; without it they are skipped by name.
+# Installs what the browser tests need. If that fails, they report themselves as skipped.
 AXE_JS ?= $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/catalog-store/axe.min.js
 browser:
 	@.ci/setup/browser '$(AXE_JS)' || true
@@ -219,11 +220,11 @@ check: tools ## checks formatting, lints, imports, documentation and licences; c
 	@RUSTDOCFLAGS='-D warnings' $(CARGO) doc --locked --workspace --no-deps
 	@.ci/check/deny
 
-fix: tools ## formats, and applies what lints suggest
+fix: tools ## formats the code, and applies Clippy's suggestions
 	@cargo fmt --all
 	@$(CARGO) clippy --workspace --all-targets --fix --allow-dirty --allow-staged
 
-# Of what runs on this machine itself only the program behind these targets is needed, which has no RocksDB in it.
+# The servers run in containers, so these targets build only cluster-config on the host.
 compose = $(CARGO) run --quiet --locked -p local-cluster -- compose --tag '$(TAG)' $(if $(PUBLISH),--publish '$(PUBLISH)')
 
 images: ## builds the three container images [TAG=local BUILDER=rust:1-bookworm]
@@ -242,8 +243,8 @@ compose-down: ## stops and removes the containers, keeps their data [VOLUMES=yes
 dist: tools ## builds a tarball and a Debian package in run/dist
 	@.ci/build/dist
 
-# Runs the rows of $(1), unless ONLY names others. What is measured is built as it ships. Data lies where it outlives a reboot:
-# where temporary files are kept in memory, syncing costs nothing.
+# Measures release builds with the rows $(1), unless ONLY names others. Data goes to /var/tmp, because /tmp may be in memory,
+# where syncing costs nothing.
 define measure
 	@.ci/build/programs $(BUILT)-dist --bench --profile dist
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)-dist' TMPDIR="$${TMPDIR:-/var/tmp}" \
@@ -261,13 +262,12 @@ bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20
 bench-peers: tools ## installs the peers of make bench that are missing
 	@.ci/setup/peers
 
-growth: tools ## measures the store as it grows [ITEMS=1000000 ORDERS=10000000 WATCHERS=1000 and those of make bench]
+growth: tools ## measures the store as it grows [ITEMS=1000000 ORDERS=10000000 WATCHERS=1000, options of make bench]
 	$(call measure,growth)
 
-questions: tools ## measures what caching gains and costs, and what a crash does [those of make bench]
+questions: tools ## measures the gain and cost of caching, and the effect of a crash [options of make bench]
 	$(call measure,questions)
 
-# Built as what ships by default; PROFILE=dev is a quick look at what tests run.
 microbench: tools ## runs microbenchmarks: apply, codecs, log store, cache [PROFILE=dev ONLY=apply]
 	@$(CARGO) bench --locked --profile '$(or $(PROFILE),dist)' -p microbench -- '$(ONLY)'
 
@@ -275,7 +275,7 @@ faults: harness ## injects random faults under load, and checks the history [MIN
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' $(BUILT)/faults --minutes '$(or $(MINUTES),10)' --seconds '$(or $(SECONDS),25)' \
 		$(if $(SEED),--seed '$(SEED)') $(if $(EPISODES),--episodes '$(EPISODES)') $(if $(THREADS),--threads '$(THREADS)') $(secure)
 
-# Built apart, since cargo adds features up within one build: nothing that ships has a simulated network or disk in it.
+# A separate build, because cargo unifies features: the real programs must not contain the simulated network and disk.
 simulation: tools
 	@.ci/build/with-target cargo build --locked -p simulation --features simulation
 	@mkdir -p $(BUILT)-simulation && cp "$$CARGO_TARGET_DIR/debug/simulate" $(BUILT)-simulation/.new && mv $(BUILT)-simulation/.new $(BUILT)-simulation/simulate
@@ -284,8 +284,7 @@ simulate: simulation ## runs the store in one process, with simulated network, d
 	@$(BUILT)-simulation/simulate --seeds '$(SEEDS)' $(if $(MINUTES),--minutes '$(MINUTES)') \
 		$(if $(SEED),--seed '$(SEED)') $(if $(SECONDS),--seconds '$(SECONDS)')
 
-# One build of a copy of the sources has all broken variants. Its programs have a folder of their own: nothing that is started by
-# another target comes from there.
+# One build of a patched copy of the sources contains all planted bugs. Its programs get their own folder, which no other target uses.
 faults-mutants: harness ## plants each bug of tests/mutants, and reports which check finds it [ONLY=dedup-skipped]
 	@.ci/build/mutants run/mutants/sources
 	@.ci/build/with-target env TARGET_IS_OURS=yes run/mutants/sources/.ci/build/programs '$(CURDIR)/$(BUILT)-mutants'
