@@ -20,6 +20,7 @@ mod page;
 mod provider;
 #[path = "../clients/python.rs"]
 mod python;
+mod rust_clients;
 mod shell;
 mod shop_server;
 mod tour;
