@@ -2,7 +2,8 @@
 
 use crate::{file, pages_in, read};
 
-const OTHER_PAGES: [&str; 4] = ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "tests/README.md"];
+const OTHER_PAGES: [&str; 6] =
+    ["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md", "tests/README.md"];
 /// The manual's tables of contents.
 const INDEXES: [&str; 3] = ["docs/index.md", "docs/http.md", "docs/operating.md"];
 
