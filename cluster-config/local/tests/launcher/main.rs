@@ -1,0 +1,5 @@
+//! The launcher, with shell scripts in place of the servers.
+
+mod compose;
+mod processes;
+mod program;
