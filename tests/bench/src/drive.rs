@@ -32,6 +32,7 @@ impl Ask {
         Self { path: path.into(), body: None, items: (1, 1), in_turn: false }
     }
 
+    /// Its path must not have `{item}`.
     pub fn post(path: impl Into<String>, body: String) -> Self {
         Self { body: Some(body), ..Self::get(path) }
     }
@@ -147,20 +148,18 @@ pub async fn own(address: &str, requests: Requests, connections: u32, seconds: u
 fn script(address: &str, ask: &Ask) -> String {
     let Ask { path, body, items: (from, to), in_turn } = ask;
     let request = match (path.split_once("{item}"), body) {
-        (None, Some(body)) => format!(
+        (_, Some(body)) => format!(
             "wrk.method = \"POST\"\nwrk.headers[\"Content-Type\"] = \"application/json\"\nwrk.body = [==[{body}]==]\n"
         ),
         (None, None) => String::new(),
-        (Some((head, tail)), body) => {
-            let (method, body) = body.as_ref().map_or(("GET", ""), |body| ("POST", body));
-            let length = if method == "POST" { format!("Content-Length: {}\\r\\n", body.len()) } else { String::new() };
+        (Some((head, tail)), None) => {
             let next = match in_turn {
                 true => format!("if item == nil or item == {to} then item = {from} else item = item + 1 end"),
                 false => format!("item = math.random({from}, {to})"),
             };
             format!(
-                "math.randomseed(os.time())\nlocal item\nlocal head = \"{method} {head}\"\n\
-                 local tail = \"{tail} HTTP/1.1\\r\\nHost: {address}\\r\\n{length}\\r\\n\" .. [==[{body}]==]\n\
+                "math.randomseed(os.time())\nlocal item\nlocal head = \"GET {head}\"\n\
+                 local tail = \"{tail} HTTP/1.1\\r\\nHost: {address}\\r\\n\\r\\n\"\n\
                  request = function()\n  {next}\n  return head .. item .. tail\nend\n"
             )
         }
@@ -178,8 +177,6 @@ mod tests {
         let text = script("h:1", &Ask::get("/lookup/{item}").any_of(5, 9).in_turn());
         assert!(text.contains("head = \"GET /lookup/\"") && text.contains("Host: h:1\\r\\n\\r\\n\""), "{text}");
         assert!(text.contains("item == 9 then item = 5 else"), "{text}");
-        let text = script("h", &Ask::post("/a/{item}/b", String::new()).any_of(5, 9));
-        assert!(text.contains("head = \"POST /a/\"") && text.contains("Content-Length: 0\\r\\n\\r\\n"), "{text}");
         assert!(script("h", &Ask::post("/p", "{\"a\": 1}".into())).contains("[==[{\"a\": 1}]==]"));
     }
 }

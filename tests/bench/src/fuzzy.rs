@@ -15,7 +15,6 @@ use crate::{
     drive::{Ask, Driver},
     figure::{Bound, Figure},
     profiles::bytes_after_restart,
-    readers::CLIENTS,
     report::Report,
     settings::Settings,
     store::Store,
@@ -27,6 +26,8 @@ const MATERIALS: [&str; 8] =
 const KINDS: [&str; 7] = ["necklace", "T-Shirt", "bottle", "knife", "battery", "board", "ice cream spoon"];
 const WORDS: f64 = 50_000.0;
 const SAMPLES: u64 = 60;
+/// So many buy, and as many search.
+const CLIENTS: u32 = 16;
 
 /// Makes a query from the words of an item.
 type Query = fn(u64) -> String;

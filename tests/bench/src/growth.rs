@@ -32,6 +32,10 @@ const KEEPS: Bound = Bound::AtLeast(0.9);
 const START: Bound = Bound::AtMost(5.0);
 /// How long a replica may take until it answers searches: words of ten million items take a minute.
 const SEARCH_TIMEOUT: Duration = Duration::from_secs(600);
+/// Items of the store whose ledger grows.
+const ITEMS_OF_ORDERS: u64 = 10_000;
+/// Entries that its log keeps, a tenth of the default, as in the published run.
+const LOG_KEPT: u64 = 5_000;
 
 /// One load on both stores.
 enum Load {
@@ -145,10 +149,13 @@ pub async fn items(settings: &Settings, driver: &Driver, report: &mut Report) ->
     report.add(grown.figure("start of a replica, until it finds items by words", "s", finds).bound(START))
 }
 
-/// `store` once its ledger has many orders, beside one with none.
-pub async fn orders(settings: &Settings, driver: &Driver, store: &Store, report: &mut Report) -> anyhow::Result<()> {
+/// A store with many orders, beside one with none.
+pub async fn orders(settings: &Settings, driver: &Driver, report: &mut Report) -> anyhow::Result<()> {
+    report.step("placing orders");
+    let (store, _) = Store::start("orders", ITEMS_OF_ORDERS, Options::new().raft("log_kept_entries", LOG_KEPT)).await?;
     let (small, _) = Store::start("no-orders", store.items, Options::new()).await?;
-    let grown = Grown { row: "orders", at: format!("{} orders", grouped(settings.orders)), store, small: &small };
+    let grown =
+        Grown { row: "orders", at: format!("{} orders", grouped(settings.orders)), store: &store, small: &small };
     let placed = place(&store.catalog(), settings.orders, store.items).await?;
     report.add(grown.figure("orders in batches at the leader", "/s", placed.per_second))?;
     grown.memory(report).await?;
@@ -176,5 +183,6 @@ pub async fn orders(settings: &Settings, driver: &Driver, store: &Store, report:
     }
     times.sort_unstable_by(f64::total_cmp);
     report.add(grown.figure("lookup of an order, median", "ms", times[times.len() / 2]))?;
-    grown.restart(report).await.map(drop)
+    grown.restart(report).await?;
+    store.cluster.try_equal_hashes().await.map(drop)
 }

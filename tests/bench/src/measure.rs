@@ -8,21 +8,13 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ::tests::{
-    Client, Request,
-    load::{
-        mix::{Order, Requests},
-        stats::Stats,
-    },
-    metrics,
-};
+use ::tests::load::stats::Stats;
 use anyhow::{Context, anyhow, ensure};
-use futures::{StreamExt, TryStreamExt, stream};
 use serde_json::json;
 use tokio::time::sleep;
 
 use crate::{
-    drive::{Ask, Driver, own},
+    drive::{Ask, Driver},
     figure::Sample,
     machine,
     rows::{Cell, Work},
@@ -35,11 +27,6 @@ use crate::{
 const HOT: u64 = 1;
 /// Orders in each request of [`Work::Batch`]: with 64 connections fewer wait than the front end lets wait by default.
 pub const ORDERS: usize = 100;
-/// Holds that are made for each second in which they are bought, and how many at a time.
-const HOLDS_A_SECOND: u64 = 25_000;
-const HOLDERS: usize = 256;
-/// None ends while others are measured.
-const HOLD_SECONDS: u32 = 3_600;
 /// Of a warm-up, in seconds.
 const WARM_UP: u32 = 1;
 /// From a replica's death until its leader has settled; and how long a leader without load is watched.
@@ -68,10 +55,7 @@ pub async fn measure(systems: &Systems, driver: &Driver, cell: Cell, seconds: u3
         Kind::Ours => return ours(&systems.ours, driver, cell, seconds).await,
         Kind::OursTls => return ours(systems.secure()?, driver, cell, seconds).await,
         Kind::Redis => return redis::drive(systems.address()?, connections, seconds).await,
-        Kind::Postgres => {
-            let any = cell.work == Work::Uniform;
-            return postgres::drive(&systems.folder, systems.address()?, any, connections, seconds).await;
-        }
+        Kind::Postgres => return postgres::drive(&systems.folder, systems.address()?, connections, seconds).await,
         Kind::Bare | Kind::Nginx | Kind::NginxTls => Ask::get(cell.work.cached_path()),
         Kind::Etcd => Ask::post(etcd::PUT_PATH, etcd::PUT.to_owned()),
     };
@@ -83,30 +67,16 @@ pub async fn ours(store: &Store, driver: &Driver, cell: Cell, seconds: u32) -> a
     let (address, connections) = (store.front(), cell.connections);
     let cached = format!("/lookup/{CACHED}");
     let ask = match cell.work {
-        Work::Lookup | Work::Item | Work::Topic | Work::Search => Ask::get(cell.work.cached_path()),
+        Work::Lookup | Work::Item => Ask::get(cell.work.cached_path()),
         Work::Order => return shop::orders(store, connections, seconds).await,
         Work::Checkout => return shop::checkouts(store, connections, seconds).await,
         Work::Linearizable => Ask::get(format!("{cached}?read=linearizable")),
         // Items that were not bought and are not cached: more than the cache holds.
         Work::Miss => Ask::get("/lookup/{item}").any_of(20_001, 139_000).in_turn(),
         Work::Buy => Ask::get(format!("/buy/{HOT}")),
-        Work::Uniform => Ask::get("/buy/{item}").any_of(1, 100_000),
         Work::Batch => return batch(store, driver, connections, seconds).await,
         Work::KeyedBatch => return shop::keyed_batches(store, connections, seconds).await,
-        Work::Hold => return holds(store, driver, connections, seconds).await,
-        Work::Syncs => return syncs(store, driver, connections, seconds).await,
         Work::Idle => return idle(store).await,
-        Work::Plain | Work::Mixed => {
-            let (read, write) = Requests::templates(&address, false, false);
-            let (mix, items, order) = match cell.work {
-                Work::Plain => ("lookup", format!("{CACHED}"), Order::Uniform),
-                _ => ("mixed:95", "1-10000".to_owned(), Order::Zipf(1.0)),
-            };
-            let requests = || Requests::new(mix.parse()?, items.parse()?, order, read.clone(), write.clone());
-            // What is popular is in the cache of a front end that has run for a while.
-            own(&address, requests()?, connections, WARM_UP).await?;
-            return own(&address, requests()?, connections, seconds).await;
-        }
         Work::Memory | Work::ThreeFiles => anyhow::bail!("that is no load"),
     };
     driver.ask(&address, &ask, connections, seconds).await
@@ -122,42 +92,6 @@ async fn batch(store: &Store, driver: &Driver, connections: u32, seconds: u32) -
     let told = sample.value * f64::from(seconds) * ORDERS as f64;
     ensure!(sold as f64 > told * 0.95, "{sold} were sold, and {told:.0} answered");
     Ok(Sample { value: sample.value * ORDERS as f64, ..sample })
-}
-
-/// Buys of holds, each once. They are made before, unmeasured.
-async fn holds(store: &Store, driver: &Driver, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
-    let (http, url) = (Client::new(), format!("http://{}/v1/holds", store.front()));
-    let run = std::time::UNIX_EPOCH.elapsed()?.as_millis();
-    let body = json!({"lines": [{"item_number": HOT, "quantity": 1}], "seconds": HOLD_SECONDS}).to_string();
-    let made = stream::iter(1..=HOLDS_A_SECOND * u64::from(seconds)).map(|n| {
-        let request = Request::post(&url, body.clone()).header("idempotency-key", format!("{run}-{n}"));
-        async { http.try_send(request).await.map(|answer| answer.expect(201)) }
-    });
-    let made = made.buffer_unordered(HOLDERS).try_fold(0, async |count, _| Ok(count + 1)).await?;
-    sleep(SETTLE).await;
-    let ask = Ask::post(format!("/v1/holds/{run}-{{item}}/order"), String::new()).any_of(1, made).in_turn();
-    let sample = driver.ask(&store.front(), &ask, connections, seconds).await?;
-    ensure!(sample.value * f64::from(seconds) < made as f64, "{made} holds were too few, some were bought twice");
-    Ok(sample)
-}
-
-/// Buys to one fdatasync of the replica that syncs most.
-async fn syncs(store: &Store, driver: &Driver, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
-    let http = Client::new();
-    let counts = async || -> anyhow::Result<Vec<f64>> {
-        let mut counts = Vec::new();
-        for node in store.cluster.catalogs() {
-            let page = http.get(&format!("{}/metrics", store.cluster.url(&node))).await.expect(200).text();
-            counts.push(metrics::Metrics::parse(&page)?.total("catalog_fdatasync_seconds"));
-        }
-        Ok(counts)
-    };
-    let (before, stock) = (counts().await?, store.stock(HOT).await?);
-    driver.ask(&store.front(), &Ask::get(format!("/buy/{HOT}")), connections, seconds).await?;
-    let sold = stock.saturating_sub(store.stock(HOT).await?);
-    let most = counts().await?.iter().zip(&before).map(|(after, before)| after - before).fold(0.0, f64::max);
-    ensure!(most > 0.0, "no replica has synced");
-    Ok((sold as f64 / most).into())
 }
 
 /// The leader's share of one core, in percent, while nobody asks and one of its followers is dead.

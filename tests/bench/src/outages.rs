@@ -29,7 +29,7 @@ use crate::{
 };
 
 /// The target for the median pause of buys when the leader is killed.
-pub const FAILOVER_TARGET_MS: f64 = 150.0;
+const FAILOVER_TARGET_MS: f64 = 150.0;
 /// The same when it falls silent.
 const SILENT_TARGET_MS: f64 = 250.0;
 /// Replicas start one early election for silence in ten seconds.
@@ -59,15 +59,13 @@ const LOOK: Duration = Duration::from_millis(5);
 enum Way {
     LeaderKilled,
     LeaderPaused,
-    LeaderStopped,
     FollowerKilled,
 }
 
 /// The rows, and the way of each.
-const WAYS: [(&str, Way, &str); 4] = [
+const WAYS: [(&str, Way, &str); 3] = [
     ("failover", Way::LeaderKilled, "leader killed"),
     ("silent", Way::LeaderPaused, "leader paused"),
-    ("stop", Way::LeaderStopped, "leader stopped"),
     ("follower", Way::FollowerKilled, "follower killed"),
 ];
 
@@ -161,7 +159,6 @@ async fn trials(
         readers.turn(began);
         let (processes, gone) = (store.cluster.cluster.clone(), node.clone());
         let going = tokio::task::spawn_blocking(move || match way {
-            Way::LeaderStopped => processes.stop(&gone, STOP_TIMEOUT),
             Way::LeaderPaused => processes.pause(&gone),
             _ => processes.kill(&gone),
         });

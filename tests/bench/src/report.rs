@@ -223,18 +223,18 @@ mod tests {
     async fn failed_rows_lose_no_others_and_can_be_resumed() {
         let folder = tempfile::tempdir().unwrap();
         let settings =
-            Settings::parse_from(["bench", "--only", "item,buy,stop", "--out", folder.path().to_str().unwrap()]);
+            Settings::parse_from(["bench", "--only", "item,buy,silent", "--out", folder.path().to_str().unwrap()]);
         let figure = |row| Figure::new(row, "rate", "1 client", "/s", [1.0]);
         let mut report = Report::new(settings.clone(), 0.0, Setup::default()).unwrap();
         report.attempt("item", async |report| report.add(figure("item")).and(Err(anyhow!("halfway")))).await;
-        report.attempt("stop", async |_| panic!("no leader")).await;
+        report.attempt("silent", async |_| panic!("no leader")).await;
         report.attempt("buy", async |report| report.add(figure("buy"))).await;
         let error = report.finish().unwrap_err().to_string();
-        assert!(error.contains("item: halfway") && error.contains("stop: it panicked"), "{error}");
+        assert!(error.contains("item: halfway") && error.contains("silent: it panicked"), "{error}");
 
         let settings = Settings { resume: true, ..settings };
         let resumed = Report::new(settings.clone(), 0.0, Setup::default()).unwrap();
-        assert_eq!(resumed.rows, ["item", "stop"]);
+        assert_eq!(resumed.rows, ["item", "silent"]);
         assert_eq!(resumed.results.figures.len(), 1);
         assert!(Report::new(settings, 0.0, Setup { build: "another".into(), ..Setup::default() }).is_err());
     }

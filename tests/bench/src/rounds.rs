@@ -114,11 +114,10 @@ fn figures(load: &'static Load, samples: &BTreeMap<Cell, Vec<Sample>>) -> Vec<Fi
         let mut figure = Figure::new(load.row, cell.to_string(), cell.at(), cell.unit(), ours);
         figure.bound = cell.bound();
         for (kind, work, least) in load.beside {
-            let other = load.other(*kind, *work, *connections);
+            let other = Cell::new(*kind, *work, *connections);
             let Some(theirs) = samples.get(&other) else { continue };
-            let what = if other.connections == *connections { other.to_string() } else { other.at() };
             let bound = (*least > 0.0).then_some(Bound::AtLeast(*least));
-            figure = figure.beside(what, theirs.iter().cloned(), bound);
+            figure = figure.beside(other.to_string(), theirs.iter().cloned(), bound);
         }
         Some(figure)
     };

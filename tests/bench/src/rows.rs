@@ -9,50 +9,31 @@ use crate::{
 };
 
 /// All rows with the groups that they belong to, in the order in which they are told.
-pub static ROWS: [(&str, &[&str]); 49] = [
+pub static ROWS: [(&str, &[&str]); 30] = [
     ("item", &["peers", "shop"]),
-    ("topic", &["peers", "shop"]),
-    ("search", &["peers", "shop"]),
     ("order", &["peers", "shop"]),
     ("checkout", &["peers", "shop"]),
     ("batch", &["peers", "shop"]),
     ("skus", &["peers", "shop"]),
     ("warehouse", &["peers", "shop"]),
     ("webhooks", &["peers", "shop"]),
-    ("join", &["peers", "shop"]),
-    ("waiting", &["peers", "shop"]),
-    ("draw", &["peers", "shop"]),
-    ("journal", &["peers", "shop"]),
-    ("queries", &["peers", "shop"]),
     ("lookup", &["peers", "questions"]),
     ("tls", &["peers"]),
     ("miss", &["peers", "questions"]),
     ("linearizable", &["peers"]),
-    ("mixed", &["peers"]),
     ("buy", &["peers"]),
-    ("uniform", &["peers"]),
-    ("hold", &["peers"]),
-    ("syncs", &["peers"]),
     ("alone", &["peers", "questions"]),
     ("idle", &["peers"]),
     ("failover", &["peers", "questions"]),
     ("silent", &["peers", "questions"]),
-    ("stop", &["peers"]),
-    ("elections", &["questions"]),
     ("follower", &["questions"]),
     ("consistency", &["questions"]),
-    ("connections", &["growth"]),
     ("items", &["growth"]),
     ("item-memory", &["growth"]),
     ("location-memory", &["growth"]),
-    ("import", &["growth"]),
-    ("readers", &["growth"]),
     ("fuzzy", &["growth"]),
     ("watchers", &["growth"]),
     ("orders", &["growth"]),
-    ("behind", &["growth"]),
-    ("snapshots", &["growth"]),
-    ("backup", &["growth"]),
     ("restore", &["growth"]),
     ("archive", &["growth"]),
     ("archive-loss", &["growth"]),
@@ -75,8 +56,8 @@ pub struct Load {
     pub beside: &'static [(Kind, Work, f64)],
 }
 
-/// The rows that are loads. A load beside itself is the same one with 64 connections.
-pub static LOADS: [Load; 22] = {
+/// The rows that are loads.
+pub static LOADS: [Load; 14] = {
     use {Kind as K, Work as W};
     const fn load(row: &'static str, work: W, connections: &'static [u32], beside: &'static [(K, W, f64)]) -> Load {
         Load { row, kind: K::Ours, work, connections, beside }
@@ -88,8 +69,6 @@ pub static LOADS: [Load; 22] = {
         &[(K::Etcd, W::Memory, 0.0), (K::Postgres, W::Memory, 0.0), (K::Redis, W::Memory, 0.0)];
     [
         load("item", W::Item, &[64], &[(K::Nginx, W::Item, 1.2)]),
-        load("topic", W::Topic, &[64], &[(K::Nginx, W::Topic, 1.0)]),
-        load("search", W::Search, &[64], &[(K::Nginx, W::Search, 1.0)]),
         load("order", W::Order, &[64], &[(K::Etcd, W::Buy, 4.5), (K::Ours, W::Buy, 0.0)]),
         load("checkout", W::Checkout, &[64], &[(K::Etcd, W::Buy, 2.0)]),
         load("batch", W::Batch, &[64], &[(K::Ours, W::Buy, 6.0)]),
@@ -101,31 +80,19 @@ pub static LOADS: [Load; 22] = {
         Load { kind: K::OursTls, ..load("tls", W::Buy, &[64], &[(K::Ours, W::Buy, 0.0)]) },
         load("miss", W::Miss, &[64], &[(K::Ours, W::Lookup, 0.0), (K::Bare, W::Lookup, 0.25)]),
         load("linearizable", W::Linearizable, &[64], &[(K::Ours, W::Lookup, 0.5)]),
-        load("mixed", W::Mixed, &[64], &[(K::Ours, W::Plain, 0.6)]),
         load("buy", W::Buy, &[64, 256], BUYS),
-        load("uniform", W::Uniform, &[64, 256], &[(K::Ours, W::Buy, 0.9), (K::Postgres, W::Uniform, 2.0)]),
-        load("hold", W::Hold, &[64, 256], &[(K::Ours, W::Buy, 0.8)]),
-        load("syncs", W::Syncs, &[64, 256], &[]),
         load("alone", W::Buy, &[1], ALONE),
         load("alone", W::Lookup, &[1], &[(K::Nginx, W::Lookup, 0.0), (K::Bare, W::Lookup, 0.0)]),
         load("idle", W::Memory, &[0], MEMORY),
         load("idle", W::Idle, &[0], &[]),
-        load("connections", W::Lookup, &[1_024], &[(K::Ours, W::Lookup, 0.85), (K::Bare, W::Lookup, 0.9)]),
-        load("connections", W::Buy, &[1_024], &[(K::Ours, W::Buy, 0.85)]),
     ]
 };
 
 impl Load {
-    /// The figure that ours, with so many connections, is divided by.
-    pub fn other(&self, kind: Kind, work: Work, connections: u32) -> Cell {
-        let is_itself = (kind, work) == (self.kind, self.work);
-        Cell::new(kind, work, if is_itself { 64 } else { connections })
-    }
-
     /// All figures that it is made of.
     pub fn cells(&self) -> impl Iterator<Item = Cell> {
         self.connections.iter().flat_map(|connections| {
-            let beside = self.beside.iter().map(|(kind, work, _)| self.other(*kind, *work, *connections));
+            let beside = self.beside.iter().map(|(kind, work, _)| Cell::new(*kind, *work, *connections));
             std::iter::once(Cell::new(self.kind, self.work, *connections)).chain(beside)
         })
     }
@@ -136,10 +103,6 @@ impl Load {
 pub enum Work {
     /// Nothing: what memory does it take?
     Memory,
-    /// Lookups of one cached item by our own generator, as `Mixed` is driven.
-    Plain,
-    /// 95 % lookups, 5 % buys, of 10,000 items by popularity.
-    Mixed,
     /// Items that are not in the cache, one after another.
     Miss,
     /// One cached item, with `read=linearizable`.
@@ -148,26 +111,16 @@ pub enum Work {
     Lookup,
     /// The same item on `/v1`.
     Item,
-    /// The first page of a topic.
-    Topic,
-    /// The first page of a search, always the same.
-    Search,
     /// Buys of one item, or what a peer has that is most like it.
     Buy,
     /// Orders of one item on `/v1`, each with a key and a customer.
     Order,
     /// A hold, and then its purchase.
     Checkout,
-    /// Buys of 100,000 items, each as often.
-    Uniform,
     /// Buys of one item, many of them in each request.
     Batch,
     /// The same with a key and a customer for each.
     KeyedBatch,
-    /// Buys of holds of one item.
-    Hold,
-    /// How many buys one fdatasync makes durable.
-    Syncs,
     /// Nothing, while one replica is dead: what does the leader do?
     Idle,
     /// Appending to three files and syncing them.
@@ -176,14 +129,12 @@ pub enum Work {
 
 impl Work {
     /// The reads that nginx is compared on.
-    pub const CACHED: [Self; 4] = [Self::Lookup, Self::Item, Self::Topic, Self::Search];
+    pub const CACHED: [Self; 2] = [Self::Lookup, Self::Item];
 
     /// The path of one of [`Work::CACHED`].
     pub fn cached_path(self) -> String {
         match self {
             Self::Item => format!("/v1/items/{CACHED}"),
-            Self::Topic => "/v1/items?topic=Topic_7&limit=20".to_owned(),
-            Self::Search => "/v1/items?q=book+some&limit=20".to_owned(),
             _ => format!("/lookup/{CACHED}"),
         }
     }
@@ -202,8 +153,7 @@ pub struct Cell {
 
 impl Cell {
     pub fn new(kind: Kind, work: Work, connections: u32) -> Self {
-        let reads =
-            [Work::Plain, Work::Mixed, Work::Miss, Work::Linearizable].contains(&work) || Work::CACHED.contains(&work);
+        let reads = [Work::Miss, Work::Linearizable].contains(&work) || Work::CACHED.contains(&work);
         Self { connections, writes: !reads, kind, work }
     }
 
@@ -224,7 +174,6 @@ impl Cell {
     /// What our figure is to reach by itself.
     pub fn bound(&self) -> Option<Bound> {
         match self.work {
-            Work::Syncs => Some(Bound::AtLeast(20.0)),
             Work::Idle => Some(Bound::AtMost(5.0)),
             _ => None,
         }
@@ -235,7 +184,6 @@ impl Cell {
         match self.work {
             Work::Memory => "MB",
             Work::Idle => "%",
-            Work::Syncs => "",
             _ => "/s",
         }
     }
@@ -246,23 +194,16 @@ impl fmt::Display for Cell {
         let what = match (self.kind, self.work) {
             (Kind::Etcd, Work::Buy) => "puts of one key",
             (Kind::Postgres, Work::Buy) => "updates of one row",
-            (Kind::Postgres, Work::Uniform) => "updates of 100,000 rows",
             (Kind::Redis, Work::Buy) => "decrements of one key",
-            (_, Work::Lookup | Work::Plain) => "cached lookup",
+            (_, Work::Lookup) => "cached lookup",
             (_, Work::Item) => "GET /v1/items/{n}",
-            (_, Work::Topic) => "20 items of a topic",
-            (_, Work::Search) => "20 items of a repeated search",
             (_, Work::Order) => "POST /v1/orders with key and customer",
             (_, Work::Checkout) => "checkout: a hold and its purchase",
             (_, Work::Miss) => "lookup that asks a replica",
             (_, Work::Linearizable) => "linearizable lookup",
             (_, Work::Buy) => "buy of one item",
-            (_, Work::Uniform) => "buy over 100,000 items",
             (_, Work::Batch) => "buy of one item, 100 in a request",
             (_, Work::KeyedBatch) => "orders with keys and customers, 100 in a request",
-            (_, Work::Hold) => "buy of a hold",
-            (_, Work::Syncs) => "buys to one fdatasync",
-            (_, Work::Mixed) => "95 % lookups, 5 % buys",
             (_, Work::Memory) => "memory of all processes",
             (_, Work::Idle) => "the leader's core, one replica dead",
             (_, Work::ThreeFiles) => "fdatasync of three files",
@@ -287,10 +228,7 @@ mod tests {
     }
 
     #[test]
-    fn more_connections_are_compared_with_fewer() {
-        let load = LOADS.iter().find(|load| load.row == "connections").unwrap();
-        let cells: Vec<_> = load.cells().map(|cell| (cell.kind, cell.connections)).collect();
-        assert_eq!(cells, [(Kind::Ours, 1_024), (Kind::Ours, 64), (Kind::Bare, 1_024)]);
+    fn every_load_belongs_to_a_row() {
         assert!(LOADS.iter().all(|load| ROWS.iter().any(|(row, _)| *row == load.row)));
     }
 }

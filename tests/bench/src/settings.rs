@@ -23,9 +23,6 @@ pub struct Settings {
     /// How often a replica is killed, or stopped.
     #[arg(long, default_value_t = 20, value_parser = value_parser!(u32).range(1..=1000))]
     pub times: u32,
-    /// How long the row `elections` lasts.
-    #[arg(long, default_value_t = 1, value_parser = value_parser!(u32).range(1..=600))]
-    pub minutes: u32,
     /// Items of the large store, which is compared with one of 1,000.
     #[arg(long, default_value_t = 1_000_000, value_parser = value_parser!(u64).range(2_000..=10_000_000))]
     pub items: u64,
@@ -57,12 +54,12 @@ pub struct Settings {
 impl Settings {
     /// The command that repeats this run.
     pub fn command(&self) -> String {
-        let Self { rounds, seconds, times, items, orders, watchers, minutes, .. } = self;
+        let Self { rounds, seconds, times, items, orders, watchers, .. } = self;
         let only = if self.only.is_empty() { "all".to_owned() } else { self.only.join(",") };
         let resume = if self.resume { " RESUME=yes" } else { "" };
         format!(
             "make bench ONLY={only} ROUNDS={rounds} SECONDS={seconds} TIMES={times} ITEMS={items} ORDERS={orders} \
-             WATCHERS={watchers} MINUTES={minutes}{resume}"
+             WATCHERS={watchers}{resume}"
         )
     }
 
@@ -90,14 +87,15 @@ mod tests {
     #[test]
     fn rows_are_chosen_by_their_names_and_those_of_their_groups() {
         let chosen = |only: &str| Settings::parse_from(["bench", "--only", only]).rows();
-        assert_eq!(chosen("stop,lookup").unwrap(), ["lookup", "stop"]);
+        assert_eq!(chosen("silent,lookup").unwrap(), ["lookup", "silent"]);
         let growth = chosen("growth").unwrap();
-        for row in ["items", "connections", "watchers", "orders", "behind", "snapshots"] {
+        for row in ["items", "watchers", "orders"] {
             assert!(growth.contains(&row), "{row}");
         }
         let page = chosen("page").unwrap();
         assert!(page.contains(&"restore") && !page.contains(&"baseline"), "{page:?}");
-        assert!(chosen("lookups").unwrap_err().to_string().contains("there is no row lookups"));
+        let error = chosen("buy,lookups").unwrap_err().to_string();
+        assert!(error.contains("there is no row lookups") && error.contains("item, order, checkout"), "{error}");
         assert_eq!(Settings::parse_from(["bench"]).rows().unwrap().len(), ROWS.len());
     }
 }

@@ -43,13 +43,9 @@ pub struct Store {
 /// How a replica came back, from the start of its process on.
 #[derive(Debug, Clone)]
 pub struct Return {
-    /// Until it first said how far it is.
-    pub speaks: Duration,
     pub serves: Duration,
     /// Until it had applied all that was committed when it was started.
     pub caught_up: Duration,
-    pub first: Status,
-    pub last: Status,
 }
 
 impl Store {
@@ -182,49 +178,28 @@ impl Store {
         let target = self.cluster.try_status(&leader).await?.committed;
         let began = Instant::now();
         self.cluster.launch(node);
-        let first = self.until(node, |_| true).await?;
-        let speaks = began.elapsed();
+        self.until(node, |_| true).await?;
         while self.cluster.ready(node).await.is_err() {
             ensure!(began.elapsed() < RETURN_TIMEOUT, "{node} does not serve: {}", self.cluster.log(node));
             sleep(LOOK).await;
         }
         let serves = began.elapsed();
-        let last = self.until(node, |status| status.applied >= target).await?;
-        Ok(Return { speaks, serves, caught_up: began.elapsed(), first, last })
+        self.until(node, |status| status.applied >= target).await?;
+        Ok(Return { serves, caught_up: began.elapsed() })
     }
 
     /// Waits until what a replica says of itself is as wanted.
-    pub async fn until(&self, node: &str, wanted: impl Fn(&Status) -> bool) -> anyhow::Result<Status> {
+    async fn until(&self, node: &str, wanted: impl Fn(&Status) -> bool) -> anyhow::Result<()> {
         let began = Instant::now();
         loop {
             ensure!(self.cluster.cluster.process(node).is_some(), "{node} has ended: {}", self.cluster.log(node));
             // While it installs a snapshot it may not answer.
             match self.cluster.try_status(node).await {
-                Ok(status) if wanted(&status) => return Ok(status),
+                Ok(status) if wanted(&status) => return Ok(()),
                 other => ensure!(began.elapsed() < RETURN_TIMEOUT, "{node} is not as it should be: {other:?}"),
             }
             sleep(LOOK).await;
         }
-    }
-
-    /// Has the leader take a snapshot now, and waits until it is whole.
-    pub async fn snapshot(&self, leader: &str) -> anyhow::Result<()> {
-        let before = self.cluster.try_status(leader).await?;
-        let pid = rustix::process::Pid::from_raw(self.pid(leader)?).context("no process has the id 0")?;
-        rustix::process::kill_process(pid, rustix::process::Signal::USR1)?;
-        self.until(leader, |status| status.snapshot >= before.applied).await.map(drop)
-    }
-}
-
-impl Return {
-    /// Orders that it had missed.
-    pub fn missed(&self) -> u64 {
-        self.last.orders.saturating_sub(self.first.orders)
-    }
-
-    /// Orders applied a second, from when it first spoke on.
-    pub fn rate(&self) -> f64 {
-        self.missed() as f64 / (self.caught_up - self.speaks).as_secs_f64().max(f64::MIN_POSITIVE)
     }
 }
 

@@ -99,13 +99,10 @@ async fn ask(programs: &Path, socket: &Path, statement: &str) -> anyhow::Result<
     Ok(output(&mut psql).await?.trim().to_owned())
 }
 
-/// Has clients take one after another from a row, or each from any row.
-pub async fn drive(folder: &Folder, socket: &str, any: bool, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
-    let highest = if any { ROWS } else { 1 };
-    let script = format!(
-        "\\set id random(1, {highest})\nupdate items set quantity = quantity - 1 where id = :id and quantity > 0;\n"
-    );
-    let script = folder.file("pgbench.sql", &script)?;
+/// Has clients take one after another from a row.
+pub async fn drive(folder: &Folder, socket: &str, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
+    let script = "\\set id 1\nupdate items set quantity = quantity - 1 where id = :id and quantity > 0;\n";
+    let script = folder.file("pgbench.sql", script)?;
     // Its time includes that of connecting, which its rate does not.
     let (connections, seconds) = (connections.to_string(), (seconds + CONNECTING + connections / 128).to_string());
     let mut command = Command::new("pgbench");
