@@ -1,7 +1,7 @@
-//! The load generator: clients of one server on a thread of their own, what they ask for, and the figures that come of it.
+//! The HTTP load generator behind `loadgen` and the benchmarks. It works with any HTTP/1.1 server.
 //!
-//! Must not know a cluster's processes, nor whether the server is one of ours. The generator shares its cores with the servers
-//! that it measures, so what it spends is taken from them: requests are ready-made bytes and answers are read in place.
+//! It shares the cores with the servers that it measures, so it must be cheap: requests are filled in from byte
+//! templates, and responses are parsed in place.
 
 pub mod clients;
 pub mod connection;

@@ -81,7 +81,7 @@ pub async fn loss(settings: &Settings, report: &mut Report) -> anyhow::Result<()
         let (mut acknowledged, mut counts) = (0, vec![(began, 0)]);
         while began.elapsed() < load {
             sleep(SAMPLE).await;
-            acknowledged += clients.turn(Instant::now()).stats.ok();
+            acknowledged += clients.take_interval(Instant::now()).stats.ok();
             counts.push((Instant::now(), acknowledged));
         }
         let cluster = &store.cluster;

@@ -131,9 +131,9 @@ pub async fn own(address: &str, requests: Requests, connections: u32, seconds: u
     let clients = Clients::start(Plan { seed, ..Plan::new(address, requests, connections) });
     sleep(Duration::from_secs(seconds.into())).await;
     let now = std::time::Instant::now();
-    let seen = clients.turn(now);
-    ensure!(seen.stats.answers() > 0, "{address} answers nothing: {} connections broke", seen.stats.broken);
-    let ms = |share| Some(seen.stats.within_us(share) as f64 / 1e3);
+    let seen = clients.take_interval(now);
+    ensure!(seen.stats.responses() > 0, "{address} answers nothing: {} connections broke", seen.stats.broken);
+    let ms = |share| Some(seen.stats.quantile_us(share) as f64 / 1e3);
     Ok(Sample {
         value: seen.stats.ok() as f64 / (now - seen.began).as_secs_f64(),
         p50_ms: ms(0.5),

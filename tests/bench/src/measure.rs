@@ -120,10 +120,10 @@ fn three_files(folder: &Path, seconds: u32) -> anyhow::Result<Sample> {
             all.into_iter().try_for_each(|one| Ok(one.join().map_err(|_| anyhow!("a thread panicked"))??))
         });
         synced.context("a file to sync")?;
-        stats.answered(200, at.elapsed());
+        stats.record_response(200, at.elapsed());
     }
-    let ms = |share| Some(stats.within_us(share) as f64 / 1e3);
-    let value = stats.answers() as f64 / began.elapsed().as_secs_f64();
+    let ms = |share| Some(stats.quantile_us(share) as f64 / 1e3);
+    let value = stats.responses() as f64 / began.elapsed().as_secs_f64();
     Ok(Sample { value, p50_ms: ms(0.5), p99_ms: ms(0.99), max_ms: ms(1.0), ..Sample::default() })
 }
 

@@ -11,7 +11,7 @@ use ::tests::{
     Client, Request,
     cluster::STOP_TIMEOUT,
     load::{
-        clients::{Clients, Plan, Remembered, Stretch},
+        clients::{Clients, Interval, Plan, Recorded},
         connection::Connection,
         mix::{Order, Requests},
     },
@@ -82,14 +82,14 @@ struct Outage {
 struct Total {
     bought: u64,
     refused: u64,
-    held_up: Vec<Remembered>,
+    held_up: Vec<Recorded>,
 }
 
 impl Total {
-    fn add(&mut self, stretch: Stretch) {
-        self.bought += stretch.stats.ok();
-        self.refused += stretch.stats.errors();
-        self.held_up.extend(stretch.remembered);
+    fn add(&mut self, interval: Interval) {
+        self.bought += interval.stats.ok();
+        self.refused += interval.stats.errors();
+        self.held_up.extend(interval.recorded);
     }
 }
 
@@ -147,16 +147,16 @@ async fn trials(
     let seed = u64::from(std::time::UNIX_EPOCH.elapsed()?.subsec_nanos());
     let before = store.stock(ITEM).await?;
     let plan = Plan::new(store.front(), requests("buy")?, BUYERS);
-    let buyers = Clients::start(Plan { insists: true, remembers: Some(HELD_UP), seed, ..plan });
+    let buyers = Clients::start(Plan { retries: true, record_from: Some(HELD_UP), seed, ..plan });
     let plan = Plan::new(store.front(), requests("lookup")?, READERS);
-    let readers = Clients::start(Plan { insists: true, rate: Some(LOOKUPS), ..plan });
+    let readers = Clients::start(Plan { retries: true, rate: Some(LOOKUPS), ..plan });
     let (mut outages, mut total) = (Vec::new(), Total::default());
     for trial in 1..=settings.times {
         sleep(if way == Way::LeaderPaused { BETWEEN_PAUSES } else { STEADY }).await;
         let node = if way == Way::FollowerKilled { store.follower().await? } else { store.cluster.leader().await };
         let began = Instant::now();
-        total.add(buyers.turn(began));
-        readers.turn(began);
+        total.add(buyers.take_interval(began));
+        readers.take_interval(began);
         let (processes, gone) = (store.cluster.cluster.clone(), node.clone());
         let going = tokio::task::spawn_blocking(move || match way {
             Way::LeaderPaused => processes.pause(&gone),
@@ -165,14 +165,14 @@ async fn trials(
         let (noticed, gone) = tokio::join!(noticed(store, &node, began), going);
         gone??;
         sleep((began + GONE).saturating_duration_since(Instant::now())).await;
-        let (buys, lookups) = (buyers.turn(Instant::now()), readers.turn(Instant::now()));
+        let (buys, lookups) = (buyers.take_interval(Instant::now()), readers.take_interval(Instant::now()));
         let resumed = buys.resumed.context("no buy is acknowledged any more")?;
         // Late responses may divide the wait for a leader, so it counts from the kill. But a failover may be shorter than a stall of
         // the disk long after it, whose length is then an upper bound.
         let is_failover =
             matches!(way, Way::LeaderKilled | Way::LeaderPaused) && resumed - began < buys.pause + LATE_RESPONSES;
         let pause = if is_failover { resumed - began } else { buys.pause };
-        let slowest = lookups.stats.within_us(1.0) as f64 / 1e3;
+        let slowest = lookups.stats.quantile_us(1.0) as f64 / 1e3;
         total.refused += lookups.stats.errors();
         total.add(buys);
         if way == Way::LeaderPaused {
@@ -228,7 +228,7 @@ async fn noticed(store: &Store, node: &str, began: Instant) -> anyhow::Result<Du
 }
 
 /// How many buys have another answer than before when they are asked again: their first effect was lost.
-async fn changed(store: &Store, held_up: &[Remembered]) -> anyhow::Result<u64> {
+async fn changed(store: &Store, held_up: &[Recorded]) -> anyhow::Result<u64> {
     let mut connection = Connection::open(&store.front()).await?;
     let mut changed = 0;
     for one in held_up.iter().take(ASKED_AGAIN) {

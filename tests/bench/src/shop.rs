@@ -66,14 +66,14 @@ pub async fn checkouts(store: &Store, connections: u32, seconds: u32) -> anyhow:
                 let response = connection.ask(&request).await?;
                 ensure!(response.status == 201, "{}: {}", response.status, String::from_utf8_lossy(response.body));
             }
-            stats.borrow_mut().answered(201, started.elapsed());
+            stats.borrow_mut().record_response(201, started.elapsed());
             number += u64::from(connections);
         }
         Ok(())
     };
     try_join_all((1..=u64::from(connections)).map(&client)).await?;
     let stats = stats.take();
-    let ms = |share| Some(stats.within_us(share) as f64 / 1e3);
+    let ms = |share| Some(stats.quantile_us(share) as f64 / 1e3);
     let value = stats.ok() as f64 / began.elapsed().as_secs_f64();
     Ok(Sample { value, p50_ms: ms(0.5), p99_ms: ms(0.99), max_ms: ms(1.0), ..Sample::default() })
 }

@@ -9,7 +9,7 @@ use std::{
 use ::tests::{
     Options,
     load::{
-        clients::{Clients, Plan, Remembered},
+        clients::{Clients, Plan, Recorded},
         mix::{Order, Requests},
         template::{Method, Template},
     },
@@ -69,9 +69,9 @@ async fn watched(settings: &Settings, store: &Store, report: &mut Report) -> any
     let items = format!("1-{WRITERS}").parse()?;
     let requests = Requests::new("buy".parse()?, items, Order::Uniform, template.clone(), template)?;
     let plan = Plan::new(store.front(), requests, WRITERS);
-    let writers = Clients::start(Plan { rate: Some(WRITES), remembers: Some(Duration::ZERO), ..plan });
+    let writers = Clients::start(Plan { rate: Some(WRITES), record_from: Some(Duration::ZERO), ..plan });
     sleep(Duration::from_secs(u64::from(settings.seconds) * 3)).await;
-    let written = writers.finish().await?.remembered;
+    let written = writers.finish().await?.recorded;
     sleep(DELIVERED * 2).await;
     let with = store.memory("frontend-1").await?;
     over.send(true)?;
@@ -157,7 +157,7 @@ struct Delivery {
 }
 
 impl Delivery {
-    fn of(written: &[Remembered], seen: &[Seen]) -> Self {
+    fn of(written: &[Recorded], seen: &[Seen]) -> Self {
         let mut since: BTreeMap<u64, Instant> = BTreeMap::new();
         for write in written {
             // Two of one revision came together: the earlier one waited longer. Times count from when a write was due: a front
@@ -241,7 +241,7 @@ mod tests {
     fn what_is_late_missing_or_out_of_order_is_counted() {
         let began = Instant::now();
         let at = |ms| began + Duration::from_millis(ms);
-        let write = |revision, ms| Remembered { request: Vec::new(), since: at(ms), revision };
+        let write = |revision, ms| Recorded { request: Vec::new(), since: at(ms), revision };
         let all = vec![(5, at(1)), (6, at(22)), (8, at(30)), (9, at(43))];
         let some = vec![(6, at(30)), (5, at(900))];
         let delivery = Delivery::of(&[write(5, 0), write(6, 20), write(9, 40)], &[all, some]);

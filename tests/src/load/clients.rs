@@ -1,9 +1,8 @@
-//! Clients of one server, on a thread of their own, so that nothing but the server can make them wait. Must not know what
-//! happens to the server meanwhile.
+//! Concurrent clients of one server. They run on their own thread, so that only the server can delay them.
 //!
-//! In the closed loop every client sends its next request when the last one is answered: a stalled server is seen by as many
-//! requests as there are clients. In the open loop requests are due at their times, whatever the server does, and their times
-//! count from then.
+//! In a closed loop, each client sends its next request when the previous response arrives, so a stall delays only one
+//! request per client. In an open loop, requests follow a fixed schedule, and latency is measured from the scheduled
+//! time.
 
 use std::{
     rc::Rc,
@@ -28,78 +27,78 @@ use tokio::{
 
 use super::{connection::Connection, mix::Requests, pace::Pace, stats::Stats};
 
-/// Before a client tries again that was refused, or could not reach the server.
-const RETRY: Duration = Duration::from_millis(5);
-/// How long a client waits for an answer that insists on one, before it asks again.
-const TIMEOUT: Duration = Duration::from_secs(15);
-/// How long clients may take to end what they have begun.
-const END_TIMEOUT: Duration = Duration::from_secs(60);
-/// The most answers that are remembered.
-const MOST_REMEMBERED: usize = 100_000;
+/// Delay after a failed connection attempt, and before a retry.
+const RETRY_DELAY: Duration = Duration::from_millis(5);
+/// Timeout of one attempt, for clients that retry.
+const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(15);
+/// How long [`Clients::finish`] waits for requests in flight.
+const FINISH_TIMEOUT: Duration = Duration::from_secs(60);
+/// Limit on recorded requests per interval.
+const MAX_RECORDED: usize = 100_000;
 
 #[derive(Debug)]
 pub struct Plan {
     /// `host:port`.
     pub address: String,
     pub requests: Requests,
-    /// Each has a connection of its own, with at most one request outstanding.
+    /// Each client has one connection, with at most one request in flight.
     pub clients: u32,
-    /// Requests that are due a second; none in the closed loop.
+    /// Requests per second in an open loop; `None` for a closed loop.
     pub rate: Option<u32>,
-    /// Whether a request is sent again, byte for byte, until it is answered by a status of 200 to 299.
-    pub insists: bool,
-    /// Answers are remembered that took at least so long.
-    pub remembers: Option<Duration>,
+    /// Whether to resend a request, byte for byte, until it gets a 2xx response.
+    pub retries: bool,
+    /// Record the successful requests that took at least this long.
+    pub record_from: Option<Duration>,
     pub seed: u64,
 }
 
 impl Plan {
-    /// A closed loop that counts refusals and goes on.
+    /// A closed loop without retries.
     pub fn new(address: impl Into<String>, requests: Requests, clients: u32) -> Self {
-        Self { address: address.into(), requests, clients, rate: None, insists: false, remembers: None, seed: 1 }
+        Self { address: address.into(), requests, clients, rate: None, retries: false, record_from: None, seed: 1 }
     }
 }
 
-/// An answer that was remembered.
+/// A successful request, kept because of [`Plan::record_from`].
 #[derive(Debug, Clone)]
-pub struct Remembered {
-    /// What was asked, as it went on the wire.
+pub struct Recorded {
+    /// The bytes that were sent.
     pub request: Vec<u8>,
-    /// When it was sent first, or due.
+    /// When it was first sent, or in an open loop scheduled.
     pub since: Instant,
-    /// The answer's `X-Revision`, or 0.
+    /// The response's `X-Revision`, or 0.
     pub revision: u64,
 }
 
-/// What clients saw in a stretch of time.
+/// What the clients measured in a period of time.
 #[derive(Debug)]
-pub struct Stretch {
+pub struct Interval {
     pub began: Instant,
     pub stats: Stats,
-    /// The longest time without a good answer, one of a status of 200 to 299.
+    /// The longest time without a 2xx response.
     pub pause: Duration,
-    /// When that ended, if it did.
+    /// When that pause ended; `None` if it is still going on.
     pub resumed: Option<Instant>,
-    pub remembered: Vec<Remembered>,
-    last: Instant,
+    pub recorded: Vec<Recorded>,
+    last_success: Instant,
 }
 
-impl Stretch {
+impl Interval {
     fn new(began: Instant) -> Self {
-        let (stats, remembered) = Default::default();
-        Self { began, stats, pause: Duration::ZERO, resumed: None, remembered, last: began }
+        let (stats, recorded) = Default::default();
+        Self { began, stats, pause: Duration::ZERO, resumed: None, recorded, last_success: began }
     }
 
-    fn good(&mut self, now: Instant) {
-        let pause = now.saturating_duration_since(self.last);
+    fn record_success(&mut self, now: Instant) {
+        let pause = now.saturating_duration_since(self.last_success);
         if pause > self.pause {
             (self.pause, self.resumed) = (pause, Some(now));
         }
-        self.last = now;
+        self.last_success = now;
     }
 }
 
-/// Clients at work. They end when this is dropped, whatever they have begun.
+/// Running clients. Dropping this stops them and abandons requests in flight.
 #[derive(Debug)]
 pub struct Clients {
     shared: Arc<Shared>,
@@ -108,83 +107,79 @@ pub struct Clients {
 
 #[derive(Debug)]
 struct Shared {
-    stretch: Mutex<Stretch>,
+    interval: Mutex<Interval>,
     pace: Option<Arc<Pace>>,
-    /// Requests that were begun and have no answer yet.
     outstanding: AtomicU64,
-    /// No more requests are begun.
-    over: AtomicBool,
-    gone: Notify,
+    /// Set when no new request may start.
+    stopping: AtomicBool,
+    shutdown: Notify,
 }
 
 impl Shared {
-    fn with<T>(&self, act: impl FnOnce(&mut Stretch) -> T) -> T {
-        act(&mut self.stretch.lock().unwrap_or_else(PoisonError::into_inner))
+    fn with<T>(&self, update: impl FnOnce(&mut Interval) -> T) -> T {
+        update(&mut self.interval.lock().unwrap_or_else(PoisonError::into_inner))
     }
 }
 
 impl Clients {
-    /// Starts them.
-    ///
-    /// # Panics
-    /// When the system has no room for a thread's runtime.
+    /// Starts the clients on a new thread, which panics if it cannot create its runtime.
     pub fn start(plan: Plan) -> Self {
         let now = Instant::now();
         let shared = Arc::new(Shared {
-            stretch: Mutex::new(Stretch::new(now)),
+            interval: Mutex::new(Interval::new(now)),
             pace: plan.rate.map(|rate| Pace::start(now, rate.into())),
             outstanding: AtomicU64::new(0),
-            over: AtomicBool::new(false),
-            gone: Notify::new(),
+            stopping: AtomicBool::new(false),
+            shutdown: Notify::new(),
         });
-        let of_thread = shared.clone();
-        // One thread: the generator takes as little as it can from the servers beside it.
+        let thread_shared = shared.clone();
+        // A single thread leaves as much CPU as possible to the servers.
         let thread = thread::spawn(move || {
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
             let (plan, set) = (Rc::new(plan), LocalSet::new());
-            for place in 0..u64::from(plan.clients) {
-                set.spawn_local(client(plan.clone(), of_thread.clone(), place));
+            for index in 0..u64::from(plan.clients) {
+                set.spawn_local(client(plan.clone(), thread_shared.clone(), index));
             }
-            let runtime = runtime.expect("a runtime of one thread can be made");
-            set.block_on(&runtime, of_thread.gone.notified());
+            let runtime = runtime.expect("cannot create the clients' runtime");
+            set.block_on(&runtime, thread_shared.shutdown.notified());
         });
         Self { shared, thread: Some(thread) }
     }
 
-    /// Begins a stretch of time at `now`, and tells of the one before.
-    pub fn turn(&self, now: Instant) -> Stretch {
-        let mut before = self.shared.with(|stretch| std::mem::replace(stretch, Stretch::new(now)));
-        let going_on = now.saturating_duration_since(before.last);
-        if going_on > before.pause {
-            (before.pause, before.resumed) = (going_on, None);
+    /// Ends the current interval at `now` and returns it. A new one begins.
+    pub fn take_interval(&self, now: Instant) -> Interval {
+        let mut before = self.shared.with(|interval| std::mem::replace(interval, Interval::new(now)));
+        let current_pause = now.saturating_duration_since(before.last_success);
+        if current_pause > before.pause {
+            (before.pause, before.resumed) = (current_pause, None);
         }
         before
     }
 
-    /// Requests of an open loop that are due and that no client was free for.
+    /// Open-loop requests that are due but unsent, because no client was free.
     pub fn waiting(&self) -> u64 {
         self.shared.pace.as_ref().map_or(0, |pace| pace.waiting())
     }
 
-    /// Requests without an answer so far.
+    /// Requests in flight.
     pub fn outstanding(&self) -> u64 {
         self.shared.outstanding.load(SeqCst)
     }
 
-    /// Lets each client end what it has begun, and tells of the last stretch.
-    pub async fn finish(mut self) -> anyhow::Result<Stretch> {
-        self.shared.over.store(true, SeqCst);
+    /// Waits for the requests in flight, stops the clients, and returns the last interval.
+    pub async fn finish(mut self) -> anyhow::Result<Interval> {
+        self.shared.stopping.store(true, SeqCst);
         let began = Instant::now();
         while self.outstanding() > 0 {
-            ensure!(began.elapsed() < END_TIMEOUT, "{} requests are never answered", self.outstanding());
+            ensure!(began.elapsed() < FINISH_TIMEOUT, "timed out waiting for {} responses", self.outstanding());
             sleep(Duration::from_millis(1)).await;
         }
         self.end()?;
-        Ok(self.turn(Instant::now()))
+        Ok(self.take_interval(Instant::now()))
     }
 
     fn end(&mut self) -> anyhow::Result<()> {
-        self.shared.gone.notify_one();
+        self.shared.shutdown.notify_one();
         if let Some(pace) = &self.shared.pace {
             pace.end();
         }
@@ -194,13 +189,13 @@ impl Clients {
 
 impl Drop for Clients {
     fn drop(&mut self) {
-        // Whoever drops them has no use for how they ended.
+        // A caller that needs the result uses `finish`.
         let _ = self.end();
     }
 }
 
-async fn client(plan: Rc<Plan>, shared: Arc<Shared>, place: u64) {
-    let mut rng = SmallRng::seed_from_u64(plan.seed.wrapping_mul(0x9E37_79B9_7F4A_7C15).wrapping_add(place));
+async fn client(plan: Rc<Plan>, shared: Arc<Shared>, index: u64) {
+    let mut rng = SmallRng::seed_from_u64(plan.seed.wrapping_mul(0x9E37_79B9_7F4A_7C15).wrapping_add(index));
     let (mut request, mut open) = (Vec::new(), None);
     loop {
         let due = match &shared.pace {
@@ -208,60 +203,67 @@ async fn client(plan: Rc<Plan>, shared: Arc<Shared>, place: u64) {
             None => None,
         };
         plan.requests.next(&mut rng, &mut request);
-        // Counted before the look at `over`: whoever sets that and then sees none outstanding knows that none is begun.
+        // Increment before checking `stopping`: once `finish` has set the flag and read zero, no request can start.
         shared.outstanding.fetch_add(1, SeqCst);
-        if !shared.over.load(SeqCst) {
+        if !shared.stopping.load(SeqCst) {
             let since = due.unwrap_or_else(Instant::now);
-            while !ask(&plan, &shared, &mut open, &request, since).await && plan.insists {
-                sleep(RETRY).await;
+            while !send_once(&plan, &shared, &mut open, &request, since).await && plan.retries {
+                sleep(RETRY_DELAY).await;
             }
         }
         shared.outstanding.fetch_sub(1, SeqCst);
-        if shared.over.load(Relaxed) {
+        if shared.stopping.load(Relaxed) {
             return;
         }
     }
 }
 
-/// Sends a request once, and counts what comes of it. Returns whether that was a good answer.
-async fn ask(plan: &Plan, shared: &Shared, open: &mut Option<Connection>, request: &[u8], since: Instant) -> bool {
+/// Sends a request once and counts the outcome. Returns whether the response was 2xx.
+async fn send_once(
+    plan: &Plan,
+    shared: &Shared,
+    open: &mut Option<Connection>,
+    request: &[u8],
+    since: Instant,
+) -> bool {
     let connection = match &mut *open {
         Some(connection) => connection,
         none => match Connection::open(&plan.address).await {
             Ok(connection) => none.insert(connection),
             Err(_) => {
-                shared.with(|stretch| stretch.stats.broken += 1);
-                sleep(RETRY).await;
+                shared.with(|interval| interval.stats.broken += 1);
+                sleep(RETRY_DELAY).await;
                 return false;
             }
         },
     };
-    let asked = connection.ask(request);
-    // A timer for each request would cost those who only measure.
-    let answer = if plan.insists { timeout(TIMEOUT, asked).await.ok().transpose() } else { asked.await.map(Some) };
+    let exchange = connection.ask(request);
+    // A timer per request costs CPU, so only clients that retry have one.
+    let response =
+        if plan.retries { timeout(ATTEMPT_TIMEOUT, exchange).await.ok().transpose() } else { exchange.await.map(Some) };
     let now = Instant::now();
-    let (is_good, keeps) = shared.with(|stretch| {
-        let Ok(Some(answer)) = answer else {
-            stretch.stats.broken += 1;
+    let (is_success, keep_alive) = shared.with(|interval| {
+        let Ok(Some(response)) = response else {
+            interval.stats.broken += 1;
             return (false, false);
         };
-        let is_good = (200..300).contains(&answer.status);
-        stretch.stats.answered(answer.status, now.saturating_duration_since(since));
-        stretch.stats.cached(answer.hit);
-        if is_good {
-            stretch.good(now);
-            let long = plan.remembers.is_some_and(|least| now.saturating_duration_since(since) >= least);
-            if long && stretch.remembered.len() < MOST_REMEMBERED {
-                let revision = answer.revision.unwrap_or_default();
-                stretch.remembered.push(Remembered { request: request.to_vec(), since, revision });
+        let is_success = (200..300).contains(&response.status);
+        interval.stats.record_response(response.status, now.saturating_duration_since(since));
+        interval.stats.record_cache_status(response.hit);
+        if is_success {
+            interval.record_success(now);
+            let is_slow = plan.record_from.is_some_and(|threshold| now.saturating_duration_since(since) >= threshold);
+            if is_slow && interval.recorded.len() < MAX_RECORDED {
+                let revision = response.revision.unwrap_or_default();
+                interval.recorded.push(Recorded { request: request.to_vec(), since, revision });
             }
         }
-        (is_good, answer.keeps)
+        (is_success, response.keeps)
     });
-    if !keeps {
+    if !keep_alive {
         *open = None;
     }
-    is_good
+    is_success
 }
 
 #[cfg(test)]

@@ -1,5 +1,4 @@
-//! One keep-alive HTTP/1.1 connection with one request outstanding: the least that a closed loop needs. Must not know
-//! what is asked.
+//! A minimal HTTP/1.1 client: one keep-alive connection with one request in flight.
 
 use std::{io, ops::Range};
 
@@ -8,14 +7,12 @@ use tokio::io::AsyncReadExt;
 
 use crate::secure::SecurePort;
 
-/// The longest answer that is read, head and body together, in bytes.
-const MAX_ANSWER: usize = 64 << 20;
-/// What the buffer of answers begins with, in bytes: most answers are far shorter.
-const FIRST_BUFFER: usize = 8 << 10;
-/// The most header lines of an answer.
+/// Size limit of a response, head and body together, in bytes.
+const MAX_RESPONSE: usize = 64 << 20;
+/// Initial size of the response buffer, in bytes. Most responses are far shorter.
+const INITIAL_BUFFER: usize = 8 << 10;
 const MAX_HEADERS: usize = 32;
 
-/// A connection to one server.
 #[derive(Debug)]
 pub struct Connection {
     stream: Stream,
@@ -24,23 +21,23 @@ pub struct Connection {
     buffer: Vec<u8>,
 }
 
-/// What was answered. Borrows the connection's buffer.
+/// A response, which borrows the connection's buffer.
 #[derive(Debug)]
 pub struct Answer<'a> {
     pub status: u16,
-    /// `X-Revision`, when it is there and a number.
+    /// `X-Revision`, if present and numeric.
     pub revision: Option<u64>,
-    /// `Retry-After`, when it is there and a number of seconds.
+    /// `Retry-After` in seconds, if present and numeric.
     pub retry_after: Option<u64>,
     pub key: Option<&'a str>,
-    /// Whether a cache answered, when `Cache-Status` is there.
+    /// Whether `Cache-Status` reports a hit; `None` without that header.
     pub hit: Option<bool>,
-    /// Whether the server keeps the connection. If not, open another one.
+    /// Whether the server keeps the connection open.
     pub keeps: bool,
     pub body: &'a [u8],
 }
 
-/// An answer's head, as places in the buffer.
+/// A parsed response head. The ranges index the buffer.
 struct Head {
     status: u16,
     revision: Option<u64>,
@@ -57,20 +54,18 @@ impl Connection {
         stream.set_nodelay(true)?;
         let (stream, authorization) = match SecurePort::at(address) {
             Some(port) => {
-                // No request was sent, as when nobody listens.
+                // No request was sent, so a failed handshake counts as a refused connection.
                 let refused = |error| io::Error::new(io::ErrorKind::ConnectionRefused, error);
                 (port.greet(stream).await.map_err(refused)?, Some(format!("authorization: Bearer {}\r\n", port.token)))
             }
             None => (stream.into(), None),
         };
-        Ok(Self { stream, authorization, buffer: vec![0; FIRST_BUFFER] })
+        Ok(Self { stream, authorization, buffer: vec![0; INITIAL_BUFFER] })
     }
 
-    /// Sends one request, head and body as they go on the wire, and reads its answer.
+    /// Sends the raw bytes of one request and reads the response.
     ///
-    /// # Errors
-    /// When the connection breaks or the answer is not one that this reader knows; the connection is of no use then.
-    /// Nor is it when this future is dropped half way.
+    /// After an error, or if this future is dropped before it completes, the connection is unusable.
     pub async fn ask(&mut self, request: &[u8]) -> io::Result<Answer<'_>> {
         let with_token = self.authorization.as_ref().and_then(|line| {
             let (first_line, rest) = request.split_at(request.iter().position(|byte| *byte == b'\n')? + 1);
@@ -84,13 +79,15 @@ impl Connection {
                 head = parse(&self.buffer[..filled])?;
             }
             match head.take() {
-                Some(head) if head.body.end < filled => return Err(strange("more than one answer to one request")),
+                Some(head) if head.body.end < filled => {
+                    return Err(invalid_data("unexpected bytes after the response"));
+                }
                 Some(head) if head.body.end == filled => break head,
                 unfinished => head = unfinished,
             }
             let wanted = head.as_ref().map_or(filled + 1, |head| head.body.end);
-            if wanted > MAX_ANSWER {
-                return Err(strange("an answer longer than this reader takes"));
+            if wanted > MAX_RESPONSE {
+                return Err(invalid_data("the response is too large"));
             }
             if wanted > self.buffer.len() {
                 self.buffer.resize(wanted.next_power_of_two(), 0);
@@ -113,16 +110,16 @@ impl Connection {
     }
 }
 
-/// Reads the head of an answer, once it is whole.
+/// Returns `None` while the head is incomplete.
 fn parse(bytes: &[u8]) -> io::Result<Option<Head>> {
     let mut headers = [httparse::EMPTY_HEADER; MAX_HEADERS];
     let mut response = httparse::Response::new(&mut headers);
-    let length = match response.parse(bytes).map_err(|error| strange(&error.to_string()))? {
+    let length = match response.parse(bytes).map_err(|error| invalid_data(&error.to_string()))? {
         httparse::Status::Partial => return Ok(None),
         httparse::Status::Complete(length) => length,
     };
-    let status = response.code.ok_or_else(|| strange("an answer without a status"))?;
-    // These have no body and need no length.
+    let status = response.code.ok_or_else(|| invalid_data("the response has no status"))?;
+    // These statuses have no body, so they need no `Content-Length`.
     let mut body = matches!(status, 204 | 304).then_some(0);
     let mut head = Head { status, revision: None, retry_after: None, key: None, hit: None, keeps: true, body: 0..0 };
     for header in response.headers.iter() {
@@ -142,13 +139,13 @@ fn parse(bytes: &[u8]) -> io::Result<Option<Head>> {
             head.keeps = !value().eq_ignore_ascii_case("close");
         }
     }
-    let body: usize = body.ok_or_else(|| strange("an answer without a Content-Length"))?;
+    let body: usize = body.ok_or_else(|| invalid_data("the response has no Content-Length"))?;
     head.body = length..length.saturating_add(body);
     Ok(Some(head))
 }
 
-fn strange(what: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, what)
+fn invalid_data(message: &str) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, message)
 }
 
 #[cfg(test)]
@@ -159,22 +156,22 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn reads_answers_one_after_another_however_they_are_cut() {
+    async fn reads_consecutive_fragmented_responses() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap().to_string();
         let server = tokio::spawn(async move {
             let (mut stream, _) = listener.accept().await.unwrap();
-            let mut asked = [0; 64];
+            let mut request = [0; 64];
             let long = "x".repeat(20_000);
-            for answer in [
+            for response in [
                 "HTTP/1.1 200 OK\r\nContent-Length: 2\r\nX-Revision: 41\r\nCache-Status: a; hit\r\nIdempotency-Key: k-1\r\n\r\n17"
                     .to_owned(),
                 "HTTP/1.1 503 Service Unavailable\r\nretry-after: 1\r\nconnection: close\r\ncontent-length: 0\r\n\r\n"
                     .to_owned(),
                 format!("HTTP/1.1 200 OK\r\ncache-status: a; fwd=uri-miss\r\ncontent-length: {}\r\n\r\n{long}", long.len()),
             ] {
-                let _ = stream.read(&mut asked).await.unwrap();
-                for part in answer.as_bytes().chunks(answer.len().div_ceil(3)) {
+                let _ = stream.read(&mut request).await.unwrap();
+                for part in response.as_bytes().chunks(response.len().div_ceil(3)) {
                     stream.write_all(part).await.unwrap();
                     stream.flush().await.unwrap();
                     tokio::task::yield_now().await;

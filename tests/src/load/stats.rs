@@ -1,34 +1,31 @@
-//! The figures of a load: how many answers, of which kind, and how long they took. Must not know connections.
+//! Response counts and latencies, and the report that `loadgen` prints.
 
 use std::{collections::BTreeMap, fmt, time::Duration};
 
 use hdrhistogram::Histogram;
 use serde::Serialize;
 
-/// The longest time that is told apart, in microseconds; longer ones count as this.
-const LONGEST_US: u64 = 600_000_000;
-/// Significant digits of a time.
-const DIGITS: u8 = 3;
+/// Longer latencies are recorded as this value.
+const MAX_LATENCY_US: u64 = 600_000_000;
+const SIGNIFICANT_DIGITS: u8 = 3;
 
-/// Counts and times of one run or one stretch of it.
+/// Counts and latencies of a run or an interval.
 #[derive(Debug)]
 pub struct Stats {
     times: Histogram<u64>,
     statuses: BTreeMap<u16, u64>,
     hits: u64,
-    /// Answers that a cache did not have, as it says.
     misses: u64,
-    /// Connections that could not be opened or broke with a request outstanding.
+    /// Connections that could not be opened, or broke during a request.
     pub broken: u64,
 }
 
 #[derive(Debug, Clone, Serialize)]
 pub struct Load {
-    /// What was asked: `buy`, `lookup`, `mixed:<percent>`.
+    /// `buy`, `lookup` or `mixed:<percent>`.
     pub mix: String,
-    /// Connections, each with at most one request outstanding.
     pub connections: usize,
-    /// Requests due a second in an open loop; none in a closed one, where each connection asks as soon as it may.
+    /// Requests per second in an open loop; `None` for a closed loop.
     pub rate: Option<f64>,
 }
 
@@ -39,11 +36,11 @@ pub struct Report {
     pub load: Load,
     pub seconds: f64,
     pub answers: u64,
-    /// Answers of any status a second.
+    /// Responses per second, of any status.
     pub per_second: f64,
-    /// Answers of status 200 to 299 a second.
+    /// 2xx responses per second.
     pub ok_per_second: f64,
-    /// Times of all answers, in microseconds: from when the request was sent, in an open loop from when it was due.
+    /// Latencies cover all responses. They count from sending, or in an open loop from the scheduled time.
     pub p50_us: u64,
     pub p90_us: u64,
     pub p99_us: u64,
@@ -51,37 +48,34 @@ pub struct Report {
     pub max_us: u64,
     pub mean_us: f64,
     pub statuses: BTreeMap<u16, u64>,
-    /// The share of answers that a cache gave, from 0 to 1, among those that say so.
+    /// Cache hits as a fraction of the responses with a `Cache-Status`.
     pub hit_rate: Option<f64>,
-    /// Connections that could not be opened or broke with a request outstanding.
+    /// Connections that could not be opened, or broke during a request.
     pub broken_connections: u64,
-    /// Requests that were outstanding at the end.
+    /// Requests in flight at the end.
     pub unanswered: u64,
-    /// Requests of an open loop that were due and not yet sent at the end: their time is in no figure.
+    /// Open-loop requests that were due but unsent at the end. No latency includes them.
     pub unsent: u64,
 }
 
 impl Default for Stats {
     fn default() -> Self {
-        let times = Histogram::new_with_bounds(1, LONGEST_US, DIGITS).expect("the bounds are in order");
+        let times = Histogram::new_with_bounds(1, MAX_LATENCY_US, SIGNIFICANT_DIGITS).expect("the bounds are valid");
         Self { times, statuses: BTreeMap::new(), hits: 0, misses: 0, broken: 0 }
     }
 }
 
 impl Stats {
-    /// Counts an answer of this status that took so long.
-    pub fn answered(&mut self, status: u16, took: Duration) {
-        self.times.saturating_record(u64::try_from(took.as_micros()).unwrap_or(LONGEST_US).max(1));
+    pub fn record_response(&mut self, status: u16, took: Duration) {
+        self.times.saturating_record(u64::try_from(took.as_micros()).unwrap_or(MAX_LATENCY_US).max(1));
         *self.statuses.entry(status).or_default() += 1;
     }
 
-    /// Counts what a cache says of an answer.
-    pub fn cached(&mut self, hit: Option<bool>) {
+    pub fn record_cache_status(&mut self, hit: Option<bool>) {
         self.hits += u64::from(hit == Some(true));
         self.misses += u64::from(hit == Some(false));
     }
 
-    /// Adds the counts and times of another stretch.
     pub fn add(&mut self, other: &Self) {
         self.times.add(&other.times).expect("both have the same bounds");
         for (status, count) in &other.statuses {
@@ -98,43 +92,42 @@ impl Stats {
         (self.hits, self.misses, self.broken) = (0, 0, 0);
     }
 
-    pub fn answers(&self) -> u64 {
+    pub fn responses(&self) -> u64 {
         self.times.len()
     }
 
-    /// Answers that are not of status 200 to 299, and broken connections.
+    /// Non-2xx responses plus broken connections.
     pub fn errors(&self) -> u64 {
-        self.answers() - self.ok() + self.broken
+        self.responses() - self.ok() + self.broken
     }
 
-    /// Answers of status 200 to 299.
+    /// The number of 2xx responses.
     pub fn ok(&self) -> u64 {
         self.statuses.range(200..300).map(|(_, count)| count).sum()
     }
 
-    /// The time within which a share of the answers came, in microseconds.
-    pub fn within_us(&self, share: f64) -> u64 {
-        self.times.value_at_quantile(share)
+    /// The latency at a quantile from 0 to 1, in microseconds.
+    pub fn quantile_us(&self, quantile: f64) -> u64 {
+        self.times.value_at_quantile(quantile)
     }
 
-    /// The share of answers that a cache gave, from 0 to 1, among those that say so.
+    /// Cache hits as a fraction of the responses with a `Cache-Status`.
     pub fn hit_rate(&self) -> Option<f64> {
         (self.hits + self.misses > 0).then(|| self.hits as f64 / (self.hits + self.misses) as f64)
     }
 
-    /// The report of a run that took so long.
     pub fn report(&self, load: Load, took: Duration, unanswered: u64, unsent: u64) -> Report {
         let seconds = took.as_secs_f64();
         Report {
             load,
             seconds,
-            answers: self.answers(),
-            per_second: self.answers() as f64 / seconds,
+            answers: self.responses(),
+            per_second: self.responses() as f64 / seconds,
             ok_per_second: self.ok() as f64 / seconds,
-            p50_us: self.within_us(0.5),
-            p90_us: self.within_us(0.9),
-            p99_us: self.within_us(0.99),
-            p999_us: self.within_us(0.999),
+            p50_us: self.quantile_us(0.5),
+            p90_us: self.quantile_us(0.9),
+            p99_us: self.quantile_us(0.99),
+            p999_us: self.quantile_us(0.999),
             max_us: self.times.max(),
             mean_us: self.times.mean(),
             statuses: self.statuses.clone(),
@@ -149,10 +142,10 @@ impl Stats {
 impl fmt::Display for Report {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Load { mix, connections, rate } = &self.load;
-        let due = rate.map(|rate| format!(", {rate} due a second")).unwrap_or_default();
+        let due = rate.map(|rate| format!(", {rate} requests/s scheduled")).unwrap_or_default();
         writeln!(f, "{mix}, {connections} connections{due}, {:.1} s", self.seconds)?;
         writeln!(f, "  requests/s   {:>12.0}", self.per_second)?;
-        writeln!(f, "  of them 2xx  {:>12.0}", self.ok_per_second)?;
+        writeln!(f, "  2xx/s        {:>12.0}", self.ok_per_second)?;
         let times = [self.p50_us, self.p90_us, self.p99_us, self.p999_us, self.max_us];
         for (name, us) in ["p50", "p90", "p99", "p99.9", "max"].iter().zip(times) {
             writeln!(f, "  {name:<12} {:>12.3} ms", us as f64 / 1000.0)?;
@@ -178,18 +171,18 @@ mod tests {
     #[test]
     fn reports_what_was_counted() {
         let mut all = Stats::default();
-        let mut stretch = Stats::default();
+        let mut interval = Stats::default();
         for ms in 1..=99 {
-            stretch.answered(200, Duration::from_millis(ms));
+            interval.record_response(200, Duration::from_millis(ms));
         }
-        stretch.answered(503, Duration::from_millis(900));
-        stretch.broken = 2;
+        interval.record_response(503, Duration::from_millis(900));
+        interval.broken = 2;
         for hit in [Some(true), Some(false), Some(true), Some(true), None] {
-            stretch.cached(hit);
+            interval.record_cache_status(hit);
         }
-        all.add(&stretch);
-        stretch.clear();
-        assert_eq!((stretch.answers(), stretch.errors()), (0, 0));
+        all.add(&interval);
+        interval.clear();
+        assert_eq!((interval.responses(), interval.errors()), (0, 0));
         assert_eq!(all.errors(), 3);
         let load = Load { mix: "buy".into(), connections: 4, rate: Some(50.0) };
         let report = all.report(load, Duration::from_secs(2), 1, 7);

@@ -1,27 +1,26 @@
-//! A request with a hole for the item's number: ready-made bytes around it. Must not know which items there are.
+//! HTTP requests as prepared bytes, with placeholders for the item number.
 
 use std::io::Write;
 
-/// What stands for the item's number.
-const HOLE: &str = "{item}";
+const PLACEHOLDER: &str = "{item}";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Method {
     Get,
-    /// With a body, of JSON.
+    /// Has a JSON body.
     Post,
 }
 
-/// A request to one host, but for the item's number and a key.
+/// A request that lacks only the item number and the idempotency key.
 #[derive(Debug, Clone)]
 pub struct Template {
-    /// The request line and the headers that never change, without the empty line.
+    /// The request line and the fixed headers, without the final empty line.
     head: Text,
     body: Option<Text>,
-    own_key: bool,
+    keyed: bool,
 }
 
-/// Text with holes: what stands before each of them, and behind the last.
+/// Text split at its placeholders.
 #[derive(Debug, Clone)]
 struct Text {
     parts: Vec<Vec<u8>>,
@@ -29,30 +28,29 @@ struct Text {
 }
 
 impl Template {
-    /// A request to `host`. `{item}` in the path and in the body stands for the item's number.
+    /// `{item}` in the path and the body is replaced by the item number.
     pub fn new(method: Method, host: &str, path: &str, body: Option<&str>) -> Self {
         let head = match method {
             Method::Get => format!("GET {path} HTTP/1.1\r\nhost: {host}\r\n"),
             Method::Post => format!("POST {path} HTTP/1.1\r\nhost: {host}\r\ncontent-type: application/json\r\n"),
         };
-        // A POST without a body says so.
+        // A POST without a body still needs `content-length: 0`.
         let body = body.or((method == Method::Post).then_some(""));
-        Self { head: Text::new(&head), body: body.map(Text::new), own_key: false }
+        Self { head: Text::new(&head), body: body.map(Text::new), keyed: false }
     }
 
-    /// With an `Idempotency-Key` of its own for each request.
+    /// Gives each request a new `Idempotency-Key`.
     #[must_use]
     pub fn with_key(mut self) -> Self {
-        self.own_key = true;
+        self.keyed = true;
         self
     }
 
-    /// Whether each request needs a key.
     pub fn has_key(&self) -> bool {
-        self.own_key
+        self.keyed
     }
 
-    /// Writes the request for an item into `request`, whatever it held.
+    /// Overwrites `request` with the request for `item`.
     pub fn fill(&self, item: u64, key: Option<&str>, request: &mut Vec<u8>) {
         let mut number = [0; 20];
         let number = digits(item, &mut number);
@@ -76,7 +74,7 @@ impl Template {
 
 impl Text {
     fn new(text: &str) -> Self {
-        let parts: Vec<Vec<u8>> = text.split(HOLE).map(|part| part.as_bytes().to_vec()).collect();
+        let parts: Vec<Vec<u8>> = text.split(PLACEHOLDER).map(|part| part.as_bytes().to_vec()).collect();
         Self { length: parts.iter().map(Vec::len).sum(), parts }
     }
 
@@ -90,15 +88,15 @@ impl Text {
     }
 }
 
-/// A number as decimal digits, at the end of `room`.
-fn digits(mut number: u64, room: &mut [u8; 20]) -> &[u8] {
-    let mut at = room.len();
+/// Formats a number at the end of `buffer`, without allocating.
+fn digits(mut number: u64, buffer: &mut [u8; 20]) -> &[u8] {
+    let mut at = buffer.len();
     loop {
         at -= 1;
-        room[at] = b'0' + (number % 10) as u8;
+        buffer[at] = b'0' + (number % 10) as u8;
         number /= 10;
         if number == 0 {
-            return &room[at..];
+            return &buffer[at..];
         }
     }
 }
@@ -124,7 +122,7 @@ mod tests {
     }
 
     #[test]
-    fn a_post_says_how_long_its_body_is_with_every_hole_filled() {
+    fn content_length_counts_filled_placeholders() {
         let template = Template::new(Method::Post, "h", "/put", Some("{\"n\": {item}, \"again\": {item}}"));
         let text = filled(&template, 120, None);
         let (head, body) = text.split_once("\r\n\r\n").unwrap();
