@@ -7,8 +7,12 @@ use crate::{
     schema::Document,
 };
 
-/// `/openapi.json` of `8f07379` and of 1.0.0.
-const RELEASED: [&str; 2] = [include_str!("released/8f07379.json"), include_str!("released/819eff5.json")];
+/// `/openapi.json` of Preview 2, 1.0.0 and 1.1.0.
+const RELEASED: [&str; 3] = [
+    include_str!("released/8f07379.json"),
+    include_str!("released/819eff5.json"),
+    include_str!("released/4d57d33.json"),
+];
 
 /// One line for each operation, parameter, status, header, model, member, type and enum value of a document.
 fn facts(document: &Document) -> Vec<String> {

@@ -1,10 +1,10 @@
-//! The data folders and the backup that each release wrote still give the responses recorded then.
+//! The data folders, backups and archives that releases wrote still give the responses recorded then.
 
-use std::{collections::BTreeMap, fs, process::Command};
+use std::{collections::BTreeMap, fs, path::Path, process::Command};
 
 use serde::Deserialize;
 use serde_json::{Value, json};
-use tests::{Options, Request, TestCluster, eventually, release::NEWEST, shop::Shop};
+use tests::{Options, Request, TestCluster, archive::TestArchive, eventually, release::NEWEST, shop::Shop};
 
 use super::sha256;
 use crate::reports::full_scan::{assert_reports_agree, sell_beyond_the_tail};
@@ -18,6 +18,7 @@ struct Release {
 
 const BEFORE_1_0: Release = Release { commit: "8f07379", level: 5 };
 const V1_0_0: Release = Release { commit: "819eff5", level: 6 };
+const V1_1_0: Release = Release { commit: "4d57d33", level: 7 };
 
 impl Release {
     fn file(self, name: &str) -> String {
@@ -27,6 +28,23 @@ impl Release {
     fn expected(self) -> Expected {
         serde_json::from_slice(&fs::read(self.file("expected.json")).expect("a file")).expect("valid JSON")
     }
+
+    /// The files get the present time, because the archiver replaces a base that is a day old.
+    fn unpack(self, name: &str, folder: &Path) {
+        let status = Command::new("tar")
+            .args(["--no-same-owner", "--touch", "-xJf", &self.file(name), "-C"])
+            .arg(folder)
+            .status();
+        assert!(status.expect("tar").success(), "tar and xz are needed");
+    }
+
+    fn archive(self) -> TestArchive {
+        let archive = TestArchive::unencrypted();
+        let objects = archive.objects();
+        self.unpack("archive.tar.xz", objects.parent().expect("a folder"));
+        fs::rename(objects.with_file_name("archive"), objects).expect("the folder can be moved");
+        archive
+    }
 }
 
 /// Set in the environment of a test that runs in a network namespace of its own.
@@ -35,6 +53,7 @@ const ISOLATED: &str = "TESTS_OWN_NETWORK";
 /// What the released programs responded.
 #[derive(Deserialize)]
 struct Expected {
+    orders: u64,
     list_sha256: String,
     order_ids_sha256: String,
     keys: BTreeMap<String, Value>,
@@ -62,28 +81,72 @@ async fn the_folders_of_1_0_0_give_the_same_responses_before_and_after_the_level
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_folders_of_1_1_0_give_the_same_responses_before_and_after_an_upgrade_is_finished() {
+    open_folders(V1_1_0).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_backup_of_8f07379_gives_the_same_responses() {
-    restore_backup(BEFORE_1_0).await;
+    restore_backup(BEFORE_1_0, &BEFORE_1_0.file("store.backup")).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_backup_of_1_0_0_gives_the_same_responses() {
-    restore_backup(V1_0_0).await;
+    restore_backup(V1_0_0, &V1_0_0.file("store.backup")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_backup_of_1_1_0_gives_the_same_responses() {
+    restore_backup(V1_1_0, &V1_1_0.file("store.backup")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_recovery_from_the_archive_of_1_1_0_gives_the_same_responses() {
+    let archive = V1_1_0.archive();
+    let (backup, _) = archive.recover(&[]).await.expect("a recovery");
+    restore_backup(V1_1_0, backup.to_str().expect("a UTF-8 path")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_archiver_continues_the_archive_of_1_1_0() {
+    let archive = V1_1_0.archive();
+    let table = format!("[archive]\nurl = '{}'\nunencrypted = true\n", archive.url);
+    let Some(cluster) = start_on_folders(V1_1_0, &table).await else { return };
+    let assert_covers = async |last: u64| {
+        let status = cluster.ctl(&["-o", "json", "archive", "status"]).await;
+        let status: Value = serde_json::from_str(&status).expect("valid JSON");
+        let (history, span) = (&status["histories"][0], &status["histories"][0]["spans"][0]);
+        assert_eq!(json!([history["id"], history["bases"], span["first"]]), json!([status["store"]["history"], 1, 3]));
+        assert!(span["last"].as_u64() >= Some(last), "{status}");
+    };
+    assert_covers(778).await;
+
+    archive.start(&cluster).expect("it starts");
+    cluster.raise_level().await.expect("all replicas run this release");
+    Shop::new(&cluster).buy(660).await.expect(200);
+    assert_covers(cluster.wait_archived().await.expect("it catches up")).await;
+    let (backup, _) = archive.recover(&[]).await.expect("a recovery");
+    assert_eq!(archive.check(&backup).await.expect("a valid backup")["orders"], V1_1_0.expected().orders + 1);
+}
+
+/// `tables` are added to the layout. Returns `None` if the test has run in another process instead.
+async fn start_on_folders(release: Release, tables: &str) -> Option<TestCluster> {
+    // The folders belong to the fixed ports of layout 4, which `make up` may be using.
+    if std::env::var_os(ISOLATED).is_none() {
+        rerun_in_own_network();
+        return None;
+    }
+    let mut cluster = TestCluster::prepare("released-folders", &Options::new()).await;
+    let layout = include_str!("../../../cluster-config/config_4.toml");
+    fs::write(&cluster.cluster.selector, [layout, tables].concat()).expect("a layout");
+    cluster.reload_layout();
+    release.unpack("run.tar.xz", &cluster.cluster.run_dir);
+    cluster.start_all().await.expect("it serves");
+    Some(cluster)
 }
 
 async fn open_folders(release: Release) {
-    // The folders belong to the fixed ports of layout 4, which `make up` may be using.
-    if std::env::var_os(ISOLATED).is_none() {
-        return rerun_in_own_network();
-    }
-    let mut cluster = TestCluster::prepare("released-folders", &Options::new()).await;
-    fs::write(&cluster.cluster.selector, include_str!("../../../cluster-config/config_4.toml")).expect("a layout");
-    cluster.reload_layout();
-    let archive = release.file("run.tar.xz");
-    let unpacked =
-        Command::new("tar").args(["--no-same-owner", "-xJf", &archive, "-C"]).arg(&cluster.cluster.run_dir).status();
-    assert!(unpacked.expect("tar").success(), "tar and xz are needed");
-    cluster.start_all().await.expect("it serves");
+    let Some(cluster) = start_on_folders(release, "").await else { return };
     assert_recorded_responses(&cluster, release, release.level).await;
 
     cluster.raise_level().await.expect("all replicas run this release");
@@ -93,19 +156,23 @@ async fn open_folders(release: Release) {
     assert_recorded_responses(&cluster, release, NEWEST).await;
     assert_old_holds_count(&cluster).await;
     let shop = Shop::new(&cluster);
+    if release.level >= V1_1_0.level {
+        // The comparison below counts only units that are for sale.
+        cluster.ctl(&["location", "set", "berlin", "--sells", "always"]).await;
+    }
     sell_beyond_the_tail(&shop).await;
     assert_reports_agree(&shop).await;
 }
 
-async fn restore_backup(release: Release) {
+async fn restore_backup(release: Release, backup: &str) {
     let cluster = TestCluster::prepare("released-backup", &Options::new()).await;
-    let (restored, output) = cluster.restore(&release.file("store.backup")).await;
+    let (restored, output) = cluster.restore(backup).await;
     assert!(restored, "{output}");
     cluster.start_all().await.expect("it serves");
-    // Only the backup of 1.0.0 has sales with waiting lists, which a restore pauses.
+    // Backups since 1.0.0 have sales with waiting lists, which a restore pauses.
     let list = eventually("the leader's first entry has paused the sales", || async {
         let list = Shop::new(&cluster).get("/v1/items/820/waiting-list").await.json();
-        if (list["paused"] == true) == (release.level == V1_0_0.level) { Ok(list) } else { Err(list) }
+        if (list["paused"] == true) == (release.level >= V1_0_0.level) { Ok(list) } else { Err(list) }
     })
     .await;
     if list["paused"] == true {
@@ -146,6 +213,9 @@ async fn assert_recorded_responses(cluster: &TestCluster, release: Release, leve
     for (key, sent) in expected.keys {
         let response = shop.post_under(&key, "frontend-1", "/v1/orders", json!({"lines": sent["lines"]})).await;
         assert_eq!(response.expect(201).json()["id"], sent["order"], "{key}");
+    }
+    if release.level >= V1_1_0.level {
+        assert_eq!(shop.get("/v1/webhooks").await.expect(200).json()["webhooks"][0]["state"], "paused");
     }
 
     // None of these retries has changed anything.
