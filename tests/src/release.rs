@@ -19,13 +19,20 @@ pub const FORMAT: u32 = 8;
 /// How long an upgrade may take to finish once all replicas run this release.
 const FINISHED_WITHIN: Duration = Duration::from_secs(10);
 
-/// The folder with the real programs of an earlier release. Without it the test is reported as skipped.
+/// The folder with the real programs of 1.0.0, or of the release that `make test-upgrade` starts from.
 pub fn released_binaries() -> Option<PathBuf> {
-    let folder = std::env::var_os("CATALOG_STORE_RELEASED_BIN").filter(|folder| !folder.is_empty());
+    binaries_in("CATALOG_STORE_RELEASED_BIN")
+}
+
+pub fn binaries_of_1_1_0() -> Option<PathBuf> {
+    binaries_in("CATALOG_STORE_1_1_BIN")
+}
+
+/// Reports the test as skipped if the variable is not set.
+fn binaries_in(variable: &str) -> Option<PathBuf> {
+    let folder = std::env::var_os(variable).filter(|folder| !folder.is_empty());
     if folder.is_none() {
-        crate::skip(
-            "CATALOG_STORE_RELEASED_BIN does not name the programs of an earlier release; make test-full builds them",
-        );
+        crate::skip(format!("{variable} does not name the programs of an earlier release; make test-full builds them"));
     }
     folder.map(PathBuf::from)
 }

@@ -1,6 +1,7 @@
 //! A rolling upgrade from the real programs of an earlier release, under load and with all checks.
 //!
-//! `make test-full` runs these with 1.0.0, and `make test-upgrade` with any release.
+//! `make test-full` runs these with 1.0.0, and those named `from_1_1_0` with that release. `make test-upgrade` runs the others with any
+//! release. A release may already have today's level: then there is nothing to finish, and a rollback is always possible.
 
 use std::{
     path::{Path, PathBuf},
@@ -14,7 +15,7 @@ use tests::{
     Answer, Client, Options, Request, TestCluster,
     cluster::binaries,
     eventually,
-    release::{FORMAT, NEWEST, released_binaries},
+    release::{FORMAT, NEWEST, binaries_of_1_1_0, released_binaries},
     shop::Shop,
     trial::{HELD, ITEMS, Trial, items_csv},
     watcher::direct_client,
@@ -26,14 +27,25 @@ use super::{level, wait_for_level};
 
 /// The level from which a store counts stock and replaces holds.
 const COUNTS_SINCE: u64 = 6;
+/// The level from which a store has shipments, locations and webhooks.
+const WAREHOUSE_SINCE: u64 = 7;
 /// How many log entries each combination of programs must commit.
 const ENTRIES_PER_STEP: u64 = 60;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn servers_with_tls_are_upgraded_under_load_and_can_go_back_until_the_level_rises() {
+    upgrade_under_load(released_binaries()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn servers_with_tls_are_upgraded_from_1_1_0_under_load_and_can_go_back() {
+    upgrade_under_load(binaries_of_1_1_0()).await;
+}
+
+async fn upgrade_under_load(old: Option<PathBuf>) {
     // A new layout would name the right `browse`, which Preview 2 cannot parse.
     let options = Options::new().frontends(2).set("roles", r#"{ anyone = ["read"] }"#).secure();
-    let Some((cluster, old, new, old_level)) = start_old("upgrade-real", options).await else { return };
+    let Some((cluster, old, new, old_level)) = start_old(old, "upgrade-real", options).await else { return };
     let counts = old_level >= COUNTS_SINCE;
     let selling = Selling { customers: 4, rate: 100, seconds: 2, new_commands: counts, sku_clients: 0 };
     let mut trial = Trial::begin_with(cluster, 1, 2, true, Some(selling)).await.expect("a cluster that serves");
@@ -73,7 +85,9 @@ async fn servers_with_tls_are_upgraded_under_load_and_can_go_back_until_the_leve
         }
         if node == "catalog-2" {
             let (succeeded, why) = cluster.runs("catalogctl", &["upgrade", "finish"]).await;
-            assert!(!succeeded && why.contains("catalog-3 must first run the new version"), "{why}");
+            let rises = old_level < NEWEST.into();
+            let words = if rises { "catalog-3 must first run the new version" } else { "no upgrade is under way" };
+            assert!(succeeded != rises && why.contains(words), "{why}");
         }
     }
     let snapshots = cluster.log("catalog-1").matches("installing the snapshot").count();
@@ -106,7 +120,18 @@ async fn servers_with_tls_are_upgraded_under_load_and_can_go_back_until_the_leve
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn after_the_level_has_risen_the_old_program_refuses_the_data_and_restores_the_rollback_backup() {
-    let Some((cluster, old, new, _)) = start_old("upgrade-too-late", Options::single()).await else { return };
+    roll_back_after_finish(released_binaries()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_finished_upgrade_from_1_1_0_is_rolled_back() {
+    roll_back_after_finish(binaries_of_1_1_0()).await;
+}
+
+async fn roll_back_after_finish(old: Option<PathBuf>) {
+    let Some((cluster, old, new, old_level)) = start_old(old, "upgrade-too-late", Options::single()).await else {
+        return;
+    };
     let shop = Shop::new(&cluster);
     cluster.stop("catalog-1").await;
     start_from(&cluster, "catalog-1", &new).await;
@@ -118,6 +143,10 @@ async fn after_the_level_has_risen_the_old_program_refuses_the_data_and_restores
     run(&old.join("catalogctl"), &cluster, &["status"]).await;
 
     cluster.stop("catalog-1").await;
+    if old_level == u64::from(NEWEST) {
+        start_from(&cluster, "catalog-1", &old).await;
+        return assert_eq!(shop.ledger("frontend-1").await.len(), 2);
+    }
     cluster.cluster.install(&old.join("catalog-raft")).expect("a copy");
     cluster.launch("catalog-1");
     let refusal = cluster.wait_serving(&["catalog-1"]).await.expect_err("it cannot read the data").to_string();
@@ -141,7 +170,9 @@ async fn after_the_level_has_risen_the_old_program_refuses_the_data_and_restores
 /// Leaders of both releases are killed and paused, so that a follower of each release must vote for the other.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_group_of_both_releases_elects_after_a_kill_and_after_a_pause() {
-    let Some((cluster, _, new, _)) = start_old("upgrade-elections", Options::new()).await else { return };
+    let Some((cluster, _, new, _)) = start_old(released_binaries(), "upgrade-elections", Options::new()).await else {
+        return;
+    };
     let (shop, mut orders) = (Shop::new(&cluster), 0);
     // Each round upgrades one replica, and then loses one whose two peers run different releases.
     for (upgraded, lost) in [(1, 3), (3, 1)] {
@@ -165,7 +196,11 @@ async fn a_group_of_both_releases_elects_after_a_kill_and_after_a_pause() {
 /// Each new feature either works, or is refused without effect and works under the same key once the upgrade is finished.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn new_features_wait_for_the_end_of_an_upgrade() {
-    let Some((cluster, _, new, _)) = start_old("upgrade-features", Options::single()).await else { return };
+    let Some((cluster, _, new, old_level)) =
+        start_old(released_binaries(), "upgrade-features", Options::single()).await
+    else {
+        return;
+    };
     let layout = &cluster.cluster.selector;
     std::fs::write(
         layout,
@@ -199,6 +234,9 @@ async fn new_features_wait_for_the_end_of_an_upgrade() {
     for node in ["frontend-1", "order-1", "catalog-1"] {
         cluster.stop(node).await;
         start_from(&cluster, node, &new).await;
+        if old_level >= WAREHOUSE_SINCE {
+            continue;
+        }
         if node == "order-1" {
             // The front end takes it for outdated for a second after its last refusal.
             tokio::time::sleep(Duration::from_secs(1)).await;
@@ -227,15 +265,21 @@ async fn new_features_wait_for_the_end_of_an_upgrade() {
 }
 
 /// Starts a cluster of the earlier release. Returns it with the folders of the old and the new programs, and its level.
-async fn start_old(name: &str, options: Options) -> Option<(TestCluster, PathBuf, PathBuf, u64)> {
-    let old = released_binaries()?;
+async fn start_old(old: Option<PathBuf>, name: &str, options: Options) -> Option<(TestCluster, PathBuf, PathBuf, u64)> {
+    let old = old?;
     let options = options.items_csv(items_csv(&[&ITEMS[..], &HELD].concat())).raft("log_kept_entries", 20);
     let install = |cluster: &TestCluster| cluster.cluster.install_binaries(&old).expect("copies");
     let (cluster, ()) = TestCluster::start_after(name, options, install).await;
     let old_level = level(&Shop::new(&cluster), "catalog-1").await.as_u64().expect("a level");
-    assert!(old_level < NEWEST.into(), "{} is not an earlier release", old.display());
+    let new = binaries().expect("built programs");
+    let program = |folder: &Path| std::fs::read(folder.join("catalog-raft")).expect("a program");
+    assert!(
+        old_level <= NEWEST.into() && program(&old) != program(&new),
+        "{} is not an earlier release",
+        old.display()
+    );
     wait_for_level(&cluster, &Shop::new(&cluster), old_level).await;
-    Some((cluster, old, binaries().expect("built programs"), old_level))
+    Some((cluster, old, new, old_level))
 }
 
 /// Starts a stopped node with its program from the folder `programs`. Running nodes keep theirs.
