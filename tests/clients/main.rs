@@ -11,6 +11,7 @@ use tests::{Options, TestCluster};
 use tokio::process::Command;
 
 const SCENARIOS: [&str; 2] = ["scenarios_faults", "scenarios_routes"];
+const NAMES: &str = "tests/released-api/names.py";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_blocking_python_library_passes_the_scenarios() {
@@ -41,6 +42,19 @@ async fn oscar_sells_through_the_store() {
     let Some(path) = python_path(&["python-clients", "python-oscar"]) else { return };
     let cluster = TestCluster::start("oscar", Options::new().frontends(2)).await;
     passes(unittest(&cluster, &path).arg("oscar_checkout")).await;
+}
+
+#[tokio::test]
+async fn the_python_library_and_the_oscar_app_keep_their_released_names() {
+    let Some(path) = python_path(&["python-clients"]) else { return };
+    passes(Command::new("python3").arg(file(NAMES)).args(["python", "oscar"]).env("PYTHONPATH", path)).await;
+}
+
+#[tokio::test]
+async fn the_javascript_library_keeps_its_released_names() {
+    if has("python3", "python3") && has("node", "nodejs") {
+        passes(Command::new("python3").arg(file(NAMES)).arg("javascript")).await;
+    }
 }
 
 async fn scenarios(library: &str, more: &[&str]) {

@@ -18,6 +18,7 @@ use crate::{
 mod clients;
 mod later_replica;
 mod previous;
+mod webhooks;
 
 /// The folders of three replicas, as 45ca76a left them.
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../catalog-raft/src/state/released/45ca76a.tar.xz");
