@@ -1,4 +1,5 @@
-//! Continuous backup, encrypted, to a folder on the store's disk: what it costs, what it loses, and how fast it is replayed.
+//! The archive, encrypted and in a folder on the store's disk: its cost, the orders lost in a disaster, and replay
+//! speed.
 
 use std::{
     fs,
@@ -19,7 +20,7 @@ use server_kit::text::grouped;
 use tokio::time::sleep;
 
 use crate::{
-    drive::own,
+    drive::run_loadgen,
     figure::{Bound, Figure},
     ledger::fill_log,
     report::Report,
@@ -29,13 +30,12 @@ use crate::{
 
 const ITEMS: u64 = 1_000;
 const CONNECTIONS: u32 = 64;
-const KEEPS: Bound = Bound::AtLeast(0.9);
-/// Seconds of orders that may be lost.
-const LOSS: Bound = Bound::AtMost(2.0);
-/// How often acknowledged orders are counted. A loss is overstated by up to this.
-const SAMPLE: Duration = Duration::from_millis(10);
-/// The most entries that are replayed.
-const ENTRIES: u64 = 1_000_000;
+const MIN_RATIO: Bound = Bound::AtLeast(0.9);
+/// Target for the window of lost orders, in seconds.
+const MAX_LOSS: Bound = Bound::AtMost(2.0);
+/// Acknowledged orders are counted at this interval, so a loss is overstated by at most this much.
+const SAMPLE_INTERVAL: Duration = Duration::from_millis(10);
+const MAX_ENTRIES: u64 = 1_000_000;
 
 async fn archived_store(options: Options) -> anyhow::Result<(TestArchive, Store)> {
     let archive = TestArchive::new();
@@ -50,7 +50,7 @@ fn keyed_orders(store: &Store) -> anyhow::Result<Requests> {
     Ok(Requests::new("buy".parse()?, "1".parse()?, Order::Uniform, read, write)?)
 }
 
-/// Keyed orders in a store with an archiver and in one without, by turns.
+/// Compares keyed orders in stores with and without an archiver.
 pub async fn rate(settings: &Settings, report: &mut Report) -> anyhow::Result<()> {
     let (_archive, archived) = archived_store(Options::new()).await?;
     let (plain, _) = Store::start("not-archived", ITEMS, Options::new()).await?;
@@ -58,7 +58,7 @@ pub async fn rate(settings: &Settings, report: &mut Report) -> anyhow::Result<()
     for round in 0..=settings.rounds {
         for is_archived in [round % 2 == 0, round % 2 == 1] {
             let (store, samples) = if is_archived { (&archived, &mut with) } else { (&plain, &mut without) };
-            let sample = own(&store.front(), keyed_orders(store)?, CONNECTIONS, settings.seconds).await?;
+            let sample = run_loadgen(&store.front(), keyed_orders(store)?, CONNECTIONS, settings.seconds).await?;
             // The first round warms up.
             samples.extend((round > 0).then_some(sample));
             // Its last upload must not slow the other store.
@@ -67,20 +67,20 @@ pub async fn rate(settings: &Settings, report: &mut Report) -> anyhow::Result<()
     }
     let figure =
         Figure::new("archive", "keyed orders while archiving", format!("{CONNECTIONS} connections"), "/s", with);
-    report.add(figure.beside("not archiving", without, Some(KEEPS)))
+    report.add(figure.beside("not archiving", without, Some(MIN_RATIO)))
 }
 
-/// Kills all servers and the archiver under load, each time at another moment between two uploads, and recovers.
+/// Kills all servers and the archiver under load, then recovers. Each trial hits a different point between two uploads.
 pub async fn loss(settings: &Settings, report: &mut Report) -> anyhow::Result<()> {
     let mut losses = Vec::new();
-    for time in 0..settings.times {
+    for trial in 0..settings.times {
         let (archive, store) = archived_store(Options::new()).await?;
         let (clients, began) =
             (Clients::start(Plan::new(store.front(), keyed_orders(&store)?, CONNECTIONS)), Instant::now());
-        let load = Duration::from_secs(settings.seconds.into()) + Duration::from_secs(1) * time / settings.times;
+        let load = Duration::from_secs(settings.seconds.into()) + Duration::from_secs(1) * trial / settings.times;
         let (mut acknowledged, mut counts) = (0, vec![(began, 0)]);
         while began.elapsed() < load {
-            sleep(SAMPLE).await;
+            sleep(SAMPLE_INTERVAL).await;
             acknowledged += clients.take_interval(Instant::now()).stats.ok();
             counts.push((Instant::now(), acknowledged));
         }
@@ -91,7 +91,7 @@ pub async fn loss(settings: &Settings, report: &mut Report) -> anyhow::Result<()
         cluster.catalogs().iter().try_for_each(|node| fs::remove_dir_all(cluster.data(node)))?;
         let orders = archive.check(&archive.recover(&[]).await?.0).await?["orders"].as_u64().context("no orders")?;
         ensure!(acknowledged > 0, "no order was placed");
-        // Orders are acknowledged in about the order of the log: the connections can swap at most one each.
+        // Acknowledgements follow the log's order, except for at most one order in flight per connection.
         let safe =
             counts.iter().rfind(|(_, count)| count + u64::from(CONNECTIONS) <= orders).map_or(began, |(at, _)| *at);
         losses.push((killed - safe).as_secs_f64());
@@ -100,13 +100,14 @@ pub async fn loss(settings: &Settings, report: &mut Report) -> anyhow::Result<()
         |what: &str, values| Figure::new("archive-loss", what, format!("{} times", settings.times), "s", values);
     let worst = losses.iter().copied().fold(0.0, f64::max);
     report.add(figure("orders lost with all disks, under load", losses))?;
-    report.add(figure("the most of those", vec![worst]).bound(LOSS))
+    report.add(figure("the largest loss", vec![worst]).bound(MAX_LOSS))
 }
 
-/// Recovers from a base and a long log whose entries have one order each. One replica writes it, which is faster than three.
+/// Times a recovery from a base and a long log with one order per entry. A single replica writes that log faster than
+/// three.
 pub async fn replay(settings: &Settings, report: &mut Report) -> anyhow::Result<()> {
     let (archive, store) = archived_store(Options::single()).await?;
-    let entries = settings.orders.min(ENTRIES);
+    let entries = settings.orders.min(MAX_ENTRIES);
     report.step("filling the log");
     fill_log(&store.catalog(), entries, ITEMS).await?;
     store.cluster.wait_archived().await?;

@@ -1,4 +1,4 @@
-//! A backup of a large store, and a restore from it. Must not know what is in the file.
+//! The size of a large store's backup, and the time to restore it.
 
 use std::{
     fs,
@@ -18,13 +18,12 @@ use crate::{
     store::Store,
 };
 
-/// How long a restore may take, in seconds.
-const RESTORE: Bound = Bound::AtMost(60.0);
+/// Target for a restore, in seconds.
+const RESTORE_TARGET: Bound = Bound::AtMost(60.0);
 const ITEMS: u64 = 10_000;
-/// A restore of many millions of orders outlasts the wait for an ordinary start.
+/// Restoring millions of orders takes longer than the usual start timeout.
 const RESTORE_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// Restores a backup of exactly as many orders as the settings name.
 pub async fn restore(settings: &Settings, report: &mut Report) -> anyhow::Result<()> {
     report.step("placing orders");
     let (store, _) = Store::start("restore", ITEMS, Options::new()).await?;
@@ -32,14 +31,14 @@ pub async fn restore(settings: &Settings, report: &mut Report) -> anyhow::Result
     let file = store.cluster.data("all.backup");
     let follower = store.follower().await?;
     let bytes = store.cluster.backup(&file, &follower).await["bytes"].as_f64().unwrap_or_default();
-    let plain = store.disk(&follower, "snapshots")? as f64;
+    let uncompressed = store.disk(&follower, "snapshots")? as f64;
     let took = time_restore(&store, &file).await?;
     let orders = store.cluster.try_status(&store.cluster.leader().await).await?.orders;
     ensure!(orders == settings.orders, "{orders} orders were restored");
     let figure =
         |what: &str, unit, value| Figure::new("restore", what, format!("{} orders", grouped(orders)), unit, [value]);
-    report.add(figure("size of a backup", "MB", bytes / 1e6).beside("uncompressed", [plain / 1e6], None))?;
-    report.add(figure("restoring it, until all servers serve", "s", took).bound(RESTORE))
+    report.add(figure("size of a backup", "MB", bytes / 1e6).beside("uncompressed", [uncompressed / 1e6], None))?;
+    report.add(figure("restoring it, until all servers serve", "s", took).bound(RESTORE_TARGET))
 }
 
 /// Deletes the replicas' data, and returns the seconds until all servers serve from `file`.
@@ -50,8 +49,8 @@ async fn time_restore(store: &Store, file: &Path) -> anyhow::Result<f64> {
         fs::remove_dir_all(cluster.data(&node))?;
     }
     let began = Instant::now();
-    let (restored, said) = cluster.restore(&file.display().to_string()).await;
-    ensure!(restored, "{said}");
+    let (restored, output) = cluster.restore(&file.display().to_string()).await;
+    ensure!(restored, "{output}");
     while let Err(error) = cluster.start_all().await {
         ensure!(began.elapsed() < RESTORE_TIMEOUT, "the restored store does not serve: {error:#}");
     }

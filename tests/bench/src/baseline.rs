@@ -1,4 +1,4 @@
-//! This version beside another one, in turns of a second, so that a slow minute of the machine slows both.
+//! Compares this version with another. They alternate every second, so that a slow period of the machine affects both.
 
 use std::{
     path::{Path, PathBuf},
@@ -15,34 +15,33 @@ use crate::{
     ledger, machine,
     measure::ours,
     report::Report,
-    rows::{Cell, Work},
+    rows::{Case, Workload},
     settings::Settings,
     store::Store,
     system::{ITEMS, Kind},
     turns::alternate,
 };
 
-/// The folder in which `.ci/build/released` keeps release 1.0.0, against which there are targets.
+/// Where `.ci/build/released` keeps release 1.0.0. The ratio targets apply only to that baseline.
 const RELEASE_FOLDER: &str = "released-819eff5-dist";
-/// The loads, and their least ratios to release 1.0.0.
-const LOADS: [(Work, Option<f64>); 7] = [
-    (Work::Lookup, None),
-    (Work::Item, None),
-    (Work::Buy, None),
+/// The workloads, each with its minimum ratio to release 1.0.0.
+const LOADS: [(Workload, Option<f64>); 7] = [
+    (Workload::Lookup, None),
+    (Workload::Item, None),
+    (Workload::Buy, None),
     ORDERS,
-    (Work::Checkout, Some(1.4)),
-    (Work::Batch, None),
-    (Work::KeyedBatch, Some(1.4)),
+    (Workload::Checkout, Some(1.4)),
+    (Workload::Batch, None),
+    (Workload::KeyedBatch, Some(1.4)),
 ];
-const ORDERS: (Work, Option<f64>) = (Work::Order, Some(1.5));
-/// The greatest ratio of the CPU time for one order.
+const ORDERS: (Workload, Option<f64>) = (Workload::Order, Some(1.5));
+/// Maximum ratio of CPU time per order.
 const CPU_TARGET: f64 = 0.67;
-/// Numbers of items, and the most megabytes for all servers at rest.
+/// Item counts, each with the memory target for all idle servers, in megabytes.
 const MEMORY_TARGETS: [(u64, f64); 2] = [(7, 100.0), (ITEMS, 260.0)];
-/// How long servers rest before their memory is read: longer than jemalloc keeps freed pages by default.
+/// Idle time before memory is read. It is longer than jemalloc keeps freed pages by default.
 const REST: Duration = Duration::from_secs(12);
 
-/// A store of each version.
 struct Pair {
     /// This version, then the other.
     stores: [Store; 2],
@@ -50,7 +49,7 @@ struct Pair {
     has_targets: bool,
 }
 
-/// Compares memory and rates with the programs in `folder`, whose name labels them.
+/// Compares memory and throughput with the programs in `folder`. The folder's name labels the results.
 pub async fn run(settings: &Settings, folder: &Path, driver: &Driver, report: &mut Report) -> anyhow::Result<()> {
     for (items, megabytes) in MEMORY_TARGETS {
         let pair = Pair::start(folder, items).await?;
@@ -110,27 +109,27 @@ impl Pair {
     async fn compare(
         &self,
         row: &'static str,
-        (work, least): (Work, Option<f64>),
+        (work, min_ratio): (Workload, Option<f64>),
         settings: &Settings,
         driver: &Driver,
         report: &mut Report,
     ) -> anyhow::Result<()> {
-        let (cell, mut cpu) = (Cell::new(Kind::Ours, work, 64), [Vec::new(), Vec::new()]);
+        let (case, mut cpu) = (Case::new(Kind::Ours, work, 64), [Vec::new(), Vec::new()]);
         let [current, baseline] = alternate(settings, async |side| {
             let store = &self.stores[side];
             let (before, began) = (store.cpu_seconds()?, Instant::now());
-            let sample = ours(store, driver, cell, 1).await?;
+            let sample = ours(store, driver, case, 1).await?;
             cpu[side].push((store.cpu_seconds()? - before) / (sample.value * began.elapsed().as_secs_f64()) * 1e6);
             Ok(sample)
         })
         .await?;
         let target = |bound: Option<Bound>| bound.filter(|_| self.has_targets);
-        let figure = Figure::new(row, cell.to_string(), cell.at(), "/s", current);
-        report.add(figure.beside(&self.name, baseline, target(least.map(Bound::AtLeast))))?;
-        if work == Work::Order {
+        let figure = Figure::new(row, case.to_string(), case.at(), "/s", current);
+        report.add(figure.beside(&self.name, baseline, target(min_ratio.map(Bound::AtLeast))))?;
+        if work == Workload::Order {
             // The first turn warms up.
             let [current, baseline] = cpu.map(|turns| turns.into_iter().skip(1));
-            let figure = Figure::new(row, "CPU time of all servers for one such order", cell.at(), "µs", current);
+            let figure = Figure::new(row, "CPU time of all servers per order", case.at(), "µs", current);
             report.add(figure.beside(&self.name, baseline, target(Some(Bound::AtMost(CPU_TARGET)))))?;
         }
         Ok(())

@@ -1,13 +1,13 @@
-//! Draws figures as an SVG bar chart, each beside what it was compared with.
+//! Draws figures and their comparisons as an SVG bar chart.
 
 use std::fmt::Write;
 
 use crate::figure::{Figure, Sample, Spread};
 
-/// In pixels: the height of a line, where bars begin, the longest bar, and the whole chart.
-const LINE: usize = 24;
-const LEFT: usize = 290;
-const LONGEST: f64 = 400.0;
+/// Dimensions in pixels.
+const LINE_HEIGHT: usize = 24;
+const BAR_LEFT: usize = 290;
+const MAX_BAR_WIDTH: f64 = 400.0;
 const WIDTH: usize = 800;
 /// The chart has its own background, because a site's theme need not match the browser's.
 const STYLE: &str = "text{font:13px sans-serif;fill:#1f2328}.title{font-weight:bold}\
@@ -17,7 +17,7 @@ const STYLE: &str = "text{font:13px sans-serif;fill:#1f2328}.title{font-weight:b
 /// One group of bars for each titled figure. Each group has its own scale, from zero.
 pub fn draw<'a>(groups: impl IntoIterator<Item = (&'a str, &'a Figure)>) -> String {
     let median = |samples: &[Sample]| Spread::of(samples.iter().map(|sample| sample.value)).map(|of| of.median);
-    let (mut body, mut y) = (String::new(), LINE);
+    let (mut body, mut y) = (String::new(), LINE_HEIGHT);
     for (title, figure) in groups {
         // Writing to a string cannot fail.
         let _ =
@@ -27,23 +27,23 @@ pub fn draw<'a>(groups: impl IntoIterator<Item = (&'a str, &'a Figure)>) -> Stri
         let longest = bars.iter().filter_map(|(.., value)| *value).fold(f64::MIN_POSITIVE, f64::max);
         for (name, class, value) in bars {
             let Some(value) = value else { continue };
-            y += LINE;
-            let width = value / longest * LONGEST;
+            y += LINE_HEIGHT;
+            let width = value / longest * MAX_BAR_WIDTH;
             let _ = writeln!(
                 body,
                 "<text x=\"{}\" y=\"{y}\" text-anchor=\"end\">{}</text>\
-                 <rect class=\"{class}\" x=\"{LEFT}\" y=\"{}\" width=\"{width:.1}\" height=\"18\"/>\
+                 <rect class=\"{class}\" x=\"{BAR_LEFT}\" y=\"{}\" width=\"{width:.1}\" height=\"18\"/>\
                  <text x=\"{:.1}\" y=\"{y}\">{}</text>",
-                LEFT - 8,
+                BAR_LEFT - 8,
                 escaped(name),
                 y - 14,
-                LEFT as f64 + width + 6.0,
+                BAR_LEFT as f64 + width + 6.0,
                 figure.with_unit(value),
             );
         }
-        y += LINE * 3 / 2;
+        y += LINE_HEIGHT * 3 / 2;
     }
-    let height = y - LINE / 2;
+    let height = y - LINE_HEIGHT / 2;
     format!(
         "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{WIDTH}\" height=\"{height}\" viewBox=\"0 0 {WIDTH} {height}\">\n\
          <style>{STYLE}</style>\n<rect class=\"back\" width=\"100%\" height=\"100%\"/>\n{body}</svg>\n"

@@ -1,5 +1,5 @@
-//! What it costs to keep the cache consistent: writes, with a front end that follows every change and without one; and reads,
-//! the miss behind a change against a hit. Must not know how changes reach a front end.
+//! The cost of keeping the cache consistent. Writes are measured with and without a front end that follows the changes.
+//! For reads, the miss after a change is compared with a hit.
 
 use std::time::Instant;
 
@@ -7,7 +7,7 @@ use ::tests::load::connection::Connection;
 use anyhow::{Context, ensure};
 
 use crate::{
-    drive::{Ask, Driver},
+    drive::{Driver, RequestSpec},
     figure::{Bound, Figure, Sample},
     report::Report,
     settings::Settings,
@@ -17,27 +17,27 @@ use crate::{
 const ROW: &str = "consistency";
 /// Clients that buy at an order server.
 const CLIENTS: u32 = 64;
-/// The item that is bought and looked up by turns, and how often.
-const PROBED: u64 = 7_777;
+/// The item that the probe alternately buys and looks up.
+const PROBED_ITEM: u64 = 7_777;
 const PROBES: usize = 300;
-/// Lookups until a change is seen at the other side, at most: an answer may be a second old, and no older.
-const MOST_LOOKS: usize = 1_000_000;
+/// Limit on lookups while waiting for a change to show. A cached response may be at most a second old.
+const MAX_LOOKUPS: usize = 1_000_000;
 
-/// Measures both. The store runs.
+/// The store must be running.
 pub async fn run(settings: &Settings, store: &Store, driver: &Driver, report: &mut Report) -> anyhow::Result<()> {
-    let (order, buy) = (store.address("order-1"), Ask::get("/buy/{item}").any_of(1, 1_000));
+    let (order, buy) = (store.address("order-1"), RequestSpec::get("/buy/{item}").any_of(1, 1_000));
     let (mut followed, mut alone) = (Vec::new(), Vec::new());
     for round in 0..settings.rounds {
-        // Whoever was first is second the next time.
+        // Swap the order in each round.
         for follows in [round % 2 == 0, round % 2 == 1] {
             if follows {
-                // Each change then drops an item of its cache.
-                let lookup = Ask::get("/lookup/{item}").any_of(1, 1_000);
-                driver.ask(&store.front(), &lookup, CLIENTS, 1).await?;
+                // Fill the cache, so that each change invalidates an entry.
+                let lookup = RequestSpec::get("/lookup/{item}").any_of(1, 1_000);
+                driver.run(&store.front(), &lookup, CLIENTS, 1).await?;
             } else {
                 store.cluster.stop("frontend-1").await;
             }
-            let sample = driver.ask(&order, &buy, CLIENTS, settings.seconds).await?;
+            let sample = driver.run(&order, &buy, CLIENTS, settings.seconds).await?;
             (if follows { &mut followed } else { &mut alone }).push(sample);
             if !follows {
                 store.cluster.restart("frontend-1").await;
@@ -50,57 +50,56 @@ pub async fn run(settings: &Settings, store: &Store, driver: &Driver, report: &m
     probe(store, report).await
 }
 
-/// One answer to one client.
-struct Looked {
+struct TimedResponse {
     ms: f64,
     hit: bool,
     body: Vec<u8>,
 }
 
-async fn ask(connection: &mut Connection, path: &str) -> anyhow::Result<Looked> {
+async fn timed_get(connection: &mut Connection, path: &str) -> anyhow::Result<TimedResponse> {
     let request = format!("GET {path} HTTP/1.1\r\nhost: store\r\n\r\n");
     let began = Instant::now();
-    let answer = connection.ask(request.as_bytes()).await?;
+    let response = connection.ask(request.as_bytes()).await?;
     let ms = began.elapsed().as_secs_f64() * 1e3;
-    ensure!(answer.status == 200, "{path}: {}: {}", answer.status, String::from_utf8_lossy(answer.body));
-    Ok(Looked { ms, hit: answer.hit == Some(true), body: answer.body.to_vec() })
+    ensure!(response.status == 200, "{path}: {}: {}", response.status, String::from_utf8_lossy(response.body));
+    Ok(TimedResponse { ms, hit: response.hit == Some(true), body: response.body.to_vec() })
 }
 
-/// Has one client buy and look up by turns, half of the buys at an order server, where the front end learns of them only by
-/// the stream of changes.
+/// One client alternates buys and lookups. Half of the buys go directly to an order server, so the front end learns of
+/// them only from the stream of changes.
 async fn probe(store: &Store, report: &mut Report) -> anyhow::Result<()> {
     let mut front = Connection::open(&store.front()).await.context("the front end")?;
     let mut order = Connection::open(&store.address("order-2")).await.context("the order server")?;
-    let (lookup, buy) = (format!("/lookup/{PROBED}"), format!("/buy/{PROBED}"));
+    let (lookup, buy) = (format!("/lookup/{PROBED_ITEM}"), format!("/buy/{PROBED_ITEM}"));
     let (mut hits, mut misses, mut seen_after, mut stale) = (Vec::new(), Vec::new(), Vec::new(), 0);
     for _ in 0..PROBES {
         for elsewhere in [true, false] {
-            // The first may fill the cache, the second is answered by it.
-            let before = ask(&mut front, &lookup).await?.body;
-            let looked = ask(&mut front, &lookup).await?;
-            hits.extend(looked.hit.then_some(looked.ms));
-            ask(if elsewhere { &mut order } else { &mut front }, &buy).await?;
+            // The first lookup may fill the cache; the second should hit it.
+            let before = timed_get(&mut front, &lookup).await?.body;
+            let response = timed_get(&mut front, &lookup).await?;
+            hits.extend(response.hit.then_some(response.ms));
+            timed_get(if elsewhere { &mut order } else { &mut front }, &buy).await?;
             let bought = Instant::now();
-            for look in 0.. {
-                let looked = ask(&mut front, &lookup).await?;
-                if looked.body != before {
-                    misses.extend((!looked.hit).then_some(looked.ms));
+            for attempt in 0.. {
+                let response = timed_get(&mut front, &lookup).await?;
+                if response.body != before {
+                    misses.extend((!response.hit).then_some(response.ms));
                     seen_after.extend(elsewhere.then(|| bought.elapsed().as_secs_f64() * 1e3));
                     break;
                 }
                 stale += usize::from(!elsewhere);
-                ensure!(look < MOST_LOOKS, "a buy elsewhere is never seen at the front end");
+                ensure!(attempt < MAX_LOOKUPS, "a buy at an order server never became visible at the front end");
             }
         }
     }
     let figure = |what: &str, ms| Figure::new(ROW, what, "1 client", "ms", [median(ms)]);
-    report.add(figure("lookup behind a buy", misses).beside("a hit", [median(hits)], None))?;
-    report.add(figure("a buy elsewhere, until a lookup tells of it", seen_after))?;
-    let stale = Figure::new(ROW, "lookups behind a buy that did not tell of it", "1 client", "", [stale as f64]);
+    report.add(figure("first lookup after a buy", misses).beside("a hit", [median(hits)], None))?;
+    report.add(figure("a buy elsewhere, until a lookup shows it", seen_after))?;
+    let stale = Figure::new(ROW, "stale lookups after a buy", "1 client", "", [stale as f64]);
     report.add(stale.bound(Bound::AtMost(0.0)))
 }
 
-/// The median of some times as the figure, with how long 99 of 100 and all took.
+/// A sample whose value is the median latency.
 fn median(mut ms: Vec<f64>) -> Sample {
     ms.sort_unstable_by(f64::total_cmp);
     let at = |percent: usize| ms.get((ms.len().saturating_sub(1)) * percent / 100).copied();

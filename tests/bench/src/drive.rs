@@ -1,4 +1,4 @@
-//! Load generators: wrk where it is installed, else our own, on anything that speaks HTTP. Must not know whom they drive.
+//! Sends HTTP load with wrk if it is installed, and otherwise with our own load generator.
 
 use std::{path::PathBuf, sync::Arc, time::Duration};
 
@@ -17,27 +17,27 @@ use crate::{
     process::{Folder, find, output},
 };
 
-/// What is asked of a server: a path, in which `{item}` stands for an item's number.
+/// The requests to send. `{item}` in the path is replaced by an item number.
 #[derive(Debug, Clone)]
-pub struct Ask {
+pub struct RequestSpec {
     path: String,
-    /// Of a POST, in JSON.
+    /// The JSON body of a POST.
     body: Option<String>,
     items: (u64, u64),
     in_turn: bool,
 }
 
-impl Ask {
+impl RequestSpec {
     pub fn get(path: impl Into<String>) -> Self {
         Self { path: path.into(), body: None, items: (1, 1), in_turn: false }
     }
 
-    /// Its path must not have `{item}`.
+    /// The path must not contain `{item}`.
     pub fn post(path: impl Into<String>, body: String) -> Self {
         Self { body: Some(body), ..Self::get(path) }
     }
 
-    /// Of these items, at random.
+    /// Draws the items at random from this inclusive range.
     #[must_use]
     pub fn any_of(self, from: u64, to: u64) -> Self {
         Self { items: (from, to), ..self }
@@ -48,7 +48,7 @@ impl Ask {
         Self { in_turn: true, ..self }
     }
 
-    /// The same for our own generator.
+    /// Converts this for our own load generator.
     pub fn requests(&self, address: &str) -> anyhow::Result<Requests> {
         let method = if self.body.is_some() { Method::Post } else { Method::Get };
         let template = Template::new(method, address, &self.path, self.body.as_deref());
@@ -65,8 +65,8 @@ pub struct Driver {
 }
 
 #[derive(Deserialize)]
-struct Printed {
-    answers: u64,
+struct WrkSummary {
+    responses: u64,
     us: f64,
     p50: f64,
     p99: f64,
@@ -75,18 +75,18 @@ struct Printed {
     broken: u64,
 }
 
-/// The end of wrk's script. wrk's own text is for people.
-const DONE: &str = r#"
+/// The end of every wrk script. It prints the results as JSON, because wrk's own output is hard to parse.
+const DONE_HOOK: &str = r#"
 done = function(summary, latency)
   local e = summary.errors
-  local figures = '{"answers": %d, "us": %d, "p50": %d, "p99": %d, "max": %d, "refused": %d, "broken": %d}'
+  local figures = '{"responses": %d, "us": %d, "p50": %d, "p99": %d, "max": %d, "refused": %d, "broken": %d}'
   io.write('\nFIGURES ' .. string.format(figures, summary.requests, summary.duration, latency:percentile(50),
     latency:percentile(99), latency.max, e.status, e.connect + e.read + e.write + e.timeout) .. '\n')
 end
 "#;
 
 impl Driver {
-    /// With wrk if it is wanted and installed.
+    /// Uses wrk if `wrk` is true and the program is installed.
     pub fn new(folder: Arc<Folder>, wrk: bool) -> Self {
         Self { folder, wrk: wrk.then(|| find("wrk")).flatten() }
     }
@@ -95,58 +95,65 @@ impl Driver {
         if self.wrk.is_some() { "wrk" } else { "loadgen" }
     }
 
-    /// Asks for so many seconds.
-    pub async fn ask(&self, address: &str, ask: &Ask, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
-        let Some(wrk) = &self.wrk else { return own(address, ask.requests(address)?, connections, seconds).await };
-        let script = self.folder.file("wrk.lua", &script(address, ask))?;
+    pub async fn run(
+        &self,
+        address: &str,
+        spec: &RequestSpec,
+        connections: u32,
+        seconds: u32,
+    ) -> anyhow::Result<Sample> {
+        let Some(wrk) = &self.wrk else {
+            return run_loadgen(address, spec.requests(address)?, connections, seconds).await;
+        };
+        let script = self.folder.file("wrk.lua", &script(address, spec))?;
         let (connections, time) = (connections.to_string(), format!("{seconds}s"));
         let mut command = Command::new(wrk);
-        // One thread: two would take both cores from the servers.
+        // A second thread would take too much CPU from the servers.
         command.args(["-t1", "-c", &connections, "-d", &time, "--timeout", "20s", "-s"]).arg(&script);
-        let url = format!("http://{address}{}", ask.path.replace("{item}", "1"));
+        let url = format!("http://{address}{}", spec.path.replace("{item}", "1"));
         match SecurePort::of_url(&url) {
             Some((port, url)) => command.args(["-H", &format!("Authorization: Bearer {}", port.token), &url]),
             None => command.arg(url),
         };
-        let said = output(&mut command).await?;
-        let figures = said.lines().find_map(|line| line.strip_prefix("FIGURES ")).context("wrk printed no figures")?;
-        let printed: Printed = serde_json::from_str(figures)?;
-        ensure!(printed.answers > 0, "nothing was answered: {said}");
+        let text = output(&mut command).await?;
+        let figures = text.lines().find_map(|line| line.strip_prefix("FIGURES ")).context("wrk printed no figures")?;
+        let summary: WrkSummary = serde_json::from_str(figures)?;
+        ensure!(summary.responses > 0, "wrk got no responses: {text}");
         let ms = |us: f64| Some(us / 1e3);
         Ok(Sample {
-            value: printed.answers.saturating_sub(printed.refused) as f64 / printed.us * 1e6,
-            p50_ms: ms(printed.p50),
-            p99_ms: ms(printed.p99),
-            max_ms: ms(printed.max),
-            refused: printed.refused + printed.broken,
+            value: summary.responses.saturating_sub(summary.refused) as f64 / summary.us * 1e6,
+            p50_ms: ms(summary.p50),
+            p99_ms: ms(summary.p99),
+            max_ms: ms(summary.max),
+            refused: summary.refused + summary.broken,
             hit_rate: None,
         })
     }
 }
 
-/// Our own generator, for what wrk cannot ask and where hits are to be told from misses.
-pub async fn own(address: &str, requests: Requests, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
-    // Keys come of the seed: those of the turn before would only have their first answers again.
+/// Uses our own load generator, which unlike wrk can send unique keys and count cache hits.
+pub async fn run_loadgen(address: &str, requests: Requests, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
+    // Idempotency keys derive from the seed. With the previous seed, the server would only replay stored responses.
     let seed = u64::from(std::time::UNIX_EPOCH.elapsed()?.subsec_nanos());
     let clients = Clients::start(Plan { seed, ..Plan::new(address, requests, connections) });
     sleep(Duration::from_secs(seconds.into())).await;
     let now = std::time::Instant::now();
-    let seen = clients.take_interval(now);
-    ensure!(seen.stats.responses() > 0, "{address} answers nothing: {} connections broke", seen.stats.broken);
-    let ms = |share| Some(seen.stats.quantile_us(share) as f64 / 1e3);
+    let interval = clients.take_interval(now);
+    ensure!(interval.stats.responses() > 0, "no responses from {address}: {} connections broke", interval.stats.broken);
+    let ms = |quantile| Some(interval.stats.quantile_us(quantile) as f64 / 1e3);
     Ok(Sample {
-        value: seen.stats.ok() as f64 / (now - seen.began).as_secs_f64(),
+        value: interval.stats.ok() as f64 / (now - interval.began).as_secs_f64(),
         p50_ms: ms(0.5),
         p99_ms: ms(0.99),
         max_ms: ms(1.0),
-        refused: seen.stats.errors(),
-        hit_rate: seen.stats.hit_rate(),
+        refused: interval.stats.errors(),
+        hit_rate: interval.stats.hit_rate(),
     })
 }
 
-/// wrk's script. Requests whose items vary are put together as text, which costs it the least.
-fn script(address: &str, ask: &Ask) -> String {
-    let Ask { path, body, items: (from, to), in_turn } = ask;
+/// Builds wrk's Lua script. Requests with varying items are built by string concatenation, which is cheapest for wrk.
+fn script(address: &str, spec: &RequestSpec) -> String {
+    let RequestSpec { path, body, items: (from, to), in_turn } = spec;
     let request = match (path.split_once("{item}"), body) {
         (_, Some(body)) => format!(
             "wrk.method = \"POST\"\nwrk.headers[\"Content-Type\"] = \"application/json\"\nwrk.body = [==[{body}]==]\n"
@@ -164,7 +171,7 @@ fn script(address: &str, ask: &Ask) -> String {
             )
         }
     };
-    request + DONE
+    request + DONE_HOOK
 }
 
 #[cfg(test)]
@@ -172,11 +179,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_script_asks_for_what_is_wanted() {
-        assert_eq!(script("h:1", &Ask::get("/a")), DONE);
-        let text = script("h:1", &Ask::get("/lookup/{item}").any_of(5, 9).in_turn());
+    fn wrk_script_builds_the_specified_requests() {
+        assert_eq!(script("h:1", &RequestSpec::get("/a")), DONE_HOOK);
+        let text = script("h:1", &RequestSpec::get("/lookup/{item}").any_of(5, 9).in_turn());
         assert!(text.contains("head = \"GET /lookup/\"") && text.contains("Host: h:1\\r\\n\\r\\n\""), "{text}");
         assert!(text.contains("item == 9 then item = 5 else"), "{text}");
-        assert!(script("h", &Ask::post("/p", "{\"a\": 1}".into())).contains("[==[{\"a\": 1}]==]"));
+        assert!(script("h", &RequestSpec::post("/p", "{\"a\": 1}".into())).contains("[==[{\"a\": 1}]==]"));
     }
 }

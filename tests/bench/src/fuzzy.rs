@@ -1,6 +1,7 @@
-//! The fuzzy search and sorted lists in a large catalogue: their time, their memory, and what they leave for buys.
+//! Fuzzy search and sorted lists in a large catalog: latency, memory, and the effect on buys.
 //!
-//! The titles are made up: a material, a kind, a size, and two of 50,000 invented words whose frequencies follow Zipf's law.
+//! The titles are synthetic: a material, a kind, a size, and two of 50,000 invented words with Zipf-distributed
+//! frequencies.
 
 use std::{cell::Cell, convert::Infallible, time::Instant};
 
@@ -12,7 +13,7 @@ use serde_json::{Value, json};
 use server_kit::text::grouped;
 
 use crate::{
-    drive::{Ask, Driver},
+    drive::{Driver, RequestSpec},
     figure::{Bound, Figure},
     profiles::bytes_after_restart,
     report::Report,
@@ -26,7 +27,7 @@ const MATERIALS: [&str; 8] =
 const KINDS: [&str; 7] = ["necklace", "T-Shirt", "bottle", "knife", "battery", "board", "ice cream spoon"];
 const WORDS: f64 = 50_000.0;
 const SAMPLES: u64 = 60;
-/// So many buy, and as many search.
+/// The number of buyers, and also of searchers.
 const CLIENTS: u32 = 16;
 
 /// Makes a query from the words of an item.
@@ -41,7 +42,7 @@ const SEARCHES: [(&str, Query); 6] = [
     ("nothing that exists", |item| format!("qqq{}+carpet", word(item, 1))),
 ];
 
-/// The same number for the same arguments, evenly spread.
+/// A deterministic, uniformly distributed hash.
 fn random(item: u64, salt: u64) -> u64 {
     let mixed = (item * 16 + salt).wrapping_mul(0x9e37_79b9_7f4a_7c15);
     (mixed ^ (mixed >> 32)).wrapping_mul(0xd6e8_feb8_6659_fd93) >> 32
@@ -77,7 +78,7 @@ async fn start(name: &str, items: u64, programs: Option<std::path::PathBuf>) -> 
     Ok(store)
 }
 
-/// All figures of the row. The memory stands beside that of `--baseline`, if there is one.
+/// Memory is compared with that of `--baseline`, if given.
 pub async fn run(settings: &Settings, driver: &Driver, report: &mut Report) -> anyhow::Result<()> {
     let at = format!("{} items", grouped(settings.items));
     report.step(&format!("importing {at}"));
@@ -97,7 +98,7 @@ pub async fn run(settings: &Settings, driver: &Driver, report: &mut Report) -> a
     store.until_idle().await?;
 
     let (address, count) = (store.front(), Cell::new(0));
-    // Words repeat, so the size of the page keeps each sample out of the cache.
+    // Words repeat, so vary the page size to avoid cache hits.
     let search = |kind: usize| {
         let sample = count.replace(count.get() + 1);
         let (item, limit) = (random(sample, 10) % settings.items + 1, 100 - sample % SAMPLES);
@@ -105,27 +106,28 @@ pub async fn run(settings: &Settings, driver: &Driver, report: &mut Report) -> a
     };
     let mut connection = Connection::open(&address).await?;
     for (kind, (what, _)) in SEARCHES.iter().enumerate() {
-        let times = times(&mut connection, &address, (0..SAMPLES).map(|_| search(kind))).await?;
+        let times = miss_latencies(&mut connection, &address, (0..SAMPLES).map(|_| search(kind))).await?;
         report.add(
             Figure::new("fuzzy", format!("uncached search for {what}"), &at, "ms", times).bound(Bound::AtMost(20.0)),
         )?;
     }
     for path in ["/v1/items?sort=cost&limit=", "/v1/items?sort=-title&limit=", "/v1/items:summary?max_quantity="] {
-        let times = times(&mut connection, &address, (91..100).map(|number| format!("{path}{number}"))).await?;
+        let times =
+            miss_latencies(&mut connection, &address, (91..100).map(|number| format!("{path}{number}"))).await?;
         report.add(Figure::new("fuzzy", format!("uncached {path}N"), &at, "ms", times))?;
     }
 
     let searcher = async |first: usize| -> anyhow::Result<Infallible> {
         let mut connection = Connection::open(&address).await?;
         loop {
-            times(&mut connection, &address, (first..).take(SEARCHES.len()).map(search)).await?;
+            miss_latencies(&mut connection, &address, (first..).take(SEARCHES.len()).map(search)).await?;
         }
     };
-    let buy = Ask::get("/buy/1");
+    let buy = RequestSpec::get("/buy/1");
     let [beside, alone] = alternate(settings, async |side| {
         tokio::select! {
-            sample = driver.ask(&address, &buy, CLIENTS, 2) => sample,
-            Err(error) = try_join_all((0..CLIENTS as usize).map(searcher)), if side == 0 => bail!("a search: {error:#}"),
+            sample = driver.run(&address, &buy, CLIENTS, 2) => sample,
+            Err(error) = try_join_all((0..CLIENTS as usize).map(searcher)), if side == 0 => bail!("a search failed: {error:#}"),
         }
     })
     .await?;
@@ -139,8 +141,8 @@ pub async fn run(settings: &Settings, driver: &Driver, report: &mut Report) -> a
     report.add(figure.beside("without them", alone, Some(Bound::AtLeast(0.5))))
 }
 
-/// Sends the requests one after the other, and returns the milliseconds of those that the cache did not answer.
-async fn times(
+/// Sends the requests sequentially, and returns the latencies of the cache misses in milliseconds.
+async fn miss_latencies(
     connection: &mut Connection,
     address: &str,
     paths: impl Iterator<Item = String>,

@@ -1,14 +1,15 @@
-//! The figures that the benchmarks page shows. The others are only in the output of a run.
+//! Selects the figures for the benchmarks page and the README. The rest appear only in a run's output.
 
 use crate::figure::Figure;
 
-/// A label for readers, a row, and a part of the figure's name if it is not the row's first figure.
+/// The published label, the row, and a substring of the figure's name. An empty substring selects the row's first
+/// figure.
 pub type Highlight = (&'static str, &'static str, &'static str);
 
 const READ: Highlight = ("Read a cached item", "item", "");
 const ALONE: Highlight = ("Buy, one request at a time", "alone", "buy");
 const BUY: Highlight = ("Buy one contended item", "buy", "");
-const FAILOVER: Highlight = ("Pause of writes when the leader is killed", "failover", "until buys go on");
+const FAILOVER: Highlight = ("Pause of writes when the leader is killed", "failover", "until buys resume");
 const ORDER: Highlight = ("Place an order with an idempotency key", "order", "");
 const CHECKOUT: Highlight = ("Checkout: hold, then buy", "checkout", "");
 const MEMORY: Highlight = ("Memory of a replica", "items", "memory of a catalog");
@@ -41,20 +42,20 @@ pub const TABLES: [(&str, &[Highlight]); 7] = [
             ("Cache miss", "miss", ""),
             ("Linearizable read", "linearizable", ""),
             ("Buys while a front end follows the changes", "consistency", "a front end follows"),
-            ("First read after a write", "consistency", "lookup behind a buy"),
+            ("First read after a write", "consistency", "first lookup after a buy"),
             ("Time until a write at another server is visible", "consistency", "a buy elsewhere"),
         ],
     ),
     (
         "crash",
         &[
-            ("Pause of writes when the leader falls silent", "silent", "until buys go on"),
+            ("Pause of writes when the leader falls silent", "silent", "until buys resume"),
             ("Pause of writes when a follower is killed", "follower", "longest pause"),
             ("Pause of etcd when its leader is killed", "failover", "etcd"),
             ("Slowest read when the leader is killed", "failover", "slowest lookup"),
             ("Time for the restarted replica to catch up", "failover", "caught up"),
             ("Requests refused", "failover", "refused"),
-            ("Orders lost or duplicated", "failover", "lost or doubled"),
+            ("Orders lost or duplicated", "failover", "lost or duplicated"),
         ],
     ),
     (
@@ -86,7 +87,7 @@ pub const TABLES: [(&str, &[Highlight]); 7] = [
     (
         "orders",
         &[
-            ("Buy with an idempotency key", "orders", "under a key"),
+            ("Buy with an idempotency key", "orders", "idempotency key"),
             ("Memory of a replica", "orders", "memory of a catalog"),
             ("Database size per order", "orders", "database on disk"),
             ("Snapshot size per order", "orders", "snapshot on disk"),

@@ -1,5 +1,4 @@
-//! Orders by the million, as fast as the leader takes them: batches of commands straight to its peer port, several under
-//! way, as an order server sends them. Must not know why they are wanted.
+//! Fills a ledger quickly, by sending batches of commands directly to the leader's peer port as an order server does.
 
 use std::{
     cell::Cell,
@@ -11,35 +10,36 @@ use catalog_model::{Action, Command, CommandId, KeyOrigin, Line, MAX_LINES, Orde
 use catalog_net::client::CatalogClient;
 use futures::{StreamExt, stream};
 
-const BATCH: u64 = 2_048;
-const UNDER_WAY: usize = 4;
-/// How long one batch may take, retries among it.
+const BATCH_SIZE: u64 = 2_048;
+const BATCHES_IN_FLIGHT: usize = 4;
+/// Timeout of one batch, including retries.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 #[derive(Debug, Clone)]
 pub struct Placed {
     pub per_second: f64,
-    pub some: Vec<OrderId>,
+    /// The first order of each batch.
+    pub sample_ids: Vec<OrderId>,
 }
 
-/// Places so many orders of one unit each: those of a batch for the same of so many items, another one with each batch.
+/// Places `count` orders of one unit each. Each batch orders the next of the first `items` items.
 pub async fn place(catalog: &CatalogClient, count: u64, items: u64) -> anyhow::Result<Placed> {
     let began = Instant::now();
     let newest = &Cell::new(catalog.read_index(deadline()).await?);
-    let batches = (0..count.div_ceil(BATCH)).map(|batch| {
+    let batches = (0..count.div_ceil(BATCH_SIZE)).map(|batch| {
         let lines = vec![Line { item_number: batch % items + 1, quantity: 1 }];
-        let orders = usize::try_from(BATCH.min(count - batch * BATCH)).unwrap_or_default();
+        let orders = usize::try_from(BATCH_SIZE.min(count - batch * BATCH_SIZE)).unwrap_or_default();
         submit(catalog, vec![lines; orders], newest)
     });
-    let mut done = stream::iter(batches).buffer_unordered(UNDER_WAY);
-    let mut some = Vec::new();
+    let mut done = stream::iter(batches).buffer_unordered(BATCHES_IN_FLIGHT);
+    let mut sample_ids = Vec::new();
     while let Some(id) = done.next().await {
-        some.push(id?);
+        sample_ids.push(id?);
     }
-    Ok(Placed { per_second: count as f64 / began.elapsed().as_secs_f64(), some })
+    Ok(Placed { per_second: count as f64 / began.elapsed().as_secs_f64(), sample_ids })
 }
 
-/// Has so many entries committed, each of which changes each of the first `items` items, by orders of many lines.
+/// Commits `entries` log entries, each of which changes all of the first `items` items.
 pub async fn change_all(catalog: &CatalogClient, items: u64, entries: u64) -> anyhow::Result<()> {
     let newest = Cell::new(catalog.read_index(deadline()).await?);
     let lines: Vec<Line> = (1..=items).map(|item_number| Line { item_number, quantity: 1 }).collect();
@@ -49,7 +49,7 @@ pub async fn change_all(catalog: &CatalogClient, items: u64, entries: u64) -> an
     Ok(())
 }
 
-/// Places single orders, one after another, until the log has so many entries more.
+/// Places single orders sequentially until the log has grown by `entries`.
 pub async fn fill_log(catalog: &CatalogClient, entries: u64, items: u64) -> anyhow::Result<()> {
     let newest = Cell::new(catalog.read_index(deadline()).await?);
     let end = newest.get() + entries;
@@ -70,7 +70,7 @@ async fn submit(catalog: &CatalogClient, orders: Vec<Vec<Line>>, newest: &Cell<R
         let Outcome::Placed(_) = &answer.outcome else { bail!("an order was refused: {:?}", answer.outcome) };
         newest.set(newest.get().max(answer.version.revision));
     }
-    ensure!(submitted.answers.len() == count, "{} answers to {count} orders", submitted.answers.len());
+    ensure!(submitted.answers.len() == count, "{} results for {count} orders", submitted.answers.len());
     Ok(id)
 }
 

@@ -1,27 +1,26 @@
-//! What the machine says of itself and of processes: how busy it is, what memory and time they take; and how a program runs
-//! that measures on it. Must not know what is measured.
+//! Reads system load, memory and CPU time from `/proc`, and runs the benchmark's main future.
 
 use std::{collections::BTreeMap, fs, process::ExitCode};
 
 use anyhow::Context;
 use tokio::signal::unix::{SignalKind, signal};
 
-/// Processes that want a core before the run has begun, for each core there is, from which on figures mean little.
-const BUSY: f64 = 0.5;
+/// Load average per core above which results are unreliable.
+const MAX_LOAD_PER_CORE: f64 = 0.5;
 
-/// Runs a program to its end, or until it is told to end; `name` stands before what goes wrong.
+/// Runs `program` until it completes or a signal arrives. Errors are printed with `name` as a prefix.
 pub fn run(name: &str, program: impl Future<Output = anyhow::Result<()>>) -> ExitCode {
     server_kit::server::raise_file_limit();
-    // One thread: what this program does between figures is taken from nobody.
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().context("a runtime");
+    // A single thread leaves as much CPU as possible to the servers.
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().context("cannot create a runtime");
     let done = runtime.and_then(|runtime| {
         let done = runtime.block_on(async {
             let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
             tokio::select! {
                 done = program => done,
-                // What runs ends as it is dropped, processes and all.
+                // Dropping `program` also stops the processes that it started.
                 _ = interrupt.recv() => Err(anyhow::anyhow!("interrupted")),
-                _ = terminate.recv() => Err(anyhow::anyhow!("told to end")),
+                _ = terminate.recv() => Err(anyhow::anyhow!("terminated")),
             }
         });
         runtime.shutdown_background();
@@ -36,35 +35,36 @@ pub fn run(name: &str, program: impl Future<Output = anyhow::Result<()>>) -> Exi
     }
 }
 
-/// Processes that ran or wanted to, on average over the last minute. Warns when they are too many to measure anything.
+/// Returns the one-minute load average, and warns if it is too high.
 pub fn warn_if_busy() -> f64 {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let said = fs::read_to_string("/proc/loadavg").unwrap_or_default();
-    let load: f64 = said.split_whitespace().next().and_then(|load| load.parse().ok()).unwrap_or_default();
-    if load > cores as f64 * BUSY {
-        eprintln!("this machine is busy with other things (load {load:.1}): figures will be low, and ratios rough");
+    let text = fs::read_to_string("/proc/loadavg").unwrap_or_default();
+    let load: f64 = text.split_whitespace().next().and_then(|load| load.parse().ok()).unwrap_or_default();
+    if load > cores as f64 * MAX_LOAD_PER_CORE {
+        eprintln!("this machine is busy (load average {load:.1}): throughput will be low and ratios imprecise");
     }
     load
 }
 
-/// Seconds of processor time that a process has used, in user and kernel mode.
+/// A process's CPU time, user plus system.
 pub fn cpu_seconds(pid: i32) -> anyhow::Result<f64> {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat"))?;
-    let ticks = field::<u64>(&stat, 14).zip(field::<u64>(&stat, 15)).context("an odd line of /proc/PID/stat")?;
+    let ticks = field::<u64>(&stat, 14).zip(field::<u64>(&stat, 15)).context("cannot parse /proc/PID/stat")?;
     Ok((ticks.0 + ticks.1) as f64 / rustix::param::clock_ticks_per_second() as f64)
 }
 
-/// A field of `/proc/PID/stat`, counted from 1, from the third on: the second is a name, which may hold anything.
+/// Parses a field of `/proc/PID/stat`. `number` counts from 1 and must be at least 3. Field 2 is the process name,
+/// which may contain spaces and parentheses.
 fn field<T: std::str::FromStr>(stat: &str, number: usize) -> Option<T> {
     stat.rsplit_once(')')?.1.split_whitespace().nth(number - 3)?.parse().ok()
 }
 
-/// Bytes of memory that processes take with all that they have started. What several of them share is counted once.
+/// The memory of these processes and their descendants, in bytes. It uses PSS, so shared pages count once.
 pub fn memory(roots: &[i32]) -> anyhow::Result<f64> {
     let mut parents = BTreeMap::new();
     for entry in fs::read_dir("/proc")?.filter_map(Result::ok) {
         let pid = entry.file_name().to_str().and_then(|name| name.parse::<i32>().ok());
-        // A process may end between two looks.
+        // The process may have exited since the directory was listed.
         let stat = pid.and_then(|_| fs::read_to_string(entry.path().join("stat")).ok());
         if let (Some(pid), Some(parent)) = (pid, stat.and_then(|stat| field::<i32>(&stat, 4))) {
             parents.insert(pid, parent);
@@ -76,12 +76,12 @@ pub fn memory(roots: &[i32]) -> anyhow::Result<f64> {
     let mut bytes = 0.0;
     for pid in parents.keys().copied().filter(|pid| belongs(*pid)) {
         let path = format!("/proc/{pid}/smaps_rollup");
-        let Ok(said) = fs::read_to_string(&path) else { continue };
-        let share =
-            said.lines().find_map(|line| line.strip_prefix("Pss:")?.trim().strip_suffix(" kB")?.parse::<f64>().ok());
-        bytes += share.with_context(|| path)? * 1024.0;
+        let Ok(text) = fs::read_to_string(&path) else { continue };
+        let pss =
+            text.lines().find_map(|line| line.strip_prefix("Pss:")?.trim().strip_suffix(" kB")?.parse::<f64>().ok());
+        bytes += pss.with_context(|| path)? * 1024.0;
     }
-    anyhow::ensure!(bytes > 0.0, "nothing is known of the memory of {roots:?}");
+    anyhow::ensure!(bytes > 0.0, "cannot read the memory of the processes {roots:?}");
     Ok(bytes)
 }
 
@@ -90,19 +90,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reads_fields_behind_a_name_that_may_hold_anything() {
+    fn parses_stat_fields_after_an_arbitrary_process_name() {
         let stat = "417 (a (strange) name) S 1 417 417 0 -1 4194560 99 0 0 0 1200 345 7 8 20 0 12 0 3000 1 2";
         assert_eq!((field(stat, 4), field(stat, 14), field(stat, 15)), (Some(1), Some(1_200), Some(345)));
         assert_eq!(field::<u64>("417 (a) S 1", 14), None);
     }
 
     #[test]
-    fn children_count_as_part_of_a_process() {
+    fn memory_includes_child_processes() {
         let mut child = std::process::Command::new("sleep").arg("10").spawn().unwrap();
-        let own = i32::try_from(std::process::id()).unwrap();
-        let of_child = memory(&[i32::try_from(child.id()).unwrap()]).unwrap();
-        assert!(of_child > 0.0 && memory(&[own]).unwrap() > of_child);
-        assert!(cpu_seconds(own).unwrap() >= 0.0);
+        let own_pid = i32::try_from(std::process::id()).unwrap();
+        let child_memory = memory(&[i32::try_from(child.id()).unwrap()]).unwrap();
+        assert!(child_memory > 0.0 && memory(&[own_pid]).unwrap() > child_memory);
+        assert!(cpu_seconds(own_pid).unwrap() >= 0.0);
         child.kill().and_then(|()| child.wait()).unwrap();
     }
 }

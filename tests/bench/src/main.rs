@@ -1,8 +1,7 @@
-//! Measures the store: beside its peers under the same loads, one after another in one run; as it grows; and while replicas
-//! die.
+//! Benchmarks the store: against its peers under the same loads, at large sizes, and while replicas fail.
 //!
-//! Peers are set up as their users would: what they acknowledge is on disk, and what has replicas has them. Must not
-//! know how a server does its work, nor judge by its exit status what was measured: figures are for people.
+//! Peers are configured for durability: they sync before they acknowledge, and they have replicas. The exit status
+//! reports rows that failed, not targets that were missed. `docs/benchmarking.md` describes the method.
 
 mod archive;
 mod backup;
@@ -58,7 +57,7 @@ async fn run(settings: &Settings) -> anyhow::Result<()> {
     settings.rows()?;
     let folder = Arc::new(Folder::new()?);
     if folder.is_in_memory()? {
-        eprintln!("data lies in memory: all that syncs is too fast; set TMPDIR to a folder on a disk");
+        eprintln!("the data folder is on tmpfs, so writes will look too fast; set TMPDIR to a folder on a disk");
     }
     let driver = Driver::new(folder.clone(), !settings.loadgen);
     let load = machine::warn_if_busy();
@@ -70,7 +69,7 @@ async fn run(settings: &Settings) -> anyhow::Result<()> {
 async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, report: &mut Report) {
     let shared: Vec<_> =
         LOADS.iter().map(|load| load.row).chain(["failover", "silent", "follower", "consistency"]).collect();
-    report.attempt_group(&shared, async |report| beside_peers(settings, folder, driver, report).await).await;
+    report.attempt_group(&shared, async |report| compare_with_peers(settings, folder, driver, report).await).await;
     if let Some(programs) = &settings.baseline {
         report.attempt("baseline", async |report| baseline::run(settings, programs, driver, report).await).await;
         let large = async |report: &mut Report| baseline::large_ledger(settings, programs, driver, report).await;
@@ -91,7 +90,7 @@ async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, repo
     report.attempt("orders", async |report| growth::orders(settings, driver, report).await).await;
 }
 
-async fn beside_peers(
+async fn compare_with_peers(
     settings: &Settings,
     folder: Arc<Folder>,
     driver: &Driver,

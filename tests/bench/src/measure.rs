@@ -1,4 +1,4 @@
-//! How each figure of a round is measured, with which load generator. Must not know what it is held against.
+//! Takes one sample of a workload on a system, with the load generator that suits it.
 
 use std::{
     fs::File,
@@ -14,37 +14,37 @@ use serde_json::json;
 use tokio::time::sleep;
 
 use crate::{
-    drive::{Ask, Driver},
+    drive::{Driver, RequestSpec},
     figure::Sample,
     machine,
-    rows::{Cell, Work},
+    rows::{Case, Workload},
     shop,
     store::Store,
     system::{CACHED, Kind, Systems, etcd, postgres, redis},
 };
 
-/// The item that all buy.
-const HOT: u64 = 1;
-/// Orders in each request of [`Work::Batch`]: with 64 connections fewer wait than the front end lets wait by default.
-pub const ORDERS: usize = 100;
-/// Of a warm-up, in seconds.
-const WARM_UP: u32 = 1;
-/// From a replica's death until its leader has settled; and how long a leader without load is watched.
+/// The item that all clients buy.
+const HOT_ITEM: u64 = 1;
+/// Orders per request of [`Workload::Batch`]. With 64 connections, this stays below the front end's default limit on
+/// waiting orders.
+pub const ORDERS_PER_BATCH: usize = 100;
+const WARM_UP_SECONDS: u32 = 1;
+/// Time for a system to settle before idle measurements. Also the period over which idle CPU time is measured.
 const SETTLE: Duration = Duration::from_secs(3);
 
-/// Has a system that was just started serve for a second, unmeasured, unless that would change what is measured.
-pub async fn warm_up(systems: &Systems, driver: &Driver, cell: Cell) -> anyhow::Result<()> {
-    if cell.connections > 0 && !matches!(cell.work, Work::Miss | Work::ThreeFiles) {
-        measure(systems, driver, cell, WARM_UP).await?;
+/// Runs the workload unmeasured on a system that has just started, unless that would distort the result.
+pub async fn warm_up(systems: &Systems, driver: &Driver, case: Case) -> anyhow::Result<()> {
+    if case.connections > 0 && !matches!(case.work, Workload::Miss | Workload::ThreeFiles) {
+        measure(systems, driver, case, WARM_UP_SECONDS).await?;
     }
     Ok(())
 }
 
-/// Takes a figure for so many seconds. Its system runs.
-pub async fn measure(systems: &Systems, driver: &Driver, cell: Cell, seconds: u32) -> anyhow::Result<Sample> {
-    let connections = cell.connections;
-    let ask = match cell.kind {
-        _ if cell.work == Work::Memory => {
+/// The system must be running.
+pub async fn measure(systems: &Systems, driver: &Driver, case: Case, seconds: u32) -> anyhow::Result<Sample> {
+    let connections = case.connections;
+    let spec = match case.kind {
+        _ if case.work == Workload::Memory => {
             sleep(SETTLE).await;
             return Ok(systems.memory()?.into());
         }
@@ -52,49 +52,53 @@ pub async fn measure(systems: &Systems, driver: &Driver, cell: Cell, seconds: u3
             let folder = systems.folder.turn("disk")?;
             return tokio::task::spawn_blocking(move || three_files(&folder, seconds)).await?;
         }
-        Kind::Ours => return ours(&systems.ours, driver, cell, seconds).await,
-        Kind::OursTls => return ours(systems.secure()?, driver, cell, seconds).await,
+        Kind::Ours => return ours(&systems.ours, driver, case, seconds).await,
+        Kind::OursTls => return ours(systems.secure()?, driver, case, seconds).await,
         Kind::Redis => return redis::drive(systems.address()?, connections, seconds).await,
         Kind::Postgres => return postgres::drive(&systems.folder, systems.address()?, connections, seconds).await,
-        Kind::Bare | Kind::Nginx | Kind::NginxTls => Ask::get(cell.work.cached_path()),
-        Kind::Etcd => Ask::post(etcd::PUT_PATH, etcd::PUT.to_owned()),
+        Kind::Bare | Kind::Nginx | Kind::NginxTls => RequestSpec::get(case.work.cached_path()),
+        Kind::Etcd => RequestSpec::post(etcd::PUT_PATH, etcd::PUT.to_owned()),
     };
-    driver.ask(systems.address()?, &ask, connections, seconds).await
+    driver.run(systems.address()?, &spec, connections, seconds).await
 }
 
-/// Takes a figure of one of our stores.
-pub async fn ours(store: &Store, driver: &Driver, cell: Cell, seconds: u32) -> anyhow::Result<Sample> {
-    let (address, connections) = (store.front(), cell.connections);
+/// Takes one sample from one of our stores.
+pub async fn ours(store: &Store, driver: &Driver, case: Case, seconds: u32) -> anyhow::Result<Sample> {
+    let (address, connections) = (store.front(), case.connections);
     let cached = format!("/lookup/{CACHED}");
-    let ask = match cell.work {
-        Work::Lookup | Work::Item => Ask::get(cell.work.cached_path()),
-        Work::Order => return shop::orders(store, connections, seconds).await,
-        Work::Checkout => return shop::checkouts(store, connections, seconds).await,
-        Work::Linearizable => Ask::get(format!("{cached}?read=linearizable")),
-        // Items that were not bought and are not cached: more than the cache holds.
-        Work::Miss => Ask::get("/lookup/{item}").any_of(20_001, 139_000).in_turn(),
-        Work::Buy => Ask::get(format!("/buy/{HOT}")),
-        Work::Batch => return batch(store, driver, connections, seconds).await,
-        Work::KeyedBatch => return shop::keyed_batches(store, connections, seconds).await,
-        Work::Idle => return idle(store).await,
-        Work::Memory | Work::ThreeFiles => anyhow::bail!("that is no load"),
+    let spec = match case.work {
+        Workload::Lookup | Workload::Item => RequestSpec::get(case.work.cached_path()),
+        Workload::Order => return shop::orders(store, connections, seconds).await,
+        Workload::Checkout => return shop::checkouts(store, connections, seconds).await,
+        Workload::Linearizable => RequestSpec::get(format!("{cached}?read=linearizable")),
+        // More items than the cache holds, none of which is bought.
+        Workload::Miss => RequestSpec::get("/lookup/{item}").any_of(20_001, 139_000).in_turn(),
+        Workload::Buy => RequestSpec::get(format!("/buy/{HOT_ITEM}")),
+        Workload::Batch => return batch(store, driver, connections, seconds).await,
+        Workload::KeyedBatch => return shop::keyed_batches(store, connections, seconds).await,
+        Workload::Idle => return idle(store).await,
+        Workload::Memory | Workload::ThreeFiles => anyhow::bail!("{:?} is not a request workload", case.work),
     };
-    driver.ask(&address, &ask, connections, seconds).await
+    driver.run(&address, &spec, connections, seconds).await
 }
 
-/// Orders in requests of many. An answer says nothing of its orders to a load generator: the stock does.
+/// Batched orders. The load generator does not see the outcome of each order, so the count is checked against the
+/// stock.
 async fn batch(store: &Store, driver: &Driver, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
-    let order = json!({"lines": [{"item_number": HOT, "quantity": 1}]});
-    let ask = Ask::post("/v1/orders:batch", json!({"orders": vec![order; ORDERS]}).to_string());
-    let before = store.stock(HOT).await?;
-    let sample = driver.ask(&store.front(), &ask, connections, seconds).await?;
-    let sold = before.saturating_sub(store.stock(HOT).await?);
-    let told = sample.value * f64::from(seconds) * ORDERS as f64;
-    ensure!(sold as f64 > told * 0.95, "{sold} were sold, and {told:.0} answered");
-    Ok(Sample { value: sample.value * ORDERS as f64, ..sample })
+    let order = json!({"lines": [{"item_number": HOT_ITEM, "quantity": 1}]});
+    let spec = RequestSpec::post("/v1/orders:batch", json!({"orders": vec![order; ORDERS_PER_BATCH]}).to_string());
+    let before = store.stock(HOT_ITEM).await?;
+    let sample = driver.run(&store.front(), &spec, connections, seconds).await?;
+    let sold = before.saturating_sub(store.stock(HOT_ITEM).await?);
+    let acknowledged = sample.value * f64::from(seconds) * ORDERS_PER_BATCH as f64;
+    ensure!(
+        sold as f64 > acknowledged * 0.95,
+        "{acknowledged:.0} orders were acknowledged, but only {sold} units were sold"
+    );
+    Ok(Sample { value: sample.value * ORDERS_PER_BATCH as f64, ..sample })
 }
 
-/// The leader's share of one core, in percent, while nobody asks and one of its followers is dead.
+/// The leader's CPU use in percent of one core, without load and with one follower dead.
 async fn idle(store: &Store) -> anyhow::Result<Sample> {
     let dead = store.follower().await?;
     store.cluster.kill(&dead).await;
@@ -102,13 +106,13 @@ async fn idle(store: &Store) -> anyhow::Result<Sample> {
     let pid = store.pid(&store.cluster.leader().await)?;
     let (before, began) = (machine::cpu_seconds(pid)?, Instant::now());
     sleep(SETTLE).await;
-    let share = (machine::cpu_seconds(pid)? - before) / began.elapsed().as_secs_f64() * 100.0;
+    let percent = (machine::cpu_seconds(pid)? - before) / began.elapsed().as_secs_f64() * 100.0;
     store.cluster.restart(&dead).await;
-    Ok(share.into())
+    Ok(percent.into())
 }
 
-/// What the disk takes, whoever writes to it: three files that are appended to and synced at once, as three replicas on one
-/// machine do, again and again.
+/// Measures the disk alone: repeatedly appends to three files and syncs them in parallel, like three replicas on one
+/// machine.
 fn three_files(folder: &Path, seconds: u32) -> anyhow::Result<Sample> {
     let mut files = (0..3).map(|at| File::create(folder.join(format!("file-{at}")))).collect::<io::Result<Vec<_>>>()?;
     let (began, mut stats) = (Instant::now(), Stats::default());
@@ -119,10 +123,10 @@ fn three_files(folder: &Path, seconds: u32) -> anyhow::Result<Sample> {
             let all: Vec<_> = files.iter_mut().map(|file| scope.spawn(move || sync(file))).collect();
             all.into_iter().try_for_each(|one| Ok(one.join().map_err(|_| anyhow!("a thread panicked"))??))
         });
-        synced.context("a file to sync")?;
+        synced.context("cannot write and sync a file")?;
         stats.record_response(200, at.elapsed());
     }
-    let ms = |share| Some(stats.quantile_us(share) as f64 / 1e3);
+    let ms = |quantile| Some(stats.quantile_us(quantile) as f64 / 1e3);
     let value = stats.responses() as f64 / began.elapsed().as_secs_f64();
     Ok(Sample { value, p50_ms: ms(0.5), p99_ms: ms(0.99), max_ms: ms(1.0), ..Sample::default() })
 }
@@ -130,7 +134,7 @@ fn three_files(folder: &Path, seconds: u32) -> anyhow::Result<Sample> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn all_three_files_are_written_as_often() {
+    fn writes_equally_to_all_three_files() {
         let folder = tempfile::tempdir().unwrap();
         let sample = super::three_files(folder.path(), 1).unwrap();
         let length = |at: usize| folder.path().join(format!("file-{at}")).metadata().unwrap().len();

@@ -4,7 +4,7 @@
 use anyhow::Context;
 
 use crate::{
-    figure::{Figure, Spread, shown},
+    figure::{Figure, Spread, format_number},
     highlights::{self, Highlight, OVERVIEW, TABLES},
     results::Results,
     setup::Setup,
@@ -12,7 +12,7 @@ use crate::{
 
 const END: &str = "<!-- end -->";
 
-/// The page with the figures of this run. `chart` is the address of its chart.
+/// Returns the page with this run's figures. `chart` is the link to its chart.
 pub fn fill(page: &str, results: &Results, chart: &str) -> anyhow::Result<String> {
     let figures = &results.figures;
     let blocks = [
@@ -23,7 +23,7 @@ pub fn fill(page: &str, results: &Results, chart: &str) -> anyhow::Result<String
     blocks.into_iter().chain(tables).try_fold(page.to_owned(), |page, (name, text)| replace(&page, name, &text))
 }
 
-/// The README with the medians of this run, compared only with other systems.
+/// Returns the README with this run's medians. It shows only the comparisons with other systems.
 pub fn fill_overview(readme: &str, results: &Results) -> anyhow::Result<String> {
     let mut figures = results.figures.clone();
     figures.iter_mut().for_each(|figure| figure.beside.retain(|one| one.what.contains(": ")));
@@ -51,7 +51,7 @@ fn description(results: &Results) -> String {
     )
 }
 
-/// A table of medians, each followed by what `range` says of its values.
+/// A table of medians. `range` formats the minimum and maximum that follow each.
 fn table(figures: &[Figure], highlights: &[Highlight], range: fn(Spread) -> String) -> String {
     let line = |highlight: &Highlight| {
         let label = highlight.0;
@@ -61,7 +61,7 @@ fn table(figures: &[Figure], highlights: &[Highlight], range: fn(Spread) -> Stri
         };
         let ratios = figure.beside.iter().filter_map(|one| {
             let (name, ratio) = (one.what.split(": ").next()?, one.ratio?);
-            Some(format!("{name}: {} ×{}", shown(ratio.median), range(ratio)))
+            Some(format!("{name}: {} ×{}", format_number(ratio.median), range(ratio)))
         });
         let ratios = ratios.collect::<Vec<_>>().join("; ");
         let result = figure.with_unit(values.median) + &range(values) + &p99(figure);
@@ -73,11 +73,11 @@ fn table(figures: &[Figure], highlights: &[Highlight], range: fn(Spread) -> Stri
 
 fn p99(figure: &Figure) -> String {
     let times = Spread::of(figure.samples.iter().filter_map(|sample| sample.p99_ms));
-    times.map_or_else(String::new, |times| format!(", p99 {} ms", shown(times.median)))
+    times.map_or_else(String::new, |times| format!(", p99 {} ms", format_number(times.median)))
 }
 
 fn range(values: Spread) -> String {
-    let (least, most) = (shown(values.least), shown(values.most));
+    let (least, most) = (format_number(values.least), format_number(values.most));
     if least == most { String::new() } else { format!(" ({least} to {most})") }
 }
 
@@ -89,7 +89,7 @@ mod tests {
     const PAGE: &str = include_str!("../../../docs/benchmarks.md");
 
     #[test]
-    fn a_run_replaces_all_figures_and_names_what_it_lacks() {
+    fn replaces_all_figures_and_marks_missing_ones() {
         let buy = Figure::new("buy", "buy of one item", "64 connections", "/s", [9_000.0, 11_000.0]);
         let buy = buy.beside("etcd: puts", [2_000.0, 2_000.0], Some(Bound::AtLeast(6.0)));
         let failures = [("item".to_owned(), "interrupted".to_owned())].into();
@@ -102,7 +102,7 @@ mod tests {
         ] {
             assert!(filled.contains(part), "{part} is not in {filled}");
         }
-        assert_eq!(filled.matches(" ×").count(), 2, "besides the legend's, a ratio of an earlier run is left");
+        assert_eq!(filled.matches(" ×").count(), 2, "a ratio from an earlier run remains");
         assert_eq!(fill(&filled, &results, "chart.svg").unwrap(), filled);
         let readme = fill_overview(include_str!("../../../README.md"), &results).unwrap();
         assert_eq!(readme.matches("not measured").count(), OVERVIEW.len());
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn each_figure_stands_once_and_has_a_row() {
+    fn highlights_are_unique_and_name_existing_rows() {
         let all: Vec<_> = TABLES.iter().flat_map(|(_, table)| *table).map(|(_, row, name)| (*row, *name)).collect();
         for figure in &all {
             assert_eq!(all.iter().filter(|other| *other == figure).count(), 1, "{figure:?}");
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn every_row_is_explained() {
+    fn every_row_is_documented() {
         let method = include_str!("../../../docs/benchmarking.md");
         for (row, _) in &ROWS {
             assert!(method.contains(&format!("`{row}`")), "docs/benchmarking.md lacks the row {row}");

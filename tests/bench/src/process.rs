@@ -1,4 +1,4 @@
-//! Processes of peers and of load generators: started, watched, and ended whatever happens. Must not know what they do.
+//! Starts and supervises the processes of peers and load generators, and makes sure that none outlives the run.
 
 use std::{
     fs::{self, File, Permissions},
@@ -16,22 +16,20 @@ use tokio::{
     time::{sleep, timeout},
 };
 
-/// How long a server may take to end once it was told to.
 const STOP_TIMEOUT: Duration = Duration::from_secs(15);
-/// How long a server may take until it serves.
 const START_TIMEOUT: Duration = Duration::from_secs(30);
-/// Between two looks whether it does.
-const POLL: Duration = Duration::from_millis(20);
-/// Folders of servers that a user's PATH often lacks.
-const MORE_FOLDERS: [&str; 2] = ["/usr/sbin", "/sbin"];
-/// What `statfs` says of a file system in memory, on which syncing costs nothing.
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+/// Where Debian installs servers. A user's PATH often lacks these.
+const EXTRA_PATH: [&str; 2] = ["/usr/sbin", "/sbin"];
+/// The `statfs` type of tmpfs, on which syncing costs nothing.
 const TMPFS: rustix::fs::FsWord = 0x0102_1994;
-/// Below the folder of a run, that of a system's turn.
+/// Subfolder for the data of the system that is being measured.
 const TURN: &str = "turn";
-/// Bytes of a log that an error shows.
-const LOG_END: usize = 1_000;
+/// How much of a server's log an error message includes.
+const LOG_TAIL_BYTES: usize = 1_000;
 
-/// The folder of a run, for all data. Gone with its servers when this is dropped or the program dies.
+/// The data folder of a run. It is removed when this is dropped. If the program dies, a guard process removes it and
+/// kills the servers.
 #[derive(Debug)]
 pub struct Folder {
     dir: tempfile::TempDir,
@@ -39,24 +37,25 @@ pub struct Folder {
 }
 
 impl Folder {
-    /// A new one, in the folder for temporary files.
+    /// Creates it in the temporary directory.
     pub fn new() -> anyhow::Result<Self> {
-        let dir = tempfile::Builder::new().prefix("catalog-bench-").tempdir().context("no folder for data")?;
-        // A peer that refuses to run as root runs as another user, and must get to its own folder in here.
+        let dir =
+            tempfile::Builder::new().prefix("catalog-bench-").tempdir().context("cannot create the data folder")?;
+        // PostgreSQL runs as another user if we are root, and must be able to reach its subfolder.
         fs::set_permissions(dir.path(), Permissions::from_mode(0o711))?;
         let guard = guard(dir.path())?;
         Ok(Self { dir, guard })
     }
 
-    /// Whether it lies in memory, where figures of syncing mean nothing.
+    /// Whether it is on tmpfs, where sync times are meaningless.
     pub fn is_in_memory(&self) -> anyhow::Result<bool> {
         Ok(rustix::fs::statfs(self.dir.path())?.f_type == TMPFS)
     }
 
-    /// An empty folder in it, for the data of one turn of a system.
+    /// Creates a subfolder for one turn of a system. [`Folder::clear`] removes it.
     pub fn turn(&self, name: &str) -> anyhow::Result<PathBuf> {
         let path = self.dir.path().join(TURN).join(name);
-        fs::create_dir_all(&path).with_context(|| format!("cannot make {}", path.display()))?;
+        fs::create_dir_all(&path).with_context(|| format!("cannot create {}", path.display()))?;
         Ok(path)
     }
 
@@ -68,7 +67,7 @@ impl Folder {
         fs::remove_dir_all(&path).with_context(|| format!("cannot remove {}", path.display()))
     }
 
-    /// A file in it with this text.
+    /// Writes a file into the folder, and returns its path.
     pub fn file(&self, name: &str, text: &str) -> anyhow::Result<PathBuf> {
         let path = self.dir.path().join(name);
         fs::write(&path, text).with_context(|| format!("cannot write {}", path.display()))?;
@@ -78,13 +77,14 @@ impl Folder {
 
 impl Drop for Folder {
     fn drop(&mut self) {
-        // It only reads its standard input, and nothing is left for it to do.
+        // After a normal drop, the guard has nothing to clean up.
         let _ = self.guard.kill().and_then(|()| self.guard.wait());
     }
 }
 
-/// A process that ends all servers, and removes the folder, if this program dies without doing so: its standard input
-/// ends then. Each server leads a group; times of start keep it from a stranger under an old id.
+/// Starts a process that waits for its stdin to close, which happens when this program dies. It then kills each
+/// server's process group and removes the folder. It compares start times, so that it never kills a process that reuses
+/// a pid.
 fn guard(folder: &Path) -> anyhow::Result<std::process::Child> {
     let script = r#"cat >/dev/null
 for file in "$0"/*.pid; do
@@ -102,10 +102,10 @@ rm -rf "$0""#;
         .stderr(Stdio::null())
         .process_group(0)
         .spawn()
-        .context("cannot start the guard of the run")
+        .context("cannot start the cleanup process")
 }
 
-/// A server. Dropping it kills it and all that it has started.
+/// Dropping a server kills its whole process group.
 #[derive(Debug)]
 pub struct Server {
     name: String,
@@ -116,7 +116,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// Starts a server that stays in the foreground. What it prints goes to `NAME.out` in the folder.
+    /// The server must stay in the foreground. Its output goes to `NAME.out` in the folder.
     pub fn start(folder: &Folder, name: &str, mut command: Command) -> anyhow::Result<Self> {
         let log = folder.dir.path().join(format!("{name}.out"));
         let output = File::options().create(true).append(true).open(&log)?;
@@ -124,16 +124,16 @@ impl Server {
             .stdin(Stdio::null())
             .stdout(output.try_clone()?)
             .stderr(output)
-            // A group of its own: Ctrl-C reaches this program, which ends its servers in order.
+            // In its own group, the server does not get Ctrl-C. This program gets it and stops the servers.
             .process_group(0)
             .spawn()
             .with_context(|| format!("cannot run {name}"))?;
-        let id = child.id().with_context(|| format!("{name} has ended at once"))?;
+        let id = child.id().with_context(|| format!("{name} exited immediately"))?;
         let pid = Pid::from_raw(id.try_into()?).with_context(|| format!("{name} has no process id"))?;
         let pid_file = folder.dir.path().join(format!("{name}.pid"));
         let server = Self { name: name.to_owned(), child, pid, pid_file, log };
-        let process = Process::of(id).with_context(|| format!("{name} has ended: {}", server.log_end()))?;
-        // With the end of a line, without which the guard would not believe it.
+        let process = Process::of(id).with_context(|| format!("{name} has exited: {}", server.log_tail()))?;
+        // The guard's `read` fails without the trailing newline.
         fs::write(&server.pid_file, format!("{process}\n"))?;
         Ok(server)
     }
@@ -144,62 +144,62 @@ impl Server {
 
     pub fn check(&mut self) -> anyhow::Result<()> {
         if let Some(status) = self.child.try_wait()? {
-            bail!("{} has ended ({status}): {}", self.name, self.log_end());
+            bail!("{} has exited ({status}): {}", self.name, self.log_tail());
         }
         Ok(())
     }
 
-    /// Looks again and again until `look` finds what it looks for, as long as the server runs.
-    pub async fn until<T, F, Fut>(&mut self, mut look: F) -> anyhow::Result<T>
+    /// Polls until `probe` succeeds. Fails if the server exits or the start timeout passes.
+    pub async fn until<T, F, Fut>(&mut self, mut probe: F) -> anyhow::Result<T>
     where
         F: FnMut() -> Fut,
         Fut: Future<Output = anyhow::Result<T>>,
     {
-        let give_up = Instant::now() + START_TIMEOUT;
+        let deadline = Instant::now() + START_TIMEOUT;
         loop {
-            let found = look().await;
+            let result = probe().await;
             self.check()?;
-            match found {
-                Err(missing) if Instant::now() >= give_up => {
-                    return Err(missing.context(format!("{} does not serve", self.name)));
+            match result {
+                Err(error) if Instant::now() >= deadline => {
+                    return Err(error.context(format!("{} did not become ready", self.name)));
                 }
-                Err(_) => sleep(POLL).await,
-                found => return found,
+                Err(_) => sleep(POLL_INTERVAL).await,
+                result => return result,
             }
         }
     }
 
-    /// Sends a signal and waits until it is gone.
+    /// Sends a signal and waits for the server to exit.
     pub async fn stop(mut self, signal: Signal) -> anyhow::Result<()> {
         self.check()?;
         rustix::process::kill_process(self.pid, signal)?;
-        let gone = timeout(STOP_TIMEOUT, self.child.wait()).await;
-        gone.with_context(|| format!("{} does not end", self.name))??;
+        let exited = timeout(STOP_TIMEOUT, self.child.wait()).await;
+        exited.with_context(|| format!("{} did not exit", self.name))??;
         Ok(())
     }
 
-    fn log_end(&self) -> String {
+    fn log_tail(&self) -> String {
         let log = fs::read(&self.log).unwrap_or_default();
-        String::from_utf8_lossy(&log[log.len().saturating_sub(LOG_END)..]).trim().to_owned()
+        String::from_utf8_lossy(&log[log.len().saturating_sub(LOG_TAIL_BYTES)..]).trim().to_owned()
     }
 }
 
 impl Drop for Server {
     fn drop(&mut self) {
-        // Workers of a server that has ended may be left in its group; none is no error.
+        // Workers may outlive the server in its group. An empty group is not an error.
         let _ = kill_process_group(self.pid, Signal::KILL);
         let _ = fs::remove_file(&self.pid_file);
     }
 }
 
-/// A program in one of the folders of PATH, or in one where Debian puts servers.
+/// Searches PATH and [`EXTRA_PATH`] for a program.
 pub fn find(program: &str) -> Option<PathBuf> {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let folders = std::env::split_paths(&path).chain(MORE_FOLDERS.iter().map(PathBuf::from));
+    let folders = std::env::split_paths(&path).chain(EXTRA_PATH.iter().map(PathBuf::from));
     folders.map(|folder| folder.join(program)).find(|file| file.is_file())
 }
 
-/// Runs a program to its end and returns what it printed. Dropping the future kills it.
+/// Runs a program and returns its stdout followed by its stderr. Dropping the future kills it.
 pub async fn output(command: &mut Command) -> anyhow::Result<String> {
     command.stdin(Stdio::null()).kill_on_drop(true);
     let name = command.as_std().get_program().to_string_lossy().into_owned();
@@ -213,58 +213,58 @@ pub async fn output(command: &mut Command) -> anyhow::Result<String> {
 mod tests {
     use super::*;
 
-    fn long() -> Command {
+    fn server_with_worker() -> Command {
         let mut command = Command::new("sh");
-        // A worker, which does not end with its master.
+        // The background worker would outlive its parent.
         command.args(["-c", "sleep 100 & echo $! && wait"]);
         command
     }
 
-    /// The process id that a server's worker has printed.
+    /// Waits for the worker's pid to appear in the server's output.
     async fn worker(folder: &Folder) -> u32 {
         let out = folder.dir.path().join("long.out");
         for _ in 0..500 {
             if let Some(id) = fs::read_to_string(&out).ok().and_then(|text| text.trim().parse().ok()) {
                 return id;
             }
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
-        panic!("no worker has said who it is")
+        panic!("the worker did not print its pid")
     }
 
-    async fn gone(id: u32) -> bool {
+    async fn exits(id: u32) -> bool {
         for _ in 0..500 {
             if Process::of(id).is_none_or(|process| !process.is_alive()) {
                 return true;
             }
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
         false
     }
 
     #[tokio::test]
-    async fn a_server_that_is_dropped_takes_its_workers_with_it() {
+    async fn dropping_a_server_kills_its_workers() {
         let folder = Folder::new().unwrap();
-        let server = Server::start(&folder, "long", long()).unwrap();
+        let server = Server::start(&folder, "long", server_with_worker()).unwrap();
         let worker = worker(&folder).await;
         drop(server);
-        assert!(gone(worker).await);
+        assert!(exits(worker).await);
     }
 
     #[tokio::test]
-    async fn servers_and_data_do_not_outlive_a_program_that_dies() {
+    async fn guard_removes_servers_and_data_when_the_program_dies() {
         let mut folder = Folder::new().unwrap();
-        let mut server = Server::start(&folder, "long", long()).unwrap();
+        let mut server = Server::start(&folder, "long", server_with_worker()).unwrap();
         let (worker, path) = (worker(&folder).await, folder.dir.path().to_owned());
-        // As the kernel does when the program is killed.
+        // The kernel closes this pipe when the program is killed.
         drop(folder.guard.stdin.take());
-        assert!(gone(worker).await);
+        assert!(exits(worker).await);
         // The server and its worker die one after the other.
         for _ in 0..500 {
             if server.check().is_err() && !path.exists() {
                 return;
             }
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
         panic!("the server or {} is still there", path.display());
     }

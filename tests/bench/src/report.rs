@@ -1,5 +1,5 @@
-//! What a run has measured: a line with each figure as it is taken, the JSON written anew with it, so that a run that is cut
-//! short has said what it knew, and a table at the end. Must not know how a figure was taken.
+//! Collects a run's figures. Each is printed and saved as soon as it is measured, so an interrupted run keeps its
+//! results. A summary table follows at the end.
 
 use std::{panic::AssertUnwindSafe, path::Path, time::Instant};
 
@@ -10,7 +10,7 @@ use server_kit::{say, table::table};
 
 use crate::{
     chart,
-    figure::{Bound, Figure, Sample, Spread, shown},
+    figure::{Bound, Figure, Sample, Spread, format_number},
     highlights::{self, CHART},
     page,
     results::Results,
@@ -20,21 +20,20 @@ use crate::{
 
 const RESULTS: &str = "results.json";
 
-/// All figures of a run.
 #[derive(Debug)]
 pub struct Report {
     pub rows: Vec<&'static str>,
     results: Results,
     settings: Settings,
-    how: Value,
+    parameters: Value,
     began: Instant,
 }
 
 impl Report {
-    /// Begins or resumes a run. `load` is what the machine had to do before.
+    /// Starts or resumes a run. `load` is the load average before the run.
     pub fn new(settings: Settings, load: f64, setup: Setup) -> anyhow::Result<Self> {
-        std::fs::create_dir_all(&settings.out).with_context(|| format!("cannot make {}", settings.out.display()))?;
-        let how = json!({
+        std::fs::create_dir_all(&settings.out).with_context(|| format!("cannot create {}", settings.out.display()))?;
+        let parameters = json!({
             "rounds": settings.rounds, "seconds": settings.seconds, "times": settings.times, "items": settings.items,
             "orders": settings.orders, "watchers": settings.watchers, "driver": setup.driver, "load": load,
             "cores": std::thread::available_parallelism()?.get(), "optimised": !cfg!(debug_assertions),
@@ -49,15 +48,15 @@ impl Report {
         if !rows.is_empty() {
             results.commands.push(settings.command());
         }
-        Ok(Self { rows, results, settings, how, began: Instant::now() })
+        Ok(Self { rows, results, settings, parameters, began: Instant::now() })
     }
 
-    /// Measures a row if it is wanted. A failure is recorded, and the run continues.
+    /// Measures a row if it is selected. A failure is recorded, and the run continues.
     pub async fn attempt(&mut self, row: &str, work: impl AsyncFnOnce(&mut Self) -> anyhow::Result<()>) {
         if !self.rows.contains(&row) {
             return;
         }
-        // Saved with each figure, so that a row that is cut short does not pass for complete.
+        // This is saved with each figure, so that an interrupted row does not count as complete.
         self.results.failures.insert(row.to_owned(), "interrupted".to_owned());
         let outcome = caught(work(self)).await;
         self.results.failures.remove(row);
@@ -66,7 +65,8 @@ impl Report {
         }
     }
 
-    /// Runs work that several rows share, if any is wanted. If it fails, so do those of them that are not complete.
+    /// Runs work that several rows share, if any of them is selected. If it fails, the incomplete ones are marked as
+    /// failed.
     pub async fn attempt_group(&mut self, rows: &[&str], work: impl AsyncFnOnce(&mut Self) -> anyhow::Result<()>) {
         let mut wanted: Vec<_> = self.rows.iter().copied().filter(|row| rows.contains(row)).collect();
         if wanted.is_empty() {
@@ -87,7 +87,7 @@ impl Report {
         self.results.failures.entry(row.to_owned()).or_insert_with(|| format!("{error:#}"));
     }
 
-    /// Adds a figure, and tells it.
+    /// Prints and saves a figure.
     pub fn add(&mut self, figure: Figure) -> anyhow::Result<()> {
         for [row, what, at, median, _, p99, _, ratio, verdict] in cells(&figure) {
             self.step(&format!("{row:<12} {what:<52} {at:<18} {median:>12} {p99:>9} {ratio}  {verdict}"));
@@ -100,12 +100,12 @@ impl Report {
         say!("[{:>5.0} s] {}", self.began.elapsed().as_secs_f64(), what.trim_end());
     }
 
-    /// The table of all figures, the chart, and the page if one is wanted. Then fails if a row did.
+    /// Prints the summary, and writes the chart and, with `--docs`, the page. Returns an error if any row failed.
     pub fn finish(&self) -> anyhow::Result<()> {
         self.save()?;
         let figures = &self.results.figures;
         let rows: Vec<[String; 9]> = figures.iter().flat_map(cells).collect();
-        let headings = ["row", "what", "at", "median", "spread", "p99 ms", "max ms", "ours : it", "target"];
+        let headings = ["row", "what", "at", "median", "spread", "p99 ms", "max ms", "ratio", "target"];
         let verdicts: Vec<bool> = figures.iter().flat_map(Figure::verdicts).collect();
         let met = verdicts.iter().filter(|met| **met).count();
         say!("\n{}\n\n{met} of {} targets met", table(headings, &rows), verdicts.len());
@@ -116,7 +116,7 @@ impl Report {
         if let Some(path) = self.settings.docs.as_ref().filter(|_| !figures.is_empty()) {
             self.write_page(path)?;
         }
-        let failed: Vec<_> = self.results.failures.iter().map(|(row, why)| format!("{row}: {why}")).collect();
+        let failed: Vec<_> = self.results.failures.iter().map(|(row, reason)| format!("{row}: {reason}")).collect();
         ensure!(failed.is_empty(), "these rows failed; RESUME=yes measures them again:\n{}", failed.join("\n"));
         Ok(())
     }
@@ -139,7 +139,7 @@ impl Report {
 
     fn save(&self) -> anyhow::Result<()> {
         let mut all = serde_json::to_value(&self.results)?;
-        all["run"] = self.how.clone();
+        all["run"] = self.parameters.clone();
         all["seconds"] = self.began.elapsed().as_secs_f64().into();
         write(&self.settings.out.join(RESULTS), &serde_json::to_string_pretty(&all)?)
     }
@@ -147,51 +147,56 @@ impl Report {
 
 /// Turns a panic into an error. The test harness, which starts our stores, reports failures by panicking.
 pub async fn caught<T>(work: impl Future<Output = anyhow::Result<T>>) -> anyhow::Result<T> {
-    AssertUnwindSafe(work).catch_unwind().await.unwrap_or_else(|_| Err(anyhow!("it panicked; see the message above")))
+    AssertUnwindSafe(work).catch_unwind().await.unwrap_or_else(|_| Err(anyhow!("panicked; see the message above")))
 }
 
 fn write(path: &Path, text: &str) -> anyhow::Result<()> {
     std::fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))
 }
 
-/// A figure as a line of the table, with a line for each that it is compared with.
+/// The table lines of a figure: its own, then one per comparison.
 fn cells(figure: &Figure) -> Vec<[String; 9]> {
-    let line =
-        |what: String, samples: &[Sample], ratio: Option<Spread>, judged: Option<Spread>, bound: Option<Bound>| {
-            let values = Spread::of(samples.iter().map(|sample| sample.value));
-            let refused: u64 = samples.iter().map(|sample| sample.refused).sum();
-            let ms = |time: fn(&Sample) -> Option<f64>| Spread::of(samples.iter().filter_map(time));
-            let refused = if refused == 0 { String::new() } else { format!(", {refused} refused") };
-            let hits = Spread::of(samples.iter().filter_map(|sample| sample.hit_rate));
-            let hits = hits.map_or_else(String::new, |hits| format!(", {:.1} % hits", hits.median * 100.0));
-            let verdict = judged.zip(bound).map_or_else(String::new, |(judged, bound)| {
-                let (sign, target) = match bound {
-                    Bound::AtLeast(least) => (">=", least),
-                    Bound::AtMost(most) => ("<=", most),
-                };
-                format!("{sign} {}: {}", shown(target), if bound.is_met(judged.median) { "met" } else { "MISSED" })
-            });
-            [
-                figure.row.clone(),
-                format!("{what}{hits}{refused}"),
-                figure.at.clone(),
-                values.map_or_else(|| "-".to_owned(), |values| format!("{} {}", shown(values.median), figure.unit)),
-                range(values.filter(|_| samples.len() > 1)),
-                ms(|sample| sample.p99_ms).map_or_else(String::new, |times| shown(times.median)),
-                ms(|sample| sample.max_ms).map_or_else(String::new, |times| shown(times.most)),
-                ratio.map_or_else(String::new, |ratio| format!("{} x ({})", shown(ratio.median), range(Some(ratio)))),
-                verdict,
-            ]
-        };
-    let own = line(figure.what.clone(), &figure.samples, None, figure.spread(), figure.bound);
+    let line = |what: String,
+                samples: &[Sample],
+                ratio: Option<Spread>,
+                judged: Option<Spread>,
+                bound: Option<Bound>| {
+        let values = Spread::of(samples.iter().map(|sample| sample.value));
+        let refused: u64 = samples.iter().map(|sample| sample.refused).sum();
+        let ms = |time: fn(&Sample) -> Option<f64>| Spread::of(samples.iter().filter_map(time));
+        let refused = if refused == 0 { String::new() } else { format!(", {refused} refused") };
+        let hits = Spread::of(samples.iter().filter_map(|sample| sample.hit_rate));
+        let hits = hits.map_or_else(String::new, |hits| format!(", {:.1} % hits", hits.median * 100.0));
+        let verdict = judged.zip(bound).map_or_else(String::new, |(judged, bound)| {
+            let (sign, target) = match bound {
+                Bound::AtLeast(least) => (">=", least),
+                Bound::AtMost(most) => ("<=", most),
+            };
+            format!("{sign} {}: {}", format_number(target), if bound.is_met(judged.median) { "met" } else { "MISSED" })
+        });
+        [
+            figure.row.clone(),
+            format!("{what}{hits}{refused}"),
+            figure.at.clone(),
+            values.map_or_else(|| "-".to_owned(), |values| format!("{} {}", format_number(values.median), figure.unit)),
+            range(values.filter(|_| samples.len() > 1)),
+            ms(|sample| sample.p99_ms).map_or_else(String::new, |times| format_number(times.median)),
+            ms(|sample| sample.max_ms).map_or_else(String::new, |times| format_number(times.most)),
+            ratio.map_or_else(String::new, |ratio| {
+                format!("{} x ({})", format_number(ratio.median), range(Some(ratio)))
+            }),
+            verdict,
+        ]
+    };
+    let main_line = line(figure.what.clone(), &figure.samples, None, figure.spread(), figure.bound);
     let beside =
         figure.beside.iter().map(|one| line(format!("  {}", one.what), &one.samples, one.ratio, one.ratio, one.bound));
-    std::iter::once(own).chain(beside).collect()
+    std::iter::once(main_line).chain(beside).collect()
 }
 
-/// From the least to the most.
 fn range(values: Option<Spread>) -> String {
-    values.map_or_else(String::new, |values| format!("{} - {}", shown(values.least), shown(values.most)))
+    values
+        .map_or_else(String::new, |values| format!("{} - {}", format_number(values.least), format_number(values.most)))
 }
 
 #[cfg(test)]
@@ -201,7 +206,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_run_that_is_cut_short_has_said_what_it_knew() {
+    fn saves_each_figure_immediately() {
         let folder = tempfile::tempdir().unwrap();
         let out = folder.path().to_str().unwrap();
         let mut report = Report::new(Settings::parse_from(["bench", "--out", out]), 0.1, Setup::default()).unwrap();
@@ -220,7 +225,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn failed_rows_lose_no_others_and_can_be_resumed() {
+    async fn failed_rows_do_not_stop_the_run_and_can_be_resumed() {
         let folder = tempfile::tempdir().unwrap();
         let settings =
             Settings::parse_from(["bench", "--only", "item,buy,silent", "--out", folder.path().to_str().unwrap()]);
@@ -230,7 +235,7 @@ mod tests {
         report.attempt("silent", async |_| panic!("no leader")).await;
         report.attempt("buy", async |report| report.add(figure("buy"))).await;
         let error = report.finish().unwrap_err().to_string();
-        assert!(error.contains("item: halfway") && error.contains("silent: it panicked"), "{error}");
+        assert!(error.contains("item: halfway") && error.contains("silent: panicked"), "{error}");
 
         let settings = Settings { resume: true, ..settings };
         let resumed = Report::new(settings.clone(), 0.0, Setup::default()).unwrap();

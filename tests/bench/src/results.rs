@@ -7,16 +7,14 @@ use serde::{Deserialize, Serialize};
 
 use crate::{figure::Figure, setup::Setup};
 
-/// What a run has measured so far.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Results {
-    /// The machine and the programs.
     pub setup: Setup,
     /// The day on which the run began.
     pub date: String,
     /// The command that began it, and those that resumed it.
     pub commands: Vec<String>,
-    /// In the order in which they were taken.
+    /// In order of measurement.
     pub figures: Vec<Figure>,
     /// Rows that did not finish, with the reason.
     pub failures: BTreeMap<String, String>,
@@ -32,11 +30,15 @@ impl Results {
     pub fn load(path: &Path, setup: &Setup) -> anyhow::Result<Self> {
         let advice = || format!("cannot resume {}; start a new run", path.display());
         let results: Self = serde_json::from_slice(&std::fs::read(path).with_context(advice)?).with_context(advice)?;
-        ensure!(results.setup == *setup, "{}: it had {:?}, and this is {setup:?}", advice(), results.setup);
+        ensure!(
+            results.setup == *setup,
+            "{}: its setup was {:?}, but the current one is {setup:?}",
+            advice(),
+            results.setup
+        );
         Ok(results)
     }
 
-    /// Whether a row was measured to its end.
     pub fn is_complete(&self, row: &str) -> bool {
         !self.failures.contains_key(row) && self.figures.iter().any(|figure| figure.row == row)
     }

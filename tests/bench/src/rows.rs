@@ -1,5 +1,4 @@
-//! The rows of a run, by the names that `--only` takes; and for those that are one load on several systems, which load, and
-//! what it is held against. Must not know how anything is measured.
+//! The rows that `--only` selects, and the workloads and targets of those that compare systems.
 
 use std::fmt;
 
@@ -8,7 +7,7 @@ use crate::{
     system::{CACHED, Kind},
 };
 
-/// All rows with the groups that they belong to, in the order in which they are told.
+/// All rows, each with its groups.
 pub static ROWS: [(&str, &[&str]); 30] = [
     ("item", &["peers", "shop"]),
     ("order", &["peers", "shop"]),
@@ -42,23 +41,21 @@ pub static ROWS: [(&str, &[&str]); 30] = [
     ("baseline-ledger", &[]),
 ];
 
-/// One load on our store, and what is measured beside it.
+/// A workload on our store, and what it is compared with.
 #[derive(Debug)]
 pub struct Load {
-    /// The row that it belongs to.
     pub row: &'static str,
-    /// Which of our stores is asked.
+    /// Our store with or without TLS.
     pub kind: Kind,
-    pub work: Work,
-    /// How many connections ask, each with one request outstanding.
+    pub work: Workload,
+    /// The connection counts to measure. Each connection has one request in flight.
     pub connections: &'static [u32],
-    /// What our figure is divided by, and what that is to be at least; 0 where there is no target.
-    pub beside: &'static [(Kind, Work, f64)],
+    /// The comparisons, each with its minimum ratio, or 0 for no target.
+    pub beside: &'static [(Kind, Workload, f64)],
 }
 
-/// The rows that are loads.
 pub static LOADS: [Load; 14] = {
-    use {Kind as K, Work as W};
+    use {Kind as K, Workload as W};
     const fn load(row: &'static str, work: W, connections: &'static [u32], beside: &'static [(K, W, f64)]) -> Load {
         Load { row, kind: K::Ours, work, connections, beside }
     }
@@ -89,49 +86,49 @@ pub static LOADS: [Load; 14] = {
 };
 
 impl Load {
-    /// All figures that it is made of.
-    pub fn cells(&self) -> impl Iterator<Item = Cell> {
+    /// All cases that must be measured for this load.
+    pub fn cases(&self) -> impl Iterator<Item = Case> {
         self.connections.iter().flat_map(|connections| {
-            let beside = self.beside.iter().map(|(kind, work, _)| Cell::new(*kind, *work, *connections));
-            std::iter::once(Cell::new(self.kind, self.work, *connections)).chain(beside)
+            let beside = self.beside.iter().map(|(kind, work, _)| Case::new(*kind, *work, *connections));
+            std::iter::once(Case::new(self.kind, self.work, *connections)).chain(beside)
         })
     }
 }
 
-/// What is asked, in the order in which it is measured.
+/// The workloads, in order of measurement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Work {
-    /// Nothing: what memory does it take?
+pub enum Workload {
+    /// Memory use without load.
     Memory,
-    /// Items that are not in the cache, one after another.
+    /// Lookups of uncached items, round-robin.
     Miss,
     /// One cached item, with `read=linearizable`.
     Linearizable,
-    /// One item that is in the cache.
+    /// One cached item.
     Lookup,
     /// The same item on `/v1`.
     Item,
-    /// Buys of one item, or what a peer has that is most like it.
+    /// Buys of one item, or a peer's closest equivalent.
     Buy,
     /// Orders of one item on `/v1`, each with a key and a customer.
     Order,
     /// A hold, and then its purchase.
     Checkout,
-    /// Buys of one item, many of them in each request.
+    /// Orders of one item, many per request.
     Batch,
-    /// The same with a key and a customer for each.
+    /// Like `Batch`, with a key and a customer for each order.
     KeyedBatch,
-    /// Nothing, while one replica is dead: what does the leader do?
+    /// The leader's CPU use without load, while one replica is dead.
     Idle,
     /// Appending to three files and syncing them.
     ThreeFiles,
 }
 
-impl Work {
+impl Workload {
     /// The reads that nginx is compared on.
     pub const CACHED: [Self; 2] = [Self::Lookup, Self::Item];
 
-    /// The path of one of [`Work::CACHED`].
+    /// The path of one of [`Workload::CACHED`].
     pub fn cached_path(self) -> String {
         match self {
             Self::Item => format!("/v1/items/{CACHED}"),
@@ -140,20 +137,19 @@ impl Work {
     }
 }
 
-/// One figure: what, of whom, with how many connections. Those that follow one another are measured one after another, so that
-/// a slow minute of the machine is a slow minute for all that are compared.
+/// A workload on one system with a number of connections. Cases are measured in their sort order, which keeps compared
+/// cases adjacent, so that a slow period of the machine affects them alike.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Cell {
+pub struct Case {
     pub connections: u32,
-    /// Whether it is about writes.
     writes: bool,
     pub kind: Kind,
-    pub work: Work,
+    pub work: Workload,
 }
 
-impl Cell {
-    pub fn new(kind: Kind, work: Work, connections: u32) -> Self {
-        let reads = [Work::Miss, Work::Linearizable].contains(&work) || Work::CACHED.contains(&work);
+impl Case {
+    pub fn new(kind: Kind, work: Workload, connections: u32) -> Self {
+        let reads = [Workload::Miss, Workload::Linearizable].contains(&work) || Workload::CACHED.contains(&work);
         Self { connections, writes: !reads, kind, work }
     }
 
@@ -162,7 +158,7 @@ impl Cell {
         (self.connections, self.writes, self.kind) == (other.connections, other.writes, other.kind)
     }
 
-    /// In which circumstances it is taken.
+    /// The conditions, for [`crate::figure::Figure::at`].
     pub fn at(&self) -> String {
         match self.connections {
             0 => "no load".to_owned(),
@@ -171,42 +167,41 @@ impl Cell {
         }
     }
 
-    /// What our figure is to reach by itself.
+    /// The absolute target, if there is one.
     pub fn bound(&self) -> Option<Bound> {
         match self.work {
-            Work::Idle => Some(Bound::AtMost(5.0)),
+            Workload::Idle => Some(Bound::AtMost(5.0)),
             _ => None,
         }
     }
 
-    /// The unit of the figure.
     pub fn unit(&self) -> &'static str {
         match self.work {
-            Work::Memory => "MB",
-            Work::Idle => "%",
+            Workload::Memory => "MB",
+            Workload::Idle => "%",
             _ => "/s",
         }
     }
 }
 
-impl fmt::Display for Cell {
+impl fmt::Display for Case {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let what = match (self.kind, self.work) {
-            (Kind::Etcd, Work::Buy) => "puts of one key",
-            (Kind::Postgres, Work::Buy) => "updates of one row",
-            (Kind::Redis, Work::Buy) => "decrements of one key",
-            (_, Work::Lookup) => "cached lookup",
-            (_, Work::Item) => "GET /v1/items/{n}",
-            (_, Work::Order) => "POST /v1/orders with key and customer",
-            (_, Work::Checkout) => "checkout: a hold and its purchase",
-            (_, Work::Miss) => "lookup that asks a replica",
-            (_, Work::Linearizable) => "linearizable lookup",
-            (_, Work::Buy) => "buy of one item",
-            (_, Work::Batch) => "buy of one item, 100 in a request",
-            (_, Work::KeyedBatch) => "orders with keys and customers, 100 in a request",
-            (_, Work::Memory) => "memory of all processes",
-            (_, Work::Idle) => "the leader's core, one replica dead",
-            (_, Work::ThreeFiles) => "fdatasync of three files",
+            (Kind::Etcd, Workload::Buy) => "puts of one key",
+            (Kind::Postgres, Workload::Buy) => "updates of one row",
+            (Kind::Redis, Workload::Buy) => "decrements of one key",
+            (_, Workload::Lookup) => "cached lookup",
+            (_, Workload::Item) => "GET /v1/items/{n}",
+            (_, Workload::Order) => "POST /v1/orders with key and customer",
+            (_, Workload::Checkout) => "checkout: a hold and its purchase",
+            (_, Workload::Miss) => "lookup that misses the cache",
+            (_, Workload::Linearizable) => "linearizable lookup",
+            (_, Workload::Buy) => "buy of one item",
+            (_, Workload::Batch) => "buy of one item, 100 per request",
+            (_, Workload::KeyedBatch) => "orders with keys and customers, 100 per request",
+            (_, Workload::Memory) => "memory of all processes",
+            (_, Workload::Idle) => "the leader's CPU, one replica dead",
+            (_, Workload::ThreeFiles) => "fdatasync of three files",
         };
         if self.kind == Kind::Ours { f.write_str(what) } else { write!(f, "{}: {what}", self.kind) }
     }
@@ -219,10 +214,10 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_compared_is_measured_one_after_another() {
+    fn compared_cases_are_adjacent() {
         let buys = LOADS.iter().filter(|load| load.row == "buy");
-        let cells: BTreeSet<Cell> = buys.flat_map(Load::cells).collect();
-        let order: Vec<_> = cells.iter().map(|cell| (cell.connections, cell.kind)).collect();
+        let cases: BTreeSet<Case> = buys.flat_map(Load::cases).collect();
+        let order: Vec<_> = cases.iter().map(|case| (case.connections, case.kind)).collect();
         let kinds = [Kind::Ours, Kind::Redis, Kind::Postgres, Kind::Etcd];
         assert_eq!(order, [64, 256].map(|connections| kinds.map(|kind| (connections, kind))).concat());
     }

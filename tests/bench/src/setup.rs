@@ -22,7 +22,6 @@ pub struct Setup {
 }
 
 impl Setup {
-    /// Asks the kernel and the installed programs.
     pub async fn detect(driver: &str) -> anyhow::Result<Self> {
         let ours = ::tests::cluster::binaries()?.join("catalog-raft");
         let mut build = output(Command::new(ours).arg("--version")).await?.trim().to_owned();
@@ -64,7 +63,7 @@ fn version_in(text: &str) -> Option<String> {
 #[cfg(test)]
 mod tests {
     #[test]
-    fn finds_the_version_in_what_programs_print() {
+    fn finds_the_version_in_program_output() {
         for (text, version) in [
             ("nginx version: nginx/1.22.1", Some("1.22.1")),
             ("postgres (PostgreSQL) 15.8 (Debian 15.8-0+deb12u1)", Some("15.8")),

@@ -1,5 +1,4 @@
-//! One of our stores: its servers, what they take of memory and disk, and how long one of them takes to come back. Must not
-//! know loads.
+//! A running store under test: its servers, their resource use, and timed restarts.
 
 use std::{
     fmt::Write,
@@ -18,43 +17,42 @@ use tokio::time::sleep;
 
 use crate::machine;
 
-/// Of each item. What is bought in a run is far less.
+/// Initial stock of each item, far more than a run buys.
 const STOCK: u64 = 1_000_000_000;
-/// How long a store may take until it serves, for each million of items, and at least.
+/// Start timeout of a small store. Each million items adds as much again.
 const START_TIMEOUT: Duration = Duration::from_secs(120);
-/// Between two looks at a replica that comes back.
-const LOOK: Duration = Duration::from_millis(5);
-/// How long a replica may take to come back, whatever it has to read or to be sent.
-const RETURN_TIMEOUT: Duration = Duration::from_secs(600);
-/// Before memory is read: what was begun ends, and allocators give back what they do not need.
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// Timeout for a replica to restart and catch up, including a snapshot transfer.
+const RECOVERY_TIMEOUT: Duration = Duration::from_secs(600);
+/// Delay before memory is read, so that pending work finishes and allocators release pages.
 const SETTLE: Duration = Duration::from_secs(1);
-/// A store is idle if in this time it uses fewer seconds of CPU time than this.
+/// A period, and the CPU seconds within it below which a store counts as idle.
 const IDLE: (Duration, f64) = (Duration::from_secs(3), 0.3);
 
-/// A store. Its processes and data are gone when this is dropped.
+/// Dropping a store stops its processes and deletes its data.
 #[derive(Debug)]
 pub struct Store {
     pub cluster: TestCluster,
-    /// How many items it began with.
+    /// The initial number of items.
     pub items: u64,
     http: Client,
 }
 
-/// How a replica came back, from the start of its process on.
+/// The times of a replica's restart, counted from the launch of its process.
 #[derive(Debug, Clone)]
-pub struct Return {
+pub struct RestartTimes {
     pub serves: Duration,
-    /// Until it had applied all that was committed when it was started.
+    /// Until it had applied everything that was committed at its launch.
     pub caught_up: Duration,
 }
 
 impl Store {
-    /// Brings one up with so many items, and says how long it took.
+    /// Starts a store with `items` items, and returns it with its start time.
     pub async fn start(name: &str, items: u64, options: Options) -> anyhow::Result<(Self, Duration)> {
         Self::start_programs(name, items, options, None).await
     }
 
-    /// The same, with the programs of another folder if there is one.
+    /// Like [`Store::start`], but with the programs in the folder `programs`, if given.
     pub async fn start_programs(
         name: &str,
         items: u64,
@@ -68,13 +66,14 @@ impl Store {
         let began = Instant::now();
         let timeout = START_TIMEOUT * u32::try_from(items / 1_000_000 + 1)?;
         while let Err(error) = cluster.start_all().await {
-            // It is given up earlier than a million items take on a slow machine; servers that have ended are started again.
-            ensure!(began.elapsed() < timeout, "{name} with {items} items does not serve: {error:#}");
+            // `start_all` can time out before a million items are loaded. Calling it again also restarts servers that
+            // exited.
+            ensure!(began.elapsed() < timeout, "{name} with {items} items did not become ready: {error:#}");
         }
         Ok((Self { cluster, items, http: Client::new() }, began.elapsed()))
     }
 
-    /// Stops all servers at once; their data stays.
+    /// Stops all servers in parallel, and keeps their data.
     pub async fn stop(&self) -> anyhow::Result<()> {
         let cluster = self.cluster.cluster.clone();
         let stopped = tokio::task::spawn_blocking(move || {
@@ -99,27 +98,25 @@ impl Store {
         self.cluster.url(node).trim_start_matches("http://").trim_start_matches("https://").to_owned()
     }
 
-    /// A client of its replicas.
+    /// A client that connects directly to the replicas.
     pub fn catalog(&self) -> CatalogClient {
         direct_client(&self.cluster.cluster.layout)
     }
 
-    /// The process id of a node.
     pub fn pid(&self, node: &str) -> anyhow::Result<i32> {
-        self.cluster.cluster.pid(node).with_context(|| format!("{node} does not run"))
+        self.cluster.cluster.pid(node).with_context(|| format!("{node} is not running"))
     }
 
-    /// The process ids of all its servers.
     pub fn pids(&self) -> anyhow::Result<Vec<i32>> {
         self.cluster.cluster.nodes().iter().map(|node| self.pid(node)).collect()
     }
 
-    /// The CPU time that all its servers have used.
+    /// Total CPU time of all servers.
     pub fn cpu_seconds(&self) -> anyhow::Result<f64> {
         self.pids()?.into_iter().map(machine::cpu_seconds).sum()
     }
 
-    /// Waits until its servers have finished their work in the background.
+    /// Waits until the servers have finished their background work.
     pub async fn until_idle(&self) -> anyhow::Result<()> {
         let began = Instant::now();
         loop {
@@ -128,82 +125,82 @@ impl Store {
             if self.cpu_seconds()? - before < IDLE.1 {
                 return Ok(());
             }
-            ensure!(began.elapsed() < RETURN_TIMEOUT, "the store is still busy after {RETURN_TIMEOUT:?}");
+            ensure!(began.elapsed() < RECOVERY_TIMEOUT, "the store is still busy after {RECOVERY_TIMEOUT:?}");
         }
     }
 
     pub async fn follower(&self) -> anyhow::Result<String> {
-        self.cluster.followers().await.pop().context("no follower runs")
+        self.cluster.followers().await.pop().context("no follower is running")
     }
 
-    /// The front end's answer to a GET, which must succeed.
     pub async fn get(&self, path: &str) -> anyhow::Result<Value> {
         self.send(Request::get(self.cluster.front() + path)).await
     }
 
-    /// The front end's answer to a POST, which must succeed.
     pub async fn post(&self, path: &str, body: &str) -> anyhow::Result<Value> {
         self.send(Request::post(self.cluster.front() + path, body.to_owned())).await
     }
 
-    /// The front end's answer to any request, which must succeed.
+    /// Returns the JSON body of the response. An error status is an error.
     pub async fn send(&self, request: Request) -> anyhow::Result<Value> {
-        let answer = self.http.try_send(request).await?;
-        ensure!(answer.status < 300, "{}: {}", answer.status, answer.text());
-        Ok(answer.json())
+        let response = self.http.try_send(request).await?;
+        ensure!(response.status < 300, "{}: {}", response.status, response.text());
+        Ok(response.json())
     }
 
-    /// What is left of an item, as of now.
+    /// An item's stock, by a linearizable read.
     pub async fn stock(&self, item: u64) -> anyhow::Result<u64> {
         let url = format!("{}/v1/items/{item}?read=linearizable", self.cluster.front());
-        let answer = Client::new().try_send(Request::get(url)).await?;
-        ensure!(answer.status == 200, "{}: {}", answer.status, answer.text());
-        answer.json()["quantity"].as_u64().with_context(|| format!("no quantity of item {item}"))
+        let response = Client::new().try_send(Request::get(url)).await?;
+        ensure!(response.status == 200, "{}: {}", response.status, response.text());
+        response.json()["quantity"].as_u64().with_context(|| format!("item {item} has no quantity"))
     }
 
-    /// Megabytes of memory of a server, once it has settled.
+    /// A server's memory in megabytes, after a short delay.
     pub async fn memory(&self, node: &str) -> anyhow::Result<f64> {
         sleep(SETTLE).await;
         Ok(machine::memory(&[self.pid(node)?])? / 1e6)
     }
 
-    /// Bytes on the disk of a node below one of its folders.
+    /// The size of one of a node's data folders, in bytes.
     pub fn disk(&self, node: &str, folder: &str) -> anyhow::Result<u64> {
-        bytes_below(&self.cluster.data(node).join(folder))
+        folder_size(&self.cluster.data(node).join(folder))
     }
 
-    /// Starts a replica that was killed or stopped, and watches it come back.
-    pub async fn bring_back(&self, node: &str) -> anyhow::Result<Return> {
+    /// Starts a replica that was killed or stopped, and times its recovery.
+    pub async fn timed_restart(&self, node: &str) -> anyhow::Result<RestartTimes> {
         let leader = self.cluster.leader().await;
         let target = self.cluster.try_status(&leader).await?.committed;
         let began = Instant::now();
         self.cluster.launch(node);
         self.until(node, |_| true).await?;
         while self.cluster.ready(node).await.is_err() {
-            ensure!(began.elapsed() < RETURN_TIMEOUT, "{node} does not serve: {}", self.cluster.log(node));
-            sleep(LOOK).await;
+            ensure!(began.elapsed() < RECOVERY_TIMEOUT, "{node} did not become ready: {}", self.cluster.log(node));
+            sleep(POLL_INTERVAL).await;
         }
         let serves = began.elapsed();
         self.until(node, |status| status.applied >= target).await?;
-        Ok(Return { serves, caught_up: began.elapsed() })
+        Ok(RestartTimes { serves, caught_up: began.elapsed() })
     }
 
-    /// Waits until what a replica says of itself is as wanted.
-    async fn until(&self, node: &str, wanted: impl Fn(&Status) -> bool) -> anyhow::Result<()> {
+    /// Polls a replica's status until it satisfies `condition`.
+    async fn until(&self, node: &str, condition: impl Fn(&Status) -> bool) -> anyhow::Result<()> {
         let began = Instant::now();
         loop {
-            ensure!(self.cluster.cluster.process(node).is_some(), "{node} has ended: {}", self.cluster.log(node));
-            // While it installs a snapshot it may not answer.
+            ensure!(self.cluster.cluster.process(node).is_some(), "{node} has exited: {}", self.cluster.log(node));
+            // It may not respond while it installs a snapshot.
             match self.cluster.try_status(node).await {
-                Ok(status) if wanted(&status) => return Ok(()),
-                other => ensure!(began.elapsed() < RETURN_TIMEOUT, "{node} is not as it should be: {other:?}"),
+                Ok(status) if condition(&status) => return Ok(()),
+                other => {
+                    ensure!(began.elapsed() < RECOVERY_TIMEOUT, "timed out waiting for {node}; last status: {other:?}")
+                }
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 }
 
-/// So many items as the CSV that a layout names.
+/// A CSV file of `count` initial items.
 fn items_csv(count: u64) -> String {
     let mut items = "item_number,title,topic,cost,quantity\n".to_owned();
     for item in 1..=count {
@@ -213,13 +210,13 @@ fn items_csv(count: u64) -> String {
     items
 }
 
-fn bytes_below(folder: &Path) -> anyhow::Result<u64> {
+fn folder_size(folder: &Path) -> anyhow::Result<u64> {
     let mut bytes = 0;
     for entry in fs::read_dir(folder).with_context(|| format!("cannot read {}", folder.display()))? {
         let entry = entry?;
-        // A file of the database may go between the two looks.
+        // The database may have deleted the file since it was listed.
         let Ok(meta) = entry.metadata() else { continue };
-        bytes += if meta.is_dir() { bytes_below(&entry.path())? } else { meta.len() };
+        bytes += if meta.is_dir() { folder_size(&entry.path())? } else { meta.len() };
     }
     Ok(bytes)
 }

@@ -1,4 +1,4 @@
-//! What is measured: our store, and its peers, one of which runs at a time. Must not know loads.
+//! Starts and stops the measured systems: our store and its peers. Only one runs at a time.
 
 pub mod bare;
 pub mod etcd;
@@ -18,15 +18,15 @@ use crate::{
     store::Store,
 };
 
-/// Items of our catalogue: more than the front end's cache holds, so that items asked in turn are never there.
+/// More items than the front end's cache holds, so that round-robin lookups always miss.
 pub const ITEMS: u64 = 150_000;
-/// The item that is looked up and that nobody buys.
+/// The item for cached lookups. It is never bought.
 pub const CACHED: u64 = 140_000;
 
-/// Whose figure it is, in the order in which they have their turns.
+/// The systems, in order of measurement.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Kind {
-    /// The disk below all of them.
+    /// The disk alone.
     Disk,
     /// Three catalogs, two order servers, one front end.
     Ours,
@@ -34,11 +34,11 @@ pub enum Kind {
     OursTls,
     /// nginx as below, with the certificate of that store's front end.
     NginxTls,
-    /// axum, answering the bytes of our cached lookup, and nothing else.
+    /// A plain axum server that returns the bytes of our cached lookup.
     Bare,
-    /// nginx in front of `Bare`, answering from its cache.
+    /// nginx, serving the responses of `Bare` from its cache.
     Nginx,
-    /// Redis with its log on disk before each answer, and a replica.
+    /// Redis with a replica, syncing its log before each response.
     Redis,
     /// PostgreSQL with one synchronous standby.
     Postgres,
@@ -46,17 +46,19 @@ pub enum Kind {
 }
 
 impl Kind {
-    /// What of it is not installed, as Debian calls it if it has it.
+    /// The Debian package to install, if the system is missing.
     pub fn missing(self) -> Option<&'static str> {
-        let there = |programs: &[&str]| programs.iter().all(|program| find(program).is_some());
-        let (is_there, package) = match self {
+        let installed = |programs: &[&str]| programs.iter().all(|program| find(program).is_some());
+        let (is_installed, package) = match self {
             Self::Disk | Self::Ours | Self::OursTls | Self::Bare => (true, ""),
-            Self::Nginx | Self::NginxTls => (there(&["nginx"]), "nginx-light"),
-            Self::Etcd => (there(&["etcd"]), "etcd-server"),
-            Self::Postgres => (there(&["pgbench"]) && postgres::programs().is_some(), "postgresql"),
-            Self::Redis => (there(&["redis-server", "redis-cli", "redis-benchmark"]), "redis-server and redis-tools"),
+            Self::Nginx | Self::NginxTls => (installed(&["nginx"]), "nginx-light"),
+            Self::Etcd => (installed(&["etcd"]), "etcd-server"),
+            Self::Postgres => (installed(&["pgbench"]) && postgres::programs().is_some(), "postgresql"),
+            Self::Redis => {
+                (installed(&["redis-server", "redis-cli", "redis-benchmark"]), "redis-server and redis-tools")
+            }
         };
-        (!is_there).then_some(package)
+        (!is_installed).then_some(package)
     }
 }
 
@@ -78,9 +80,9 @@ impl fmt::Display for Kind {
 
 #[derive(Debug)]
 pub struct Peer {
-    /// Where it is asked: `host:port`, or the folder of its socket.
+    /// `host:port`, or for Redis the port, or for PostgreSQL the folder of its socket.
     pub address: String,
-    /// Its servers, in the order in which they end.
+    /// In shutdown order.
     servers: Vec<Server>,
 }
 
@@ -97,28 +99,27 @@ impl Peer {
     }
 }
 
-/// Our store, and whatever runs beside it.
+/// Our stores, and the peer that is running.
 #[derive(Debug)]
 pub struct Systems {
     pub folder: Arc<Folder>,
-    /// Our store. Others start on new data each time; this one keeps its own.
+    /// Keeps its data between turns, unlike the peers.
     pub ours: Store,
-    /// The peer that has its turn.
     pub peer: Option<Peer>,
-    /// Made at its first turn.
+    /// The store with TLS, created at its first turn.
     secure: Option<Store>,
-    program: PathBuf,
-    answer: PathBuf,
+    bare_program: PathBuf,
+    bare_responses: PathBuf,
 }
 
 impl Systems {
-    /// Our store comes up, and is stopped until its turn; no peer runs.
+    /// Creates our store and stops it until its first turn.
     pub async fn new(folder: Arc<Folder>) -> anyhow::Result<Self> {
         let (ours, _) = Store::start("bench", ITEMS, Options::new()).await?;
-        let answer = folder.file("bare.json", &bare::answers(&ours.cluster).await)?;
+        let bare_responses = folder.file("bare.json", &bare::responses(&ours.cluster).await)?;
         ours.stop().await?;
-        let program = std::env::current_exe()?.with_file_name("bare");
-        Ok(Self { folder, ours, peer: None, secure: None, program, answer })
+        let bare_program = std::env::current_exe()?.with_file_name("bare");
+        Ok(Self { folder, ours, peer: None, secure: None, bare_program, bare_responses })
     }
 
     /// Starts a system, and waits until it serves.
@@ -130,7 +131,7 @@ impl Systems {
                 self.ours.cluster.start_all().await?;
                 None
             }
-            Kind::Bare => Some(bare::start(folder, &self.program, &self.answer).await?),
+            Kind::Bare => Some(bare::start(folder, &self.bare_program, &self.bare_responses).await?),
             Kind::OursTls => {
                 match &self.secure {
                     Some(store) => store.cluster.start_all().await?,
@@ -139,10 +140,10 @@ impl Systems {
                 None
             }
             Kind::Nginx | Kind::NginxTls => {
-                let like = if kind == Kind::NginxTls { Some(&self.secure()?.cluster) } else { None };
-                let bare = bare::start(folder, &self.program, &self.answer).await?;
-                let nginx = nginx::start(folder, &bare.address, like).await?;
-                // From now on only its cache can answer.
+                let tls_from = if kind == Kind::NginxTls { Some(&self.secure()?.cluster) } else { None };
+                let bare = bare::start(folder, &self.bare_program, &self.bare_responses).await?;
+                let nginx = nginx::start(folder, &bare.address, tls_from).await?;
+                // With the upstream gone, every response must come from the cache.
                 bare.stop(Signal::TERM).await?;
                 Some(nginx)
             }
@@ -153,7 +154,7 @@ impl Systems {
         Ok(())
     }
 
-    /// Stops a system. The data of a peer is gone with it.
+    /// Stops a system. A peer's data is deleted.
     pub async fn stop(&mut self, kind: Kind) -> anyhow::Result<()> {
         match (kind, self.peer.take()) {
             (Kind::Ours, _) => self.ours.stop().await?,
@@ -162,7 +163,7 @@ impl Systems {
                 SecurePort::set(&peer.address, None);
                 peer.stop(Signal::TERM).await?;
             }
-            // Where SIGTERM waits for clients.
+            // On SIGTERM, PostgreSQL would wait for its clients.
             (Kind::Postgres, Some(peer)) => peer.stop(Signal::INT).await?,
             (_, Some(peer)) => peer.stop(Signal::TERM).await?,
             (_, None) => {}
@@ -170,17 +171,16 @@ impl Systems {
         self.folder.clear()
     }
 
-    /// Our store with TLS and tokens.
     pub fn secure(&self) -> anyhow::Result<&Store> {
-        self.secure.as_ref().context("the store with TLS has had no turn yet")
+        self.secure.as_ref().context("the store with TLS has not been started yet")
     }
 
-    /// `host:port` of the peer that runs.
+    /// The address of the running peer.
     pub fn address(&self) -> anyhow::Result<&str> {
-        self.peer.as_ref().map(|peer| peer.address.as_str()).context("no peer runs")
+        self.peer.as_ref().map(|peer| peer.address.as_str()).context("no peer is running")
     }
 
-    /// Megabytes that all processes of the system that runs take.
+    /// The memory of all processes of the running system, in megabytes.
     pub fn memory(&self) -> anyhow::Result<f64> {
         let cluster = &self.ours.cluster.cluster;
         let pids: Vec<i32> = match &self.peer {

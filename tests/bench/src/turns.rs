@@ -1,4 +1,4 @@
-//! Compares two loads in short turns of alternating order, so that a slow moment of the machine hits both.
+//! Compares two loads in short, alternating turns, so that a slow period of the machine affects both.
 
 use crate::{figure::Sample, settings::Settings};
 

@@ -15,7 +15,7 @@ use tokio::{
 
 use crate::{
     figure::{Bound, Figure},
-    growth::FEW,
+    growth::FEW_ITEMS,
     report::Report,
     settings::Settings,
     shop,
@@ -25,13 +25,13 @@ use crate::{
 
 const ROW: &str = "webhooks";
 const CONNECTIONS: u32 = 64;
-/// Between two orders of a quiet store.
+/// Delay between orders while delivery latency is measured.
 const QUIET: Duration = Duration::from_millis(150);
 
 /// How many events have arrived, and when the last one did.
 type Arrivals = watch::Receiver<(u64, Instant)>;
 
-/// Measures beside a store without subscriptions.
+/// Compares with a store without subscriptions.
 pub async fn run(settings: &Settings, report: &mut Report) -> anyhow::Result<()> {
     let (arrived, mut arrivals) = watch::channel((0, Instant::now()));
     let receiver = Receiver::start(move |delivery| {
@@ -44,8 +44,8 @@ pub async fn run(settings: &Settings, report: &mut Report) -> anyhow::Result<()>
     })
     .await;
     let stores = [
-        Store::start(ROW, FEW, Options::new().webhooks_to(&receiver.address)).await?.0,
-        Store::start("plain", FEW, Options::new()).await?.0,
+        Store::start(ROW, FEW_ITEMS, Options::new().webhooks_to(&receiver.address)).await?.0,
+        Store::start("plain", FEW_ITEMS, Options::new()).await?.0,
     ];
     let subscription = json!({"url": receiver.url("/hook"), "types": ["order.*"], "batch": 1000});
     let id = stores[0].post("/v1/webhooks", &subscription.to_string()).await?["id"].clone();

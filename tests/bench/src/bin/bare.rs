@@ -1,5 +1,5 @@
-//! `bare ADDRESS FILE`: answers GETs with the headers and the bodies of a file. axum as one writes it in five minutes,
-//! and nothing behind it. Must not know what it answers.
+//! `bare ADDRESS FILE`: a plain axum server that returns the fixed responses in a JSON file. It shows the cost of HTTP
+//! alone.
 
 use std::{collections::BTreeMap, fs, future::ready};
 
@@ -16,12 +16,12 @@ use server_kit::server::{raise_file_limit, terminated};
 use tokio::net::TcpListener;
 
 #[derive(Deserialize)]
-struct Answer {
+struct Canned {
     headers: Vec<(String, String)>,
     body: String,
 }
 
-/// As our front end has it, so that what differs is the work.
+/// The front end's allocator, for a fair comparison.
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
@@ -38,28 +38,28 @@ async fn serve() -> anyhow::Result<()> {
     let (Some(address), Some(file)) = (arguments.next(), arguments.next()) else {
         anyhow::bail!("usage: bare ADDRESS FILE");
     };
-    let answers: BTreeMap<String, Answer> =
+    let canned: BTreeMap<String, Canned> =
         serde_json::from_slice(&fs::read(&file).with_context(|| format!("cannot read {file}"))?)?;
     let mut responses = BTreeMap::new();
-    for (path, answer) in answers {
+    for (path, response) in canned {
         let mut headers = HeaderMap::new();
-        for (name, value) in &answer.headers {
+        for (name, value) in &response.headers {
             headers.append(HeaderName::try_from(name.as_str())?, HeaderValue::try_from(value.as_str())?);
         }
-        responses.insert(path, (headers, Bytes::from(answer.body)));
+        responses.insert(path, (headers, Bytes::from(response.body)));
     }
     let lookup = responses.iter().find(|(path, _)| path.starts_with("/lookup/")).context("no lookup")?.1.clone();
     let handler = move || ready(lookup.clone());
-    // These only fill nginx's cache.
+    // The other paths are only requested to fill nginx's cache.
     let others = move |uri: Uri| ready(responses.get(&uri.to_string()).cloned().ok_or(StatusCode::NOT_FOUND));
     let listener = TcpListener::bind(&address).await.with_context(|| format!("cannot listen on {address}"))?;
     let listener = listener.tap_io(|stream| {
-        // Without it answers would wait for acknowledgements; our front end sets it as well.
+        // Disables Nagle's algorithm, as the front end does.
         let _ = stream.set_nodelay(true);
     });
     tokio::select! {
         served = axum::serve(listener, Router::new().route("/lookup/{item}", get(handler)).fallback(others)) => served?,
-        // It ends in order, and not by the signal: where it counts what it does, its counts are written then.
+        // Exits normally on a signal, so that an instrumented build can write its counters.
         () = terminated() => {}
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! The program `bare` with the bytes of our cached lookup: what HTTP costs when nothing is behind it. Must not know loads.
+//! Runs the program `bare` with the bytes of our cached responses, to show the cost of HTTP alone.
 
 use std::path::Path;
 
@@ -10,36 +10,35 @@ use tokio::{net::TcpStream, process::Command};
 use super::Peer;
 use crate::{
     process::{Folder, Server},
-    rows::Work,
+    rows::Workload,
 };
 
-/// Headers that every server makes itself.
-const OWN_HEADERS: [&str; 2] = ["date", "content-length"];
+/// Headers that each server generates itself.
+const GENERATED_HEADERS: [&str; 2] = ["date", "content-length"];
 
-/// What it is to answer, by path: what our front end answers from its cache.
-pub async fn answers(cluster: &TestCluster) -> String {
-    let mut answers = json!({});
-    for path in Work::CACHED.map(Work::cached_path) {
-        answers[&path] = answer(cluster, &path).await;
+/// The front end's cached responses by path, as JSON for `bare`.
+pub async fn responses(cluster: &TestCluster) -> String {
+    let mut responses = json!({});
+    for path in Workload::CACHED.map(Workload::cached_path) {
+        responses[&path] = cached_response(cluster, &path).await;
     }
-    answers.to_string()
+    responses.to_string()
 }
 
-async fn answer(cluster: &TestCluster, path: &str) -> Value {
+async fn cached_response(cluster: &TestCluster, path: &str) -> Value {
     let (http, url) = (Client::new(), format!("{}{path}", cluster.front()));
     http.get(&url).await.expect(200);
-    let answer = http.get(&url).await.expect(200);
-    let headers = answer.headers.iter().filter(|(name, _)| !OWN_HEADERS.contains(&name.as_str()));
+    let response = http.get(&url).await.expect(200);
+    let headers = response.headers.iter().filter(|(name, _)| !GENERATED_HEADERS.contains(&name.as_str()));
     let headers: Vec<_> =
         headers.map(|(name, value)| (name.as_str(), String::from_utf8_lossy(value.as_bytes()))).collect();
-    json!({ "headers": headers, "body": answer.text() })
+    json!({ "headers": headers, "body": response.text() })
 }
 
-/// Starts it with its answer in a file.
-pub(super) async fn start(folder: &Folder, program: &Path, answer: &Path) -> anyhow::Result<Peer> {
+pub(super) async fn start(folder: &Folder, program: &Path, file: &Path) -> anyhow::Result<Peer> {
     let address = free_addresses(1)?.remove(0);
     let mut command = Command::new(program);
-    command.arg(&address).arg(answer);
+    command.arg(&address).arg(file);
     let mut server = Server::start(folder, "bare", command)?;
     accepts(&mut server, &address).await?;
     Ok(Peer::new(address, vec![server]))

@@ -1,4 +1,4 @@
-//! etcd with three members, as a user starts it: defaults, but for ports.
+//! etcd with three members and default settings, except for the ports.
 
 use std::time::{Duration, Instant};
 
@@ -18,29 +18,30 @@ use tokio::{
 
 use super::Peer;
 use crate::{
-    drive::Ask,
+    drive::RequestSpec,
     process::{Folder, Server, find},
 };
 
 const MEMBERS: usize = 3;
 pub const PUT_PATH: &str = "/v3/kv/put";
-/// `item` and `1`, in etcd's JSON.
+/// The key `item` and the value `1`, in base64.
 pub const PUT: &str = r#"{"key": "aXRlbQ==", "value": "MQ=="}"#;
 
-/// Starts the members. It is asked at its leader, to which puts go without a detour.
+/// Starts the cluster. The peer's address is the leader's, so that puts are not forwarded.
 pub(super) async fn start(folder: &Folder) -> anyhow::Result<Peer> {
     Ok(start_members(folder).await?.0)
 }
 
-/// Kills the leader of a new group under the puts of `clients`, and returns the time until a put succeeds.
-pub async fn failover(folder: &Folder, clients: u32, steady: Duration) -> anyhow::Result<Duration> {
+/// Starts a cluster, kills its leader while `clients` send puts, and returns the time until a put succeeds.
+pub async fn failover(folder: &Folder, clients: u32, warm_up: Duration) -> anyhow::Result<Duration> {
     let (mut group, addresses) = start_members(folder).await?;
     let leader = addresses.iter().position(|address| *address == group.address).context("no leader")?;
     let follower = &addresses[(leader + 1) % MEMBERS];
-    let _load = Clients::start(Plan::new(follower, Ask::post(PUT_PATH, PUT.to_owned()).requests(follower)?, clients));
-    sleep(steady).await;
+    let _load =
+        Clients::start(Plan::new(follower, RequestSpec::post(PUT_PATH, PUT.to_owned()).requests(follower)?, clients));
+    sleep(warm_up).await;
     drop(group.servers.remove(leader));
-    // A put that was forwarded to the dead leader waits for seconds. New ones show when etcd is back.
+    // A put that was forwarded to the dead leader hangs for seconds, so keep sending new ones.
     let (began, http) = (Instant::now(), Client::without_pool());
     let (mut puts, mut ticks) = (FuturesUnordered::new(), interval(Duration::from_millis(10)));
     while began.elapsed() < TIMEOUT {
@@ -52,7 +53,7 @@ pub async fn failover(folder: &Folder, clients: u32, steady: Duration) -> anyhow
     anyhow::bail!("no put succeeded within {TIMEOUT:?}")
 }
 
-/// The group, and the client addresses of its members.
+/// Returns the cluster and the client addresses of its members.
 async fn start_members(folder: &Folder) -> anyhow::Result<(Peer, Vec<String>)> {
     let (program, home) = (find("etcd").context("etcd is not installed")?, folder.turn("etcd")?);
     let addresses = free_addresses(2 * MEMBERS)?;
@@ -72,23 +73,23 @@ async fn start_members(folder: &Folder) -> anyhow::Result<(Peer, Vec<String>)> {
         servers.push(Server::start(folder, &format!("etcd-{name}"), command)?);
     }
     let http = Client::without_pool();
-    let leader = try_eventually("a leader of etcd", TIMEOUT, || async {
+    let leader = try_eventually("an etcd leader", TIMEOUT, || async {
         for client in clients {
-            if leads(&http, client).await? {
+            if is_leader(&http, client).await? {
                 return Ok(client.clone());
             }
         }
-        anyhow::bail!("no member leads")
+        anyhow::bail!("no member is the leader")
     });
     let leader = leader.await?;
     servers.iter_mut().try_for_each(Server::check)?;
     Ok((Peer::new(leader, servers), clients.to_vec()))
 }
 
-async fn leads(http: &Client, client: &str) -> anyhow::Result<bool> {
-    let answer = http.try_send(Request::post(format!("http://{client}/v3/maintenance/status"), "{}")).await?;
-    ensure!(answer.status == 200, "{}", answer.text());
-    let status: Value = serde_json::from_slice(&answer.body)?;
+async fn is_leader(http: &Client, client: &str) -> anyhow::Result<bool> {
+    let response = http.try_send(Request::post(format!("http://{client}/v3/maintenance/status"), "{}")).await?;
+    ensure!(response.status == 200, "{}", response.text());
+    let status: Value = serde_json::from_slice(&response.body)?;
     let leader = status["leader"].as_str().context("no leader yet")?;
     Ok(status["header"]["member_id"].as_str() == Some(leader))
 }

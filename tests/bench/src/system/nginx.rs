@@ -1,5 +1,5 @@
-//! nginx with `proxy_cache` in front of the bare server, tuned as its manual says: workers for all cores, long-lived
-//! connections, open files kept, no access log. Must not know what is cached.
+//! nginx with `proxy_cache` in front of the bare server, tuned as its manual recommends: one worker per core,
+//! long-lived connections, an open-file cache, and no access log.
 
 use anyhow::{Context, ensure};
 use local_cluster::launch::free_addresses;
@@ -9,36 +9,37 @@ use tokio::process::Command;
 use super::{Peer, bare::accepts};
 use crate::{
     process::{Folder, Server, find},
-    rows::Work,
+    rows::Workload,
 };
 
-/// Starts it, and has it cache the reads that `behind` answers. It has the TLS of the front end of `like`.
-pub(super) async fn start(folder: &Folder, behind: &str, like: Option<&TestCluster>) -> anyhow::Result<Peer> {
+/// Starts nginx and fills its cache from `upstream`. With `tls_from`, it uses the certificate of that cluster's front
+/// end.
+pub(super) async fn start(folder: &Folder, upstream: &str, tls_from: Option<&TestCluster>) -> anyhow::Result<Peer> {
     let address = free_addresses(1)?.remove(0);
     let home = folder.turn("nginx")?;
     let mut listen = format!("listen {address} backlog=4096");
-    if let Some(like) = like {
-        let files = like.data("tls/frontend-1").display().to_string();
+    if let Some(tls_from) = tls_from {
+        let files = tls_from.data("tls/frontend-1").display().to_string();
         listen += &format!(
             " ssl; ssl_protocols TLSv1.3; ssl_certificate \"{files}.crt\"; ssl_certificate_key \"{files}.key\""
         );
-        SecurePort::set(&address, SecurePort::of_url(&like.front()).map(|(port, _)| port));
+        SecurePort::set(&address, SecurePort::of_url(&tls_from.front()).map(|(port, _)| port));
     }
-    std::fs::write(home.join("nginx.conf"), configuration(&listen, behind))?;
+    std::fs::write(home.join("nginx.conf"), configuration(&listen, upstream))?;
     let mut command = Command::new(find("nginx").context("nginx is not installed")?);
     command.arg("-p").arg(&home).args(["-c", "nginx.conf", "-e", "error.log"]);
     let mut server = Server::start(folder, "nginx", command)?;
     accepts(&mut server, &address).await?;
-    for path in Work::CACHED.map(Work::cached_path) {
+    for path in Workload::CACHED.map(Workload::cached_path) {
         let (http, url) = (Client::without_pool(), format!("http://{address}{path}"));
         http.get(&url).await.expect(200);
         let again = http.get(&url).await.expect(200);
-        ensure!(again.header("x-cache") == Some("HIT"), "nginx does not cache: {again:?}");
+        ensure!(again.header("x-cache") == Some("HIT"), "nginx did not cache the response: {again:?}");
     }
     Ok(Peer::new(address, vec![server]))
 }
 
-fn configuration(listen: &str, behind: &str) -> String {
+fn configuration(listen: &str, upstream: &str) -> String {
     format!(
         "daemon off;
 pid nginx.pid;
@@ -61,7 +62,7 @@ http {{
     server {{
         {listen};
         location / {{
-            proxy_pass http://{behind};
+            proxy_pass http://{upstream};
             proxy_cache items;
             proxy_cache_valid 200 1h;
             proxy_ignore_headers Cache-Control;

@@ -1,5 +1,5 @@
-//! PostgreSQL with one synchronous standby: defaults, but for the connections that it lets in and the memory of a machine
-//! of today. Commits wait until the standby has them on its disk. Driven by pgbench.
+//! PostgreSQL with one synchronous standby, driven by pgbench. The settings are the defaults, except for more
+//! connections and memory. A commit waits until the standby has it on disk.
 
 use std::{fs, os::unix::fs::chown, path::Path, path::PathBuf};
 
@@ -14,11 +14,11 @@ use crate::{
 };
 
 const ROWS: u64 = 100_000;
-/// What pgbench gets to connect a few clients, in seconds; a hundred more take a second more on a busy machine.
-const CONNECTING: u32 = 1;
+/// Extra time for pgbench to connect. On a busy machine, every hundred clients need about another second.
+const CONNECT_SECONDS: u32 = 1;
 /// Where Debian puts the programs of each version.
 const VERSIONS: &str = "/usr/lib/postgresql";
-/// Of the primary. The standby gets it with the copy.
+/// The primary's settings. The standby inherits them through the base backup.
 const SETTINGS: &str = "
 listen_addresses = ''
 max_connections = 400
@@ -29,7 +29,7 @@ synchronous_commit = on
 synchronous_standby_names = '*'
 ";
 
-/// The folder of its programs, of the newest version that is installed.
+/// The `bin` folder of the newest installed version.
 pub fn programs() -> Option<PathBuf> {
     let versions = fs::read_dir(VERSIONS).into_iter().flatten().filter_map(Result::ok);
     let newest = versions
@@ -39,11 +39,11 @@ pub fn programs() -> Option<PathBuf> {
     newest.or_else(|| find("pg_basebackup").and_then(|program| program.parent().map(Path::to_owned)))
 }
 
-/// Makes the primary, copies it to the standby, and fills the table. It is asked through the primary's socket.
+/// Creates the primary and the standby, and fills the table. The peer's address is the primary's socket folder.
 pub(super) async fn start(folder: &Folder) -> anyhow::Result<Peer> {
     let home = folder.turn("postgres")?;
-    // It refuses to run as root.
-    let user = rustix::process::geteuid().is_root().then(other_user).transpose()?;
+    // PostgreSQL refuses to run as root.
+    let user = rustix::process::geteuid().is_root().then(postgres_user).transpose()?;
     let sockets = ["primary", "standby"].map(|name| home.join(format!("{name}-socket")));
     for path in std::iter::once(&home).chain(&sockets) {
         fs::create_dir_all(path)?;
@@ -63,7 +63,7 @@ pub(super) async fn start(folder: &Folder) -> anyhow::Result<Peer> {
         let mut server = command("postgres");
         server.arg("-D").arg(home.join(name)).arg("-k").arg(socket);
         let mut server = Server::start(folder, &format!("postgres-{name}"), server)?;
-        server.until(|| ask(&programs, socket, "select 1")).await?;
+        server.until(|| query(&programs, socket, "select 1")).await?;
         anyhow::Ok(server)
     };
     let [primary, standby] = &sockets;
@@ -76,35 +76,35 @@ pub(super) async fn start(folder: &Folder) -> anyhow::Result<Peer> {
     copy.arg("-D").arg(home.join("standby")).arg("-h").arg(primary);
     output(copy.args(["-U", "postgres", "-R", "-X", "stream", "-c", "fast"])).await?;
     let second = run("standby", standby).await?;
-    let follows = try_eventually("a synchronous standby", TIMEOUT, || async {
-        let state = ask(&programs, primary, "select sync_state from pg_stat_replication").await?;
+    let replicating = try_eventually("a synchronous standby", TIMEOUT, || async {
+        let state = query(&programs, primary, "select sync_state from pg_stat_replication").await?;
         ensure!(state == "sync", "its state is {state:?}");
         Ok(())
     });
-    follows.await?;
+    replicating.await?;
     for statement in [
         "create table items (id int primary key, quantity bigint not null)",
         &format!("insert into items select id, 1000000000 from generate_series(1, {ROWS}) id"),
         "vacuum analyze items",
     ] {
-        ask(&programs, primary, statement).await?;
+        query(&programs, primary, statement).await?;
     }
-    // The primary ends first: it does once the standby has all of its log.
-    Ok(Peer::new(primary.to_str().context("a path that is no text")?, vec![first, second]))
+    // The primary must stop first, because it waits until the standby has its whole log.
+    Ok(Peer::new(primary.to_str().context("the socket path is not UTF-8")?, vec![first, second]))
 }
 
-async fn ask(programs: &Path, socket: &Path, statement: &str) -> anyhow::Result<String> {
+async fn query(programs: &Path, socket: &Path, statement: &str) -> anyhow::Result<String> {
     let mut psql = Command::new(programs.join("psql"));
     psql.args(["-U", "postgres", "-Atq", "-c", statement, "-h"]).arg(socket).arg("postgres");
     Ok(output(&mut psql).await?.trim().to_owned())
 }
 
-/// Has clients take one after another from a row.
+/// All clients decrement the same row.
 pub async fn drive(folder: &Folder, socket: &str, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
     let script = "\\set id 1\nupdate items set quantity = quantity - 1 where id = :id and quantity > 0;\n";
     let script = folder.file("pgbench.sql", script)?;
-    // Its time includes that of connecting, which its rate does not.
-    let (connections, seconds) = (connections.to_string(), (seconds + CONNECTING + connections / 128).to_string());
+    // pgbench's duration includes connecting, but its rate does not.
+    let (connections, seconds) = (connections.to_string(), (seconds + CONNECT_SECONDS + connections / 128).to_string());
     let mut command = Command::new("pgbench");
     command.args([
         "-n",
@@ -121,35 +121,35 @@ pub async fn drive(folder: &Folder, socket: &str, connections: u32, seconds: u32
         "-h",
         socket,
     ]);
-    let said = output(command.arg("-f").arg(script).arg("postgres")).await?;
-    read(&said).with_context(|| format!("pgbench says: {said}"))
+    let text = output(command.arg("-f").arg(script).arg("postgres")).await?;
+    parse_output(&text).with_context(|| format!("cannot parse pgbench's output: {text}"))
 }
 
-/// What pgbench prints. It knows the mean of its times only.
-fn read(said: &str) -> Option<Sample> {
-    let after = |name: &str| said.lines().find_map(|line| line.trim().strip_prefix(name));
+/// Parses pgbench's output, which has no percentiles.
+fn parse_output(text: &str) -> Option<Sample> {
+    let after = |name: &str| text.lines().find_map(|line| line.trim().strip_prefix(name));
     let number = |text: &str| text.split_whitespace().next()?.parse::<f64>().ok();
     let failed = after("number of failed transactions: ").and_then(number).unwrap_or_default();
     Some(Sample { value: after("tps = ").and_then(number)?, refused: failed as u64, ..Sample::default() })
 }
 
-/// The user and the group `postgres`.
-fn other_user() -> anyhow::Result<(u32, u32)> {
+/// The uid and gid of the user `postgres`.
+fn postgres_user() -> anyhow::Result<(u32, u32)> {
     let users = fs::read_to_string("/etc/passwd")?;
     let line = users.lines().find_map(|line| line.strip_prefix("postgres:"));
-    let mut fields = line.context("there is no user postgres, and PostgreSQL does not run as root")?.split(':').skip(1);
-    let mut number = || fields.next().and_then(|text| text.parse().ok()).context("an odd line in /etc/passwd");
+    let mut fields = line.context("PostgreSQL cannot run as root, and there is no user postgres")?.split(':').skip(1);
+    let mut number = || fields.next().and_then(|text| text.parse().ok()).context("cannot parse /etc/passwd");
     Ok((number()?, number()?))
 }
 
 #[cfg(test)]
 mod tests {
     #[test]
-    fn reads_what_pgbench_prints() {
-        let said = "number of failed transactions: 3 (0.001%)\nlatency average = 5.1 ms\n\
+    fn parses_pgbench_output() {
+        let text = "number of failed transactions: 3 (0.001%)\nlatency average = 5.1 ms\n\
                     tps = 1963.25 (without initial connection time)\n";
-        let sample = super::read(said).unwrap();
+        let sample = super::parse_output(text).unwrap();
         assert_eq!((sample.value, sample.refused), (1963.25, 3));
-        assert!(super::read("pgbench: error").is_none());
+        assert!(super::parse_output("pgbench: error").is_none());
     }
 }
