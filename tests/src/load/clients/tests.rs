@@ -62,8 +62,8 @@ async fn counts_errors_and_continues_without_retries() {
     let clients = Clients::start(Plan { rate: Some(500), ..plan(&address) });
     wait_until(&clients, |stats| stats.responses() >= 50).await;
     let seen = clients.take_interval(Instant::now());
-    let (answers, due) = (seen.stats.responses(), 1.0 + began.elapsed().as_secs_f64() * 500.0);
-    assert!(answers as f64 <= due, "{answers} responses, but only {due} requests were due");
+    let (responses, due) = (seen.stats.responses(), 1.0 + began.elapsed().as_secs_f64() * 500.0);
+    assert!(responses as f64 <= due, "{responses} responses, but only {due} requests were due");
     assert!(seen.stats.errors() > 0 && seen.recorded.is_empty());
 }
 
