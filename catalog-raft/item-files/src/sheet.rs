@@ -10,7 +10,7 @@ use crate::{
     formats::{FORMATS, Rule},
     header::{MAX_ABOVE, plain},
     mapping::{Mapping, normalize},
-    table::{Line, MAX_BYTES, Table, delimited, feed, workbook},
+    table::{Line, MAX_BYTES, Table, delimited, product_feed, workbook},
 };
 
 static KNOWN_NAMES: LazyLock<HashSet<String>> = LazyLock::new(|| {
@@ -139,7 +139,7 @@ fn table(
     if let Some(found) = workbook::read(&bytes, options.sheet.as_deref(), has_items).map_err(refuse)? {
         return Ok(found);
     }
-    let encoding = options.encoding.or_else(|| feed::encoding_of(&bytes));
+    let encoding = options.encoding.or_else(|| product_feed::encoding_of(&bytes));
     let decoded: Option<Cow<'_, str>> = match encoding.map(|encoding| encoding.decode(&bytes)) {
         Some((_, used, true)) => {
             return Err(refuse(format!("the file is not in {}: name another --encoding", used.name())));
@@ -147,6 +147,6 @@ fn table(
         other => other.map(|(text, ..)| text),
     };
     let text = decoded.as_deref().map_or(&bytes[..], str::as_bytes);
-    let table = if feed::is_feed(text) { feed::read(text) } else { delimited::read(text, score) };
+    let table = if product_feed::is_feed(text) { product_feed::read(text) } else { delimited::read(text, score) };
     Ok((table?, options.sheet.as_ref().map(|_| "--sheet was ignored: this is not a workbook".to_owned())))
 }

@@ -1,7 +1,7 @@
 //! The cells of a file, whatever its container.
 
 pub mod delimited;
-pub mod feed;
+pub mod product_feed;
 pub mod workbook;
 
 use crate::{Unreadable, values::is_blank};

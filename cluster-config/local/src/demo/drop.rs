@@ -16,7 +16,7 @@ use server_kit::{say, table::table, text::grouped};
 use tokio::time::sleep;
 
 use self::{
-    checks::{Fate, History, Place},
+    checks::{Fate, Place, Visit},
     client::Client,
     customer::{PRICE, Sale},
 };
@@ -59,7 +59,7 @@ pub(super) async fn run(demo: &mut Demo, target: &Target<'_>, drop: Drop) -> any
     // This spares polling for tickets that are far off. It cannot affect who gets a unit, because nobody asks for one again.
     places.sort_by_key(|place| place.ticket);
     let began = Instant::now();
-    let (histories, leader) =
+    let (visits, leader) =
         tokio::try_join!(for_all(places, |place| sale.finish(place)), kill_leader(demo, &sale, units / KILL_AFTER))?;
     demo.log.say(&format!("the slowest request since then took {}", ms(sale.client.take_slowest())));
     demo.log.say(&format!("everybody has an answer after {:.1} s", began.elapsed().as_secs_f64()));
@@ -71,18 +71,18 @@ pub(super) async fn run(demo: &mut Demo, target: &Target<'_>, drop: Drop) -> any
     ));
 
     demo.log.title("The customers compare their answers");
-    demo.log.say(&fates(&histories));
-    checks::all_sold(&histories, units)?;
+    demo.log.say(&fates(&visits));
+    checks::all_sold(&visits, units)?;
     demo.log.say(&format!("exactly {} units are sold", grouped(units)));
-    checks::nobody_overtaken(&histories)?;
+    checks::nobody_overtaken(&visits)?;
     demo.log.say("nobody was overtaken, and everybody kept their ticket through the crash");
-    checks::sold_out_was_true(&histories, sale.first_sold_out())?;
+    checks::sold_out_was_true(&visits, sale.first_sold_out())?;
     demo.log.say("nobody was told \"sold out\" before the last unit was paid for");
 
     demo.log.title(&format!("{leader} is restarted, and the ledger is compared with those answers"));
     demo.start(&leader)?;
     wait_until_caught_up(&demo.cluster, &leader).await?;
-    checks::ledger_agrees(&histories, &ledger(&shop).await?)?;
+    checks::ledger_agrees(&visits, &ledger(&shop).await?)?;
     let path = format!("/v1/items/{}/stock", sale.item_number);
     let Stock { available, held } = shop.send(Method::GET, &path, None, None).await?.read()?;
     ensure!((available, held) == (0, 0), "{available} units are still in stock and {held} held");
@@ -160,9 +160,9 @@ async fn kill_leader(demo: &mut Demo, sale: &Sale, sold: u64) -> anyhow::Result<
     }
 }
 
-fn fates(histories: &[History]) -> String {
+fn fates(visits: &[Visit]) -> String {
     let row = |text: &str, is: fn(Fate) -> bool| {
-        [grouped(histories.iter().filter(|history| is(history.fate)).count() as u64), text.to_owned()]
+        [grouped(visits.iter().filter(|visit| is(visit.fate)).count() as u64), text.to_owned()]
     };
     let rows = [
         row("paid and have one", |fate| matches!(fate, Fate::Bought { .. })),

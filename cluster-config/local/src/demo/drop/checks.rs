@@ -14,7 +14,7 @@ pub(super) struct Place {
 
 /// All that one customer was told.
 #[derive(Debug, Clone, Copy)]
-pub(super) struct History {
+pub(super) struct Visit {
     /// From before the leader was killed.
     pub place: Place,
     /// The ticket in the answer that told the fate.
@@ -30,7 +30,7 @@ pub(super) enum Fate {
     SoldOut { told: u64 },
 }
 
-impl History {
+impl Visit {
     fn served(&self) -> Option<u64> {
         match self.fate {
             Fate::Bought { served, .. } | Fate::NotPaid { served } => Some(served),
@@ -43,19 +43,19 @@ impl History {
     }
 }
 
-pub(super) fn all_sold(histories: &[History], units: u64) -> anyhow::Result<()> {
-    let sold = histories.iter().filter_map(History::paid).count() as u64;
+pub(super) fn all_sold(visits: &[Visit], units: u64) -> anyhow::Result<()> {
+    let sold = visits.iter().filter_map(Visit::paid).count() as u64;
     ensure!(sold == units, "{sold} units were sold, not {units}");
     Ok(())
 }
 
 /// Tickets are fixed and unique, the draw comes before latecomers, and holds were given in ticket order without a gap.
-pub(super) fn nobody_overtaken(histories: &[History]) -> anyhow::Result<()> {
-    for History { place: Place { customer, ticket, .. }, last_ticket, .. } in histories {
+pub(super) fn nobody_overtaken(visits: &[Visit]) -> anyhow::Result<()> {
+    for Visit { place: Place { customer, ticket, .. }, last_ticket, .. } in visits {
         ensure!(ticket == last_ticket, "customer {customer} had ticket {ticket}, and then {last_ticket}");
     }
-    let mut by_ticket: Vec<&History> = histories.iter().collect();
-    by_ticket.sort_by_key(|history| history.place.ticket);
+    let mut by_ticket: Vec<&Visit> = visits.iter().collect();
+    by_ticket.sort_by_key(|visit| visit.place.ticket);
     for (ahead, behind) in by_ticket.iter().zip(by_ticket.iter().skip(1)) {
         let (first, second) = (ahead.place.customer, behind.place.customer);
         ensure!(ahead.place.ticket != behind.place.ticket, "customers {first} and {second} have the same ticket");
@@ -73,9 +73,9 @@ pub(super) fn nobody_overtaken(histories: &[History]) -> anyhow::Result<()> {
 
 /// Until the last payment, a unit was available or held. `listed` is when the list first counted anybody as sold out, which may
 /// be long before that customer asks.
-pub(super) fn sold_out_was_true(histories: &[History], listed: Option<u64>) -> anyhow::Result<()> {
-    let last = histories.iter().filter_map(History::paid).max().unwrap_or(0);
-    for History { place: Place { customer, .. }, fate, .. } in histories {
+pub(super) fn sold_out_was_true(visits: &[Visit], listed: Option<u64>) -> anyhow::Result<()> {
+    let last = visits.iter().filter_map(Visit::paid).max().unwrap_or(0);
+    for Visit { place: Place { customer, .. }, fate, .. } in visits {
         if let Fate::SoldOut { told } = *fate {
             ensure!(told >= last, "customer {customer} heard \"sold out\" at revision {told}, before a sale at {last}");
         }
@@ -87,9 +87,9 @@ pub(super) fn sold_out_was_true(histories: &[History], listed: Option<u64>) -> a
 }
 
 /// `orders` has the customer and the units of each order.
-pub(super) fn ledger_agrees(histories: &[History], orders: &[(String, u64)]) -> anyhow::Result<()> {
-    let buyers = histories.iter().filter(|history| history.paid().is_some());
-    let mut buyers: BTreeSet<String> = buyers.map(|history| name(history.place.customer)).collect();
+pub(super) fn ledger_agrees(visits: &[Visit], orders: &[(String, u64)]) -> anyhow::Result<()> {
+    let buyers = visits.iter().filter(|visit| visit.paid().is_some());
+    let mut buyers: BTreeSet<String> = buyers.map(|visit| name(visit.place.customer)).collect();
     for (customer, units) in orders {
         ensure!(*units == 1 && buyers.remove(customer), "the ledger has more for {customer} than they paid for");
     }
@@ -109,7 +109,7 @@ mod tests {
     use super::*;
 
     /// Two units. The customer at each index has that number, and the draw has reversed the first four.
-    fn fair() -> Vec<History> {
+    fn fair() -> Vec<Visit> {
         let fates = [
             (4, Fate::SoldOut { told: 30 }),
             (3, Fate::Bought { served: 20, paid: 25 }),
@@ -117,25 +117,25 @@ mod tests {
             (1, Fate::Bought { served: 10, paid: 30 }),
             (5, Fate::SoldOut { told: 31 }),
         ];
-        let history = |(customer, (ticket, fate))| History {
+        let visit = |(customer, (ticket, fate))| Visit {
             place: Place { customer, is_early: customer < 4, ticket },
             last_ticket: ticket,
             fate,
         };
-        (0..).zip(fates).map(history).collect()
+        (0..).zip(fates).map(visit).collect()
     }
 
-    fn judge(histories: &[History]) -> anyhow::Result<()> {
-        all_sold(histories, 2)?;
-        nobody_overtaken(histories)?;
-        sold_out_was_true(histories, Some(30))
+    fn judge(visits: &[Visit]) -> anyhow::Result<()> {
+        all_sold(visits, 2)?;
+        nobody_overtaken(visits)?;
+        sold_out_was_true(visits, Some(30))
     }
 
     #[track_caller]
-    fn assert_rejected(reason: &str, spoil: impl FnOnce(&mut [History])) {
-        let mut histories = fair();
-        spoil(&mut histories);
-        let error = judge(&histories).unwrap_err().to_string();
+    fn assert_rejected(reason: &str, spoil: impl FnOnce(&mut [Visit])) {
+        let mut visits = fair();
+        spoil(&mut visits);
+        let error = judge(&visits).unwrap_err().to_string();
         assert!(error.contains(reason), "{error}");
     }
 

@@ -9,7 +9,7 @@ use serde_json::json;
 use tokio::time::sleep;
 
 use super::{
-    checks::{Fate, History, Place, name},
+    checks::{Fate, Place, Visit, name},
     client::{Answer, Client},
 };
 use crate::deadline::Deadline;
@@ -97,7 +97,7 @@ impl Sale {
     }
 
     /// Waits until the ticket is called, and pays if that brings a hold.
-    pub async fn finish(&self, place: Place) -> anyhow::Result<History> {
+    pub async fn finish(&self, place: Place) -> anyhow::Result<Visit> {
         let Place { customer, ticket, .. } = place;
         if ticket > self.called.get() {
             self.watch(|list| ticket <= list.called).await.with_context(|| format!("ticket {ticket} is not called"))?;
@@ -109,7 +109,7 @@ impl Sale {
             "sold-out" => Fate::SoldOut { told: answer.revision()? },
             _ => bail!("customer {customer} was called, and found {hold:?}"),
         };
-        Ok(History { place, last_ticket: hold.ticket()?, fate })
+        Ok(Visit { place, last_ticket: hold.ticket()?, fate })
     }
 
     async fn join(&self, customer: u64) -> anyhow::Result<Hold> {
