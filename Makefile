@@ -187,8 +187,10 @@ test: tools ## runs the tests of the whole product, and ends with a summary [ONL
 test-full: tools ## runs the other tests, which need root or a second build: hosts, containers, 1.0.0, the simulation [ONLY=...]
 	@$(tests) full
 
+# Incremental, because it is run after each edit.
 test-rules: tools ## runs only the tests of the rules [ONLY=part_of_a_name]
-	@$(CARGO) test --locked --quiet -p catalog-rules --lib -- $(ONLY)
+	@$(CARGO) test --locked --quiet -p catalog-rules --lib --config profile.dev.package.catalog-rules.incremental=true \
+		--config profile.dev.package.catalog-rules.codegen-units=16 -- $(ONLY)
 
 test-upgrade: tools ## tests a rolling upgrade from the real programs of an earlier release [FROM=8f07379]
 	@$(tests) upgrade '$(FROM)'
