@@ -181,10 +181,10 @@ harness: tools
 
 tests = AXE_JS='$(AXE_JS)' ONLY='$(ONLY)' .ci/check/tests '$(CURDIR)/$(BUILT)'
 
-test: tools ## runs the tests of the whole product, and ends with a summary [ONLY=part_of_a_name]
+test: tools ## runs the quick tests of the whole product, and ends with a summary [ONLY=part_of_a_name]
 	@$(tests) quick
 
-test-full: tools ## runs the other tests, which need root or a second build: hosts, containers, 1.0.0, the simulation [ONLY=...]
+test-full: tools ## runs the other tests: long fault and browser suites, hosts, containers, released programs, the simulation [ONLY=...]
 	@$(tests) full
 
 # Incremental, because it is run after each edit.
@@ -208,7 +208,7 @@ browser:
 	@.ci/setup/browser '$(AXE_JS)' || true
 
 page: tools build browser ## runs only the browser tests; screenshots go to run/page
-	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' AXE_JS='$(AXE_JS)' $(CARGO) test --locked --workspace --test page -- --nocapture
+	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' AXE_JS='$(AXE_JS)' TESTS_PICTURES=yes $(CARGO) test --locked --workspace --test page -- --nocapture
 
 check: tools ## checks formatting, lints, imports, documentation and licences; changes nothing
 	@cargo fmt --all --check
@@ -253,7 +253,7 @@ define measure
 		$(BUILT)-dist/bench --only '$(or $(ONLY),$(1))' $(if $(ROUNDS),--rounds '$(ROUNDS)') \
 		$(if $(SECONDS),--seconds '$(SECONDS)') $(if $(TIMES),--times '$(TIMES)') $(if $(ITEMS),--items '$(ITEMS)') \
 		$(if $(ORDERS),--orders '$(ORDERS)') $(if $(WATCHERS),--watchers '$(WATCHERS)') $(if $(RESUME),--resume) \
-		$(if $(filter loadgen,$(DRIVER)),--loadgen) $(if $(MINUTES),--minutes '$(MINUTES)') \
+		$(if $(filter loadgen,$(DRIVER)),--loadgen) \
 		$(if $(BASELINE),--baseline $(if $(filter 1.0.0,$(BASELINE)),"$$(.ci/build/released 819eff5 dist)",'$(BASELINE)')) \
 		$(if $(DOCS),--docs docs/benchmarks.md)
 endef
