@@ -1,6 +1,6 @@
 //! Shipped programs contain no code that exists only for tests.
 
-use std::{hint::black_box, path::Path};
+use std::{hint::black_box, path::Path, process::Command};
 
 use local_cluster::launch::BINARIES;
 use tests::mutant::VARIABLE;
@@ -13,11 +13,13 @@ fn shipped() -> impl Iterator<Item = &'static str> {
     BINARIES.into_iter().chain(["catalogctl"])
 }
 
+/// Searches with grep, because a loop in this unoptimised program takes seconds for each server.
 fn names(program: &Path, what: &'static str) -> bool {
-    let bytes = std::fs::read(program).unwrap_or_else(|error| panic!("{}: {error}", program.display()));
     // Hides the text from the optimizer, which could otherwise split it.
-    let name = black_box(what).as_bytes();
-    bytes.windows(name.len()).any(|part| part == name)
+    let status = Command::new("grep").env("LC_ALL", "C").args(["-qaF", black_box(what)]).arg(program).status();
+    let code = status.expect("grep runs").code();
+    assert!(matches!(code, Some(0 | 1)), "{} cannot be searched", program.display());
+    code == Some(0)
 }
 
 /// Deliberately broken servers are built from a copy of the sources into the same folder. Only they contain the name of
