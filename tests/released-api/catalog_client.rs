@@ -222,6 +222,7 @@ const _: () = { fn f(v: &catalog_client::client::Error) { match v {
     catalog_client::client::Error::Refused { 0: a0 } => { let v = (a0,); let _: (&catalog_client::protocol::Refusal,) = v; }
     catalog_client::client::Error::Unknown => {} } } };
 const _: () = { fn f(v: catalog_client::client::Error) -> impl Clone + Eq + PartialEq + Send + Sync + std::error::Error + std::fmt::Debug + std::fmt::Display { v } };
+const _: () = { fn f(v: catalog_client::protocol::Refusal) -> impl From<catalog_client::client::Error> { v } };
 const _: () = { const C: usize = catalog_client::client::MAX_REPLICAS; };
 const _: () = { fn f(v: &catalog_client::client::Options) { match v { catalog_client::client::Options { cluster: a0, sender: a1, replicas: a2 } => { let v = (a0, a1, a2); let _: (&String, &String, &Vec<catalog_client::client::ReplicaAddress>) = v; } } } };
 const _: () = { fn f(v: catalog_client::client::Options) -> impl Clone + Send + Sync + std::fmt::Debug { v } };
@@ -324,12 +325,13 @@ const _: () = { fn f(v: &catalog_client::net::Transport) { match v { catalog_cli
 const _: () = { fn f(a0: cluster_tls::Credentials, a1: bool) -> catalog_client::net::Transport { catalog_client::net::Transport::tls(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::net::Transport) { let _: Option<&std::sync::Arc<cluster_tls::Credentials>> = catalog_client::net::Transport::credentials(a0); } };
 const _: () = { fn f(a0: &catalog_client::net::Transport) -> bool { catalog_client::net::Transport::is_tls_only(a0) } };
-const _: () = { fn f(a0: &catalog_client::net::Transport, a1: std::time::Duration) -> std::time::Duration { catalog_client::net::Transport::patience(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::net::Transport, a1: std::time::Duration) -> std::time::Duration { catalog_client::net::Transport::connect_timeout(a0, a1) } };
 const _: () = { async fn f(a0: &catalog_client::net::Transport, a1: &str, a2: &str) -> std::io::Result<(catalog_client::net::Stream, Option<cluster_tls::Peer>)> { crate::send(catalog_client::net::Transport::connect(a0, a1, a2)).await } };
 const _: () = { async fn f(a0: &catalog_client::net::Transport, a1: catalog_client::net::TcpStream, a2: catalog_client::net::Port) -> std::io::Result<(catalog_client::net::Stream, Option<cluster_tls::Peer>)> { crate::send(catalog_client::net::Transport::accept(a0, a1, a2)).await } };
 const _: () = { async fn f(a0: &catalog_client::net::Transport, a1: Option<&cluster_tls::Peer>) -> () { crate::send(catalog_client::net::Transport::distrusts(a0, a1)).await } };
 const _: () = { fn f(v: catalog_client::net::Transport) -> impl Clone + Default + Send + Sync + std::fmt::Debug { v } };
 const _: () = { async fn f(a0: &str) -> std::io::Result<catalog_client::net::TcpStream> { crate::send(catalog_client::net::connect(a0)).await } };
+const _: () = { fn f(a0: &catalog_client::net::TcpStream) -> std::io::Result<()> { catalog_client::net::detect_dead_peer(a0) } };
 const _: () = { fn f(a0: &std::io::Error) -> bool { catalog_client::net::is_certificate_error(a0) } };
 const _: () = { fn f(a0: &std::io::Error) -> bool { catalog_client::net::is_refusal_by_peer(a0) } };
 const _: () = { fn f(a0: &catalog_client::net::TcpStream) -> std::io::Result<()> { catalog_client::net::miss_soon(a0) } };
@@ -489,11 +491,7 @@ const _: () = { fn f(v: catalog_client::protocol::WatchFrom) -> impl Clone + Eq 
 const _: () = { fn f<'de>(v: catalog_client::protocol::WatchFrom) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(a0: catalog_client::Revision, a1: catalog_client::Revision, a2: &[impl AsRef<[u8]>]) -> Vec<u8> { catalog_client::protocol::events_frame(a0, a1, a2) } };
 const _: () = { use catalog_client::record; };
-const _: () = { fn f(v: &catalog_client::record::Kind) { match v {
-    catalog_client::record::Kind::Request => {}
-    catalog_client::record::Kind::Response => {}
-    catalog_client::record::Kind::Row => {} } } };
-const _: () = { fn f(v: catalog_client::record::Kind) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + std::fmt::Debug { v } };
+const _: () = { use catalog_client::record; };
 const _: () = { fn f(v: &catalog_client::v2::Absence) { match v {
     catalog_client::v2::Absence::Unknown => {}
     catalog_client::v2::Absence::Released => {}
@@ -522,16 +520,26 @@ const _: () = { fn f(v: &catalog_client::v2::Action) { match v {
     catalog_client::v2::Action::ChangeShop { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ShopPatch,) = v; }
     catalog_client::v2::Action::Erase { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Erasure,) = v; }
     catalog_client::v2::Action::Open { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Opening,) = v; }
+    catalog_client::v2::Action::BuyHoldAhead { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::HoldPurchase,) = v; }
+    catalog_client::v2::Action::Ship { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Shipment,) = v; }
+    catalog_client::v2::Action::Transfer { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Transfer,) = v; }
+    catalog_client::v2::Action::ChangeLocation { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::LocationChange,) = v; }
     _ => {} } } };
+const _: () = { fn f(a0: &catalog_client::v2::Action) -> bool { catalog_client::v2::Action::is_order(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> u8 { catalog_client::v2::Action::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> usize { catalog_client::v2::Action::weight(a0) } };
-const _: () = { fn f(a0: &catalog_client::v2::Action) -> bool { catalog_client::v2::Action::is_order(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> bool { catalog_client::v2::Action::takes_units(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Action) -> bool { catalog_client::v2::Action::goes_ahead(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Action) -> bool { catalog_client::v2::Action::sets_prices(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Action) { let _: Option<&std::sync::Arc<str>> = catalog_client::v2::Action::item_sku(a0); } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> usize { catalog_client::v2::Action::line_count(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> usize { catalog_client::v2::Action::answered_lines(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> Option<catalog_client::Action> { catalog_client::v2::Action::to_legacy(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Action) -> impl Clone + Eq + From<catalog_client::Action> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Action) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Allocation) { match v { catalog_client::v2::Allocation { item_number: a0, location: a1, quantity: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::ItemNumber, &catalog_client::v2::LocationCode, &u64) = v; } } } };
+const _: () = { fn f(v: catalog_client::v2::Allocation) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Allocation) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Answer) { match v { catalog_client::v2::Answer { version: a0, outcome: a1 } => { let v = (a0, a1); let _: (&catalog_client::Version, &catalog_client::v2::Outcome) = v; } } } };
 const _: () = { fn f(a0: catalog_client::v2::Answer, a1: catalog_client::v2::legacy::OrderForm) -> catalog_client::Answer { catalog_client::v2::Answer::into_legacy(a0, a1) } };
 const _: () = { fn f(v: catalog_client::v2::Answer) -> impl Clone + Eq + From<catalog_client::Answer> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -541,13 +549,29 @@ const _: () = { fn f(a0: catalog_client::OrderId) -> catalog_client::v2::Cancell
 const _: () = { fn f(a0: &catalog_client::v2::Cancellation) -> u8 { catalog_client::v2::Cancellation::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Cancellation) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Cancellation) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ChangeCursor) { match v { catalog_client::v2::ChangeCursor { history: a0, revision: a1, item_number: a2 } => { let v = (a0, a1, a2); let _: (&u32, &catalog_client::Revision, &catalog_client::ItemNumber) = v; } } } };
+const _: () = { fn f(v: catalog_client::v2::ChangeCursor) -> impl Clone + Copy + Eq + Ord + PartialEq + PartialOrd + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::fmt::Display + std::hash::Hash + std::str::FromStr { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ChangeCursor) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ChangePage) { match v { catalog_client::v2::ChangePage { items: a0, next: a1, more: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<catalog_client::v2::ChangedItem>, &catalog_client::v2::ChangeCursor, &bool) = v; } } } };
+const _: () = { fn f(a0: Vec<catalog_client::v2::ChangedItem>, a1: catalog_client::v2::ChangeCursor, a2: bool) -> catalog_client::v2::ChangePage { catalog_client::v2::ChangePage::new(a0, a1, a2) } };
+const _: () = { fn f(a0: &catalog_client::v2::ChangePage) -> u8 { catalog_client::v2::ChangePage::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ChangePage) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ChangePage) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ChangeQuery) { match v { catalog_client::v2::ChangeQuery { after: a0, limit: a1, without_attributes: a2, .. } => { let v = (a0, a1, a2); let _: (&Option<catalog_client::v2::ChangeCursor>, &u32, &bool) = v; } } } };
+const _: () = { fn f(a0: Option<catalog_client::v2::ChangeCursor>, a1: u32) -> catalog_client::v2::ChangeQuery { catalog_client::v2::ChangeQuery::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::ChangeQuery) -> u8 { catalog_client::v2::ChangeQuery::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ChangeQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ChangeQuery) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ChangedItem) { match v { catalog_client::v2::ChangedItem { cursor: a0, details: a1 } => { let v = (a0, a1); let _: (&catalog_client::v2::ChangeCursor, &Option<catalog_client::v2::ItemDetails>) = v; } } } };
+const _: () = { fn f(v: catalog_client::v2::ChangedItem) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ChangedItem) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Command) { match v { catalog_client::v2::Command { id: a0, origin: a1, issued_at: a2, action: a3, by: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::CommandId, &catalog_client::KeyOrigin, &catalog_client::Revision, &catalog_client::v2::Action, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::CommandId, a1: catalog_client::KeyOrigin, a2: catalog_client::Revision, a3: catalog_client::v2::Action) -> catalog_client::v2::Command { catalog_client::v2::Command::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::Command) -> u8 { catalog_client::v2::Command::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Command) -> Option<catalog_client::Command> { catalog_client::v2::Command::to_legacy(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Command) -> impl Clone + Eq + From<catalog_client::Command> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Command) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::CountRow) { match v { catalog_client::v2::CountRow { item_number: a0, on_hand: a1, if_on_hand: a2, sku: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::ItemNumber, &u64, &Option<u64>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::CountRow) { match v { catalog_client::v2::CountRow { item_number: a0, on_hand: a1, if_on_hand: a2, sku: a3, location: a4, is_shelf: a5, if_on_shelf: a6, add_quantity: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&catalog_client::ItemNumber, &u64, &Option<u64>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u64>, &Option<i64>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64) -> catalog_client::v2::CountRow { catalog_client::v2::CountRow::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::CountRow) -> u8 { catalog_client::v2::CountRow::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::CountRow) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -572,6 +596,8 @@ const _: () = { fn f(v: &catalog_client::v2::Data) { match v {
     catalog_client::v2::Data::CursorGone { resume_after: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Cursor,) = v; }
     catalog_client::v2::Data::IndexNotReady { percent: a0 } => { let v = (a0,); let _: (&u8,) = v; }
     catalog_client::v2::Data::UpgradeRequired => {}
+    catalog_client::v2::Data::Changes { 0: a0 } => { let v = (a0,); let _: (&Option<catalog_client::v2::ChangePage>,) = v; }
+    catalog_client::v2::Data::ItemSummary { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ItemSummary,) = v; }
     _ => {} } } };
 const _: () = { fn f(a0: catalog_client::v2::Data, a1: catalog_client::v2::legacy::OrderForm) -> catalog_client::protocol::Data { catalog_client::v2::Data::into_legacy(a0, a1) } };
 const _: () = { fn f(v: catalog_client::v2::Data) -> impl Clone + Eq + From<catalog_client::protocol::Data> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -586,6 +612,9 @@ const _: () = { fn f(v: &catalog_client::v2::EntryKind) { match v {
     catalog_client::v2::EntryKind::Count => {}
     catalog_client::v2::EntryKind::Price => {}
     catalog_client::v2::EntryKind::Withdrawn => {}
+    catalog_client::v2::EntryKind::Unrecognized => {}
+    catalog_client::v2::EntryKind::Shipment => {}
+    catalog_client::v2::EntryKind::Transfer => {}
     _ => {} } } };
 const _: () = { const C: &[catalog_client::v2::EntryKind] = catalog_client::v2::EntryKind::ALL; };
 const _: () = { fn f(a0: catalog_client::v2::EntryKind) { let _: &'static str = catalog_client::v2::EntryKind::name(a0); } };
@@ -597,7 +626,13 @@ const _: () = { fn f(a0: &catalog_client::v2::Erasure) -> u8 { catalog_client::v
 const _: () = { fn f(v: catalog_client::v2::Erasure) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Erasure) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { const C: u8 = catalog_client::v2::FIRST_LEVEL; };
-const _: () = { fn f(v: &catalog_client::v2::HoldDetails) { match v { catalog_client::v2::HoldDetails { hold: a0, skus: a1, place: a2, ticket: a3, position: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::Hold, &catalog_client::v2::LineSkus, &Option<catalog_client::v2::HoldState>, &Option<u64>, &Option<u64>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Fulfilment) { match v {
+    catalog_client::v2::Fulfilment::Unshipped => {}
+    catalog_client::v2::Fulfilment::PartlyShipped => {}
+    catalog_client::v2::Fulfilment::Shipped => {} } } };
+const _: () = { fn f(v: catalog_client::v2::Fulfilment) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Fulfilment) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::HoldDetails) { match v { catalog_client::v2::HoldDetails { hold: a0, skus: a1, place: a2, ticket: a3, position: a4, options: a5, currency: a6, from: a7, terms: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&catalog_client::Hold, &catalog_client::v2::LineSkus, &Option<catalog_client::v2::HoldState>, &Option<u64>, &Option<u64>, &catalog_client::v2::LineOptions, &Option<std::sync::Arc<str>>, &Vec<catalog_client::v2::Allocation>, &Option<std::sync::Arc<catalog_client::v2::Terms>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::Hold) -> catalog_client::v2::HoldDetails { catalog_client::v2::HoldDetails::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::HoldDetails) -> u8 { catalog_client::v2::HoldDetails::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::HoldDetails) -> catalog_client::v2::HoldState { catalog_client::v2::HoldDetails::state(a0) } };
@@ -609,7 +644,12 @@ const _: () = { fn f(v: &catalog_client::v2::HoldFilter) { match v {
     catalog_client::v2::HoldFilter::Any => {} } } };
 const _: () = { fn f(v: catalog_client::v2::HoldFilter) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::HoldFilter) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::HoldQuery) { match v { catalog_client::v2::HoldQuery { after: a0, limit: a1, customer: a2, item: a3, state: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Option<catalog_client::OrderId>, &u32, &Option<String>, &Option<catalog_client::ItemNumber>, &catalog_client::v2::HoldFilter) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::HoldPurchase) { match v { catalog_client::v2::HoldPurchase { hold: a0, .. } => { let v = (a0,); let _: (&catalog_client::OrderId,) = v; } } } };
+const _: () = { fn f(a0: catalog_client::OrderId) -> catalog_client::v2::HoldPurchase { catalog_client::v2::HoldPurchase::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::HoldPurchase) -> u8 { catalog_client::v2::HoldPurchase::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::HoldPurchase) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::HoldPurchase) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::HoldQuery) { match v { catalog_client::v2::HoldQuery { after: a0, limit: a1, customer: a2, item: a3, state: a4, reference: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&Option<catalog_client::OrderId>, &u32, &Option<String>, &Option<catalog_client::ItemNumber>, &catalog_client::v2::HoldFilter, &Option<String>) = v; } } } };
 const _: () = { fn f(a0: Option<catalog_client::OrderId>, a1: u32) -> catalog_client::v2::HoldQuery { catalog_client::v2::HoldQuery::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::HoldQuery) -> u8 { catalog_client::v2::HoldQuery::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::HoldQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
@@ -625,39 +665,47 @@ const _: () = { fn f(v: &catalog_client::v2::HoldState) { match v {
 const _: () = { fn f(a0: catalog_client::v2::HoldState) { let _: &'static str = catalog_client::v2::HoldState::name(a0); } };
 const _: () = { fn f(v: catalog_client::v2::HoldState) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::HoldState) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::InvalidChangeCursor) { match v { catalog_client::v2::InvalidChangeCursor => {} } } };
+const _: () = { fn f(v: catalog_client::v2::InvalidChangeCursor) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + std::error::Error + std::fmt::Debug + std::fmt::Display { v } };
 const _: () = { fn f(v: &catalog_client::v2::InvalidCursor) { match v { catalog_client::v2::InvalidCursor => {} } } };
 const _: () = { fn f(v: catalog_client::v2::InvalidCursor) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + std::error::Error + std::fmt::Debug + std::fmt::Display { v } };
-const _: () = { fn f(v: &catalog_client::v2::ItemDetails) { match v { catalog_client::v2::ItemDetails { item: a0, stock: a1, profile: a2, .. } => { let v = (a0, a1, a2); let _: (&catalog_client::Item, &Option<catalog_client::Stock>, &Option<std::sync::Arc<catalog_client::v2::Profile>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ItemDetails) { match v { catalog_client::v2::ItemDetails { item: a0, stock: a1, profile: a2, warehouse: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::Item, &Option<catalog_client::Stock>, &Option<std::sync::Arc<catalog_client::v2::Profile>>, &Option<Box<catalog_client::v2::WarehouseStock>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::Item) -> catalog_client::v2::ItemDetails { catalog_client::v2::ItemDetails::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::ItemDetails) -> u8 { catalog_client::v2::ItemDetails::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ItemDetails) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ItemDetails) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ItemPatch) { match v { catalog_client::v2::ItemPatch { item_number: a0, title: a1, topic: a2, cost: a3, add_quantity: a4, if_match: a5, per_customer: a6, profile: a7, reason: a8, if_unchanged: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&catalog_client::ItemNumber, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<u64>, &Option<i64>, &Option<catalog_client::Version>, &Option<Option<u64>>, &Option<Box<catalog_client::v2::ProfilePatch>>, &Option<std::sync::Arc<str>>, &Option<Box<catalog_client::v2::ItemValues>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ItemPatch) { match v { catalog_client::v2::ItemPatch { item_number: a0, title: a1, topic: a2, cost: a3, add_quantity: a4, if_match: a5, per_customer: a6, profile: a7, reason: a8, if_unchanged: a9, location: a10, sku: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&catalog_client::ItemNumber, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<u64>, &Option<i64>, &Option<catalog_client::Version>, &Option<Option<u64>>, &Option<Box<catalog_client::v2::ProfilePatch>>, &Option<std::sync::Arc<str>>, &Option<Box<catalog_client::v2::ItemValues>>, &Option<catalog_client::v2::LocationCode>, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber) -> catalog_client::v2::ItemPatch { catalog_client::v2::ItemPatch::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::ItemPatch) -> u8 { catalog_client::v2::ItemPatch::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ItemPatch) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ItemPatch) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ItemQuery) { match v { catalog_client::v2::ItemQuery { topic: a0, words: a1, after: a2, limit: a3, with_stock: a4, sku: a5, barcode: a6, product: a7, numbers: a8, on_sale: a9, without_profiles: a10, max_quantity: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&Option<String>, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<u32>, &bool, &Option<String>, &Option<String>, &Option<String>, &Option<Vec<catalog_client::ItemNumber>>, &catalog_client::v2::SaleFilter, &bool, &Option<u64>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ItemQuery) { match v { catalog_client::v2::ItemQuery { topic: a0, words: a1, after: a2, limit: a3, with_stock: a4, sku: a5, barcode: a6, product: a7, numbers: a8, on_sale: a9, without_profiles: a10, max_quantity: a11, skus: a12, without_attributes: a13, fuzzy: a14, sort: a15, after_key: a16, in_stock: a17, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15, a16, a17); let _: (&Option<String>, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<u32>, &bool, &Option<String>, &Option<String>, &Option<String>, &Option<Vec<catalog_client::ItemNumber>>, &catalog_client::v2::SaleFilter, &bool, &Option<u64>, &Option<Vec<std::sync::Arc<str>>>, &bool, &bool, &Option<catalog_client::v2::Sort>, &Vec<u8>, &bool) = v; } } } };
 const _: () = { fn f(a0: Option<String>, a1: Option<String>, a2: Option<catalog_client::ItemNumber>, a3: Option<u32>) -> catalog_client::v2::ItemQuery { catalog_client::v2::ItemQuery::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::ItemQuery) -> u8 { catalog_client::v2::ItemQuery::min_level(a0) } };
+const _: () = { fn f(a0: &mut catalog_client::v2::ItemQuery, a1: &catalog_client::Item) -> () { catalog_client::v2::ItemQuery::continue_after(a0, a1) } };
 const _: () = { fn f(v: catalog_client::v2::ItemQuery) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ItemQuery) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ItemSales) { match v { catalog_client::v2::ItemSales { item_number: a0, totals: a1, title: a2, sku: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::ItemNumber, &catalog_client::v2::Totals, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ItemSales) { match v { catalog_client::v2::ItemSales { item_number: a0, totals: a1, title: a2, sku: a3, options: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::ItemNumber, &catalog_client::v2::Totals, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: catalog_client::v2::Totals) -> catalog_client::v2::ItemSales { catalog_client::v2::ItemSales::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::ItemSales) -> u8 { catalog_client::v2::ItemSales::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ItemSales) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ItemSales) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ItemSummary) { match v { catalog_client::v2::ItemSummary { total: a0, topics: a1, .. } => { let v = (a0, a1); let _: (&u64, &Vec<(std::sync::Arc<str>, u64)>) = v; } } } };
+const _: () = { fn f(a0: u64, a1: Vec<(std::sync::Arc<str>, u64)>) -> catalog_client::v2::ItemSummary { catalog_client::v2::ItemSummary::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::ItemSummary) -> u8 { catalog_client::v2::ItemSummary::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ItemSummary) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ItemSummary) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::ItemValues) { match v { catalog_client::v2::ItemValues { title: a0, topic: a1, cost: a2, per_customer: a3, profile: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<u64>, &Option<Option<u64>>, &Option<Box<catalog_client::v2::ProfilePatch>>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::ItemValues { catalog_client::v2::ItemValues::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::ItemValues) -> u8 { catalog_client::v2::ItemValues::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ItemValues) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ItemValues) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::JournalEntry) { match v { catalog_client::v2::JournalEntry { cursor: a0, time_ms: a1, kind: a2, lines: a3, order: a4, by: a5, reason: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&catalog_client::v2::Cursor, &u64, &catalog_client::v2::EntryKind, &Vec<catalog_client::v2::JournalLine>, &Option<catalog_client::OrderId>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::JournalEntry) { match v { catalog_client::v2::JournalEntry { cursor: a0, time_ms: a1, kind: a2, lines: a3, order: a4, by: a5, reason: a6, currency: a7, reference: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&catalog_client::v2::Cursor, &u64, &catalog_client::v2::EntryKind, &Vec<catalog_client::v2::JournalLine>, &Option<catalog_client::OrderId>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::v2::Cursor, a1: u64, a2: catalog_client::v2::EntryKind, a3: Vec<catalog_client::v2::JournalLine>) -> catalog_client::v2::JournalEntry { catalog_client::v2::JournalEntry::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::JournalEntry) -> u8 { catalog_client::v2::JournalEntry::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalEntry) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::JournalEntry) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::JournalLine) { match v { catalog_client::v2::JournalLine { item_number: a0, quantity: a1, on_hand_change: a2, unit_cost: a3, sku: a4, previous_unit_cost: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&catalog_client::ItemNumber, &u64, &i64, &u64, &Option<std::sync::Arc<str>>, &Option<u64>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::JournalLine) { match v { catalog_client::v2::JournalLine { item_number: a0, quantity: a1, on_hand_change: a2, unit_cost: a3, sku: a4, previous_unit_cost: a5, locations: a6, list_cost: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&catalog_client::ItemNumber, &u64, &i64, &u64, &Option<std::sync::Arc<str>>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, i64)>, &Option<u64>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64, a2: i64, a3: u64) -> catalog_client::v2::JournalLine { catalog_client::v2::JournalLine::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::JournalLine) -> u8 { catalog_client::v2::JournalLine::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalLine) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -667,21 +715,45 @@ const _: () = { fn f(a0: Vec<catalog_client::v2::JournalEntry>, a1: catalog_clie
 const _: () = { fn f(a0: &catalog_client::v2::JournalPage) -> u8 { catalog_client::v2::JournalPage::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalPage) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::JournalPage) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::JournalQuery) { match v { catalog_client::v2::JournalQuery { after: a0, limit: a1, newest_first: a2, item: a3, kinds: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Option<catalog_client::v2::Cursor>, &u32, &bool, &Option<catalog_client::ItemNumber>, &Vec<catalog_client::v2::EntryKind>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::JournalQuery) { match v { catalog_client::v2::JournalQuery { after: a0, limit: a1, newest_first: a2, item: a3, kinds: a4, from_ms: a5, to_ms: a6, location: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&Option<catalog_client::v2::Cursor>, &u32, &bool, &Option<catalog_client::ItemNumber>, &Vec<catalog_client::v2::EntryKind>, &Option<u64>, &Option<u64>, &Option<catalog_client::v2::LocationCode>) = v; } } } };
 const _: () = { fn f(a0: Option<catalog_client::v2::Cursor>, a1: u32, a2: bool) -> catalog_client::v2::JournalQuery { catalog_client::v2::JournalQuery::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::JournalQuery) -> u8 { catalog_client::v2::JournalQuery::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::JournalQuery) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: catalog_client::v2::LineOptions) -> Vec<(catalog_client::ItemNumber, catalog_client::v2::NamedTexts)> { v } };
 const _: () = { fn f(v: catalog_client::v2::LineSkus) -> Vec<(catalog_client::ItemNumber, std::sync::Arc<str>)> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Location) { match v { catalog_client::v2::Location { code: a0, name: a1, priority: a2, sells: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::v2::LocationCode, &std::sync::Arc<str>, &u32, &catalog_client::v2::Sells) = v; } } } };
+const _: () = { fn f(a0: catalog_client::v2::LocationCode, a1: std::sync::Arc<str>, a2: u32, a3: catalog_client::v2::Sells) -> catalog_client::v2::Location { catalog_client::v2::Location::new(a0, a1, a2, a3) } };
+const _: () = { fn f(a0: &catalog_client::v2::Location) -> u8 { catalog_client::v2::Location::min_level(a0) } };
+const _: () = { fn f(a0: catalog_client::v2::LocationCode) -> catalog_client::v2::Location { catalog_client::v2::Location::with_code(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Location) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Location) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::LocationChange) { match v { catalog_client::v2::LocationChange { code: a0, name: a1, priority: a2, sells: a3, remove: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::v2::LocationCode, &Option<std::sync::Arc<str>>, &Option<u32>, &Option<catalog_client::v2::Sells>, &bool) = v; } } } };
+const _: () = { fn f(a0: catalog_client::v2::LocationCode) -> catalog_client::v2::LocationChange { catalog_client::v2::LocationChange::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::LocationChange) -> u8 { catalog_client::v2::LocationChange::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::LocationChange) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::LocationChange) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: catalog_client::v2::LocationCode) -> std::sync::Arc<str> { v } };
+const _: () = { fn f(v: &catalog_client::v2::LocationStock) { match v { catalog_client::v2::LocationStock { location: a0, available: a1, held: a2, committed: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::v2::LocationCode, &u64, &u64, &u64) = v; } } } };
+const _: () = { fn f(a0: catalog_client::v2::LocationCode, a1: u64, a2: u64, a3: u64) -> catalog_client::v2::LocationStock { catalog_client::v2::LocationStock::new(a0, a1, a2, a3) } };
+const _: () = { fn f(a0: &catalog_client::v2::LocationStock) -> u8 { catalog_client::v2::LocationStock::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::LocationStock) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::LocationStock) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { const C: &str = catalog_client::v2::MAIN; };
 const _: () = { const C: usize = catalog_client::v2::MAX_ATTRIBUTE_BYTES; };
 const _: () = { const C: usize = catalog_client::v2::MAX_COUNT_ROWS; };
 const _: () = { const C: usize = catalog_client::v2::MAX_ERASED_IDS; };
 const _: () = { const C: u32 = catalog_client::v2::MAX_GRACE_SECONDS; };
 const _: () = { const C: usize = catalog_client::v2::MAX_IDENTIFIER; };
+const _: () = { const C: usize = catalog_client::v2::MAX_LOCATIONS; };
+const _: () = { const C: usize = catalog_client::v2::MAX_LOCATION_CODE; };
+const _: () = { const C: usize = catalog_client::v2::MAX_LOCATION_CODES; };
 const _: () = { const C: usize = catalog_client::v2::MAX_NAMED_TEXTS; };
 const _: () = { const C: usize = catalog_client::v2::MAX_OPTION_BYTES; };
 const _: () = { const C: u64 = catalog_client::v2::MAX_PLACES; };
 const _: () = { const C: usize = catalog_client::v2::MAX_REASON; };
+const _: () = { const C: usize = catalog_client::v2::MAX_REFERENCES; };
+const _: () = { const C: usize = catalog_client::v2::MAX_SUMMARY_TOPICS; };
 const _: () = { const C: u32 = catalog_client::v2::MAX_WAIT_SECONDS; };
 const _: () = { fn f(v: catalog_client::v2::NamedTexts) -> Vec<(std::sync::Arc<str>, std::sync::Arc<str>)> { v } };
 const _: () = { fn f(v: &catalog_client::v2::NewHold) { match v { catalog_client::v2::NewHold { purchase: a0, seconds: a1, replaces: a2, grace_seconds: a3, wait: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::v2::Purchase, &u32, &Option<catalog_client::OrderId>, &Option<u32>, &Option<catalog_client::v2::Wait>) = v; } } } };
@@ -689,24 +761,24 @@ const _: () = { fn f(a0: catalog_client::v2::Purchase, a1: u32) -> catalog_clien
 const _: () = { fn f(a0: &catalog_client::v2::NewHold) -> u8 { catalog_client::v2::NewHold::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::NewHold) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::NewHold) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::NewItem) { match v { catalog_client::v2::NewItem { item_number: a0, title: a1, topic: a2, cost: a3, quantity: a4, per_customer: a5, profile: a6, keep_title: a7, keep_topic: a8, keep_cost: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&Option<catalog_client::ItemNumber>, &std::sync::Arc<str>, &std::sync::Arc<str>, &u64, &u64, &Option<Option<u64>>, &Option<Box<catalog_client::v2::ProfilePatch>>, &bool, &bool, &bool) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::NewItem) { match v { catalog_client::v2::NewItem { item_number: a0, title: a1, topic: a2, cost: a3, quantity: a4, per_customer: a5, profile: a6, keep_title: a7, keep_topic: a8, keep_cost: a9, elsewhere: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&Option<catalog_client::ItemNumber>, &std::sync::Arc<str>, &std::sync::Arc<str>, &u64, &u64, &Option<Option<u64>>, &Option<Box<catalog_client::v2::ProfilePatch>>, &bool, &bool, &bool, &Vec<(catalog_client::v2::LocationCode, u64)>) = v; } } } };
 const _: () = { fn f(a0: Option<catalog_client::ItemNumber>, a1: std::sync::Arc<str>, a2: std::sync::Arc<str>, a3: u64, a4: u64) -> catalog_client::v2::NewItem { catalog_client::v2::NewItem::new(a0, a1, a2, a3, a4) } };
 const _: () = { fn f(a0: &catalog_client::v2::NewItem) -> u8 { catalog_client::v2::NewItem::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::NewItem) -> impl Clone + Eq + From<catalog_client::NewItem> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::NewItem) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Opening) { match v { catalog_client::v2::Opening { item_number: a0, seed: a1, if_due: a2, .. } => { let v = (a0, a1, a2); let _: (&catalog_client::ItemNumber, &u64, &bool) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Opening) { match v { catalog_client::v2::Opening { item_number: a0, seed: a1, if_due: a2, sku: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::ItemNumber, &u64, &bool, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber) -> catalog_client::v2::Opening { catalog_client::v2::Opening::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Opening) -> u8 { catalog_client::v2::Opening::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Opening) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Opening) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::OrderDetails) { match v { catalog_client::v2::OrderDetails { order: a0, buyer: a1, returned: a2, cancelled: a3, skus: a4, erased: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&std::sync::Arc<catalog_client::Order>, &catalog_client::Buyer, &Vec<catalog_client::Line>, &bool, &catalog_client::v2::LineSkus, &bool) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::OrderDetails) { match v { catalog_client::v2::OrderDetails { order: a0, buyer: a1, returned: a2, cancelled: a3, skus: a4, erased: a5, options: a6, currency: a7, from: a8, shipping: a9, terms: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&std::sync::Arc<catalog_client::Order>, &catalog_client::Buyer, &Vec<catalog_client::Line>, &bool, &catalog_client::v2::LineSkus, &bool, &catalog_client::v2::LineOptions, &Option<std::sync::Arc<str>>, &Vec<catalog_client::v2::Allocation>, &Option<Box<catalog_client::v2::Shipping>>, &Option<std::sync::Arc<catalog_client::v2::Terms>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::v2::OrderDetails) -> catalog_client::FullOrder { catalog_client::v2::OrderDetails::into_legacy(a0) } };
 const _: () = { fn f(a0: std::sync::Arc<catalog_client::Order>, a1: catalog_client::Buyer, a2: Vec<catalog_client::Line>) -> catalog_client::v2::OrderDetails { catalog_client::v2::OrderDetails::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> u8 { catalog_client::v2::OrderDetails::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> catalog_client::v2::OrderState { catalog_client::v2::OrderDetails::state(a0) } };
 const _: () = { fn f(v: catalog_client::v2::OrderDetails) -> impl Clone + Eq + From<catalog_client::FullOrder> + From<std::sync::Arc<catalog_client::Order>> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::OrderDetails) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::OrderQuery) { match v { catalog_client::v2::OrderQuery { after: a0, limit: a1, newest_first: a2, customer: a3, item: a4, state: a5, from_ms: a6, to_ms: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&Option<catalog_client::Version>, &u32, &bool, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<catalog_client::v2::OrderState>, &Option<u64>, &Option<u64>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::OrderQuery) { match v { catalog_client::v2::OrderQuery { after: a0, limit: a1, newest_first: a2, customer: a3, item: a4, state: a5, from_ms: a6, to_ms: a7, fulfilment: a8, location: a9, reference: a10, id_suffix: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&Option<catalog_client::Version>, &u32, &bool, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<catalog_client::v2::OrderState>, &Option<u64>, &Option<u64>, &Option<catalog_client::v2::Fulfilment>, &Option<catalog_client::v2::LocationCode>, &Option<String>, &Option<u32>) = v; } } } };
 const _: () = { fn f(a0: Option<catalog_client::Version>, a1: u32, a2: bool) -> catalog_client::v2::OrderQuery { catalog_client::v2::OrderQuery::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::OrderQuery) -> u8 { catalog_client::v2::OrderQuery::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::OrderQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
@@ -764,10 +836,15 @@ const _: () = { fn f(v: &catalog_client::v2::Outcome) { match v {
     catalog_client::v2::Outcome::AlreadyWaiting { item_number: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
     catalog_client::v2::Outcome::TooManyPlaces => {}
     catalog_client::v2::Outcome::SaleRunning { item_number: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
+    catalog_client::v2::Outcome::Unrecognized { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::UnrecognizedOutcome,) = v; }
+    catalog_client::v2::Outcome::Shipped { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::OrderDetails,) = v; }
+    catalog_client::v2::Outcome::Transferred { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Transferred,) = v; }
+    catalog_client::v2::Outcome::WarehouseCounted { 0: a0 } => { let v = (a0,); let _: (&Box<catalog_client::v2::WarehouseCount>,) = v; }
+    catalog_client::v2::Outcome::WarehouseRefused { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::WarehouseRefusal,) = v; }
     _ => {} } } };
+const _: () = { fn f(a0: &catalog_client::v2::Outcome) -> bool { catalog_client::v2::Outcome::took_effect(a0) } };
 const _: () = { fn f(a0: catalog_client::v2::Outcome, a1: catalog_client::v2::legacy::OrderForm) -> catalog_client::Outcome { catalog_client::v2::Outcome::into_legacy(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Outcome) -> Option<catalog_client::Outcome> { catalog_client::v2::Outcome::to_legacy(a0) } };
-const _: () = { fn f(a0: &catalog_client::v2::Outcome) -> bool { catalog_client::v2::Outcome::took_effect(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Outcome) -> impl Clone + Eq + From<catalog_client::Outcome> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Outcome) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Profile) { match v { catalog_client::v2::Profile { sku: a0, barcode: a1, product: a2, options: a3, source_id: a4, attributes: a5, untracked: a6, off_sale: a7, opens_at_ms: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &bool, &bool, &Option<u64>) = v; } } } };
@@ -783,7 +860,7 @@ const _: () = { fn f() -> catalog_client::v2::ProfilePatch { catalog_client::v2:
 const _: () = { fn f(a0: &catalog_client::v2::ProfilePatch) -> u8 { catalog_client::v2::ProfilePatch::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ProfilePatch) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ProfilePatch) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Purchase) { match v { catalog_client::v2::Purchase { lines: a0, buyer: a1, sku_lines: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<catalog_client::GuardedLine>, &catalog_client::Buyer, &Vec<catalog_client::v2::SkuLine>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Purchase) { match v { catalog_client::v2::Purchase { lines: a0, buyer: a1, sku_lines: a2, ahead: a3, sourcing: a4, shipped: a5, reference: a6, unit_costs: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&Vec<catalog_client::GuardedLine>, &catalog_client::Buyer, &Vec<catalog_client::v2::SkuLine>, &bool, &Option<Box<catalog_client::v2::Sourcing>>, &bool, &Option<std::sync::Arc<str>>, &Vec<Option<u64>>) = v; } } } };
 const _: () = { fn f(a0: Vec<catalog_client::GuardedLine>, a1: catalog_client::Buyer) -> catalog_client::v2::Purchase { catalog_client::v2::Purchase::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Purchase) -> u8 { catalog_client::v2::Purchase::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Purchase) -> impl Clone + Eq + From<catalog_client::Purchase> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -804,7 +881,10 @@ const _: () = { fn f(v: &catalog_client::v2::ReadScope) { match v {
     catalog_client::v2::ReadScope::Journal { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::JournalQuery,) = v; }
     catalog_client::v2::ReadScope::Sales { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::SalesQuery,) = v; }
     catalog_client::v2::ReadScope::WaitingList { 0: a0 } => { let v = (a0,); let _: (&catalog_client::ItemNumber,) = v; }
+    catalog_client::v2::ReadScope::Changes { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ChangeQuery,) = v; }
+    catalog_client::v2::ReadScope::ItemSummary { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ItemQuery,) = v; }
     _ => {} } } };
+const _: () = { fn f(a0: &catalog_client::v2::ReadScope) -> u8 { catalog_client::v2::ReadScope::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ReadScope) -> impl Clone + Eq + From<catalog_client::protocol::ReadScope> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ReadScope) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Request) { match v {
@@ -820,7 +900,7 @@ const _: () = { fn f(v: &catalog_client::v2::Response) { match v {
     catalog_client::v2::Response::Control { 0: a0 } => { let v = (a0,); let _: (&catalog_client::protocol::Response,) = v; } } } };
 const _: () = { fn f(v: catalog_client::v2::Response) -> impl Clone + Eq + From<catalog_client::protocol::Response> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Response) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Return) { match v { catalog_client::v2::Return { order: a0, lines: a1, restock: a2, sku_lines: a3, reason: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &bool, &Vec<catalog_client::v2::SkuLine>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Return) { match v { catalog_client::v2::Return { order: a0, lines: a1, restock: a2, sku_lines: a3, reason: a4, location: a5, unshipped: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &bool, &Vec<catalog_client::v2::SkuLine>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &bool) = v; } } } };
 const _: () = { fn f(a0: catalog_client::OrderId, a1: Vec<catalog_client::Line>, a2: bool) -> catalog_client::v2::Return { catalog_client::v2::Return::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::Return) -> u8 { catalog_client::v2::Return::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Return) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -847,22 +927,43 @@ const _: () = { fn f(v: &catalog_client::v2::SaleState) { match v {
     catalog_client::v2::SaleState::Drawing => {} } } };
 const _: () = { fn f(v: catalog_client::v2::SaleState) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::SaleState) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Sales) { match v { catalog_client::v2::Sales { periods: a0, items: a1, more: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<catalog_client::v2::Totals>, &Vec<catalog_client::v2::ItemSales>, &bool) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Sales) { match v { catalog_client::v2::Sales { periods: a0, items: a1, more: a2, currency: a3, other_currencies: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Vec<catalog_client::v2::Totals>, &Vec<catalog_client::v2::ItemSales>, &bool, &Option<std::sync::Arc<str>>, &Vec<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: Vec<catalog_client::v2::Totals>, a1: Vec<catalog_client::v2::ItemSales>, a2: bool) -> catalog_client::v2::Sales { catalog_client::v2::Sales::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::Sales) -> u8 { catalog_client::v2::Sales::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Sales) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Sales) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::SalesQuery) { match v { catalog_client::v2::SalesQuery { bounds_ms: a0, item_limit: a1, item_offset: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<u64>, &u32, &u32) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::SalesQuery) { match v { catalog_client::v2::SalesQuery { bounds_ms: a0, item_limit: a1, item_offset: a2, currency: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&Vec<u64>, &u32, &u32, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: Vec<u64>) -> catalog_client::v2::SalesQuery { catalog_client::v2::SalesQuery::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::SalesQuery) -> u8 { catalog_client::v2::SalesQuery::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::SalesQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::SalesQuery) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Shop) { match v { catalog_client::v2::Shop { name: a0, currency: a1, .. } => { let v = (a0, a1); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Sells) { match v {
+    catalog_client::v2::Sells::Always => {}
+    catalog_client::v2::Sells::WhenNamed => {}
+    catalog_client::v2::Sells::Never => {} } } };
+const _: () = { const C: [catalog_client::v2::Sells; 3] = catalog_client::v2::Sells::ALL; };
+const _: () = { fn f(a0: catalog_client::v2::Sells) { let _: &'static str = catalog_client::v2::Sells::name(a0); } };
+const _: () = { fn f(v: catalog_client::v2::Sells) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Sells) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Shipment) { match v { catalog_client::v2::Shipment { order: a0, lines: a1, sku_lines: a2, location: a3, reference: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &Vec<catalog_client::v2::SkuLine>, &Option<catalog_client::v2::LocationCode>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::OrderId, a1: Vec<catalog_client::Line>) -> catalog_client::v2::Shipment { catalog_client::v2::Shipment::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::Shipment) -> u8 { catalog_client::v2::Shipment::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Shipment) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Shipment) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Shipping) { match v { catalog_client::v2::Shipping { shipped: a0, to_ship: a1, references: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<catalog_client::Line>, &Vec<catalog_client::v2::Allocation>, &Vec<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: Vec<catalog_client::Line>, a1: Vec<catalog_client::v2::Allocation>) -> catalog_client::v2::Shipping { catalog_client::v2::Shipping::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::Shipping) -> u8 { catalog_client::v2::Shipping::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Shipping) -> catalog_client::v2::Fulfilment { catalog_client::v2::Shipping::fulfilment(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Shipping) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Shipping) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Shop) { match v { catalog_client::v2::Shop { name: a0, currency: a1, former_currencies: a2, shipments: a3, locations: a4, locations_since: a5, former_locations: a6, low_stock: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Vec<(catalog_client::Version, std::sync::Arc<str>)>, &bool, &Vec<catalog_client::v2::Location>, &Option<catalog_client::Version>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::Shop { catalog_client::v2::Shop::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::Shop) -> u8 { catalog_client::v2::Shop::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Shop, a1: &str) { let _: Option<&catalog_client::v2::Location> = catalog_client::v2::Shop::location(a0, a1); } };
+const _: () = { fn f(a0: &catalog_client::v2::Shop, a1: catalog_client::Version) -> bool { catalog_client::v2::Shop::had_locations_at(a0, a1) } };
 const _: () = { fn f(v: catalog_client::v2::Shop) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Shop) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ShopPatch) { match v { catalog_client::v2::ShopPatch { name: a0, currency: a1, .. } => { let v = (a0, a1); let _: (&Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ShopPatch) { match v { catalog_client::v2::ShopPatch { name: a0, currency: a1, shipments: a2, low_stock: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<bool>, &Option<Option<u64>>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::ShopPatch { catalog_client::v2::ShopPatch::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::ShopPatch) -> u8 { catalog_client::v2::ShopPatch::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ShopPatch) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -872,6 +973,23 @@ const _: () = { fn f(a0: std::sync::Arc<str>, a1: u64, a2: Option<u64>) -> catal
 const _: () = { fn f(a0: &catalog_client::v2::SkuLine) -> u8 { catalog_client::v2::SkuLine::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::SkuLine) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::SkuLine) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Sort) { match v { catalog_client::v2::Sort { field: a0, is_descending: a1 } => { let v = (a0, a1); let _: (&catalog_client::v2::SortField, &bool) = v; } } } };
+const _: () = { fn f(v: catalog_client::v2::Sort) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Sort) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::SortField) { match v {
+    catalog_client::v2::SortField::Title => {}
+    catalog_client::v2::SortField::Cost => {}
+    catalog_client::v2::SortField::Quantity => {}
+    _ => {} } } };
+const _: () = { fn f(a0: catalog_client::v2::SortField, a1: &catalog_client::Item, a2: &mut Vec<u8>) -> () { catalog_client::v2::SortField::write_key(a0, a1, a2) } };
+const _: () = { fn f(a0: catalog_client::v2::SortField, a1: &catalog_client::Item) -> Vec<u8> { catalog_client::v2::SortField::key(a0, a1) } };
+const _: () = { fn f(v: catalog_client::v2::SortField) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::SortField) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Sourcing) { match v { catalog_client::v2::Sourcing { locations: a0, no_split: a1, .. } => { let v = (a0, a1); let _: (&Vec<catalog_client::v2::LocationCode>, &bool) = v; } } } };
+const _: () = { fn f() -> catalog_client::v2::Sourcing { catalog_client::v2::Sourcing::new() } };
+const _: () = { fn f(a0: &catalog_client::v2::Sourcing) -> u8 { catalog_client::v2::Sourcing::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Sourcing) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Sourcing) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::StockCount) { match v { catalog_client::v2::StockCount { rows: a0, end_holds: a1, reason: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<catalog_client::v2::CountRow>, &bool, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: Vec<catalog_client::v2::CountRow>) -> catalog_client::v2::StockCount { catalog_client::v2::StockCount::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::StockCount) -> u8 { catalog_client::v2::StockCount::min_level(a0) } };
@@ -883,24 +1001,79 @@ const _: () = { fn f<'de>(v: catalog_client::v2::Submitted) -> impl serde::de::D
 const _: () = { fn f(v: &catalog_client::v2::Sum) { match v { catalog_client::v2::Sum { units: a0, amount: a1 } => { let v = (a0, a1); let _: (&u128, &u128) = v; } } } };
 const _: () = { fn f(v: catalog_client::v2::Sum) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Sum) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Terms) { match v { catalog_client::v2::Terms { reference: a0, list_costs: a1, .. } => { let v = (a0, a1); let _: (&Option<std::sync::Arc<str>>, &Vec<(catalog_client::ItemNumber, u64)>) = v; } } } };
+const _: () = { fn f() -> catalog_client::v2::Terms { catalog_client::v2::Terms::new() } };
+const _: () = { fn f(a0: &catalog_client::v2::Terms) -> u8 { catalog_client::v2::Terms::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Terms, a1: catalog_client::ItemNumber) -> Option<u64> { catalog_client::v2::Terms::list_cost(a0, a1) } };
+const _: () = { fn f(v: catalog_client::v2::Terms) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Terms) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Totals) { match v { catalog_client::v2::Totals { sold: a0, returned: a1 } => { let v = (a0, a1); let _: (&catalog_client::v2::Sum, &catalog_client::v2::Sum) = v; } } } };
 const _: () = { fn f(v: catalog_client::v2::Totals) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::ops::AddAssign { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Totals) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Transfer) { match v { catalog_client::v2::Transfer { from: a0, to: a1, lines: a2, sku_lines: a3, reason: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::v2::LocationCode, &catalog_client::v2::LocationCode, &Vec<catalog_client::Line>, &Vec<catalog_client::v2::SkuLine>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::v2::LocationCode, a1: catalog_client::v2::LocationCode, a2: Vec<catalog_client::Line>) -> catalog_client::v2::Transfer { catalog_client::v2::Transfer::new(a0, a1, a2) } };
+const _: () = { fn f(a0: &catalog_client::v2::Transfer) -> u8 { catalog_client::v2::Transfer::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Transfer) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Transfer) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Transferred) { match v { catalog_client::v2::Transferred { lines: a0, .. } => { let v = (a0,); let _: (&Vec<catalog_client::Line>,) = v; } } } };
+const _: () = { fn f(a0: Vec<catalog_client::Line>) -> catalog_client::v2::Transferred { catalog_client::v2::Transferred::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::Transferred) -> u8 { catalog_client::v2::Transferred::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Transferred) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Transferred) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::UnrecognizedOutcome) { match v { catalog_client::v2::UnrecognizedOutcome { took_effect: a0, .. } => { let v = (a0,); let _: (&bool,) = v; } } } };
+const _: () = { fn f(a0: bool) -> catalog_client::v2::UnrecognizedOutcome { catalog_client::v2::UnrecognizedOutcome::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::UnrecognizedOutcome) -> u8 { catalog_client::v2::UnrecognizedOutcome::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::UnrecognizedOutcome) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::UnrecognizedOutcome) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Wait) { match v { catalog_client::v2::Wait { claim_seconds: a0, wait_seconds: a1, .. } => { let v = (a0, a1); let _: (&u32, &Option<u32>) = v; } } } };
 const _: () = { fn f(a0: u32, a1: Option<u32>) -> catalog_client::v2::Wait { catalog_client::v2::Wait::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Wait) -> u8 { catalog_client::v2::Wait::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Wait) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Wait) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::WaitingList) { match v { catalog_client::v2::WaitingList { item_number: a0, state: a1, opens_at_ms: a2, opened_at_ms: a3, waiting: a4, called: a5, max_quantity: a6, joined: a7, served: a8, sold_out: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&catalog_client::ItemNumber, &catalog_client::v2::SaleState, &Option<u64>, &Option<u64>, &u64, &u64, &u64, &u64, &u64, &u64) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::WaitingList) { match v { catalog_client::v2::WaitingList { item_number: a0, state: a1, opens_at_ms: a2, opened_at_ms: a3, waiting: a4, called: a5, max_quantity: a6, joined: a7, served: a8, sold_out: a9, paused: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&catalog_client::ItemNumber, &catalog_client::v2::SaleState, &Option<u64>, &Option<u64>, &u64, &u64, &u64, &u64, &u64, &u64, &bool) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber) -> catalog_client::v2::WaitingList { catalog_client::v2::WaitingList::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::WaitingList) -> u8 { catalog_client::v2::WaitingList::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::WaitingList) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::WaitingList) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Withdrawal) { match v { catalog_client::v2::Withdrawal { item_number: a0, if_match: a1, end_holds: a2, .. } => { let v = (a0, a1, a2); let _: (&catalog_client::ItemNumber, &Option<catalog_client::Version>, &bool) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::WarehouseCount) { match v { catalog_client::v2::WarehouseCount { counted: a0, changed: a1, ended_holds: a2, stock: a3, warehouse: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&u64, &u64, &u64, &catalog_client::Stock, &catalog_client::v2::WarehouseStock) = v; } } } };
+const _: () = { fn f(a0: u64, a1: u64, a2: u64, a3: catalog_client::Stock, a4: catalog_client::v2::WarehouseStock) -> catalog_client::v2::WarehouseCount { catalog_client::v2::WarehouseCount::new(a0, a1, a2, a3, a4) } };
+const _: () = { fn f(a0: &catalog_client::v2::WarehouseCount) -> u8 { catalog_client::v2::WarehouseCount::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::WarehouseCount) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::WarehouseCount) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::WarehouseFault) { match v {
+    catalog_client::v2::WarehouseFault::NoSuchLocation => {}
+    catalog_client::v2::WarehouseFault::CodeUsed => {}
+    catalog_client::v2::WarehouseFault::TooManyLocations => {}
+    catalog_client::v2::WarehouseFault::LocationInUse => {}
+    catalog_client::v2::WarehouseFault::NeverSells => {}
+    catalog_client::v2::WarehouseFault::LocationNeeded => {}
+    catalog_client::v2::WarehouseFault::CannotFill => {}
+    catalog_client::v2::WarehouseFault::BelowZero => {}
+    catalog_client::v2::WarehouseFault::BelowHeld => {}
+    catalog_client::v2::WarehouseFault::BelowCommitted => {}
+    catalog_client::v2::WarehouseFault::StockChanged => {}
+    catalog_client::v2::WarehouseFault::NotLeftToShip => {}
+    catalog_client::v2::WarehouseFault::ShipmentsOff => {}
+    catalog_client::v2::WarehouseFault::UnitsCommitted => {}
+    _ => {} } } };
+const _: () = { fn f(v: catalog_client::v2::WarehouseFault) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::WarehouseFault) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::WarehouseRefusal) { match v { catalog_client::v2::WarehouseRefusal { fault: a0, location: a1, item_number: a2, units: a3, on_hand: a4, on_shelf: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&catalog_client::v2::WarehouseFault, &Option<catalog_client::v2::LocationCode>, &Option<catalog_client::ItemNumber>, &u64, &u64, &u64) = v; } } } };
+const _: () = { fn f(a0: catalog_client::v2::WarehouseFault) -> catalog_client::v2::WarehouseRefusal { catalog_client::v2::WarehouseRefusal::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::WarehouseRefusal) -> u8 { catalog_client::v2::WarehouseRefusal::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::WarehouseRefusal) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::WarehouseRefusal) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::WarehouseStock) { match v { catalog_client::v2::WarehouseStock { committed: a0, set_aside: a1, locations: a2, .. } => { let v = (a0, a1, a2); let _: (&Option<u64>, &u64, &Vec<catalog_client::v2::LocationStock>) = v; } } } };
+const _: () = { fn f() -> catalog_client::v2::WarehouseStock { catalog_client::v2::WarehouseStock::new() } };
+const _: () = { fn f(a0: &catalog_client::v2::WarehouseStock) -> u8 { catalog_client::v2::WarehouseStock::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::WarehouseStock) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::WarehouseStock) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Withdrawal) { match v { catalog_client::v2::Withdrawal { item_number: a0, if_match: a1, end_holds: a2, sku: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::ItemNumber, &Option<catalog_client::Version>, &bool, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: Option<catalog_client::Version>) -> catalog_client::v2::Withdrawal { catalog_client::v2::Withdrawal::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Withdrawal) -> u8 { catalog_client::v2::Withdrawal::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Withdrawal) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Withdrawal) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(a0: &str) -> bool { catalog_client::v2::is_location_code(a0) } };
 const _: () = { fn f(v: &catalog_client::v2::legacy::Downgrade) { match v { catalog_client::v2::legacy::Downgrade { .. } => { let v = (); let _: () = v; } } } };
 const _: () = { fn f(a0: &mut Vec<catalog_client::v2::Command>, a1: u8) -> catalog_client::v2::legacy::Downgrade { catalog_client::v2::legacy::Downgrade::to_level(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::legacy::Downgrade, a1: Vec<catalog_client::v2::Answer>, a2: catalog_client::Revision) -> Vec<catalog_client::v2::Answer> { catalog_client::v2::legacy::Downgrade::complete(a0, a1, a2) } };

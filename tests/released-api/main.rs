@@ -1,9 +1,13 @@
-//! Uses every public item that catalog-client and order-client had in 1.0.0, as a user's program might.
+//! Uses every public item that catalog-client and order-client had in 1.1.0, as a user's program might.
 //!
 //! If this does not compile, a released item was removed or changed, or a released type gained a variant or a field.
 //! Undo that, and add a new item beside the released one.
 
 #![allow(unused, clippy::all, reason = "generated code that is only compiled")]
+
+use std::time::Duration;
+
+use ::catalog_client::record::Kind;
 
 #[rustfmt::skip]
 mod catalog_client;
@@ -15,7 +19,15 @@ fn send<T: Send>(future: T) -> T {
     future
 }
 
-// The generated code only names the macro.
+// rustdoc leaves out this hidden method.
+const _: fn(&::catalog_client::net::Transport, Duration) -> Duration = ::catalog_client::net::Transport::patience;
+
+// The generated code only names the module `record` and its macro.
+fn kinds(kind: Kind) -> impl Copy + Eq + Send + Sync + std::fmt::Debug {
+    let (Kind::Request | Kind::Response | Kind::Row) = kind;
+    kind
+}
+
 ::catalog_client::record! {
     /// A program's own record.
     #[derive(Default)]

@@ -13,7 +13,7 @@ const _: () = { fn f(v: &order_client::NotPlaced) { match v {
     order_client::NotPlaced::Overloaded => {}
     order_client::NotPlaced::Unavailable { 0: a0 } => { let v = (a0,); let _: (&String,) = v; }
     order_client::NotPlaced::Unknown => {} } } };
-const _: () = { fn f(v: order_client::NotPlaced) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::error::Error + std::fmt::Debug + std::fmt::Display { v } };
+const _: () = { fn f(v: order_client::NotPlaced) -> impl Clone + Eq + From<catalog_client::protocol::Refusal> + PartialEq + Send + Sync + serde::ser::Serialize + std::error::Error + std::fmt::Debug + std::fmt::Display { v } };
 const _: () = { fn f<'de>(v: order_client::NotPlaced) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &order_client::Orders) { match v { order_client::Orders { .. } => { let v = (); let _: () = v; } } } };
 const _: () = { fn f(a0: String, a1: Vec<order_client::Server>, a2: usize) -> order_client::Orders { order_client::Orders::new(a0, a1, a2) } };
@@ -106,9 +106,12 @@ const _: () = { fn f(a0: &order_client::PlaceBatch<&catalog_client::v2::Command>
 const _: () = { fn f(a0: &[u8]) -> std::io::Result<order_client::v2::Batch> { order_client::v2::Batch::decode(a0) } };
 const _: () = { fn f(v: order_client::v2::Batch) -> impl Send + Sync + std::fmt::Debug { v } };
 const _: () = { fn f(v: &order_client::v2::Encoding) { match v { order_client::v2::Encoding { .. } => { let v = (); let _: () = v; } } } };
+const _: () = { fn f(a0: order_client::v2::Encoding, a1: u8) -> order_client::v2::Encoding { order_client::v2::Encoding::for_level(a0, a1) } };
 const _: () = { fn f(a0: &order_client::v2::Encoding, a1: Vec<Result<order_client::v2::Placed, order_client::NotPlaced>>) -> Vec<u8> { order_client::v2::Encoding::encode(a0, a1) } };
 const _: () = { fn f(v: order_client::v2::Encoding) -> impl Send + Sync + std::fmt::Debug { v } };
 const _: () = { fn f(v: &order_client::v2::Placed) { match v { order_client::v2::Placed { leader: a0, answer: a1 } => { let v = (a0, a1); let _: (&catalog_client::NodeId, &catalog_client::v2::Answer) = v; } } } };
+const _: () = { fn f(a0: &order_client::v2::Placed) -> bool { order_client::v2::Placed::is_untimely(a0) } };
+const _: () = { fn f(a0: order_client::v2::Placed) -> Result<order_client::v2::Placed, order_client::NotPlaced> { order_client::v2::Placed::after_reset(a0) } };
 const _: () = { fn f(v: order_client::v2::Placed) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: order_client::v2::Placed) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f<T>(a0: Vec<T>, a1: impl std::ops::Fn(&T) -> &catalog_client::v2::Command) -> Vec<Vec<T>> { order_client::v2::parts_by_lines(a0, a1) } };
