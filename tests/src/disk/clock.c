@@ -16,12 +16,12 @@ static int (*real_clock_gettime)(clockid_t, struct timespec *);
 static int (*real_timedwait)(pthread_cond_t *, pthread_mutex_t *, const struct timespec *);
 static int (*real_clockwait)(pthread_cond_t *, pthread_mutex_t *, clockid_t, const struct timespec *);
 
+/* A shared RocksDB is initialised before this, and its first allocation starts a thread of jemalloc, which may wait at once. */
 __attribute__((constructor)) static void find(void) {
     real_clock_gettime = dlsym(RTLD_NEXT, "clock_gettime");
     real_timedwait = dlsym(RTLD_NEXT, "pthread_cond_timedwait");
     real_clockwait = dlsym(RTLD_NEXT, "pthread_cond_clockwait");
 }
-
 
 static void shift(struct timespec *time, int64_t ms) {
     int64_t nanos = time->tv_nsec + ms % 1000 * 1000000;
@@ -55,10 +55,12 @@ time_t time(time_t *out) {
 int pthread_cond_timedwait(pthread_cond_t *condition, pthread_mutex_t *mutex, const struct timespec *until) {
     struct timespec true_time = *until;
     shift(&true_time, -control->clock_offset_ms);
+    if (!real_timedwait) find();
     return real_timedwait(condition, mutex, &true_time);
 }
 int pthread_cond_clockwait(pthread_cond_t *condition, pthread_mutex_t *mutex, clockid_t clock, const struct timespec *until) {
     struct timespec true_time = *until;
     if (clock == CLOCK_REALTIME) shift(&true_time, -control->clock_offset_ms);
+    if (!real_clockwait) find();
     return real_clockwait(condition, mutex, clock, &true_time);
 }
