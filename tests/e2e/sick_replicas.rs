@@ -2,19 +2,16 @@
 
 use std::{
     fs::{self, Permissions},
-    os::unix::fs::{PermissionsExt, chown},
-    path::Path,
+    os::unix::fs::PermissionsExt,
     process::Stdio,
 };
 
 use anyhow::ensure;
 use serde_json::json;
-use tests::{Options, Request, TestCluster, cluster::binaries, disk::Disk, eventually};
+use tests::{Options, Request, TestCluster, disk::Disk, eventually};
 use tokio::process::Command;
 
 use crate::{backup::sh, shop::Shop};
-
-const NOBODY: u32 = 65_534;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_replica_whose_folder_is_deleted_acknowledges_nothing_more_and_exits() {
@@ -28,30 +25,18 @@ async fn a_replica_whose_folder_is_deleted_acknowledges_nothing_more_and_exits()
     eventually("it exits", || async { cluster.cluster.pid("catalog-1").map_or(Ok(()), Err) }).await;
 }
 
-fn give_to_nobody(path: &Path) {
-    chown(path, Some(NOBODY), Some(NOBODY)).unwrap();
-    fs::read_dir(path).into_iter().flatten().for_each(|entry| give_to_nobody(&entry.unwrap().path()));
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_folder_with_a_file_that_cannot_be_written_is_refused_with_the_remedy() {
     let cluster = TestCluster::start("foreign-file", Options::single()).await;
     cluster.stop("catalog-1").await;
     let (run_dir, file) = (&cluster.cluster.run_dir, cluster.data("catalog-1/db/CURRENT"));
     fs::set_permissions(&file, Permissions::from_mode(0o444)).unwrap();
-    // The folder of the built programs may be closed to other users, and `bin` has links to them.
-    fs::remove_dir_all(cluster.data("bin")).unwrap();
-    fs::copy(binaries().unwrap().join("catalog-raft"), cluster.data("replica")).unwrap();
-    // A shell starts it, because a file that another thread's child still has open for writing cannot be run yet.
-    let mut command = Command::new("sh");
-    command.args([
-        "-c",
-        "until ./replica --version; do sleep 0.1; done; exec ./replica -c layout.toml --run-dir \"$PWD\"",
-    ]);
+    // Root can write every file, unless it gives up that capability.
+    let mut command = Command::new("setpriv");
     if rustix::process::geteuid().is_root() {
-        give_to_nobody(run_dir);
-        command.uid(NOBODY).gid(NOBODY);
+        command.args(["--bounding-set=-dac_override", "--inh-caps=-dac_override"]);
     }
+    command.args(["bin/catalog-raft", "-c", "layout.toml", "--run-dir"]).arg(run_dir);
     let ended = command.current_dir(run_dir).stdin(Stdio::null()).kill_on_drop(true).output();
     let output = tokio::time::timeout(tests::eventually::TIMEOUT, ended).await.expect("it does not start").unwrap();
     let said = String::from_utf8_lossy(&output.stderr);
