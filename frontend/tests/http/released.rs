@@ -128,7 +128,9 @@ fn a_removal_is_noticed() {
         "/components/schemas/ReplicaStatus/properties/role/enum/0",
     ] {
         for released in RELEASED {
-            let mut document = value(released);
+            // Since 1.1.0, an enum that can grow has a keyword of its own.
+            let mut document = value(&released.replace("x-extensible-enum", "enum"));
+            assert_eq!(missing_in(&Document(document.clone()), released), [""; 0]);
             document.pointer_mut(pointer).expect(pointer).take();
             assert!(!missing_in(&Document(document), released).is_empty(), "{pointer}");
         }

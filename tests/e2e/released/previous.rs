@@ -156,10 +156,6 @@ async fn open_folders(release: Release) {
     assert_recorded_responses(&cluster, release, NEWEST).await;
     assert_old_holds_count(&cluster).await;
     let shop = Shop::new(&cluster);
-    if release.level >= V1_1_0.level {
-        // The comparison below counts only units that are for sale.
-        cluster.ctl(&["location", "set", "berlin", "--sells", "always"]).await;
-    }
     sell_beyond_the_tail(&shop).await;
     assert_reports_agree(&shop).await;
 }

@@ -72,6 +72,12 @@ async fn journal_that_sums_to_stock(shop: &Shop<'_>) -> Vec<Value> {
     for line in pages(shop, "/v1/holds?limit=1000", "holds").await.iter().flat_map(|hold| list(&hold["lines"])) {
         on_hand.entry(number(&line["item_number"])).and_modify(|units| *units += number(&line["quantity"]));
     }
+    // Units that a location sets aside are on hand, but not in the quantity.
+    let entries = journal(shop, "").await;
+    for line in entries.iter().flat_map(|entry| list(&entry["lines"])).filter(|line| line["locations"].is_array()) {
+        let item = number(&line["item_number"]);
+        on_hand.insert(item, number(&shop.get(&format!("/v1/items/{item}/stock")).await.json()["on_hand"]));
+    }
     eventually("the journal sums to the units on hand", || async {
         let (entries, mut rest) = (journal(shop, "").await, on_hand.clone());
         for line in entries.iter().flat_map(|entry| list(&entry["lines"])) {
