@@ -75,9 +75,10 @@ impl Layer {
         &self.root
     }
 
-    /// Shifts the wall clock by `ms` milliseconds.
-    pub fn shift_clock(&self, ms: i64) {
-        self.control.shift_clock(ms);
+    /// Stops the wall clock at `ms` since 1970, and shifts RocksDB's, which must keep running, by `ahead_ms`.
+    pub fn hold_clock(&self, ms: u64, ahead_ms: i64) {
+        self.control.shift_clock(ahead_ms);
+        self.control.hold_clock(ms);
     }
 
     /// Current length of the undo log.

@@ -92,14 +92,15 @@ fn play(world: &mut World<'_>, layer: &Layer, plan: &Plan, shared: &Mutex<Shared
     }
     due.sort();
     let mut due = due.into_iter().peekable();
-    let wall = std::time::Instant::now();
+    let (wall, epoch) = (std::time::Instant::now(), std::time::UNIX_EPOCH.elapsed().unwrap_or_default());
     loop {
         let now = world.sim().elapsed();
         NOW_MS.store(u64::try_from(now.as_millis()).unwrap_or(u64::MAX), Relaxed);
-        // The wall clock follows the simulated time.
+        // The wall clock follows the simulated time, and stands still within a step. Otherwise a slow step would move it ahead and
+        // then back, and the store's time, which only adds up the moves ahead, would end holds early.
         let ahead =
             i64::try_from(now.as_millis()).unwrap_or(0) - i64::try_from(wall.elapsed().as_millis()).unwrap_or(0);
-        layer.shift_clock(ahead);
+        layer.hold_clock(u64::try_from((epoch + now).as_millis()).unwrap_or(0), ahead);
         let (is_working, leader) = {
             let shared = shared.lock().expect("nobody panics with it");
             (shared.is_working, shared.leader.clone())

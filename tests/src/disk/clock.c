@@ -31,15 +31,25 @@ static void shift(struct timespec *time, int64_t ms) {
     time->tv_nsec = nanos;
 }
 
-int clock_gettime(clockid_t clock, struct timespec *time) {
+static int is_wall(clockid_t clock) { return clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE; }
+
+static int shifted_time(clockid_t clock, struct timespec *time) {
     int done = real_clock_gettime ? real_clock_gettime(clock, time) : (int)syscall(SYS_clock_gettime, clock, time);
-    if (!done && (clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE)) shift(time, control->clock_offset_ms);
+    if (!done && is_wall(clock)) shift(time, control->clock_offset_ms);
     return done;
 }
+
+int clock_gettime(clockid_t clock, struct timespec *time) {
+    uint64_t held = control->clock_held_ms;
+    if (!held || !is_wall(clock)) return shifted_time(clock, time);
+    *time = (struct timespec){ held / 1000, held % 1000 * 1000000 };
+    return 0;
+}
+/* Never held: RocksDB waits for this clock to advance. */
 int gettimeofday(struct timeval *restrict out, void *restrict zone) {
     (void)zone;
     struct timespec time;
-    clock_gettime(CLOCK_REALTIME, &time);
+    shifted_time(CLOCK_REALTIME, &time);
     out->tv_sec = time.tv_sec;
     out->tv_usec = time.tv_nsec / 1000;
     return 0;

@@ -16,6 +16,7 @@ struct control {
     volatile uint64_t hang_syncs;      /* syncs wait while this is not 0 */
     volatile uint64_t block_log;       /* writes to standard error and the log file wait while this is not 0 */
     volatile uint64_t dns_delay_us;
+    volatile uint64_t clock_held_ms;   /* not 0: the wall time that clock_gettime reports, since 1970 */
 };
 
 /* Never NULL: a page of zeros until the test's page is mapped. */

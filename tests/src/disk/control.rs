@@ -17,6 +17,7 @@ const DIE_PATH_BYTES: usize = 64;
 const HANG_SYNCS: u64 = 128;
 const BLOCK_LOG: u64 = 136;
 const DNS_DELAY_US: u64 = 144;
+const CLOCK_HELD_MS: u64 = 152;
 
 /// The control page of one server.
 #[derive(Debug)]
@@ -59,6 +60,10 @@ impl Control {
 
     pub(super) fn shift_clock(&self, ms: i64) {
         self.set(CLOCK_OFFSET_MS, ms.cast_unsigned());
+    }
+
+    pub(super) fn hold_clock(&self, ms: u64) {
+        self.set(CLOCK_HELD_MS, ms);
     }
 
     pub(super) fn die_at(&self, nth: u64, path: &str) {
