@@ -1,3 +1,5 @@
+//! Connects to a store, and places an order that is safe to retry.
+
 use std::{error::Error, path::Path, time::Duration};
 
 use catalog_client::{

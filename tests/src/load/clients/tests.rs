@@ -1,3 +1,5 @@
+//! Runs the load generator's clients against a fake server.
+
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpListener,
