@@ -216,6 +216,7 @@ check: tools ## checks formatting, lints, imports, documentation and licences; c
 	@.ci/check/lint
 	@.ci/check/chart
 	@python3 .ci/check/cycles.py
+	@python3 .ci/check/target_names.py
 	@.ci/build/mutants
 	@$(CARGO) clippy --locked --workspace --all-targets -- -D warnings
 	@$(CARGO) clippy --locked -p simulation --features simulation --all-targets -- -D warnings
