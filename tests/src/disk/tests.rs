@@ -125,3 +125,35 @@ fn syncs_fail_on_request() {
     assert!(layer.control.failed_syncs() > 0);
     assert!(layer.control.steps() > 0);
 }
+
+#[test]
+fn a_held_wall_clock_stands_still() {
+    if !has_python() {
+        return;
+    }
+    let folder = tempfile::tempdir().unwrap();
+    let layer = Layer::new(folder.path().join("root"), folder.path().join("undo")).unwrap();
+    layer.hold_clock(5_000, 0);
+    let script = "import time; first = time.time(); time.sleep(0.01); assert first == time.time() == 5";
+    assert!(through_the_layer(&layer, &compile(folder.path()).unwrap(), script));
+}
+
+/// A shared RocksDB is initialised before the layer, and starts a thread that waits.
+#[test]
+fn a_library_may_wait_before_the_layer_is_initialised() {
+    const EARLY: &str = "#include <pthread.h>
+        __attribute__((constructor)) static void early(void) {
+            static pthread_cond_t condition; static pthread_mutex_t mutex;
+            pthread_mutex_lock(&mutex);
+            pthread_cond_timedwait(&condition, &mutex, &(struct timespec){ 1, 0 });
+        }";
+    let folder = tempfile::tempdir().unwrap();
+    let object = compile(folder.path()).unwrap();
+    fs::write(folder.path().join("early.c"), EARLY).unwrap();
+    let built =
+        Command::new("cc").args(["-shared", "-fPIC", "-o", "early.so", "early.c"]).current_dir(&folder).status();
+    assert!(built.unwrap().success());
+    // Preloaded libraries are initialised from right to left.
+    let preload = format!("{} {}", object.display(), folder.path().join("early.so").display());
+    assert!(Command::new("true").env("LD_PRELOAD", preload).status().unwrap().success());
+}
