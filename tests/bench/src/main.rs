@@ -13,6 +13,7 @@ mod figure;
 mod fuzzy;
 mod growth;
 mod highlights;
+mod holds;
 mod ledger;
 mod machine;
 mod measure;
@@ -81,6 +82,7 @@ async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, repo
     report.attempt("webhooks", async |report| webhooks::run(settings, report).await).await;
     report.attempt("item-memory", async |report| profiles::memory(settings, report).await).await;
     report.attempt("location-memory", async |report| warehouse::memory(settings, report).await).await;
+    report.attempt("hold-memory", async |report| holds::memory(settings, report).await).await;
     report.attempt("fuzzy", async |report| fuzzy::run(settings, driver, report).await).await;
     report.attempt("watchers", async |report| watchers::run(settings, report).await).await;
     report.attempt("restore", async |report| backup::restore(settings, report).await).await;

@@ -8,7 +8,7 @@ use crate::{
 };
 
 /// All rows, each with its groups.
-pub static ROWS: [(&str, &[&str]); 30] = [
+pub static ROWS: [(&str, &[&str]); 31] = [
     ("item", &["peers", "shop"]),
     ("order", &["peers", "shop"]),
     ("checkout", &["peers", "shop"]),
@@ -30,6 +30,7 @@ pub static ROWS: [(&str, &[&str]); 30] = [
     ("items", &["growth"]),
     ("item-memory", &["growth"]),
     ("location-memory", &["growth"]),
+    ("hold-memory", &["growth"]),
     ("fuzzy", &["growth"]),
     ("watchers", &["growth"]),
     ("orders", &["growth"]),
