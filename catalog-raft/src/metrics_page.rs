@@ -196,6 +196,13 @@ impl MetricsPage {
         let help = "Age of the oldest write that the archive lacks. Only with [archive] in the layout.";
         let lag = self.archive.as_ref().map(|archive| archive.lag());
         page.seconds("catalog_archive_lag_seconds", help, lag);
+        let found = self.archive.as_ref().map(|archive| archive.findings());
+        let (help, drill) = ("When the last good drill ended.", found.as_ref().and_then(|found| found.drill_ms));
+        page.seconds("catalog_archive_last_drill_timestamp_seconds", help, drill.map(Duration::from_millis));
+        let help = "Whether the last drill has failed.";
+        page.flag("catalog_archive_drill_failed", help, found.as_ref().map(|found| found.has_drill_failed));
+        let help = "Whether the archiver has found in the last day that all disks were rolled back.";
+        page.flag("catalog_archive_forked", help, found.map(|found| found.is_forked));
         page.gauge("catalog_snapshot_bytes", "Bytes of the last snapshot.", self.state.snapshot_bytes());
     }
 }

@@ -4,6 +4,7 @@
 mod choice;
 mod erasures;
 mod replay;
+mod shortfall;
 mod source;
 mod target;
 
@@ -12,7 +13,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, anyhow, ensure};
 use archive::{History, Identities, Store, format_time};
 use catalog_model::Revision;
 use cluster_config::ArchiveUrl;
@@ -20,7 +21,7 @@ use openraft::{RaftSnapshotBuilder, storage::RaftStateMachine};
 use server_kit::{output::note, text::grouped};
 
 pub use self::target::Until;
-use self::{replay::Replay, source::Source};
+use self::{replay::Replay, shortfall::Shortfall, source::Source};
 use crate::work_folder::WorkFolder;
 
 /// The options of `--recover`.
@@ -29,12 +30,18 @@ pub struct Options {
     /// With --recover: a file with a private key, as age-keygen writes it. Can be repeated.
     #[arg(long, value_name = "KEY", requires = "recover")]
     identity: Vec<PathBuf>,
-    /// With --recover: the last revision to include, or a time such as 2026-12-24T14:30:00Z. Later erasures are applied too.
+    /// With --recover: the last revision to include, or a time such as 2026-12-24T14:30:00Z.
     #[arg(long, value_name = "TIME|REVISION", requires = "recover")]
     until: Option<Until>,
     /// With --recover: the id of a history or its beginning, if the archive has several.
     #[arg(long, value_name = "ID", requires = "recover")]
     history: Option<String>,
+    /// With --recover: if the target cannot be reached, writes the last state before it that can, instead of failing.
+    #[arg(long, requires = "recover")]
+    allow_partial: bool,
+    /// For catalogctl archive verify: fails instead of using an older base, and does not look for erasures.
+    #[arg(long, requires = "recover", hide = true)]
+    drill: bool,
 }
 
 /// Writes the state that the archive at `url` has, at its end or at `--until`, to the backup `file`.
@@ -53,17 +60,19 @@ async fn run(source: &Source, file: &Path, options: &Options) -> anyhow::Result<
     let all = History::all(&source.store).await?;
     let mut history = choice::choose(&source.store, &all, options.history.as_deref()).await?;
     note(format_args!("listing history {}", history.id));
-    let target = target::find(source, &mut history, options.until).await?;
+    let shortfall = Shortfall { is_allowed: options.allow_partial };
+    let target = target::find(source, &mut history, options.until, shortfall).await?;
+    // Erasures are looked for in all segments, also in those that the replay finds unusable.
+    let mut usable = history.clone();
     let work = WorkFolder::beside(file)?;
-    let mut replay = begin(source, &history, target, work.path()).await?;
-    replay.apply(source, &history.chain(replay.revision(), target), target).await?;
-    note(format_args!(
-        "recovered revision {target} of {}, state hash {:032x}",
-        format_time(replay.time_ms()),
-        replay.machine.state().hash().1
-    ));
-    if options.until.is_some() {
-        replay.erase(erasures::after(source, &all, &history, target).await?).await?;
+    let mut replay = begin(source, &mut usable, target, work.path(), options.drill).await?;
+    if let Some(obstacle) = replay.apply(source, &mut usable, target).await? {
+        shortfall.of_revision(obstacle, replay.revision(), replay.time_ms())?;
+    }
+    let (revision, hash) = replay.machine.state().hash();
+    note(format_args!("recovered revision {revision} of {}, state hash {hash:032x}", format_time(replay.time_ms())));
+    if !options.drill {
+        replay.erase(erasures::beyond(source, &all, &history, revision).await?).await?;
     }
     note("writing the backup");
     let snapshot = replay.machine.get_snapshot_builder().await.build_snapshot().await?.snapshot;
@@ -74,19 +83,33 @@ async fn run(source: &Source, file: &Path, options: &Options) -> anyhow::Result<
     Ok(())
 }
 
-/// Starts from the newest base that leads to `target`. If that is damaged, from the one before.
-async fn begin(source: &Source, history: &History, target: Revision, folder: &Path) -> anyhow::Result<Replay> {
-    let bases = target::bases(history, target)?;
-    let mut bases = bases.iter().peekable();
+/// Starts from the newest base up to `target` that can be read, and lists the segments after it.
+async fn begin(
+    source: &Source,
+    history: &mut History,
+    target: Revision,
+    folder: &Path,
+    is_drill: bool,
+) -> anyhow::Result<Replay> {
+    let mut bases = Vec::from_iter(history.bases.iter().map(|base| base.name).filter(|base| base.revision <= target));
+    let newest = bases.last().ok_or_else(|| anyhow!(target::before_first_base(history, target)))?.revision;
+    bases.retain(|base| !is_drill || base.revision == newest);
     loop {
-        let base = bases.next().context("no base is left")?;
+        let base = bases.pop().context("no base is left")?;
         note(format_args!("reading the base at revision {} of {}", base.revision, format_time(base.time_ms)));
-        match source.base(base, folder).await {
-            Ok(file) => return Replay::begin(folder, &file, base.revision),
-            Err(error) if bases.peek().is_some() && source::is_damage(&error) => {
+        match source.base(&base, folder).await {
+            Ok(file) => {
+                history.list_segments(&source.store, base.revision, Some(newest)).await?;
+                return Replay::begin(folder, &file, base.revision);
+            }
+            Err(error) => {
+                // Each would be downloaded in vain.
+                bases.retain(|other| !source::is_locked(&error) || other.keys != base.keys);
+                if bases.is_empty() || !source::is_unusable(&error) {
+                    return Err(error);
+                }
                 note(format_args!("WARNING: {error:#}; using the base before it"));
             }
-            Err(error) => return Err(error),
         }
     }
 }

@@ -152,6 +152,11 @@ impl State {
         self.read_lock().group()
     }
 
+    /// The group whose backup this one began with, or 0.
+    pub fn parent_group(&self) -> u128 {
+        self.read_lock().meta().parent_group
+    }
+
     /// The revision of the last erasure, or 0.
     pub fn erased_at(&self) -> Revision {
         self.read_lock().meta().erased_at

@@ -1,6 +1,7 @@
 //! Encrypts objects in the age format. Writing needs only public keys.
 
 use std::{
+    collections::BTreeSet,
     fmt,
     io::{self, Read, Write},
     path::PathBuf,
@@ -10,9 +11,22 @@ use std::{
 use age::{DecryptError, Decryptor, Encryptor, IdentityFile};
 use anyhow::{Context, bail, ensure};
 
+use crate::checksum::Checksum;
+
+/// Identifies a set of recipients in the names of objects.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum Keys {
+    /// The object is not encrypted.
+    #[default]
+    None,
+    /// Version 1.1.0 has encrypted it.
+    Unknown,
+    Hashed(u32),
+}
+
 /// The public keys that objects are encrypted to. Without any, they are not encrypted.
 #[derive(Clone, Default)]
-pub struct Recipients(Vec<Arc<dyn age::Recipient + Send + Sync>>);
+pub struct Recipients(Vec<Arc<dyn age::Recipient + Send + Sync>>, Keys);
 
 impl fmt::Debug for Recipients {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -32,12 +46,16 @@ impl Recipients {
                 _ => bail!("the recipient {key} is not a public key: copy it from age-keygen"),
             });
         }
+        if !keys.is_empty() {
+            let sorted = Vec::from_iter(BTreeSet::from_iter(keys.iter().map(String::as_str)));
+            all.1 = Keys::Hashed(Checksum::of(sorted.join(" ").as_bytes()).short());
+        }
         all.encrypt(&mut io::sink(), |_| Ok(())).context("these recipients cannot be used together")?;
         Ok(all)
     }
 
-    pub fn encrypts(&self) -> bool {
-        !self.0.is_empty()
+    pub fn keys(&self) -> Keys {
+        self.1
     }
 
     /// Sends to `output` what `write` writes, encrypted.
@@ -46,7 +64,7 @@ impl Recipients {
         output: &mut dyn Write,
         write: impl FnOnce(&mut dyn Write) -> io::Result<()>,
     ) -> io::Result<()> {
-        if !self.encrypts() {
+        if self.0.is_empty() {
             return write(output);
         }
         let keys = self.0.iter().map(|key| key.as_ref() as &dyn age::Recipient);
@@ -80,12 +98,16 @@ impl Identities {
         Ok(Self(all))
     }
 
-    /// Reads an object, and decrypts it if `is_encrypted`.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Reads an object, and decrypts it if it has `keys`.
     ///
     /// # Errors
     /// `PermissionDenied` if no key fits; `InvalidData` if the object is damaged.
-    pub fn decrypt<'a>(&self, input: impl Read + 'a, is_encrypted: bool) -> io::Result<Box<dyn Read + 'a>> {
-        if !is_encrypted {
+    pub fn decrypt<'a>(&self, input: impl Read + 'a, keys: Keys) -> io::Result<Box<dyn Read + 'a>> {
+        if keys == Keys::None {
             return Ok(Box::new(input));
         }
         let locked = |why| io::Error::new(io::ErrorKind::PermissionDenied, why);
@@ -113,7 +135,7 @@ mod tests {
         let mut keys = vec![key.to_public().to_string()];
         let (mut object, mut text) = (Vec::new(), String::new());
         Recipients::parse(&keys).unwrap().encrypt(&mut object, |output| output.write_all(b"Ada")).unwrap();
-        Identities(vec![Box::new(key)]).decrypt(&object[..], true).unwrap().read_to_string(&mut text).unwrap();
+        Identities(vec![Box::new(key)]).decrypt(&object[..], Keys::Unknown).unwrap().read_to_string(&mut text).unwrap();
         assert_eq!(text, "Ada");
         keys.push("age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p".to_owned());
         assert!(Recipients::parse(&keys).unwrap_err().to_string().contains("together"));

@@ -1,24 +1,55 @@
 //! What the archive has of one history, and what can be recovered from it.
 
-use std::time::SystemTime;
-
 use catalog_model::Revision;
 
 use crate::{
+    checksum::Checksum,
+    encryption::Keys,
     names::{BaseName, HistoryId, SegmentName},
-    store::Store,
+    notes::{Heartbeat, Note, Origin},
+    store::{Object, Store},
 };
+
+/// No object is smaller: an empty zstd frame with a checksum has this size.
+const MIN_BYTES: u64 = 13;
+
+/// An object, and what it should be.
+#[derive(Debug, Clone)]
+pub struct Listed<Name> {
+    pub name: Name,
+    pub object: Object,
+    /// Version 1.1.0 wrote none.
+    pub checksum: Option<Checksum>,
+}
+
+impl<Name> Listed<Name> {
+    /// Whether its size is right, as far as that is known.
+    pub fn is_whole(&self) -> bool {
+        self.checksum.map_or(self.object.bytes >= MIN_BYTES, |checksum| checksum.bytes == self.object.bytes)
+    }
+
+    /// Whether the store vouches for its content, so that it need not be read.
+    pub fn is_attested(&self) -> bool {
+        self.checksum.is_some_and(|checksum| checksum.is_etag(&self.object.etag))
+    }
+}
+
+impl Listed<BaseName> {
+    /// By its name if that tells, because copying an archive changes the times of its objects.
+    pub fn uploaded_ms(&self) -> u64 {
+        self.name.uploaded_ms.unwrap_or(self.object.modified_ms)
+    }
+}
 
 /// The objects of a history, or some of them.
 #[derive(Debug, Clone)]
 pub struct History {
     pub id: HistoryId,
-    /// Its bases by revision, each with the time of its upload.
-    pub bases: Vec<(BaseName, SystemTime)>,
+    /// Its bases by revision.
+    pub bases: Vec<Listed<BaseName>>,
     /// The segments that were listed, by their last revision. Those of two archivers overlap.
-    pub segments: Vec<SegmentName>,
-    /// The size of all these.
-    pub bytes: u64,
+    pub segments: Vec<Listed<SegmentName>>,
+    pub notes: Vec<Note>,
 }
 
 /// Revisions of which each can be recovered.
@@ -35,29 +66,38 @@ pub struct Span {
 }
 
 impl History {
-    /// All histories, with their bases and without segments.
+    /// All histories, without segments.
     pub async fn all(store: &Store) -> anyhow::Result<Vec<Self>> {
         let mut all = Vec::new();
-        for id in store.folders().await?.iter().filter_map(|name| name.parse().ok()) {
+        for id in store.histories().await? {
             all.push(Self::with_bases(store, id).await?);
         }
-        all.sort_by_key(|history| history.bases.last().map(|(base, _)| base.time_ms));
+        all.sort_by_key(|history| history.bases.last().map(|base| base.name.time_ms));
         Ok(all)
     }
 
-    /// One history, with its bases and without segments.
+    /// One history, without segments. List those afterwards: then they include all that its notes speak of.
     pub async fn with_bases(store: &Store, id: HistoryId) -> anyhow::Result<Self> {
-        let mut history = Self { id, bases: Vec::new(), segments: Vec::new(), bytes: 0 };
-        for object in store.list(&id.bases(), "", None).await? {
-            if let Some(name) = BaseName::parse(id, &object.key) {
-                history.bases.push((name, object.modified));
-                history.bytes += object.bytes;
-            }
-        }
-        Ok(history)
+        // A base's checksum is written before the base, so it is listed after it.
+        let objects = store.list(&id.bases(), "", None).await?;
+        let notes = store.list(&id.notes(), "", None).await?;
+        let notes = Vec::from_iter(notes.iter().filter_map(|object| Note::parse(id, &object.key)));
+        let base = |object: Object| {
+            let name = BaseName::parse(id, &object.key)?;
+            let checksum = notes.iter().find_map(|note| match *note {
+                Note::BaseChecksum { revision, uploaded_ms, checksum } => {
+                    ((revision, Some(uploaded_ms)) == (name.revision, name.uploaded_ms)).then_some(checksum)
+                }
+                _ => None,
+            });
+            Some(Listed { name, object, checksum })
+        };
+        let mut bases = Vec::from_iter(objects.into_iter().filter_map(base));
+        bases.sort_by_key(|base| (base.name.revision, base.uploaded_ms()));
+        Ok(Self { id, bases, segments: Vec::new(), notes })
     }
 
-    /// Adds the segments that end after `after`, and at `upto` at the latest. A month of them takes minutes to list.
+    /// Lists the segments that end after `after`, and at `upto` at the latest. A month of them takes minutes.
     pub async fn list_segments(
         &mut self,
         store: &Store,
@@ -65,41 +105,98 @@ impl History {
         upto: Option<Revision>,
     ) -> anyhow::Result<()> {
         let [from, to] = [after, upto.unwrap_or(0)].map(|revision| self.id.segments_from(revision.saturating_add(1)));
-        for object in store.list(&self.id.segments(), &from, upto.map(|_| to.as_str())).await? {
+        let objects = store.list(&self.id.segments(), &from, upto.map(|_| to.as_str())).await?;
+        self.segments.retain(|old| old.name.last <= after || upto.is_some_and(|upto| old.name.last > upto));
+        for object in objects {
             if let Some(name) = SegmentName::parse(self.id, &object.key) {
-                self.segments.push(name);
-                self.bytes += object.bytes;
+                self.segments.push(Listed { name, object, checksum: name.checksum });
             }
         }
-        self.segments.sort_by_key(|segment| segment.last);
+        self.segments.sort_by_key(|segment| segment.name.last);
         Ok(())
+    }
+
+    /// The same without objects of the wrong size, and without those that are not for `keys`, if given.
+    #[must_use]
+    pub fn usable(&self, keys: Option<Keys>) -> Self {
+        let mut usable = self.clone();
+        usable.bases.retain(|base| base.is_whole() && keys.is_none_or(|keys| keys == base.name.keys));
+        usable.segments.retain(|segment| segment.is_whole() && keys.is_none_or(|keys| keys == segment.name.keys));
+        usable
     }
 
     /// The revision of the newest base; 0 without one.
     pub fn newest_base(&self) -> Revision {
-        self.bases.last().map_or(0, |(base, _)| base.revision)
+        self.bases.last().map_or(0, |base| base.name.revision)
     }
 
-    /// The history that this one was restored from.
+    pub fn origin(&self) -> Option<Origin> {
+        self.notes.iter().find_map(|note| if let Note::Origin(origin) = note { Some(*origin) } else { None })
+    }
+
+    /// The history that this one was restored or rolled back from.
     pub fn parent(&self) -> Option<HistoryId> {
-        self.bases.iter().find_map(|(base, _)| base.parent)
+        self.origin().map(|origin| origin.parent).or_else(|| self.bases.iter().find_map(|base| base.name.parent))
     }
 
-    /// The last revision of any object.
+    pub fn follows_rollback(&self) -> bool {
+        self.parent().is_some_and(|parent| parent.after_rollback() == self.id)
+    }
+
+    pub fn heartbeat(&self) -> Option<Heartbeat> {
+        self.notes.iter().filter_map(|note| if let Note::Heartbeat(beat) = note { Some(*beat) } else { None }).max()
+    }
+
+    /// The time of the last drill that has failed, or of the last that has not.
+    pub fn last_drill_ms(&self, failed: bool) -> Option<u64> {
+        let times = self.notes.iter().filter_map(|note| match *note {
+            Note::Drill { time_ms, has_failed } if has_failed == failed => Some(time_ms),
+            _ => None,
+        });
+        times.max()
+    }
+
+    /// The last revision of a base or a segment.
+    pub fn last_object(&self) -> Revision {
+        self.newest_base().max(self.segments.last().map_or(0, |segment| segment.name.last))
+    }
+
+    /// The last revision that is known to have existed.
     pub fn end(&self) -> Revision {
-        self.newest_base().max(self.segments.last().map_or(0, |segment| segment.last))
+        self.last_object().max(self.heartbeat().map_or(0, |heartbeat| heartbeat.revision))
+    }
+
+    /// The time of the last write; 0 if it is unknown.
+    pub fn last_write_ms(&self) -> u64 {
+        let segment = self.segments.iter().map(|it| (it.name.last, it.name.time_ms)).rfind(|(_, time_ms)| *time_ms > 0);
+        let base = self.bases.last().map(|base| (base.name.revision, base.name.time_ms));
+        segment.max(base).map_or(0, |(_, time_ms)| time_ms)
+    }
+
+    /// Says so if this history was written to after one of `all` had replaced it.
+    pub fn outlives_restore(&self, all: &[Self]) -> Option<String> {
+        let is_replacement = |other: &&Self| {
+            let began_ms = other.origin().map(|origin| origin.time_ms).or(other.bases.first().map(Listed::uploaded_ms));
+            other.parent() == Some(self.id) && !other.follows_rollback() && began_ms < Some(self.last_write_ms())
+        };
+        let (old, new) = (self.id, all.iter().find(is_replacement)?.id);
+        Some(format!(
+            "history {old} went on after history {new} was restored from it, so each lacks orders of the other: keep one \
+             store running, and delete the other's history once you have its orders"
+        ))
     }
 
     /// The segments that continue revision `after` without a gap, as far as `upto` if they can.
     pub fn chain(&self, after: Revision, upto: Revision) -> Vec<SegmentName> {
         let (mut chain, mut reached) = (Vec::<SegmentName>::new(), after);
-        for segment in &self.segments[self.segments.partition_point(|segment| segment.last <= after)..] {
+        let start = self.segments.partition_point(|segment| segment.name.last <= after);
+        for segment in self.segments[start..].iter().map(|segment| segment.name) {
             if reached >= upto {
                 break;
             }
             if segment.first <= reached + 1 && segment.last > reached {
                 reached = segment.last;
-                chain.push(*segment);
+                chain.push(segment);
             }
         }
         chain
@@ -110,10 +207,15 @@ impl History {
         self.chain(after, Revision::MAX).last().map_or(after, |segment| segment.last)
     }
 
+    /// The last revision that can be recovered; 0 without a base.
+    pub fn recoverable(&self) -> Revision {
+        self.bases.last().map_or(0, |base| self.reach(base.name.revision))
+    }
+
     /// What can be recovered, in ascending order. Between two spans is a gap.
     pub fn spans(&self) -> Vec<Span> {
         let mut spans: Vec<Span> = Vec::new();
-        for (base, _) in &self.bases {
+        for base in self.bases.iter().map(|base| base.name) {
             if spans.last().is_some_and(|span| base.revision <= span.last) {
                 continue;
             }
@@ -127,7 +229,7 @@ impl History {
 
     /// The ranges of revisions after `after` that no segment has, although the history goes on.
     pub fn missing_after(&self, after: Revision) -> Vec<(Revision, Revision)> {
-        let mut ranges: Vec<_> = self.segments.iter().map(|segment| (segment.first, segment.last)).collect();
+        let mut ranges: Vec<_> = self.segments.iter().map(|segment| (segment.name.first, segment.name.last)).collect();
         ranges.push((self.end() + 1, self.end()));
         ranges.sort_unstable();
         let (mut missing, mut reached) = (Vec::new(), after);
@@ -139,38 +241,29 @@ impl History {
         }
         missing
     }
-
-    /// The revision of the oldest base that is needed to recover any moment since `since`, if there is one that old. All that ends
-    /// before it can go. The newest base and its segments never can.
-    pub fn oldest_needed(&self, since: SystemTime) -> Option<Revision> {
-        self.bases.iter().take_while(|(_, uploaded)| *uploaded <= since).last().map(|(base, _)| base.revision)
-    }
 }
 
 #[cfg(test)]
-mod tests {
-    use std::time::{Duration, UNIX_EPOCH};
-
+pub(crate) mod tests {
     use super::*;
 
+    fn listed<Name>(name: Name) -> Listed<Name> {
+        let object = Object { key: String::new(), bytes: 100, modified_ms: 0, etag: String::new() };
+        Listed { name, object, checksum: None }
+    }
+
     /// Times are equal to revisions.
-    fn history(bases: &[Revision], segments: &[(Revision, Revision)]) -> History {
-        let (history, is_encrypted) = (HistoryId::of(1).unwrap(), false);
+    pub(crate) fn history(bases: &[Revision], segments: &[(Revision, Revision)]) -> History {
+        let (history, keys, parent, uploaded_ms, erased_at) = (HistoryId::of(1).unwrap(), Keys::None, None, None, None);
         let base = |&revision: &Revision| {
-            let name = BaseName { history, revision, time_ms: revision, parent: None, is_encrypted };
-            (name, UNIX_EPOCH + Duration::from_secs(revision))
+            listed(BaseName { history, revision, time_ms: revision, parent, keys, uploaded_ms, erased_at })
         };
-        let segment = |&(first, last): &(Revision, Revision)| SegmentName {
-            history,
-            first,
-            last,
-            time_ms: last,
-            has_erasure: false,
-            is_encrypted,
+        let segment = |&(first, last): &(Revision, Revision)| {
+            listed(SegmentName { history, first, last, time_ms: last, has_erasure: false, keys, checksum: None })
         };
         let mut segments: Vec<_> = segments.iter().map(segment).collect();
-        segments.sort_by_key(|segment| segment.last);
-        History { id: history, bases: bases.iter().map(base).collect(), segments, bytes: 0 }
+        segments.sort_by_key(|segment| segment.name.last);
+        History { id: history, bases: bases.iter().map(base).collect(), segments, notes: Vec::new() }
     }
 
     #[test]
@@ -193,8 +286,20 @@ mod tests {
     }
 
     #[test]
-    fn the_last_base_before_the_kept_time_stays_however_old_it_is() {
-        let needed = |seconds| history(&[10, 20, 30], &[]).oldest_needed(UNIX_EPOCH + Duration::from_secs(seconds));
-        assert_eq!([needed(9), needed(19), needed(20), needed(9_999)], [None, Some(10), Some(20), Some(30)]);
+    fn a_wrong_size_or_another_key_is_a_gap() {
+        let mut history = history(&[5], &[(6, 7), (8, 9), (10, 11), (12, 13)]);
+        history.segments[3].object.bytes = 0;
+        assert_eq!(history.usable(None).recoverable(), 11);
+        history.segments[2].checksum = Some(Checksum::of(&[0; 101]));
+        history.segments[1].name.keys = Keys::Hashed(1);
+        let recoverable = |keys| history.usable(keys).recoverable();
+        assert_eq!([None, Some(Keys::None), Some(Keys::Hashed(1))].map(recoverable), [9, 7, 0]);
+    }
+
+    #[test]
+    fn a_heartbeat_shows_that_the_last_segments_are_missing() {
+        let mut history = history(&[5], &[(6, 7)]);
+        history.notes.push(Note::Heartbeat(Heartbeat { revision: 9, time_ms: 20 }));
+        assert_eq!(history.missing_after(5), [(8, 9)]);
     }
 }

@@ -1,11 +1,12 @@
 //! The names of objects. Numbers have a fixed width, so names sort by revision.
 //!
 //! ```text
-//! HISTORY/base/REVISION_TIME[_of-HISTORY].zst[.age]
-//! HISTORY/log/FOLDER/LAST_from-FIRST_TIME[_erasure].zst[.age]
+//! HISTORY/base/REVISION_TIME[_of-HISTORY][_to-KEYS]_at-TIME_erased-REVISION.zst[.age]
+//! HISTORY/log/FOLDER/LAST_from-FIRST_TIME[_erasure][_to-KEYS]_sum-BYTES-MD5.zst[.age]
 //! ```
 //!
-//! A segment's name begins with its last revision, so that a listing can start at the first segment that a base needs.
+//! A segment's name begins with its last revision, so that a listing can start at the first segment that a base needs. The names
+//! of version 1.1.0 end before `_to`.
 
 use std::{fmt, str::FromStr};
 
@@ -14,12 +15,18 @@ use catalog_model::Revision;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use crate::{checksum::Checksum, encryption::Keys};
+
+/// Between the ids of a history and of the one that follows its rollback. It changes the first digits, by which people name them.
+const ROLLBACK_STEP: u128 = 0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835;
+/// How many rollbacks of one group are looked for.
+const MAX_ROLLBACKS: usize = 1_000;
 /// The segments of so many revisions share a folder.
 const FOLDER_REVISIONS: u64 = 100_000;
 const PLAIN: &str = ".zst";
 const ENCRYPTED: &str = ".zst.age";
 
-/// Identifies a history: the id of the group that one founding or restore began.
+/// Identifies a history: the id of the group that one founding or restore began, or one derived from it after a rollback.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct HistoryId(u128);
 
@@ -27,6 +34,26 @@ impl HistoryId {
     /// Of a group, unless that has no id yet.
     pub fn of(group: u128) -> Option<Self> {
         (group != 0).then_some(Self(group))
+    }
+
+    /// The history that continues this one after all disks were rolled back. All archivers derive the same.
+    #[must_use]
+    pub fn after_rollback(self) -> Self {
+        Self(self.0.wrapping_add(ROLLBACK_STEP).max(1))
+    }
+
+    /// This history, and those that rollbacks would begin.
+    pub fn with_rollbacks(self) -> impl Iterator<Item = Self> {
+        std::iter::successors(Some(self), |id| Some(id.after_rollback())).take(MAX_ROLLBACKS)
+    }
+
+    /// The last of [`HistoryId::with_rollbacks`] that is among `existing`.
+    pub fn latest_in(self, existing: &[Self]) -> Option<Self> {
+        self.with_rollbacks().filter(|id| existing.contains(id)).last()
+    }
+
+    pub(crate) fn notes(self) -> String {
+        format!("{self}/notes/")
     }
 
     pub(crate) fn bases(self) -> String {
@@ -66,23 +93,28 @@ pub struct BaseName {
     pub revision: Revision,
     /// The time of its last write, in milliseconds since the Unix epoch.
     pub time_ms: u64,
-    /// The history from whose backup this one was restored.
+    /// The history that this one branched from.
     pub parent: Option<HistoryId>,
-    pub is_encrypted: bool,
+    pub keys: Keys,
+    /// When its upload began. It makes the name unique.
+    pub uploaded_ms: Option<u64>,
+    /// The revision of its last erasure, or 0.
+    pub erased_at: Option<Revision>,
 }
 
 impl BaseName {
     /// The key of the object.
     pub fn key(&self) -> String {
-        let parent = self.parent.map_or_else(String::new, |parent| format!("_of-{parent}"));
-        format!("{}{:020}_{}{parent}{}", self.history.bases(), self.revision, self.time_ms, suffix(self.is_encrypted))
+        let (at, erased) = (part("at", self.uploaded_ms), part("erased", self.erased_at));
+        let end = format!("{}{}{at}{erased}{}", part("of", self.parent), keys_part(self.keys), suffix(self.keys));
+        format!("{}{:020}_{}{end}", self.history.bases(), self.revision, self.time_ms)
     }
 
     pub(crate) fn parse(history: HistoryId, key: &str) -> Option<Self> {
-        let (mut parts, is_encrypted) = split(key)?;
-        let (revision, time_ms) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
-        let parent = parts.next().and_then(|part| part.strip_prefix("of-")?.parse().ok());
-        Some(Self { history, revision, time_ms, parent, is_encrypted }).filter(|name| name.key() == key)
+        let (parts, keys) = split(key)?;
+        let (revision, time_ms) = (parts.first()?.parse().ok()?, parts.get(1)?.parse().ok()?);
+        let (parent, uploaded_ms, erased_at) = (find(&parts, "of"), find(&parts, "at"), find(&parts, "erased"));
+        Some(Self { history, revision, time_ms, parent, keys, uploaded_ms, erased_at }).filter(|name| name.key() == key)
     }
 }
 
@@ -96,35 +128,55 @@ pub struct SegmentName {
     pub time_ms: u64,
     /// Whether it erases a customer.
     pub has_erasure: bool,
-    pub is_encrypted: bool,
+    pub keys: Keys,
+    pub checksum: Option<Checksum>,
 }
 
 impl SegmentName {
     /// The key of the object.
     pub fn key(&self) -> String {
-        let Self { history, first, last, time_ms, has_erasure, is_encrypted } = *self;
+        let Self { history, first, last, time_ms, has_erasure, keys, checksum } = *self;
         let erasure = if has_erasure { "_erasure" } else { "" };
-        format!("{}_from-{first}_{time_ms}{erasure}{}", history.segments_from(last), suffix(is_encrypted))
+        let end = format!("{erasure}{}{}{}", keys_part(keys), part("sum", checksum), suffix(keys));
+        format!("{}_from-{first}_{time_ms}{end}", history.segments_from(last))
     }
 
     pub(crate) fn parse(history: HistoryId, key: &str) -> Option<Self> {
-        let (mut parts, is_encrypted) = split(key)?;
-        let (last, first) = (parts.next()?.parse().ok()?, parts.next()?.strip_prefix("from-")?.parse().ok()?);
-        let (time_ms, has_erasure) = (parts.next()?.parse().ok()?, parts.next().is_some());
-        let name = Self { history, first, last, time_ms, has_erasure, is_encrypted };
+        let (parts, keys) = split(key)?;
+        let (last, first, time_ms) = (parts.first()?.parse().ok()?, find(&parts, "from")?, parts.get(2)?.parse().ok()?);
+        let (has_erasure, checksum) = (parts.contains(&"erasure"), find(&parts, "sum"));
+        let name = Self { history, first, last, time_ms, has_erasure, keys, checksum };
         ((1..=last).contains(&first) && name.key() == key).then_some(name)
     }
 }
 
-fn suffix(is_encrypted: bool) -> &'static str {
-    if is_encrypted { ENCRYPTED } else { PLAIN }
+fn suffix(keys: Keys) -> &'static str {
+    if keys == Keys::None { PLAIN } else { ENCRYPTED }
 }
 
-/// The parts of a file name, and whether the object is encrypted.
-fn split(key: &str) -> Option<(impl Iterator<Item = &str>, bool)> {
+fn keys_part(keys: Keys) -> String {
+    if let Keys::Hashed(hash) = keys { format!("_to-{hash:08x}") } else { String::new() }
+}
+
+/// An optional part of a name.
+pub(crate) fn part(label: &str, value: Option<impl fmt::Display>) -> String {
+    value.map_or_else(String::new, |value| format!("_{label}-{value}"))
+}
+
+/// The reverse of [`part`].
+pub(crate) fn find<T: FromStr>(parts: &[&str], label: &str) -> Option<T> {
+    parts.iter().find_map(|part| part.strip_prefix(label)?.strip_prefix('-')?.parse().ok())
+}
+
+/// The parts of a file name, and the keys that it names.
+fn split(key: &str) -> Option<(Vec<&str>, Keys)> {
     let (_, name) = key.rsplit_once('/')?;
-    let is_encrypted = name.ends_with(ENCRYPTED);
-    Some((name.strip_suffix(suffix(is_encrypted))?.split('_'), is_encrypted))
+    let Some(name) = name.strip_suffix(ENCRYPTED) else {
+        return Some((name.strip_suffix(PLAIN)?.split('_').collect(), Keys::None));
+    };
+    let parts = Vec::from_iter(name.split('_'));
+    let hash = find::<String>(&parts, "to").and_then(|hash| u32::from_str_radix(&hash, 16).ok());
+    Some((parts, hash.map_or(Keys::Unknown, Keys::Hashed)))
 }
 
 /// Milliseconds since the Unix epoch in RFC 3339.
@@ -146,22 +198,30 @@ mod tests {
 
     #[test]
     fn names_keep_their_form() {
-        let parent = Some(HistoryId(1));
-        let base = BaseName { history: HISTORY, revision: 7, time_ms: 99, parent, is_encrypted: false };
-        assert_eq!(base.key(), format!("{HISTORY}/base/00000000000000000007_99_of-{:032}.zst", 1));
-        assert_eq!(BaseName::parse(HISTORY, &base.key()), Some(base));
-        let segment = SegmentName {
-            history: HISTORY,
-            first: 8,
-            last: 200_001,
-            time_ms: 5,
-            has_erasure: true,
-            is_encrypted: true,
-        };
-        let key = format!("{HISTORY}/log/000000000000002/00000000000000200001_from-8_5_erasure.zst.age");
-        assert_eq!(segment.key(), key);
-        assert_eq!(SegmentName::parse(HISTORY, &key), Some(segment));
-        assert!(HISTORY.segments_from(200_001) < key && key < HISTORY.segments_from(200_002));
+        let (history, parent, keys) = (HISTORY, Some(HistoryId(1)), Keys::None);
+        let old = BaseName { history, revision: 7, time_ms: 99, parent, keys, uploaded_ms: None, erased_at: None };
+        let new = BaseName { keys: Keys::Hashed(10), uploaded_ms: Some(100), erased_at: Some(0), ..old };
+        for (base, end) in [(old, ".zst"), (new, "_to-0000000a_at-100_erased-0.zst.age")] {
+            assert_eq!(base.key(), format!("{HISTORY}/base/00000000000000000007_99_of-{:032}{end}", 1));
+            assert_eq!(BaseName::parse(HISTORY, &base.key()), Some(base));
+        }
+        let keys = Keys::Unknown;
+        let old = SegmentName { history, first: 8, last: 200_001, time_ms: 5, has_erasure: true, keys, checksum: None };
+        let new = SegmentName { keys: Keys::None, checksum: Some(Checksum::of(b"abc")), ..old };
+        for (segment, end) in [(old, ".zst.age"), (new, "_sum-3-900150983cd24fb0d6963f7d28e17f72.zst")] {
+            let key = format!("{HISTORY}/log/000000000000002/00000000000000200001_from-8_5_erasure{end}");
+            assert_eq!(segment.key(), key);
+            assert_eq!(SegmentName::parse(HISTORY, &key), Some(segment));
+            assert!(HISTORY.segments_from(200_001) < key && key < HISTORY.segments_from(200_002));
+        }
+    }
+
+    #[test]
+    fn the_latest_rollback_is_found_although_earlier_ones_are_deleted() {
+        let second = HISTORY.after_rollback().after_rollback();
+        assert_eq!(second.to_string(), "3c6ef372fe94f82be73980c0b9db9115");
+        assert_eq!(HISTORY.latest_in(&[second, HistoryId(1), HISTORY]), Some(second));
+        assert_eq!(HISTORY.latest_in(&[HistoryId(1)]), None);
     }
 
     #[test]

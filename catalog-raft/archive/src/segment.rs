@@ -10,7 +10,8 @@ use catalog_model::{
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    encryption::{Identities, Recipients},
+    checksum::Checksum,
+    encryption::{Identities, Keys, Recipients},
     names::{HistoryId, SegmentName},
 };
 
@@ -35,9 +36,9 @@ pub struct Segment {
 }
 
 impl Segment {
-    fn name(&self, is_encrypted: bool) -> SegmentName {
+    fn name(&self, keys: Keys, checksum: Option<Checksum>) -> SegmentName {
         let Self { history, first, last, time_ms, has_erasure, .. } = *self;
-        SegmentName { history, first, last, time_ms, has_erasure, is_encrypted }
+        SegmentName { history, first, last, time_ms, has_erasure, keys, checksum }
     }
 
     /// The name and the content of its object.
@@ -49,7 +50,7 @@ impl Segment {
             writer.write_all(&encode(self))?;
             writer.finish().map(drop)
         })?;
-        Ok((self.name(recipients.encrypts()), object))
+        Ok((self.name(recipients.keys(), Some(Checksum::of(&object))), object))
     }
 
     /// The reverse of [`Segment::pack`].
@@ -58,8 +59,12 @@ impl Segment {
     /// The object is damaged, is not what its name says, or needs another key.
     pub fn unpack(name: &SegmentName, object: &[u8], identities: &Identities) -> io::Result<Self> {
         let invalid = |why: String| io::Error::new(io::ErrorKind::InvalidData, why);
+        // Before the key is tried: a damaged header would look like another key.
+        if name.checksum.is_some_and(|checksum| checksum != Checksum::of(object)) {
+            return Err(invalid("it is damaged: its checksum differs from the one in its name".to_owned()));
+        }
         let mut bytes = Vec::new();
-        let input = identities.decrypt(object, name.is_encrypted)?;
+        let input = identities.decrypt(object, name.keys)?;
         let read = snapshot_file::decompressor(input)?.take(MAX_BYTES).read_to_end(&mut bytes);
         read.map_err(|error| invalid(format!("it is damaged: {error}")))?;
         let segment: Self = match bytes.split_first() {
@@ -67,7 +72,8 @@ impl Segment {
             Some((version, _)) => return Err(invalid(format!("it is of version {version}: use a newer release"))),
             None => return Err(invalid("it is empty".to_owned())),
         };
-        if segment.name(name.is_encrypted) != *name || segment.entries.len() as u64 != name.last - name.first + 1 {
+        if segment.name(name.keys, name.checksum) != *name || segment.entries.len() as u64 != name.last - name.first + 1
+        {
             let Self { history, first, last, .. } = segment;
             return Err(invalid(format!("it is another segment: revisions {first} to {last} of history {history}")));
         }
@@ -90,8 +96,19 @@ mod tests {
     }
 
     #[test]
+    fn a_segment_under_another_name_is_refused() {
+        let (name, object) = segment().pack(&Recipients::default()).unwrap();
+        let why = |name| Segment::unpack(&name, &object, &Identities::default()).unwrap_err().to_string();
+        assert!(why(SegmentName { first: 3, ..name }).contains("it is another segment"));
+        assert!(why(SegmentName { checksum: Some(Checksum::of(b"")), ..name }).contains("its checksum differs"));
+    }
+
+    #[test]
     fn no_flipped_bit_and_no_cut_gives_other_entries() {
         let (name, object) = segment().pack(&Recipients::default()).unwrap();
+        assert!(Segment::unpack(&name, &object, &Identities::default()).is_ok());
+        // As version 1.1.0 named it.
+        let name = SegmentName { checksum: None, ..name };
         let unpack = |object: &[u8]| Segment::unpack(&name, object, &Identities::default()).ok();
         assert_eq!(unpack(&object), Some(segment()));
         for bit in 0..object.len() * 8 {

@@ -1,4 +1,5 @@
-//! Where objects are kept: a folder or a bucket. An object appears whole or not at all, and is never replaced.
+//! Where objects are kept: a folder or a bucket. An object appears whole or not at all. Its name determines its content, so a
+//! write needs no condition, which some S3 servers lack.
 
 mod credentials;
 mod folder;
@@ -11,10 +12,15 @@ use anyhow::Context;
 use bytes::Bytes;
 use cluster_config::ArchiveUrl;
 
-pub use self::object::Object;
 use self::{
     folder::{Draft, Folder},
     s3::{Multipart, S3},
+};
+pub use self::{object::Object, s3::Forbidden};
+use crate::{
+    checksum::{Checksum, Hasher},
+    names::HistoryId,
+    notes::Note,
 };
 
 /// A folder or a bucket.
@@ -40,21 +46,25 @@ impl Store {
         Ok(Self { url: url.clone(), backend })
     }
 
-    /// Makes a folder ready for writing: creates it, and removes the drafts that killed archivers left. A bucket must exist.
-    pub async fn prepare(&self) -> anyhow::Result<()> {
-        match &self.backend {
-            Backend::Folder(folder) => folder.prepare().await.with_context(|| format!("{self} cannot be written")),
-            Backend::S3(_) => Ok(()),
-        }
+    pub fn is_folder(&self) -> bool {
+        matches!(self.backend, Backend::Folder(_))
     }
 
-    /// The names of the folders at the top.
-    pub async fn folders(&self) -> anyhow::Result<Vec<String>> {
+    /// Creates the folder of a history, which no write does: its disk may be unmounted. Removes the drafts that killed archivers
+    /// left. A bucket must exist.
+    pub async fn prepare(&self, history: HistoryId) -> anyhow::Result<()> {
+        let Backend::Folder(folder) = &self.backend else { return Ok(()) };
+        folder.prepare(history.to_string()).await.with_context(|| format!("{self} cannot be written"))
+    }
+
+    /// The histories that have a folder.
+    pub async fn histories(&self) -> anyhow::Result<Vec<HistoryId>> {
         let listed = match &self.backend {
             Backend::Folder(folder) => folder.folders().await,
             Backend::S3(s3) => s3.folders().await,
         };
-        listed.with_context(|| format!("{self} cannot be read"))
+        let names = listed.with_context(|| format!("{self} cannot be read"))?;
+        Ok(names.iter().filter_map(|name| name.parse().ok()).collect())
     }
 
     /// The objects below `folder` whose keys sort after `after` and before `before`, in that order.
@@ -75,7 +85,21 @@ impl Store {
         read.with_context(|| format!("{self}/{key} cannot be copied"))
     }
 
-    /// Creates an object durably. If it exists, it stays as it is, which is no error.
+    /// Reads an object, and returns its checksum.
+    pub async fn checksum(&self, key: &str) -> anyhow::Result<Checksum> {
+        let mut hasher = Hasher::default();
+        let read = match &self.backend {
+            Backend::Folder(folder) => folder.checksum(key).await,
+            Backend::S3(s3) => s3.read(key, &mut hasher).await.map(|()| hasher.finish()),
+        };
+        read.with_context(|| format!("{self}/{key} cannot be read"))
+    }
+
+    pub async fn note(&self, history: HistoryId, note: Note) -> anyhow::Result<()> {
+        self.create(&note.key(history), Bytes::new()).await
+    }
+
+    /// Creates an object durably. If it exists, it is replaced, which mends a damaged one.
     pub async fn create(&self, key: &str, content: Bytes) -> anyhow::Result<()> {
         let created = match &self.backend {
             Backend::Folder(folder) => folder.create(key, content).await,

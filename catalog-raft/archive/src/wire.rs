@@ -1,5 +1,8 @@
 //! Messages between an archiver and a replica, on a connection for backups. The archiver asks, and the replica responds to each
 //! request. Later versions may add fields at the end of a message.
+//!
+//! Since version 1.2, [`Findings`] follow a request for the position, and [`Details`] its response. Only a replica that sends
+//! details knows the requests after `Entries`.
 
 use catalog_model::Revision;
 use serde::{Deserialize, Serialize};
@@ -26,6 +29,10 @@ pub enum Request {
         /// The segment begins right after this revision.
         after: Revision,
     },
+    /// Asks for the times of the applied entries in a range, without those that are purged.
+    Times { first: Revision, last: Revision },
+    /// Asks for a revision that includes every write that was acknowledged before. It needs a majority.
+    ReadIndex,
 }
 
 /// The response of a replica. Append-only.
@@ -37,6 +44,9 @@ pub enum Response {
     NoEntries,
     /// Why it must not be archived from.
     Refused(String),
+    /// In milliseconds since the Unix epoch; 0 for an entry without a time.
+    Times(Vec<u64>),
+    ReadIndex(Revision),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,4 +58,38 @@ pub struct Position {
     pub purged: Revision,
     /// Whether its layout has `[archive]`, so that it keeps its log for the archiver.
     pub keeps_log: bool,
+}
+
+/// What a replica tells beside its [`Position`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Details {
+    /// Its clock, in milliseconds since the Unix epoch.
+    pub now_ms: u64,
+    /// The group whose backup this one began with.
+    pub parent: Option<HistoryId>,
+    /// The revision of that backup; 0 if this replica has joined later.
+    pub restored: Revision,
+    /// The last erasure that has left its log; 0 if none has.
+    pub purged_erasure: Revision,
+    /// The archive, and a revision that it had, as this disk remembers them.
+    pub archived: Option<(String, Revision)>,
+}
+
+/// What an archiver has found in the archive.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Findings {
+    pub url: String,
+    /// Why the newest state cannot be recovered, or why that is unknown.
+    pub problem: Option<String>,
+    /// How long before now the last write was made that can be recovered, if later ones are lost.
+    pub lost_seconds: u64,
+    /// What an operator should know, although all can be recovered.
+    pub warning: Option<String>,
+    /// How long ago the last full check began.
+    pub checked_ms_ago: Option<u64>,
+    /// When the last good drill ended, in milliseconds since the Unix epoch.
+    pub drill_ms: Option<u64>,
+    pub has_drill_failed: bool,
+    /// Whether a rollback of the store's disks was found in the last day.
+    pub is_forked: bool,
 }

@@ -111,6 +111,11 @@ impl Exposition<'_> {
         self.single(name, help, value.into().map(|value| ConstGauge::new(value.as_secs_f64())));
     }
 
+    /// A gauge of 0 or 1, which has no sample if the value is unknown.
+    pub fn flag(&mut self, name: &str, help: &str, value: Option<bool>) {
+        self.single(name, help, value.map(|value| gauge(value.into())));
+    }
+
     /// A gauge of a number that may be infinite.
     pub fn number(&mut self, name: &str, help: &str, value: f64) {
         self.single(name, help, Some(ConstGauge::new(value)));

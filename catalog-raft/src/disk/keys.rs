@@ -45,6 +45,8 @@ pub const META_NOTES: &[u8] = b"notes";
 pub const META_RESTORED: &[u8] = b"restored";
 /// The revision of the last erasure whose data has left this disk.
 pub const META_SCRUBBED: &[u8] = b"scrubbed";
+/// The URL of the archive, and a revision that it had.
+pub const META_ARCHIVED: &[u8] = b"archived";
 /// Why this replica has stopped serving; absent otherwise.
 pub const META_FAULT: &[u8] = b"fault";
 /// Applied log id, membership, state hash and counts: written with every batch of changes.

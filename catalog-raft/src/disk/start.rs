@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use super::{
     codec::{from_bytes, to_bytes},
     db::Db,
-    keys::{CF_META, META_FAULT, META_KNOWN_REPLICAS, META_NOTES, META_PROGRAM, META_START},
+    keys::{CF_META, META_ARCHIVED, META_FAULT, META_KNOWN_REPLICAS, META_NOTES, META_PROGRAM, META_START},
 };
 
 /// One start of a replica.
@@ -73,6 +73,18 @@ pub fn read_known_replicas<T: DeserializeOwned + Default>(db: &Db) -> io::Result
 pub fn write_known_replicas<T: Serialize>(db: &Db, known: &T) {
     if !db.space().is_low() {
         write(db, META_KNOWN_REPLICAS, known);
+    }
+}
+
+/// The URL of the archive and a revision that it had, if this store has been archived.
+pub fn read_archived(db: &Db) -> io::Result<Option<(String, u64)>> {
+    read(db, META_ARCHIVED)
+}
+
+/// Stores that, as [`write_known_replicas`] does.
+pub fn write_archived(db: &Db, archived: &(String, u64)) {
+    if !db.space().is_low() {
+        write(db, META_ARCHIVED, archived);
     }
 }
 

@@ -4,7 +4,7 @@ use std::{io, sync::Arc, time::Duration};
 
 use archive::{
     HistoryId, Segment,
-    wire::{Position, REQUEST, RESPONSE, Request, Response},
+    wire::{Details, Findings, Position, REQUEST, RESPONSE, Request, Response},
 };
 use catalog_model::{
     Revision,
@@ -17,13 +17,22 @@ use catalog_net::{
     frame::{FrameReader, write_frame},
 };
 use openraft::{EntryPayload, RaftLogReader};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
-use super::{archive_progress::ArchiveProgress, reads::Reads};
-use crate::{disk::codec::encode_entry, log::LogStore, raft::Entry, threads};
+use super::{archive_progress::ArchiveProgress, proposals::now_ms, reads::Reads};
+use crate::{
+    disk::{codec::encode_entry, scrub, start::read_archived},
+    log::LogStore,
+    raft::Entry,
+    state::Restored,
+    threads,
+};
 
 /// How long an archiver may be silent, or take to read a response.
 const TIMEOUT: Duration = Duration::from_secs(60);
+const READ_INDEX_TIMEOUT: Duration = Duration::from_secs(2);
+/// The most entries whose times are read for one request. No segment has more.
+const MAX_TIMES: u64 = 1 << 20;
 
 #[derive(Debug)]
 pub struct ArchiveSource {
@@ -42,19 +51,33 @@ impl ArchiveSource {
         mut writer: OwnedWriteHalf,
         sends: impl FnOnce(Revision),
     ) -> io::Result<()> {
-        let mut sends = Some(sends);
+        let (mut sends, mut reported) = (Some(sends), 0);
         loop {
             if frame.kind != REQUEST {
                 return Err(io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {}", frame.kind)));
             }
-            let response = self.respond(decode_first(&frame.payload)?.0).await;
+            let (request, rest) = decode_first(&frame.payload)?;
+            if let Request::Position { archived: Some((history, revision)) } = request
+                && let Some(progress) = &self.progress
+                && HistoryId::of(self.reads.state().group()) == Some(history)
+            {
+                if revision < std::mem::replace(&mut reported, revision) {
+                    progress.retract();
+                }
+                progress.report(revision, if rest.is_empty() { Findings::default() } else { decode_first(rest)?.0 });
+            }
+            let response = self.respond(request).await;
             let response = response.unwrap_or_else(|error| Response::Refused(error.to_string()));
             if let Response::Segment(segment) = &response
                 && let Some(sends) = sends.take()
             {
                 sends(segment.first);
             }
-            timeout(TIMEOUT, write_frame(&mut writer, RESPONSE, &encode(&response))).await??;
+            let payload = match &response {
+                Response::Position(position) => encode(&(&response, self.details(position.purged)?)),
+                _ => encode(&response),
+            };
+            timeout(TIMEOUT, write_frame(&mut writer, RESPONSE, &payload)).await??;
             let Some(next) = timeout(TIMEOUT, reader.next()).await?? else { return Ok(()) };
             frame = next;
         }
@@ -67,12 +90,7 @@ impl ArchiveSource {
         let state = self.reads.state();
         let own = HistoryId::of(state.group());
         match request {
-            Request::Position { archived } => {
-                if let (Some(progress), Some((history, revision))) = (&self.progress, archived)
-                    && own == Some(history)
-                {
-                    progress.report(revision);
-                }
+            Request::Position { .. } => {
                 let (applied, purged, keeps_log) = (state.applied(), self.log.purged_index(), self.progress.is_some());
                 Ok(Response::Position(Position { history: own, applied, purged, keeps_log }))
             }
@@ -91,8 +109,48 @@ impl ArchiveSource {
                     .await?
                     .map(Response::Segment)
             }
+            Request::Times { first, last } => {
+                if last > state.applied().min(self.log.last_index()) || last.saturating_sub(first) > MAX_TIMES {
+                    return Ok(Response::NoEntries);
+                }
+                let mut times = Vec::new();
+                let mut next = first.max(self.log.purged_index() + 1);
+                while next <= last {
+                    let entries = self.log.clone().limited_get_log_entries(next, last + 1).await?;
+                    if entries.is_empty() {
+                        return Ok(Response::NoEntries);
+                    }
+                    next += entries.len() as u64;
+                    times.extend(threads::run_blocking(move || times_of(&entries)).await??);
+                }
+                Ok(Response::Times(times))
+            }
+            Request::ReadIndex => {
+                let index = self.reads.read_index_from_leader(Instant::now() + READ_INDEX_TIMEOUT).await;
+                Ok(index.map_or_else(|refusal| Response::Refused(refusal.to_string()), Response::ReadIndex))
+            }
         }
     }
+
+    fn details(&self, purged: Revision) -> io::Result<Details> {
+        let (state, db) = (self.reads.state(), self.reads.state().db());
+        let erased_at = Some(state.erased_at()).filter(|revision| *revision <= purged);
+        Ok(Details {
+            now_ms: now_ms(),
+            parent: HistoryId::of(state.parent_group()),
+            restored: Restored::on(db)?.map_or(0, |restored| restored.revision),
+            purged_erasure: erased_at.unwrap_or_else(|| scrub::scrubbed(db)),
+            archived: read_archived(db)?,
+        })
+    }
+}
+
+fn times_of(entries: &[Entry]) -> io::Result<Vec<u64>> {
+    let time = |entry: &Entry| match &entry.payload {
+        EntryPayload::Normal(batch) => Ok(batch.decode()?.1.time_ms),
+        _ => Ok(0),
+    };
+    entries.iter().map(time).collect()
 }
 
 fn segment(history: HistoryId, after: Revision, entries: &[Entry], state_hash: Option<u128>) -> io::Result<Segment> {

@@ -17,11 +17,11 @@ pub(super) async fn choose(store: &Store, all: &[History], wanted: Option<&str>)
     if let Some(history) = named(wanted.unwrap_or_default()) {
         return Ok(history);
     }
-    note(list(store, &usable).await?);
+    note(list(store, all).await?);
     if let Some(wanted) = wanted {
         bail!("--history {wanted} does not name exactly one of these histories");
     }
-    let ask = "the archive has several histories, since each founding and each restore begins one";
+    let ask = "the archive has several histories, since each founding, restore and rollback begins one";
     ensure!(stdin().is_terminal() && stderr().is_terminal(), "{ask}: name one with --history");
     note(format_args!("{ask}. Which one? Type the beginning of its id:"));
     let mut answer = String::new();
@@ -29,21 +29,21 @@ pub(super) async fn choose(store: &Store, all: &[History], wanted: Option<&str>)
     named(answer.trim()).ok_or_else(|| anyhow::anyhow!("`{}` does not name exactly one of them", answer.trim()))
 }
 
-async fn list(store: &Store, histories: &[&History]) -> anyhow::Result<String> {
-    let mut rows = Vec::new();
-    for &history in histories {
-        let mut history = history.clone();
-        history.list_segments(store, history.newest_base(), None).await?;
-        let spans = history.spans();
-        let (Some(first), Some(last)) = (spans.first(), spans.last()) else { continue };
-        let parent = history.parent().map_or_else(|| "-".to_owned(), |parent| parent.to_string());
+async fn list(store: &Store, all: &[History]) -> anyhow::Result<String> {
+    let (mut rows, mut warnings) = (Vec::new(), String::new());
+    for history in all {
+        let Some(first) = history.bases.first() else { continue };
+        let mut listed = history.clone();
+        listed.list_segments(store, history.newest_base(), None).await?;
+        let how = if history.follows_rollback() { "rolled back" } else { "restored" };
         rows.push([
             history.id.to_string(),
-            format_time(first.first_ms),
-            format_time(last.last_ms),
-            last.last.to_string(),
-            parent,
+            format_time(first.name.time_ms),
+            format_time(listed.last_write_ms()),
+            listed.end().to_string(),
+            history.parent().map_or_else(|| "founded".to_owned(), |parent| format!("{how} from {parent}")),
         ]);
+        warnings.extend(listed.outlives_restore(all).map(|warning| format!("\nWARNING: {warning}")));
     }
-    Ok(table(["HISTORY", "FROM", "TO", "LAST REVISION", "RESTORED FROM"], &rows))
+    Ok(table(["HISTORY", "FROM", "LAST WRITE", "LAST REVISION", "ORIGIN"], &rows) + &warnings)
 }

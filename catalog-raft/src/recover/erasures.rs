@@ -1,8 +1,9 @@
-//! Finds the erasures that came after a revision, so that going back does not bring erased customers back.
+//! Finds the erasures that a recovered state lacks, so that it brings no erased customer back: the later ones of its own history,
+//! and those of all histories that restores and rollbacks connect it with.
 
 use std::collections::BTreeSet;
 
-use archive::History;
+use archive::{History, HistoryId};
 use catalog_model::{
     OrderId, Revision,
     v2::{Action, MAX_ERASED_IDS},
@@ -10,42 +11,77 @@ use catalog_model::{
 use openraft::EntryPayload;
 use server_kit::output::note;
 
-use super::source::{Source, is_damage};
+use super::source::{Source, is_unusable};
 
-/// The orders, holds and places that were erased after `revision` of `history`, or in a history that was restored from it.
-pub(super) async fn after(
+/// The orders, holds and places that were erased after `revision` of `history`, or in a related history.
+pub(super) async fn beyond(
     source: &Source,
     all: &[History],
     history: &History,
     revision: Revision,
 ) -> anyhow::Result<BTreeSet<OrderId>> {
-    let mut ids = BTreeSet::new();
-    collect(source, history, revision, &mut ids).await?;
-    let mut family = vec![history.id];
-    while let Some(child) =
-        all.iter().find(|other| !family.contains(&other.id) && other.parent().is_some_and(|id| family.contains(&id)))
-    {
-        family.push(child.id);
-        let mut child = child.clone();
-        child.list_segments(&source.store, 0, None).await?;
-        collect(source, &child, child.bases.first().map_or(0, |(base, _)| base.revision), &mut ids).await?;
+    let (mut ids, mut own) = (BTreeSet::new(), history.clone());
+    own.list_segments(&source.store, revision, None).await?;
+    collect(source, own, revision, revision, &mut ids).await?;
+    let family = family(all, history.id);
+    for other in all.iter().filter(|other| other.id != history.id) {
+        // Without a base and a note, nothing tells whose it is.
+        let is_orphan = other.bases.is_empty() && other.parent().is_none();
+        if !is_orphan && !family.contains(&other.id) {
+            continue;
+        }
+        note(format_args!("looking for erasures in history {}", other.id));
+        let mut other = other.clone();
+        other.list_segments(&source.store, 0, None).await?;
+        if !is_orphan {
+            let new_after = shared(all, history, other.id).max(other.origin().map_or(0, |it| it.erasures_after));
+            collect(source, other, 0, new_after, &mut ids).await?;
+        } else if let Some(segment) = other.segments.iter().find(|segment| segment.name.has_erasure) {
+            warn(other.id, segment.name.first, other.end());
+        }
     }
     Ok(ids)
 }
 
-/// Warns of what cannot be read. A recovery that has to stop before damage must still be possible.
+/// `id`, and all histories that parents connect it with, also those that were deleted.
+fn family(all: &[History], id: HistoryId) -> BTreeSet<HistoryId> {
+    let mut family = BTreeSet::from([id]);
+    let links = || all.iter().filter_map(|history| Some([history.id, history.parent()?]));
+    while let Some(link) = links().find(|[child, parent]| family.contains(child) != family.contains(parent)) {
+        family.extend(link);
+    }
+    family
+}
+
+/// Up to which revision `history` has the writes of `other`; 0 unless that is an ancestor.
+fn shared(all: &[History], history: &History, other: HistoryId) -> Revision {
+    let line = std::iter::successors(Some(history), |child| all.iter().find(|it| Some(it.id) == child.parent()));
+    let mut revision = Revision::MAX;
+    for child in line.take(all.len()) {
+        revision = revision.min(child.origin().map_or(0, |origin| origin.shared));
+        if child.parent() == Some(other) {
+            return revision;
+        }
+    }
+    0
+}
+
+/// Collects the erasures after `after`, and warns of those after `new_after` that cannot be read. A recovery that has to stop
+/// before damage must still be possible.
 async fn collect(
     source: &Source,
-    history: &History,
+    mut history: History,
     after: Revision,
+    new_after: Revision,
     ids: &mut BTreeSet<OrderId>,
 ) -> anyhow::Result<()> {
-    let mut unknown = history.missing_after(after);
-    for name in history.segments.iter().filter(|segment| segment.has_erasure && segment.last > after) {
+    let end = history.end();
+    let names = Vec::from_iter(history.segments.iter().map(|segment| segment.name));
+    for name in names.iter().filter(|name| name.has_erasure && name.last > after) {
         let entries = match source.segment(name).await {
             Ok(segment) => segment.entries,
-            Err(error) if is_damage(&error) => {
-                unknown.push((name.first, name.last));
+            Err(error) if is_unusable(&error) => {
+                history.segments.retain(|segment| segment.name != *name);
                 continue;
             }
             Err(error) => return Err(error),
@@ -60,12 +96,19 @@ async fn collect(
             }
         }
     }
-    for (first, last) in unknown {
-        note(format_args!(
-            "WARNING: revisions {first} to {last} of history {} are missing or damaged. Repeat the erasures of that time \
-             after the restore",
-            history.id
-        ));
+    let lost_end = Some((history.end().max(new_after) + 1, end)).filter(|(first, last)| first <= last);
+    for (first, last) in history.missing_after(new_after).into_iter().chain(lost_end) {
+        let mut later = history.bases.iter().filter(|base| base.name.revision >= last);
+        if !later.any(|base| base.name.erased_at.is_some_and(|revision| revision < first)) {
+            warn(history.id, first, last);
+        }
     }
     Ok(())
+}
+
+fn warn(history: HistoryId, first: Revision, last: Revision) {
+    note(format_args!(
+        "WARNING: revisions {first} to {last} of history {history} cannot be searched for erasures, so erased customers may be \
+         back. Repeat the erasures of that time after the restore"
+    ));
 }

@@ -8,7 +8,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use archive::SegmentName;
+use archive::{History, SegmentName};
 use catalog_model::{
     CommandId, KeyOrigin, OrderId, Revision,
     v2::{Action, Command, Erasure, MAX_ERASED_IDS},
@@ -18,7 +18,7 @@ use futures::{StreamExt, stream};
 use openraft::{EntryPayload, entry::RaftEntry, storage::RaftStateMachine};
 use server_kit::{output::note, text::grouped};
 
-use super::source::{Entries, Source, with_advice};
+use super::source::{Entries, Source, is_locked, is_unusable};
 use crate::{
     disk::{
         Db,
@@ -37,6 +37,8 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 pub(super) struct Replay {
     pub machine: StateMachine,
     db: Db,
+    /// The last revision at which the state hash was compared.
+    verified: Revision,
 }
 
 impl Replay {
@@ -48,7 +50,11 @@ impl Replay {
         fs::rename(base, folder.join(SNAPSHOTS).join(&name))?;
         db.raw().put_cf(db.cf(CF_STATE), STATE_INSTALLING, name)?;
         note("loading it");
-        Ok(Self { machine: StateMachine::open(db.clone()).context("the base cannot be loaded")?, db })
+        Ok(Self {
+            machine: StateMachine::open(db.clone()).context("the base cannot be loaded")?,
+            db,
+            verified: revision,
+        })
     }
 
     pub fn revision(&self) -> Revision {
@@ -60,15 +66,50 @@ impl Replay {
         read_applied(&self.db).map_or(0, |applied| applied.state.clock.time_ms)
     }
 
-    /// Applies the entries of `chain` up to `target`, and compares each state hash that the segments have.
-    pub async fn apply(&mut self, source: &Source, chain: &[SegmentName], target: Revision) -> anyhow::Result<()> {
+    /// Applies the entries up to `target`. A segment that cannot be used is dropped from `history`, and another copy takes its
+    /// place. Returns why it has stopped early, if it has.
+    pub async fn apply(
+        &mut self,
+        source: &Source,
+        history: &mut History,
+        target: Revision,
+    ) -> anyhow::Result<Option<String>> {
         let (base, began) = (self.revision(), Instant::now());
-        let (mut verified, mut reported) = (base, began);
+        let mut obstacle = None;
+        while let Some((name, error)) =
+            self.apply_chain(source, &history.chain(self.revision(), target), target).await?
+        {
+            history.segments.retain(|other| other.name != name && !(is_locked(&error) && other.name.keys == name.keys));
+            note(format_args!("{error:#}; looking for another copy"));
+            obstacle = Some((self.revision(), error));
+        }
+        let reached = self.revision();
+        note(format_args!("applied {} entries in {:.2} s", grouped(reached - base), began.elapsed().as_secs_f64()));
+        note(format_args!("the state hash was the replicas' at revision {}", self.verified));
+        Ok((reached < target).then(|| match obstacle {
+            Some((revision, error)) if revision == reached => format!("{error:#}, and there is no other copy"),
+            _ => {
+                let last = history.missing_after(reached).first().map_or(target, |(_, last)| *last);
+                format!("the archive has a gap: revisions {} to {last} are missing", reached + 1)
+            }
+        }))
+    }
+
+    /// Compares each state hash that the segments have. Returns the first segment that cannot be used.
+    async fn apply_chain(
+        &mut self,
+        source: &Source,
+        chain: &[SegmentName],
+        target: Revision,
+    ) -> anyhow::Result<Option<(SegmentName, anyhow::Error)>> {
+        let mut reported = Instant::now();
         let mut segments = stream::iter(chain).map(|name| source.segment(name)).buffered(DOWNLOADS);
         for name in chain {
             let revision = self.revision();
-            let segment = segments.next().await.context("a segment was not read")?;
-            let Entries { mut entries, state_hash } = segment.map_err(|error| with_advice(error, revision))?;
+            let Entries { mut entries, state_hash } = match segments.next().await.context("a segment was not read")? {
+                Err(error) if is_unusable(&error) => return Ok(Some((*name, error))),
+                segment => segment?,
+            };
             entries.retain(|entry| (revision + 1..=target).contains(&entry.log_id.index));
             self.apply_entries(entries).await?;
             let (revision, hash) = self.machine.state().hash();
@@ -76,18 +117,17 @@ impl Replay {
                 ensure!(
                     hash == expected,
                     "the state at revision {revision} differs from the one that the replicas had: recover what is before \
-                     that with --until {verified}"
+                     that with --until {}",
+                    self.verified
                 );
-                verified = revision;
+                self.verified = revision;
             }
             if reported.elapsed() >= PROGRESS_EVERY {
-                note(format_args!("applied {} of {} entries", grouped(revision - base), grouped(target - base)));
+                note(format_args!("{} entries are left", grouped(target - revision)));
                 reported = Instant::now();
             }
         }
-        ensure!(self.revision() == target, "the segments end at revision {}, before {target}", self.revision());
-        note(format_args!("applied {} entries in {:.2} s", grouped(target - base), began.elapsed().as_secs_f64()));
-        Ok(())
+        Ok(None)
     }
 
     /// Erases these orders, holds and places, in entries of their own. No time passes in them.

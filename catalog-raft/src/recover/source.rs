@@ -1,6 +1,7 @@
 //! Downloads, decrypts and checks the objects of an archive.
 
 use std::{
+    fmt,
     fs::{self, File},
     io::{self, BufReader, BufWriter, ErrorKind, Seek, Write},
     path::{Path, PathBuf},
@@ -34,11 +35,12 @@ impl Source {
         let path = folder.join("base");
         let unpacked = (|| {
             let mut backup = BufWriter::new(File::create(&path)?);
-            io::copy(&mut self.identities.decrypt(BufReader::new(object), name.is_encrypted)?, &mut backup)?;
+            io::copy(&mut self.identities.decrypt(BufReader::new(object), name.keys)?, &mut backup)?;
             backup.flush()?;
             snapshot_file::check(File::open(&path)?)?;
             let (revision, state) = snapshot_file::peek_state(File::open(&path)?)?;
-            if (revision, HistoryId::of(state.group)) != (name.revision, Some(name.history)) {
+            let group = HistoryId::of(state.group);
+            if revision != name.revision || !group.is_some_and(|id| id.with_rollbacks().any(|id| id == name.history)) {
                 let why = format!("it is another base: revision {revision} of history {:032x}", state.group);
                 return Err(io::Error::new(ErrorKind::InvalidData, why));
             }
@@ -65,21 +67,31 @@ impl Source {
         Ok(Entries { entries, state_hash })
     }
 
-    fn unusable(&self, key: &str) -> String {
-        format!("{}/{key} cannot be used", self.store)
+    fn unusable(&self, key: &str) -> Unusable {
+        Unusable(format!("{}/{key}", self.store))
     }
 }
 
-/// Whether the object itself is at fault, rather than a key, the network or this machine's disk.
-pub(super) fn is_damage(error: &anyhow::Error) -> bool {
-    let kind = error.downcast_ref::<io::Error>().map(io::Error::kind);
-    matches!(kind, Some(ErrorKind::InvalidData | ErrorKind::UnexpectedEof))
+/// Whether the object is damaged or needs another key, rather than that the network or this machine's disk has failed.
+pub(super) fn is_unusable(error: &anyhow::Error) -> bool {
+    error.is::<Unusable>()
+        && (is_locked(error) || matches!(kind(error), Some(ErrorKind::InvalidData | ErrorKind::UnexpectedEof)))
 }
 
-/// Adds to the error of a damaged segment how to do without it.
-pub(super) fn with_advice(error: anyhow::Error, last_good: u64) -> anyhow::Error {
-    if !is_damage(&error) {
-        return error;
+pub(super) fn is_locked(error: &anyhow::Error) -> bool {
+    error.is::<Unusable>() && kind(error) == Some(ErrorKind::PermissionDenied)
+}
+
+fn kind(error: &anyhow::Error) -> Option<ErrorKind> {
+    error.downcast_ref::<io::Error>().map(io::Error::kind)
+}
+
+/// The context of an error in an object that was downloaded.
+#[derive(Debug)]
+struct Unusable(String);
+
+impl fmt::Display for Unusable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} cannot be used", self.0)
     }
-    anyhow::anyhow!("{error:#}. Put back a good copy, or recover what is before it with --until {last_good}")
 }

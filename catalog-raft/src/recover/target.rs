@@ -1,14 +1,25 @@
-//! Finds the revision to recover, and the bases that lead to it.
+//! Finds the revision to recover.
 
-use std::str::FromStr;
+use std::{str::FromStr, time::Duration};
 
-use anyhow::{Context, bail, ensure};
-use archive::{BaseName, History, format_time, parse_time};
+use anyhow::{bail, ensure};
+use archive::{Heartbeat, History, format_time, parse_time};
 use catalog_model::Revision;
 use openraft::EntryPayload;
 use server_kit::output::note;
+use tokio::time::{Instant, sleep};
 
-use super::source::{Source, with_advice};
+use super::{
+    shortfall::Shortfall,
+    source::{Source, is_unusable},
+};
+use crate::group::proposals::now_ms;
+
+/// How long the next heartbeat of a live archiver may take.
+const HEARTBEAT_TIMEOUT: Duration = Heartbeat::INTERVAL.saturating_mul(3);
+const HEARTBEAT_POLL: Duration = Duration::from_secs(1);
+/// By how much correct clocks may differ.
+const CLOCK_SLACK_MS: u64 = 60_000;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Until {
@@ -29,92 +40,155 @@ impl FromStr for Until {
     }
 }
 
-/// Lists the segments that may be needed, and returns the last revision to apply.
-pub(super) async fn find(source: &Source, history: &mut History, until: Option<Until>) -> anyhow::Result<Revision> {
+/// Returns the last revision to apply, and lists the segments from the base before it on.
+pub(super) async fn find(
+    source: &Source,
+    history: &mut History,
+    until: Option<Until>,
+    shortfall: Shortfall,
+) -> anyhow::Result<Revision> {
+    let revisions = history.bases.iter().map(|base| base.name.revision);
     let after = match until {
-        None => second_base(history, Revision::MAX),
-        Some(Until::Revision(revision)) => second_base(history, revision),
+        None => history.newest_base(),
+        Some(Until::Revision(revision)) => revisions.filter(|base| *base <= revision).max().unwrap_or(0),
         Some(Until::Time(_)) => 0,
     };
     history.list_segments(&source.store, after, None).await?;
     let end = history.end();
     match until {
         None => Ok(end),
+        Some(Until::Revision(revision)) if revision <= end => Ok(revision),
         Some(Until::Revision(revision)) => {
-            ensure!(
-                revision <= end,
-                "this history ends at revision {end}, before {revision}: omit --until to get all of it"
-            );
-            Ok(revision)
+            let obstacle = format_args!("this history ends at revision {end}, before {revision}");
+            shortfall.of_revision(obstacle, end, history.last_write_ms()).map(|()| end)
         }
-        Some(Until::Time(time_ms)) => before_first_later(source, history, time_ms).await,
+        Some(Until::Time(time_ms)) => {
+            wait_for(source, history, time_ms).await?;
+            at_time(source, history, time_ms, shortfall).await
+        }
     }
 }
 
-/// The revision of the base before the newest one up to `revision`: a recovery falls back to it.
-fn second_base(history: &History, revision: Revision) -> Revision {
-    history.bases.iter().map(|(base, _)| base.revision).filter(|base| *base <= revision).nth_back(1).unwrap_or(0)
+/// Up to which time the history is known to be complete.
+fn known_ms(history: &History) -> u64 {
+    let writes = history.segments.iter().map(|segment| segment.name.time_ms);
+    let bases = history.bases.iter().map(|base| base.name.time_ms);
+    writes.chain(bases).chain(history.heartbeat().map(|heartbeat| heartbeat.time_ms)).max().unwrap_or(0)
 }
 
-/// The revision before the first entry that is later than `time_ms`. Clocks can go backwards, so entries after it may be earlier.
-async fn before_first_later(source: &Source, history: &History, time_ms: u64) -> anyhow::Result<Revision> {
-    let mut target = history.end();
-    let later = history.segments.iter().filter(|segment| segment.time_ms > time_ms).min_by_key(|segment| segment.first);
-    if let Some(name) = later {
-        for entry in source.segment(name).await.map_err(|error| with_advice(error, name.first - 1))?.entries {
-            if let EntryPayload::Normal(batch) = &entry.payload
-                && batch.decode()?.1.time_ms > time_ms
-            {
-                target = entry.log_id.index - 1;
-                break;
-            }
-        }
+/// Gives a live archiver the time to reach a moment that has just passed.
+async fn wait_for(source: &Source, history: &mut History, time_ms: u64) -> anyhow::Result<()> {
+    let (began, timeout_ms) = (Instant::now(), HEARTBEAT_TIMEOUT.as_millis() as u64);
+    let is_expected = |history: &History| {
+        let next_ms = history.heartbeat().map_or(0, |heartbeat| heartbeat.time_ms + timeout_ms);
+        known_ms(history) < time_ms && time_ms.max(now_ms()) < next_ms && began.elapsed() < HEARTBEAT_TIMEOUT
+    };
+    if is_expected(history) {
+        note(format_args!("waiting up to {} s for the archiver to reach that time", HEARTBEAT_TIMEOUT.as_secs()));
     }
+    while is_expected(history) {
+        sleep(HEARTBEAT_POLL).await;
+        history.notes = History::with_bases(&source.store, history.id).await?.notes;
+        history.list_segments(&source.store, history.last_object(), None).await?;
+    }
+    Ok(())
+}
+
+/// The revision before the first entry that is later than `time_ms`.
+async fn at_time(source: &Source, history: &History, time_ms: u64, shortfall: Shortfall) -> anyhow::Result<Revision> {
+    let (time, entries) = (format_time(time_ms), from_first_later(source, history, time_ms, shortfall).await?);
+    let target = entries.first().map_or(history.end(), |(revision, _)| revision - 1);
     // Then the first later entry is in no segment.
-    if let Some((base, _)) = history.bases.iter().find(|(base, _)| base.time_ms > time_ms && base.revision <= target) {
-        let before = history.spans().into_iter().rfind(|span| span.last < base.revision);
-        let before = before.map(|span| format!("--until {} ({}) or ", span.last, format_time(span.last_ms)));
-        bail!(
-            "the archive lacks the log at {}: the nearest is {}--until {} ({})",
-            format_time(time_ms),
-            before.unwrap_or_default(),
-            base.revision,
-            format_time(base.time_ms)
+    let mut bases = history.bases.iter().map(|base| base.name);
+    if let Some(base) = bases.find(|base| base.time_ms > time_ms && base.revision <= target) {
+        let Some(before) = history.spans().into_iter().rfind(|span| span.last < base.revision) else {
+            bail!(before_first_base(history, time));
+        };
+        let after = format!("--until {} ({})", base.revision, format_time(base.time_ms));
+        let obstacle = format_args!("the archive lacks the log at {time}, and goes on with {after}");
+        return shortfall.of_revision(obstacle, before.last, before.last_ms).map(|()| before.last);
+    }
+    let Some(&(first, first_ms)) = entries.first() else {
+        if known_ms(history) < time_ms {
+            let known = format_time(known_ms(history));
+            let obstacle = format_args!("the archive ends at {known}, so it may lack writes before {time}");
+            shortfall.of_revision(obstacle, target, history.last_write_ms())?;
+        } else {
+            note(format_args!("this history has nothing after {time}"));
+        }
+        return Ok(target);
+    };
+    let segments = history.segments.iter().map(|segment| (segment.name.last, segment.name.time_ms));
+    let later = entries.iter().copied().chain(segments).filter(|&(revision, its_ms)| revision > first && its_ms > 0);
+    let is_impossible = |its_ms: u64| its_ms + CLOCK_SLACK_MS < first_ms;
+    let contradiction = (later.clone().filter(|&(_, its_ms)| its_ms <= time_ms).max())
+        .or_else(|| later.filter(|&(_, its_ms)| is_impossible(its_ms)).min())
+        .or_else(|| {
+            let heartbeat = history.heartbeat().filter(|it| it.revision >= first && is_impossible(it.time_ms))?;
+            Some((heartbeat.revision, heartbeat.time_ms))
+        });
+    if let Some((other, other_ms)) = contradiction {
+        let (first_time, other_time) = (format_time(first_ms), format_time(other_ms));
+        let obstacle = format!(
+            "a clock was wrong: revision {first} is dated {first_time}, but the store was at revision {other} at {other_time}"
         );
+        ensure!(shortfall.is_allowed, "{obstacle}. Choose a revision, such as --until {target} or --until {other}");
+        note(format_args!("WARNING: {obstacle}. The backup ends before revision {first}"));
     }
-    match later {
-        Some(_) => note(format_args!("revision {} is the first after {}", target + 1, format_time(time_ms))),
-        None => note(format_args!("this history has nothing after {}", format_time(time_ms))),
-    }
+    note(format_args!("revision {first} is the first after {time}"));
     Ok(target)
 }
 
-/// The bases from which the listed segments lead to `target`, the newest first. There is at least one.
-pub(super) fn bases(history: &History, target: Revision) -> anyhow::Result<Vec<BaseName>> {
-    let earlier = history.bases.iter().rev().map(|(base, _)| *base).filter(|base| base.revision <= target);
-    let newest = earlier.clone().next().with_context(|| {
-        let oldest = history.bases.first().map_or(0, |(base, _)| base.revision);
-        format!("this history begins at revision {oldest}, after {target}: see catalogctl archive status")
-    })?;
-    let reached = history.reach(newest.revision);
-    if reached < target {
-        let last_missing = history.missing_after(reached).first().map_or(target, |(_, last)| *last);
-        bail!(
-            "the archive has a gap: revisions {} to {last_missing} are missing. Put their segments back, or recover what is \
-             before them with --until {reached}",
-            reached + 1
-        );
+/// The revisions and times of the first entry that is later than `time_ms`, and of the rest of its segment.
+async fn from_first_later(
+    source: &Source,
+    history: &History,
+    time_ms: u64,
+    shortfall: Shortfall,
+) -> anyhow::Result<Vec<(Revision, u64)>> {
+    let mut later = Vec::from_iter(history.segments.iter().map(|it| it.name).filter(|name| name.time_ms > time_ms));
+    later.sort_by_key(|name| name.first);
+    let Some(&first) = later.first() else { return Ok(Vec::new()) };
+    // All entries before `first` are early enough, so only a copy that begins with it can take its place.
+    let mut obstacle = String::new();
+    for name in later.iter().take_while(|name| name.first == first.first) {
+        let entries = match source.segment(name).await {
+            Err(error) if is_unusable(&error) => {
+                obstacle = format!("{error:#}");
+                continue;
+            }
+            segment => segment?.entries,
+        };
+        let mut times = Vec::new();
+        for entry in entries {
+            if let EntryPayload::Normal(batch) = &entry.payload {
+                times.push((entry.log_id.index, batch.decode()?.1.time_ms));
+            }
+        }
+        return Ok(times.into_iter().skip_while(|&(_, its_ms)| its_ms <= time_ms).collect());
     }
-    Ok(earlier.take_while(|base| history.reach(base.revision) >= target).collect())
+    let before = history.segments.iter().rfind(|segment| segment.name.last < first.first);
+    shortfall.of_revision(obstacle, first.first - 1, before.map_or(0, |segment| segment.name.time_ms))?;
+    Ok(vec![(first.first, first.time_ms)])
+}
+
+/// Says where the history begins, which is after `target`.
+pub(super) fn before_first_base(history: &History, target: impl std::fmt::Display) -> String {
+    let (revision, time_ms) = history.bases.first().map_or((0, 0), |base| (base.name.revision, base.name.time_ms));
+    let parent = history.parent().map(|id| format!(", and earlier states are in its parent: --history {id}"));
+    format!(
+        "this history begins at revision {revision} of {}, after {target}: the nearest is --until {revision}{}",
+        format_time(time_ms),
+        parent.unwrap_or_default()
+    )
 }
 
 #[cfg(test)]
 mod tests {
-    use std::time::UNIX_EPOCH;
-
-    use archive::{HistoryId, Identities, Recipients, Segment, Store};
+    use archive::{BaseName, HistoryId, Identities, Keys, Note, Recipients, Segment, Store};
     use catalog_rules::Level;
     use cluster_config::ArchiveUrl;
+    use tempfile::TempDir;
 
     use super::*;
     use crate::{
@@ -122,35 +196,99 @@ mod tests {
         raft::{Batch, Commands},
     };
 
+    const YEAR_MS: u64 = 365 * 86_400_000;
+
+    struct Archive {
+        source: Source,
+        id: HistoryId,
+        _folder: TempDir,
+    }
+
+    impl Archive {
+        /// With a base at revision 10 and time 100, and a segment for each list of times.
+        async fn new(segments: &[&[u64]]) -> Self {
+            let (folder, id) = (tempfile::tempdir().unwrap(), HistoryId::of(1).unwrap());
+            let store = Store::open(&ArchiveUrl::Folder(folder.path().into())).unwrap();
+            store.prepare(id).await.unwrap();
+            let mut first = 11;
+            for times in segments {
+                let entry = |(index, time_ms): (u64, &u64)| {
+                    let Batch(bytes) = Batch::encode(Level::Six, &Commands::new(*time_ms, Vec::new()));
+                    let log_id = StoredLogId { term: 1, index };
+                    to_bytes(&StoredEntry { log_id, payload: StoredPayload::Batch(bytes) }).into()
+                };
+                let (time_ms, entries) = (*times.iter().max().unwrap(), (first..).zip(*times).map(entry).collect());
+                let last = first + times.len() as u64 - 1;
+                let segment =
+                    Segment { history: id, first, last, time_ms, has_erasure: false, state_hash: None, entries };
+                let (name, object) = segment.pack(&Recipients::default()).unwrap();
+                store.create(&name.key(), object.into()).await.unwrap();
+                first = last + 1;
+            }
+            let archive = Self { source: Source { store, identities: Identities::default() }, id, _folder: folder };
+            archive.add_base(10, 100).await;
+            archive
+        }
+
+        async fn add_base(&self, revision: Revision, time_ms: u64) {
+            let (history, parent, keys) = (self.id, HistoryId::of(2), Keys::None);
+            let name = BaseName { history, revision, time_ms, parent, keys, uploaded_ms: None, erased_at: None };
+            self.source.store.create(&name.key(), "a base".into()).await.unwrap();
+        }
+
+        async fn add_heartbeat(&self, revision: Revision, time_ms: u64) {
+            self.source.store.note(self.id, Note::Heartbeat(Heartbeat { revision, time_ms })).await.unwrap();
+        }
+
+        async fn until(&self, time_ms: u64, is_allowed: bool) -> Result<Revision, String> {
+            let mut history = History::with_bases(&self.source.store, self.id).await.unwrap();
+            let found = find(&self.source, &mut history, Some(Until::Time(time_ms)), Shortfall { is_allowed }).await;
+            found.map_err(|error| error.to_string())
+        }
+
+        async fn assert_refused(&self, time_ms: u64, words: &str) {
+            let why = self.until(time_ms, false).await.unwrap_err();
+            assert!(why.contains(words), "{why}");
+        }
+    }
+
     #[tokio::test]
-    async fn a_time_stops_before_the_first_later_entry_although_the_clock_went_back() {
-        let folder = tempfile::tempdir().unwrap();
-        let store = Store::open(&ArchiveUrl::Folder(folder.path().into())).unwrap();
-        store.prepare().await.unwrap();
-        let id = HistoryId::of(1).unwrap();
-        for (first, times) in [(11, [200, 300]), (13, [900, 400]), (15, [500, 1000])] {
-            let entry = |(index, time_ms)| {
-                let Batch(bytes) = Batch::encode(Level::Six, &Commands::new(time_ms, Vec::new()));
-                to_bytes(&StoredEntry { log_id: StoredLogId { term: 1, index }, payload: StoredPayload::Batch(bytes) })
-                    .into()
-            };
-            let (time_ms, entries) = (times[0].max(times[1]), (first..).zip(times).map(entry).collect());
-            let segment =
-                Segment { history: id, first, last: first + 1, time_ms, has_erasure: false, state_hash: None, entries };
-            let (name, object) = segment.pack(&Recipients::default()).unwrap();
-            store.create(&name.key(), object.into()).await.unwrap();
+    async fn a_time_stops_before_the_first_later_entry() {
+        let archive = Archive::new(&[&[200, 300], &[400, 900]]).await;
+        archive.add_base(30, 3000).await;
+        for (time_ms, revision) in [(100, 10), (299, 11), (300, 12), (600, 13), (3000, 30)] {
+            assert_eq!(archive.until(time_ms, false).await, Ok(revision), "{time_ms}");
         }
-        let base = |(revision, time_ms)| {
-            (BaseName { history: id, revision, time_ms, parent: None, is_encrypted: false }, UNIX_EPOCH)
-        };
-        let history =
-            History { id, bases: [(10, 100), (14, 400), (30, 3000)].map(base).into(), segments: Vec::new(), bytes: 0 };
-        let source = Source { store, identities: Identities::default() };
-        let until = async |time_ms| find(&source, &mut history.clone(), Some(Until::Time(time_ms))).await;
-        for (time_ms, revision) in [(100, 10), (299, 11), (300, 12), (600, 12), (900, 15), (3000, 30)] {
-            assert_eq!(until(time_ms).await.unwrap(), revision, "{time_ms}");
-        }
-        assert!(until(99).await.unwrap_err().to_string().contains("nearest is --until 10"));
-        assert!(until(2000).await.unwrap_err().to_string().contains("nearest is --until 16"));
+        archive
+            .assert_refused(99, &format!("--until 10, and earlier states are in its parent: --history {:032}", 2))
+            .await;
+        archive.assert_refused(2000, "goes on with --until 30").await;
+        assert_eq!(archive.until(2000, true).await, Ok(14));
+    }
+
+    #[tokio::test]
+    async fn a_time_after_the_end_is_reached_only_with_a_heartbeat() {
+        let archive = Archive::new(&[&[200, 300]]).await;
+        archive.assert_refused(500, "--until 12 or --allow-partial").await;
+        assert_eq!(archive.until(500, true).await, Ok(12));
+        archive.add_heartbeat(12, 500).await;
+        assert_eq!(archive.until(500, false).await, Ok(12));
+        archive.assert_refused(501, "it may lack writes").await;
+    }
+
+    #[tokio::test]
+    async fn a_wrong_clock_is_refused_with_both_revisions() {
+        let ahead = Archive::new(&[&[200, YEAR_MS, 400], &[500, 600]]).await;
+        ahead.assert_refused(700, "--until 11 or --until 15").await;
+        ahead.assert_refused(450, "--until 11 or --until 13").await;
+        ahead.assert_refused(300, "--until 11 or --until 13").await;
+        assert_eq!((ahead.until(700, true).await, ahead.until(150, false).await), (Ok(11), Ok(10)));
+
+        let behind = Archive::new(&[&[200, 300], &[1]]).await;
+        behind.assert_refused(250, "--until 11 or --until 13").await;
+
+        let last_is_ahead = Archive::new(&[&[200, YEAR_MS]]).await;
+        last_is_ahead.add_heartbeat(12, 900).await;
+        last_is_ahead.assert_refused(700, "--until 11 or --until 12").await;
     }
 }

@@ -120,9 +120,10 @@ fn status(api: &Api) -> axum::Json<FullStatus> {
         .map(|backup| LastBackup { revision: backup.revision, age_seconds: backup.age().as_secs() });
     let level = api.reads.state().level() as u8;
     let archive = api.metrics.archive.as_deref();
-    let (archive, lag) = (archive.map(|archive| archive.status()), archive.and_then(|archive| archive.warning()));
-    let warnings = [api.integrity.clocks().warning(), api.reads.state().snapshot_failures().last(), lag];
-    let (mut warnings, snapshot_error) = (Vec::from_iter(warnings.into_iter().flatten()), api.snapshots.trouble());
+    let warnings = [api.integrity.clocks().warning(), api.reads.state().snapshot_failures().last()];
+    let mut warnings = Vec::from_iter(warnings.into_iter().flatten());
+    warnings.extend(archive.iter().flat_map(|archive| archive.warnings()));
+    let (archive, snapshot_error) = (archive.map(|archive| archive.status()), api.snapshots.trouble());
     let status = api.reads.status();
     if status.leader == Some(status.id) {
         warnings.extend(deliveries::warnings(api.reads.state()));

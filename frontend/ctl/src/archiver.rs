@@ -9,93 +9,129 @@
 //!
 //! - The archiver keeps no state. At its start it learns from the names in the archive where to continue.
 //! - Only committed entries are archived, and no write waits for the archiver.
+//! - Replicas are told what the `checker` has found in the archive, and the segments that have continued it since.
+//! - Nothing from a connection is archived, and nothing is reported on one, before `timeline` has confirmed that the store still
+//!   has the archived writes. Disks can only be rolled back between two connections.
 
 mod base;
+mod checker;
+pub(crate) mod contents;
 mod copier;
-mod keeper;
+mod expiry;
+mod heartbeat;
+pub(crate) mod link;
 mod log;
 mod replicas;
 mod shared;
+pub(crate) mod timeline;
 
-use std::{cell::Cell, pin::pin, time::Duration};
+use std::{cell::Cell, time::Duration};
 
-use archive::{History, HistoryId, Recipients, Store};
+use anyhow::{Context, ensure};
+use archive::{Recipients, Store};
+use catalog_model::Revision;
 use catalog_net::client::CatalogClient;
 use cluster_config::LogFormat;
 use tokio::{
-    sync::{Notify, SetOnce},
-    time::sleep,
+    sync::SetOnce,
+    time::{Instant, sleep},
 };
 
-pub(crate) use self::replicas::Link;
-use self::{
-    log::Log,
-    replicas::Replicas,
-    shared::{Archiver, Progress, Session},
-};
+use self::{log::Log, replicas::Replicas, shared::Session};
+pub(crate) use self::{replicas::own_clock_ms, shared::Archiver};
 use crate::signals::interrupted;
 
-/// The pause before another attempt to begin.
+/// The pause before another attempt to begin. It doubles while the archive is at fault, because attempts cost requests.
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
+const MAX_RETRY_PAUSE: Duration = Duration::from_secs(10);
 /// How long the last upload may take after SIGTERM.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
-const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+/// How long `archive base` waits for a majority of the replicas.
+const REPLICAS_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// Archives to `store` until Ctrl-C or SIGTERM. It outlasts all failures of replicas and of the store.
-pub async fn run(store: Store, recipients: Recipients, keep_days: u32, catalog: CatalogClient, format: LogFormat) {
-    let archiver =
-        &Archiver { store, recipients, keep: DAY * keep_days, replicas: Replicas::new(catalog), log: Log::new(format) };
-    let stop = SetOnce::new();
-    let stopped = async {
-        if interrupted().await.is_err() {
-            return std::future::pending().await;
-        }
-        let _ = stop.set(());
-        sleep(STOP_TIMEOUT).await;
-        archiver.log.warn("stop", "stopped before the last writes were archived");
-    };
-    let histories = async {
-        while !stop.initialized() {
-            if let Err(error) = follow(archiver, &stop).await {
-                archiver.log.warn("start", format_args!("{error:#}; retrying"));
-                sleep(RETRY_PAUSE).await;
+impl Archiver {
+    pub fn new(
+        store: Store,
+        recipients: Recipients,
+        keep_days: u32,
+        catalog: CatalogClient,
+        format: LogFormat,
+    ) -> Self {
+        let (started, written) = ((Instant::now(), own_clock_ms()), Cell::default());
+        Self { store, recipients, keep_days, replicas: Replicas::new(catalog), log: Log::new(format), started, written }
+    }
+
+    /// Archives until Ctrl-C or SIGTERM. It outlasts all failures of replicas and of the store.
+    pub async fn run(&self) {
+        let stop = SetOnce::new();
+        let stopped = async {
+            if interrupted().await.is_err() {
+                return std::future::pending().await;
             }
+            let _ = stop.set(());
+            sleep(STOP_TIMEOUT).await;
+            self.log.warn("stop", "stopped before the last writes were archived");
+        };
+        let histories = async {
+            let mut pause = RETRY_PAUSE;
+            while !stop.initialized() {
+                pause = match self.follow(&stop).await {
+                    Ok(()) => RETRY_PAUSE,
+                    Err(error) => {
+                        self.log.warn("start", format_args!("{error:#}; retrying"));
+                        (pause * 2).min(MAX_RETRY_PAUSE)
+                    }
+                };
+                let _ = tokio::time::timeout(pause, stop.wait()).await;
+            }
+            self.log.info("stopped");
+        };
+        tokio::select! {
+            () = stopped => {}
+            () = histories => {}
+            () = self.replicas.poll(&self.log) => {}
         }
-        archiver.log.info("stopped");
-    };
-    tokio::select! {
-        () = stopped => {}
-        () = histories => {}
-        () = archiver.replicas.poll(&archiver.log) => {}
     }
-}
 
-/// Archives the replicas' history until they have another one, or until `stop`.
-async fn follow(archiver: &Archiver, stop: &SetOnce<()>) -> anyhow::Result<()> {
-    archiver.store.prepare().await?;
-    let Some(id) = archiver.replicas.history() else {
-        sleep(RETRY_PAUSE).await;
-        return Ok(());
-    };
-    let session = Session { archiver, id, progress: Cell::new(resume(archiver, id).await?), needs_base: Notify::new() };
-    session.update(|_| ());
-    archiver.log.clear("start");
-    let copied = session.progress.get().copied;
-    archiver.log.info(format_args!("archiving history {id} to {}, after revision {copied}", archiver.store));
-    futures::future::select(pin!(copier::run(&session, stop)), pin!(keeper::run(&session))).await;
-    Ok(())
-}
-
-/// Continues where the newest base and its segments end. A new history begins at the replicas' revision.
-async fn resume(archiver: &Archiver, id: HistoryId) -> anyhow::Result<Progress> {
-    let mut history = History::with_bases(&archiver.store, id).await?;
-    if history.bases.is_empty() {
-        let applied = archiver.replicas.of(id).first().map(|(_, position)| position.applied);
-        let start = applied.ok_or_else(|| anyhow::anyhow!("no replica responds"))?;
-        return Ok(Progress { start, copied: start, has_base: false, recoverable: 0 });
+    /// Archives the replicas' history until they have another one, until its folder is gone, or until `stop`.
+    async fn follow(&self, stop: &SetOnce<()>) -> anyhow::Result<()> {
+        let Some(group) = self.replicas.history() else { return Ok(()) };
+        let opened = Session::open(self, group, false).await;
+        let session = opened.inspect_err(|error| self.replicas.report_failure(group, &self.store, error))?;
+        self.log.clear("start");
+        let copied = session.progress.get().copied;
+        self.log.info(format_args!("archiving history {} to {}, after revision {copied}", session.id, self.store));
+        tokio::select! {
+            () = copier::run(&session, stop) => {}
+            () = checker::run(&session) => {}
+            () = base::run(&session) => {}
+            () = expiry::run(&session) => {}
+            () = heartbeat::run(&session) => {}
+            _ = session.is_over.wait() => {}
+        }
+        Ok(())
     }
-    let start = history.newest_base();
-    history.list_segments(&archiver.store, start, None).await?;
-    let copied = history.reach(start);
-    Ok(Progress { start, copied, has_base: true, recoverable: copied })
+
+    /// Uploads one base, and returns its revision. With `create`, a missing archive begins again.
+    pub async fn upload_base(&self, create: bool) -> anyhow::Result<Revision> {
+        let upload = async {
+            let began = Instant::now();
+            loop {
+                let Some(group) = self.replicas.history().filter(|group| self.replicas.has_majority(*group)) else {
+                    ensure!(began.elapsed() < REPLICAS_TIMEOUT, "most replicas do not respond: see catalogctl status");
+                    sleep(RETRY_PAUSE).await;
+                    continue;
+                };
+                let session = Session::open(self, group, create).await?;
+                let uploaded = base::upload(&session).await;
+                if !session.is_over.initialized() {
+                    return uploaded.context("no base was uploaded");
+                }
+            }
+        };
+        tokio::select! {
+            uploaded = upload => uploaded,
+            () = self.replicas.poll(&self.log) => unreachable!("polling never ends"),
+        }
+    }
 }

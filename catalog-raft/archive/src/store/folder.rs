@@ -1,12 +1,14 @@
 //! Objects as files. A file is written and synced as a draft, and then gets its name. Only the owner can read it.
+//!
+//! The first folder of a key must exist, so nothing is written below the mount point of a disk that is gone.
 
 use std::{
     fs::{self, DirBuilder, File},
     io::{self, ErrorKind, Write},
-    os::unix::fs::DirBuilderExt,
-    path::Path,
+    os::unix::fs::{DirBuilderExt, MetadataExt},
+    path::{Path, PathBuf},
     sync::Arc,
-    time::Duration,
+    time::{Duration, UNIX_EPOCH},
 };
 
 use anyhow::Context;
@@ -14,6 +16,7 @@ use bytes::Bytes;
 use tempfile::NamedTempFile;
 
 use super::object::Object;
+use crate::checksum::{Checksum, Hasher};
 
 const DRAFTS: &str = ".drafts";
 /// Nobody writes to a draft that has not changed for so long.
@@ -38,10 +41,11 @@ impl Folder {
         Ok(tokio::task::spawn_blocking(move || work(&root)).await??)
     }
 
-    pub async fn prepare(&self) -> anyhow::Result<()> {
+    pub async fn prepare(&self, top: String) -> anyhow::Result<()> {
         self.run(|root| {
-            make_folder(&root.join(DRAFTS))?;
-            for draft in fs::read_dir(root.join(DRAFTS))?.flatten() {
+            let drafts = root.join(top).join(DRAFTS);
+            make_folder(&drafts)?;
+            for draft in fs::read_dir(drafts)?.flatten() {
                 let modified = draft.metadata().and_then(|file| file.modified());
                 if modified.is_ok_and(|time| time.elapsed().is_ok_and(|age| age > ABANDONED)) {
                     unless_missing(fs::remove_file(draft.path()))?;
@@ -54,7 +58,8 @@ impl Folder {
 
     pub async fn folders(&self) -> anyhow::Result<Vec<String>> {
         self.run(|root| {
-            fs::read_dir(root)?.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
+            let entries = unless_missing(fs::read_dir(root))?.into_iter().flatten();
+            entries.map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned())).collect()
         })
         .await
     }
@@ -75,7 +80,14 @@ impl Folder {
                     match unless_missing(fs::metadata(entry.path()))? {
                         Some(file) if file.is_dir() => folders.push(key + "/"),
                         Some(file) if key > after => {
-                            objects.push(Object { key, bytes: file.len(), modified: file.modified()? });
+                            let modified = file.modified()?.duration_since(UNIX_EPOCH).unwrap_or_default();
+                            let etag = format!("{}.{}", file.ctime(), file.ctime_nsec());
+                            objects.push(Object {
+                                key,
+                                bytes: file.len(),
+                                modified_ms: modified.as_millis() as u64,
+                                etag,
+                            });
                         }
                         _ => {}
                     }
@@ -93,6 +105,16 @@ impl Folder {
         Ok(())
     }
 
+    pub async fn checksum(&self, key: &str) -> anyhow::Result<Checksum> {
+        let path = self.0.join(key);
+        self.run(move |_| {
+            let mut hasher = Hasher::default();
+            io::copy(&mut File::open(path)?, &mut hasher)?;
+            Ok(hasher.finish())
+        })
+        .await
+    }
+
     pub async fn create(&self, key: &str, content: Bytes) -> anyhow::Result<()> {
         let mut draft = self.draft(key).await?;
         draft.write(content).await?;
@@ -100,8 +122,8 @@ impl Folder {
     }
 
     pub async fn draft(&self, key: &str) -> anyhow::Result<Draft> {
-        // This fails if the folder is gone, as when its disk was unmounted.
-        let file = self.run(|root| NamedTempFile::new_in(root.join(DRAFTS))).await?;
+        let drafts = Path::new(key.split_once('/').map_or("", |(top, _)| top)).join(DRAFTS);
+        let file = self.run(move |root| NamedTempFile::new_in(make_below_top(root, &drafts)?)).await?;
         Ok(Draft { folder: self.clone(), key: key.to_owned(), file: Arc::new(file) })
     }
 
@@ -139,16 +161,27 @@ impl Draft {
         let Self { folder, key, file } = self;
         let file = Arc::into_inner(file).context("a part is still being written")?;
         let publish = move |root: &Path| {
-            let path = root.join(key);
-            let parent = path.parent().unwrap_or(root);
-            make_folder(parent)?;
-            match file.persist_noclobber(&path) {
-                Err(failed) if failed.error.kind() != ErrorKind::AlreadyExists => Err(failed.error),
-                _ => File::open(parent)?.sync_all(),
-            }
+            let parent = make_below_top(root, Path::new(&key).parent().unwrap_or(Path::new("")))?;
+            file.persist(root.join(key))?;
+            File::open(parent)?.sync_all()
         };
         folder.run(publish).await
     }
+}
+
+/// Creates `folder` below `root` durably, and returns its path. Its first part must exist.
+fn make_below_top(root: &Path, folder: &Path) -> io::Result<PathBuf> {
+    let mut path = root.to_owned();
+    for (depth, part) in folder.iter().enumerate() {
+        path.push(part);
+        if depth > 0 && !path.is_dir() {
+            match DirBuilder::new().mode(0o700).create(&path) {
+                Err(error) if error.kind() != ErrorKind::AlreadyExists => return Err(error),
+                _ => File::open(path.join(".."))?.sync_all()?,
+            }
+        }
+    }
+    Ok(path)
 }
 
 /// Creates a folder and its parents durably.
@@ -170,16 +203,16 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn objects_are_never_replaced_and_are_listed_by_range() {
+    async fn objects_are_listed_by_range_and_need_their_first_folder() {
         let root = tempfile::tempdir().unwrap();
         let folder = Folder::new(&root.path().join("new"));
-        folder.prepare().await.unwrap();
+        assert!(folder.create("h/base/3", "first".into()).await.is_err() && !folder.0.exists());
+        folder.prepare("h".to_owned()).await.unwrap();
         for key in ["h/log/1/15", "h/log/0/07", "h/log/1/12", "h/log/2/20", "h/base/3"] {
             folder.create(key, "first".into()).await.unwrap();
         }
-        folder.create("h/base/3", "second".into()).await.unwrap();
-        assert_eq!(fs::read(folder.0.join("h/base/3")).unwrap(), b"first");
-        assert_eq!(fs::read_dir(folder.0.join(DRAFTS)).unwrap().count(), 0);
+        assert_eq!(folder.checksum("h/base/3").await.unwrap(), Checksum::of(b"first"));
+        assert_eq!(fs::read_dir(folder.0.join("h").join(DRAFTS)).unwrap().count(), 0);
         let keys = async |after, before| {
             Vec::from_iter(folder.list("h/log/", after, before).await.unwrap().into_iter().map(|object| object.key))
         };

@@ -1,6 +1,6 @@
 //! Objects in a bucket of S3, or of a server that speaks its protocol.
 
-use std::{io::Write, time::Duration};
+use std::{fmt, io::Write, time::Duration};
 
 use anyhow::{Context, anyhow, bail, ensure};
 use bytes::Bytes;
@@ -16,7 +16,9 @@ use super::{
     credentials::{self, variable},
     object::Object,
 };
+use crate::checksum::Checksum;
 
+const CONTENT_MD5: &str = "content-md5";
 /// How long a signature is valid. It allows for a clock that is behind.
 const VALID: Duration = Duration::from_secs(15 * 60);
 /// How long a request may take until its response begins, beside the time for its body.
@@ -25,6 +27,18 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 const MIN_BYTES_PER_SECOND: u64 = 64 << 10;
 /// The pauses before the retries of a request.
 const RETRY_PAUSES: [Duration; 2] = [Duration::from_millis(100), Duration::from_secs(1)];
+
+/// The error of a request that the credentials do not allow.
+#[derive(Debug)]
+pub struct Forbidden(String);
+
+impl fmt::Display for Forbidden {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}; check the credentials, their permissions, and this machine's clock", self.0)
+    }
+}
+
+impl std::error::Error for Forbidden {}
 
 /// The part of a bucket below a prefix.
 #[derive(Debug)]
@@ -51,7 +65,7 @@ impl S3 {
         Ok(Self { http, bucket, prefix: if prefix.is_empty() { String::new() } else { format!("{prefix}/") } })
     }
 
-    /// Sends a request with a body of `bytes`, and retries after a failure that may pass. Only a conditional request may get 412.
+    /// Sends a request with a body of `bytes`, and retries after a failure that may pass.
     async fn send(&self, bytes: usize, request: impl Fn(&Credentials) -> RequestBuilder) -> anyhow::Result<Response> {
         let limit = TIMEOUT + Duration::from_secs(bytes as u64 / MIN_BYTES_PER_SECOND);
         let server = self.bucket.base_url().origin().ascii_serialization();
@@ -59,7 +73,7 @@ impl S3 {
         loop {
             let failure = match timeout(limit, request(&credentials::current()?).send()).await {
                 Ok(Ok(response)) => match response.status() {
-                    status if status.is_success() || status == StatusCode::PRECONDITION_FAILED => return Ok(response),
+                    status if status.is_success() => return Ok(response),
                     // 409: another archiver is creating the same object.
                     status if status.is_server_error() || matches!(status.as_u16(), 408 | 409 | 429) => {
                         refusal(response).await
@@ -121,7 +135,8 @@ impl S3 {
                 objects.push(Object {
                     key: key.to_owned(),
                     bytes: found.size.unwrap_or(0),
-                    modified: modified.try_into()?,
+                    modified_ms: modified.as_millisecond().try_into().unwrap_or(0),
+                    etag: found.etag.unwrap_or_default(),
                 });
             }
             Ok(true)
@@ -157,10 +172,9 @@ impl S3 {
     }
 
     pub async fn create(&self, key: &str, content: Bytes) -> anyhow::Result<()> {
-        let path = self.path(key);
+        let (path, md5) = (self.path(key), Checksum::of(&content).header());
         let response = self.send(content.len(), |credentials| {
-            let url = if_absent(self.bucket.put_object(Some(credentials), &path));
-            self.http.put(url).header(header::IF_NONE_MATCH, "*").body(content.clone())
+            self.put(self.bucket.put_object(Some(credentials), &path), &md5, &content)
         });
         response.await.map(drop)
     }
@@ -182,6 +196,13 @@ impl S3 {
         self.send(0, request).await.map(drop)
     }
 
+    /// The server refuses a body that does not have this hash.
+    fn put<'a>(&self, mut action: impl S3Action<'a>, md5: &'a str, body: &Bytes) -> RequestBuilder {
+        action.headers_mut().insert(CONTENT_MD5, md5);
+        let request = self.http.put(action.sign(VALID)).header(CONTENT_MD5, md5);
+        request.header(header::CONTENT_LENGTH, body.len()).body(body.clone())
+    }
+
     fn path(&self, key: &str) -> String {
         format!("{}{key}", self.prefix)
     }
@@ -197,9 +218,9 @@ pub(super) struct Multipart<'a> {
 
 impl Multipart<'_> {
     pub async fn write(&mut self, part: Bytes) -> anyhow::Result<()> {
-        let (S3 { http, bucket, .. }, number) = (self.s3, u16::try_from(self.etags.len() + 1)?);
-        let response = self.s3.send(part.len(), |credentials| {
-            http.put(bucket.upload_part(Some(credentials), &self.path, number, &self.id).sign(VALID)).body(part.clone())
+        let (s3, number, md5) = (self.s3, u16::try_from(self.etags.len() + 1)?, Checksum::of(&part).header());
+        let response = s3.send(part.len(), |credentials| {
+            s3.put(s3.bucket.upload_part(Some(credentials), &self.path, number, &self.id), &md5, &part)
         });
         let etag = response.await?.headers().get(header::ETAG).context("a part got no ETag")?.to_str()?.to_owned();
         self.etags.push(etag);
@@ -208,30 +229,25 @@ impl Multipart<'_> {
 
     pub async fn finish(self) -> anyhow::Result<()> {
         let completed = self.complete().await;
-        if !matches!(completed, Ok(true)) {
+        if completed.is_err() {
             self.abort().await;
         }
-        completed.map(drop)
+        completed
     }
 
-    /// Returns false if the object exists already.
-    async fn complete(&self) -> anyhow::Result<bool> {
+    async fn complete(&self) -> anyhow::Result<()> {
         let S3 { http, bucket, .. } = self.s3;
         let response = self.s3.send(0, |credentials| {
             let etags = self.etags.iter().map(String::as_str);
             let action = bucket.complete_multipart_upload(Some(credentials), &self.path, &self.id, etags);
-            http.post(if_absent(action.clone())).header(header::IF_NONE_MATCH, "*").body(action.body())
+            http.post(action.sign(VALID)).body(action.body())
         });
-        let response = response.await?;
-        if response.status() == StatusCode::PRECONDITION_FAILED {
-            return Ok(false);
-        }
         // This request can fail after it has sent status 200.
-        let body = text(response).await?;
+        let body = text(response.await?).await?;
         if CompleteMultipartUploadResponse::parse(body.trim()).is_err() {
             bail!("the upload was not completed: {}", element(&body, "Message"));
         }
-        Ok(true)
+        Ok(())
     }
 
     pub async fn abort(self) {
@@ -260,12 +276,6 @@ fn client(is_https: bool) -> anyhow::Result<Client> {
     Ok(client.tls_certs_only(authorities).build()?)
 }
 
-/// Signs a request that has the header `If-None-Match: *`.
-fn if_absent<'a>(mut action: impl S3Action<'a>) -> Url {
-    action.headers_mut().insert("if-none-match", "*");
-    action.sign(VALID)
-}
-
 async fn text(response: Response) -> anyhow::Result<String> {
     timeout(TIMEOUT * 4, response.text()).await.context("the response has stalled")?.map_err(hide_url)
 }
@@ -279,13 +289,15 @@ async fn refusal(response: Response) -> anyhow::Error {
     let status = response.status();
     let body = text(response).await.unwrap_or_default();
     let code = element(&body, "Code");
-    let advice = match (code, status.as_u16()) {
-        ("NoSuchBucket", _) => "; create the bucket, or correct the URL",
-        ("AuthorizationQueryParametersError", _) | (_, 301 | 307) => "; set AWS_REGION to the bucket's region",
-        (_, 401 | 403) => "; check the credentials, their permissions, and this machine's clock",
-        _ => "",
-    };
-    anyhow!("{status}, {code}: {}{advice}", element(&body, "Message").trim_end_matches('.'))
+    let said = format!("{status}, {code}: {}", element(&body, "Message").trim_end_matches('.'));
+    match (code, status.as_u16()) {
+        ("NoSuchBucket", _) => anyhow!("{said}; create the bucket, or correct the URL"),
+        ("AuthorizationQueryParametersError", _) | (_, 301 | 307) => {
+            anyhow!("{said}; set AWS_REGION to the bucket's region")
+        }
+        (_, 401 | 403) => Forbidden(said).into(),
+        _ => anyhow!(said),
+    }
 }
 
 /// The text of an element in an error of S3.

@@ -96,6 +96,13 @@ pub fn last_words(text: String) {
     if LOST.get().is_some() { finish(Some(text)) } else { note(text) }
 }
 
+/// Standard error behind such a queue, for a daemon that writes its own lines. Each write must be a whole line.
+pub fn queued_stderr() -> (Box<dyn Write>, LogGuard) {
+    let (queue, writer) = queued("log-stderr", io::stderr());
+    WRITERS.lock().unwrap_or_else(PoisonError::into_inner).stderr = Some(writer);
+    (Box::new(queue), LogGuard(()))
+}
+
 /// Messages that were dropped because a queue was full.
 pub(crate) fn lost_log_messages() -> u64 {
     LOST.get().into_iter().flatten().map(|lost| lost.dropped_lines() as u64).sum()

@@ -49,7 +49,7 @@ pub fn restart(cluster: &Cluster) -> anyhow::Result<()> {
 
 /// Prints the lag, and whether the archiver is down.
 pub fn print_status(cluster: &Cluster, statuses: &BTreeMap<String, Status>) {
-    if let Some(line) = ArchiveStatus::of_group(statuses.values().filter_map(|status| status.archive)) {
+    if let Some(line) = ArchiveStatus::of_group(statuses.values().filter_map(|status| status.archive.as_ref())) {
         say!("{line}");
     }
     if is_missing(cluster) {

@@ -6,17 +6,17 @@ use std::{
 };
 
 use anyhow::{Context, anyhow, bail, ensure};
-use archive::{BaseName, HistoryId, Recipients, Upload};
+use archive::{BaseName, Checksum, Hasher, HistoryId, Note, Recipients, Upload};
 use bytes::Bytes;
 use catalog_model::Revision;
 use catalog_net::client::{BackupPart, BackupStream, ReplicaAddress};
 use server_kit::text::grouped;
 use tokio::{
     sync::{mpsc, oneshot},
-    time::timeout,
+    time::{sleep, timeout},
 };
 
-use super::shared::Session;
+use super::{link::Link, shared::Session};
 
 /// How long a replica may take to write its snapshot.
 const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(30 * 60);
@@ -24,11 +24,47 @@ const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(30 * 60);
 const WAITING_CHUNKS: usize = 4;
 /// The greatest `nice` value.
 const LOWEST_PRIORITY: i32 = 19;
+/// The pause after a base or a failure. It doubles while more are wanted, because each attempt may cost a replica a snapshot.
+const FIRST_PAUSE: Duration = Duration::from_millis(500);
+const MAX_PAUSE: Duration = Duration::from_secs(10 * 60);
+
+/// Uploads a base whenever the checker wants one. Never returns.
+pub(super) async fn run(session: &Session<'_>) {
+    let (log, mut pause) = (&session.archiver.log, FIRST_PAUSE);
+    loop {
+        session.needs_base.notified().await;
+        if !session.progress.get().wants_base {
+            pause = FIRST_PAUSE;
+            continue;
+        }
+        // An attempt without a majority fails at no cost, and must not lengthen the pause.
+        if !session.archiver.replicas.has_majority(session.group) {
+            sleep(FIRST_PAUSE).await;
+            session.needs_base.notify_one();
+            continue;
+        }
+        match upload(session).await {
+            Ok(_) => {
+                log.clear("base");
+                session.update(|progress| (progress.wants_base, progress.changes) = (false, progress.changes + 1));
+                session.needs_check.notify_one();
+                // Only the next check may end the pauses: the new base may be damaged too.
+                let _ = timeout(Duration::ZERO, session.needs_base.notified()).await;
+            }
+            Err(error) => {
+                log.warn("base", format_args!("no base was uploaded: {error:#}; retrying"));
+                session.needs_base.notify_one();
+            }
+        }
+        sleep(pause).await;
+        pause = (pause * 2).min(MAX_PAUSE);
+    }
+}
 
 /// Returns the revision of the new base. Followers are asked first, since the leader has more to do.
 pub(super) async fn upload(session: &Session<'_>) -> anyhow::Result<Revision> {
     let replicas = &session.archiver.replicas;
-    let mut candidates = replicas.of(session.id);
+    let mut candidates = replicas.of(session.group);
     candidates.sort_by_key(|(replica, _)| replicas.catalog.leader() == Some(replica.id));
     let mut failure = anyhow!("no replica responds");
     for (replica, _) in candidates {
@@ -61,9 +97,17 @@ async fn begin(session: &Session<'_>, replica: &ReplicaAddress) -> anyhow::Resul
         }
     };
     let (revision, state) = snapshot_file::peek_state(&first[..])?;
-    ensure!(HistoryId::of(state.group) == Some(session.id), "it has another history by now");
-    let (parent, is_encrypted) = (HistoryId::of(state.parent_group), session.archiver.recipients.encrypts());
-    let name = BaseName { history: session.id, revision, time_ms: state.clock.time_ms, parent, is_encrypted };
+    ensure!(HistoryId::of(state.group) == Some(session.group), "it has another history by now");
+    session.confirm(&mut Link::default(), replica).await?;
+    let name = BaseName {
+        history: session.id,
+        revision,
+        time_ms: state.clock.time_ms,
+        parent: session.parent.or(HistoryId::of(state.parent_group)),
+        keys: session.archiver.recipients.keys(),
+        uploaded_ms: Some(session.archiver.replicas.clocks_ms(session.group).1),
+        erased_at: Some(state.erased_at),
+    };
     Ok(Backup { name, stream, first, bytes })
 }
 
@@ -79,22 +123,25 @@ async fn transfer(session: &Session<'_>, backup: Backup) -> anyhow::Result<Revis
         let _ = result_sender.send(pack(chunks, &recipients, part_sender));
     })?;
     let mut upload = archiver.store.upload(&name.key()).await?;
-    let mut stored = 0;
     let send = async {
         while let Some(part) = parts.recv().await {
-            stored += part.len() as u64;
             upload.write(part).await?;
         }
         anyhow::Ok(())
     };
-    let sent = match tokio::try_join!(receive(&mut stream, first, bytes, chunk_sender), send) {
-        Ok(_) => packed.await.map_err(io::Error::other).flatten().context("the replica's backup"),
-        Err(error) => Err(error),
+    let sent = async {
+        tokio::try_join!(receive(&mut stream, first, bytes, chunk_sender), send)?;
+        let checksum = packed.await.map_err(io::Error::other).flatten().context("the replica's backup")?;
+        let note = Note::BaseChecksum { revision: name.revision, uploaded_ms: name.uploaded_ms.unwrap_or(0), checksum };
+        archiver.store.note(session.id, note).await.map(|()| checksum.bytes)
     };
-    if let Err(error) = sent {
-        upload.abort().await;
-        return Err(error);
-    }
+    let stored = match sent.await {
+        Ok(bytes) => bytes,
+        Err(error) => {
+            upload.abort().await;
+            return Err(error);
+        }
+    };
     upload.finish().await?;
     // A base is a backup too. If the group does not hear of it, it is still complete.
     let _ = stream.note_kept().await;
@@ -124,14 +171,14 @@ async fn receive(
 }
 
 /// Checks the chunks, and turns them into the parts of an object.
-fn pack(chunks: mpsc::Receiver<Bytes>, recipients: &Recipients, to: mpsc::Sender<Bytes>) -> io::Result<()> {
-    let mut parts = Parts { part: Vec::new(), to };
+fn pack(chunks: mpsc::Receiver<Bytes>, recipients: &Recipients, to: mpsc::Sender<Bytes>) -> io::Result<Checksum> {
+    let mut parts = Parts { part: Vec::new(), to, hasher: Hasher::default() };
     recipients.encrypt(&mut parts, |output| {
         let mut tee = Tee { chunks, chunk: Bytes::new(), copy: snapshot_file::compressor(output)? };
         snapshot_file::check(&mut tee)?;
         tee.copy.finish().map(drop)
     })?;
-    parts.send()
+    parts.send().map(|()| parts.hasher.finish())
 }
 
 /// Reads chunks, and copies them.
@@ -157,10 +204,12 @@ impl<W: Write> Read for Tee<W> {
 struct Parts {
     part: Vec<u8>,
     to: mpsc::Sender<Bytes>,
+    hasher: Hasher,
 }
 
 impl Parts {
     fn send(&mut self) -> io::Result<()> {
+        self.hasher.add(&self.part);
         self.to.blocking_send(std::mem::take(&mut self.part).into()).map_err(|_| io::ErrorKind::BrokenPipe.into())
     }
 }

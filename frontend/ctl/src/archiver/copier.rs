@@ -13,10 +13,7 @@ use tokio::{
     time::{Instant, MissedTickBehavior, interval, sleep},
 };
 
-use super::{
-    replicas::{Link, POLL},
-    shared::Session,
-};
+use super::{link::Link, replicas::POLL, shared::Session};
 
 /// Between two segments.
 const INTERVAL: Duration = Duration::from_secs(1);
@@ -30,7 +27,7 @@ pub(super) async fn run(session: &Session<'_>, stop: &SetOnce<()>) {
     let mut copier = Copier { session, link: Link::default(), stuck_since: None };
     let mut ticks = interval(INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    while replicas.history().is_none_or(|history| history == session.id) {
+    while replicas.history().is_none_or(|history| history == session.group) {
         let is_last = stop.initialized();
         match copier.step().await {
             Ok(Step::Behind) => continue,
@@ -38,6 +35,7 @@ pub(super) async fn run(session: &Session<'_>, stop: &SetOnce<()>) {
                 log.info(format_args!("the log is copied up to revision {}", session.progress.get().copied));
             }
             Ok(Step::UpToDate) => {}
+            Err(_) if session.is_over.initialized() => return,
             Err(error) => {
                 log.warn(SUBJECT, format_args!("the log is not being archived: {error:#}"));
                 // Another replica may respond already.
@@ -69,9 +67,10 @@ struct Copier<'a> {
 impl Copier<'_> {
     async fn step(&mut self) -> anyhow::Result<Step> {
         let (archiver, copied) = (self.session.archiver, self.session.progress.get().copied);
-        let responding = archiver.replicas.of(self.session.id);
+        let responding = archiver.replicas.of(self.session.group);
         let newest = responding.first().context("no replica responds")?.1.applied;
         let Some(source) = choose(&responding, copied, self.link.replica()) else {
+            self.confirm(&responding[0].0).await?;
             return self.skip(newest, responding.len() == archiver.replicas.catalog.replicas().count());
         };
         self.stuck_since = None;
@@ -80,24 +79,45 @@ impl Copier<'_> {
         };
         let (name, object) = segment.pack(&archiver.recipients)?;
         archiver.store.create(&name.key(), object.into()).await?;
+        self.session.tail.borrow_mut().add_segment(name);
+        // The checker may have gone back meanwhile.
+        if self.session.progress.get().copied != copied {
+            return Ok(Step::Behind);
+        }
         self.session.update(|progress| progress.copied = name.last);
         Ok(if segment.state_hash.is_some() { Step::UpToDate } else { Step::Behind })
     }
 
+    async fn confirm(&mut self, source: &ReplicaAddress) -> anyhow::Result<()> {
+        if self.link.replica() == Some(source.id) && self.session.is_confirmed() {
+            return Ok(());
+        }
+        let mut link = std::mem::take(&mut self.link);
+        self.session.confirm(&mut link, source).await?;
+        self.link = link;
+        Ok(())
+    }
+
     async fn fetch(&mut self, source: &ReplicaAddress, after: u64) -> anyhow::Result<Option<Segment>> {
-        let (replicas, history) = (&self.session.archiver.replicas, self.session.id);
+        let (replicas, history) = (&self.session.archiver.replicas, self.session.group);
         let is_silent = async {
             while replicas.position(source.id).is_some() {
                 sleep(POLL).await;
             }
         };
+        let ask = async {
+            self.confirm(source).await?;
+            self.link.ask(&replicas.catalog, source, Request::Entries { history, after }).await
+        };
         let response = tokio::select! {
             biased;
-            response = self.link.ask(&replicas.catalog, source, Request::Entries { history, after }) => response?,
+            response = ask => response?,
             () = is_silent => bail!("it has stopped responding"),
         };
         match response {
-            Response::Segment(segment) if segment.history == history && segment.first == after + 1 => Ok(Some(segment)),
+            Response::Segment(segment) if segment.history == history && segment.first == after + 1 => {
+                Ok(Some(Segment { history: self.session.id, ..segment }))
+            }
             Response::NoEntries => Ok(None),
             _ => bail!("an unexpected response"),
         }
@@ -115,8 +135,10 @@ impl Copier<'_> {
         );
         log.clear("gap");
         self.stuck_since = None;
-        self.session.update(|progress| (progress.start, progress.copied, progress.has_base) = (newest, newest, false));
-        self.session.needs_base.notify_one();
+        self.session.update(|progress| {
+            (progress.copied, progress.is_whole, progress.changes) = (newest, false, progress.changes + 1);
+        });
+        self.session.needs_check.notify_one();
         Ok(Step::Behind)
     }
 }

@@ -1,16 +1,19 @@
-//! The archiver's log, on standard error. A failure that lasts is logged once a minute.
+//! The archiver's log, on standard error. A failure that lasts is logged once a minute. Lines that nobody reads are dropped.
 
 use std::{
     cell::RefCell,
     collections::BTreeMap,
     fmt::Display,
+    io::Write,
     time::{Duration, Instant, SystemTime},
 };
 
 use cluster_config::LogFormat;
 use serde_json::json;
-
-use crate::output::note;
+use server_kit::{
+    server::{LogGuard, queued_stderr},
+    text::shown_lines,
+};
 
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
 
@@ -19,11 +22,14 @@ pub(super) struct Log {
     format: LogFormat,
     /// When each subject that has trouble was last warned of.
     warned: RefCell<BTreeMap<String, Instant>>,
+    queue: RefCell<Box<dyn Write>>,
+    _guard: LogGuard,
 }
 
 impl Log {
     pub fn new(format: LogFormat) -> Self {
-        Self { format, warned: RefCell::default() }
+        let (queue, _guard) = queued_stderr();
+        Self { format, warned: RefCell::default(), queue: queue.into(), _guard }
     }
 
     pub fn info(&self, message: impl Display) {
@@ -46,11 +52,12 @@ impl Log {
 
     fn write(&self, level: &str, message: impl Display) {
         let time = humantime::format_rfc3339_millis(SystemTime::now()).to_string();
-        match self.format {
-            LogFormat::Text => note(format_args!("{time}  {level} {message}")),
+        let line = match self.format {
+            LogFormat::Text => format!("{time}  {level} {message}"),
             LogFormat::Json => {
-                note(json!({"time": time, "level": level, "server": "archiver", "message": message.to_string()}));
+                json!({"time": time, "level": level, "server": "archiver", "message": message.to_string()}).to_string()
             }
-        }
+        };
+        let _ = self.queue.borrow_mut().write_all(format!("{}\n", shown_lines(&line)).as_bytes());
     }
 }

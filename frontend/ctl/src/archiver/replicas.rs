@@ -5,53 +5,89 @@ use std::{
     cell::{Cell, RefCell},
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
-    io::ErrorKind,
-    time::Duration,
+    time::{Duration, UNIX_EPOCH},
 };
 
-use anyhow::{Context, bail};
 use archive::{
-    HistoryId,
-    wire::{Position, REQUEST, RESPONSE, Request, Response},
+    HistoryId, Store,
+    wire::{Details, Findings, Position},
 };
-use catalog_model::{
-    NodeId, Revision,
-    encoding::{decode_first, encode},
-};
-use catalog_net::{
-    client::{CatalogClient, ReplicaAddress},
-    frame::{Connected, Hello, MAGIC, Purpose, connect_over, write_frame},
-};
+use catalog_model::{NodeId, Revision};
+use catalog_net::client::{CatalogClient, ReplicaAddress};
 use futures::{StreamExt, stream::FuturesUnordered};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::log::Log;
+use super::{link::Link, log::Log};
 
 /// Between two requests for a replica's position.
 pub(super) const POLL: Duration = Duration::from_millis(200);
 /// A replica that has not told its position for so long is passed over.
 const FRESH: Duration = Duration::from_secs(1);
-const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
-const TIMEOUT: Duration = Duration::from_secs(30);
 /// A new store has no history until its first write.
 const FOUNDING_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// What a replica has said last, and when.
+type Heard = (Position, Option<Details>, Instant);
 
 /// All members of the group.
 pub(super) struct Replicas {
     /// Learns of replicas that replace those of the layout.
     pub catalog: CatalogClient,
-    positions: RefCell<BTreeMap<NodeId, (Position, Instant)>>,
-    archived: Cell<Option<(HistoryId, Revision)>>,
+    positions: RefCell<BTreeMap<NodeId, Heard>>,
+    report: RefCell<Option<Report>>,
+    /// When a replica last responded on a new connection.
+    connected_at: Cell<Option<Instant>>,
+}
+
+/// What replicas are told.
+#[derive(Debug, Clone)]
+pub(super) struct Report {
+    pub group: HistoryId,
+    pub recoverable: Revision,
+    pub findings: Findings,
+    /// When the last full check began.
+    pub checked_at: Option<Instant>,
+    /// When the last confirmation of the timeline began.
+    pub confirmed_at: Option<Instant>,
 }
 
 impl Replicas {
     pub fn new(catalog: CatalogClient) -> Self {
-        Self { catalog, positions: RefCell::default(), archived: Cell::default() }
+        Self { catalog, positions: RefCell::default(), report: RefCell::default(), connected_at: Cell::default() }
     }
 
     /// Sets what the replicas are told from now on.
-    pub fn report(&self, history: HistoryId, recoverable: Revision) {
-        self.archived.set(Some((history, recoverable)));
+    pub fn report(&self, report: Report) {
+        self.report.replace(Some(report));
+    }
+
+    /// Tells them that nothing is known to be recoverable.
+    pub fn report_failure(&self, group: HistoryId, store: &Store, error: &anyhow::Error) {
+        let before = self.report.take().filter(|report| report.group == group).map(|report| report.findings);
+        let findings =
+            Findings { url: store.to_string(), problem: Some(format!("{error:#}")), ..before.unwrap_or_default() };
+        self.report(Report { group, recoverable: 0, findings, checked_at: None, confirmed_at: None });
+    }
+
+    pub fn connected_at(&self) -> Option<Instant> {
+        self.connected_at.get()
+    }
+
+    /// The details of the replicas that respond and have this history.
+    pub fn details(&self, history: HistoryId) -> Vec<(Position, Details)> {
+        let known = self.of(history).into_iter();
+        known.filter_map(|(replica, at)| Some((at, self.positions.borrow().get(&replica.id)?.1.clone()?))).collect()
+    }
+
+    /// The earliest and the latest of this machine's clock and theirs. No single wrong clock makes the first too late, or the
+    /// second too early.
+    pub fn clocks_ms(&self, history: HistoryId) -> (u64, u64) {
+        let (own, theirs) = (own_clock_ms(), self.details(history));
+        theirs.iter().fold((own, own), |(min, max), (_, details)| (min.min(details.now_ms), max.max(details.now_ms)))
+    }
+
+    pub fn has_majority(&self, history: HistoryId) -> bool {
+        self.of(history).len() * 2 > self.catalog.replicas().count()
     }
 
     /// The replicas that respond and have this history, the most advanced first.
@@ -70,7 +106,7 @@ impl Replicas {
 
     /// What a replica has, if it has just said so.
     pub fn position(&self, id: NodeId) -> Option<Position> {
-        self.positions.borrow().get(&id).filter(|(_, at)| at.elapsed() < FRESH).map(|(position, _)| *position)
+        self.positions.borrow().get(&id).filter(|(.., at)| at.elapsed() < FRESH).map(|(position, ..)| *position)
     }
 
     /// Keeps the positions up to date. Never returns.
@@ -87,14 +123,28 @@ impl Replicas {
         }
     }
 
+    /// A replica may have been rolled back before it was connected to. Until that is ruled out, it hears only of a problem.
+    fn report_for(&self, connected_at: Option<Instant>) -> Option<(HistoryId, Revision, Findings)> {
+        let Report { group, recoverable, mut findings, checked_at, confirmed_at } = self.report.borrow().clone()?;
+        findings.checked_ms_ago = checked_at.map(|at| at.elapsed().as_millis() as u64);
+        if connected_at.is_some() && confirmed_at >= connected_at {
+            return Some((group, recoverable, findings));
+        }
+        findings.problem.is_some().then_some((group, 0, findings))
+    }
+
     /// Returns when the replica is no longer a member.
     async fn poll_one(&self, id: NodeId, log: &Log) -> NodeId {
-        let (mut link, began) = (Link::default(), Instant::now());
+        let (mut link, began, mut connected_at) = (Link::default(), Instant::now(), None);
         while let Some(replica) = self.catalog.replicas().find(|replica| replica.id == id) {
-            let (name, request) = (&replica.name, Request::Position { archived: self.archived.get() });
-            let trouble = match link.ask(&self.catalog, replica, request).await {
-                Ok(Response::Position(position)) => {
-                    self.positions.borrow_mut().insert(id, (position, Instant::now()));
+            let name = &replica.name;
+            let trouble = match link.position(&self.catalog, replica, self.report_for(connected_at)).await {
+                Ok((position, details)) => {
+                    if connected_at.is_none() {
+                        connected_at = Some(Instant::now());
+                        self.connected_at.set(connected_at);
+                    }
+                    self.positions.borrow_mut().insert(id, (position, details, Instant::now()));
                     if !position.keeps_log {
                         Some(
                             "its layout has no [archive], so it purges log that is not archived: restart it".to_owned(),
@@ -105,9 +155,10 @@ impl Replicas {
                         None
                     }
                 }
-                failed => {
+                Err(error) => {
+                    connected_at = None;
                     self.positions.borrow_mut().remove(&id);
-                    Some(failed.map_or_else(|error| format!("{error:#}"), |_| "an unexpected response".to_owned()))
+                    Some(format!("{error:#}"))
                 }
             };
             match trouble {
@@ -121,56 +172,7 @@ impl Replicas {
     }
 }
 
-/// A connection to one replica at a time, which is made when it is needed.
-#[derive(Default)]
-pub(crate) struct Link(Option<Connected>);
-
-impl Link {
-    /// The replica that it is connected to.
-    pub fn replica(&self) -> Option<NodeId> {
-        self.0.as_ref().map(|connected| connected.id)
-    }
-
-    /// Sends a request. The connection is closed if this fails or is dropped.
-    pub async fn ask(
-        &mut self,
-        catalog: &CatalogClient,
-        to: &ReplicaAddress,
-        request: Request,
-    ) -> anyhow::Result<Response> {
-        let mut connected = match self.0.take().filter(|connected| connected.id == to.id) {
-            Some(connected) => connected,
-            None => connect(catalog, to).await?,
-        };
-        let exchange = async {
-            write_frame(&mut connected.writer, REQUEST, &encode(&request)).await?;
-            connected
-                .reader
-                .next()
-                .await
-                .or_else(|error| if error.kind() == ErrorKind::UnexpectedEof { Ok(None) } else { Err(error) })
-        };
-        let frame = timeout(TIMEOUT, exchange).await.context("no response")??.filter(|frame| frame.kind == RESPONSE);
-        let frame = frame.context("it closed the connection: it has stopped, or runs a release without an archive")?;
-        let response = decode_first(&frame.payload)?.0;
-        if let Response::Refused(why) = response {
-            bail!(why);
-        }
-        self.0 = Some(connected);
-        Ok(response)
-    }
-}
-
-async fn connect(catalog: &CatalogClient, to: &ReplicaAddress) -> std::io::Result<Connected> {
-    let hello = Hello {
-        magic: MAGIC,
-        version: Purpose::Backup.version(),
-        cluster: catalog.options().cluster.clone(),
-        sender: catalog.options().sender.clone(),
-        sender_replica: None,
-        receiver: to.id,
-        purpose: Purpose::Backup,
-        program: None,
-    };
-    connect_over(catalog.transport(), &to.address, &hello, CONNECT_TIMEOUT).await
+/// This machine's clock, in milliseconds since the Unix epoch.
+pub(crate) fn own_clock_ms() -> u64 {
+    UNIX_EPOCH.elapsed().map_or(0, |time| time.as_millis() as u64)
 }

@@ -1,52 +1,86 @@
 //! What the tasks of an archiver share. They run on one thread.
 
-use std::{cell::Cell, time::Duration};
+use std::cell::{Cell, RefCell};
 
-use archive::{HistoryId, Recipients, Store};
+use archive::{HistoryId, Recipients, Store, Tail, wire::Findings};
 use catalog_model::Revision;
-use tokio::sync::Notify;
+use tokio::{
+    sync::{Notify, SetOnce},
+    time::Instant,
+};
 
-use super::{log::Log, replicas::Replicas};
+use super::{
+    log::Log,
+    replicas::{Replicas, Report},
+};
 
 /// The settings and connections of an archiver.
-pub(super) struct Archiver {
-    pub store: Store,
-    pub recipients: Recipients,
-    /// For how long each revision stays recoverable.
-    pub keep: Duration,
-    pub replicas: Replicas,
-    pub log: Log,
+pub(crate) struct Archiver {
+    pub(super) store: Store,
+    pub(super) recipients: Recipients,
+    pub(super) keep_days: u32,
+    pub(super) replicas: Replicas,
+    pub(super) log: Log,
+    /// Its start, by the clock that never jumps and in milliseconds since the Unix epoch.
+    pub(super) started: (Instant, u64),
+    /// The group that it has last made a folder for. Replicas remember that only a moment later.
+    pub(super) written: Cell<Option<HistoryId>>,
 }
 
 /// The archiving of one history.
 pub(super) struct Session<'a> {
     pub archiver: &'a Archiver,
+    /// The id that the replicas know.
+    pub group: HistoryId,
+    /// The id in the archive. It differs after a rollback.
     pub id: HistoryId,
+    pub parent: Option<HistoryId>,
+    /// Says so if this history has been replaced by a restore.
+    pub warning: RefCell<Option<String>>,
     pub progress: Cell<Progress>,
-    /// Wakes the keeper after a gap.
+    pub findings: RefCell<Findings>,
+    pub tail: RefCell<Tail>,
+    /// Wakes the task that uploads bases.
     pub needs_base: Notify,
+    /// Wakes the checker.
+    pub needs_check: Notify,
+    /// Set when a rollback has ended this history.
+    pub is_over: SetOnce<()>,
 }
 
-/// The store has all entries after `start` and up to `copied`. They are copied even while their base is still on its way.
-#[derive(Debug, Clone, Copy)]
+#[derive(Debug, Clone, Copy, Default)]
 pub(super) struct Progress {
-    pub start: Revision,
+    /// The next segment begins after this revision. The log is copied even while its base is still on its way.
     pub copied: Revision,
-    /// Whether there is a base at `start` or later.
-    pub has_base: bool,
-    /// What replicas are told: `copied` as it was when there last was such a base.
-    pub recoverable: Revision,
+    /// Whether a base and its segments lead to `copied`.
+    pub is_whole: bool,
+    /// `None` before the first check.
+    pub recoverable: Option<Revision>,
+    pub wants_base: bool,
+    /// Counts the bases and the skipped entries, each of which outdates a check in progress.
+    pub changes: u64,
+    /// When the last full check began.
+    pub checked_at: Option<Instant>,
+    /// When the last confirmation of the timeline began.
+    pub confirmed_at: Option<Instant>,
 }
 
 impl Session<'_> {
-    /// Changes the progress, and has it reported to the replicas.
+    /// Changes the progress, and has it and the findings reported to the replicas.
     pub fn update(&self, change: impl FnOnce(&mut Progress)) {
         let mut progress = self.progress.get();
         change(&mut progress);
-        if progress.has_base {
-            progress.recoverable = progress.copied;
+        if progress.is_whole {
+            progress.recoverable = Some(progress.copied);
         }
         self.progress.set(progress);
-        self.archiver.replicas.report(self.id, progress.recoverable);
+        let Progress { recoverable: Some(recoverable), checked_at, confirmed_at, .. } = progress else { return };
+        let findings = self.findings.borrow().clone();
+        self.archiver.replicas.report(Report { group: self.group, recoverable, findings, checked_at, confirmed_at });
+    }
+
+    /// Whether no replica has been connected to since the timeline was confirmed.
+    pub fn is_confirmed(&self) -> bool {
+        self.progress.get().confirmed_at >= self.archiver.replicas.connected_at()
     }
 }

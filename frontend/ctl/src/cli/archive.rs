@@ -1,6 +1,8 @@
 //! The arguments and help of `archive`.
 
-use clap::Subcommand;
+use std::path::PathBuf;
+
+use clap::{Args, Subcommand};
 use cluster_config::ArchiveUrl;
 
 pub(super) const ARCHIVE: &str = "\
@@ -14,15 +16,42 @@ Recover any revision with catalog-raft --recover. See \"Continuous backup\" in t
 /// What `archive` does.
 #[derive(Debug, Clone, Subcommand)]
 pub enum ArchiveAction {
-    /// Upload new writes every second and a base every day, and expire old ones, until stopped
+    /// Upload new writes every second and a base every day, check and mend the archive, and expire old objects, until stopped
     Run {
         /// Only validate the layout, keys, certificates and the presence of credentials
         #[arg(long)]
         check_config: bool,
     },
-    /// Show the histories, what can be recovered, gaps and the lag
+    /// Show the histories, what can be recovered, gaps and the lag; fail if the newest state cannot be recovered
     Status {
         /// The archive to show, without a layout or a cluster [default: that of the layout]
         url: Option<ArchiveUrl>,
     },
+    /// Check the objects, and with a private key recover the newest state in a scratch folder; fail on any problem
+    Verify(Verify),
+    /// Upload a base now
+    Base {
+        /// Begin again in a folder that has lost this store's archive
+        #[arg(long)]
+        create: bool,
+    },
+}
+
+/// The arguments of `archive verify`.
+#[derive(Debug, Clone, Args)]
+pub struct Verify {
+    /// The archive to verify, without a layout or a cluster [default: that of the layout]
+    pub url: Option<ArchiveUrl>,
+    /// A file with a private key, as age-keygen writes it; can be repeated
+    #[arg(long, value_name = "KEY", env = "CATALOG_STORE_IDENTITY")]
+    pub identity: Vec<PathBuf>,
+    /// Where to recover; it needs room for a replica's data and two backups [default: the system's temporary folder]
+    #[arg(long, value_name = "FOLDER")]
+    pub scratch: Option<PathBuf>,
+    /// The id of a history, or its beginning [default: the store's, or the one that was archived last]
+    #[arg(long, value_name = "ID")]
+    pub history: Option<String>,
+    /// Also check the objects before the newest base
+    #[arg(long)]
+    pub all: bool,
 }

@@ -1,33 +1,68 @@
-//! `archive run` and `archive status`.
+//! The subcommands of `archive`.
 
 mod status;
+mod survey;
+mod verify;
 
 use archive::{Recipients, Store};
 use cluster_config::{Archive, Layout};
+use serde_json::json;
 use server_kit::security::transport;
 
-use crate::{archiver, cli::ArchiveAction, failure::Failure, output::Output};
+use self::survey::Subject;
+use crate::{
+    archiver::Archiver,
+    cli::{ArchiveAction, Verify},
+    failure::Failure,
+    output::{Output, busy},
+};
 
 pub async fn archive(
-    out: Output,
+    mut out: Output,
     action: ArchiveAction,
     layout: impl FnOnce() -> Result<Layout, Failure>,
 ) -> Result<(), Failure> {
     let wrong = |error: anyhow::Error| Failure::usage(format_args!("{error:#}"));
-    if let ArchiveAction::Status { url: Some(url) } = &action {
-        return status::status(out, &Store::open(url).map_err(wrong)?, None).await;
+    if let ArchiveAction::Status { url: Some(url) } | ArchiveAction::Verify(Verify { url: Some(url), .. }) = &action {
+        let subject = Subject { url: url.clone(), store: Store::open(url).map_err(wrong)?, keys: None, catalog: None };
+        return inspect(out, &subject, &action).await;
     }
     let layout = layout()?;
     let Some(Archive { url, recipients, keep_days, .. }) = &layout.archive else {
         return Err(Failure::usage("the layout has no [archive]: add one with `url` and `recipients`"));
     };
-    let store = Store::open(url).map_err(wrong)?;
-    let ArchiveAction::Run { check_config } = action else { return status::status(out, &store, Some(&layout)).await };
-    let recipients = Recipients::parse(recipients).map_err(wrong)?;
-    let transport = transport::of_tool(&layout).map_err(wrong)?;
-    if !check_config {
-        let catalog = transport::catalog_client(&layout, "archiver", &transport);
-        archiver::run(store, recipients, *keep_days, catalog, layout.log_format).await;
+    let (store, recipients) = (Store::open(url).map_err(wrong)?, Recipients::parse(recipients).map_err(wrong)?);
+    let catalog =
+        |name| transport::of_tool(&layout).map(|transport| transport::catalog_client(&layout, name, &transport));
+    if let ArchiveAction::Status { .. } | ArchiveAction::Verify(_) = action {
+        let subject =
+            Subject { url: url.clone(), store, keys: Some(recipients.keys()), catalog: catalog("catalogctl").ok() };
+        return inspect(out, &subject, &action).await;
     }
-    Ok(())
+    if let ArchiveAction::Run { check_config: true } = action {
+        return transport::of_tool(&layout).map(drop).map_err(wrong);
+    }
+    let archiver = Archiver::new(store, recipients, *keep_days, catalog("archiver").map_err(wrong)?, layout.log_format);
+    let ArchiveAction::Base { create } = action else {
+        archiver.run().await;
+        return Ok(());
+    };
+    let progress = busy("uploading a base");
+    progress.enable_steady_tick(std::time::Duration::from_secs(1));
+    let uploaded = archiver.upload_base(create).await;
+    progress.finish_and_clear();
+    let revision = uploaded?;
+    if out.is_json() {
+        out.json(&json!({"url": url, "revision": revision}))?;
+    } else {
+        out.line(format_args!("{url} has a base at revision {revision}"))?;
+    }
+    out.flush()
+}
+
+async fn inspect(out: Output, subject: &Subject, action: &ArchiveAction) -> Result<(), Failure> {
+    match action {
+        ArchiveAction::Verify(options) => verify::verify(out, subject, options).await,
+        _ => status::status(out, subject).await,
+    }
 }

@@ -376,7 +376,7 @@ fn print(tools: &mut Tools, servers: &[Server]) -> Result<(), Failure> {
         let last = reported(servers).filter_map(|said| said.last_backup).min_by_key(|backup| backup.age_seconds);
         tools.out.line(format_args!("the group is at level {level}; {}", backup_line(last)))?;
     }
-    ArchiveStatus::of_group(reported(servers).filter_map(|said| said.archive))
+    ArchiveStatus::of_group(reported(servers).filter_map(|said| said.archive.as_ref()))
         .map_or(Ok(()), |line| tools.out.line(line))
 }
 

@@ -1,26 +1,16 @@
 //! `archive status`: what can be recovered, by the names in the store. It needs no key, and does not read the objects.
 
-use std::time::Duration;
-
-use archive::{
-    History, HistoryId, Store, format_time,
-    wire::{Request, Response},
-};
+use archive::{History, format_time};
 use catalog_model::Revision;
-use cluster_config::Layout;
-use futures::future::join_all;
 use serde::Serialize;
-use server_kit::{security::transport, table::table, text::grouped};
-use tokio::time::timeout;
+use server_kit::{table::table, text::grouped};
 
+use super::survey::{Subject, Survey};
 use crate::{
-    archiver::Link,
+    archiver::timeline,
     failure::Failure,
     output::{Output, spinner},
 };
-
-/// How long a replica may take to tell its position.
-const TIMEOUT: Duration = Duration::from_secs(3);
 
 #[derive(Debug, Serialize)]
 struct Status {
@@ -28,12 +18,22 @@ struct Status {
     histories: Vec<HistoryStatus>,
     /// `None` if no replica responds.
     store: Option<StoreStatus>,
+    /// Why the newest state cannot be recovered.
+    problem: Option<String>,
+    warnings: Vec<String>,
 }
 
 #[derive(Debug, Serialize)]
 struct HistoryStatus {
     id: String,
     restored_from: Option<String>,
+    rolled_back_from: Option<String>,
+    last_revision: Revision,
+    last_write: Option<String>,
+    /// When an archiver last found that it had all writes.
+    complete_at: Option<String>,
+    /// When the last good drill ended.
+    last_drill: Option<String>,
     bases: usize,
     segments: usize,
     bytes: u64,
@@ -65,54 +65,47 @@ struct StoreStatus {
     lag: Option<u64>,
 }
 
-pub(super) async fn status(mut out: Output, store: &Store, layout: Option<&Layout>) -> Result<(), Failure> {
-    let unreadable = |error: anyhow::Error| Failure::unavailable(format_args!("{error:#}"));
-    let running = match layout {
-        Some(layout) => running(layout).await,
-        None => None,
-    };
-    let (mut all, progress) = (History::all(store).await.map_err(unreadable)?, spinner("segments"));
-    for history in &mut all {
-        // Day by day, to show progress.
-        let bounds = Vec::from_iter(history.bases.iter().map(|(base, _)| Some(base.revision)).chain([None]));
+pub(super) async fn status(mut out: Output, subject: &Subject) -> Result<(), Failure> {
+    let (store, unreadable) = (&subject.store, |error: anyhow::Error| Failure::unavailable(format_args!("{error:#}")));
+    let Survey { mut all, current, running, problem } = subject.survey(None).await.map_err(unreadable)?;
+    let progress = spinner("segments");
+    for (at, history) in all.iter_mut().enumerate() {
+        // Day by day, to show progress. The survey has listed the end of the current history.
+        let end = (current != Some(at)).then_some(None);
+        let bounds = Vec::from_iter(history.bases.iter().map(|base| Some(base.name.revision)).chain(end));
         let mut after = 0;
         for upto in bounds {
             let before = history.segments.len();
             history.list_segments(store, after, upto).await.map_err(unreadable)?;
-            progress.inc((history.segments.len() - before) as u64);
+            progress.inc(history.segments.len().saturating_sub(before) as u64);
             after = upto.unwrap_or(after);
         }
     }
     progress.finish_and_clear();
+    let own = current.map(|at| &all[at]);
+    let mut warnings = Vec::from_iter(all.iter().filter_map(|history| history.outlives_restore(&all)));
+    warnings.extend(own.filter(|_| running.is_some()).and_then(|own| timeline::replaced(own, &all)));
     let running = running.map(|(id, revision)| {
-        let span = all.iter().find(|history| history.id == id).and_then(|history| history.spans().pop());
-        StoreStatus { history: id.to_string(), revision, lag: span.map(|span| revision.saturating_sub(span.last)) }
+        let recoverable = own.map(|history| history.usable(subject.keys).recoverable()).filter(|last| *last > 0);
+        StoreStatus { history: id.to_string(), revision, lag: recoverable.map(|last| revision.saturating_sub(last)) }
     });
-    let status = Status { url: store.to_string(), histories: all.iter().map(of_history).collect(), store: running };
+    let histories = all.iter().map(of_history).collect();
+    let status = Status { url: store.to_string(), histories, store: running, problem, warnings };
     if out.is_json() {
         out.json(&status)?;
     } else {
-        print(&mut out, &status, layout.is_some())?;
+        print(&mut out, &status, subject.keys.is_some())?;
     }
-    out.flush()
-}
-
-/// The history and the revision of the most advanced replica.
-async fn running(layout: &Layout) -> Option<(HistoryId, Revision)> {
-    let catalog = &transport::catalog_client(layout, "catalogctl", &transport::of_tool(layout).ok()?);
-    let positions = catalog.replicas().map(|replica| async move {
-        match timeout(TIMEOUT, Link::default().ask(catalog, replica, Request::Position { archived: None })).await {
-            Ok(Ok(Response::Position(position))) => Some((position.history?, position.applied)),
-            _ => None,
-        }
-    });
-    join_all(positions).await.into_iter().flatten().max_by_key(|(_, applied)| *applied)
+    out.flush()?;
+    status.problem.map_or(Ok(()), |problem| Err(Failure::refused(problem)))
 }
 
 fn of_history(history: &History) -> HistoryStatus {
-    let spans = history.spans();
+    let spans = history.usable(None).spans();
     let next_firsts = spans.iter().skip(1).map(|span| span.first).chain([history.end() + 1]);
     let gaps = spans.iter().zip(next_firsts).map(|(span, next)| Gap { first: span.last + 1, last: next - 1 });
+    let parent = history.parent().map(|parent| parent.to_string());
+    let objects = history.bases.iter().map(|it| &it.object).chain(history.segments.iter().map(|it| &it.object));
     let span = |span: &archive::Span| SpanStatus {
         first: span.first,
         last: span.last,
@@ -121,10 +114,15 @@ fn of_history(history: &History) -> HistoryStatus {
     };
     HistoryStatus {
         id: history.id.to_string(),
-        restored_from: history.parent().map(|parent| parent.to_string()),
+        restored_from: parent.clone().filter(|_| !history.follows_rollback()),
+        rolled_back_from: parent.filter(|_| history.follows_rollback()),
+        last_revision: history.end(),
+        last_write: Some(history.last_write_ms()).filter(|time_ms| *time_ms > 0).map(format_time),
+        complete_at: history.heartbeat().map(|heartbeat| format_time(heartbeat.time_ms)),
+        last_drill: history.last_drill_ms(false).map(format_time),
         bases: history.bases.len(),
         segments: history.segments.len(),
-        bytes: history.bytes,
+        bytes: objects.map(|object| object.bytes).sum(),
         gaps: gaps.filter(|gap| gap.first <= gap.last).collect(),
         spans: spans.iter().map(span).collect(),
     }
@@ -132,10 +130,12 @@ fn of_history(history: &History) -> HistoryStatus {
 
 fn print(out: &mut Output, status: &Status, has_layout: bool) -> Result<(), Failure> {
     if status.histories.is_empty() {
-        out.line(format_args!("{} is empty: start catalogctl archive run", status.url))?;
+        out.line(format_args!("{} is empty", status.url))?;
     }
     for history in &status.histories {
-        let parent = history.restored_from.as_ref().map_or_else(String::new, |id| format!(", restored from {id}"));
+        let restored = history.restored_from.as_ref().map(|id| format!(", restored from {id}"));
+        let rolled_back = history.rolled_back_from.as_ref().map(|id| format!(", rolled back from {id}"));
+        let parent = restored.or(rolled_back).unwrap_or_default();
         let [bases, segments, megabytes] =
             [history.bases as u64, history.segments as u64, history.bytes.div_ceil(1_000_000)].map(grouped);
         out.line(format_args!("history {}{parent}: bases {bases}, segments {segments}, {megabytes} MB", history.id))?;
@@ -150,11 +150,19 @@ fn print(out: &mut Output, status: &Status, has_layout: bool) -> Result<(), Fail
         for Gap { first, last } in &history.gaps {
             out.line(format_args!("gap: revisions {first} to {last} cannot be recovered"))?;
         }
+        if let Some(time) = &history.last_drill {
+            out.line(format_args!("the last good drill was at {time}"))?;
+        }
         if status.store.as_ref().is_some_and(|store| store.history != history.id) {
             out.line("this is not the store's history: it stays, with its customers' names, until you delete it")?;
         }
     }
+    status.warnings.iter().try_for_each(|warning| out.line(format_args!("warning: {warning}")))?;
     match &status.store {
+        // The lag would mislead after a rollback.
+        Some(StoreStatus { history, revision, lag: Some(0) }) if status.problem.is_some() => {
+            out.line(format_args!("the store is at revision {revision} of history {history}"))
+        }
         Some(StoreStatus { history, revision, lag: Some(lag) }) => out.line(format_args!(
             "the store is at revision {revision} of history {history}; the archive is {lag} behind"
         )),

@@ -1,0 +1,71 @@
+//! When a base is due, and which have expired, such that no single wrong clock deletes anything early.
+//!
+//! A base is uploaded each day, so the bases are a record of the days that have passed. The age of one is the sum of the steps from
+//! each base to the next, and on to now. A step of much more than a day is a wrong clock or an archiver that was down, and does
+//! not count.
+
+use crate::{history::Listed, names::BaseName};
+
+const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+const MAX_STEP_MS: u64 = DAY_MS * 3 / 2;
+
+/// Whether none of the bases is from the last day. One from the far future does not count either.
+pub fn base_is_due(bases: &[Listed<BaseName>], now_ms: u64) -> bool {
+    bases.iter().all(|base| base.uploaded_ms().abs_diff(now_ms) >= DAY_MS)
+}
+
+/// The position of the newest whole base that is `keep_days` old. The bases before it, and the segments up to it, can go.
+pub fn oldest_needed(bases: &[Listed<BaseName>], keep_days: u32, now_ms: u64) -> Option<usize> {
+    let keep_ms = u64::from(keep_days) * DAY_MS;
+    let (mut age_ms, mut later_ms) = (0, now_ms);
+    bases.iter().rposition(|base| {
+        let uploaded_ms = base.uploaded_ms();
+        if later_ms.abs_diff(uploaded_ms) <= MAX_STEP_MS {
+            age_ms += i128::from(later_ms) - i128::from(uploaded_ms);
+        }
+        later_ms = uploaded_ms;
+        base.is_whole() && age_ms >= keep_ms.into() && now_ms.saturating_sub(uploaded_ms) >= keep_ms
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::tests::history;
+
+    const HOUR_MS: u64 = DAY_MS / 24;
+    const YEAR: u64 = 365 * 24;
+
+    fn bases(hours: &[u64]) -> Vec<Listed<BaseName>> {
+        let mut bases = history(&Vec::from_iter(1..=hours.len() as u64), &[]).bases;
+        bases.iter_mut().zip(hours).for_each(|(base, hour)| base.object.modified_ms = hour * HOUR_MS);
+        bases
+    }
+
+    fn needed(hours: &[u64], now: u64) -> Option<usize> {
+        oldest_needed(&bases(hours), 2, now * HOUR_MS)
+    }
+
+    #[test]
+    fn the_last_whole_base_before_the_kept_days_stays() {
+        assert_eq!([47, 48, 71, 72].map(|now| needed(&[0, 24, 48], now)), [None, Some(0), Some(0), Some(1)]);
+        let mut bases = bases(&[0, 24, 48]);
+        bases[1].object.bytes = 0;
+        assert_eq!(oldest_needed(&bases, 2, 72 * HOUR_MS), Some(0));
+    }
+
+    #[test]
+    fn a_clock_that_is_a_year_off_expires_nothing() {
+        assert_eq!(needed(&[0, 24], YEAR), None);
+        assert_eq!(needed(&[0, 24, YEAR], YEAR + 1), None, "with the base that it caused");
+        assert_eq!(needed(&[0, 24, YEAR], 30), None, "after it is corrected");
+        assert_eq!(needed(&[YEAR, YEAR + 24, 0], YEAR + 30), None, "it was behind");
+        assert_eq!(needed(&[0, 24, YEAR, 48, 72, 96], 96), Some(3), "and expiry goes on");
+    }
+
+    #[test]
+    fn a_base_from_the_future_does_not_stop_the_daily_ones() {
+        let is_due = |hours: &[u64], now| base_is_due(&bases(hours), now * HOUR_MS);
+        assert_eq!([is_due(&[0, YEAR], 23), is_due(&[0, YEAR], 24), is_due(&[0, 24, YEAR], 25)], [false, true, false]);
+    }
+}

@@ -1,0 +1,188 @@
+//! `archive verify`: compares the objects with their checksums, and then performs the drill: a real recovery in a scratch folder.
+
+use std::{
+    io::ErrorKind,
+    path::{Path, PathBuf},
+    process::Stdio,
+};
+
+use anyhow::{Context, ensure};
+use archive::{History, Identities, Keys, Listed, Note};
+use catalog_model::Revision;
+use serde::Serialize;
+use server_kit::text::grouped;
+use tokio::process::Command;
+
+use super::survey::{self, Subject};
+use crate::{
+    archiver::{contents::Contents, own_clock_ms},
+    cli::Verify,
+    failure::{Exit, Failure},
+    output::{Output, note, spinner, warn},
+    signals::interrupted,
+};
+
+/// The program that recovers. It has the replica's state machine, and so RocksDB.
+const PROGRAM: &str = "catalog-raft";
+
+#[derive(Debug, Default, Serialize)]
+struct Report {
+    history: Option<String>,
+    /// The bases and segments that were compared with their checksums.
+    objects: usize,
+    /// `None` if no recovery was made, or it has failed.
+    recovered: Option<Recovered>,
+    not_checked: Vec<String>,
+    problems: Vec<String>,
+}
+
+#[derive(Debug, Serialize)]
+struct Recovered {
+    revision: Revision,
+    orders: u64,
+    state_hash: String,
+}
+
+pub(super) async fn verify(mut out: Output, subject: &Subject, options: &Verify) -> Result<(), Failure> {
+    let identities = Identities::load(&options.identity).map_err(|error| Failure::usage(format_args!("{error:#}")))?;
+    let scratch = options.scratch.clone().unwrap_or_else(std::env::temp_dir);
+    let scratch = tempfile::Builder::new().prefix("catalog-drill-").tempdir_in(&scratch).map_err(|error| {
+        Failure::usage(format_args!("{} cannot be written: {error}; name another with --scratch", scratch.display()))
+    })?;
+    // Only then is the scratch folder removed, which has customers' names.
+    let report = tokio::select! {
+        report = run(subject, options, !identities.is_empty(), scratch.path()) => report?,
+        Ok(()) = interrupted() => return Err(Failure::Exit(Exit::Interrupted, "interrupted".to_owned())),
+    };
+    if out.is_json() {
+        out.json(&report)?;
+    } else {
+        print(&mut out, &report)?;
+    }
+    out.flush()?;
+    report.problems.first().map_or(Ok(()), |problem| Err(Failure::refused(problem)))
+}
+
+async fn run(subject: &Subject, options: &Verify, has_key: bool, scratch: &Path) -> anyhow::Result<Report> {
+    let mut survey = subject.survey(options.history.as_deref()).await?;
+    let mut report = Report { problems: survey.problem.into_iter().collect(), ..Report::default() };
+    let Some(mut history) = survey.current.map(|at| survey.all.swap_remove(at)) else { return Ok(report) };
+    report.history = Some(history.id.to_string());
+    if survey.running.is_none_or(|(id, _)| id != history.id) {
+        report.not_checked.push("whether the store has later writes: no replica of this history was asked".to_owned());
+    }
+    if options.all {
+        history.list_segments(&subject.store, 0, Some(history.newest_base())).await?;
+    }
+    if let Err(error) = check_objects(subject, &history, options.all, &mut report).await {
+        report.problems.push(format!("{error:#}"));
+    }
+    if !has_key && history.bases.last().is_some_and(|base| base.name.keys != Keys::None) {
+        report
+            .not_checked
+            .push("whether your key opens it and a recovery succeeds: name it with --identity".to_owned());
+        return Ok(report);
+    }
+    if report.problems.is_empty() {
+        match recover(subject, &history, &options.identity, scratch).await {
+            Ok(recovered) => report.recovered = Some(recovered),
+            Err(error) => report.problems.push(format!("{error:#}")),
+        }
+    }
+    if let Err(error) = record(subject, &history, !report.problems.is_empty()).await {
+        warn(format_args!("the replicas will not hear of this drill: {error:#}"));
+    }
+    Ok(report)
+}
+
+/// A damaged object is a problem unless another copy has taken its place.
+async fn check_objects(subject: &Subject, history: &History, all: bool, report: &mut Report) -> anyhow::Result<()> {
+    let (mut checked, mut contents, progress) = (history.clone(), Contents::reading_all(), spinner("objects"));
+    if !all {
+        checked.bases.retain(|base| base.name.revision == history.newest_base());
+        checked.segments.retain(|segment| segment.name.last > history.newest_base());
+    }
+    contents.read(&subject.store, &checked.bases, || progress.inc(1)).await?;
+    contents.read(&subject.store, &checked.segments, || progress.inc(1)).await?;
+    progress.finish_and_clear();
+    let unknown = unchecked(&checked.bases) + unchecked(&checked.segments);
+    report.objects = checked.bases.len() + checked.segments.len() - unknown;
+    if unknown > 0 {
+        report.not_checked.push(format!("the checksums of {unknown} objects, because they have none"));
+    }
+    let mut sound = checked.clone();
+    sound.bases.retain(|base| contents.is_sound(base));
+    sound.segments.retain(|segment| contents.is_sound(segment));
+    let bases = checked
+        .bases
+        .iter()
+        .filter(|base| !contents.is_sound(base))
+        .map(|base| (&base.object.key, sound.bases.iter().any(|other| other.name.revision == base.name.revision)));
+    let segments = checked.segments.iter().filter(|segment| !contents.is_sound(segment));
+    let segments = segments.map(|it| (&it.object.key, sound.reach(it.name.first - 1) >= it.name.last));
+    for (key, has_copy) in bases.chain(segments) {
+        if has_copy {
+            note(format_args!("{}/{key} is damaged, but has a sound copy: it can be deleted", subject.store));
+        } else {
+            report.problems.push(format!("{}/{key} is damaged", subject.store));
+        }
+    }
+    if report.problems.is_empty() {
+        report.problems.extend(survey::shortfall(&sound.usable(subject.keys), history.end()));
+    }
+    for pair in sound.spans().windows(2) {
+        report.problems.push(format!("revisions {} to {} cannot be recovered", pair[0].last + 1, pair[1].first - 1));
+    }
+    Ok(())
+}
+
+fn unchecked<Name>(all: &[Listed<Name>]) -> usize {
+    all.iter().filter(|listed| listed.checksum.is_none()).count()
+}
+
+/// Recovers the end of `history`. The recovery compares its state hashes with those that the replicas had.
+async fn recover(subject: &Subject, history: &History, keys: &[PathBuf], scratch: &Path) -> anyhow::Result<Recovered> {
+    let beside = std::env::current_exe()?.with_file_name(PROGRAM);
+    let mut command = Command::new(if beside.is_file() { &beside } else { Path::new(PROGRAM) });
+    let backup = scratch.join("drill.backup");
+    command.arg("--recover").arg(subject.url.to_string()).arg(&backup).arg("--drill");
+    command.args(["--history", &history.id.to_string(), "--until", &history.end().to_string()]);
+    for key in keys {
+        command.arg("--identity").arg(key);
+    }
+    let status = match command.stdin(Stdio::null()).stdout(Stdio::null()).kill_on_drop(true).status().await {
+        Err(error) if error.kind() == ErrorKind::NotFound => {
+            anyhow::bail!("a drill needs the program {PROGRAM}, beside catalogctl or on the path")
+        }
+        status => status.with_context(|| format!("{PROGRAM} cannot be started"))?,
+    };
+    ensure!(status.success(), "the recovery has failed: {PROGRAM} has said why");
+    let (revision, state) = snapshot_file::peek_state(std::fs::File::open(backup)?)?;
+    Ok(Recovered { revision, orders: state.orders, state_hash: state.hashes.state_hash() })
+}
+
+/// Leaves the result in the archive, where the archiver finds it. What it replaces is deleted, so no clock decides which is the last.
+async fn record(subject: &Subject, history: &History, has_failed: bool) -> anyhow::Result<()> {
+    let new = Note::Drill { time_ms: own_clock_ms(), has_failed };
+    subject.store.note(history.id, new).await?;
+    for old in history.notes.iter().filter(|old| **old != new) {
+        if matches!(old, Note::Drill { has_failed: had_failed, .. } if *had_failed || !has_failed) {
+            subject.store.delete(&old.key(history.id)).await?;
+        }
+    }
+    Ok(())
+}
+
+fn print(out: &mut Output, report: &Report) -> Result<(), Failure> {
+    if let Some(id) = &report.history {
+        out.line(format_args!("history {id}: {} objects were compared with their checksums", report.objects))?;
+    }
+    if let Some(Recovered { revision, orders, state_hash }) = &report.recovered {
+        out.line(format_args!(
+            "recovered revision {revision} with {} orders, state hash {state_hash}",
+            grouped(*orders)
+        ))?;
+    }
+    report.not_checked.iter().try_for_each(|what| out.line(format_args!("not checked: {what}")))?;
+    report.problems.iter().try_for_each(|problem| out.line(format_args!("problem: {problem}")))
+}
