@@ -18,7 +18,7 @@ use cluster_authority::{Authority, Signer};
 use cluster_tls::{Credentials, Pems, role_name};
 use order_link::{NotPlaced, Orders, Server};
 use server_kit::security::{inspect, transport};
-use tests::{Options, TIMEOUT, TestCluster, eventually};
+use tests::{Options, TIMEOUT, TestCluster, archive::TestArchive, eventually};
 use tokio::{io::AsyncReadExt, time::timeout};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -144,7 +144,8 @@ async fn servers_say_nothing_to_one_with_a_wrong_certificate() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn each_role_may_ask_only_its_own_and_only_while_its_authority_is_trusted() {
-    let cluster = TestCluster::start("roles", Options::single().secure()).await;
+    let archive = TestArchive::unencrypted();
+    let cluster = TestCluster::start("roles", archive.add_to(Options::single()).secure()).await;
     let submit = |actions: &[&Action]| {
         let command = |action: &&Action| Command {
             id: CommandId::new(),
@@ -157,7 +158,8 @@ async fn each_role_may_ask_only_its_own_and_only_while_its_authority_is_trusted(
     let buy = Action::PlaceOrder { lines: vec![Line { item_number: 1, quantity: 1 }] };
     let change = Action::WithdrawItem { item_number: 7, if_match: None };
     let requests = [
-        (Request::Status, "order-1 frontend-1 operator"),
+        (Request::Status, "order-1 frontend-1 operator archiver"),
+        (Request::Members { of_leader: true }, "order-1 frontend-1 operator archiver"),
         (submit(&[&buy]), "order-1 operator"),
         (submit(&[&change]), "frontend-1 operator"),
         (submit(&[&buy, &change]), "operator"),
@@ -167,7 +169,7 @@ async fn each_role_may_ask_only_its_own_and_only_while_its_authority_is_trusted(
         (Request::ChangeMembers { based_on: 0, change: MemberChange::RemoveLearner(9) }, "operator"),
     ];
     let mut stolen = Vec::new();
-    for holder in ["order-1", "frontend-1", "operator"] {
+    for holder in ["order-1", "frontend-1", "operator", "archiver"] {
         let mut open = connect(&cluster, &valid(&cluster, holder), (holder, None), Purpose::Client).await.unwrap();
         for (body, permitted) in &requests {
             write_frame(&mut open.writer, REQUEST, &encode(&Envelope { id: 1, body })).await.unwrap();
@@ -183,6 +185,51 @@ async fn each_role_may_ask_only_its_own_and_only_while_its_authority_is_trusted(
     for mut open in stolen {
         let end = timeout(TIMEOUT, open.reader.next()).await.expect("the connection is closed");
         assert!(!matches!(end, Ok(Some(_))));
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_archivers_certificate_is_enough_to_archive_and_permits_no_change() {
+    let archive = TestArchive::unencrypted();
+    let cluster = TestCluster::start("archiver-role", archive.add_to(Options::single()).secure()).await;
+    let (archiver, operator) = (valid(&cluster, "archiver"), valid(&cluster, "operator"));
+    for purpose in Purpose::ALL {
+        let is_accepted = connect(&cluster, &archiver, ("archiver", None), purpose).await.is_ok();
+        assert_eq!(is_accepted, matches!(purpose, Purpose::Client | Purpose::Backup), "{purpose:?}");
+    }
+    connect(&cluster, &archiver, ("operator", None), Purpose::Client).await.unwrap_err();
+    // The name was free before it became a role.
+    connect(&cluster, &operator, ("archiver", None), Purpose::Backup).await.unwrap();
+    cluster.ctl(&["token", "add", "archiver", "--can", "read"]).await;
+    assert!(cluster.ctl(&["cert", "show"]).await.contains("\narchiver "));
+
+    // A machine that has the layout, and no other key.
+    let (folder, layout) = (cluster.data("elsewhere/tls"), cluster.data("elsewhere/layout.toml"));
+    fs::create_dir_all(&folder).unwrap();
+    fs::copy(&cluster.cluster.selector, &layout).unwrap();
+    for file in ["ca.crt", "archiver.crt", "archiver.key"] {
+        fs::copy(cluster.data("tls").join(file), folder.join(file)).unwrap();
+    }
+    let ctl = |arguments: &[&str]| {
+        let mut command = archive.command("catalogctl");
+        command.arg("-c").arg(&layout).args(arguments).env_remove("CATALOG_STORE_TOKEN");
+        command
+    };
+    let _running = ctl(&["archive", "run"]).spawn().unwrap();
+    cluster.wait_archived().await.unwrap();
+    cluster.ctl(&["buy", "1"]).await;
+    cluster.wait_archived().await.unwrap();
+    for arguments in [&["archive", "status"], &["backup", "-"]] {
+        let output = ctl(arguments).output().await.unwrap();
+        assert!(output.status.success(), "{arguments:?}: {}", String::from_utf8_lossy(&output.stderr));
+    }
+    for (arguments, why) in [
+        (&["buy", "1"][..], "may buy"),
+        (&["set-cost", "1", "5"], "may edit"),
+        (&["snapshot"], "archiver may take backups and read the log, nothing else"),
+    ] {
+        let output = ctl(arguments).output().await.unwrap();
+        assert!(!output.status.success() && String::from_utf8_lossy(&output.stderr).contains(why), "{output:?}");
     }
 }
 

@@ -1,6 +1,6 @@
 //! The files of an authority, and the folders that it fills.
 //!
-//! The layout's folder, `tls`, gets what this machine needs: the certificates of the operator and of servers on loopback. Beside it,
+//! The layout's folder, `tls`, gets what this machine needs: the certificates of tools and of servers on loopback. Beside it,
 //! `tls-authority` has the authority's key, and below `hosts` a folder for each other machine. Every step can be interrupted and
 //! done again.
 
@@ -97,7 +97,7 @@ impl<'a> Authority<'a> {
 
     /// This machine, then the others.
     pub fn hosts(&self) -> Vec<Host> {
-        let mut hosts = BTreeMap::from([(None, vec![Principal::Operator.to_string()])]);
+        let mut hosts = BTreeMap::from([(None, tool_holders(self.layout))]);
         for node in self.layout.names() {
             let host = self.layout.hosts_of(&node).find(|host| !is_loopback(host)).map(str::to_owned);
             hosts.entry(host).or_default().push(node);
@@ -239,6 +239,12 @@ impl<'a> Authority<'a> {
         let read = || Signer::parse(&fs::read_to_string(&path)?);
         read().with_context(|| format!("cannot read the authority in {}; put your copy of it back", path.display()))
     }
+}
+
+/// The holders of certificates that are not servers.
+pub fn tool_holders(layout: &Layout) -> Vec<String> {
+    let archiver = layout.archive.as_ref().map(|_| Principal::Archiver);
+    [Principal::Operator].iter().chain(&archiver).map(ToString::to_string).collect()
 }
 
 fn check_name(name: &str) -> anyhow::Result<()> {

@@ -4,6 +4,6 @@ mod authority;
 mod signer;
 
 pub use self::{
-    authority::{Authority, Exchange, Host, TEN_YEARS},
+    authority::{Authority, Exchange, Host, TEN_YEARS, tool_holders},
     signer::Signer,
 };

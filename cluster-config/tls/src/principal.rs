@@ -15,6 +15,8 @@ pub enum Principal {
     Frontend(u64),
     /// Whoever runs `catalogctl` or `cluster-config`.
     Operator,
+    /// A tool that only takes backups and reads the log.
+    Archiver,
 }
 
 impl Principal {
@@ -23,6 +25,7 @@ impl Principal {
             Some(("catalog", id)) => id.parse().ok().map(Self::Catalog),
             Some(("order", id)) => id.parse().ok().map(Self::Order),
             Some(("frontend", id)) => id.parse().ok().map(Self::Frontend),
+            None if name == "archiver" => Some(Self::Archiver),
             _ => (name == "operator").then_some(Self::Operator),
         }
     }
@@ -41,6 +44,7 @@ impl fmt::Display for Principal {
             Self::Order(id) => write!(f, "order-{id}"),
             Self::Frontend(id) => write!(f, "frontend-{id}"),
             Self::Operator => f.write_str("operator"),
+            Self::Archiver => f.write_str("archiver"),
         }
     }
 }
@@ -67,7 +71,13 @@ mod tests {
     #[test]
     fn each_cluster_has_valid_names_that_no_other_accepts() {
         let clusters = ["bookshop", "eu.bookshop", "2027", "shop.", "a..b", "-", "my_shop", &"a".repeat(64)];
-        for holder in [Principal::Catalog(12), Principal::Order(1), Principal::Frontend(3), Principal::Operator] {
+        for holder in [
+            Principal::Catalog(12),
+            Principal::Order(1),
+            Principal::Frontend(3),
+            Principal::Operator,
+            Principal::Archiver,
+        ] {
             for cluster in clusters {
                 let role = role_name(&holder.to_string(), cluster);
                 assert!(DnsName::try_from(role.as_str()).is_ok(), "{role}");

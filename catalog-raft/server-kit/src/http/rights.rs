@@ -79,7 +79,7 @@ impl Credential {
 
     pub fn may(&self, right: Right) -> bool {
         match self {
-            Self::None | Self::UnknownToken => false,
+            Self::None | Self::UnknownToken | Self::Certificate(Principal::Archiver) => false,
             Self::Token(known) => known.token.may(right),
             Self::Certificate(Principal::Order(_) | Principal::Frontend(_)) => {
                 matches!(right, Right::Browse | Right::Read | Right::Buy)

@@ -252,7 +252,9 @@ fn check_name(name: &str) -> anyhow::Result<()> {
         fits,
         "{name:?} is not a valid token name: write 1 to {MAX_NAME} visible characters without spaces, as in till-3"
     );
-    let is_taken = Principal::parse(name).is_some() || ["anyone", "files"].contains(&name);
+    // Files of 1.1.0 may have a token `archiver`, and must still be read.
+    let is_taken = Principal::parse(name).is_some_and(|holder| holder != Principal::Archiver)
+        || ["anyone", "files"].contains(&name);
     ensure!(!is_taken, "{name} means somebody else in the audit log: choose another name for the token");
     Ok(())
 }

@@ -8,7 +8,7 @@ use catalog_net::{
 use cluster_config::{CatalogNode, Layout};
 use cluster_tls::{Credentials, Files, KeyFiles, Principal};
 
-/// How `holder`, a server of the layout or `operator`, connects.
+/// How `holder`, a server of the layout, `operator` or `archiver`, connects.
 pub fn of(layout: &Layout, holder: &str) -> anyhow::Result<Transport> {
     let Some(tls) = &layout.tls else { return Ok(Transport::default()) };
     let front = layout.frontends.iter().find(|node| node.name == holder);
@@ -19,13 +19,14 @@ pub fn of(layout: &Layout, holder: &str) -> anyhow::Result<Transport> {
 }
 
 /// Whose certificate a tool on this machine shows: the operator's, or else that of a replica, so that a replica's machine can make
-/// backups. `None` if this user can read neither.
+/// backups, or else the archiver's, which permits least. `None` if this user can read none.
 pub fn tool_holder(layout: &Layout) -> Option<String> {
     let folder = &layout.tls.as_ref()?.folder;
     let replicas = layout.catalogs.iter().map(|node| node.name.clone());
     [Principal::Operator.to_string()]
         .into_iter()
         .chain(replicas)
+        .chain([Principal::Archiver.to_string()])
         .find(|holder| KeyFiles::of(folder, holder).read().is_ok())
 }
 
@@ -35,7 +36,7 @@ pub fn of_tool(layout: &Layout) -> anyhow::Result<Transport> {
     let holder = tool_holder(layout).with_context(|| {
         format!(
             "this needs operator.crt and operator.key in {}, readable by this user: run it where catalogctl cert make was run, or copy \
-             them from there",
+             them from there. For backups and the archive, archiver.crt and archiver.key are enough",
             tls.folder.display()
         )
     })?;

@@ -33,33 +33,37 @@ impl Peers {
 
 /// Refuses a connection whose sender is not the holder of its certificate, or may not come for this purpose.
 fn check_hello(holder: Principal, hello: &Hello) -> Result<(), String> {
-    // Tools have names of their own.
-    let sender = Principal::parse(&hello.sender).unwrap_or(Principal::Operator);
+    // An operator's tools have names of their own, and `archiver` may be one.
+    let named = Principal::parse(&hello.sender).filter(|named| *named != Principal::Archiver || *named == holder);
+    let sender = named.unwrap_or(Principal::Operator);
     let replica = hello.sender_replica.map(|(id, _)| Principal::Catalog(id));
     if let Some(claimed) = [sender].into_iter().chain(replica).find(|claimed| *claimed != holder) {
         return Err(format!("the certificate is that of {holder}, not of {claimed}"));
     }
     match (holder, hello.purpose) {
-        (Principal::Catalog(_), _) | (_, Purpose::Client | Purpose::Watch) | (Principal::Operator, Purpose::Backup) => {
-            Ok(())
-        }
+        (Principal::Catalog(_), _)
+        | (_, Purpose::Client)
+        | (Principal::Order(_) | Principal::Frontend(_) | Principal::Operator, Purpose::Watch)
+        | (Principal::Operator | Principal::Archiver, Purpose::Backup) => Ok(()),
         (_, purpose) => Err(format!("the certificate of {holder} does not permit a connection for {purpose:?}")),
     }
 }
 
 /// Refuses a request that is not the business of this kind of server.
 fn check_request(holder: Principal, request: &Request) -> Result<(), String> {
+    let asks_about_group =
+        matches!(request, Request::Control(Control::ReadIndex { .. } | Control::Status | Control::Members { .. }));
     let (what, sender) = match holder {
         Principal::Catalog(_) | Principal::Operator => return Ok(()),
+        Principal::Archiver if asks_about_group => return Ok(()),
+        Principal::Archiver => return Err(format!("{holder} may take backups and read the log, nothing else")),
         Principal::Order(_) => ("submit orders", Sender::OrderServer),
         Principal::Frontend(_) => ("change items", Sender::FrontEnd),
     };
     let may = match request {
         Request::Submit { commands, .. } => commands.iter().all(|command| permitted_sender(&command.action) == sender),
         Request::Read { .. } => true,
-        Request::Control(control) => {
-            matches!(control, Control::ReadIndex { .. } | Control::Status | Control::Members { .. })
-        }
+        Request::Control(_) => asks_about_group,
     };
     if may { Ok(()) } else { Err(format!("{holder} may {what} and read, nothing else")) }
 }

@@ -2,9 +2,9 @@
 
 use std::{collections::BTreeMap, fs, path::PathBuf};
 
-use cluster_authority::{Authority, Exchange};
+use cluster_authority::{Authority, Exchange, tool_holders};
 use cluster_config::Layout;
-use cluster_tls::{Certificate, CertificateKind, KeyFiles, Principal, Validity};
+use cluster_tls::{Certificate, CertificateKind, KeyFiles, Validity};
 use serde_json::{Value, json};
 use server_kit::{
     security::{inspect, report, transport},
@@ -51,7 +51,7 @@ async fn rows(layout: &Layout) -> Result<Vec<Row>, Failure> {
         Ok(transport) => presented.extend(inspect::presented(layout, &transport).await),
         Err(error) => note(format_args!("servers are not asked: {error:#}")),
     }
-    let files = layout.names().into_iter().chain([Principal::Operator.to_string()]).map(|holder| {
+    let files = layout.names().into_iter().chain(tool_holders(layout)).map(|holder| {
         let folder = hosts.iter().find(|host| host.holders.contains(&holder)).map_or(&tls.folder, |host| &host.folder);
         (KeyFiles::of(folder, &holder).chain, holder, CertificateKind::Cluster)
     });
