@@ -9,20 +9,23 @@ use std::{
 use anyhow::ensure;
 use futures::future::join_all;
 use local_cluster::launch::ARCHIVER;
+use rand::{
+    SeedableRng,
+    distr::{Alphanumeric, SampleString},
+    rngs::StdRng,
+};
 use rustix::process::Signal;
+use serde_json::{Map, json};
 use tests::{
     Client, Options, Request, TestCluster,
-    archive::TestArchive,
+    archive::{TestArchive, guard},
     cluster::START_TIMEOUT,
     eventually,
     shop::{Customers, Shop, some_buys},
     try_eventually,
 };
 
-use crate::{
-    minio,
-    support::{self, assert_refused, recovered},
-};
+use crate::support::{self, assert_ctl, assert_refused, recovered};
 
 const STOCK: u64 = 1_000_000;
 
@@ -67,7 +70,8 @@ async fn all_disks_are_lost_and_a_folder_has_all_but_the_last_two_seconds() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn all_disks_are_lost_and_a_bucket_has_all_but_the_last_two_seconds() {
-    let Some((_minio, mut archive, cluster)) = minio::start("archive-s3", Options::new().secure()).await else {
+    let Some((_minio, mut archive, cluster)) = support::start_with_bucket("archive-s3", Options::new().secure()).await
+    else {
         return;
     };
     lose_everything(&archive, &cluster).await;
@@ -91,7 +95,7 @@ async fn all_disks_are_lost_and_a_bucket_has_all_but_the_last_two_seconds() {
 async fn sales_never_wait_for_the_archive_and_it_gets_no_gap() {
     // Without an archive, these replicas would purge their log at once.
     let options = Options::new().raft("log_kept_entries", 4).raft("snapshot_entries", 20);
-    let Some((minio, archive, cluster)) = minio::start("archive-faults", options).await else { return };
+    let Some((minio, archive, cluster)) = support::start_with_bucket("archive-faults", options).await else { return };
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, STOCK).await.number;
     let sell_past_a_snapshot = async || {
@@ -117,19 +121,19 @@ async fn sales_never_wait_for_the_archive_and_it_gets_no_gap() {
         cluster.wait_archived().await.unwrap();
         cluster.resume(&paused);
 
-        minio.signal(Signal::STOP);
+        minio.signal(Signal::STOP).unwrap();
         sell_past_a_snapshot().await;
         eventually("the lag shows", || async {
             let lag = shop.metric(&cluster.leader().await, "catalog_archive_lag_seconds").await;
             if lag > 3.0 { Ok(()) } else { Err(lag) }
         })
         .await;
-        minio.signal(Signal::CONT);
+        minio.signal(Signal::CONT).unwrap();
         cluster.wait_archived().await.unwrap();
 
         let mut second =
             archive.command("catalogctl").args(["-c", &cluster.cluster.selector, "archive", "run"]).spawn().unwrap();
-        minio::guard(&cluster, "second", second.id().unwrap());
+        guard(&cluster, "second", second.id().unwrap()).unwrap();
         for _ in 0..3 {
             some_buys(&shop, item).await;
             cluster.wait_archived().await.unwrap();
@@ -147,7 +151,7 @@ async fn sales_never_wait_for_the_archive_and_it_gets_no_gap() {
     cluster.wait_archived().await.unwrap();
     assert_eq!(recovered(&archive, &[]).await, end);
     let history = &support::status(&archive, &cluster).await["histories"][0];
-    assert!(history["bases"] == 1 && history["gaps"] == serde_json::json!([]), "{history}");
+    assert!(history["bases"] == 1 && history["gaps"] == json!([]), "{history}");
     cluster.ctl(&["snapshot", "all"]).await;
     eventually("replicas purge what is archived, and have no lag", || async {
         for (node, status) in cluster.statuses().await {
@@ -157,4 +161,43 @@ async fn sales_never_wait_for_the_archive_and_it_gets_no_gap() {
         Ok(())
     })
     .await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_base_of_several_parts_is_checked_mended_and_recovered() {
+    let Some((minio, archive, cluster)) = support::start_with_bucket("archive-parts", Options::single()).await else {
+        return;
+    };
+    // Text that hardly compresses: 14 MB of it fill more than one part.
+    let mut random = StdRng::seed_from_u64(tests::seed());
+    for batch in 0..18 {
+        let item = |n| {
+            let attributes = Map::from_iter(
+                (0..8).map(|at| (format!("a{at}"), Alphanumeric.sample_string(&mut random, 490).into())),
+            );
+            json!({"sku": format!("S-{batch}-{n}"), "title": "Noise", "topic": "noise", "cost": 1, "quantity": 1, "attributes": attributes})
+        };
+        let items = Vec::from_iter((0..200).map(item));
+        let answer = Shop::new(&cluster).post("/v1/items:batch", json!({"items": items})).await;
+        assert!(answer.status < 300, "{answer:?}");
+    }
+    assert_ctl(&archive, &cluster, &["base"], 0, "has a base at revision").await;
+    let (key, etag) = minio.list().await.unwrap().into_iter().rfind(|(key, _)| key.contains("/base/")).unwrap();
+    assert!(etag.ends_with("-2\""), "{etag}");
+    let identity = archive.key().display().to_string();
+    assert_ctl(&archive, &cluster, &["verify", "--identity", &identity], 0, "recovered revision").await;
+
+    cluster.stop(ARCHIVER).await;
+    let mut bytes = minio.get(&key).await.unwrap();
+    *bytes.last_mut().unwrap() ^= 1;
+    minio.set(&key, Some(bytes)).await.unwrap();
+    assert_ctl(&archive, &cluster, &["verify"], 1, "is damaged").await;
+    archive.start(&cluster).unwrap();
+    eventually("the base is replaced", || async {
+        let bases = minio.list().await.unwrap().iter().filter(|(key, _)| key.contains("/base/")).count();
+        if bases == 3 { Ok(()) } else { Err(bases) }
+    })
+    .await;
+    assert_ctl(&archive, &cluster, &["verify", "--identity", &identity], 0, "has a sound copy").await;
+    assert_eq!(recovered(&archive, &[]).await, cluster.wait_equal_hashes().await);
 }

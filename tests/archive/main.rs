@@ -2,8 +2,10 @@
 
 mod damage;
 mod disasters;
-mod minio;
+mod drills;
+mod mending;
 mod operating;
 mod pairs;
 mod points;
 mod support;
+mod timelines;

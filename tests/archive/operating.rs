@@ -1,19 +1,20 @@
 //! Starting and stopping the archiver, its daily base, expiry, gaps, and what `status` shows.
 
-use std::{
-    fs::{self, File},
-    path::Path,
-    time::{Duration, SystemTime},
-};
+use std::{fs, io::Write, time::Duration};
 
 use local_cluster::launch::ARCHIVER;
-use tests::{Options, TestCluster, archive::TestArchive, cluster::binaries, eventually, shop::Shop};
+use tests::{
+    Options, TestCluster,
+    archive::{TestArchive, guard},
+    cluster::binaries,
+    disk::Disk,
+    eventually,
+    shop::Shop,
+};
 
 use crate::support::{self, assert_refused, buy_archived, files, recovered};
 
-fn set_age(file: &Path, days: u64) {
-    File::open(file).unwrap().set_modified(SystemTime::now() - Duration::from_secs(days * 86_400)).unwrap();
-}
+const HOUR_MS: i64 = 3_600_000;
 
 async fn wait_for_bases(archive: &TestArchive, count: usize) {
     eventually("the bases", || async {
@@ -55,21 +56,36 @@ async fn up_starts_the_archiver_and_down_archives_the_last_order() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn old_chains_expire_but_neither_the_last_one_nor_another_history() {
-    let archive = TestArchive::unencrypted();
-    let cluster = support::start("archive-expiry", &archive, Options::single()).await;
-    let first = buy_archived(&cluster, 1).await;
-    let restart = async || {
-        cluster.stop(ARCHIVER).await;
+    let mut archive = TestArchive::unencrypted();
+    let table = format!("{{ url = '{}', unencrypted = true, keep_days = 1 }}", archive.url);
+    let (cluster, disk) =
+        TestCluster::start_after("archive-expiry", Options::single().set("archive", table), Disk::prepare).await;
+    let disk = disk.unwrap();
+    // An archiver looks for what has expired at its start, and then only every ten minutes.
+    let restart_at = async |archive: &mut TestArchive, archiver_hours: i64, replica_hours: i64| {
+        if cluster.cluster.process(ARCHIVER).is_some() {
+            cluster.stop(ARCHIVER).await;
+        }
+        archive.shift_clock(archiver_hours * HOUR_MS).unwrap();
+        disk.shift_clock("catalog-1", replica_hours * HOUR_MS);
         archive.start(&cluster).unwrap();
+        cluster.wait_archive_checked().await.unwrap();
     };
-
-    // The only base is needed for the last 30 days, however old it is.
-    set_age(&files(&archive.objects(), "base")[0], 90);
+    restart_at(&mut archive, 0, 0).await;
+    let first = buy_archived(&cluster, 1).await;
     let second = buy_archived(&cluster, 1).await;
-    restart().await;
+    restart_at(&mut archive, 25, 25).await;
     wait_for_bases(&archive, 2).await;
     let end = buy_archived(&cluster, 1).await;
-    assert_eq!(recovered(&archive, &["--until", &first.to_string()]).await.0, first);
+
+    // Neither the archiver's wrong clock nor that of its whole machine deletes anything.
+    for (archiver_hours, replica_hours) in [(50, 25), (8_760, 8_760), (25, 25)] {
+        restart_at(&mut archive, archiver_hours, replica_hours).await;
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        assert_eq!(recovered(&archive, &["--until", &first.to_string()]).await.0, first);
+    }
+    cluster.stop(ARCHIVER).await;
+    files(&archive.objects(), "base")[2..].iter().for_each(|base| fs::remove_file(base).unwrap());
 
     let newest = files(&archive.objects(), "base").remove(1);
     let good = fs::read(&newest).unwrap();
@@ -78,17 +94,17 @@ async fn old_chains_expire_but_neither_the_last_one_nor_another_history() {
     assert!(said.contains("using the base before it") && support::state_of(&backup).0 == end, "{said}");
     fs::write(&newest, good).unwrap();
 
-    set_age(&newest, 31);
-    restart().await;
+    restart_at(&mut archive, 50, 50).await;
     cluster.wait_for_log(ARCHIVER, "expired 1 bases").await;
     assert_eq!(files(&archive.objects(), "log").len(), 1);
     assert_refused(&archive, &["--until", &first.to_string()], &[&format!("begins at revision {second}")]).await;
     assert_eq!(recovered(&archive, &["--until", &second.to_string()]).await.0, second);
 
-    // The disk is lost, and an empty store starts in its place.
+    // The disk is lost, and an empty store starts in its place, long afterwards.
     cluster.stop(ARCHIVER).await;
     let old = files(&archive.objects(), "objects");
-    old.iter().for_each(|file| set_age(file, 400));
+    archive.shift_clock(80 * HOUR_MS).unwrap();
+    disk.shift_clock("catalog-1", 80 * HOUR_MS);
     cluster.kill("catalog-1").await;
     fs::remove_dir_all(cluster.data("catalog-1")).unwrap();
     cluster.start_all().await.unwrap();
@@ -119,7 +135,7 @@ async fn a_purged_log_gives_a_reported_gap_and_a_new_base() {
         .for_each(|file| fs::remove_file(file).unwrap());
 
     archive.start(&cluster).unwrap();
-    cluster.wait_for_log(ARCHIVER, &format!("the archive has a gap, revisions {} to {lost}", before + 1)).await;
+    cluster.wait_for_log(ARCHIVER, &format!("revisions {} to {lost}", before + 1)).await;
     wait_for_bases(&archive, 2).await;
     buy_archived(&cluster, 1).await;
     let gap = format!("gap: revisions {} to {} cannot be recovered", before + 1, lost - 1);
@@ -140,4 +156,19 @@ async fn a_bucket_without_credentials_is_refused_before_any_request() {
     );
     server.set_nonblocking(true).unwrap();
     assert!(server.accept().is_err());
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_full_pipe_as_standard_error_stops_no_upload() {
+    let archive = TestArchive::new();
+    let cluster = TestCluster::start("archive-pipe", archive.add_to(Options::single())).await;
+    let (_unread, mut pipe) = std::io::pipe().unwrap();
+    rustix::io::ioctl_fionbio(&pipe, true).unwrap();
+    while pipe.write(b".").is_ok() {}
+    rustix::io::ioctl_fionbio(&pipe, false).unwrap();
+    let mut command = archive.command("catalogctl");
+    let archiver = command.args(["-c", &cluster.cluster.selector, "archive", "run"]).stderr(pipe).spawn().unwrap();
+    guard(&cluster, "second", archiver.id().unwrap()).unwrap();
+    let revision = buy_archived(&cluster, 1).await;
+    assert_eq!(recovered(&archive, &[]).await.0, revision);
 }

@@ -5,7 +5,13 @@ use std::{fs::File, io::Read, path::Path};
 use local_cluster::launch::ARCHIVER;
 use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use serde_json::json;
-use tests::{Options, TestCluster, archive::TestArchive, eventually, shop::Shop};
+use tests::{
+    Options, TestCluster,
+    archive::{TestArchive, plain},
+    disk::Disk,
+    eventually,
+    shop::Shop,
+};
 
 use crate::support::{self, assert_refused, buy_archived, recovered};
 
@@ -51,9 +57,7 @@ async fn any_revision_has_the_state_hash_that_the_replicas_had() {
 
 /// Whether the plain content of a backup has this text.
 fn has(backup: &Path, text: &str) -> bool {
-    let mut plain = Vec::new();
-    snapshot_file::decompressor(File::open(backup).unwrap()).unwrap().read_to_end(&mut plain).unwrap();
-    String::from_utf8_lossy(&plain).contains(text)
+    plain(backup).unwrap().contains(text)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -136,4 +140,32 @@ async fn a_recovery_crosses_a_change_of_level_and_a_restore() {
     let (backup, _) = archive.recover(&["--history", second]).await.unwrap();
     assert_eq!(support::state_of(&backup), restored);
     assert_eq!(archive.check(&backup).await.unwrap()["orders"], 9);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_time_is_reached_or_refused() {
+    let archive = TestArchive::new();
+    let (cluster, disk) =
+        TestCluster::start_after("archive-now", archive.add_to(Options::single()), Disk::prepare).await;
+    let (shop, disk, now) = (Shop::new(&cluster), disk.unwrap(), || jiff::Timestamp::now().to_string());
+    archive.start(&cluster).unwrap();
+    cluster.wait_archived().await.unwrap();
+    let quiet = buy_archived(&cluster, 2).await;
+    assert_eq!(recovered(&archive, &["--until", &now()]).await.0, quiet, "a live archiver reaches it");
+
+    cluster.stop(ARCHIVER).await;
+    shop.buy(1).await.expect(200);
+    // Further ahead than a recovery waits for a heartbeat.
+    let later = (jiff::Timestamp::now() + std::time::Duration::from_secs(60)).to_string();
+    assert_refused(&archive, &["--until", &later], &["it may lack writes", &format!("--until {quiet}")]).await;
+    assert_eq!(recovered(&archive, &["--until", &later, "--allow-partial"]).await.0, quiet);
+
+    archive.start(&cluster).unwrap();
+    let before = cluster.wait_archived().await.unwrap();
+    disk.shift_clock("catalog-1", 365 * 86_400_000);
+    shop.buy(1).await.expect(200);
+    disk.shift_clock("catalog-1", 0);
+    let end = buy_archived(&cluster, 3).await;
+    let both = format!("--until {before} or --until {end}");
+    assert_refused(&archive, &["--until", &now()], &["a clock was wrong", &both]).await;
 }

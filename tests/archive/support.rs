@@ -1,12 +1,19 @@
 //! Steps that several tests take.
 
 use std::{
-    fs::{self, File},
+    fs::File,
     path::{Path, PathBuf},
 };
 
 use serde_json::Value;
-use tests::{Options, TestCluster, archive::TestArchive, shop::Shop};
+use tests::{
+    Options, TestCluster,
+    archive::{
+        TestArchive,
+        minio::{self, Minio},
+    },
+    shop::Shop,
+};
 
 /// Starts a cluster and its archiver, and waits for the first base.
 pub async fn start(name: &str, archive: &TestArchive, options: Options) -> TestCluster {
@@ -42,33 +49,44 @@ pub async fn assert_refused(archive: &TestArchive, arguments: &[&str], words: &[
     assert!(words.iter().all(|words| why.contains(words)), "{words:?}: {why}");
 }
 
-/// Kills the replicas, deletes their folders, and starts them with `backup`.
+/// As [`start`], with a bucket. `None` without MinIO.
+pub async fn start_with_bucket(name: &str, options: Options) -> Option<(Minio, TestArchive, TestCluster)> {
+    let mut archive = minio::archive()?;
+    let cluster = TestCluster::start(name, archive.add_to(options)).await;
+    let minio = Minio::start(&cluster, &mut archive).await.unwrap();
+    archive.start(&cluster).unwrap();
+    cluster.wait_archived().await.unwrap();
+    Some((minio, archive, cluster))
+}
+
 pub async fn restore(cluster: &TestCluster, backup: &Path) {
-    for node in cluster.catalogs() {
-        if cluster.cluster.process(&node).is_some() {
-            cluster.kill(&node).await;
-        }
-        if cluster.data(&node).exists() {
-            fs::remove_dir_all(cluster.data(&node)).unwrap();
-        }
-    }
-    let (is_staged, said) = cluster.restore(backup.to_str().unwrap()).await;
-    assert!(is_staged, "{said}");
-    cluster.start_all().await.unwrap();
-    Shop::new(cluster).wait_for_new_store().await;
+    cluster.replace_with(backup).await.unwrap();
 }
 
 pub async fn status(archive: &TestArchive, cluster: &TestCluster) -> Value {
-    let arguments = ["-c", &cluster.cluster.selector, "-o", "json", "archive", "status"];
-    let output = archive.command("catalogctl").args(arguments).output().await.unwrap();
-    serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
+    archive.status(cluster).await.unwrap()
+}
+
+/// The id of the store's history.
+pub async fn history(archive: &TestArchive, cluster: &TestCluster) -> String {
+    status(archive, cluster).await["store"]["history"].as_str().unwrap().to_owned()
+}
+
+/// Asserts the exit status of `catalogctl archive`, and that it says these words.
+pub async fn assert_ctl(archive: &TestArchive, cluster: &TestCluster, arguments: &[&str], status: i32, words: &str) {
+    let (found, out, error) = archive.ctl(cluster, arguments).await.unwrap();
+    assert!(found == status && format!("{out}{error}").contains(words), "{words}: {found}, {out}{error}");
 }
 
 /// The files below `folder` whose paths have a folder `kind`, sorted.
 pub fn files(folder: &Path, kind: &str) -> Vec<PathBuf> {
-    let paths = fs::read_dir(folder).into_iter().flatten().map(|entry| entry.unwrap().path());
-    let mut all = Vec::from_iter(paths.flat_map(|path| if path.is_dir() { files(&path, kind) } else { vec![path] }));
-    all.retain(|path| path.iter().any(|part| part == kind));
-    all.sort();
-    all
+    tests::archive::files(folder).into_iter().filter(|path| path.iter().any(|part| part == kind)).collect()
+}
+
+/// Changes a file without changing its size.
+pub fn flip_bit(file: &Path) {
+    let mut bytes = std::fs::read(file).unwrap();
+    let middle = bytes.len() / 2;
+    bytes[middle] ^= 1;
+    std::fs::write(file, bytes).unwrap();
 }

@@ -1,5 +1,6 @@
 //! Each kind of fault on real processes, and a short run of random faults.
 
+mod archive;
 mod clock;
 mod counts;
 mod damage;

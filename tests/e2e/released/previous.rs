@@ -113,8 +113,7 @@ async fn the_archiver_continues_the_archive_of_1_1_0() {
     let table = format!("[archive]\nurl = '{}'\nunencrypted = true\n", archive.url);
     let Some(cluster) = start_on_folders(V1_1_0, &table).await else { return };
     let assert_covers = async |last: u64| {
-        let status = cluster.ctl(&["-o", "json", "archive", "status"]).await;
-        let status: Value = serde_json::from_str(&status).expect("valid JSON");
+        let status = archive.status(&cluster).await.expect("a status");
         let (history, span) = (&status["histories"][0], &status["histories"][0]["spans"][0]);
         assert_eq!(json!([history["id"], history["bases"], span["first"]]), json!([status["store"]["history"], 1, 3]));
         assert!(span["last"].as_u64() >= Some(last), "{status}");

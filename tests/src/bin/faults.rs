@@ -9,7 +9,13 @@ use std::{
 use anyhow::Context;
 use clap::Parser;
 use server_kit::say;
-use tests::faults::{Episode, Plan, Summary, disks};
+use tests::{
+    archive,
+    faults::{Episode, Plan, Summary, disks},
+};
+
+/// One seed in so many has an episode of the archive too.
+const ARCHIVE_EVERY: u64 = 5;
 
 /// Breaks a cluster under load in ways drawn from a seed, again and again, and judges it by all checks.
 #[derive(Debug, Parser)]
@@ -33,6 +39,9 @@ struct Args {
     /// Runtime threads of each server. By default a third of the episodes have four, the others the servers' default.
     #[arg(long)]
     threads: Option<u64>,
+    /// Adds episodes that break the archive, in a folder and in a bucket by turns.
+    #[arg(long)]
+    archive: bool,
     /// Where the figures go, as JSON.
     #[arg(long, default_value = "run/faults")]
     out: PathBuf,
@@ -50,12 +59,16 @@ async fn main() -> anyhow::Result<ExitCode> {
         say!("      skipped: {skipped}");
     }
     let mut summary = Summary { seed, episodes: Vec::new() };
+    let (mut recoveries, mut archive_violations) = (0, 0);
     while summary.episodes.len() < args.episodes && (summary.episodes.is_empty() || Instant::now() < until) {
         let mut plan = Plan::draw(seed.wrapping_add(summary.episodes.len() as u64), lasts, disks::skipped().is_none());
         plan.threads = args.threads.unwrap_or(plan.threads);
         let episode = Episode::run_plan(plan, args.secure).await;
         say!("{:>4}  {}", summary.episodes.len() + 1, episode.line());
         tell_violations(&episode, lasts, &args);
+        if args.archive && episode.seed.is_multiple_of(ARCHIVE_EVERY) {
+            break_archive(episode.seed).await.map_or_else(|| archive_violations += 1, |checked| recoveries += checked);
+        }
         summary.episodes.push(episode);
         write(&args.out, &summary)?;
     }
@@ -68,6 +81,9 @@ async fn main() -> anyhow::Result<ExitCode> {
         );
     }
     say!("{}\n{}", summary.table(), summary.line());
+    if args.archive {
+        say!("archive: {recoveries} recoveries were checked, {archive_violations} violations");
+    }
     // A run that looked at nothing proves nothing.
     let looked = summary.episodes.iter().all(|one| one.report.operations > 0 && one.report.reads_checked > 0);
     let unseen = summary.selling_checked().into_iter().find(|(_, count)| *count == 0);
@@ -75,7 +91,23 @@ async fn main() -> anyhow::Result<ExitCode> {
         say!("faults: {name} found nothing to look at; run it for longer");
     }
     let looked = looked && unseen.is_none();
-    Ok(if summary.violations() == 0 && looked { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    Ok(if summary.violations() == 0 && archive_violations == 0 && looked {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::FAILURE
+    })
+}
+
+/// Returns how many recoveries were checked, or `None` after a violation.
+async fn break_archive(seed: u64) -> Option<usize> {
+    let plan = archive::faults::Plan::draw(seed, 2, (seed / ARCHIVE_EVERY) % 2 == 1);
+    let place = if plan.has_bucket { "a bucket" } else { "a folder" };
+    let result = plan.run().await;
+    match &result {
+        Ok(recoveries) => say!("      the archive in {place}: {recoveries} recoveries were checked"),
+        Err(error) => say!("      the archive in {place}: {error:#}\n      again: make faults SEED={seed} EPISODES=1"),
+    }
+    result.ok()
 }
 
 fn tell_violations(episode: &Episode, lasts: Duration, args: &Args) {

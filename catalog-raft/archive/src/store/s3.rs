@@ -305,3 +305,19 @@ fn element<'a>(xml: &'a str, name: &str) -> &'a str {
     let found = xml.split_once(&format!("<{name}>")).and_then(|(_, rest)| rest.split_once('<'));
     found.map_or("-", |(text, _)| text)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_upload_has_a_signed_checksum_and_no_condition() {
+        let bucket = Bucket::new("http://127.0.0.1".parse().unwrap(), UrlStyle::Path, "shop", "us-east-1").unwrap();
+        let s3 = S3 { http: client(false).unwrap(), bucket, prefix: String::new() };
+        let (credentials, body) = (Credentials::new("key", "secret"), Bytes::from("abc"));
+        let md5 = Checksum::of(&body).header();
+        let request = s3.put(s3.bucket.put_object(Some(&credentials), "a"), &md5, &body).build().unwrap();
+        assert_eq!(Vec::from_iter(request.headers().keys()), [CONTENT_MD5, "content-length"]);
+        assert!(request.url().as_str().contains("SignedHeaders=content-md5%3Bhost&"), "{}", request.url());
+    }
+}

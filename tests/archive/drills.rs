@@ -1,0 +1,54 @@
+//! `archive verify`, and the metrics of its result.
+
+use local_cluster::launch::ARCHIVER;
+use serde_json::Value;
+use tests::{Options, archive::TestArchive, eventually, shop::Shop};
+
+use crate::support::{self, assert_ctl, buy_archived, files, flip_bit};
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_drill_recovers_the_stores_state_and_fails_on_any_problem() {
+    let (archive, scratch) = (TestArchive::new(), tempfile::tempdir().unwrap());
+    let cluster = support::start("archive-drill", &archive, Options::single()).await;
+    buy_archived(&cluster, 3).await;
+    let (shop, key) = (Shop::new(&cluster), archive.key().display().to_string());
+    let drill = ["verify", "--identity", &key, "--scratch", scratch.path().to_str().unwrap(), "-o", "json"];
+    let wait_failed = async |failed: f64| {
+        eventually("the replica hears of the drill", || async {
+            let found = shop.metric("catalog-1", "catalog_archive_drill_failed").await;
+            if found == failed { Ok(()) } else { Err(found) }
+        })
+        .await;
+    };
+
+    assert_ctl(&archive, &cluster, &["verify"], 0, "not checked: whether your key opens it").await;
+    let wrong_key = TestArchive::new();
+    let wrong = ["verify", "--identity", &wrong_key.key().display().to_string()].map(str::to_owned);
+    assert_ctl(&archive, &cluster, &wrong.each_ref().map(String::as_str), 1, "encrypted to another key").await;
+    wait_failed(1.0).await;
+    assert!(support::status(&archive, &cluster).await["histories"][0]["last_drill"].is_null());
+
+    let (status, report, said) = archive.ctl(&cluster, &drill).await.unwrap();
+    let (report, state) = (serde_json::from_str::<Value>(&report).unwrap(), cluster.wait_equal_hashes().await);
+    assert!(
+        status == 0 && report["recovered"]["state_hash"] == state.1 && report["recovered"]["orders"] == 3,
+        "{report} {said}"
+    );
+    assert!(said.contains(&format!("the state hash was the replicas' at revision {}", state.0)), "{said}");
+    assert_eq!(scratch.path().read_dir().unwrap().count(), 0);
+    wait_failed(0.0).await;
+    let time = shop.metric("catalog-1", "catalog_archive_last_drill_timestamp_seconds").await;
+    assert!((std::time::UNIX_EPOCH.elapsed().unwrap().as_secs_f64() - time).abs() < 600.0, "{time}");
+    assert_ctl(&archive, &cluster, &["verify", &archive.url, "--identity", &key], 0, "no replica of this history")
+        .await;
+
+    cluster.stop(ARCHIVER).await;
+    flip_bit(&files(&archive.objects(), "log").pop().unwrap());
+    assert_ctl(&archive, &cluster, &["verify"], 1, "is damaged").await;
+    // A base leaves the damage behind, where only --all looks.
+    assert_ctl(&archive, &cluster, &["base"], 0, "has a base").await;
+    assert_ctl(&archive, &cluster, &drill, 0, "\"problems\":[]").await;
+    assert_ctl(&archive, &cluster, &["verify", "--all"], 1, "is damaged").await;
+    shop.buy(1).await.expect(200);
+    assert_ctl(&archive, &cluster, &drill, 1, "can be recovered only up to revision").await;
+}
