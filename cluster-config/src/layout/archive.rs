@@ -2,6 +2,10 @@
 
 use std::{fmt, path::PathBuf, str::FromStr};
 
+use bech32::{
+    Bech32, Checksum, Fe32,
+    primitives::{checksum::Engine, decode::UncheckedHrpstring},
+};
 use serde::{Deserialize, Serialize};
 
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, Serialize)]
@@ -32,6 +36,9 @@ impl Archive {
         } else if !self.recipients.iter().all(|key| key.starts_with("age1")) {
             // The value is not shown: it may be a private key.
             "`recipients` takes public keys, which begin with age1: age-keygen -y prints that of a private key"
+        } else if let Some(index) = self.recipients.iter().position(|key| !is_public_key(key)) {
+            // Nor is this one: a private key may have been pasted behind it.
+            &format!("recipient {} is not a public key: copy it again from age-keygen -y", index + 1)
         } else if !(1..=36_500).contains(&self.keep_days) {
             "`keep_days` must be 1 to 36500"
         } else {
@@ -39,6 +46,18 @@ impl Archive {
         };
         Err(format!("[archive]: {mistake}"))
     }
+}
+
+/// Whether `key` has the prefix, length and checksum of a classic or a post-quantum recipient.
+fn is_public_key(key: &str) -> bool {
+    let Ok(parsed) = UncheckedHrpstring::new(key) else { return false };
+    let (prefix, data) = (parsed.hrp(), parsed.data_part_ascii());
+    // `validate_checksum` refuses anything as long as a post-quantum key.
+    let mut checksum = Engine::<Bech32>::new();
+    checksum.input_hrp(prefix);
+    data.iter().for_each(|letter| checksum.input_fe(Fe32::from_char_unchecked(*letter)));
+    matches!((prefix.as_str(), data.len()), ("age", 58) | ("age1pq", 1952))
+        && *checksum.residue() == Bech32::TARGET_RESIDUE
 }
 
 /// Where an archive is. Characters stand for themselves: there are no escapes.
@@ -123,6 +142,28 @@ mod tests {
         ] {
             let why = checked(&format!("url = 's3://b'\n{settings}")).unwrap_err();
             assert!(why.contains(words) && !why.contains("SECRET"), "{why}");
+        }
+    }
+
+    #[test]
+    fn a_recipient_with_a_wrong_letter_is_refused_and_not_shown() {
+        let classic = "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p";
+        for key in [classic, &age::pq::Identity::generate().to_public().to_string()] {
+            let beside = |other: &str| checked(&format!("url = 's3://b'\nrecipients = ['{key}', '{other}']"));
+            beside(key).unwrap();
+            let (head, tail) = key.split_at(key.len() - 20);
+            let letter = if tail.starts_with('q') { 'p' } else { 'q' };
+            for wrong in [
+                format!("{head}{letter}{}", &tail[1..]),
+                format!("{head}é{}", &tail[1..]),
+                format!("{head}q{tail}"),
+                head.to_owned(),
+                format!("{key} AGE-SECRET-KEY-1X"),
+                "age1".to_owned(),
+            ] {
+                let why = beside(&wrong).unwrap_err();
+                assert!(why.contains("recipient 2 is not a public key") && !why.contains(&wrong), "{why}");
+            }
         }
     }
 
