@@ -126,12 +126,20 @@ fn is_public(ip: IpAddr) -> bool {
         IpAddr::V4(ip) => {
             let is_reserved =
                 matches!(ip.octets(), [0 | 240.., ..] | [100, 64..=127, ..] | [192, 0, 0, _] | [198, 18 | 19, ..]);
-            !(is_reserved || ip.is_loopback() || ip.is_private() || ip.is_link_local() || ip.is_multicast())
+            !(is_reserved
+                || ip.is_documentation()
+                || ip.is_loopback()
+                || ip.is_private()
+                || ip.is_link_local()
+                || ip.is_multicast())
         }
         IpAddr::V6(ip) => match inner_address(ip) {
             Some(inner) => is_public(inner.into()),
-            // Global unicast, without Teredo and the other special ranges at its start.
-            None => matches!(ip.segments(), [0x2000..=0x3fff, ..]) && !matches!(ip.segments(), [0x2001, ..0x200, ..]),
+            // Global unicast, without Teredo and the other special ranges at its start, and the two for documentation.
+            None => {
+                matches!(ip.segments(), [0x2000..=0x3fff, ..])
+                    && !matches!(ip.segments(), [0x2001, ..0x200 | 0xdb8, ..] | [0x3fff, ..0x1000, ..])
+            }
         },
     }
 }
@@ -173,7 +181,9 @@ mod tests {
     #[test]
     fn public_means_https_to_addresses_that_are_all_public() {
         let guard = guard(r#"["public"]"#);
-        for public in ["203.0.113.9", "2001:db8::9", "::ffff:203.0.113.9", "64:ff9b::cb00:7109", "100.128.0.1"] {
+        for public in
+            ["203.0.114.9", "2001:db9::9", "3fff:1000::9", "::ffff:203.0.114.9", "64:ff9b::cb00:7209", "100.128.0.1"]
+        {
             let expected = SocketAddr::new(public.parse().unwrap(), 443);
             assert_eq!(verdict(&guard, "https://erp.example/hook", &[public]), Ok(vec![expected]));
         }
@@ -197,8 +207,15 @@ mod tests {
             "64:ff9b::a00:1",
             "2002:a00:1::",
             "2001::1",
+            "192.0.2.9",
+            "198.51.100.9",
+            "203.0.113.9",
+            "::ffff:203.0.113.9",
+            "2001:db8::9",
+            "3fff::9",
+            "3fff:fff::9",
         ] {
-            let by_name = verdict(&guard, "https://erp.example/hook", &["203.0.113.9", private]).unwrap_err();
+            let by_name = verdict(&guard, "https://erp.example/hook", &["203.0.114.9", private]).unwrap_err();
             assert!(by_name.contains(r#"allow = ["public", "erp.example:443"]"#), "{private}: {by_name}");
             let host = if private.contains(':') { format!("[{private}]") } else { private.to_owned() };
             assert!(guard.target(&format!("https://{host}/")).is_err(), "{private}");
@@ -223,7 +240,7 @@ mod tests {
         assert!(verdict(&guard, "http://erp.example:8443/hook", &["10.0.0.9"]).is_ok());
         assert!(verdict(&guard, "http://[0::1]:9000/", &[]).is_ok());
         for url in ["https://erp.example/", "http://[::1]:9001/", "https://other.example:8443/"] {
-            assert!(verdict(&guard, url, &["203.0.113.9"]).is_err(), "{url}");
+            assert!(verdict(&guard, url, &["203.0.114.9"]).is_err(), "{url}");
         }
         assert!(self::guard("[]").target("https://erp.example/").unwrap_err().contains(r#"["erp.example:443"]"#));
     }
