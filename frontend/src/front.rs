@@ -39,6 +39,8 @@ const MAX_BEHIND: usize = 256;
 pub const MAX_LOOKERS: usize = 64;
 /// Clients that may follow the journal at a time. Each reads from replicas for itself.
 pub const MAX_JOURNAL_STREAMS: usize = 64;
+/// Item files that may arrive, wait or be read at a time. Each is kept in memory.
+const MAX_FILE_UPLOADS: usize = 4;
 
 /// A leader that has not proven for this long that a majority follows it does not count. It is asked five times a second.
 const LEADS_FOR: Duration = Duration::from_secs(2);
@@ -63,7 +65,9 @@ pub struct Front {
     pub lookers: Arc<Semaphore>,
     /// Permits for streams of the journal.
     pub journal_streams: Arc<Semaphore>,
-    /// Held while an item file is received and read: one at a time bounds the memory.
+    /// A permit for each item file in memory, from its first byte until it is read.
+    pub file_uploads: Arc<Semaphore>,
+    /// Held while an item file is read: one at a time bounds the memory.
     pub file_reading: Arc<Mutex<()>>,
     /// What requests pass before they are answered.
     pub gate: Gate,
@@ -117,6 +121,7 @@ impl Front {
             observer: Arc::default(),
             lookers: Arc::new(Semaphore::new(MAX_LOOKERS)),
             journal_streams: Arc::new(Semaphore::new(MAX_JOURNAL_STREAMS)),
+            file_uploads: Arc::new(Semaphore::new(MAX_FILE_UPLOADS)),
             file_reading: Arc::default(),
             gate: Gate::new(&layout, security, None),
             connections: Gauge::default(),
@@ -168,6 +173,7 @@ impl Front {
             observer: self.observer.clone(),
             lookers: self.lookers.clone(),
             journal_streams: self.journal_streams.clone(),
+            file_uploads: self.file_uploads.clone(),
             file_reading: self.file_reading.clone(),
             gate: self.gate.clone(),
             connections: self.connections.clone(),

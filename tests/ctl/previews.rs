@@ -2,7 +2,12 @@
 
 use reqwest::Method;
 use serde_json::{Value, json};
-use tests::{Client, Request, TestCluster, client::Answer, load::connection::Connection};
+use tests::{Client, Request, TIMEOUT, TestCluster, client::Answer, load::connection::Connection};
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::TcpStream,
+    time::timeout,
+};
 
 use crate::{
     ctl,
@@ -115,4 +120,30 @@ async fn a_bad_file_gets_its_reason_and_the_front_end_lives() {
     assert!(refused.contains("MiB of memory"), "{refused}");
     assert_eq!(import(&cluster, "locations=sum", SQUARE).await["added"], 2);
     assert_eq!(cluster.cluster.pid("frontend-1"), front_end);
+}
+
+/// Begins an upload, and returns once the front end waits for its body.
+async fn stalled_upload(cluster: &TestCluster) -> TcpStream {
+    let address = cluster.front().replace("http://", "");
+    let head = format!(
+        "POST /v1/items:preview HTTP/1.1\r\nhost: {address}\r\ncontent-length: 9\r\nexpect: 100-continue\r\n\r\n"
+    );
+    let (mut stream, mut status) = (TcpStream::connect(&address).await.unwrap(), [0; 12]);
+    stream.write_all(head.as_bytes()).await.unwrap();
+    timeout(TIMEOUT, stream.read_exact(&mut status)).await.unwrap().unwrap();
+    assert_eq!(&status, b"HTTP/1.1 100");
+    stream
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn stalled_uploads_hold_up_no_other_until_there_are_too_many() {
+    let cluster = empty_store("preview-stalled").await;
+    let mut stalled = Vec::new();
+    for _ in 0..4 {
+        preview(&cluster, "", SQUARE).await;
+        stalled.push(stalled_upload(&cluster).await);
+    }
+    assert!(send_file(&cluster, "", SQUARE).await.expect(429).text().contains("too many files"));
+    stalled.pop();
+    preview(&cluster, "", SQUARE).await;
 }
