@@ -11,6 +11,8 @@ use std::{
 };
 
 use anyhow::{Context, bail, ensure};
+use axum::http::Uri;
+use catalog_model::v2::Webhook;
 use catalog_net::Transport;
 use catalog_rules::Level;
 use cluster_config::{CatalogNode, Layout};
@@ -82,7 +84,7 @@ pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &P
     note(format_args!("copying {shown}"));
     let draft = copy(&mut source, &data).with_context(|| format!("{shown} cannot be copied to {}", data.display()))?;
     note(format_args!("checking {} MB", grouped(draft.as_file().metadata()?.len().div_ceil(1_000_000))));
-    let (contents, sales) = match snapshot_file::check_with_sales(draft.as_file()) {
+    let (contents, sales, webhooks) = match snapshot_file::check_for_restore(draft.as_file()) {
         Ok(checked) => checked,
         Err(error) if error.kind() == io::ErrorKind::InvalidData => bail!("{shown} {error}: take another backup"),
         Err(error) => return Err(error).with_context(|| format!("the copy of {shown} cannot be read")),
@@ -107,12 +109,29 @@ pub fn lay_ready(layout: &Layout, node: &CatalogNode, run_dir: &Path, backup: &P
             first_of(&paused)
         ));
     }
+    list_subscriptions(&webhooks);
     note(format_args!("staged as {}{replaces}", staged.display()));
     note(format_args!(
         "{} of cluster {} begins with this backup. Start all replicas now, the others with empty folders",
         node.name, layout.cluster
     ));
     Ok(())
+}
+
+/// The backup undoes later removals and rotations, which only the operator can know of.
+fn list_subscriptions(webhooks: &[Webhook]) {
+    if !webhooks.is_empty() {
+        note(
+            "these webhook subscriptions will be paused, and have the secrets of the backup. Before you resume them, repeat any \
+             later catalogctl webhook remove, change or rotate:",
+        );
+    }
+    for Webhook { id, url, types, .. } in webhooks {
+        // Some receivers have a secret in their path or query.
+        let url = url.parse::<Uri>().ok();
+        let host = url.as_ref().and_then(Uri::host).unwrap_or("its receiver");
+        note(format_args!("  {id}: {} to {host}", types.join(",")));
+    }
 }
 
 /// Refuses while another replica in the same run folder has data. Those on other machines are asked at the start.

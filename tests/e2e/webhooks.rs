@@ -135,13 +135,16 @@ async fn a_receiver_that_is_gone_is_reported_and_misses_nothing() {
 async fn a_restored_store_calls_nobody_until_it_is_told_to() {
     let partner = Partner::start().await;
     let cluster = &partner.cluster("webhooks-restore").await;
-    webhook(cluster, &format!("add {} --type '*' --key erp", partner.receiver.url("/"))).await;
+    let added = webhook(cluster, &format!("add {} --type '*' --key erp", partner.receiver.url("/hidden"))).await;
+    let [id, secret] = ["id", "secret"].map(|field| added[field].as_str().expect("a string"));
     let feed = Shop::new(cluster).get("/v1/items:changes").await.json()["next"].take();
     sh(cluster, "catalogctl backup shop.backup && catalogctl buy 1", 0, "").await;
     partner.take_until("order.placed").await;
 
     cluster.kill_at_once(&cluster.catalogs());
-    sh(cluster, "rm -r catalog-1; catalog-raft -i 1 --restore shop.backup", 0, "").await;
+    let listed = format!("{id}: * to 127.0.0.1\n");
+    let said = sh(cluster, "rm -r catalog-1; catalog-raft -i 1 --restore shop.backup", 0, &listed).await;
+    assert!(!said.contains(secret.trim_start_matches("whsec_")) && !said.contains("hidden"), "{said}");
     cluster.start_all().await.expect("it serves again");
     sh(cluster, "catalogctl change 1 --cost 7", 0, "").await;
     shows(cluster, "/paused_by", &json!("restore")).await;

@@ -6,8 +6,11 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
-use catalog_model::{NodeId, Revision};
-use catalog_rules::{SalesInBackup, rows::Meta};
+use catalog_model::{NodeId, Revision, v2::Webhook};
+use catalog_rules::{
+    SalesInBackup,
+    rows::{Meta, StoredWebhook, Table, read_value},
+};
 
 use crate::{Header, History, Reader};
 
@@ -42,15 +45,20 @@ impl Contents {
 
 /// Reads a whole snapshot or backup, and checks all of it.
 pub fn check(file: impl Read) -> io::Result<Contents> {
-    check_with_sales(file).map(|(contents, _)| contents)
+    check_for_restore(file).map(|(contents, ..)| contents)
 }
 
-/// As [`check`], and finds the sales that a restore pauses.
-pub fn check_with_sales(file: impl Read) -> io::Result<(Contents, SalesInBackup)> {
-    let (mut reader, mut sales) = (Reader::new(file)?, SalesInBackup::default());
+/// As [`check`], and finds the sales and the subscriptions that a restore pauses.
+pub fn check_for_restore(file: impl Read) -> io::Result<(Contents, SalesInBackup, Vec<Webhook>)> {
+    let (mut reader, mut sales, mut webhooks) = (Reader::new(file)?, SalesInBackup::default(), Vec::new());
     let header: Header<LogId, Members> = Header::decode(reader.header())?;
-    reader.verify_with(header.state.hashes, |table, key, value| sales.row(table, key, value))?;
-    Ok((contents(header), sales))
+    reader.verify_with(header.state.hashes, |table, key, value| {
+        if table == Table::Webhooks {
+            webhooks.push(read_value::<StoredWebhook>(value)?.webhook);
+        }
+        sales.row(table, key, value)
+    })?;
+    Ok((contents(header), sales, webhooks))
 }
 
 /// What the header of a snapshot or backup says. The rest is not read.
