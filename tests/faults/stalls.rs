@@ -94,7 +94,10 @@ async fn a_follower_with_a_slow_disk_is_not_ready_while_behind_but_answers_heart
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_with_a_hung_disk_says_so_hands_over_and_recovers() {
-    let (cluster, disk) = start("hung-leader", Options::new()).await;
+    let (mut cluster, disk) = start("hung-leader", Options::new()).await;
+    // `status` needs a cluster that `up` has started.
+    cluster.kill("order-2").await;
+    cluster.operate(&["up"]).await;
     let shop = Shop::new(&cluster);
     let item = shop.own_item(1, 1_000_000).await;
     let hung = cluster.leader().await;
@@ -108,14 +111,17 @@ async fn a_leader_with_a_hung_disk_says_so_hands_over_and_recovers() {
     shop.order_with_retries("meanwhile", item.number).await;
     assert_eq!(shop.stock(item.number).await, 999_999);
     shop.warm(&format!("/lookup/{}", item.number)).await;
-    assert!(cluster.ctl(&["status"]).await.contains(&format!("{hung} does not serve: the disk {STALLED}")));
+    for said in [cluster.ctl(&["status"]).await, cluster.operate(&["status"]).await] {
+        assert!(said.contains(&format!("{hung} does not serve: the disk {STALLED}")), "{said}");
+        assert!(said.lines().any(|line| line.split_whitespace().take(2).eq([&*hung, "stalled"])), "{said}");
+    }
 
     disk.hang_syncs(&hung, false);
     cluster.wait_serving(&[&hung]).await.unwrap();
     cluster.wait_equal_hashes().await;
     cluster.wait_for_log(&hung, "the disk responds again").await;
 
-    let follower = cluster.followers().await.remove(0);
+    let (shop, follower) = (Shop::new(&cluster), cluster.followers().await.remove(0));
     disk.hang_syncs(&follower, true);
     shop.order_with_retries("pending", item.number).await;
     wait_until_stalled(&shop, &follower).await;

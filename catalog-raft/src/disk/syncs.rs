@@ -6,6 +6,7 @@ use std::{
     time::Duration,
 };
 
+use http_api::symptoms::STALLED_DISK;
 use tokio::time::Instant;
 
 /// The disk counts as stalled while a sync is older than this. Healthy virtual disks pause for some hundred milliseconds.
@@ -77,7 +78,7 @@ impl Drop for RunningSync<'_> {
 
 impl fmt::Display for Stall {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the disk has not finished a sync for {} s: check the disk and its machine", self.0.as_secs())
+        write!(f, "{STALLED_DISK} for {} s: check the disk and its machine", self.0.as_secs())
     }
 }
 

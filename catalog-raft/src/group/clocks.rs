@@ -6,6 +6,7 @@ use std::{
 };
 
 use catalog_model::NodeId;
+use http_api::symptoms::WRONG_CLOCK;
 
 /// A greater offset is a warning, in milliseconds. A comparison itself may be off by 500.
 const TOLERATED_MS: u64 = 2_000;
@@ -53,7 +54,7 @@ impl Clocks {
         let offset = Some(self.offset_ms()).filter(|offset| offset.unsigned_abs() > TOLERATED_MS)?;
         let (seconds, side) = (offset.unsigned_abs() / 1000, if offset > 0 { "ahead of" } else { "behind" });
         Some(format!(
-            "its clock is {seconds} s {side} the other replicas, and the leader's clock dates the orders: synchronise the clocks, \
+            "{WRONG_CLOCK} {seconds} s {side} the other replicas, and the leader's clock dates the orders: synchronise the clocks, \
              for example with NTP"
         ))
     }

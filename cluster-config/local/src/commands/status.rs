@@ -7,6 +7,7 @@ use http_api::{
     agreement::{self, ReplicaState},
     hint::TOOL,
     outage,
+    symptoms::STALLED_DISK,
 };
 use local_cluster::launch::{Cluster, State, supervised_in};
 use serde::Serialize;
@@ -19,7 +20,7 @@ use crate::probe::{self, Status};
 #[derive(Debug, Serialize)]
 struct NodeState {
     node: String,
-    /// `up`, `down`, `paused`, or `starting`: it runs but does not serve yet.
+    /// `up`, `down`, `paused`, `stalled` if its disk is, or `starting`: it runs but does not serve yet.
     state: &'static str,
     pid: Option<i32>,
     address: Option<String>,
@@ -62,7 +63,7 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
         let servers = states.iter().map(|NodeState { node, state, address, .. }| outage::Server {
             name: node,
             address: address.as_deref().unwrap_or_default(),
-            answers: matches!(*state, "up" | "starting"),
+            answers: matches!(*state, "up" | "starting" | "stalled"),
         });
         if let Some(why) = outage::explain(&servers.collect::<Vec<_>>(), leader.is_some(), cluster.is_installed) {
             say!("{why}");
@@ -93,6 +94,7 @@ fn state_of(
     let process = cluster.process(&node);
     let state = match process.and_then(|process| process.state()) {
         Some(State::Paused) => "paused",
+        _ if why.as_ref().is_some_and(|why| why.starts_with(STALLED_DISK)) => "stalled",
         Some(State::Running) if why.is_some() => "starting",
         None if cluster.is_local(&node) || why.is_some() => "down",
         _ => "up",
@@ -125,7 +127,10 @@ fn print(states: &[NodeState]) {
         })
         .collect();
     say!("{}", table(["NODE", "STATE", "ROLE", "TERM", "APPLIED", "LAG", "PID", "ADDRESS", "STATE HASH"], &rows));
-    for node in states.iter().filter(|node| node.state == "starting" || (node.state == "down" && node.is_supervised)) {
+    for node in states
+        .iter()
+        .filter(|node| matches!(node.state, "starting" | "stalled") || (node.state == "down" && node.is_supervised))
+    {
         say!("{} does not serve: {}", node.node, node.why.as_deref().unwrap_or("not ready"));
     }
 }

@@ -12,6 +12,7 @@ use http_api::{
     agreement::{self, ReplicaState},
     hint::TOOL,
     outage,
+    symptoms::STALLED_DISK,
 };
 use reqwest::Client;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -89,7 +90,7 @@ struct LastBackup {
 #[derive(Debug, Serialize)]
 struct Server {
     node: String,
-    /// `up`, `down`, or `starting` if it answers but does not serve yet.
+    /// `up`, `down`, `stalled` if its disk is, or `starting` if it answers but does not serve yet.
     state: &'static str,
     address: String,
     /// Why it does not serve.
@@ -262,7 +263,10 @@ async fn server(http: &Client, scheme: &str, seen: ServerView) -> Server {
     let sent = http.get(format!("{scheme}://{address}/readyz")).timeout(QUICK).send().await;
     let (state, why) = match sent {
         Ok(answer) if answer.status().is_success() => ("up", None),
-        Ok(answer) => ("starting", Some(why(&answer.bytes().await.unwrap_or_default()))),
+        Ok(answer) => {
+            let why = why(&answer.bytes().await.unwrap_or_default());
+            (if why.starts_with(STALLED_DISK) { "stalled" } else { "starting" }, Some(why))
+        }
         Err(_) if active => ("up", None),
         Err(_) => ("down", None),
     };
@@ -358,7 +362,7 @@ fn print(tools: &mut Tools, servers: &[Server]) -> Result<(), Failure> {
     };
     let rows: Vec<_> = servers.iter().map(row).collect();
     tools.out.line(table(["NODE", "STATE", "ROLE", "TERM", "APPLIED", "LAG", "ADDRESS", "STATE HASH"], &rows))?;
-    for server in servers.iter().filter(|server| server.state == "starting") {
+    for server in servers.iter().filter(|server| matches!(server.state, "starting" | "stalled")) {
         let why = server.why.as_deref().unwrap_or("not ready");
         tools.out.line(format_args!("{} does not serve: {why}", server.node))?;
     }
