@@ -99,6 +99,22 @@ async fn only_the_replica_with_the_wrong_clock_reports_it() {
     cluster.wait_for_log(&leader, "agrees with the other replicas again").await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_replica_with_a_wrong_clock_is_made_leader_only_by_force() {
+    let (cluster, disk) =
+        TestCluster::start_after("clock-transfer", Options::new().steady(), |cluster| Disk::prepare(cluster).unwrap())
+            .await;
+    let wrong = cluster.followers().await.remove(0);
+    disk.shift_clock(&wrong, 365 * 86_400_000);
+    cluster.wait_for_log(&wrong, "s ahead of the other replicas").await;
+    let said = sh(&cluster, &format!("catalogctl transfer-leader {wrong}"), 1, "--force").await;
+    assert!(said.contains(&format!("{wrong}: its clock is")), "{said}");
+    for _ in 0..2 {
+        assert!(!cluster.ctl(&["transfer-leader"]).await.contains(&wrong));
+    }
+    sh(&cluster, &format!("catalogctl transfer-leader {wrong} --force"), 0, &format!("{wrong} leads now")).await;
+}
+
 /// The server sees a folder of the test as its cgroup, in a mount namespace of its own.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_server_warns_before_it_reaches_its_memory_limit() {

@@ -339,6 +339,9 @@ pub enum Command {
     TransferLeader {
         /// Name of the new leader, such as catalog-2. If none is given, the replica with the longest log
         node: Option<String>,
+        /// Hand over even to a replica whose clock is far off
+        #[arg(long)]
+        force: bool,
     },
     /// Make, renew, show and exchange the certificates of a layout with TLS
     #[command(subcommand)]

@@ -173,7 +173,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Backup(wanted) => backup::backup(&mut tools, &wanted).await,
         Command::Upgrade { action } => upgrade::upgrade(&mut tools, action).await,
         Command::Snapshot { node } => operate::snapshot(&mut tools, &node).await,
-        Command::TransferLeader { node } => operate::transfer_leader(&mut tools, node.as_deref()).await,
+        Command::TransferLeader { node, force } => operate::transfer_leader(&mut tools, node.as_deref(), force).await,
         Command::Completions { .. }
         | Command::Man { .. }
         | Command::Archive(_)

@@ -5,7 +5,8 @@ use std::time::Duration;
 use catalog_model::NodeId;
 use catalog_net::client::{CatalogClient, Error};
 use futures::future::join_all;
-use serde::Serialize;
+use http_api::symptoms::WRONG_CLOCK;
+use serde::{Deserialize, Serialize};
 use server_kit::security::transport;
 use tokio::time::{Instant, sleep};
 
@@ -29,6 +30,17 @@ struct Built {
 #[derive(Debug, Serialize)]
 struct Leads<'a> {
     leader: &'a str,
+}
+
+/// The parts of a replica's `GET /v1/status` that are needed here.
+#[derive(Debug, Deserialize)]
+struct Reported {
+    role: String,
+    last_log: u64,
+    #[serde(default)]
+    warnings: Vec<String>,
+    /// Why it writes no snapshot.
+    snapshot_error: Option<String>,
 }
 
 pub async fn snapshot(tools: &mut Tools, node: &str) -> Result<(), Failure> {
@@ -86,7 +98,7 @@ async fn build(
             Err(error) if last_answer.elapsed() >= timeout => return Err(unreachable_error(&error)),
             Err(_) => {}
         }
-        if let Some(why) = snapshot_error(tools, id).await {
+        if let Some(why) = reported(tools, id).await.and_then(|status| status.snapshot_error) {
             return Err(Failure::unavailable(format_args!("{name}: {why}; see its log, and run it again")));
         }
         progress.tick();
@@ -94,20 +106,43 @@ async fn build(
     }
 }
 
-/// Why a replica writes no snapshot, as its `GET /v1/status` says.
-async fn snapshot_error(tools: &Tools, id: NodeId) -> Option<String> {
+async fn reported(tools: &Tools, id: NodeId) -> Option<Reported> {
     let cluster = &tools.store.cluster;
     let node = cluster.layout.as_ref()?.catalogs.iter().find(|node| node.id == id)?;
     let request = tools.store.client().get(format!("{}://{}/v1/status", cluster.scheme(), node.client));
-    let status: serde_json::Value = request.timeout(LOOK).send().await.ok()?.json().await.ok()?;
-    Some(status.get("snapshot_error")?.as_str()?.to_owned())
+    request.timeout(LOOK).send().await.ok()?.json().await.ok()
 }
 
-pub async fn transfer_leader(tools: &mut Tools, node: Option<&str>) -> Result<(), Failure> {
+/// The successor to ask the leader for, in place of `to`. The leader itself would choose without regard to clocks.
+async fn with_right_clock(
+    tools: &Tools,
+    known: &[(NodeId, String)],
+    to: Option<NodeId>,
+) -> Result<Option<NodeId>, Failure> {
+    let candidates = known.iter().filter(|(id, _)| to.is_none_or(|to| to == *id));
+    let statuses =
+        join_all(candidates.map(|(id, name)| async move { Some((*id, name, reported(tools, *id).await?)) })).await;
+    let (mut right, mut wrong) = (Vec::new(), Vec::new());
+    for (id, name, status) in statuses.into_iter().flatten() {
+        match status.warnings.iter().find(|warning| warning.starts_with(WRONG_CLOCK)) {
+            _ if matches!(status.role.as_str(), "leader" | "learner") => {}
+            Some(warning) => wrong.push(format!("{name}: {warning}")),
+            None => right.push((status.last_log, id)),
+        }
+    }
+    match right.into_iter().max() {
+        _ if wrong.is_empty() => Ok(to),
+        Some((_, id)) => Ok(Some(id)),
+        None => Err(Failure::refused(format_args!("{}; --force hands over all the same", wrong.join("; ")))),
+    }
+}
+
+pub async fn transfer_leader(tools: &mut Tools, node: Option<&str>, force: bool) -> Result<(), Failure> {
     let catalog = catalog(tools)?;
     let timeout = tools.store.timeout();
     let known = replicas(&catalog, timeout).await;
     let to = node.map(|node| named(&known, node)).transpose()?.map(|(id, _)| id);
+    let to = if force { to } else { with_right_clock(tools, &known, to).await? };
     match catalog.transfer_leader(to, Instant::now() + timeout).await {
         Ok(Ok(id)) => {
             let name = known.iter().find(|(of, _)| *of == id).map_or(catalog.name_of(id), |(_, name)| name.as_str());
