@@ -175,6 +175,70 @@ tests:
         exp_samples:
           - {labels: '{alertname="CatalogArchiveBehind", cluster="bad"}', value: 1}
 
+  - name: only a current archive counts as a backup
+    interval: 1m
+    input_series:
+      - {series: 'catalog_last_backup_age_seconds{cluster="bad", instance="a"}', values: 50000+60x20}
+      - {series: 'catalog_archive_lag_seconds{cluster="bad", instance="a"}', values: 1x4 61+60x15}
+      - {series: 'catalog_is_leader{cluster="bad", instance="a"}', values: 1x20}
+      - {series: 'catalog_archive_lag_seconds{cluster="bad", instance="b"}', values: 0x20}
+      - {series: 'catalog_is_leader{cluster="bad", instance="b"}', values: 0x20}
+      - {series: 'catalog_last_backup_age_seconds{cluster="good", instance="z"}', values: 50000+60x20}
+      - {series: 'catalog_archive_lag_seconds{cluster="good", instance="z"}', values: 1x20}
+      - {series: 'catalog_is_leader{cluster="good", instance="z"}', values: 1x20}
+    promql_expr_test:
+      - {eval_time: 4m, exp_samples: [], expr: *firing}
+      - eval_time: 20m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogArchiveBehind", cluster="bad"}', value: 1}
+          - {labels: '{alertname="CatalogBackupTooOld", cluster="bad"}', value: 1}
+
+  - name: the last drill is 35 days old, is dated a year ahead, or never was
+    interval: 5m
+    input_series:
+      # The test's clock starts at 0, when these drills are 34 and 33 days old.
+      - {series: 'catalog_archive_last_drill_timestamp_seconds{cluster="bad", instance="a"}', values: -2937600x300}
+      - {series: 'catalog_archive_last_drill_timestamp_seconds{cluster="good", instance="z"}', values: -2851200x300}
+      - {series: 'catalog_archive_last_drill_timestamp_seconds{cluster="ahead", instance="b"}', values: 31536000x300}
+      - {series: 'catalog_archive_lag_seconds{cluster="bad", instance="a"}', values: 0x300}
+      - {series: 'catalog_archive_lag_seconds{cluster="ahead", instance="b"}', values: 0x300}
+      - {series: 'catalog_archive_lag_seconds{cluster="never", instance="c"}', values: 0x300}
+      - {series: 'catalog_archive_lag_seconds{cluster="good", instance="z"}', values: 0x300}
+      - {series: 'catalog_archive_lag_seconds{cluster="good", instance="y"}', values: 0x300}
+    promql_expr_test:
+      - {eval_time: 23h, exp_samples: [], expr: *firing}
+      - eval_time: 25h
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogArchiveDrillOverdue", cluster="bad"}', value: 1}
+          - {labels: '{alertname="CatalogArchiveDrillOverdue", cluster="ahead"}', value: 1}
+          - {labels: '{alertname="CatalogArchiveDrillOverdue", cluster="never"}', value: 1}
+
+  - name: a drill fails
+    interval: 1m
+    input_series:
+      - {series: 'catalog_archive_drill_failed{cluster="bad", instance="a"}', values: 0 0 1 1}
+      - {series: 'catalog_archive_drill_failed{cluster="good", instance="z"}', values: 0x3}
+    promql_expr_test:
+      - {eval_time: 2m, exp_samples: [], expr: *firing}
+      - eval_time: 3m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogArchiveDrillFailed", cluster="bad"}', value: 1}
+
+  - name: the disks are rolled back
+    interval: 1m
+    input_series:
+      - {series: 'catalog_archive_forked{cluster="bad", instance="a"}', values: 0 0 1}
+      - {series: 'catalog_archive_forked{cluster="good", instance="z"}', values: 0x2}
+    promql_expr_test:
+      - {eval_time: 1m, exp_samples: [], expr: *firing}
+      - eval_time: 2m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogArchiveForked", cluster="bad"}', value: 1}
+
   - name: a certificate expires
     interval: 1m
     input_series:

@@ -127,11 +127,13 @@ groups:
 
       - alert: CatalogBackupTooOld
         # The age is infinite if there never was a backup.
-        expr: min by (cluster) (catalog_last_backup_age_seconds) > 3 * 3600
+        expr: |
+          min by (cluster) (catalog_last_backup_age_seconds) > 3 * 3600
+          unless on (cluster) (catalog_archive_lag_seconds <= 60 and catalog_is_leader == 1)
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.cluster }} has no backup from the last three hours."
+          summary: "{{ $labels.cluster }} has neither a current archive nor a backup from the last three hours."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-backup-is-too-old
 
       - alert: CatalogArchiveBehind
@@ -142,6 +144,33 @@ groups:
         annotations:
           summary: "The archive of {{ $labels.cluster }} lacks the writes of the last {{ $value | humanizeDuration }}."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-archive-is-behind
+
+      - alert: CatalogArchiveDrillOverdue
+        # With the wait, that is 35 days after a drill, or one day for an archive that has had none. A drill that a wrong clock has
+        # dated far ahead must not silence it.
+        expr: |
+          count by (cluster) (catalog_archive_lag_seconds)
+          unless on (cluster) abs(time() - catalog_archive_last_drill_timestamp_seconds) < 34 * 86400
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: "No drill in the last 35 days has shown that the archive of {{ $labels.cluster }} can be recovered."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-drill-is-overdue
+
+      - alert: CatalogArchiveDrillFailed
+        expr: max by (cluster) (catalog_archive_drill_failed) == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The latest drill of the archive of {{ $labels.cluster }} has failed."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-drill-has-failed
+
+      - alert: CatalogArchiveForked
+        expr: max by (cluster) (catalog_archive_forked) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The disks of {{ $labels.cluster }} were rolled back: it lacks writes that its archive has."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-disks-were-rolled-back
 
       - alert: CatalogCertificateExpiring
         expr: (catalog_certificate_expiring or order_certificate_expiring or frontend_certificate_expiring) == 1

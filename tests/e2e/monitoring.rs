@@ -56,7 +56,7 @@ impl Prometheus {
         for setting in ["scheme:", "tls_config:", "authorization:"] {
             config = config.replace(&format!("# {setting}"), setting);
         }
-        let rules = read("alerts.yml").replace("for: 30s", "for: 1s");
+        let rules = read("alerts.yml").replace("for: 30s", "for: 1s").replace("<= 60", "<= 2");
         let token = cluster.token.clone().expect("a token");
         for (name, text) in [("prometheus.yml", config), ("alerts.yml", rules), ("token", token)] {
             fs::write(cluster.data(name), text).expect("a file");
@@ -129,8 +129,9 @@ async fn all_queries_find_series_and_losing_two_replicas_fires_the_alert() {
     prometheus.finds(r#"ALERTS{alertname="CatalogBackupTooOld"}"#).await;
     cluster.backup(&cluster.data("first.backup"), "catalog-2").await;
     archive.start(&cluster).expect("an archiver");
-    // Nothing is even pending now, except about the disk of the machine that runs the test.
-    prometheus.finds(r#"absent(ALERTS{alertname!~"CatalogDisk.*|CatalogSlowSyncs"})"#).await;
+    // Nothing is even pending now, except the first drill, and about the disk of the machine that runs the test.
+    prometheus.finds(r#"absent(ALERTS{alertname!~"CatalogDisk.*|CatalogSlowSyncs|.*DrillOverdue"})"#).await;
+    prometheus.finds(r#"ALERTS{alertname="CatalogArchiveDrillOverdue", alertstate="pending"}"#).await;
 
     // The leader survives, which is the harder case to notice.
     cluster.kill_at_once(&cluster.followers().await);
@@ -142,7 +143,10 @@ async fn all_queries_find_series_and_losing_two_replicas_fires_the_alert() {
     assert!(rules.iter().all(|rule| rule["health"] == "ok"), "{rules:#?}");
     queries.extend(rules.iter().map(|rule| rule["query"].as_str().expect("a query")));
     assert!(queries.iter().all(|query| !selectors(query).is_empty()), "{queries:#?}");
-    for selector in queries.into_iter().flat_map(selectors).collect::<BTreeSet<_>>() {
+    let mut expected: BTreeSet<_> = queries.into_iter().flat_map(selectors).collect();
+    // It is absent until the first drill.
+    assert!(expected.remove("catalog_archive_last_drill_timestamp_seconds"));
+    for selector in expected {
         prometheus.finds(&format!("last_over_time({selector}[1h])")).await;
     }
 }
