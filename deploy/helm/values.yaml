@@ -5,6 +5,8 @@ cluster: shop
 # true lets the replicas found a new, empty store, within 15 minutes of helm install. Upgrades ignore it.
 newStore: false
 clusterDomain: cluster.local
+# true for an IPv6 or dual-stack cluster: the servers listen on both families.
+ipv6: false
 
 image:
   # Required: where you have pushed the images of make images, as in registry.example/catalog-store.
@@ -22,13 +24,14 @@ catalog:
   replicas: 3
   # The id of each pod whose volume was replaced, as in {"2": 4}. The others have their own number. The chart remembers these.
   ids: {}
+  # To raise it later, follow the guide.
   storage: 20Gi
   # Default: the cluster's default class.
   storageClass: ""
   # required: each replica needs a node of its own. preferred: for trials on fewer nodes.
   antiAffinity: required
   topologyKey: kubernetes.io/hostname
-  # The pause of a rolling update after each replica, in which the other servers learn its new address.
+  # How long a replica runs before it can be ready. A rolling update waits for that, so the other servers learn its new address.
   minReadySeconds: 30
   # For the memory, see docs/limits.md.
   resources: {requests: {cpu: 250m, memory: 512Mi}}
@@ -45,7 +48,7 @@ frontend:
   replicas: 2
   # LoadBalancer opens the store to the outside, with TLS and tokens.
   service: {type: ClusterIP, port: 443, annotations: {}}
-  # Further host names for the generated certificate.
+  # Further host names or IP addresses for the generated certificate.
   names: []
   # A Secret of the type kubernetes.io/tls, with a certificate that browsers know.
   certificateSecret: ""
@@ -55,9 +58,16 @@ frontend:
 
 # Added to all pods of servers.
 podAnnotations: {}
+# These four apply to all pods.
+podLabels: {}
+# Overrides the chart's settings, such as runAsUser, runAsGroup and fsGroup, which are 65532. null removes one, as OpenShift needs.
+podSecurityContext: {}
+priorityClassName: ""
+# An existing account. Its token is not mounted.
+serviceAccount: {name: ""}
 
 tls:
-  # false: you provide the Secrets NAME-tls-catalog, -order, -frontend and -operator.
+  # false: you provide the Secrets NAME-tls-catalog, -order and -frontend, and archive.certificateSecret.
   generate: true
   days: 3650
   # Raise it to reissue all certificates. Servers reload them.
@@ -80,11 +90,24 @@ archive:
   keepDays: 30
   # A Secret with the variables for S3, such as AWS_ACCESS_KEY_ID.
   credentialsSecret: ""
+  # A Secret whose key `credentials` is an AWS credentials file. Unlike variables, it can change without a restart.
+  credentialsFileSecret: ""
+  # A Secret whose key `ca.crt` has the authorities to trust for S3, in place of the public ones.
+  caSecret: ""
+  # A Secret with archiver.crt, archiver.key and ca.crt. Default: the generated one; with tls.generate=false, NAME-tls-operator.
+  certificateSecret: ""
   # A PersistentVolumeClaim, which is mounted at /archive.
   existingClaim: ""
   resources: {requests: {cpu: 50m, memory: 64Mi}}
   nodeSelector: {}
   tolerations: []
+
+# A CronJob that runs catalogctl archive verify, with a replica's resources.
+drill:
+  # A schedule, such as "@weekly", turns it on.
+  schedule: ""
+  # A Secret whose key `identity` is the archive's private key. Without it, an encrypted archive is only partly checked.
+  identitySecret: ""
 
 recovery:
   # true stops all servers, and runs a Job that stages the data on the first replica's empty volume.

@@ -1,3 +1,5 @@
+{{/* `helm upgrade --reuse-values` keeps the defaults of the old chart, so each value that was added after 1.1.0 may be missing. */}}
+
 {{/* The prefix of all objects. Names of pods and their labels must stay within 63 characters. */}}
 {{- define "store.name" -}}
 {{- if or (gt (len .Release.Name) 40) (not (regexMatch "^[a-z][a-z0-9-]*$" .Release.Name)) -}}
@@ -19,6 +21,11 @@ app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
 app.kubernetes.io/component: {{ last . }}
 {{- end -}}
 
+{{/* The labels of a role's pods: (list $ "order"). The chart's own win, because selectors need them. */}}
+{{- define "store.podLabels" -}}
+{{ toJson (merge (include "store.labels" . | fromYaml) ((first .).Values.podLabels | default dict)) }}
+{{- end -}}
+
 {{/* An image: (list $ "order"). */}}
 {{- define "store.image" -}}
 {{- $ := first . -}}
@@ -33,17 +40,23 @@ securityContext:
 
 {{/* What all pods have: (list $ .Values.order). */}}
 {{- define "store.pod" -}}
+{{- $values := (first .).Values -}}
+{{- $security := dict "runAsNonRoot" true "runAsUser" 65532 "runAsGroup" 65532 "fsGroup" 65532 "fsGroupChangePolicy" "OnRootMismatch" -}}
+{{- $_ := set $security "seccompProfile" (dict "type" "RuntimeDefault") -}}
+{{- range $key, $value := $values.podSecurityContext -}}
+{{- if kindIs "invalid" $value }}{{ $_ := unset $security $key }}{{ else }}{{ $_ := set $security $key $value }}{{ end -}}
+{{- end -}}
 automountServiceAccountToken: false
 # The variables of a Service named catalog-store would look like the programs' own.
 enableServiceLinks: false
-securityContext:
-  runAsNonRoot: true
-  runAsUser: 65532
-  runAsGroup: 65532
-  fsGroup: 65532
-  fsGroupChangePolicy: OnRootMismatch
-  seccompProfile: {type: RuntimeDefault}
-{{- with (first .).Values.image.pullSecrets }}
+securityContext: {{ toJson $security }}
+{{- with $values.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
+{{- with ($values.serviceAccount).name }}
+serviceAccountName: {{ quote . }}
+{{- end }}
+{{- with $values.image.pullSecrets }}
 imagePullSecrets:
   {{- range . }}
   - name: {{ quote . }}
@@ -53,11 +66,14 @@ nodeSelector: {{ toJson (last .).nodeSelector }}
 tolerations: {{ toJson (last .).tolerations }}
 {{- end -}}
 
-{{/* The annotations of a server's pod. A change of the layout restarts it, except one of the ids: a rolling update must not
-take another replica while one is being replaced. */}}
+{{/* The annotations of a role's pods: (list $ "order"). A change of the layout restarts them, except one of the ids: a rolling
+update must not take another replica while one is being replaced. Only the archiver reads the retention and the recipients. */}}
 {{- define "store.annotations" -}}
-{{- $checksum := include "store.layout" (list . dict) | sha256sum -}}
-{{ toJson (merge (dict "checksum/layout" $checksum) .Values.podAnnotations) }}
+{{- $layout := include "store.layout" (list (first .) dict) -}}
+{{- if ne (last .) "archive" -}}
+{{- $layout = regexReplaceAll `(?m)^(keep_days|recipients|unencrypted) = .*$` $layout "" -}}
+{{- end -}}
+{{ toJson (merge (dict "checksum/layout" (sha256sum $layout)) (first .).Values.podAnnotations) }}
 {{- end -}}
 
 {{/* The volume with the layout, the tokens and the certificates of one holder: (list $ "order"). Being one volume, they change
@@ -71,7 +87,11 @@ together. */}}
     sources:
       - configMap: {name: {{ $name }}}
       - secret: {name: {{ $name }}-tokens}
+      {{- if eq (last .) "archiver" }}
+      - secret: {name: {{ include "store.archive.certificate" $ | quote }}}
+      {{- else }}
       - secret: {name: {{ $name }}-tls-{{ last . }}}
+      {{- end }}
       {{- if and (eq (last .) "frontend") $.Values.frontend.certificateSecret }}
       - secret:
           name: {{ quote $.Values.frontend.certificateSecret }}
@@ -79,19 +99,20 @@ together. */}}
       {{- end }}
 {{- end -}}
 
-{{/* The probes of a server. The argument is how many seconds it may take until it listens. */}}
+{{/* The probes of a server. The arguments are the most seconds until it listens, and the fewest until it is ready. */}}
 {{- define "store.probes" -}}
 startupProbe:
   httpGet: {path: /livez, port: https, scheme: HTTPS}
   periodSeconds: 2
   timeoutSeconds: 5
-  failureThreshold: {{ div . 2 }}
+  failureThreshold: {{ div (first .) 2 }}
 livenessProbe:
   httpGet: {path: /livez, port: https, scheme: HTTPS}
   timeoutSeconds: 5
   failureThreshold: 6
 readinessProbe:
   httpGet: {path: /readyz, port: https, scheme: HTTPS}
+  initialDelaySeconds: {{ int (last .) }}
   periodSeconds: 2
   timeoutSeconds: 5
   failureThreshold: 5

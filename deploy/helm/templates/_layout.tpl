@@ -30,6 +30,7 @@
 {{- define "store.layout" -}}
 {{- $ids := last . -}}
 {{- $ := first . -}}
+{{- $any := ternary "[::]" "0.0.0.0" (not (empty $.Values.ipv6)) -}}
 cluster = {{ toJson $.Values.cluster }}
 allow_new_store = false
 items = "no-items.csv"
@@ -42,19 +43,19 @@ items = "no-items.csv"
 id = {{ get $ids $pod | default $pod | int }}
 client = "{{ $host }}:50001"
 peer = "{{ $host }}:51001"
-listen_client = "0.0.0.0:50001"
-listen_peer = "0.0.0.0:51001"
+listen_client = "{{ $any }}:50001"
+listen_peer = "{{ $any }}:51001"
 {{- end }}
 
 [[order]]
 id = 1
 address = "{{ include "store.host" (list $ "order") }}:35301"
-listen = "0.0.0.0:35301"
+listen = "{{ $any }}:35301"
 
 [[frontend]]
 id = 1
 address = "{{ include "store.host" (list $ "frontend") }}:{{ $.Values.frontend.service.port }}"
-listen = "0.0.0.0:35303"
+listen = "{{ $any }}:35303"
 {{- if $.Values.frontend.certificateSecret }}
 certificate = "public.crt"
 key = "public.key"
@@ -67,10 +68,7 @@ folder = "."
 anyone = {{ toJson $.Values.tokens.anyone }}
 {{- with $.Values.archive }}
 {{- if .url }}
-{{- if eq (empty .recipients) (not .unencrypted) }}{{ fail "set either archive.recipients or archive.unencrypted=true" }}{{ end }}
-{{- if and (hasPrefix "file:" .url) (not (and .existingClaim (hasPrefix "file:///archive/" (printf "%s/" .url)))) }}
-{{- fail "an archive in a folder needs archive.existingClaim, and a url within file:///archive" }}
-{{- end }}
+{{- include "store.archive.check" . }}
 
 [archive]
 url = {{ toJson .url }}
@@ -78,4 +76,15 @@ url = {{ toJson .url }}
 keep_days = {{ int .keepDays }}
 {{- end }}
 {{- end }}
+{{- end -}}
+
+{{/* Refuses a layout with which no server would start: (list $ $layout). */}}
+{{- define "store.layout.check" -}}
+{{- if contains "AGE-SECRET-KEY-" (last .) }}{{ fail "layout has a private key, which does not belong in a ConfigMap" }}{{ end -}}
+{{- /* Through tpl, because an older Helm cannot load a chart that names a function it lacks. */ -}}
+{{- if semverCompare ">=3.17.0-0" (first .).Capabilities.HelmVersion.Version -}}
+{{- with tpl `{{ get (fromToml .layout) "Error" }}` (dict "layout" (last .)) -}}
+{{- fail (printf "layout is not valid TOML, or repeats a setting of the chart: %s" .) -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}

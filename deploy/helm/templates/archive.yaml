@@ -15,8 +15,8 @@ spec:
     matchLabels: {{- $labels | nindent 6 }}
   template:
     metadata:
-      labels: {{- $labels | nindent 8 }}
-      annotations: {{ include "store.annotations" . }}
+      labels: {{ include "store.podLabels" (list . "archive") }}
+      annotations: {{ include "store.annotations" (list . "archive") }}
     spec:
       {{- include "store.pod" (list . .Values.archive) | nindent 6 }}
       containers:
@@ -27,6 +27,6 @@ spec:
           resources: {{ toJson .Values.archive.resources }}
           volumeMounts: {{- include "store.archive.mounts" . | nindent 12 }}
       volumes:
-        {{- include "store.config" (list . "operator") | nindent 8 }}
+        {{- include "store.config" (list . "archiver") | nindent 8 }}
         {{- include "store.archive.volumes" . | nindent 8 }}
 {{- end }}

@@ -23,13 +23,12 @@ spec:
   ordinals: {start: 1}
   # Founding needs all replicas at once.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ .Values.catalog.minReadySeconds }}
   selector:
     matchLabels: {{- $labels | nindent 6 }}
   template:
     metadata:
-      labels: {{- $labels | nindent 8 }}
-      annotations: {{ include "store.annotations" . }}
+      labels: {{ include "store.podLabels" (list . "catalog") }}
+      annotations: {{ include "store.annotations" (list . "catalog") }}
     spec:
       {{- include "store.pod" (list . .Values.catalog) | nindent 6 }}
       {{- include "store.affinity" (list . "catalog" .Values.catalog.antiAffinity) | nindent 6 }}
@@ -44,7 +43,8 @@ spec:
               valueFrom: {configMapKeyRef: {name: {{ $name }}, key: new-store-until, optional: true}}
           ports: [{name: https, containerPort: 50001}, {name: peer, containerPort: 51001}]
           # A day: a replica does not listen while it restores a backup, or waits for a new id.
-          {{- include "store.probes" 86400 | nindent 10 }}
+          # The probe makes the pause of a rolling update: with Parallel, older Kubernetes ignores a StatefulSet's minReadySeconds.
+          {{- include "store.probes" (list 86400 .Values.catalog.minReadySeconds) | nindent 10 }}
           resources: {{ toJson .Values.catalog.resources }}
           volumeMounts:
             - {name: config, mountPath: /etc/catalog-store, readOnly: true}

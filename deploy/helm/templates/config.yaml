@@ -1,5 +1,7 @@
 {{- $name := include "store.name" . }}
 {{- $ids := include "store.ids" . }}
+{{- $layout := include "store.layout" (list . (fromJson $ids)) }}
+{{- include "store.layout.check" (list . $layout) }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -7,7 +9,7 @@ metadata:
   labels: {{- include "store.labels" (list . "config") | nindent 4 }}
 data:
   layout.toml: |
-    {{- include "store.layout" (list . (fromJson $ids)) | nindent 4 }}
+    {{- $layout | nindent 4 }}
   no-items.csv: |
     item_number,title,topic,cost,quantity
   {{- if and .Values.newStore .Release.IsInstall }}

@@ -33,7 +33,7 @@ spec:
   backoffLimit: {{ ternary 2 0 $isArchive }}
   template:
     metadata:
-      labels: {{- $labels | nindent 8 }}
+      labels: {{ include "store.podLabels" (list . "recovery") }}
     spec:
       restartPolicy: Never
       {{- include "store.pod" (list . .Values.catalog) | nindent 6 }}

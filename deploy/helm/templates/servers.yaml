@@ -13,6 +13,9 @@ metadata:
   annotations: {{ toJson $service.annotations }}
 spec:
   type: {{ $service.type }}
+  {{- if and $.Values.ipv6 (eq $role "frontend") }}
+  ipFamilyPolicy: PreferDualStack
+  {{- end }}
   selector: {{- $labels | nindent 4 }}
   ports: [{name: https, port: {{ $service.port }}, targetPort: https}]
 ---
@@ -28,8 +31,8 @@ spec:
     matchLabels: {{- $labels | nindent 6 }}
   template:
     metadata:
-      labels: {{- $labels | nindent 8 }}
-      annotations: {{ include "store.annotations" $ }}
+      labels: {{ include "store.podLabels" (list $ $role) }}
+      annotations: {{ include "store.annotations" (list $ $role) }}
     spec:
       {{- include "store.pod" (list $ $values) | nindent 6 }}
       {{- include "store.affinity" (list $ $role "preferred") | nindent 6 }}
@@ -38,7 +41,7 @@ spec:
           {{- include "store.image" (list $ $role) | nindent 10 }}
           args: [--audit-stdout]
           ports: [{name: https, containerPort: {{ $port }}}]
-          {{- include "store.probes" 120 | nindent 10 }}
+          {{- include "store.probes" (list 120 0) | nindent 10 }}
           # New connections still arrive for a moment after the Service has dropped a pod.
           lifecycle: {preStop: {sleep: {seconds: 5}}}
           resources: {{ toJson $values.resources }}

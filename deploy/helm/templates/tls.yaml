@@ -25,20 +25,26 @@ data:
 {{- end }}
 {{- $service := printf "%s-frontend" $name }}
 {{- $fronts := list $service (printf "%s.%s" $service .Release.Namespace) (printf "%s.%s.svc" $service .Release.Namespace) }}
-{{- $fronts = concat $fronts (list (include "store.host" (list . "frontend"))) .Values.frontend.names }}
+{{- $fronts = append $fronts (include "store.host" (list . "frontend")) }}
+{{- $addresses := list }}
+{{- range .Values.frontend.names }}
+{{- if regexMatch `^[0-9.]+$|:` . }}{{ $addresses = append $addresses (trimAll "[]" .) }}{{ else }}{{ $fronts = append $fronts . }}{{ end }}
+{{- end }}
 {{- $orders := list (include "store.host" (list . "order")) }}
-{{- $secrets := dict "catalog" $replicas "order" (dict "order-1" $orders) "frontend" (dict "frontend-1" $fronts) "operator" (dict "operator" list) }}
+{{- $secrets := dict "catalog" $replicas "order" (dict "order-1" $orders) "frontend" (dict "frontend-1" $fronts) }}
+{{- range list "operator" "archiver" }}{{ $_ := set $secrets . (dict . list) }}{{ end }}
 
 {{- range $role, $holders := $secrets }}
 {{- $old := lookup "v1" "Secret" $.Release.Namespace (printf "%s-tls-%s" $name $role) }}
-{{- $issued := list $ca.Cert $.Values.tls $.Values.cluster $.Values.clusterDomain $.Values.frontend.names | toJson | sha256sum }}
+{{- $own := ternary $addresses list (eq $role "frontend") }}
+{{- $issued := concat (list $ca.Cert $.Values.tls $.Values.cluster $.Values.clusterDomain $.Values.frontend.names) $own | toJson | sha256sum }}
 {{- /* Those of former ids stay: the pod of such an id reads its certificate until it learns the new one. */}}
 {{- $data := ternary $old.data dict (eq (dig "metadata" "annotations" "checksum/issued" "" $old) $issued) }}
 {{- range $holder, $hosts := $holders }}
 {{- if not (hasKey $data (printf "%s.crt" $holder)) }}
 {{- /* The first name is the role. */}}
 {{- $names := concat (list (printf "%s.%s" $holder $.Values.cluster)) $hosts (list "localhost") }}
-{{- $new := genSignedCertWithKey (first $names) (list "127.0.0.1") $names (int $.Values.tls.days) $ca (genPrivateKey "ecdsa") }}
+{{- $new := genSignedCertWithKey (first $names) (concat (list "127.0.0.1" "::1") $own) $names (int $.Values.tls.days) $ca (genPrivateKey "ecdsa") }}
 {{- $_ := set $data (printf "%s.crt" $holder) (b64enc $new.Cert) }}
 {{- $_ := set $data (printf "%s.key" $holder) (b64enc $new.Key) }}
 {{- end }}
