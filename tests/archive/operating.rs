@@ -79,14 +79,13 @@ async fn old_chains_expire_but_neither_the_last_one_nor_another_history() {
     let end = buy_archived(&cluster, 1).await;
 
     // Neither the archiver's wrong clock nor that of its whole machine deletes anything.
-    for (archiver_hours, replica_hours) in [(50, 25), (8_760, 8_760)] {
+    for (archiver_hours, replica_hours) in [(50, 25), (8_760, 8_760), (25, 25)] {
         restart_at(&mut archive, archiver_hours, replica_hours).await;
         tokio::time::sleep(Duration::from_secs(1)).await;
         assert_eq!(recovered(&archive, &["--until", &first.to_string()]).await.0, first);
-        // The base that this clock has dated would be a second wrong clock in the next case.
-        cluster.stop(ARCHIVER).await;
-        files(&archive.objects(), "base")[2..].iter().for_each(|base| fs::remove_file(base).unwrap());
     }
+    cluster.stop(ARCHIVER).await;
+    files(&archive.objects(), "base")[2..].iter().for_each(|base| fs::remove_file(base).unwrap());
 
     let newest = files(&archive.objects(), "base").remove(1);
     let good = fs::read(&newest).unwrap();

@@ -2,7 +2,7 @@
 //!
 //! A base is uploaded each day, so the bases are a record of the days that have passed. The age of one is the sum of the steps from
 //! each base to the next, and on to now. A step of much more than a day is a wrong clock or an archiver that was down, and does
-//! not count.
+//! not count. Nothing expires for a day after such a step forward, because until then it may be taken back.
 
 use crate::{history::Listed, names::BaseName};
 
@@ -18,14 +18,19 @@ pub fn base_is_due(bases: &[Listed<BaseName>], now_ms: u64) -> bool {
 pub fn oldest_needed(bases: &[Listed<BaseName>], keep_days: u32, now_ms: u64) -> Option<usize> {
     let keep_ms = u64::from(keep_days) * DAY_MS;
     let (mut age_ms, mut later_ms) = (0, now_ms);
-    bases.iter().rposition(|base| {
+    for (position, base) in bases.iter().enumerate().rev() {
         let uploaded_ms = base.uploaded_ms();
         if later_ms.abs_diff(uploaded_ms) <= MAX_STEP_MS {
             age_ms += i128::from(later_ms) - i128::from(uploaded_ms);
+        } else if later_ms > uploaded_ms && age_ms < DAY_MS.into() {
+            return None;
         }
         later_ms = uploaded_ms;
-        base.is_whole() && age_ms >= keep_ms.into() && now_ms.saturating_sub(uploaded_ms) >= keep_ms
-    })
+        if base.is_whole() && age_ms >= keep_ms.into() && now_ms.saturating_sub(uploaded_ms) >= keep_ms {
+            return Some(position);
+        }
+    }
+    None
 }
 
 #[cfg(test)]
@@ -58,6 +63,8 @@ mod tests {
     fn a_clock_that_is_a_year_off_expires_nothing() {
         assert_eq!(needed(&[0, 24], YEAR), None);
         assert_eq!(needed(&[0, 24, YEAR], YEAR + 1), None, "with the base that it caused");
+        assert_eq!(needed(&[0, 24, 48, 72, YEAR], YEAR + 23), None, "the last of these may have had a wrong clock too");
+        assert_eq!(needed(&[0, 24, 48, 72, YEAR], YEAR + 24), Some(2), "a day has really passed");
         assert_eq!(needed(&[0, 24, YEAR], 30), None, "after it is corrected");
         assert_eq!(needed(&[YEAR, YEAR + 24, 0], YEAR + 30), None, "it was behind");
         assert_eq!(needed(&[0, 24, YEAR, 48, 72, 96], 96), Some(3), "and expiry goes on");
