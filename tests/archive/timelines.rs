@@ -44,6 +44,13 @@ async fn a_rollback_of_all_disks_is_noticed_and_both_timelines_stay_recoverable(
     }
     assert_refused(&archive, &[], &[&format!("rolled back from {}", timelines[1].0)]).await;
     assert!(cluster.ctl(&["status"]).await.contains("were rolled back"));
+
+    cluster.stop(ARCHIVER).await;
+    for folder in ["notes", "base"] {
+        fs::remove_dir_all(archive.objects().join(&timelines[2].0).join(folder)).unwrap();
+    }
+    assert_ctl(&archive, &cluster, &["base"], 0, "has a base").await;
+    assert_ctl(&archive, &cluster, &["status"], 0, &format!("rolled back from {}", timelines[1].0)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

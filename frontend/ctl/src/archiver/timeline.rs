@@ -57,7 +57,8 @@ impl<'a> Session<'a> {
             archiver,
             group,
             id,
-            parent: history.parent(),
+            // The objects that name it may have been lost.
+            parent: history.parent().or_else(|| group.with_rollbacks().take_while(|other| *other != id).last()),
             warning: RefCell::new(replaced(&history, &all)),
             progress: Cell::new(Progress { copied, ..Progress::default() }),
             findings: RefCell::new(Findings { url: store.to_string(), ..Findings::default() }),
