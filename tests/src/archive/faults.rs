@@ -25,7 +25,7 @@ use crate::{Options, TestCluster, cluster::START_TIMEOUT, disk::Disk, shop::Shop
 const YEAR_MS: i64 = 365 * 86_400_000;
 /// Longer than the pause between two checks of a folder.
 const WRONG_CLOCK: Duration = Duration::from_millis(2_500);
-/// Without a limited stock, so that no restore pauses its sale.
+/// More stock than any run buys.
 const ITEMS: &str = "item_number,title,topic,cost,quantity\n1,Mug,kitchen,900,1000000\n";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
