@@ -23,6 +23,6 @@ pub use self::{
     notes::{Heartbeat, Note, Origin},
     retention::{base_is_due, oldest_needed},
     segment::Segment,
-    store::{Forbidden, Object, Store, Upload},
+    store::{Forbidden, Object, Store, Unreadable, Upload},
     tail::Tail,
 };

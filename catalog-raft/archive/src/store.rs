@@ -12,11 +12,11 @@ use anyhow::Context;
 use bytes::Bytes;
 use cluster_config::ArchiveUrl;
 
+pub use self::{folder::Unreadable, object::Object, s3::Forbidden};
 use self::{
     folder::{Draft, Folder},
     s3::{Multipart, S3},
 };
-pub use self::{object::Object, s3::Forbidden};
 use crate::{
     checksum::{Checksum, Hasher},
     names::HistoryId,

@@ -8,7 +8,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use archive::{BaseName, HistoryId, Identities, Segment, SegmentName, Store};
+use archive::{BaseName, HistoryId, Identities, Segment, SegmentName, Store, Unreadable};
 
 use crate::{disk::codec::decode_entry, raft::Entry};
 
@@ -74,8 +74,9 @@ impl Source {
 
 /// Whether the object is damaged or needs another key, rather than that the network or this machine's disk has failed.
 pub(super) fn is_unusable(error: &anyhow::Error) -> bool {
-    error.is::<Unusable>()
-        && (is_locked(error) || matches!(kind(error), Some(ErrorKind::InvalidData | ErrorKind::UnexpectedEof)))
+    let is_damaged =
+        error.is::<Unusable>() && matches!(kind(error), Some(ErrorKind::InvalidData | ErrorKind::UnexpectedEof));
+    is_damaged || is_locked(error) || error.is::<Unreadable>()
 }
 
 pub(super) fn is_locked(error: &anyhow::Error) -> bool {

@@ -3,9 +3,10 @@
 //! The first folder of a key must exist, so nothing is written below the mount point of a disk that is gone.
 
 use std::{
+    fmt,
     fs::{self, DirBuilder, File},
-    io::{self, ErrorKind, Write},
-    os::unix::fs::{DirBuilderExt, MetadataExt},
+    io::{self, BufRead, BufReader, ErrorKind, Write},
+    os::unix::fs::{DirBuilderExt, MetadataExt, fchown, lchown},
     path::{Path, PathBuf},
     sync::Arc,
     time::{Duration, UNIX_EPOCH},
@@ -23,6 +24,19 @@ const DRAFTS: &str = ".drafts";
 const ABANDONED: Duration = Duration::from_secs(60 * 60);
 /// Bytes that are synced together: a replica on the same disk has to wait for them.
 const SYNC_BYTES: usize = 1 << 20;
+const READ_BYTES: usize = 64 << 10;
+
+/// The error of a file that exists but cannot be read, as with a bad sector. Another copy can take its place.
+#[derive(Debug)]
+pub struct Unreadable(io::Error);
+
+impl fmt::Display for Unreadable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl std::error::Error for Unreadable {}
 
 /// The folder of an archive.
 #[derive(Debug, Clone)]
@@ -44,7 +58,8 @@ impl Folder {
     pub async fn prepare(&self, top: String) -> anyhow::Result<()> {
         self.run(|root| {
             let drafts = root.join(top).join(DRAFTS);
-            make_folder(&drafts)?;
+            let missing = Vec::from_iter(drafts.ancestors().take_while(|path| !path.is_dir()));
+            missing.into_iter().rev().try_for_each(make_folder)?;
             for draft in fs::read_dir(drafts)?.flatten() {
                 let modified = draft.metadata().and_then(|file| file.modified());
                 if modified.is_ok_and(|time| time.elapsed().is_ok_and(|age| age > ABANDONED)) {
@@ -101,18 +116,22 @@ impl Folder {
 
     /// Blocks, which only a recovery has to bear.
     pub fn read(&self, key: &str, output: &mut impl Write) -> anyhow::Result<()> {
-        io::copy(&mut File::open(self.0.join(key))?, output)?;
+        let failure = |error: io::Error| match error.kind() {
+            ErrorKind::NotFound => anyhow::Error::from(error),
+            _ => Unreadable(error).into(),
+        };
+        // `io::copy` would not tell a failure of the file from one of `output`.
+        let mut file = BufReader::with_capacity(READ_BYTES, File::open(self.0.join(key)).map_err(failure)?);
+        while !file.fill_buf().map_err(failure)?.is_empty() {
+            output.write_all(file.buffer())?;
+            file.consume(file.buffer().len());
+        }
         Ok(())
     }
 
     pub async fn checksum(&self, key: &str) -> anyhow::Result<Checksum> {
-        let path = self.0.join(key);
-        self.run(move |_| {
-            let mut hasher = Hasher::default();
-            io::copy(&mut File::open(path)?, &mut hasher)?;
-            Ok(hasher.finish())
-        })
-        .await
+        let (folder, key, mut hasher) = (self.clone(), key.to_owned(), Hasher::default());
+        tokio::task::spawn_blocking(move || folder.read(&key, &mut hasher).map(|()| hasher.finish())).await?
     }
 
     pub async fn create(&self, key: &str, content: Bytes) -> anyhow::Result<()> {
@@ -162,6 +181,7 @@ impl Draft {
         let file = Arc::into_inner(file).context("a part is still being written")?;
         let publish = move |root: &Path| {
             let parent = make_below_top(root, Path::new(&key).parent().unwrap_or(Path::new("")))?;
+            inherit_owner(&parent, |user, group| fchown(&file, user, group))?;
             file.persist(root.join(key))?;
             File::open(parent)?.sync_all()
         };
@@ -175,20 +195,31 @@ fn make_below_top(root: &Path, folder: &Path) -> io::Result<PathBuf> {
     for (depth, part) in folder.iter().enumerate() {
         path.push(part);
         if depth > 0 && !path.is_dir() {
-            match DirBuilder::new().mode(0o700).create(&path) {
-                Err(error) if error.kind() != ErrorKind::AlreadyExists => return Err(error),
-                _ => File::open(path.join(".."))?.sync_all()?,
-            }
+            make_folder(&path)?;
         }
     }
     Ok(path)
 }
 
-/// Creates a folder and its parents durably.
+/// Creates a folder durably. Its parent must exist.
 fn make_folder(folder: &Path) -> io::Result<()> {
-    let missing = folder.ancestors().take_while(|path| !path.is_dir()).count();
-    DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
-    folder.ancestors().skip(1).take(missing).try_for_each(|parent| File::open(parent)?.sync_all())
+    let parent = folder.parent().unwrap_or(folder);
+    match DirBuilder::new().mode(0o700).create(folder) {
+        Ok(()) => inherit_owner(parent, |user, group| lchown(folder, user, group))?,
+        Err(error) if error.kind() == ErrorKind::AlreadyExists => {}
+        Err(error) => return Err(error),
+    }
+    File::open(parent)?.sync_all()
+}
+
+/// What an operator creates with sudo would lock the archiver out, so it goes to the owner of `parent`.
+fn inherit_owner(parent: &Path, chown: impl FnOnce(Option<u32>, Option<u32>) -> io::Result<()>) -> io::Result<()> {
+    if rustix::process::geteuid().is_root() {
+        let parent = fs::metadata(parent)?;
+        // Network file systems may refuse this even to root.
+        let _ = chown(Some(parent.uid()), Some(parent.gid()));
+    }
+    Ok(())
 }
 
 fn unless_missing<T>(result: io::Result<T>) -> io::Result<Option<T>> {
@@ -218,5 +249,13 @@ mod tests {
         };
         assert_eq!(keys("h/log/1/12", None).await, ["h/log/1/15", "h/log/2/20"]);
         assert_eq!(keys("", Some("h/log/1/13")).await, ["h/log/0/07", "h/log/1/12"]);
+    }
+
+    #[test]
+    fn a_missing_file_and_a_full_output_are_not_unreadable() {
+        let root = tempfile::tempdir().unwrap();
+        fs::write(root.path().join("file"), "too long").unwrap();
+        let error = |key| Folder::new(root.path()).read(key, &mut &mut [0; 3][..]).unwrap_err();
+        assert_eq!(["missing", "file", "."].map(|key| error(key).is::<Unreadable>()), [false, false, true]);
     }
 }

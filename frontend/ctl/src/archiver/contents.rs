@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use archive::{Forbidden, History, Listed, Store};
+use archive::{Forbidden, History, Listed, Store, Unreadable};
 use futures::{StreamExt, TryStreamExt, stream};
 
 /// Segments that are read at the same time.
@@ -36,8 +36,12 @@ impl Contents {
             is_open && (self.reads_all || !listed.is_attested())
         };
         let needed = Vec::from_iter(all.iter().filter(is_needed));
-        let reads = stream::iter(needed)
-            .map(|listed| async move { store.checksum(&listed.object.key).await.map(|found| (listed, found)) });
+        let reads = stream::iter(needed).map(|listed| async move {
+            match store.checksum(&listed.object.key).await {
+                Err(error) if error.is::<Unreadable>() => Ok((listed, None)),
+                found => found.map(|found| (listed, Some(found))),
+            }
+        });
         let mut reads = reads.buffer_unordered(READS);
         loop {
             let (listed, found) = match reads.try_next().await {
@@ -50,7 +54,7 @@ impl Contents {
                 Err(error) => return Err(error),
             };
             self.is_forbidden = false;
-            self.known.insert(listed.object.key.clone(), (listed.object.etag.clone(), listed.checksum == Some(found)));
+            self.known.insert(listed.object.key.clone(), (listed.object.etag.clone(), listed.checksum == found));
             done();
         }
     }

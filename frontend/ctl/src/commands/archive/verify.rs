@@ -122,9 +122,12 @@ async fn check_objects(subject: &Subject, history: &History, all: bool, report: 
     let segments = segments.map(|it| (&it.object.key, sound.reach(it.name.first - 1) >= it.name.last));
     for (key, has_copy) in bases.chain(segments) {
         if has_copy {
-            note(format_args!("{}/{key} is damaged, but has a sound copy: it can be deleted", subject.store));
+            note(format_args!(
+                "{}/{key} is damaged or unreadable, but has a sound copy: it can be deleted",
+                subject.store
+            ));
         } else {
-            report.problems.push(format!("{}/{key} is damaged", subject.store));
+            report.problems.push(format!("{}/{key} is damaged or unreadable", subject.store));
         }
     }
     if report.problems.is_empty() {
