@@ -90,7 +90,12 @@ impl Identities {
         for file in files {
             let unusable = || format!("{} has no private key: name the file that age-keygen wrote", file.display());
             let text = std::fs::read(file).with_context(|| format!("{} cannot be read", file.display()))?;
-            let keys = IdentityFile::from_buffer(&text[..]).with_context(unusable)?.into_identities();
+            // A key that has been through a password manager or an editor may come back with spaces around it.
+            let text = String::from_utf8_lossy(&text);
+            let lines = Vec::from_iter(text.trim_start_matches('\u{feff}').lines().map(str::trim)).join("\n");
+            let keys = IdentityFile::from_buffer(lines.replace('\r', "\n").as_bytes())
+                .with_context(unusable)?
+                .into_identities();
             let keys = keys.with_context(unusable)?;
             ensure!(!keys.is_empty(), unusable());
             all.extend(keys);
@@ -127,6 +132,8 @@ impl Identities {
 
 #[cfg(test)]
 mod tests {
+    use age::secrecy::ExposeSecret;
+
     use super::*;
 
     #[test]
@@ -139,5 +146,14 @@ mod tests {
         assert_eq!(text, "Ada");
         keys.push("age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p".to_owned());
         assert!(Recipients::parse(&keys).unwrap_err().to_string().contains("together"));
+    }
+
+    #[test]
+    fn a_key_is_found_however_an_editor_has_saved_it() {
+        let (key, file) = (age::pq::Identity::generate().to_string(), tempfile::NamedTempFile::new().unwrap());
+        for text in ["\u{feff}# created\r\nKEY\r\n", "  KEY \t\n \n", "# created\rKEY\r"] {
+            std::fs::write(&file, text.replace("KEY", key.expose_secret())).unwrap();
+            assert_eq!(Identities::load(&[file.path().to_owned()]).unwrap().0.len(), 1, "{text:?}");
+        }
     }
 }

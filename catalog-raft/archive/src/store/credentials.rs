@@ -31,6 +31,7 @@ pub(super) fn current() -> anyhow::Result<Credentials> {
 
 fn of_profile(text: &str, profile: &str) -> Option<Credentials> {
     let heading = format!("[{profile}]");
+    let text = text.trim_start_matches('\u{feff}');
     let lines = text.lines().map(str::trim).skip_while(|line| *line != heading).skip(1);
     let settings = lines.take_while(|line| !line.starts_with('[')).filter_map(|line| line.split_once('='));
     let get =
@@ -56,5 +57,11 @@ mod tests {
         let shop = of_profile(text, "shop").unwrap();
         assert_eq!((shop.key(), shop.secret(), shop.token()), ("b", "c==", None));
         assert!(of_profile(text, "default").is_none() && of_profile(text, "other").is_none());
+    }
+
+    #[test]
+    fn a_file_from_windows_is_read() {
+        let text = "\u{feff}[default]\r\naws_access_key_id = a\r\naws_secret_access_key = b\r\n";
+        assert_eq!(of_profile(text, "default").unwrap().secret(), "b");
     }
 }
