@@ -33,6 +33,8 @@ const REPORT_LIFETIME: Duration = Duration::from_secs(5);
 const WARNING_LAG: Duration = Duration::from_secs(60);
 /// After so long without a report, the archive's state counts as unknown, also if nothing was written.
 const MAX_SILENCE: Duration = Duration::from_secs(10 * 60);
+/// The same after so long without a finished check, as on a mount that hangs. It allows for the download of a large base.
+const MAX_UNCHECKED: Duration = Duration::from_secs(15 * 60);
 /// Between two updates of what the disk remembers.
 const STORE_EVERY: Duration = Duration::from_secs(10);
 const CHECK: Duration = Duration::from_secs(1);
@@ -97,21 +99,19 @@ impl ArchiveProgress {
         let waiting = known.samples.front().map_or(Duration::ZERO, |oldest| oldest.since.elapsed());
         let Some(report) = &known.reported else { return waiting };
         let lost = Duration::from_secs(report.findings.lost_seconds);
-        let doubts = [report.problem_since.map(|since| since.elapsed().max(lost)), report.silence()];
+        let doubts =
+            [report.problem_since.map(|since| since.elapsed().max(lost)), report.unknown().map(|(age, _)| age)];
         doubts.into_iter().flatten().fold(waiting, Duration::max)
     }
 
     pub fn status(&self) -> ArchiveStatus {
         let status = ArchiveStatus { lag_seconds: self.lag().as_secs(), ..ArchiveStatus::default() };
         let Some(report) = &self.lock().reported else { return status };
-        let silence =
-            report.silence().map(|_| "no archiver reports, so nothing checks it: start catalogctl archive run");
-        let checked = report.findings.checked_ms_ago.map(|ms| Duration::from_millis(ms) + report.at.elapsed());
         ArchiveStatus {
             revision: Some(report.revision),
-            problem: silence.map(str::to_owned).or_else(|| report.findings.problem.clone()),
+            problem: report.unknown().map(|(_, why)| why.to_owned()).or_else(|| report.findings.problem.clone()),
             reported_seconds_ago: Some(report.at.elapsed().as_secs()),
-            checked_seconds_ago: checked.map(|ago| ago.as_secs()),
+            checked_seconds_ago: report.checked_ago().map(|ago| ago.as_secs()),
             ..status
         }
     }
@@ -180,8 +180,20 @@ impl Known {
 }
 
 impl Report {
-    fn silence(&self) -> Option<Duration> {
-        Some(self.at.elapsed()).filter(|silence| *silence >= MAX_SILENCE)
+    fn checked_ago(&self) -> Option<Duration> {
+        self.findings.checked_ms_ago.map(|ms| Duration::from_millis(ms) + self.at.elapsed())
+    }
+
+    /// For how long and why the archive's state has been unknown, if that is too long.
+    fn unknown(&self) -> Option<(Duration, &'static str)> {
+        if self.at.elapsed() >= MAX_SILENCE {
+            return Some((
+                self.at.elapsed(),
+                "no archiver reports, so nothing checks it: start catalogctl archive run",
+            ));
+        }
+        let ago = self.checked_ago().filter(|ago| *ago >= MAX_UNCHECKED && self.findings.problem.is_none())?;
+        Some((ago, "its check is overdue: see whether the archiver runs, and whether its disk or bucket responds"))
     }
 }
 
@@ -224,5 +236,15 @@ mod tests {
         assert_eq!((progress.lag(), progress.status().problem), (Duration::ZERO, None));
         sleep(MAX_SILENCE / 2).await;
         assert!(progress.lag() >= MAX_SILENCE && progress.status().problem.is_some());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_check_that_hangs_is_a_lag_although_the_archiver_reports() {
+        let progress = ArchiveProgress::default();
+        let status = |minutes: u64| {
+            progress.report(5, Findings { checked_ms_ago: Some(minutes * 60_000), ..Findings::default() });
+            (progress.lag().as_secs(), progress.status().problem.is_some())
+        };
+        assert_eq!([9, 15, 0].map(status), [(0, false), (900, true), (0, false)]);
     }
 }
