@@ -8,11 +8,23 @@ use server_kit::{output::note, table::table};
 
 /// The only history, the one whose id begins with `wanted`, or the one that the user names at a terminal.
 pub(super) async fn choose(store: &Store, all: &[History], wanted: Option<&str>) -> anyhow::Result<History> {
-    let usable: Vec<_> = all.iter().filter(|history| !history.bases.is_empty()).collect();
-    ensure!(!usable.is_empty(), "{store} has no base to recover from: give the `url` of the layout's [archive]");
+    ensure!(
+        all.iter().any(|history| !history.bases.is_empty()),
+        "{store} has no base to recover from: give the `url` of the layout's [archive]"
+    );
+    // One without a base counts too: it may have the newest orders, and must not be passed over in silence.
+    let chosen = select(store, all, wanted).await?;
+    if chosen.bases.is_empty() {
+        note(list(store, all).await?);
+        bail!("history {} has no base, so it cannot be recovered: name another with --history", chosen.id);
+    }
+    Ok(chosen)
+}
+
+async fn select(store: &Store, all: &[History], wanted: Option<&str>) -> anyhow::Result<History> {
     let named = |start: &str| {
-        let found = Vec::from_iter(usable.iter().filter(|history| history.id.to_string().starts_with(start)));
-        if let [only] = found[..] { Some((*only).clone()) } else { None }
+        let found = Vec::from_iter(all.iter().filter(|history| history.id.to_string().starts_with(start)));
+        if let [only] = found[..] { Some(only.clone()) } else { None }
     };
     if let Some(history) = named(wanted.unwrap_or_default()) {
         return Ok(history);
@@ -32,14 +44,13 @@ pub(super) async fn choose(store: &Store, all: &[History], wanted: Option<&str>)
 async fn list(store: &Store, all: &[History]) -> anyhow::Result<String> {
     let (mut rows, mut warnings) = (Vec::new(), String::new());
     for history in all {
-        let Some(first) = history.bases.first() else { continue };
         let mut listed = history.clone();
         listed.list_segments(store, history.newest_base(), None).await?;
         let how = if history.follows_rollback() { "rolled back" } else { "restored" };
         rows.push([
             history.id.to_string(),
-            format_time(first.name.time_ms),
-            format_time(listed.last_write_ms()),
+            history.bases.first().map_or_else(|| "no base".to_owned(), |first| format_time(first.name.time_ms)),
+            Some(listed.last_write_ms()).filter(|time_ms| *time_ms > 0).map_or_else(|| "-".to_owned(), format_time),
             listed.end().to_string(),
             history.parent().map_or_else(|| "founded".to_owned(), |parent| format!("{how} from {parent}")),
         ]);
