@@ -39,14 +39,20 @@ impl<'a> Session<'a> {
         }
         store.prepare(id).await?;
         archiver.written.set(Some(group));
-        let parent = details.iter().find_map(|(_, details)| details.parent);
-        if let Some(parent) = parent.filter(|_| !ids.contains(&id)) {
-            let shared = details.iter().map(|(_, details)| details.restored).max().unwrap_or(0);
-            note_origin(archiver, group, id, parent.latest_in(&ids).unwrap_or(parent), shared).await?;
-        }
         let mut history = History::with_bases(store, id).await?;
         // The segment that ends with the base tells more about the timeline than the base does.
         history.list_segments(store, history.newest_base().saturating_sub(1), None).await?;
+        let rolled_back_from = group.with_rollbacks().take_while(|other| *other != id).last();
+        // Also if the folder exists: whoever made it may have been interrupted.
+        if history.origin().is_none() && history.last_object() == 0 {
+            if let Some(parent) = rolled_back_from {
+                history.notes.push(note_rollback(archiver, group, parent).await?);
+            } else if let Some(parent) = details.iter().find_map(|(_, details)| details.parent) {
+                let shared = details.iter().map(|(_, details)| details.restored).max().unwrap_or(0);
+                let parent = parent.latest_in(&ids).unwrap_or(parent);
+                history.notes.push(note_origin(archiver, group, id, parent, shared).await?);
+            }
+        }
         let copied = match history.last_object() {
             0 => first_to_copy(archiver, group, history.origin())?,
             last => last,
@@ -58,7 +64,7 @@ impl<'a> Session<'a> {
             group,
             id,
             // The objects that name it may have been lost.
-            parent: history.parent().or_else(|| group.with_rollbacks().take_while(|other| *other != id).last()),
+            parent: history.parent().or(rolled_back_from),
             warning: RefCell::new(replaced(&history, &all)),
             progress: Cell::new(Progress { copied, ..Progress::default() }),
             findings: RefCell::new(Findings { url: store.to_string(), ..Findings::default() }),
@@ -71,7 +77,7 @@ impl<'a> Session<'a> {
 
     /// Fails unless `replica` continues this history. If the store was rolled back, that ends the session.
     pub(super) async fn confirm(&self, link: &mut Link, replica: &ReplicaAddress) -> anyhow::Result<()> {
-        let (began, Archiver { store, replicas, log, .. }) = (Instant::now(), self.archiver);
+        let (began, Archiver { store, replicas, .. }) = (Instant::now(), self.archiver);
         // Another archiver may have gone further.
         let mut history = History::with_bases(store, self.id).await?;
         let end = self.tail.borrow().end;
@@ -84,11 +90,8 @@ impl<'a> Session<'a> {
         }
         // Otherwise the new history would go below the mount point of a disk that is gone.
         ensure!(!store.is_folder() || store.histories().await?.contains(&self.id), missing(store));
-        let (id, details) = (self.id.after_rollback(), replicas.details(self.group));
-        let shared = details.iter().filter_map(|(_, it)| Some(it.archived.as_ref()?.1)).min().unwrap_or(0);
-        store.prepare(id).await?;
-        note_origin(self.archiver, self.group, id, self.id, shared).await?;
-        log.warn(&id.to_string(), rolled_back(self.id));
+        store.prepare(self.id.after_rollback()).await?;
+        note_rollback(self.archiver, self.group, self.id).await?;
         let _ = self.is_over.set(());
         bail!("history {} has ended", self.id)
     }
@@ -122,18 +125,26 @@ pub(crate) async fn is_rolled_back(
     tail.differs(times).await
 }
 
+async fn note_rollback(archiver: &Archiver, group: HistoryId, parent: HistoryId) -> anyhow::Result<Note> {
+    let (id, details) = (parent.after_rollback(), archiver.replicas.details(group));
+    let shared = details.iter().filter_map(|(_, it)| Some(it.archived.as_ref()?.1)).min().unwrap_or(0);
+    archiver.log.warn(&id.to_string(), rolled_back(parent));
+    note_origin(archiver, group, id, parent, shared).await
+}
+
 async fn note_origin(
     archiver: &Archiver,
     group: HistoryId,
     id: HistoryId,
     parent: HistoryId,
     shared: Revision,
-) -> anyhow::Result<()> {
+) -> anyhow::Result<Note> {
     let details = archiver.replicas.details(group);
     let complete_logs = details.iter().filter(|(_, details)| details.purged_erasure <= shared);
     let erasures_after = complete_logs.map(|(position, _)| position.purged).max().unwrap_or(0).max(shared);
     let time_ms = archiver.replicas.clocks_ms(group).0;
-    archiver.store.note(id, Note::Origin(Origin { parent, shared, erasures_after, time_ms })).await
+    let note = Note::Origin(Origin { parent, shared, erasures_after, time_ms });
+    archiver.store.note(id, note).await.map(|()| note)
 }
 
 /// A new history's log is copied from the replicas' revision on. That of a branch is copied whole, because recoveries of the
