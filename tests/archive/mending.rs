@@ -1,9 +1,18 @@
 //! The status follows what the archive holds, and the archiver mends what it can.
 
-use std::fs;
+use std::{
+    fs,
+    os::unix::fs::{MetadataExt, PermissionsExt, chown},
+};
 
 use local_cluster::launch::ARCHIVER;
-use tests::{Options, archive::TestArchive, eventually, shop::Shop};
+use tests::{
+    Options, TestCluster,
+    archive::{TestArchive, guard},
+    eventually,
+    shop::Shop,
+};
+use tokio::process::Command;
 
 use crate::support::{self, assert_ctl, buy_archived, files, flip_bit, recovered};
 
@@ -73,4 +82,63 @@ async fn a_folder_that_is_gone_is_not_created_again() {
     assert_ctl(&archive, &cluster, &["base", "--create"], 0, "has a base").await;
     let revision = buy_archived(&cluster, 1).await;
     assert_eq!(recovered(&archive, &[]).await.0, revision);
+}
+
+/// One of the store's programs, without root's right to read all files.
+fn unprivileged(archive: &TestArchive, program: &str) -> Command {
+    let plain = archive.command(program);
+    if !rustix::process::geteuid().is_root() {
+        return plain;
+    }
+    let mut command = Command::new("setpriv");
+    command.args(["--bounding-set=-all", "--inh-caps=-all"]).arg(plain.as_std().get_program()).kill_on_drop(true);
+    command
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn unreadable_objects_are_replaced_and_stop_no_recovery() {
+    let archive = TestArchive::unencrypted();
+    let cluster = support::start("archive-unreadable", &archive, Options::single()).await;
+    buy_archived(&cluster, 1).await;
+    buy_archived(&cluster, 1).await;
+    cluster.stop(ARCHIVER).await;
+    let run = ["-c", &cluster.cluster.selector, "archive", "run"];
+    let archiver = unprivileged(&archive, "catalogctl").args(run).spawn().unwrap();
+    guard(&cluster, "second", archiver.id().unwrap()).unwrap();
+    for kind in ["log", "base"] {
+        for file in files(&archive.objects(), kind) {
+            fs::set_permissions(file, fs::Permissions::from_mode(0o000)).unwrap();
+        }
+        cluster.wait_archive_checked().await.unwrap();
+        let (backup, mut recover) = (cluster.data(&format!("{kind}.backup")), unprivileged(&archive, "catalog-raft"));
+        assert!(recover.args(["--recover", &archive.url]).arg(&backup).status().await.unwrap().success());
+        assert_eq!(support::state_of(&backup), cluster.wait_equal_hashes().await);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn what_root_adds_to_a_folder_belongs_to_its_owner() {
+    const OWNER: u32 = 65_534;
+    let archive = TestArchive::unencrypted();
+    let objects = archive.objects();
+    if chown(objects.parent().unwrap(), Some(OWNER), Some(OWNER)).is_err() {
+        return tests::skip("only root can give a folder to another user");
+    }
+    let cluster = TestCluster::start("archive-sudo", archive.add_to(Options::single())).await;
+    assert_ctl(&archive, &cluster, &["base", "--create"], 0, "has a base").await;
+    assert_ctl(&archive, &cluster, &["verify"], 0, "recovered revision").await;
+    for file in files(&objects, "objects") {
+        for path in file.ancestors().take_while(|path| path.starts_with(&objects)) {
+            assert_eq!(fs::metadata(path).unwrap().uid(), OWNER, "{}", path.display());
+        }
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_folder_is_missed_from_the_first_green_status_on() {
+    let archive = TestArchive::new();
+    let cluster = support::start("archive-young", &archive, Options::single()).await;
+    cluster.kill(ARCHIVER).await;
+    fs::remove_dir_all(archive.objects()).unwrap();
+    assert_ctl(&archive, &cluster, &["base"], 1, "--create").await;
 }

@@ -2,10 +2,12 @@
 
 use std::fs;
 
+use archive::HistoryId;
 use local_cluster::launch::ARCHIVER;
 use tests::{
-    Options,
+    Options, TestCluster,
     archive::{TestArchive, plain},
+    disk::Disk,
     eventually,
     shop::Shop,
 };
@@ -108,4 +110,61 @@ async fn old_folders_that_run_again_after_a_restore_are_warned_of() {
     .await;
     assert_ctl(&archive, &cluster, &["status"], 0, "went on after history").await;
     assert_refused(&archive, &[], &["LAST WRITE", "LAST REVISION", "restored from", "went on after history"]).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_newer_history_without_a_base_is_not_passed_over_in_silence() {
+    let archive = TestArchive::new();
+    let cluster = support::start("archive-baseless", &archive, Options::single()).await;
+    let revision = buy_archived(&cluster, 1).await;
+    let old = history(&archive, &cluster).await;
+    support::restore(&cluster, &archive.recover(&[]).await.unwrap().0).await;
+    cluster.wait_archived().await.unwrap();
+    buy_archived(&cluster, 3).await;
+    let new = history(&archive, &cluster).await;
+    cluster.stop(ARCHIVER).await;
+    fs::remove_dir_all(archive.objects().join(&new).join("base")).unwrap();
+
+    assert_refused(&archive, &[], &[&format!("{new}  no base"), "name one with --history"]).await;
+    assert_refused(&archive, &["--history", &new], &["has no base", &old]).await;
+    assert!(recovered(&archive, &["--history", &old]).await.0 >= revision);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_rollback_is_reported_although_its_archiver_died_after_making_the_folder() {
+    let archive = TestArchive::new();
+    let cluster = support::start("archive-interrupted", &archive, Options::single()).await;
+    cluster.snapshot_machines().await.unwrap();
+    buy_archived(&cluster, 3).await;
+    let old: HistoryId = history(&archive, &cluster).await.parse().unwrap();
+    cluster.stop(ARCHIVER).await;
+    cluster.roll_back_machines().await.unwrap();
+    fs::create_dir(archive.objects().join(old.after_rollback().to_string())).unwrap();
+
+    archive.start(&cluster).unwrap();
+    cluster.wait_archive_checked().await.unwrap();
+    assert_eq!(Shop::new(&cluster).metric("catalog-1", "catalog_archive_forked").await, 1.0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_write_from_the_future_hides_no_rollback() {
+    let archive = TestArchive::new();
+    let options = archive.add_to(Options::single());
+    let (cluster, disk) = TestCluster::start_after("archive-future", options, Disk::prepare).await;
+    let (disk, shop) = (disk.unwrap(), Shop::new(&cluster));
+    assert_ctl(&archive, &cluster, &["base"], 0, "has a base").await;
+    disk.shift_clock("catalog-1", 3_600_000);
+    shop.order_with_retries("shared", 1).await;
+    disk.shift_clock("catalog-1", 0);
+    cluster.snapshot_machines().await.unwrap();
+    shop.order_with_retries("lost", 1).await;
+    // It asks for both orders at once.
+    archive.start(&cluster).unwrap();
+    cluster.wait_archived().await.unwrap();
+    cluster.stop(ARCHIVER).await;
+    cluster.roll_back_machines().await.unwrap();
+    for n in 0..5 {
+        shop.order_with_retries(&format!("new-{n}"), 2).await;
+    }
+    assert_ctl(&archive, &cluster, &["status"], 1, "the store's disks were rolled back").await;
 }

@@ -1,7 +1,7 @@
 //! Tells whether a replica's log continues a history, without a key.
 //!
 //! When all disks are rolled back, the store gives archived revisions to other writes. Those have other times, and the names of
-//! objects have the times of the archived ones.
+//! objects have the times of the archived ones. Replicas cut the log so that a segment's greatest time is that of its last write.
 
 use std::ops::RangeInclusive;
 

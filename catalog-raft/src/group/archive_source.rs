@@ -21,7 +21,11 @@ use tokio::time::{Instant, timeout};
 
 use super::{archive_progress::ArchiveProgress, proposals::now_ms, reads::Reads};
 use crate::{
-    disk::{codec::encode_entry, scrub, start::read_archived},
+    disk::{
+        codec::encode_entry,
+        scrub,
+        start::{read_archived, write_archived},
+    },
     log::LogStore,
     raft::Entry,
     state::Restored,
@@ -61,10 +65,14 @@ impl ArchiveSource {
                 && let Some(progress) = &self.progress
                 && HistoryId::of(self.reads.state().group()) == Some(history)
             {
+                let findings: Findings = if rest.is_empty() { Findings::default() } else { decode_first(rest)?.0 };
+                if reported == 0 && revision > 0 {
+                    self.remember(&findings.url, revision)?;
+                }
                 if revision < std::mem::replace(&mut reported, revision) {
                     progress.retract();
                 }
-                progress.report(revision, if rest.is_empty() { Findings::default() } else { decode_first(rest)?.0 });
+                progress.report(revision, findings);
             }
             let response = self.respond(request).await;
             let response = response.unwrap_or_else(|error| Response::Refused(error.to_string()));
@@ -81,6 +89,15 @@ impl ArchiveSource {
             let Some(next) = timeout(TIMEOUT, reader.next()).await?? else { return Ok(()) };
             frame = next;
         }
+    }
+
+    /// Notes a new archive before the status shows it, so that from then on no archiver begins another in its place.
+    fn remember(&self, url: &str, revision: Revision) -> io::Result<()> {
+        let state = self.reads.state();
+        if read_archived(state.db())?.is_none_or(|(known, _)| known != url) {
+            write_archived(state.db(), &(url.to_owned(), revision.min(state.applied())));
+        }
+        Ok(())
     }
 
     async fn respond(&self, request: Request) -> io::Result<Response> {
@@ -153,15 +170,25 @@ fn times_of(entries: &[Entry]) -> io::Result<Vec<u64>> {
     entries.iter().map(time).collect()
 }
 
+/// Ends early if a clock has gone back. The name has only the greatest time, which must be that of the last write: an earlier one may
+/// be shared with another timeline.
 fn segment(history: HistoryId, after: Revision, entries: &[Entry], state_hash: Option<u128>) -> io::Result<Segment> {
-    let (mut time_ms, mut has_erasure) = (0, false);
-    for entry in entries {
+    let (mut time_ms, mut first_erasure, mut cut) = (0, None, None);
+    for (position, entry) in entries.iter().enumerate() {
         if let EntryPayload::Normal(batch) = &entry.payload {
             let (_, batch) = batch.decode()?;
-            time_ms = time_ms.max(batch.time_ms);
-            has_erasure |= batch.commands.iter().any(|command| matches!(command.action, Action::Erase(_)));
+            if batch.time_ms >= time_ms {
+                (time_ms, cut) = (batch.time_ms, None);
+            } else if batch.time_ms > 0 {
+                cut.get_or_insert(position);
+            }
+            if batch.commands.iter().any(|command| matches!(command.action, Action::Erase(_))) {
+                first_erasure.get_or_insert(position);
+            }
         }
     }
+    let (entries, state_hash) = cut.map_or((entries, state_hash), |cut| (&entries[..cut], None));
+    let has_erasure = first_erasure.is_some_and(|position| position < entries.len());
     let (first, last) = (after + 1, after + entries.len() as u64);
     let entries = entries.iter().map(|entry| encode_entry(entry).into()).collect();
     Ok(Segment { history, first, last, time_ms, has_erasure, state_hash, entries })
