@@ -275,6 +275,7 @@ microbench: tools ## runs microbenchmarks: apply, codecs, log store, cache [PROF
 	@$(CARGO) bench --locked --profile '$(or $(PROFILE),dist)' -p microbench -- '$(ONLY)'
 
 faults: harness ## injects random faults under load, and checks the history [MINUTES=10 SEED=... EPISODES=... SECONDS=25 SECURE=yes THREADS=4]
+	@command -v minio >/dev/null || .ci/setup/conda minio >/dev/null || echo 'the episodes with S3 are skipped' >&2
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' $(BUILT)/faults --archive --minutes '$(or $(MINUTES),10)' --seconds '$(or $(SECONDS),25)' \
 		$(if $(SEED),--seed '$(SEED)') $(if $(EPISODES),--episodes '$(EPISODES)') $(if $(THREADS),--threads '$(THREADS)') $(secure)
 

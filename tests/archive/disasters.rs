@@ -9,16 +9,11 @@ use std::{
 use anyhow::ensure;
 use futures::future::join_all;
 use local_cluster::launch::ARCHIVER;
-use rand::{
-    SeedableRng,
-    distr::{Alphanumeric, SampleString},
-    rngs::StdRng,
-};
 use rustix::process::Signal;
-use serde_json::{Map, json};
+use serde_json::json;
 use tests::{
     Client, Options, Request, TestCluster,
-    archive::{TestArchive, guard},
+    archive::{TestArchive, guard, minio},
     cluster::START_TIMEOUT,
     eventually,
     shop::{Customers, Shop, some_buys},
@@ -168,19 +163,7 @@ async fn a_base_of_several_parts_is_checked_mended_and_recovered() {
     let Some((minio, archive, cluster)) = support::start_with_bucket("archive-parts", Options::single()).await else {
         return;
     };
-    // Text that hardly compresses: 14 MB of it fill more than one part.
-    let mut random = StdRng::seed_from_u64(tests::seed());
-    for batch in 0..18 {
-        let item = |n| {
-            let attributes = Map::from_iter(
-                (0..8).map(|at| (format!("a{at}"), Alphanumeric.sample_string(&mut random, 490).into())),
-            );
-            json!({"sku": format!("S-{batch}-{n}"), "title": "Noise", "topic": "noise", "cost": 1, "quantity": 1, "attributes": attributes})
-        };
-        let items = Vec::from_iter((0..200).map(item));
-        let answer = Shop::new(&cluster).post("/v1/items:batch", json!({"items": items})).await;
-        assert!(answer.status < 300, "{answer:?}");
-    }
+    minio::fill_two_parts(&cluster, tests::seed()).await.unwrap();
     assert_ctl(&archive, &cluster, &["base"], 0, "has a base at revision").await;
     let (key, etag) = minio.list().await.unwrap().into_iter().rfind(|(key, _)| key.contains("/base/")).unwrap();
     assert!(etag.ends_with("-2\""), "{etag}");

@@ -21,11 +21,11 @@ async fn a_green_bucket_can_be_recovered_after_all_kinds_of_faults() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn flipped_bits_are_mended() {
     let rounds = vec![vec![Fault::FlipBit]; 3];
-    assert_holds(Plan { seed: tests::seed(), rounds, has_bucket: false, has_one_replica: true }).await;
+    assert_holds(Plan { seed: tests::seed(), rounds, has_one_replica: true, ..Plan::default() }).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn rollbacks_mix_no_timelines() {
     let rounds = vec![vec![Fault::RollBack]; 2];
-    assert_holds(Plan { seed: tests::seed(), rounds, has_bucket: false, has_one_replica: true }).await;
+    assert_holds(Plan { seed: tests::seed(), rounds, has_one_replica: true, ..Plan::default() }).await;
 }

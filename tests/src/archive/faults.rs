@@ -65,13 +65,15 @@ impl Fault {
     ];
 }
 
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, Default)]
 pub struct Plan {
     pub seed: u64,
     /// The property is checked after each.
     pub rounds: Vec<Vec<Fault>>,
     pub has_bucket: bool,
     pub has_one_replica: bool,
+    /// Each base has several parts.
+    pub is_large: bool,
 }
 
 impl Plan {
@@ -80,7 +82,7 @@ impl Plan {
         let mut faults = Fault::ALL;
         faults.shuffle(&mut StdRng::seed_from_u64(seed));
         let rounds = faults.chunks(per_round).map(<[Fault]>::to_vec).collect();
-        Self { seed, rounds, has_bucket, has_one_replica: seed.is_multiple_of(3) }
+        Self { seed, rounds, has_bucket, has_one_replica: seed.is_multiple_of(3), is_large: false }
     }
 
     /// Returns how many recoveries were checked; 0 if it needs MinIO, which is missing. A failure keeps the cluster's folder.
@@ -96,6 +98,9 @@ impl Plan {
         let options = archive.add_to(options.items_csv(ITEMS));
         let (cluster, disk) = TestCluster::start_after("archive-seeded", options, Disk::prepare).await;
         let minio = if self.has_bucket { Some(Minio::start(&cluster, &mut archive).await?) } else { None };
+        if self.is_large {
+            minio::fill_two_parts(&cluster, self.seed).await?;
+        }
         archive.shift_clock(0)?;
         archive.start(&cluster)?;
         let (cluster, disk, model) = (&cluster, disk?, Model::default());
@@ -112,9 +117,11 @@ struct Model {
     orders: Vec<String>,
     /// Those in the copy of the machines, if there is one.
     copied: Option<Vec<String>>,
+    /// Those whose names that copy lacks.
+    erased_in_copy: BTreeSet<String>,
     /// Also on timelines that the store has left.
     erased: BTreeSet<String>,
-    /// Those that a rollback or a restore may have brought back into the store.
+    /// Those that a rollback or a restore has brought back into the store.
     returned: BTreeSet<String>,
     next: u64,
     recoveries: usize,
@@ -165,8 +172,8 @@ impl Run<'_> {
         Ok(())
     }
 
-    /// Checks the property. Returns the backup, and whether its recovery has warned of erasures.
-    async fn check(&mut self) -> anyhow::Result<(PathBuf, bool)> {
+    /// Checks the property. Returns the backup.
+    async fn check(&mut self) -> anyhow::Result<PathBuf> {
         // A bucket's next check is a minute away, but a start begins with one.
         let restarts = self.minio.is_some() && !self.random.random_ratio(1, 12);
         let restart = async {
@@ -195,7 +202,7 @@ impl Run<'_> {
             ensure!(!is_back || !is_erased || is_excused, "the erased {name} is back: {said}");
         }
         model.recoveries += 1;
-        Ok((backup, has_warned))
+        Ok(backup)
     }
 
     async fn history(&self) -> anyhow::Result<String> {
@@ -325,15 +332,13 @@ impl Run<'_> {
 
     /// Goes back to a backup that an erasure follows.
     async fn restore(&mut self) -> anyhow::Result<()> {
-        let (backup, has_warned) = self.check().await?;
-        let (orders, erased) = (self.model.orders.clone(), self.model.erased.clone());
-        let returned = if has_warned { self.model.returned.clone() } else { BTreeSet::new() };
+        let (backup, orders) = (self.check().await?, self.model.orders.clone());
         self.buy().await?;
         self.erase().await;
         self.check().await?;
         self.cluster.replace_with(&backup).await?;
-        let model = &mut self.model;
-        model.returned = model.erased.difference(&erased).cloned().chain(returned).collect();
+        let (model, content) = (&mut self.model, plain(&backup)?);
+        model.returned = model.erased.iter().filter(|name| content.contains(*name)).cloned().collect();
         (model.orders, model.copied) = (orders, None);
         Ok(())
     }
@@ -342,6 +347,7 @@ impl Run<'_> {
         if self.model.copied.is_none() {
             self.cluster.snapshot_machines().await?;
             self.model.copied = Some(self.model.orders.clone());
+            self.model.erased_in_copy = &self.model.erased - &self.model.returned;
         }
         self.erase().await;
         self.buy().await?;
@@ -355,13 +361,16 @@ impl Run<'_> {
         self.cluster.roll_back_machines().await?;
         let lost = self.model.orders.len() - self.model.copied.as_ref().map_or(0, Vec::len);
         self.model.orders = self.model.copied.clone().unwrap_or_default();
-        self.model.returned = self.model.erased.clone();
+        self.model.returned = &self.model.erased - &self.model.erased_in_copy;
         if overtakes {
             for _ in 0..lost + 3 {
                 self.buy().await?;
             }
             self.archive.start(self.cluster)?;
         }
-        self.check().await.map(drop)
+        self.check().await?;
+        let forked = Shop::new(self.cluster).metric(&self.cluster.leader().await, "catalog_archive_forked").await;
+        ensure!(forked > 0.0, "the rollback raises no alert");
+        Ok(())
     }
 }

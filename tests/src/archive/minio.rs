@@ -7,15 +7,21 @@ use std::{
     time::Duration,
 };
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use local_cluster::launch::{Process, free_addresses};
+use rand::{
+    SeedableRng,
+    distr::{Alphanumeric, SampleString},
+    rngs::StdRng,
+};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
 use reqwest::{Certificate, Client};
 use rustix::process::Signal;
 use rusty_s3::{Bucket, Credentials, S3Action, UrlStyle, actions::ListObjectsV2};
+use serde_json::{Map, json};
 
 use super::{TestArchive, guard};
-use crate::{TestCluster, cluster::START_TIMEOUT, try_eventually};
+use crate::{TestCluster, cluster::START_TIMEOUT, shop::Shop, try_eventually};
 
 const KEY: &str = "test-archiver";
 const BUCKET: &str = "shop-backups";
@@ -48,6 +54,23 @@ fn program() -> Option<PathBuf> {
 /// An encrypted archive in a bucket that [`Minio::start`] will serve. `None` without MinIO.
 pub fn archive() -> Option<TestArchive> {
     program().map(|_| TestArchive { url: format!("s3://{BUCKET}/{PREFIX}"), ..TestArchive::new() })
+}
+
+/// Adds 14 MB of text that hardly compresses, so that a base needs more than one part.
+pub async fn fill_two_parts(cluster: &TestCluster, seed: u64) -> anyhow::Result<()> {
+    let mut random = StdRng::seed_from_u64(seed);
+    for batch in 0..18 {
+        let item = |n| {
+            let attributes = Map::from_iter(
+                (0..8).map(|at| (format!("a{at}"), Alphanumeric.sample_string(&mut random, 490).into())),
+            );
+            json!({"sku": format!("S-{batch}-{n}"), "title": "Noise", "topic": "noise", "cost": 1, "quantity": 1, "attributes": attributes})
+        };
+        let items = Vec::from_iter((0..200).map(item));
+        let answer = Shop::new(cluster).post("/v1/items:batch", json!({"items": items})).await;
+        ensure!(answer.status < 300, "{answer:?}");
+    }
+    Ok(())
 }
 
 /// Writes the server's key and certificate to `folder`, and returns the certificate of their authority.

@@ -100,8 +100,9 @@ async fn main() -> anyhow::Result<ExitCode> {
 
 /// Returns how many recoveries were checked, or `None` after a violation.
 async fn break_archive(seed: u64) -> Option<usize> {
-    let plan = archive::faults::Plan::draw(seed, 2, (seed / ARCHIVE_EVERY) % 2 == 1);
-    let place = if plan.has_bucket { "a bucket" } else { "a folder" };
+    let mut plan = archive::faults::Plan::draw(seed, 2, (seed / ARCHIVE_EVERY) % 2 == 1);
+    plan.is_large = plan.has_bucket;
+    let place = if plan.has_bucket { "a bucket, with bases of two parts" } else { "a folder" };
     let result = plan.run().await;
     match &result {
         Ok(recoveries) => say!("      the archive in {place}: {recoveries} recoveries were checked"),
