@@ -26,7 +26,7 @@ RESULTS = """Cancelled Counted Hold Imported Item JournalEntry Location Order Pr
 RENAMED = {"Cancelled": "CancelResult"}  # `Cancelled` is an error.
 ITEM_EXTRAS = ["tracked", "on_sale", "in_stock"]  # The libraries set these in every item.
 BODIES = "Cancellation ItemChange LocationChange NewItem NewReturn NewShipment ShopChange StockCount".split()
-BODIES += "ImportRow NewLine OrderBatchEntry ReturnLine StockRow".split()
+BODIES += "ImportRow NewLine NewReallocation OrderBatchEntry ReturnLine StockRow".split()
 # Bodies without the member that a method takes by position.
 OPTIONS = {
     "HoldOptions": ("NewHold", "lines"),

@@ -54,12 +54,12 @@ async fn the_warehouse_survives_restarts() {
     trial.cluster.ctl(&["snapshot"]).await;
     trial.cluster.kill_at_once(&trial.cluster.catalogs());
     trial.cluster.start_all().await.expect("all replicas start again");
-    wait_until(&trial, "400 steps", |seen| steps(seen) >= 400).await;
+    wait_until(&trial, "400 steps", |seen| steps(seen) >= 400 && seen.chores.len() >= 300).await;
     trial.faults_ended().await;
     let (_, _, report) = trial.judge().await.expect("a cluster at rest can be read");
     let violations: Vec<String> = report.violations.iter().map(ToString::to_string).collect();
     assert!(violations.is_empty(), "promises were broken:\n{}", violations.join("\n"));
-    for check in ["never_negative", "location_sums", "one_state", "shelf_count", "true_shortage"] {
+    for check in ["never_negative", "location_sums", "one_state", "shelf_count", "true_shortage", "physical_units"] {
         assert!(report.selling_checked.get(check) > Some(&0), "{check} found nothing to look at");
     }
 }

@@ -22,6 +22,7 @@ mod eraser;
 mod partner;
 pub mod restore;
 mod seller;
+mod storekeeper;
 
 use caller::{Caller, Shared};
 pub use partner::Partner;
@@ -47,8 +48,9 @@ impl Office {
         Self { caller, tasks, partner: None }
     }
 
-    /// Turns on shipments and locations for the whole shop, and starts the clerks.
+    /// Turns on shipments and locations for the whole shop, and starts the clerks and the storekeeper.
     pub fn open_warehouse(&mut self) {
+        self.tasks.spawn(storekeeper::run(self.caller.fork()));
         for items in STORED {
             self.tasks.spawn(clerk::run(self.caller.fork(), items));
         }

@@ -89,13 +89,14 @@ pub mod v2 {
         ItemQuery, ItemSales, ItemSummary, ItemValues, JournalEntry, JournalLine, JournalPage, JournalQuery,
         LineOptions, LineSkus, Location, LocationChange, LocationCode, LocationStock, MAIN, MAX_ATTRIBUTE_BYTES,
         MAX_COUNT_ROWS, MAX_ERASED_IDS, MAX_GRACE_SECONDS, MAX_IDENTIFIER, MAX_LOCATION_CODE, MAX_LOCATION_CODES,
-        MAX_LOCATIONS, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, MAX_PLACES, MAX_REASON, MAX_REFERENCES, MAX_SUMMARY_TOPICS,
-        MAX_WAIT_SECONDS, NamedTexts, NewHold, NewItem, Opening, OrderDetails, OrderQuery, OrderState, Outcome,
-        Profile, ProfilePatch, Purchase, REQUEST, RESPONSE, ReadAnswer, ReadScope, Request, Response, Return, RowFault,
-        SALES_STEP_MS, SaleFilter, SaleState, Sales, SalesQuery, Sells, Shipment, Shipping, Shop, ShopPatch, SkuLine,
-        Sort, SortField, Sourcing, StockCount, Submitted, Sum, Terms, Totals, Transfer, Transferred,
-        UnrecognizedOutcome, Wait, WaitingList, WarehouseCount, WarehouseFault, WarehouseRefusal, WarehouseStock,
-        Withdrawal, is_location_code,
+        MAX_LOCATIONS, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, MAX_PLACES, MAX_REASON, MAX_REFERENCES, MAX_SHIPMENT_LINES,
+        MAX_SHIPMENTS, MAX_SUMMARY_TOPICS, MAX_WAIT_SECONDS, NamedTexts, NewHold, NewItem, Opening, OrderDetails,
+        OrderQuery, OrderState, Outcome, Profile, ProfilePatch, Purchase, QuantityUpdate, REQUEST, RESPONSE,
+        ReadAnswer, ReadScope, Reallocation, Request, Response, Return, RowFault, SALES_STEP_MS, SaleFilter, SaleState,
+        Sales, SalesQuery, Sells, Shipment, ShipmentChange, ShipmentRecord, Shipping, Shop, ShopPatch, SkuLine, Sort,
+        SortField, Sourcing, StockCount, Submitted, Sum, Terms, Totals, Transfer, Transferred, UnrecognizedOutcome,
+        Wait, WaitingList, WarehouseCount, WarehouseFault, WarehouseRefusal, WarehouseStock, Withdrawal,
+        is_location_code,
     };
 
     /// Conversions from and to the types in the crate's root.

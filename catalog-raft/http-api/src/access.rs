@@ -15,6 +15,8 @@ pub enum Access {
     /// The right `buy`, with a line in the audit log: returns and cancellations.
     UndoSale,
     Edit,
+    /// The right `stock`, which `edit` includes.
+    Stock,
     Operate,
     /// The rights `operate` and `read`: a subscription sends what they can read to any allowed address.
     Webhooks,

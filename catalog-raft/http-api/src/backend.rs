@@ -86,9 +86,13 @@ impl Author {
     }
 }
 
-/// The gate adds it to a request that may buy but not edit, as an extension.
-#[derive(Debug, Clone, Copy)]
-pub struct WithoutEdit;
+/// What the sender of a write may not do, although its route lets it in. The gate adds it to the request as an extension.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Lacks {
+    pub edit: bool,
+    /// Both rights with which an order can be read.
+    pub read_and_buy: bool,
+}
 
 /// Produces the body of a page.
 pub type Render = Box<dyn FnOnce() -> Bytes + Send>;

@@ -18,6 +18,7 @@ mod problem;
 mod profile;
 mod sales;
 pub mod schema;
+mod shipments;
 mod shop;
 mod stock;
 mod summary;
@@ -29,8 +30,8 @@ mod webhooks;
 
 pub use self::{
     access::*, changes::*, customers::*, holds::*, items::*, journal::*, movements::*, orders::*, preview::*,
-    problem::*, profile::Options, sales::*, shop::*, stock::*, summary::*, time::Time, waiting::*, warehouse::*,
-    watch::*, webhooks::*,
+    problem::*, profile::Options, sales::*, shipments::*, shop::*, stock::*, summary::*, time::Time, waiting::*,
+    warehouse::*, watch::*, webhooks::*,
 };
 pub use crate::number::Integer;
 

@@ -147,6 +147,7 @@ fn describe_access(access: Access) -> Option<&'static str> {
         Access::ReadById => "`read` or `buy`",
         Access::Buy | Access::UndoSale => "`buy`",
         Access::Edit => "`edit`",
+        Access::Stock => "`stock` or `edit`",
         Access::Operate => "`operate`",
         Access::Webhooks => "`operate` and `read`",
     })

@@ -22,6 +22,7 @@ pub fn parse_order_search<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Re
     let mut query = parse_order_query(parameter("limit"), parameter("after"), parameter("order"))?;
     query.customer = parse_customer(parameter("customer"))?;
     query.reference = parse_reference(parameter("reference"))?;
+    query.shipment_reference = parse_reference(parameter("shipment_reference"))?;
     query.id_suffix = parameter("id_suffix").map(parse_id_suffix).transpose()?;
     query.item = parameter("item").map(parse_number).transpose()?;
     query.state = parameter("state").map(parse_order_state).transpose()?;

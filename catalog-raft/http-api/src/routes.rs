@@ -13,6 +13,7 @@ mod local;
 mod orders;
 mod problems;
 mod reports;
+mod shipments;
 mod shop;
 mod stock;
 mod submit;
@@ -57,6 +58,7 @@ pub(crate) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         holds::routes(),
         waiting::routes(),
         warehouse::routes(),
+        shipments::routes(),
         reports::routes(),
         webhooks::routes(),
         problems::routes(),
@@ -192,7 +194,12 @@ pub fn access_with_query(method: &Method, uri: &Uri) -> Access {
         {
             Access::Read
         }
-        Access::Buy if *method == Method::POST && query.any(|(name, value)| name == "ahead" && value != "false") => {
+        // Order servers ignore a parameter that a route lacks, so there it must not open other routes to `edit`.
+        Access::Buy
+            if query.any(|(name, value)| name == "ahead" && value != "false")
+                && find(method, uri.path())
+                    .is_some_and(|route| route.parameters(ParameterIn::Query).any(|name| name == "ahead")) =>
+        {
             Access::Edit
         }
         access => access,
@@ -218,7 +225,7 @@ mod tests {
     fn requests_have_the_access_and_label_of_their_route() {
         for (method, path, expected, name) in [
             (Method::HEAD, "/v1/items/7/stock", Access::Browse, "/v1/items/{n}/stock"),
-            (Method::PUT, "/v1/items/7/stock", Access::Edit, "/v1/items/{n}/stock"),
+            (Method::PUT, "/v1/items/7/stock", Access::Stock, "/v1/items/{n}/stock"),
             (Method::GET, "/v1/items/7/waiting-list", Access::Browse, "/v1/items/{n}/waiting-list"),
             (Method::POST, "/v1/items/7/open", Access::Edit, "/v1/items/{n}/open"),
             (Method::GET, "/v1/orders", Access::Read, "/v1/orders"),

@@ -1,18 +1,14 @@
-//! Validates requests about locations, transfers and shipments, and words their refusals.
+//! Validates requests about locations and transfers, and words the refusals of the warehouse.
 
-use catalog_model::{
-    OrderId,
-    v2::{
-        Action, LocationChange, MAIN, MAX_LOCATION_CODES, MAX_LOCATIONS, MAX_REASON, Outcome, Shipment, Transfer,
-        WarehouseFault, WarehouseRefusal,
-    },
+use catalog_model::v2::{
+    Action, LocationChange, MAIN, MAX_LOCATION_CODES, MAX_LOCATIONS, MAX_REASON, Outcome, Transfer, WarehouseFault,
+    WarehouseRefusal,
 };
 
 use crate::{
     body::{self, MAX_BODY, check_identifier, optional_text},
-    items::parse_content_type,
     json,
-    locations::{invalid, optional_code, parse_code},
+    locations::{invalid, parse_code},
     problem::Problem,
     selling::unpriced_lines,
 };
@@ -56,25 +52,8 @@ pub fn parse_transfer(body: &[u8]) -> Result<Transfer, Problem> {
     Ok(transfer)
 }
 
-/// Parses an optional [`json::NewShipment`].
-///
-/// # Errors
-/// As [`parse_location`], and 415.
-pub fn parse_shipment(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
-    let mut shipment = Shipment::new(order, Vec::new());
-    if !body.is_empty() {
-        parse_content_type(content_type)?;
-        let json::NewShipment { lines, location, reference } = body::parse("a shipment", MAX_BODY, body)?;
-        (shipment.lines, shipment.sku_lines) =
-            lines.map(|lines| unpriced_lines("a shipment", lines)).transpose()?.unwrap_or_default();
-        shipment.location = optional_code(location.as_deref())?;
-        shipment.reference = optional_text("reference", reference, MAX_REASON).map_err(invalid)?;
-    }
-    Ok(Action::Ship(shipment))
-}
-
 /// The 404 for a location.
-pub(crate) fn no_such_location(code: &str) -> Problem {
+pub fn no_such_location(code: &str) -> Problem {
     let mut refusal = WarehouseRefusal::new(WarehouseFault::NoSuchLocation);
     refusal.location = Some(code.into());
     problem_of(&refusal)
@@ -101,9 +80,44 @@ pub(crate) fn problem_of(refusal: &WarehouseRefusal) -> Problem {
             ),
             &[],
         ),
-        LocationInUse if code == MAIN => ("main cannot be removed, and always sells".to_owned(), &[]),
+        LocationInUse if code == MAIN => ("main cannot be removed, and below level 8 it always sells".to_owned(), &[]),
         LocationInUse => {
-            (format!("{code} has free, held or committed units, and nothing was done: move or ship them first"), &[])
+            let example = item_number.map(|number| format!(", such as those of item {number}")).unwrap_or_default();
+            (
+                format!(
+                    "{code} has free, held or committed units{example}, and nothing was done: move or ship them first"
+                ),
+                &[],
+            )
+        }
+        LocationBusy => {
+            (format!("the quantities at {code} are still being updated: try again in a moment, with a new key"), &[])
+        }
+        LastLocation => {
+            (format!("only {code} sells always, and one location must: add another first, which may be empty"), &[])
+        }
+        NoSuchShipment => ("the order has no such shipment: list its shipments for their ids".to_owned(), &[]),
+        ShipmentReturned => (
+            format!(
+                "{item}: units of the shipment were taken back, so it cannot be cancelled: place a new order for them"
+            ),
+            &[("left", units)],
+        ),
+        CountUnclear => (
+            format!(
+                "{item} has {units} sold and not shipped, and nothing was done: send on_shelf if the count includes those, or \
+                 add without_committed if it does not"
+            ),
+            &[("committed", units)],
+        ),
+        CancellationUnclear => (
+            format!(
+                "the order has {units} shipped, and nothing was done: say in restock_shipped whether they are back on the shelf"
+            ),
+            &[("shipped", units)],
+        ),
+        NotLeftToShip if refusal.is_cancelled => {
+            ("the order is cancelled, so nothing is left to ship: do not send it".to_owned(), &[("left", units)])
         }
         NeverSells => (format!("{code} never sells: name another location, or move the units first"), &[]),
         LocationNeeded => {
@@ -123,7 +137,7 @@ pub(crate) fn problem_of(refusal: &WarehouseRefusal) -> Problem {
         BelowCommitted => (
             format!(
                 "{item}: {on_shelf} counted, but {units} sold and not shipped, and nothing was done: record the shipments that have \
-                 left, ship from elsewhere, or take the missing units back from their orders"
+                 left, or reallocate or take back the missing units without restocking them"
             ),
             &[("on_shelf", on_shelf), ("committed", units)],
         ),
@@ -149,5 +163,5 @@ pub(crate) fn problem_of(refusal: &WarehouseRefusal) -> Problem {
     problem.members.extend(fields.iter().map(|(name, units)| ((*name).to_owned(), (*units).into())));
     problem.members.extend(item_number.map(|number| ("item_number".to_owned(), number.into())));
     problem.members.extend(location.as_deref().map(|code| ("location".to_owned(), code.into())));
-    problem
+    if refusal.is_cancelled { problem.with("cancelled", true) } else { problem }
 }

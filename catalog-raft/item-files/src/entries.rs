@@ -48,6 +48,8 @@ pub struct Entry {
     pub(crate) on_hand: Option<u64>,
     /// The parts of `on_hand` at each location, by its name, and by its code after [`Entries::place`].
     pub(crate) locations: Vec<(Arc<str>, Option<u64>)>,
+    /// See [`Field::Expected`].
+    pub(crate) expected: Option<u64>,
     pub(crate) in_stock: Option<bool>,
     pub(crate) per_customer: Option<Option<u64>>,
     pub(crate) profile: ProfilePatch,
@@ -68,9 +70,10 @@ impl Entry {
         self.profile.sku.as_ref().unwrap_or(&self.default_sku).as_deref()
     }
 
-    /// Whether the file marks it as not on sale, not open yet, or not tracked.
+    /// Whether the file marks it as not on sale, not open yet, not tracked, or not to be shipped.
     pub fn has_switch_off(&self) -> bool {
-        [self.profile.on_sale, self.profile.tracked].contains(&Some(false)) || self.profile.opens_at_ms.is_some()
+        [self.profile.on_sale, self.profile.tracked, self.profile.requires_shipping].contains(&Some(false))
+            || self.profile.opens_at_ms.is_some()
     }
 
     /// The kind and value of its key.
@@ -89,8 +92,12 @@ pub struct Entries {
     pub notes: Vec<String>,
     pub(crate) is_partial: bool,
     pub(crate) is_shelf: bool,
-    /// What the file says of its locations, by their names.
-    pub(crate) sells: HashMap<String, Sells>,
+    pub(crate) is_without_committed: bool,
+    pub(crate) is_own_format: bool,
+    /// Why its stock cannot be written, if its location is unknown.
+    pub(crate) no_destination: Option<Faults>,
+    /// To whom its locations sell, and their priorities, by their names.
+    pub(crate) settings: HashMap<String, (Sells, Option<u32>)>,
 }
 
 /// A row that is an item.
@@ -152,13 +159,25 @@ impl Sheet {
         }
         for entry in &mut entries {
             entry.locations.retain(|(_, units)| units.is_some() && mapping.all_locations == Some(AllLocations::Each));
+            if let (Ok(Some(code)), Some(_)) = (&mapping.destination, entry.on_hand) {
+                entry.locations.push((code.clone(), entry.on_hand));
+            }
         }
-        let sells = mapping.location_columns.iter().map(|location| (location.name.clone(), location.sells)).collect();
+        let settings = self.location_settings()?;
         let notes = warning.into_iter().chain(reader.notes.sentences()).chain(reader.remarks.sentences()).collect();
         if faults.count > 0 {
             Err(faults)
         } else {
-            Ok(Entries { entries, notes, is_partial: self.is_partial(), is_shelf: mapping.is_shelf, sells })
+            Ok(Entries {
+                entries,
+                notes,
+                is_partial: self.is_partial(),
+                is_shelf: mapping.is_shelf,
+                is_without_committed: mapping.is_without_committed,
+                is_own_format: self.is_own_format(),
+                no_destination: mapping.destination.clone().err(),
+                settings,
+            })
         }
     }
 
@@ -265,6 +284,7 @@ impl Reader<'_> {
         self.identify(variant, &mut entry)?;
         entry.cost = self.cost(variant)?;
         entry.on_hand = self.on_hand(line)?;
+        entry.expected = self.units_in(line, mapping.cell(line, Field::Expected))?;
         if mapping.all_locations.is_some() {
             self.read_locations(line, &mut entry)?;
         }

@@ -51,6 +51,7 @@ impl StoredItem {
 pub struct ExportColumns {
     stock: bool,
     profile: [bool; PROFILE_COLUMNS.len()],
+    requires_shipping: bool,
     currency: Option<Currency>,
     locations: Vec<Location>,
 }
@@ -63,7 +64,13 @@ impl ExportColumns {
 
     /// All columns, for a writer that cannot see the items first.
     pub fn all(currency: Option<Currency>) -> Self {
-        Self { stock: true, profile: [true; PROFILE_COLUMNS.len()], currency, locations: Vec::new() }
+        Self {
+            stock: true,
+            profile: [true; PROFILE_COLUMNS.len()],
+            requires_shipping: true,
+            currency,
+            locations: Vec::new(),
+        }
     }
 
     /// Adds a column for each location, if there are several.
@@ -75,6 +82,7 @@ impl ExportColumns {
     /// Adds the columns that this item needs.
     pub fn include(&mut self, StoredItem { held, per_customer, profile, .. }: &StoredItem) {
         self.stock |= *held > 0 || per_customer.is_some();
+        self.requires_shipping |= profile.no_shipping;
         let needed = [
             profile.sku.is_some(),
             profile.barcode.is_some(),
@@ -96,7 +104,10 @@ impl ExportColumns {
             Sells::Always => format!("on_hand:{code}"),
             other => format!("on_hand:{code}:{}", other.name()),
         };
-        let locations: Vec<_> = self.locations.iter().map(name).collect();
+        let priorities = self.with_own_priority().map(|location| format!("priority:{}", location.code));
+        let mut locations: Vec<_> = self.locations.iter().map(name).chain(priorities).collect();
+        // It comes last, so that the columns of release 1.1.0 keep their positions.
+        locations.extend(self.requires_shipping.then(|| "requires_shipping".to_owned()));
         let names = COLUMNS.into_iter().chain(stock).chain(self.in_use(PROFILE_COLUMNS)).chain(currency);
         let names: Vec<_> = names.chain(locations.iter().map(String::as_str)).collect();
         write_names(to, reader, &names);
@@ -123,7 +134,15 @@ impl ExportColumns {
         for location in &self.locations {
             rest.extend(format!(",{}", item.units(Some(&location.code), false)).bytes());
         }
+        self.with_own_priority().for_each(|location| rest.extend(format!(",{}", location.priority).bytes()));
+        if self.requires_shipping {
+            rest.extend(format!(",{}", !item.profile.no_shipping).bytes());
+        }
         write_cells(to, reader, item.item_number, [&item.title, &item.topic], &String::from_utf8_lossy(&rest));
+    }
+
+    fn with_own_priority(&self) -> impl Iterator<Item = &Location> {
+        self.locations.iter().filter(|one| one.priority != Location::with_code(one.code.clone()).priority)
     }
 
     fn in_use<T>(&self, all: [T; PROFILE_COLUMNS.len()]) -> impl Iterator<Item = T> {
@@ -151,7 +170,7 @@ fn time(time_ms: u64) -> Option<String> {
 }
 
 /// An apostrophe protects what our reader would alter, and what a spreadsheet may take for a formula, number or date.
-fn identifier(text: &str, reader: For) -> String {
+pub(crate) fn identifier(text: &str, reader: For) -> String {
     let is_altered =
         text.starts_with('\'') || text.starts_with("=\"") || values::is_destroyed(text) || values::looks_damaged(text);
     let is_converted = !text.starts_with(char::is_alphabetic) || text.ends_with(|c: char| c.is_ascii_digit());

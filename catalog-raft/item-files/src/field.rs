@@ -73,10 +73,13 @@ pub enum Field {
     /// Whether the other system lists the item online. One that it hides can still be bought there.
     Hidden,
     OpensAt,
+    RequiresShipping,
+    /// What the store had when a count sheet was made.
+    Expected,
 }
 
 /// The fields that `--column` can name.
-pub const NAMES: [(Field, &str); 28] = {
+pub const NAMES: [(Field, &str); 29] = {
     use Field::*;
     [
         (ItemNumber, "item_number"),
@@ -103,6 +106,7 @@ pub const NAMES: [(Field, &str); 28] = {
         (Status, "status"),
         (Archived, "hidden"),
         (OpensAt, "opens_at"),
+        (RequiresShipping, "requires_shipping"),
         (Location, "location"),
         (Type, "type"),
         (Options, "options"),

@@ -71,6 +71,7 @@ const OWN: Format = Format {
         (Tracked, "tracked"),
         (OnSale, "on_sale"),
         (OpensAt, "opens_at"),
+        (RequiresShipping, "requires_shipping"),
         (Currency, "currency"),
     ],
     rules: &[Rule::Exact],
@@ -116,6 +117,7 @@ const TABLE: Format = Format {
         (Status, "active|enabled|is active|is enabled|status"),
         (Archived, "hidden|archived|disabled|discontinued|inactive"),
         (OpensAt, "opens_at"),
+        (RequiresShipping, "requires_shipping"),
         (Location, "location|warehouse|supply channel|store_code"),
     ],
     attributes: &[

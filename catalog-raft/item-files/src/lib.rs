@@ -11,6 +11,7 @@
 //! Rows are split here because CSV libraries accept unmatched quotes.
 
 mod columns;
+mod count_sheet;
 mod entries;
 mod export;
 mod faults;
@@ -36,6 +37,7 @@ mod values;
 mod write;
 
 pub use columns::COLUMNS;
+pub use count_sheet::CountSheet;
 pub use encoding_rs::Encoding;
 pub use entries::{Entries, Entry, Pricing};
 pub use export::{ExportColumns, StoredItem};
@@ -43,7 +45,7 @@ pub use faults::{Faults, Remedy, TOLD, Unreadable};
 pub use field::ColumnChoice;
 pub use money::Currency;
 pub use notes::WARNING;
-pub use options::{AllLocations, Options};
+pub use options::{AllLocations, CountKind, Options};
 pub use outline::Outline;
 pub use plan::{Count, Plan, Step, find_items, loose_key};
 pub use remarks::escaped;

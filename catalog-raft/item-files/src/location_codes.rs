@@ -6,7 +6,7 @@ use catalog_model::v2::{
     Location, LocationCode, MAIN, MAX_IDENTIFIER, MAX_LOCATION_CODE, MAX_LOCATIONS, Sells, is_location_code,
 };
 
-use crate::{Entries, Faults, Unreadable, header::plain, remarks::shown};
+use crate::{Entries, Faults, Unreadable, WARNING, header::plain, remarks::shown};
 
 impl Entries {
     /// Whether any stock is for a certain location.
@@ -24,9 +24,15 @@ impl Entries {
             let refuse = |why| Err(Unreadable { line: entry.line, why }.into());
             for (name, _) in &mut entry.locations {
                 if !codes.contains_key(name) {
-                    let sells = self.sells.get(&**name).copied().unwrap_or_default();
+                    let (sells, priority) = self.settings.get(&**name).copied().unwrap_or_default();
                     let known = find(store, name).cloned();
-                    let location = known.clone().unwrap_or_else(|| new_location(name, sells));
+                    let location = known.clone().unwrap_or_else(|| new_location(name, sells, priority));
+                    if let Some(priority) = priority.filter(|priority| *priority != location.priority) {
+                        self.notes.push(format!(
+                            "{WARNING}{} keeps its priority {}, although the file has {priority}",
+                            location.code, location.priority
+                        ));
+                    }
                     if let Some((other, _)) = codes.iter().find(|(_, code)| **code == location.code) {
                         return refuse(format!(
                             "\"{}\" and \"{}\" would be one location: rename one",
@@ -56,7 +62,7 @@ impl Entries {
 }
 
 /// A row without a location is at main.
-fn find<'a>(store: &'a [Location], name: &str) -> Option<&'a Location> {
+pub(crate) fn find<'a>(store: &'a [Location], name: &str) -> Option<&'a Location> {
     let (name, code) = (if name.is_empty() { MAIN } else { name }, code_of(name));
     let by = |is_it: &dyn Fn(&Location) -> bool| store.iter().find(|location| is_it(location));
     by(&|one| *one.code == *name)
@@ -64,9 +70,10 @@ fn find<'a>(store: &'a [Location], name: &str) -> Option<&'a Location> {
         .or_else(|| by(&|one| one.code == code))
 }
 
-fn new_location(name: &str, sells: Sells) -> Location {
+fn new_location(name: &str, sells: Sells, priority: Option<u32>) -> Location {
     let mut location = Location::with_code(code_of(name));
     (location.name, location.sells) = (name.chars().take(MAX_IDENTIFIER / 4).collect::<String>().into(), sells);
+    location.priority = priority.unwrap_or(location.priority);
     location
 }
 

@@ -1,5 +1,6 @@
 //! Decides what each column means, from the format's declaration and the user's choices.
 
+mod destination;
 mod doubts;
 mod generic;
 mod locations;
@@ -7,7 +8,7 @@ mod looks;
 
 use std::collections::BTreeMap;
 
-use catalog_model::v2::MAX_NAMED_TEXTS;
+use catalog_model::v2::{self, LocationCode, MAX_NAMED_TEXTS};
 
 pub use self::locations::LocationColumns;
 use crate::{
@@ -50,6 +51,11 @@ pub struct Mapping {
     pub location_columns: Vec<LocationColumns>,
     /// Whether the units were counted on the shelf, where sold ones lie until they are shipped.
     pub is_shelf: bool,
+    /// Whether they are known to leave those out.
+    pub is_without_committed: bool,
+    /// The store's location that gets all stock, unless the file says nothing of it. An error matters only if stock is written.
+    pub destination: Result<Option<LocationCode>, Faults>,
+    /// The file's location that was picked.
     location: Option<String>,
     /// The warning about stock at other locations.
     left_out: Option<String>,
@@ -77,6 +83,7 @@ impl Mapping {
         header: u64,
         lines: &mut Vec<Line>,
         options: &Options,
+        store: &[v2::Location],
         outline: &mut Outline,
     ) -> Result<Self, Faults> {
         let refuse = |why| Faults::from(Unreadable { line: header, why });
@@ -113,20 +120,23 @@ impl Mapping {
             all_locations: None,
             location_columns: Vec::new(),
             is_shelf: false,
+            is_without_committed: false,
+            destination: Ok(None),
             location: None,
             left_out: None,
         };
         mapping.declare().map_err(refuse)?;
         if format.is_generic() {
-            mapping.disambiguate(lines, options).map_err(refuse)?;
+            mapping.disambiguate(lines, options, store.len() > 1).map_err(refuse)?;
         }
         options.columns.iter().try_for_each(|choice| mapping.choose(choice)).map_err(refuse)?;
         // A question about locations or keys is easier to answer with what is known so far.
         mapping.fill_in(outline);
-        let located = mapping.locate(lines, options);
-        located.map_err(|(why, remedies)| Faults::question(header, why, remedies))?;
-        mapping.is_shelf |=
-            mapping.fields.get(&Field::OnHand).is_some_and(|column| mapping.normalized[*column] == "onshelf");
+        let ask = |(why, remedies)| Faults::question(header, why, remedies);
+        let options = &mapping.with_store_locations(lines, options, store);
+        mapping.locate(lines, options).map_err(ask)?;
+        mapping.destination = mapping.find_destination(options, store).map_err(ask);
+        mapping.settle_count(options).map_err(refuse)?;
         mapping.find_key(lines).map_err(|why| refuse(format!("{why}; the columns are: {}", mapping.found())))?;
         mapping.limit_if_partial();
         mapping.fill_in(outline);
@@ -305,7 +315,19 @@ impl Mapping {
     fn limit_if_partial(&mut self) {
         use Field::*;
         if !self.has(Title) {
-            let others = [Barcode, Topic, PerCustomer, Tracked, InStock, OnSale, Status, Archived, OpensAt, Attributes];
+            let others = [
+                Barcode,
+                Topic,
+                PerCustomer,
+                Tracked,
+                InStock,
+                OnSale,
+                Status,
+                Archived,
+                OpensAt,
+                Attributes,
+                RequiresShipping,
+            ];
             self.fields.retain(|field, _| !others.contains(field));
             self.attributes.clear();
         }
@@ -316,7 +338,9 @@ impl Mapping {
         let fallbacks = self.fallbacks.iter().filter(|(field, _)| self.has(**field)).flat_map(|(_, columns)| columns);
         let mut used: Vec<_> =
             self.fields.values().chain(self.attributes.values().flatten()).chain(fallbacks).copied().collect();
-        used.extend(self.location_columns.iter().flat_map(|location| &location.columns));
+        used.extend(
+            self.location_columns.iter().flat_map(|location| location.columns.iter().chain(&location.priority)),
+        );
         for (name, value) in &self.options {
             used.extend([*value, if let OptionName::Column(column) = name { *column } else { *value }]);
         }
@@ -354,6 +378,9 @@ impl Mapping {
         }
         sentences.extend(
             self.location.iter().filter(|name| !name.is_empty()).map(|name| format!("the location is {}", shown(name))),
+        );
+        sentences.extend(
+            self.destination.iter().flatten().map(|code| format!("the stock is that of the store's location {code}")),
         );
         sentences.extend(self.left_out.clone());
         if self.is_title_key {

@@ -18,6 +18,16 @@ pub struct Options {
     pub locations: Option<AllLocations>,
     /// The sheet of a workbook.
     pub sheet: Option<String>,
+    /// The store's location that gets the stock, whatever the file calls it.
+    pub into: Option<String>,
+    pub count: Option<CountKind>,
+}
+
+/// Whether a file's quantities include the units that are sold and not shipped.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum CountKind {
+    OnShelf,
+    WithoutCommitted,
 }
 
 /// How a file's stock at several locations comes in.

@@ -1,14 +1,19 @@
 //! Compares the entries of a file with a store's items, and decides what to add, change and count.
 
+mod counts;
 mod keys;
 
 use catalog_model::{
     Existing,
-    v2::{LocationCode, MAIN, MAX_NAMED_TEXTS, NewItem, Profile, ProfilePatch},
+    v2::{MAIN, MAX_NAMED_TEXTS, NewItem, Profile, ProfilePatch},
 };
 use jiff::Timestamp;
 
-pub use self::keys::{find_items, loose_key};
+use self::counts::Counter;
+pub use self::{
+    counts::Count,
+    keys::{find_items, loose_key},
+};
 use crate::{Entries, Entry, Faults, StoredItem, notes::Notes};
 
 const DEFAULT_TOPIC: &str = "Other";
@@ -21,19 +26,6 @@ pub struct Step<'a> {
     pub before: Option<&'a StoredItem>,
     /// For an existing item, its number and only what differs.
     pub row: NewItem,
-}
-
-/// A row whose quantity differs from the stock of its existing item.
-#[derive(Debug)]
-pub struct Count<'a> {
-    pub line: u64,
-    pub before: &'a StoredItem,
-    /// The units in the file: on hand, or on the shelf if the file counts that.
-    pub on_hand: u64,
-    /// The same in the store.
-    pub stored: u64,
-    /// Where, if the file says so.
-    pub location: Option<LocationCode>,
 }
 
 /// What an import does: first the counts, then the releases, then the steps, each in order.
@@ -55,6 +47,8 @@ pub struct Plan<'a> {
     pub repeated_skus: Vec<(u64, String)>,
     /// What was decided, each a sentence.
     pub notes: Vec<String>,
+    /// The question to ask first, if the counts presume that the file leaves out units that are sold and not shipped.
+    pub unclear: Option<Faults>,
 }
 
 impl<'a> Plan<'a> {
@@ -62,6 +56,7 @@ impl<'a> Plan<'a> {
     pub fn new(file: Entries, store: &'a [StoredItem], existing: Existing, sets_stock: bool) -> Result<Self, Faults> {
         let index = keys::Index::of(store);
         let (mut plan, mut notes) = (Self::default(), Notes::default());
+        let mut counter = Counter::new(&file, sets_stock);
         let mut rows = index.match_all(file.entries, file.is_partial, existing, &mut notes)?;
         if existing != Existing::Update {
             plan.kept = rows.extract_if(.., |(_, item)| item.is_some()).count() as u64;
@@ -70,6 +65,11 @@ impl<'a> Plan<'a> {
             let unknown = rows.extract_if(.., |(_, item)| item.is_none());
             plan.unknown = unknown.map(|(entry, _)| (entry.line, entry.key().unwrap_or_default().1)).collect();
             rows.iter_mut().for_each(|(entry, _)| entry.profile = ProfilePatch::default());
+        }
+        let writes_stock =
+            |(entry, item): &(Entry, Option<_>)| entry.on_hand.is_some() && (sets_stock || item.is_none());
+        if let Some(question) = file.no_destination.filter(|_| rows.iter().any(writes_stock)) {
+            return Err(question);
         }
         index.assign_skus(&mut rows, &mut plan);
         for (mut entry, before) in rows {
@@ -83,7 +83,7 @@ impl<'a> Plan<'a> {
                     if sets_stock && !file.is_partial && entry.on_hand.is_some() {
                         entry.profile.tracked.get_or_insert(true);
                     }
-                    plan.counts.extend(count(&entry, item, sets_stock, file.is_shelf, &mut notes));
+                    plan.counts.extend(counter.count(&entry, item, &mut notes));
                     update(entry, item, &mut notes)
                 }
             };
@@ -93,6 +93,7 @@ impl<'a> Plan<'a> {
                 None => plan.kept += 1,
             }
         }
+        plan.unclear = counter.finish()?;
         plan.steps.sort_by_key(|step| step.row.item_number.is_none());
         plan.notes = notes.sentences().collect();
         Ok(plan)
@@ -139,42 +140,6 @@ fn addition(entry: Entry, notes: &mut Notes) -> NewItem {
     row.quantity -= row.elsewhere.iter().map(|(_, units)| units).sum::<u64>();
     row.profile = difference(&Profile::default(), &profile);
     row
-}
-
-fn count<'a>(
-    entry: &Entry,
-    before: &'a StoredItem,
-    sets_stock: bool,
-    is_shelf: bool,
-    notes: &mut Notes,
-) -> Vec<Count<'a>> {
-    let line = entry.line;
-    if entry.on_hand.is_none() && entry.in_stock == Some(before.units(None, false) == 0 && !before.profile.untracked) {
-        notes.warn("existing items whose availability differs, left alone because the row has no quantity", line);
-    }
-    let whole = entry.locations.is_empty().then_some((None, entry.on_hand));
-    let parts = entry.locations.iter().map(|(code, units)| (Some(code.clone()), *units)).chain(whole);
-    let counts = parts.filter_map(|(location, on_hand)| {
-        Some(Count { line, before, on_hand: on_hand?, stored: before.units(location.as_deref(), is_shelf), location })
-    });
-    let counts: Vec<_> = counts.filter(|count| count.on_hand != count.stored).collect();
-    if counts.is_empty() {
-        return counts;
-    }
-    if !sets_stock {
-        notes.add("existing items that keep their stock (--stock set takes the file's)", line);
-        return Vec::new();
-    }
-    if before.profile.untracked && entry.profile.tracked != Some(true) {
-        notes.warn("counted items that stay untracked, so they never run out", line);
-    }
-    if before.committed > 0 && !is_shelf {
-        notes.warn(
-            "counted items with units that are sold and not shipped (if the count has those, name its column on_shelf)",
-            line,
-        );
-    }
-    counts
 }
 
 /// A row that changes nothing.
@@ -236,6 +201,7 @@ fn difference(before: &Profile, after: &Profile) -> Option<Box<ProfilePatch>> {
     patch.source_id = changed(&before.source_id, &after.source_id);
     patch.tracked = changed(&!before.untracked, &!after.untracked);
     patch.on_sale = changed(&!before.off_sale, &!after.off_sale);
+    patch.requires_shipping = changed(&!before.no_shipping, &!after.no_shipping);
     patch.opens_at_ms = changed(&before.opens_at_ms, &after.opens_at_ms);
     let removed = before.attributes.iter().filter(|(name, _)| after.attributes.iter().all(|(other, _)| other != name));
     let set = after.attributes.iter().filter(|pair| !before.attributes.contains(pair));

@@ -80,7 +80,10 @@ impl<R: Read> Rows<R> {
     pub fn has_profiles(&self) -> bool {
         let known = PROFILE_COLUMNS.map(header::plain);
         self.header.others.iter().any(|name| {
-            known.contains(&header::plain(name)) || name.starts_with("on_hand:") || name.starts_with("on_shelf")
+            known.contains(&header::plain(name))
+                || matches!(&*header::plain(name), "location" | "requiresshipping")
+                || name.starts_with("on_hand:")
+                || name.starts_with("on_shelf")
         })
     }
 

@@ -2,6 +2,7 @@
 
 use std::{borrow::Cow, cmp::Reverse, collections::HashSet, io::Read, sync::LazyLock};
 
+use catalog_model::v2::Location;
 use money::Decimal;
 
 use crate::{
@@ -30,11 +31,16 @@ pub struct Sheet {
 
 impl Sheet {
     pub fn open(source: impl Read, options: &Options) -> Result<Self, Faults> {
-        Self::open_outlined(source, options, &mut Outline::default())
+        Self::open_outlined(source, options, &[], &mut Outline::default())
     }
 
-    /// As [`Sheet::open`], and fills in `outline` as far as it gets.
-    pub fn open_outlined(source: impl Read, options: &Options, outline: &mut Outline) -> Result<Self, Faults> {
+    /// As [`Sheet::open`], for a store with these locations, and fills in `outline` as far as it gets.
+    pub fn open_outlined(
+        source: impl Read,
+        options: &Options,
+        store: &[Location],
+        outline: &mut Outline,
+    ) -> Result<Self, Faults> {
         let chosen: Vec<_> = options.columns.iter().filter(|choice| !choice.column.is_empty()).collect();
         let named: Vec<_> =
             chosen.iter().filter(|one| one.position().is_none()).map(|one| normalize(&one.column)).collect();
@@ -69,7 +75,7 @@ impl Sheet {
             (1..=width.unwrap_or(0)).map(|position| position.to_string()).collect()
         };
         *outline = Outline::of(&names, &lines);
-        let mapping = Mapping::new(names, header.0, &mut lines, options, outline)?;
+        let mapping = Mapping::new(names, header.0, &mut lines, options, store, outline)?;
         notes.splice(..0, mapping.describe());
         Ok(Self { lines, mapping, header, decimal: options.decimal, notes })
     }
@@ -96,6 +102,11 @@ impl Sheet {
     /// Whether those were counted on the shelf, with the units that are sold and not shipped.
     pub fn is_shelf(&self) -> bool {
         self.mapping.is_shelf
+    }
+
+    /// Whether they are known to leave those out.
+    pub fn is_without_committed(&self) -> bool {
+        self.mapping.is_without_committed
     }
 
     /// Whether it has no titles, and so can only change existing items.

@@ -53,7 +53,7 @@ pub fn write_spreadsheet_text(to: &mut Vec<u8>, text: &str) {
     }
 }
 
-fn end(to: &mut Vec<u8>, reader: For, has_breaks: bool) {
+pub(crate) fn end(to: &mut Vec<u8>, reader: For, has_breaks: bool) {
     let is_plain = reader == For::Programs || has_breaks;
     to.extend(if is_plain { "\n" } else { "\r\n" }.bytes());
 }

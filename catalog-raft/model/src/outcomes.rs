@@ -118,7 +118,9 @@ fn status_and_code(fault: WarehouseFault) -> (u16, &'static str) {
         WarehouseFault::NoSuchLocation => (404, "no-such-location"),
         WarehouseFault::CodeUsed => (409, "code-used"),
         WarehouseFault::TooManyLocations => (409, "too-many-locations"),
-        WarehouseFault::LocationInUse => (409, "location-in-use"),
+        WarehouseFault::LocationInUse | WarehouseFault::LocationBusy | WarehouseFault::LastLocation => {
+            (409, "location-in-use")
+        }
         WarehouseFault::NeverSells => (409, "never-sells"),
         WarehouseFault::LocationNeeded => (409, "location-needed"),
         WarehouseFault::CannotFill => (409, "cannot-fill"),
@@ -129,6 +131,10 @@ fn status_and_code(fault: WarehouseFault) -> (u16, &'static str) {
         WarehouseFault::NotLeftToShip => (409, "not-bought"),
         WarehouseFault::ShipmentsOff => (409, "shipments-off"),
         WarehouseFault::UnitsCommitted => (409, "units-committed"),
+        WarehouseFault::NoSuchShipment => (404, "no-such-shipment"),
+        WarehouseFault::ShipmentReturned => (409, "shipment-returned"),
+        WarehouseFault::CountUnclear => (409, "count-unclear"),
+        WarehouseFault::CancellationUnclear => (409, "cancellation-unclear"),
     }
 }
 

@@ -20,6 +20,7 @@ pub fn permitted_sender(action: &Action) -> Sender {
         | Action::Hold(_)
         | Action::BuyHold { .. }
         | Action::BuyHoldAhead(_)
+        | Action::BuyHoldWith(_)
         | Action::ExtendHold { .. }
         | Action::ReleaseHold { .. }
         | Action::Return(_)
@@ -33,6 +34,8 @@ pub fn permitted_sender(action: &Action) -> Sender {
         | Action::Erase(_)
         | Action::Open(_)
         | Action::Ship(_)
+        | Action::ChangeShipment(_)
+        | Action::Reallocate(_)
         | Action::Transfer(_)
         | Action::ChangeLocation(_)
         | Action::ChangeWebhook(_) => Sender::FrontEnd,

@@ -19,6 +19,7 @@ mod query;
 mod read;
 mod records;
 mod sales;
+mod shipments;
 mod sorting;
 #[cfg(test)]
 mod tests;
@@ -31,8 +32,8 @@ pub use self::{
     changes::{ChangeCursor, ChangeQuery, InvalidChangeCursor},
     journal::{Cursor, EntryKind, InvalidCursor, JournalEntry, JournalLine, JournalPage, JournalQuery},
     locations::{
-        Location, LocationChange, LocationCode, MAIN, MAX_LOCATION_CODE, MAX_LOCATION_CODES, MAX_LOCATIONS, Sells,
-        Sourcing, is_location_code,
+        Location, LocationChange, LocationCode, MAIN, MAX_LOCATION_CODE, MAX_LOCATION_CODES, MAX_LOCATIONS,
+        QuantityUpdate, Sells, Sourcing, is_location_code,
     },
     message::{REQUEST, RESPONSE, ReadAnswer, Request, Response, Submitted},
     notes::{Notes, ShortLine},
@@ -51,6 +52,7 @@ pub use self::{
         SkuLine, StockCount, Withdrawal,
     },
     sales::{ItemSales, SALES_STEP_MS, Sales, SalesQuery, Sum, Totals},
+    shipments::{MAX_SHIPMENT_LINES, MAX_SHIPMENTS, Reallocation, ShipmentChange, ShipmentRecord},
     sorting::{Sort, SortField},
     waiting::{DEFAULT_CLAIM_SECONDS, HoldState, MAX_PLACES, MAX_WAIT_SECONDS, Opening, SaleState, Wait, WaitingList},
     warehouse::{

@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// The level that this program announces: it knows all variants up to that.
-pub const NEWEST_LEVEL: u8 = 7;
+pub const NEWEST_LEVEL: u8 = 8;
 /// The first level whose readers get lengths.
 pub const SIZED_LEVEL: u8 = 7;
 /// The kind of a frame with answers or journal entries that carry their lengths.
@@ -50,6 +50,18 @@ pub fn outcome_for_level(outcome: Outcome, level: u8) -> Option<Outcome> {
         {
             Some(Outcome::Loaded(0))
         }
+        Outcome::Annotated(mut annotated) if level < 8 => {
+            annotated.outcome = outcome_for_level(annotated.outcome, level)?;
+            Some(Outcome::Annotated(annotated))
+        }
+        Outcome::WarehouseRefused(refusal) if level < 8 && refusal.fault > WarehouseFault::UnitsCommitted => {
+            Some(match refusal.fault {
+                WarehouseFault::LocationBusy | WarehouseFault::LastLocation => {
+                    Outcome::WarehouseRefused(WarehouseRefusal { fault: WarehouseFault::LocationInUse, ..refusal })
+                }
+                _ => Outcome::Unrecognized(UnrecognizedOutcome::new(false)),
+            })
+        }
         known => Some(known),
     }
 }
@@ -57,8 +69,9 @@ pub fn outcome_for_level(outcome: Outcome, level: u8) -> Option<Outcome> {
 /// The nearest kind that a reader of `level` knows. An adjustment keeps its sums of the stock right.
 fn kind_for_level(kind: EntryKind, level: u8) -> EntryKind {
     match kind {
-        EntryKind::Unrecognized | EntryKind::Shipment | EntryKind::Transfer if level < 7 => EntryKind::Adjustment,
-        known => known,
+        known if known.level() <= level.max(FIRST_LEVEL) => known,
+        _ if level < 7 => EntryKind::Adjustment,
+        _ => EntryKind::Unrecognized,
     }
 }
 

@@ -38,6 +38,7 @@ use crate::{
     rows::{self, Hashes, IdempotencyKeys, JournalStart, Meta, RowWrite},
     selling::Selling,
     waiting::{WaitingCounts, advance::advance, pause::pause_sales},
+    warehouse::quantity_update,
     webhooks,
 };
 
@@ -96,7 +97,12 @@ impl Catalogue {
 
     pub(super) fn with_limits(limits: Limits) -> Self {
         let (view, window, idempotency_keys) = (View::default(), Window::new(limits), IdempotencyKeys::default());
-        let selling = Selling { max_holds: limits.holds, max_places: limits.places, ..Selling::default() };
+        let selling = Selling {
+            max_holds: limits.holds,
+            max_places: limits.places,
+            max_steps: limits.steps,
+            ..Selling::default()
+        };
         let (write_back, orders, hashes, level, group, parent_group) = Default::default();
         Self { limits, view, window, idempotency_keys, write_back, selling, orders, hashes, level, group, parent_group }
     }
@@ -271,6 +277,7 @@ impl Catalogue {
     fn take_steps(&mut self, changes: &mut EntryChanges, ledger: &dyn Ledger) -> io::Result<()> {
         let mut context = Context { view: &mut self.view, selling: &mut self.selling, changes, ledger };
         context.sweep_openings(self.limits.steps);
+        quantity_update::advance(&mut context);
         advance(&mut context, self.limits.steps)
     }
 

@@ -3,7 +3,8 @@
 use std::{io, sync::Arc};
 
 use catalog_model::v2::{
-    Action, Cancellation, Command, ItemPatch, MAX_REASON, Opening, Outcome, Return, StockCount, Transfer, Withdrawal,
+    Action, Cancellation, Command, ItemPatch, MAX_REASON, Opening, Outcome, Reallocation, Return, ShipmentChange,
+    StockCount, Transfer, Withdrawal,
 };
 
 use crate::{
@@ -14,7 +15,7 @@ use crate::{
     items::{count, import, profile_rules, rules as items},
     orders::{returns, rules as orders, supply::Supply},
     waiting::{ahead, rules as waiting},
-    warehouse::{location_rules, shipments, transfers},
+    warehouse::{corrections, location_rules, shipments, transfers},
     webhooks,
 };
 
@@ -38,6 +39,8 @@ fn reason_of(action: &Action) -> Option<&Arc<str>> {
         Action::ChangeItem(ItemPatch { reason, .. })
         | Action::CountStock(StockCount { reason, .. })
         | Action::Transfer(Transfer { reason, .. })
+        | Action::ChangeShipment(ShipmentChange { reason, .. })
+        | Action::Reallocate(Reallocation { reason, .. })
         | Action::Return(Return { reason, .. })
         | Action::Cancel(Cancellation { reason, .. }) => reason.as_ref(),
         _ => None,
@@ -69,8 +72,9 @@ fn decide(context: &mut Context<'_>, command: &Command, body: &Body) -> Result<O
         Action::CountStock(count) => count::count(context, count),
         Action::Buy(purchase) => orders::buy(context, command.id, purchase, body),
         Action::Hold(hold) => holds::hold(context, command.id, hold, body),
-        Action::BuyHold { hold } => holds::buy(context, *hold, Supply::FREE),
-        Action::BuyHoldAhead(purchase) => ahead::buy_hold_or_place(context, purchase.hold),
+        Action::BuyHold { hold } => holds::buy(context, *hold, Supply::FREE, false),
+        Action::BuyHoldWith(purchase) => holds::buy(context, purchase.hold, Supply::FREE, purchase.shipped),
+        Action::BuyHoldAhead(purchase) => ahead::buy_hold_or_place(context, purchase.hold, purchase.shipped),
         Action::ExtendHold { hold, seconds } => holds::extend(context, *hold, *seconds),
         Action::ReleaseHold { hold } => holds::release(context, *hold),
         Action::Return(units) => returns::take_back(context, units, body.lines()),
@@ -79,6 +83,8 @@ fn decide(context: &mut Context<'_>, command: &Command, body: &Body) -> Result<O
         Action::Erase(ids) => erasure::erase(context, ids),
         Action::Open(opening) => waiting::open(context, opening),
         Action::Ship(shipment) => shipments::ship(context, shipment, body.lines()),
+        Action::ChangeShipment(change) => corrections::change_shipment(context, change),
+        Action::Reallocate(reallocation) => corrections::reallocate(context, reallocation),
         Action::Transfer(transfer) => transfers::transfer(context, transfer),
         Action::ChangeLocation(change) => location_rules::change(context, change),
         Action::ChangeWebhook(change) => Ok(webhooks::change(context, command.id, change)?),

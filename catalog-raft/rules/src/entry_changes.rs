@@ -2,7 +2,7 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use catalog_model::{Item, ItemNumber, Order, Revision, Version, v2::Notes};
+use catalog_model::{Item, ItemNumber, Line, Order, Revision, Version, v2::Notes};
 
 use crate::{
     level::Level,
@@ -34,6 +34,8 @@ pub(super) struct EntryChanges {
     /// The token's name and the reason of the command being executed.
     pub by: Option<Arc<str>>,
     pub reason: Option<Arc<str>>,
+    /// For its [`Notes::committed`].
+    pub committed: Vec<Line>,
     pub journal: BTreeMap<Version, JournalRow>,
     /// The lists that have changed, as they were before the entry.
     pub lists: BTreeMap<ItemNumber, StoredList>,
@@ -65,6 +67,7 @@ impl EntryChanges {
             rewritten,
             placed,
             notes: Vec::new(),
+            committed: Vec::new(),
             others,
             idempotency_keys,
             rows,
@@ -79,6 +82,11 @@ impl EntryChanges {
             paused,
             unshipped,
         }
+    }
+
+    /// Tells the sender of the present command of committed units, if there are any.
+    pub fn note_committed(&mut self, item_number: ItemNumber, quantity: u64) {
+        self.committed.extend((quantity > 0).then_some(Line { item_number, quantity }));
     }
 
     /// Notes that an item was added.

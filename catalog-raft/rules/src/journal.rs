@@ -3,11 +3,9 @@
 //! An item that is older than the journal gets one opening entry: before its first change, or when a sweep over all items reaches
 //! it. No mark is stored for it. An item has its opening if the sweep has passed it, or if its version is from the journal's time.
 
-use std::sync::Arc;
-
 use catalog_model::{
     Item, ItemNumber, OrderId,
-    v2::{EntryKind, JournalLine, LocationCode, MAIN},
+    v2::{EntryKind, JournalLine, LocationCode, MAIN, ShipmentRecord},
 };
 
 use crate::{
@@ -85,10 +83,25 @@ impl Context<'_> {
         }
     }
 
-    /// Adds the reference of a shipment to its entry.
-    pub fn journal_reference(&mut self, reference: &Arc<str>) {
+    /// Adds an entry about a shipment.
+    pub fn journal_shipment(
+        &mut self,
+        kind: EntryKind,
+        order: OrderId,
+        record: &ShipmentRecord,
+        mut lines: Vec<JournalLine>,
+    ) {
+        let has_records = self.changes.level >= Level::Eight;
+        for line in lines.iter_mut().filter(|_| has_records) {
+            let item_number = line.item_number;
+            for units in record.lines.iter().filter(|units| units.item_number == item_number) {
+                add_change(line, &units.location, 0);
+                line.quantities.push((units.location.clone(), units.quantity));
+            }
+        }
+        self.journal(kind, Some(order), lines);
         if let Some(row) = self.changes.journal.get_mut(&self.changes.version) {
-            row.reference = Some(reference.clone());
+            (row.reference, row.shipment) = (record.reference.clone(), has_records.then_some(record.id));
         }
     }
 
@@ -103,7 +116,7 @@ impl Context<'_> {
     /// The free and the held units of an item, at all locations.
     pub fn on_hand(&self, item_number: ItemNumber) -> u64 {
         stock_of(self.view, self.selling, item_number)
-            .map_or(0, |stock| stock.available + stock.held + self.selling.set_aside(item_number))
+            .map_or(0, |stock| stock.available + stock.held + self.view.shelves.set_aside(item_number))
     }
 
     /// Writes the item's opening entry if it lacks one. This must precede each change of an item or of its units on hand.

@@ -32,18 +32,21 @@ pub enum Level {
     /// ahead of a list. Erasure ends places. Versions tell which group made them. Shipments and locations. Subscriptions,
     /// references, and prices of lines. A withdrawn item keeps its revision.
     Seven = 7,
+    /// Shipments are records that can be corrected. Units that were sold untracked are ordinary ones once tracking starts. A return
+    /// leaves unshipped units where they are. A stocked location can stop selling.
+    Eight = 8,
 }
 
 const _: () = assert!(Level::NEWEST as u8 == catalog_model::wire::NEWEST_LEVEL);
 
 impl Level {
-    pub const NEWEST: Self = Self::Seven;
+    pub const NEWEST: Self = Self::Eight;
     /// The lowest level of new entries. All programs that can share a group know it.
     pub const LOWEST_WRITTEN: Self = Self::Four;
 
     /// The level with this number, if this program knows it.
     pub fn of(number: u8) -> Option<Self> {
-        [Self::One, Self::Two, Self::Three, Self::Four, Self::Five, Self::Six, Self::Seven]
+        [Self::One, Self::Two, Self::Three, Self::Four, Self::Five, Self::Six, Self::Seven, Self::Eight]
             .into_iter()
             .find(|level| *level as u8 == number)
     }
@@ -55,6 +58,7 @@ impl Level {
             Self::Five => 6,
             Self::Six => 7,
             Self::Seven => 8,
+            Self::Eight => 9,
         }
     }
 
@@ -71,7 +75,7 @@ impl Level {
             Self::Two | Self::Three | Self::Four | Self::Five | Self::Six => {
                 (time_ms.wrapping_mul(SPREAD) >> 33) as u32
             }
-            Self::Seven => (group >> 97) as u32,
+            Self::Seven | Self::Eight => (group >> 97) as u32,
         }
     }
 }

@@ -30,7 +30,7 @@ pub struct Limits {
     pub idempotency_key_count: u64,
     pub holds: u64,
     pub places: u64,
-    /// The most opening entries, and the most steps of each kind in waiting lists, that one entry adds to its commands.
+    /// The most opening entries and updated quantities, and the most steps of each kind in waiting lists, that one entry adds to its commands.
     pub steps: usize,
 }
 

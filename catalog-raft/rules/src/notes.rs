@@ -64,7 +64,7 @@ fn short_lines(context: &Context<'_>, action: &Action) -> Vec<ShortLine> {
             Some((of_purchase(purchase), purchase.sourcing.as_deref()))
         }
         Action::BuyHold { hold } => of_hold(*hold),
-        Action::BuyHoldAhead(purchase) => of_hold(purchase.hold),
+        Action::BuyHoldAhead(purchase) | Action::BuyHoldWith(purchase) => of_hold(purchase.hold),
         _ => None,
     };
     let (lines, sourcing) = found.unwrap_or_default();

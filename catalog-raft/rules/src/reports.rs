@@ -21,6 +21,7 @@ mod periods;
 mod postings;
 mod sales;
 mod scan;
+mod shipments;
 
 use std::{cell::Cell, io};
 
@@ -107,6 +108,7 @@ impl<'a> Reports<'a> {
                 self.order_page(query)
             }
             _ if self.meta.level < Level::Six => Data::UpgradeRequired,
+            ReadScope::Orders(query) if query.shipment_reference.is_some() => self.orders_by_shipment(query, at_least),
             ReadScope::Orders(query) => self.with_index(at_least, |reports| reports.order_page(query)),
             ReadScope::Journal(query) => self.journal(query, at_least),
             ReadScope::Sales(query) => self.with_index(at_least, |reports| Data::Sales(reports.sales(query, items))),

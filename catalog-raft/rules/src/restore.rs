@@ -143,8 +143,13 @@ impl Restore {
             Table::Profiles => {
                 self.catalogue.view.profiles.set(rows::read_item_key(key)?, Some(rows::read_value(value)?))
             }
-            Table::Shop => selling.shop = rows::read_value(value)?,
-            Table::Shelves => selling.shelves.load(rows::read_item_key(key)?, rows::read_value(value)?, &selling.shop),
+            Table::Shop => {
+                selling.shop = rows::read_value(value)?;
+                self.catalogue.view.shelves.set_locations(&selling.shop);
+            }
+            Table::Shelves => {
+                self.catalogue.view.shelves.load(rows::read_item_key(key)?, rows::read_value(value)?, &selling.shop)
+            }
             Table::Holds => selling.holds.put(rows::read_id_key(key)?, rows::read_value(value)?),
             Table::Webhooks => drop(selling.webhooks.insert(rows::read_id_key(key)?, rows::read_value(value)?)),
             Table::CustomerLimits => {

@@ -19,12 +19,13 @@ impl Catalogue {
         Some(at_ms.saturating_sub(self.selling.clock.now_ms))
     }
 
-    /// Whether the last entry may have left work to the next: opening entries of the journal, the pause after a restore, or steps of
-    /// waiting lists.
+    /// Whether the last entry may have left work to the next: opening entries of the journal, the pause after a restore, quantities
+    /// to update, or steps of waiting lists.
     pub fn has_backlog(&self) -> bool {
         let waiting = &self.selling.waiting;
         self.selling.journal.opened_to.is_some()
             || self.selling.must_pause_sales
+            || self.selling.shop.locations.iter().any(|location| location.updating.is_some())
             || !waiting.due.is_empty()
             || waiting.timeouts.first().is_some_and(|(at_ms, _)| *at_ms <= self.selling.clock.now_ms)
     }

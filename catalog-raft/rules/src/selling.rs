@@ -1,4 +1,4 @@
-//! The state in memory besides items and remembered commands: holds, waiting lists, limits, shelves, subscriptions and settings.
+//! The state in memory besides items and remembered commands: holds, waiting lists, limits, subscriptions and settings.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -11,7 +11,6 @@ use crate::{
     holds::set::{Holds, as_answer},
     rows::{Clock, CustomerLimit, JournalStart, StoredWebhook},
     waiting::set::Waiting,
-    warehouse::shelf_set::Shelves,
 };
 
 /// The most that the store's time goes on from one entry to the next, in milliseconds.
@@ -26,11 +25,12 @@ pub(super) struct Selling {
     /// The items that have, or had, a limit for each customer.
     pub limits: BTreeMap<ItemNumber, CustomerLimit>,
     pub shop: Shop,
-    pub shelves: Shelves,
     pub webhooks: BTreeMap<CommandId, StoredWebhook>,
     pub voided: Voided,
     /// The most places, counted as the holds are.
     pub max_places: u64,
+    /// See `Limits::steps`.
+    pub max_steps: usize,
     pub waiting: Waiting,
     pub journal: JournalStart,
     pub erased_at: Revision,

@@ -1,5 +1,6 @@
 //! Tests of the catalogue, and what they share: a store in memory, and a replica made of a catalogue and a store.
 
+mod corrections;
 mod counts;
 mod dedup;
 mod erasure;
@@ -14,6 +15,7 @@ mod level_five;
 mod model;
 mod past_orders;
 mod pauses;
+mod physical;
 mod profiles;
 mod random;
 mod reports;
@@ -23,6 +25,7 @@ mod selling;
 mod selling_random;
 mod shop;
 mod six_random;
+mod sold_units;
 mod waiting;
 mod waiting_random;
 mod warehouse;

@@ -1,10 +1,13 @@
 //! Locations and shipments: where units are, which of them an order gets, and when they leave.
 
 pub(crate) mod allocation;
+pub(crate) mod corrections;
 pub(crate) mod location_rules;
 pub(crate) mod locations;
+pub(crate) mod quantity_update;
 pub(crate) mod shelf_set;
 pub(crate) mod shelves;
+pub(crate) mod shipment_records;
 pub(crate) mod shipments;
 pub(crate) mod sources;
 pub(crate) mod transfers;

@@ -48,14 +48,16 @@ pub enum Right {
     Edit,
     /// See metrics and the cluster, and drop cached answers.
     Operate,
+    /// Count, receive, transfer and ship, and correct shipments.
+    Stock,
 }
 
 impl Right {
-    pub const ALL: [Self; 5] = [Self::Browse, Self::Read, Self::Buy, Self::Edit, Self::Operate];
+    pub const ALL: [Self; 6] = [Self::Browse, Self::Read, Self::Buy, Self::Edit, Self::Operate, Self::Stock];
 
-    /// Whether this right permits all that `needed` does. Only `read` includes another one: `browse`.
+    /// Whether this right permits all that `needed` does.
     pub fn includes(self, needed: Self) -> bool {
-        self == needed || (self, needed) == (Self::Read, Self::Browse)
+        self == needed || matches!((self, needed), (Self::Read, Self::Browse) | (Self::Edit, Self::Stock))
     }
 }
 
@@ -67,6 +69,7 @@ impl fmt::Display for Right {
             Self::Buy => "buy",
             Self::Edit => "edit",
             Self::Operate => "operate",
+            Self::Stock => "stock",
         })
     }
 }
@@ -76,6 +79,6 @@ impl FromStr for Right {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let found = Self::ALL.into_iter().find(|right| right.to_string().eq_ignore_ascii_case(text.trim()));
-        found.ok_or("the rights are browse, read, buy, edit and operate")
+        found.ok_or("the rights are browse, read, buy, stock, edit and operate")
     }
 }

@@ -76,13 +76,21 @@ export class Store {
     takeBack(id: string, options: T.NewReturn & NeedsKey): Promise<T.Order>;
     /** A shipment of `lines`, or of all that is left. */
     ship(id: string, options?: T.NewShipment & Key): Promise<T.Order>;
+    /** Oldest first, with those that were cancelled. */
+    shipments(id: string, options?: Read): Promise<T.Shipment[]>;
+    /** null removes the reference. */
+    updateShipment(id: string, shipment: number, change: { reference: string | null; reason?: string } & Key): Promise<T.Order>;
+    /** Its units are on the shelf, and left to ship again. */
+    cancelShipment(id: string, shipment: number, options?: { reason?: string } & Key): Promise<T.Order>;
+    /** Has the location `to` ship `lines`, or all that is left. */
+    reallocate(id: string, options: T.NewReallocation & Key): Promise<T.Order>;
   };
 
   holds: {
     /** Reserves all lines or none, once for each `key`. A repeated call returns the hold in its present `state`. */
     create(lines: T.NewLine[], options: T.HoldOptions & NeedsKey): Promise<T.Hold>;
     /** Safe to repeat. Throws `Cancelled` if the order was cancelled since. */
-    buy(id: string, options?: { ahead?: boolean }): Promise<T.Order>;
+    buy(id: string, options?: { ahead?: boolean; shipped?: boolean }): Promise<T.Order>;
     extend(id: string, options: { seconds: number } & Key): Promise<T.Hold>;
     /** Safe to repeat. */
     release(id: string): Promise<void>;
@@ -103,6 +111,8 @@ export class Store {
     list(): List<T.Location>;
     put(code: string, change?: T.LocationChange & Key): Promise<T.Location>;
     remove(code: string, options?: Key): Promise<void>;
+    /** CSV that an import reads back as the count of this location. */
+    countSheet(code: string): Promise<string>;
   };
 
   shop: {

@@ -78,6 +78,10 @@ export class Store {
         return http.write("POST", `/orders/${segment(id)}/returns`, members(rest), key);
       },
       ship: async (id, { key, ...options } = {}) => http.write("POST", `/orders/${segment(id)}/shipments`, members(options), key),
+      shipments: async (id, query) => (await http.read(`/orders/${segment(id)}/shipments`, query)).shipments,
+      updateShipment: async (id, shipment, { key, ...change }) => http.write("PATCH", shipmentPath(id, shipment), change, key),
+      cancelShipment: async (id, shipment, { key, ...options } = {}) => http.write("POST", `${shipmentPath(id, shipment)}/cancel`, members(options), key),
+      reallocate: async (id, { key, ...options }) => http.write("POST", `/orders/${segment(id)}/reallocations`, members(options), key),
     };
 
     /** @type {Declared["holds"]} */
@@ -86,7 +90,8 @@ export class Store {
         const { key, ...hold } = keyed(options);
         return http.write("POST", "/holds", members({ ...hold, lines }), key);
       },
-      buy: async (id, query = {}) => placed(await http.write("POST", `/holds/${segment(id)}/order${queryString(query)}`, null, null, id)),
+      buy: async (id, { shipped, ...query } = {}) =>
+        placed(await http.write("POST", `/holds/${segment(id)}/order${queryString(query)}`, shipped ? { shipped } : null, null, id)),
       extend: async (id, { key, ...change }) => http.write("PATCH", `/holds/${segment(id)}`, change, key),
       async release(id) {
         await http.write("DELETE", `/holds/${segment(id)}`, null, null, id).catch((error) => {
@@ -111,6 +116,7 @@ export class Store {
       list: () => list("/locations", "locations", {}),
       put: async (code, { key, ...change } = {}) => http.write("PUT", `/locations/${segment(code)}`, members(change), key),
       remove: async (code, { key } = {}) => void (await http.write("DELETE", `/locations/${segment(code)}`, null, key)),
+      countSheet: async (code) => (await http.read("/items:export", { location: checkedKey(code) })).csv,
     };
 
     /** @type {Declared["shop"]} */
@@ -131,6 +137,9 @@ export class Store {
     };
   }
 }
+
+/** @type {(order: string, shipment: number) => string} */
+const shipmentPath = (order, shipment) => `/orders/${segment(order)}/shipments/${Number(shipment)}`;
 
 /** @type {<T extends {key: string}>(options: T) => T} */
 function keyed(options) {

@@ -79,6 +79,7 @@ export class Attempts {
    * @param {Response} response @param {string} text @returns {object | number}
    */
   judge({ status, ok, headers }, text) {
+    if (status === 200 && headers.get("Content-Type")?.startsWith("text/csv")) return { csv: text };
     const body = status === 204 ? {} : jsonObject(text);
     const [revision, retryAfter] = ["X-Revision", "Retry-After"].map((name) => headers.get(name)?.match(/^\d+$/)?.[0]);
     if (this.key && revision) this.frontEnds.wrote(BigInt(revision));

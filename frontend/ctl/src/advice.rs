@@ -43,9 +43,18 @@ pub fn of(problem: &Problem) -> String {
         ),
         "stock-changed" if problem.fields["on_shelf"].is_u64() => detail.clone(),
         "location-needed" => format!(
-            "item {item} has units outside main, and nothing was done: give set-stock --location, or import a file with a column \
-             location and --locations all"
+            "item {item} has units outside main, and nothing was done: say with --location where you counted"
         ),
+        "count-unclear" => format!(
+            "item {item} has {} sold and not shipped, and nothing was done: say whether your count includes them, with set-stock \
+             --on-shelf or --without-committed, or import --count, and with a new --key if you gave one",
+            field("committed")
+        ),
+        "cancellation-unclear" => format!(
+            "the order has {} shipped, and nothing was done: add --restock-shipped yes if they are back on the shelf, or no",
+            field("shipped")
+        ),
+        "no-such-shipment" => "the order has no such shipment: see catalogctl shipment list ORDER".to_owned(),
         "below-committed" => {
             let orders: Vec<_> = problem.fields["orders"].as_array().into_iter().flatten().map(plain).collect();
             format!("{detail}; see catalogctl orders --fulfilment unshipped --item {item}\n{}", orders.join("\n"))

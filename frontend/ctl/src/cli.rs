@@ -166,6 +166,9 @@ pub enum Command {
         /// Leave an order that was placed as it is, and exit with 1. For an abandoned checkout
         #[arg(long)]
         unless_bought: bool,
+        /// Whether units that were shipped are back on the shelf. At a terminal you are asked
+        #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
+        restock_shipped: Option<bool>,
         /// The reason.
         #[command(flatten)]
         why: ReasonOption,
@@ -176,6 +179,11 @@ pub enum Command {
                             catalogctl ship ID --reference 1Z999        all that is left of the order\n  \
                             catalogctl ship ID 4x2 --location berlin    two units of item 4, from there")]
     Ship(Ship),
+    /// List, correct and cancel the shipments of an order
+    #[command(subcommand, visible_alias = "shipments")]
+    Shipment(ShipmentAction),
+    /// Have another location ship units of an order: all of them, or nothing
+    Reallocate(Reallocate),
     /// Move free units from one location to another: all of them, or nothing
     Transfer(Transfer),
     /// List, add, change and remove the places where stock is kept
@@ -269,6 +277,9 @@ pub enum Command {
         /// Keep sold units on the shelf until catalogctl ship records that they have left
         #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
         shipments: Option<bool>,
+        /// Refuse counts and cancellations that leave open where sold units are
+        #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
+        strict_stock: Option<bool>,
         /// The available units at which the page calls an item low
         #[arg(long, value_name = "UNITS", value_parser = values::count())]
         low_stock: Option<u64>,
@@ -314,6 +325,9 @@ pub enum Command {
         /// be taken for formulas. import reads it as the same items
         #[arg(long)]
         for_spreadsheet: bool,
+        /// Write the count sheet of this location instead. Correct its last column, and import it
+        #[arg(long, value_name = "CODE", value_parser = values::location_code)]
+        location: Option<String>,
     },
     /// Measure throughput and latency of the store for some seconds
     Bench(Bench),

@@ -21,6 +21,7 @@ pub mod returns;
 pub mod sales;
 pub mod selection;
 pub mod shell;
+pub mod shipments;
 pub mod shop;
 pub mod status;
 pub mod stock;
@@ -139,14 +140,18 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Add(add) => items::add(&mut tools, &add).await,
         Command::Change(args) => edits::change(&mut tools, &args).await,
         Command::Currency { code, key } => shop::currency(&mut tools, code, &key.get()).await,
-        Command::Shop { name, shipments, low_stock, key } => {
-            shop::shop(&mut tools, name, shipments, low_stock, &key.get()).await
+        Command::Shop { name, shipments, strict_stock, low_stock, key } => {
+            shop::shop(&mut tools, name, shipments, strict_stock, low_stock, &key.get()).await
         }
         Command::Location { action } => warehouse::location(&mut tools, action.unwrap_or(LocationAction::List)).await,
         Command::Transfer(args) => warehouse::transfer(&mut tools, args).await,
-        Command::Ship(args) => warehouse::ship(&mut tools, args).await,
+        Command::Ship(args) => shipments::ship(&mut tools, args).await,
+        Command::Shipment(action) => shipments::shipment(&mut tools, action).await,
+        Command::Reallocate(args) => shipments::reallocate(&mut tools, args).await,
         Command::Withdraw(args) => edits::withdraw(&mut tools, &args).await,
-        Command::Buy(Buy { hold: Some(hold), ahead, .. }) => holds::buy(&mut tools, &hold, ahead).await,
+        Command::Buy(Buy { hold: Some(hold), ahead, shipped, .. }) => {
+            holds::buy(&mut tools, &hold, ahead, shipped).await
+        }
         Command::Buy(args) => orders::buy(&mut tools, &args).await,
         Command::Hold(hold) => holds::hold(&mut tools, &hold).await,
         Command::Holds(Holds { id: Some(id), follow, .. }) => holds::show(&mut tools, &id, follow).await,
@@ -156,8 +161,8 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Extend { hold, duration } => holds::extend(&mut tools, &hold, duration.seconds).await,
         Command::Release { hold } => holds::release(&mut tools, &hold).await,
         Command::Return(units) => returns::take_back(&mut tools, &units).await,
-        Command::Cancel { order, unless_bought, why } => {
-            returns::cancel(&mut tools, &order, unless_bought, why.reason).await
+        Command::Cancel { order, unless_bought, restock_shipped, why } => {
+            returns::cancel(&mut tools, &order, unless_bought, restock_shipped, why.reason).await
         }
         Command::Orders(Orders { id: Some(id), .. }) => orders::show(&mut tools, &id).await,
         Command::Orders(args) => orders::list(&mut tools, &args).await,
@@ -168,7 +173,9 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Webhook { action } => webhooks::webhook(&mut tools, action.unwrap_or(WebhookAction::List)).await,
         Command::Status { watch } => status::status(&mut tools, watch).await,
         Command::Import(args) => import::import(&mut tools, &args).await,
-        Command::Export { file, for_spreadsheet } => export::export(&mut tools, file.as_deref(), for_spreadsheet).await,
+        Command::Export { file, for_spreadsheet, location } => {
+            export::export(&mut tools, file.as_deref(), for_spreadsheet, location).await
+        }
         Command::Bench(args) => bench::bench(&mut tools, &args).await,
         Command::Backup(wanted) => backup::backup(&mut tools, &wanted).await,
         Command::Upgrade { action } => upgrade::upgrade(&mut tools, action).await,

@@ -16,6 +16,7 @@ pub mod key;
 pub mod legacy_stock;
 pub mod output;
 pub mod problem;
+mod prompt;
 mod signals;
 pub mod sse;
 pub mod stock;

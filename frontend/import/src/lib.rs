@@ -9,7 +9,7 @@ mod shape;
 pub mod words;
 
 pub use items::{Keys, stored};
-pub use options::{Choices, parse_all_locations, parse_decimal, parse_encoding};
+pub use options::{Choices, parse_all_locations, parse_count_kind, parse_decimal, parse_encoding};
 pub use preview::{StoreFacts, preview};
 pub use requests::{BATCH_BYTES, BATCH_ROWS, count_row, location_request, row_of};
 pub use shape::Shape;

@@ -1,7 +1,7 @@
 //! What the user says about an import, as options of a command or parameters of a request.
 
 use catalog_model::Existing;
-use item_files::{AllLocations, Encoding, Options};
+use item_files::{AllLocations, CountKind, Encoding, Options};
 use money::Decimal;
 
 /// The parameters of a preview.
@@ -36,6 +36,8 @@ impl Choices {
             ("decimal", _) => reading.decimal = Some(parse_decimal(value)?),
             ("location", _) => reading.location = Some(value.to_owned()),
             ("locations", _) => reading.locations = Some(parse_all_locations(value)?),
+            ("into", _) => reading.into = Some(value.to_owned()),
+            ("count", _) => reading.count = Some(parse_count_kind(value)?),
             ("sheet", _) => reading.sheet = Some(value.to_owned()),
             ("existing", "refuse") => self.existing = Some(Existing::Refuse),
             ("existing", "keep") => self.existing = Some(Existing::Keep),
@@ -67,5 +69,13 @@ pub fn parse_all_locations(text: &str) -> Result<AllLocations, &'static str> {
         "all" => Ok(AllLocations::Each),
         "sum" => Ok(AllLocations::Sum),
         _ => Err("write all or sum; --location NAME takes one"),
+    }
+}
+
+pub fn parse_count_kind(text: &str) -> Result<CountKind, &'static str> {
+    match text {
+        "on-shelf" => Ok(CountKind::OnShelf),
+        "without-committed" => Ok(CountKind::WithoutCommitted),
+        _ => Err("write on-shelf or without-committed"),
     }
 }

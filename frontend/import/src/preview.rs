@@ -2,6 +2,7 @@
 
 use std::io::Read;
 
+use catalog_model::v2;
 use http_api::json::{ImportPreview, Item, Location, PreviewChoice, PreviewColumn, PreviewError, PreviewRow};
 use item_files::{Count, Faults, Outline, Plan, Pricing, Remedy, Sheet, Step, Unreadable, WARNING};
 use money::Currency;
@@ -20,6 +21,13 @@ pub struct StoreFacts {
     /// The code of the shop's currency.
     pub currency: Option<String>,
     pub locations: Vec<Location>,
+    pub strict_stock: bool,
+}
+
+impl StoreFacts {
+    pub fn known_locations(&self) -> Vec<v2::Location> {
+        self.locations.iter().map(Into::into).collect()
+    }
 }
 
 /// Reads a file, and compares it with the `pages` of all items of a store. It takes no page if the file has errors.
@@ -30,7 +38,7 @@ pub fn preview(
     pages: impl Iterator<Item = Vec<Item>>,
 ) -> ImportPreview {
     let (mut outline, mut preview) = (Outline::default(), ImportPreview::default());
-    let sheet = Sheet::open_outlined(file, &choices.reading, &mut outline);
+    let sheet = Sheet::open_outlined(file, &choices.reading, &store.known_locations(), &mut outline);
     if let Err(faults) = sheet.and_then(|sheet| plan(sheet, choices, store, pages, &mut preview)) {
         preview.error_count = faults.count;
         preview.errors = faults.first.into_iter().map(|(line, detail)| PreviewError { line, detail }).collect();
@@ -51,14 +59,13 @@ fn plan(
     pages: impl Iterator<Item = Vec<Item>>,
     preview: &mut ImportPreview,
 ) -> Result<(), Faults> {
-    let (shape, columns) = (Shape::of(&sheet), sheet.columns());
+    let (shape, columns) = (Shape::of(&sheet, store.strict_stock), sheet.columns());
     let currency = store.currency.as_deref().and_then(Currency::from_code);
     preview.notes.extend_from_slice(sheet.notes());
     let mut file = sheet.entries(Pricing::Store(currency))?;
-    preview.notes.append(&mut file.notes);
     preview.image_origins = file.image_origins();
-    let known: Vec<_> = store.locations.iter().map(Into::into).collect();
-    let new_locations = if file.has_locations() { file.place(&known)? } else { Vec::new() };
+    let new_locations = if file.has_locations() { file.place(&store.known_locations())? } else { Vec::new() };
+    preview.notes.append(&mut file.notes);
     preview.notes.extend(new_locations.iter().map(words::note_of_location));
 
     let keys = Keys::of(&file.entries);
@@ -67,6 +74,11 @@ fn plan(
     let plan = Plan::new(file, &items, existing, sets_stock)?;
     if let Some(why) = words::why_useless(&plan, rows, &columns) {
         return Err(Unreadable { line: 1, why: format!("the file {why}") }.into());
+    }
+    match plan.unclear.clone() {
+        Some(question) if store.strict_stock => return Err(question),
+        Some(question) => preview.choices = question.remedies.into_iter().filter_map(choice).collect(),
+        None => {}
     }
     preview.notes.extend(words::notes_of(&plan, MAX_NAMED, ""));
     [preview.added, preview.updated, preview.kept] = words::sums(&plan);

@@ -36,19 +36,29 @@ pub fn row_of(Step { row, before, .. }: &Step<'_>, is_complete: bool) -> ImportR
 }
 
 /// The row of a count. With `is_shelf`, the units include those that are sold and not shipped.
-pub fn count_row(item_number: u64, location: Option<&str>, units: u64, is_shelf: bool) -> StockRow {
+pub fn count_row(
+    item_number: u64,
+    location: Option<&str>,
+    units: u64,
+    is_shelf: bool,
+    without_committed: bool,
+) -> StockRow {
     StockRow {
         item_number: Some(item_number.into()),
         on_hand: (!is_shelf).then(|| units.into()),
         on_shelf: is_shelf.then(|| units.into()),
         location: location.map(Into::into),
+        without_committed: without_committed.then_some(true),
         ..StockRow::default()
     }
 }
 
 /// The path and the body that add a location.
-pub fn location_request(Location { code, name, sells, .. }: &Location) -> (String, LocationChange) {
-    (format!("/v1/locations/{code}"), LocationChange { name: Some(name.clone()), priority: None, sells: Some(*sells) })
+pub fn location_request(Location { code, name, sells, priority, .. }: &Location) -> (String, LocationChange) {
+    (
+        format!("/v1/locations/{code}"),
+        LocationChange { name: Some(name.clone()), priority: Some(u64::from(*priority).into()), sells: Some(*sells) },
+    )
 }
 
 /// All requests of a plan, in the order in which they must be sent.
@@ -60,7 +70,16 @@ pub(crate) fn requests(
 ) -> Vec<PreviewRequest> {
     let located = locations.iter().map(location_request).map(|(path, body)| request("PUT", &path, &body, Vec::new()));
     let counts = plan.counts.iter().map(|count| {
-        (count.line, count_row(count.before.item_number, count.location.as_deref(), count.on_hand, shape.is_shelf))
+        (
+            count.line,
+            count_row(
+                count.before.item_number,
+                count.location.as_deref(),
+                count.on_hand,
+                shape.is_shelf,
+                shape.without_committed,
+            ),
+        )
     });
     let counted = batches(counts).map(|(lines, counts)| {
         request("POST", "/v1/stock:batch", &StockBatch { counts, end_holds: None, reason: None }, lines)

@@ -15,16 +15,20 @@ pub struct Shape {
     /// Its quantities include units that are sold and not shipped.
     #[serde(default)]
     pub is_shelf: bool,
+    /// Its counts confirm that they leave those out. Only a strict shop is told, because any other may be too old to understand it.
+    #[serde(default)]
+    pub without_committed: bool,
 }
 
 impl Shape {
     /// The shape of a file.
-    pub fn of(sheet: &Sheet) -> Self {
+    pub fn of(sheet: &Sheet, is_strict: bool) -> Self {
         Self {
             is_partial: sheet.is_partial(),
             has_stock: sheet.has_stock(),
             is_own_format: sheet.is_own_format(),
             is_shelf: sheet.is_shelf(),
+            without_committed: is_strict && sheet.is_without_committed(),
         }
     }
 

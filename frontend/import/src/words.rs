@@ -65,6 +65,7 @@ pub fn addition(row: &NewItem, price: impl Fn(u64) -> String) -> String {
     parts.extend(row.elsewhere.iter().map(|(code, units)| format!("{units} at {code}")));
     parts.extend(profile.sku.map(|sku| format!("SKU {}", quoted(&sku))));
     parts.extend(profile.off_sale.then(|| "not on sale".to_owned()));
+    parts.extend(profile.no_shipping.then(|| "no shipping".to_owned()));
     parts.extend(profile.opens_at_ms.map(|at_ms| format!("opens {}", rfc3339(at_ms))));
     parts.join(", ")
 }
@@ -85,6 +86,7 @@ pub fn changes(item: &StoredItem, row: &NewItem, price: impl Fn(u64) -> String) 
             ("source id", text(profile.source_id.as_deref())),
             ("tracked", (!profile.untracked).to_string()),
             ("on sale", (!profile.off_sale).to_string()),
+            ("requires shipping", (!profile.no_shipping).to_string()),
             ("opens", profile.opens_at_ms.map_or_else(|| text(None), rfc3339)),
         ]
     };

@@ -10,7 +10,7 @@ import { forgetUnconfirmed } from "./writes.js";
 let access = { tokens_required: false, name: null, rights: [] };
 
 /** @type {(right: string) => boolean} */
-export const may = (right) => access.rights.includes(right) || (right === "browse" && may("read"));
+export const may = (right) => access.rights.includes(right) || (right === "browse" && may("read")) || (right === "stock" && may("edit"));
 
 /** @param {AbortSignal} signal */
 export async function loadAccess(signal) {

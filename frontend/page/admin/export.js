@@ -1,13 +1,14 @@
-//! Downloads all items as a file.
+//! Downloads all items as a file, or the count sheet of a location.
 
 import { count, h, setText } from "../dom.js";
 import { closeDialog, openDialog } from "./dialogs.js";
 import { saveCsv, transfer } from "./files.js";
 import { daysAgo } from "./format.js";
-import { Problem } from "./requests.js";
+import { Problem, withQuery } from "./requests.js";
 import { actions, button, toast } from "./widgets.js";
 
-export async function downloadItems() {
+/** @param {string} [location] */
+export async function downloadItems(location) {
   const status = h("p", { role: "status" }, "Reading all items…");
   const progress = h("progress", { "aria-label": "Reading all items" });
   const dialog = openDialog("Export", status, progress, h("div", { class: "dialog-foot" }, actions(button("Cancel", closeDialog))));
@@ -24,14 +25,15 @@ export async function downloadItems() {
     return parts;
   };
   try {
-    saveCsv(`items-${daysAgo(0)}.csv`, await transfer("/v1/items:export?for=spreadsheets", { signal: download.signal }, collect));
+    const path = withQuery("/v1/items:export", { for: "spreadsheets", location });
+    saveCsv(`${location ? `count-${location}` : "items"}-${daysAgo(0)}.csv`, await transfer(path, { signal: download.signal }, collect));
     dialog.close();
-    toast("Downloaded all items.");
+    toast(location ? "Downloaded the count sheet. Correct its last column, then import it." : "Downloaded all items.");
   } catch (error) {
     if (download.signal.aborted) return;
     if (!(error instanceof Problem)) throw error;
     setText(status, `${error.message} No file was saved, because it would be incomplete.`);
     progress.remove();
-    dialog.querySelector(".actions")?.append(button("Try again", downloadItems, "primary"));
+    dialog.querySelector(".actions")?.append(button("Try again", () => downloadItems(location), "primary"));
   }
 }

@@ -103,6 +103,12 @@ export function selectField(name, label, choices, value = choices[0][0]) {
   return { name, label, element, read: () => select.value || null, isChanged: () => select.value !== value, describe: (one) => `“${one}”` };
 }
 
+/** @type {(name: string, label: string, choices: string[][], missing: string) => Field} It has no default, because a wrong one would go unnoticed. */
+export function choiceField(name, label, choices, missing) {
+  const field = selectField(name, label, [["", "Choose…"], ...choices]);
+  return { ...field, read: () => field.read() ?? invalid(missing) };
+}
+
 /** @type {(cost?: number) => Field} */
 export function priceField(cost) {
   const { code, decimals } = currency();

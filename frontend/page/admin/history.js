@@ -26,11 +26,18 @@ const EVENTS = {
   withdrawn: () => "Item withdrawn",
   shipment: ({ quantity }) => `Shipped ${count(quantity)}`,
   transfer: ({ quantity }) => `Moved ${count(quantity)}`,
+  "shipment-change": () => "Shipment’s reference changed",
+  "shipment-cancel": ({ quantity }) => `Shipment of ${count(quantity)} cancelled`,
+  reallocation: ({ quantity }) => `${count(quantity)} to ship from another location`,
+  "set-aside": ({ quantity }) => `Set aside ${count(quantity)}`,
+  "put-on-sale": ({ quantity }) => `Put ${count(quantity)} on sale`,
+  "item-shipping": ({ requires_shipping }) => (requires_shipping ? "Needs shipping" : "Needs no shipping"),
 };
 
 /** @type {(line: Movement) => string} " (main −2, berlin +2)" */
 function places({ locations = [] }) {
-  const parts = locations.map(({ location, on_hand_change }) => (locations.length > 1 ? `${location} ${signed(on_hand_change)}` : location));
+  const parts = locations.map(({ location, on_hand_change, quantity }) =>
+    (locations.length > 1 ? `${location} ${quantity && !on_hand_change ? count(quantity) : signed(on_hand_change)}` : location));
   return parts.length ? ` (${parts.join(", ")})` : "";
 }
 

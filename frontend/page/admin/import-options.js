@@ -14,6 +14,7 @@ const RARE = {
   item_number: "Item number", source_id: "Id in the other system", product: "Product handle", cost: "Price in minor units",
   currency: "Currency", on_hand: "Units on hand", held: "Held units", in_stock: "In stock", tracked: "Track stock", status: "Status",
   hidden: "Hidden", per_customer: "Limit per customer", opens_at: "Opening time", location: "Location", type: "Row type",
+  requires_shipping: "Needs shipping",
   sale_active: "Sale is active", sale_start: "Sale starts", sale_end: "Sale ends", options: "Options", attributes: "Attributes",
   "option:Size": "Size", "option:Color": "Colour", "attribute:tags": "Tags",
 };
@@ -26,6 +27,8 @@ const OPTIONS = {
   encoding: ["Encoding", [["", "Unicode"], ...["windows-1252", "windows-1250", "windows-1251", "macintosh", "shift_jis", "gb18030", "big5", "euc-kr"].map((name) => [name, name])]],
   locations: ["Locations", [["", "Only one"], ["all", "Keep each"], ["sum", "Add them up"]]],
   location: ["Only the location"],
+  into: ["Into the location"],
+  count: ["Sold, unshipped units", [["", "As the file shows"], ["on-shelf", "Counted too"], ["without-committed", "Left out"]]],
   sheet: ["Sheet"],
 };
 

@@ -2,6 +2,7 @@
 
 import { count, h, many } from "../dom.js";
 import { imageOrigins } from "../settings.js";
+import { may } from "./access.js";
 import { inPageTerms } from "./import-options.js";
 import { editSettings } from "./settings.js";
 import { actions, badge, button, card, muted, stats, table } from "./widgets.js";
@@ -27,6 +28,7 @@ const list = (style, texts) => texts.length > 0 && h("ul", { class: `messages ${
 export function errorsCard({ errors, error_count, choices }, options) {
   const wanted = errors.map(({ detail }) => /catalogctl currency (\w+)/.exec(detail)?.[1]).find(Boolean);
   const texts = errors.map(({ line, detail }) => (choices.length || wanted ? detail : `line ${line}: ${detail}`));
+  if (errors.length === 0) texts.push("some of these items have units that are sold and not shipped. Does the file’s count include them?");
   if (error_count > errors.length) texts.push(`and ${count(error_count - errors.length)} more`);
   const buttons = choices.map(({ condition, parameter, value }) => button(inPageTerms(condition), () => options.set(parameter, value)));
   return card(choices.length ? "Say how to read this file" : "This file cannot be imported yet", null,
@@ -53,6 +55,7 @@ const rowTable = (label, rows) => table(label, [
 
 /** @type {(preview: Preview, onConfirm: () => void) => HTMLElement} */
 export function previewCard({ added, updated, kept, warnings, notes, image_origins, rows, requests }, onConfirm) {
+  const needsEdit = !may("edit") && requests.some(({ path }) => path !== "/v1/stock:batch");
   const more = rows.slice(FIRST_ROWS);
   const others = notes.filter((note) => !note.startsWith("read as "));
   return card("Preview", null,
@@ -62,6 +65,7 @@ export function previewCard({ added, updated, kept, warnings, notes, image_origi
     others.length > 0 && h("details", {}, h("summary", {}, many(others.length, "note")), list("", others)),
     rows.length > 0 && rowTable("The first changes", rows.slice(0, FIRST_ROWS)),
     more.length > 0 && h("details", {}, h("summary", {}, `The next ${many(more.length, "change")}`), rowTable("More changes", more)),
-    requests.length ? actions(button(`Import ${many(added + updated, "item")}`, onConfirm, "primary"), muted("Nothing is changed until you press this."))
-      : h("p", {}, "There is nothing to import: this file changes nothing."));
+    needsEdit ? h("p", {}, "This file changes more than the stock, which needs a token with the right “edit”.")
+      : requests.length ? actions(button(`Import ${many(added + updated, "item")}`, onConfirm, "primary"), muted("Nothing is changed until you press this."))
+        : h("p", {}, "There is nothing to import: this file changes nothing."));
 }

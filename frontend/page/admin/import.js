@@ -65,7 +65,7 @@ function stillHolds(shown, now) {
     counted: new Map(requests.filter(isCount).flatMap(({ lines, body }) => lines.map((line, index) => [line, body.counts[index].item_number]))),
   }));
   const isSameItem = (/** @type {[number, number]} */ [line, number]) => (after.counted.get(line) ?? number) === number;
-  return now.errors.length === 0 && shown.updated + shown.kept === now.updated + now.kept && before.others === after.others && [...before.counted].every(isSameItem);
+  return now.errors.length + now.choices.length === 0 && shown.updated + shown.kept === now.updated + now.kept && before.others === after.others && [...before.counted].every(isSameItem);
 }
 
 /** @param {import("./types.js").Page} page */
@@ -125,7 +125,7 @@ export function importPage(page) {
     setAttr(result, "aria-busy", false);
   }
 
-  const optionsCard = () => card("Options", null, options.optionControls(["decimal", "encoding", "sheet", "locations", "location"]));
+  const optionsCard = () => card("Options", null, options.optionControls(["decimal", "encoding", "sheet", "locations", "location", "into", "count"]));
 
   /** @type {(preview: Preview, hasChanged: boolean) => void} */
   function show(preview, hasChanged) {
@@ -135,7 +135,7 @@ export function importPage(page) {
     result.replaceChildren(...[
       card("Items that exist already", null, options.optionControls(["existing", "stock"])),
       ...(hasChanged ? [h("p", { class: "notice", role: "alert" }, "Not imported yet: the store has changed since the preview. Check this new one.")] : []),
-      preview.errors.length ? errorsCard(preview, options) : previewCard(preview, confirm),
+      preview.errors.length || preview.choices.length ? errorsCard(preview, options) : previewCard(preview, confirm),
       ...(preview.columns.length ? [card("Columns", null, ...options.columnControls(preview))] : []),
       optionsCard(),
     ]);

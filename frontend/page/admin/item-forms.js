@@ -1,6 +1,7 @@
 //! Adds, edits and withdraws items.
 
 import { many } from "../dom.js";
+import { hasShipments } from "../settings.js";
 import { openForm } from "./dialogs.js";
 import { MAX_BYTES, checkField, futureTimeField, invalid, pairsField, priceField, textField, unitsField, valuesOf } from "./fields.js";
 import { get } from "./requests.js";
@@ -14,7 +15,7 @@ import { address } from "./widgets.js";
 export async function getItem(number, signal = undefined) {
   const path = `/v1/items/${number}`;
   const [item, stock] = await Promise.all([get(path, { read: "linearizable" }, signal), get(`${path}/stock`, {}, signal)]);
-  return { tracked: true, on_sale: true, ...item, ...stock, quantity: stock.available };
+  return { tracked: true, on_sale: true, requires_shipping: true, ...item, ...stock, quantity: stock.available };
 }
 
 /** @type {(item: Partial<Item>, ...more: Field[]) => Field[]} */
@@ -27,6 +28,7 @@ const itemFields = (item, ...more) => [
   ...more,
   checkField("on_sale", "On sale", item.on_sale !== false, "Listed in the shop."),
   checkField("tracked", "Track stock", item.tracked !== false, "If off, it never runs out."),
+  ...(hasShipments() ? [checkField("requires_shipping", "Needs shipping", item.requires_shipping !== false, "Turn this off for gift cards and downloads.")] : []),
   textField("product", "Product", item.product, { hint: "A handle that the variants of one product share.", maxBytes: MAX_BYTES.identifier }),
   pairsField("options", "Options", "Add option", item.options),
   pairsField("attributes", "Attributes", "Add attribute", item.attributes),
@@ -39,7 +41,8 @@ export function addItem() {
     fields,
     submit: "Add item",
     write: () => {
-      const body = valuesOf(fields);
+      // Until an upgrade is finished, the store refuses even the default.
+      const body = valuesOf(fields.filter((field) => field.name !== "requires_shipping" || field.isChanged()));
       return { method: "POST", path: "/v1/items", body, done: `Added “${body.title}”.` };
     },
     onDone: (item) => location.assign(address(`items/${item.item_number}`)),

@@ -27,6 +27,7 @@ function detailsCard(latest) {
     ["Status", itemStatus(item)],
     ["Price", money(item.cost)],
     ["Topic", topicName(item.topic)],
+    ["Shipping", item.requires_shipping === false && "Not needed"],
     ["SKU", item.sku],
     ["Barcode", item.barcode],
     ["Number", `#${item.item_number}`],

@@ -7,6 +7,8 @@ import { downloadItems } from "./export.js";
 import { addItem } from "./item-forms.js";
 import { findItems, itemSearch } from "./item-search.js";
 import { Filters, pagedList } from "./lists.js";
+import { locationFilter } from "./locations.js";
+import { Problem } from "./requests.js";
 import { Selection } from "./selection.js";
 import { topicFilter } from "./topics.js";
 import { actions, badge, button, itemLink, muted, table, titleBar } from "./widgets.js";
@@ -55,10 +57,14 @@ const COLUMNS = [
 export function itemsPage(page) {
   const { query } = page;
   const views = VIEWS.filter(({ right }) => may(right));
-  const filter = () => ({ ...views.find(({ value }) => value === query.show)?.query(), topic: query.topic });
+  const filter = () => ({ ...views.find(({ value }) => value === query.show)?.query(), topic: query.topic, location: query.location });
+  const sort = () => {
+    if (!query.location || !query.sort?.endsWith("quantity")) return query.sort;
+    throw new Problem({ status: 400, data: { detail: "one location cannot be sorted by its stock. Choose another order, and show “Low or sold out”" } });
+  };
   const selection = new Selection(() => ({ ...filter(), q: query.q }));
   const list = pagedList(page, {
-    load: async (signal) => selection.show(await findItems(query.q, { ...filter(), sort: query.sort, after: query.after }, signal), signal),
+    load: async (signal) => selection.show(await findItems(query.q, { ...filter(), sort: sort(), after: query.after }, signal), signal),
     draw: (items) => table("Items", may("edit") ? [selection.column, ...COLUMNS] : COLUMNS, items, (item) => item.item_number),
     empty: () => {
       if (query.q) return `No item matches “${query.q}”.`;
@@ -72,7 +78,7 @@ export function itemsPage(page) {
     titleBar(page.title("Items"), actions(may("read") && button("Export", downloadItems), may("edit") && button("Add item", addItem, "primary"))),
     h("div", { class: "card" },
       h("div", { class: "filters" },
-        filters.select("show", "Show", views.map(({ value, label }) => [value, label])), topicFilter(filters), filters.select("sort", "Sort by", SORTS)),
+        filters.select("show", "Show", views.map(({ value, label }) => [value, label])), topicFilter(filters), locationFilter(filters), filters.select("sort", "Sort by", SORTS)),
       may("edit") && selection.buttons,
       list.element,
       may("edit") && selection.bar),

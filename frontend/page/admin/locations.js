@@ -1,6 +1,6 @@
 //! The shop's locations, and an item's stock at each.
 
-import { count } from "../dom.js";
+import { count, h } from "../dom.js";
 import { get } from "./requests.js";
 import { muted, table } from "./widgets.js";
 
@@ -21,6 +21,15 @@ export const locationName = (locations, code) => locations.find((one) => one.cod
 
 /** @type {(locations: Location[]) => string[][]} For a `selectField`. */
 export const locationChoices = (locations) => locations.map(({ code, name }) => [code, name]);
+
+/** @type {(filters: import("./lists.js").Filters) => HTMLElement} It appears once the shop is known to have several. */
+export function locationFilter(filters) {
+  const placeholder = h("span", { hidden: true });
+  const show = (/** @type {Location[]} */ all) => placeholder.replaceWith(filters.select("location", "Location", [["", "All locations"], ...locationChoices(all)]));
+  // The list beside it reports a store that does not answer.
+  loadLocations(true, filters.page.signal).then((all) => all.length && show(all), () => {});
+  return placeholder;
+}
 
 /** @type {(locations: Location[], units: import("./types.js").UnitsAt[]) => string} "2 from main, 1 from Berlin" */
 export const origins = (locations, units) => units.map(({ location, quantity }) => `${count(quantity)} from ${locationName(locations, location)}`).join(", ");

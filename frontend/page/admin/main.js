@@ -28,7 +28,7 @@ const SECTIONS = [
   { path: "items", name: "Items", rights: ["browse"], list: itemsPage, detail: itemPage },
   { path: "orders", name: "Orders", rights: ["read", "buy"], list: ordersPage, detail: orderPage },
   { path: "holds", name: "Holds", rights: ["read"], list: holdsPage },
-  { path: "import", name: "Import", rights: ["edit"], list: importPage },
+  { path: "import", name: "Import", rights: ["edit", "stock"], list: importPage },
   { path: "webhooks", name: "Webhooks", rights: ["operate"], list: webhooksPage },
   { path: "settings", name: "Settings", rights: ["browse"], list: settingsPage },
 ];

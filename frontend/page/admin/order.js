@@ -5,7 +5,7 @@ import { money } from "../settings.js";
 import { lineTitle } from "../variants.js";
 import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
-import { checkField, invalid, reasonField, selectField, unitsField, valuesOf } from "./fields.js";
+import { checkField, choiceField, invalid, reasonField, selectField, unitsField, valuesOf } from "./fields.js";
 import { balance, dateTime } from "./format.js";
 import { Filters } from "./lists.js";
 import { Panel } from "./live.js";
@@ -13,8 +13,9 @@ import { loadLocations, locationChoices, origins } from "./locations.js";
 import { orderSearch } from "./orders.js";
 import { customerOf, linesOf, orderStatus, shortId, unitsIn } from "./purchases.js";
 import { get, unlessMissing } from "./requests.js";
-import { shipOrder } from "./shipping.js";
-import { actions, button, card, facts, link, table, titleBar, variantLink } from "./widgets.js";
+import { shipmentCards } from "./shipments.js";
+import { reallocate, shipOrder } from "./shipping.js";
+import { actions, button, card, facts, link, table, titleBar, toast, variantLink } from "./widgets.js";
 
 /** @typedef {import("./types.js").Order} Order */
 /** @typedef {import("./types.js").Line} Line */
@@ -38,7 +39,7 @@ function returnItems(order, locations) {
   const options = [
     ...(isMixed ? [checkField("unshipped", "These units were not shipped", false, "Otherwise shipped units come back first.")] : []),
     checkField("restock", "Put back into stock", true, "Turn this off for damaged or missing goods."),
-    ...(locations.length ? [selectField("location", "Location", [["", "Where they came from"], ...locationChoices(locations)])] : []),
+    ...(locations.length && order.fulfilment !== "unshipped" ? [selectField("location", isMixed ? "Location of shipped units" : "Location", [["", "Where they came from"], ...locationChoices(locations)])] : []),
     reasonField("too small"),
   ];
   openForm({
@@ -57,18 +58,23 @@ function returnItems(order, locations) {
 }
 
 /** @param {Order} order */
-function cancelOrder(order) {
-  const fields = [reasonField("ordered twice")];
-  const isOut = order.fulfilment && unitsIn(remaining(order)) > unitsIn(order.to_ship);
-  const warning = isOut ? " That includes units that were shipped: if they are not back, return only the others." : "";
+async function cancelOrder(order) {
+  const reason = reasonField("ordered twice");
+  const out = order.fulfilment ? unitsIn(remaining(order)) - unitsIn(order.to_ship) : 0;
+  const shipped = choiceField("restock_shipped", `The ${many(out, "shipped unit")}`, [["no", "Not back"], ["yes", "Back on the shelf"]], "Say whether the shipped units are back.");
+  // Any other shop presumes that they are back, and may be too old to be told so.
+  const isStrict = out > 0 && (await get("/v1/shop").then((shop) => shop.strict_stock, () => true));
+  const answer = () => (shipped.read() === "no" ? { restock_shipped: false } : isStrict && { restock_shipped: true });
   openForm({
     title: "Cancel this order?",
-    intro: `This puts ${summary(remaining(order), order)} back into stock, and cannot be undone.${warning} Refund the money with your payment provider.`,
-    fields,
+    intro: `This ${out ? "cancels" : "puts"} ${summary(remaining(order), order)}${out ? "" : " back into stock"}, and cannot be undone. Refund the money with your payment provider.`,
+    fields: out ? [shipped, reason] : [reason],
     submit: "Cancel order",
     dismiss: "Keep order",
     isDestructive: true,
-    write: () => ({ method: "POST", path: `/v1/orders/${order.id}/cancel`, body: valuesOf(fields), done: `Cancelled order ${shortId(order.id)}.` }),
+    write: () => ({ method: "POST", path: `/v1/orders/${order.id}/cancel`, body: { ...valuesOf([reason]), ...(out && answer()) }, done: `Cancelled order ${shortId(order.id)}.` }),
+    explain: ({ code }) => (code === "cancellation-unclear" ? "Not saved: units were shipped in the meantime. Close this form and check the order." : undefined),
+    onDone: ({ warnings }) => warnings && !out && toast("Cancelled, but units were shipped in the meantime, and count as back in stock. Count them."),
   });
 }
 
@@ -101,14 +107,17 @@ export function orderPage(page, id) {
     page.title(`Order ${shortId(order.id)}`);
     const locations = await loadLocations(may("browse") && (order.fulfilment || order.lines[0].from), signal);
     const left = remaining(order);
-    const ship = may("edit") && unitsIn(order.to_ship) > 0 && button("Ship", () => shipOrder(order, locations), "primary");
+    const ship = may("stock") && unitsIn(order.to_ship) > 0 && button("Ship", () => shipOrder(order, locations), "primary");
+    const move = ship && locations.length > 0 && button("Change location", () => reallocate(order, locations));
     const takeBack = may("buy") && left.length > 0
       ? [button("Return items", () => returnItems(order, locations)), button("Cancel order", () => cancelOrder(order), "danger")]
       : [];
-    const buttons = (ship || takeBack.length > 0) && actions(ship, ...takeBack);
+    const buttons = (ship || takeBack.length > 0) && actions(ship, move, ...takeBack);
     const returns = order.returned?.length ? [["Returned", balance(worth(left) - order.total, order.currency)], ["Net", money(worth(left), order.currency)]] : [];
     return [h("div", { class: "columns" },
-      card("Items", buttons, table("Items", columnsOf(order, locations), linesOf(order), (line) => line.item_number), facts(["Total", money(order.total, order.currency)], ...returns)),
+      h("div", { class: "stack" },
+        card("Items", buttons, table("Items", columnsOf(order, locations), linesOf(order), (line) => line.item_number), facts(["Total", money(order.total, order.currency)], ...returns)),
+        shipmentCards(() => order, locations)),
       card("Details", null, facts(
         ["Status", orderStatus(order)],
         ["Placed", dateTime(order.time)],

@@ -7,6 +7,7 @@ import { downloadOrders } from "./csv.js";
 import { ZONE, dateTime } from "./format.js";
 import { itemFilter } from "./item-search.js";
 import { Filters, PAGE_SIZE, pagedList } from "./lists.js";
+import { locationFilter } from "./locations.js";
 import { ORDER_STATES, contents, customerOf, orderStatus, shortId } from "./purchases.js";
 import { get, getRows, unlessMissing } from "./requests.js";
 import { address, button, link, muted, table, titleBar } from "./widgets.js";
@@ -32,7 +33,7 @@ const suffixIn = (text = "") => /^(?:…|\.{3}|#)?\s*([\da-f]{8})$/i.exec(text)?
  */
 const byShortId = (query, text, signal) => getRows("orders", { order: "newest", ...query, customer: undefined, id_suffix: suffixIn(text), limit: 1 }, signal);
 
-/** @type {(filters: Filters) => HTMLElement} Enter opens the order with that id, idempotency key or reference, unless a customer has that name. */
+/** @type {(filters: Filters) => HTMLElement} Enter opens the order with that id, idempotency key, reference or tracking number, unless a customer has that name. */
 export const orderSearch = (filters) => filters.search(may("read") ? "Search by customer or order id" : "Open an order by its id", async (text) => {
   const path = `orders/${encodeURIComponent(text)}`;
   if (!may("read")) return address(path);
@@ -40,9 +41,9 @@ export const orderSearch = (filters) => filters.search(may("read") ? "Search by 
   const byCustomer = await getRows("orders", { customer: text, limit: 1 }).catch(() => null);
   const order = !byCustomer?.rows.length && /^[!-~]+$/.test(text) && (await get(`/v1/${path}`).catch(unlessMissing));
   if (order) return address(`orders/${order.id}`);
-  const byReference = !byCustomer?.rows.length && (await getRows("orders", { reference: text, limit: 2 }).catch(() => null));
-  if (byReference && byReference.rows.length) {
-    return byReference.rows.length === 1 ? address(`orders/${byReference.rows[0].id}`) : address("orders", { reference: text });
+  for (const name of byCustomer?.rows.length ? [] : ["reference", "shipment_reference"]) {
+    const rows = (await getRows("orders", { [name]: text, limit: 2 }).catch(() => null))?.rows ?? [];
+    if (rows.length) return rows.length === 1 ? address(`orders/${rows[0].id}`) : address("orders", { [name]: text });
   }
   const [short] = !byCustomer?.rows.length && suffixIn(text) ? (await byShortId({}, text)).rows : [];
   if (short) return address(`orders/${short.id}`);
@@ -54,10 +55,10 @@ export function ordersPage(page) {
   if (!may("read")) return [orderSearch(new Filters(page)), titleBar(page.title("Orders")), locked("read", "all orders")];
   const { query } = page;
   const selection = async (/** @type {AbortSignal} */ signal) => {
-    const { q, reference, item, state, fulfilment, from, to } = query;
+    const { q, reference, shipment_reference, location, item, state, fulfilment, from, to } = query;
     // What has waited longest is shipped first.
     const order = fulfilment === "unshipped" ? "oldest" : "newest";
-    return { customer: q, reference, item: await itemFilter(item, signal), state, fulfilment, from, to, zone: (from || to) && ZONE, order };
+    return { customer: q, reference, shipment_reference, location, item: await itemFilter(item, signal), state, fulfilment, from, to, zone: (from || to) && ZONE, order };
   };
   const list = pagedList(page, {
     load: async (signal) => {
@@ -67,7 +68,7 @@ export function ordersPage(page) {
     },
     draw: (orders) => table("Orders", COLUMNS, orders, (order) => order.id),
     empty: () => {
-      if (query.q) return "No orders match. A customer must match exactly. For an order, enter its id as the list shows it. For its whole id or your own number, press Enter too.";
+      if (query.q) return "No orders match. A customer must match exactly. For an order, enter its id as the list shows it. For its whole id, your own number or a tracking number, press Enter too.";
       return Object.values(query).some(Boolean) ? "No orders match these filters." : "No orders yet.";
     },
     noun: "order",
@@ -82,6 +83,7 @@ export function ordersPage(page) {
         filters.input("item", "Item", { placeholder: "SKU or #number" }),
         filters.select("state", "Status", [["", "Any"], ...Object.entries(ORDER_STATES).map(([state, { label }]) => [state, label])]),
         hasShipments() && filters.select("fulfilment", "Shipping", FULFILMENTS),
+        locationFilter(filters),
         filters.input("from", "From", date),
         filters.input("to", "To", date)),
       list.element),

@@ -1,12 +1,13 @@
-//! The shop's name, its currency, and its threshold for low stock.
+//! The shop's name, its currency, its threshold for low stock, and its shipments.
 
 import { count, h, many } from "../dom.js";
 import { currency, imageOrigins, loadSettings, lowStock } from "../settings.js";
 import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
-import { MAX_BYTES, invalid, textField, unitsField } from "./fields.js";
+import { MAX_BYTES, checkField, invalid, textField, unitsField } from "./fields.js";
 import { decimal } from "./format.js";
 import { Panel } from "./live.js";
+import { locationsCard } from "./location-settings.js";
 import { Problem, get } from "./requests.js";
 import { button, card, facts, muted, toast } from "./widgets.js";
 
@@ -40,11 +41,16 @@ export async function editSettings(onDone, suggested) {
     return toast(error.message);
   }
   /** @type {[Record<string, any>, import("./types.js").Item | undefined]} */
-  const [before, item] = [{ ...shop, low_stock: shop.low_stock ?? lowStock() }, example];
+  const [before, item] = [{ shipments: false, strict_stock: false, ...shop, low_stock: shop.low_stock ?? lowStock() }, example];
+  const shipments = checkField("shipments", "Record shipments", before.shipments, "Sold units stay on the shelf until you ship them.");
+  const strict = checkField("strict_stock", "Refuse unclear counts and cancellations", before.strict_stock, "Other programs must then say where sold units are, so that none is sold twice.");
+  shipments.element.addEventListener("change", () => strict.element.querySelectorAll("input").forEach((box) => (box.checked = shipments.read())));
   const fields = [
     textField("name", "Name", before.name, { maxBytes: MAX_BYTES.identifier }),
     currencyField(suggested ?? before.currency),
     unitsField("low_stock", "Low stock", { value: before.low_stock, hint: "An item is low at this many available units. If you sell unique pieces, enter 0." }),
+    shipments,
+    strict,
   ];
   /** @type {string | null | undefined} */
   let confirmed;
@@ -74,8 +80,9 @@ export function settingsPage(page) {
       ["Name", shop.name ?? muted("None")],
       ["Currency", shop.currency ?? muted("None")],
       ["Low stock", threshold ? `${many(threshold, "unit")} or fewer` : "Only when sold out"],
+      ["Shipments", shop.shipments ? `Recorded. Unclear counts and cancellations are ${shop.strict_stock ? "refused" : "accepted"}.` : muted("Not recorded")],
       ["Pictures from", imageOrigins().join(", ") || muted("Nowhere. Whoever runs the store can allow origins with “image_origins” in its layout.")],
     )];
   });
-  return [page.title("Settings"), card("Shop", may("edit") && button("Edit", () => editSettings()), panel.element)];
+  return [page.title("Settings"), card("Shop", may("edit") && button("Edit", () => editSettings()), panel.element), locationsCard(page)];
 }

@@ -1,42 +1,84 @@
-//! The form that ships an order.
+//! The forms for what is left to ship of an order: shipping it, and moving it to another location.
 
 import { count, many } from "../dom.js";
 import { lineTitle } from "../variants.js";
 import { openForm } from "./dialogs.js";
-import { invalid, selectField, textField, unitsField, valuesOf } from "./fields.js";
+import { choiceField, invalid, reasonField, selectField, textField, unitsField, valuesOf } from "./fields.js";
 import { locationChoices, locationName, origins } from "./locations.js";
 import { linesOf, shortId, unitsIn } from "./purchases.js";
 
-/**
- * @param {import("./types.js").Order} order
- * @param {import("./types.js").Location[]} locations
- */
-export function shipOrder(order, locations) {
+/** @typedef {import("./types.js").Order} Order */
+/** @typedef {import("./types.js").Location} Location */
+/** @typedef {import("./fields.js").Field} Field */
+
+/** @type {(value?: string) => Field} */
+export const referenceField = (value) =>
+  textField("reference", "Reference", value, { maxlength: 255, "data-scanned": true, hint: "Optional, such as a tracking number. It stays for good, so leave out customers’ names." });
+
+/** @type {(order: Order, locations: Location[], verb: string) => {fields: Field[], read: () => import("./types.js").Units[]}} */
+function quantities(order, locations, verb) {
   const toShip = order.to_ship ?? [];
   const open = linesOf(order).filter((line) => unitsIn(toShip, line.item_number) > 0);
-  const quantities = open.map((line) => {
+  const fields = open.map((line) => {
     const max = unitsIn(toShip, line.item_number);
     const where = locations.length ? `: ${origins(locations, toShip.filter((units) => units.item_number === line.item_number))}` : "";
     return unitsField(`item-${line.item_number}`, lineTitle(line), { value: max, max, hint: `Up to ${count(max)}${where}.` });
   });
+  const read = () => {
+    const lines = open.map(({ item_number }, index) => ({ item_number, quantity: fields[index].read() })).filter((line) => line.quantity);
+    return lines.length ? lines : invalid(`Enter how many units ${verb}.`);
+  };
+  return { fields, read };
+}
+
+/** @type {(locations: Location[], facts: any) => string} */
+const tooFew = (locations, facts) => `Not saved: ${locationName(locations, facts.location)} has only ${many(facts.left, "free unit")} of item #${facts.item_number}.`;
+
+/** @type {(order: Order, locations: Location[]) => void} */
+export function shipOrder(order, locations) {
+  const units = quantities(order, locations, "leave");
   const options = [
     ...(locations.length ? [selectField("location", "Leaves from", [["", "Where the units are"], ...locationChoices(locations)])] : []),
-    textField("reference", "Reference", "", { maxlength: 255, "data-scanned": true, hint: "Optional, such as a tracking number. It stays for good, so leave out customers’ names." }),
+    referenceField(),
   ];
   openForm({
     title: "Ship items",
-    intro: "Records that these units have left the shop. This cannot be undone.",
-    fields: [...quantities, ...options],
+    intro: "Records that these units have left the shop.",
+    fields: [...units.fields, ...options],
     submit: "Ship",
     write: () => {
-      const lines = open.map(({ item_number }, index) => ({ item_number, quantity: quantities[index].read() })).filter((line) => line.quantity);
-      if (lines.length === 0) invalid("Enter how many units leave.");
+      const lines = units.read();
       const done = `Shipped ${many(unitsIn(lines), "unit")} of order ${shortId(order.id)}.`;
       return { method: "POST", path: `/v1/orders/${order.id}/shipments`, body: { lines, ...valuesOf(options) }, done };
     },
     explain: ({ code, facts }) => {
-      if (code === "below-zero") return `Not saved: ${locationName(locations, facts.location)} has only ${many(facts.left, "free unit")} of item #${facts.item_number}.`;
-      return code === "not-bought" ? "Not saved: some of these units were shipped or taken back in the meantime. Close this form and check the order." : undefined;
+      if (code === "below-zero") return tooFew(locations, facts);
+      return code === "not-bought" && !facts.cancelled ? "Not saved: some of these units were shipped or taken back in the meantime. Close this form and check the order." : undefined;
     },
+  });
+}
+
+/** @type {(order: Order, locations: Location[]) => void} */
+export function reallocate(order, locations) {
+  const units = quantities(order, locations, "move");
+  const sources = locations.filter(({ code }) => order.to_ship?.some(({ location }) => location === code));
+  const targets = locations.filter((one) => one.sells !== "never" && (sources.length > 1 || one !== sources[0]));
+  const options = [
+    ...(sources.length > 1 ? [choiceField("from", "Old location", locationChoices(sources), "Choose the old location.")] : []),
+    choiceField("to", "New location", locationChoices(targets), "Choose the new location."),
+    choiceField("restock", "Units at the old location", [["yes", "Are there, and can be sold again"], ["no", "Are missing or damaged"]], "Say what became of the units at the old location."),
+    reasonField("not found on the shelf"),
+  ];
+  openForm({
+    title: "Change location",
+    intro: "Another location ships these units, from its own stock.",
+    fields: [...units.fields, ...options],
+    submit: "Change location",
+    write: () => {
+      const [lines, values] = [units.read(), valuesOf(options)];
+      const done = `${locationName(locations, values.to)} now ships ${many(unitsIn(lines), "unit")} of order ${shortId(order.id)}.`;
+      return { method: "POST", path: `/v1/orders/${order.id}/reallocations`, body: { ...values, lines, restock: values.restock === "yes" }, done };
+    },
+    explain: ({ code, facts }) => (code === "below-zero" ? tooFew(locations, facts) : undefined),
   });
 }

@@ -3,7 +3,7 @@
 import { count, h, many } from "../dom.js";
 import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
-import { checkField, invalid, reasonField, selectField, unitsField, valuesOf } from "./fields.js";
+import { checkField, choiceField, invalid, reasonField, selectField, unitsField, valuesOf } from "./fields.js";
 import { locationChoices, locationName, stockTable } from "./locations.js";
 import { shortId } from "./purchases.js";
 import { actions, button, card, stats, toast } from "./widgets.js";
@@ -15,12 +15,8 @@ import { send } from "./writes.js";
 /** Keeps a barcode that is scanned into the wrong field from becoming a quantity. */
 const MAX_UNITS = 9_999_999;
 
-/** @type {(locations: Location[]) => import("./fields.js").Field[]} It has no default, because a wrong one would go unnoticed. */
-function locationFields(locations) {
-  if (locations.length === 0) return [];
-  const field = selectField("location", "Location", [["", "Choose…"], ...locationChoices(locations)]);
-  return [{ ...field, read: () => field.read() ?? invalid("Choose a location.") }];
-}
+/** @type {(locations: Location[]) => import("./fields.js").Field[]} */
+const locationFields = (locations) => (locations.length ? [choiceField("location", "Location", locationChoices(locations), "Choose a location.")] : []);
 
 /** @type {(item: Item, locations: Location[]) => void} */
 function receive(item, locations) {
@@ -50,14 +46,14 @@ function recount(item, locations) {
   let location = "";
   const endHolds = checkField("end_holds", "Release the newest holds until the rest fit", false);
   endHolds.element.hidden = true;
-  const track = checkField("tracked", "Track stock from now on", true, "It is not tracked now, so it never runs out, whatever you count.");
+  const track = checkField("tracked", "Track stock from now on", may("edit"), "It is not tracked now, so it never runs out, whatever you count.");
   const units = unitsField(member, "Units counted", { max: Math.max(MAX_UNITS, expected[""]), required: true });
   const fields = [...locationFields(locations), units, reasonField("water damage"), endHolds];
   const what = member === "on_hand" ? `unsold units of “${item.title}”, including held ones` : `units of “${item.title}” on the shelf, including held ones and those to ship`;
   openForm({
     title: "Count stock",
     intro: `Count all ${what}. ${locations.length ? "Each location is counted by itself." : `The store had ${count(expected[""])} when you began.`}`,
-    fields: item.tracked ? fields : [...fields, track],
+    fields: item.tracked || !may("edit") ? fields : [...fields, track],
     submit: "Save count",
     write: () => {
       const values = valuesOf(fields);
@@ -75,7 +71,7 @@ function recount(item, locations) {
       }
       if (code === "below-committed") {
         const orders = facts.orders?.length ? ` (orders ${facts.orders.map(shortId).join(", ")})` : "";
-        return `Not saved: you counted fewer than the ${many(facts.committed, "unit")} to ship${orders}. Record what has left, or take the missing units back from their orders.`;
+        return `Not saved: you counted fewer than the ${many(facts.committed, "unit")} to ship${orders}. Record what has left, or open those orders, and move or return the missing units.`;
       }
       if (code !== "stock-changed") return undefined;
       const before = expected[location] ?? 0;
@@ -121,7 +117,7 @@ export function stockCard(latest, locations) {
   const item = latest();
   const form = (/** @type {string} */ label, /** @type {typeof receive} */ open) => button(label, () => open(latest(), locations));
   const isSpread = item.tracked && locations.length > 0;
-  const buttons = may("edit") && actions(item.tracked && form("Receive", receive), form("Count", recount), isSpread && form("Transfer", transfer));
+  const buttons = may("stock") && actions(item.tracked && form("Receive", receive), form("Count", recount), isSpread && form("Transfer", transfer));
   return card("Stock", buttons,
     item.tracked ? totals(item) : h("p", { class: "muted" }, `Not tracked: this item never runs out. Customers hold ${many(item.held, "unit")}.`),
     isSpread && stockTable(item, locations));

@@ -20,6 +20,7 @@
  * @property {Record<string, string>} [attributes]
  * @property {boolean} [tracked]
  * @property {boolean} [on_sale]
+ * @property {boolean} [requires_shipping]
  * @property {number} [per_customer]
  * @property {string} [opens_at]
  */
@@ -43,17 +44,18 @@
  */
 
 /** @typedef {{location: string, available: number, held: number, on_hand: number, committed?: number, on_shelf?: number}} LocationStock */
-/** @typedef {{code: string, name: string, sells: string}} Location */
+/** @typedef {{code: string, name: string, priority: number, sells: string, updating?: boolean}} Location */
 /** @typedef {{item_number: number, quantity: number}} Units */
 /** @typedef {{location: string, quantity: number}} UnitsAt */
 
 /** @typedef {Units & {title: string, unit_cost: number, list_cost?: number, sku?: string, options?: Record<string, string>, from?: UnitsAt[]}} Line */
 /** @typedef {{id: string, lines: Line[], total: number, currency?: string, time: string, state: string, customer?: string, note?: string, reference?: string, erased?: boolean}} Purchase */
-/** @typedef {Purchase & {returned?: Units[], fulfilment?: string, shipped?: Units[], to_ship?: (Units & UnitsAt)[], references?: string[]}} Order */
+/** @typedef {Purchase & {returned?: Units[], fulfilment?: string, shipped?: Units[], to_ship?: (Units & UnitsAt)[], references?: string[], shipments?: Shipment[]}} Order */
+/** @typedef {{id: number, lines: (Units & UnitsAt)[], time?: string, reference?: string, cancelled?: boolean}} Shipment */
 /** @typedef {Purchase & {seconds_left: number, position?: number}} Hold */
 
-/** @typedef {{location: string, on_hand_change: number}} ChangeAt */
-/** @typedef {Units & {on_hand_change: number, unit_cost: number, previous_unit_cost?: number, currency?: string, locations?: ChangeAt[]}} Movement */
+/** @typedef {{location: string, on_hand_change: number, quantity?: number}} ChangeAt */
+/** @typedef {Units & {on_hand_change: number, unit_cost: number, previous_unit_cost?: number, currency?: string, locations?: ChangeAt[], requires_shipping?: boolean}} Movement */
 /** @typedef {{cursor: string, time: string, kind: string, order?: string, by?: string, reason?: string, reference?: string, currency?: string, lines: Movement[]}} Entry */
 
 /** @typedef {Record<"sold" | "returned" | "net", {units: number, amount: number}>} Sales */

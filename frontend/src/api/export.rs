@@ -3,14 +3,17 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use catalog_model::v2::Shop;
 use futures::{StreamExt, TryStreamExt, stream};
 use http_api::{
     backend::request::Call,
+    locations::{of_shop, parse_code},
     response::{Handled, Refused},
+    warehouse::no_such_location,
 };
 use hyper::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use import_plan::stored;
-use item_files::{Currency, ExportColumns, For};
+use item_files::{CountSheet, Currency, ExportColumns, For};
 
 use super::item_pages::{pages, read_shop, with_origin};
 use crate::{
@@ -26,11 +29,19 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
     };
     let (shop, origin) = read_shop(&front).await?;
     let currency = shop.currency.as_deref().and_then(Currency::from_code);
+    let sheet = call.query("location").map(|code| count_sheet(&shop, code)).transpose()?;
+    let name = sheet.as_ref().map_or_else(|| "items".to_owned(), |CountSheet(code)| format!("count-{code}"));
     let (columns, mut header) = (ExportColumns::all(currency).with_locations(shop.locations), Vec::new());
-    columns.write_header(&mut header, reader);
+    match &sheet {
+        Some(sheet) => sheet.write_header(&mut header, reader),
+        None => columns.write_header(&mut header, reader),
+    }
     let mut pages = Box::pin(pages(front.clone(), origin.revision, move |items| {
         let mut rows = Vec::new();
-        items.into_iter().for_each(|item| columns.write_row(&mut rows, reader, &stored(item)));
+        items.into_iter().map(stored).for_each(|item| match &sheet {
+            Some(sheet) => sheet.write_row(&mut rows, reader, &item),
+            None => columns.write_row(&mut rows, reader, &item),
+        });
         rows
     }));
     // Until the first page is there, a failure can still have its own status.
@@ -38,7 +49,13 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
     let rest = pages.map_err(|_| CutShort("the store did not give all items".to_owned()));
     let mut response = reply::parts(stream::iter([Bytes::from(header), first].map(Ok)).chain(rest));
     reply::put(&mut response, CONTENT_TYPE, "text/csv; charset=utf-8");
-    reply::put(&mut response, CONTENT_DISPOSITION, "attachment; filename=\"items.csv\"");
+    reply::put(&mut response, CONTENT_DISPOSITION, &format!("attachment; filename=\"{name}.csv\""));
     response.headers_mut().extend(origin.cache_status.clone().map(|status| (reply::CACHE_STATUS, status)));
     Ok(with_origin(&front, origin, response))
+}
+
+fn count_sheet(shop: &Shop, code: &str) -> Result<CountSheet, Refused> {
+    let code = parse_code(code).map_err(|why| Refused::new(400, "bad-request", why))?;
+    let exists = of_shop(shop).iter().any(|location| location.code == code);
+    if exists { Ok(CountSheet(code.to_string())) } else { Err(no_such_location(&code).into()) }
 }

@@ -34,7 +34,8 @@ pub async fn preview(front: &Arc<Front>, mut call: Call) -> Handled {
         timeout(QUEUE_TIMEOUT, front.file_reading.lock()).await.map_err(|_| busy("another file is being read"))?;
     let (shop, origin) = read_shop(front).await?;
     let locations = http_api::locations::of_shop(&shop).iter().map(Into::into).collect();
-    let store = StoreFacts { currency: shop.currency.as_deref().map(Into::into), locations };
+    let store =
+        StoreFacts { currency: shop.currency.as_deref().map(Into::into), locations, strict_stock: shop.strict_stock };
     let pages = pages(front.clone(), origin.revision, |items| to_vec(&items));
     let preview = file_reader::read((file, query), store, pages).await?;
     Ok(with_origin(front, origin, reply::json(StatusCode::OK, preview)))

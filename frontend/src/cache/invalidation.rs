@@ -31,14 +31,15 @@ pub fn hides_items(outcome: &Outcome) -> bool {
     has_short_lines || matches!(facts(outcome).reveals, Reveals::Unnamed)
 }
 
-/// Whether a command may change items whose numbers or SKUs its outcome will not name: those of a hold that it replaces, or
-/// of rows with a SKU or source id.
+/// Whether a command may change items whose numbers or SKUs its outcome will not name: those of a hold that it replaces, of
+/// rows with a SKU or source id, or at a location.
 pub fn changes_unnamed(action: &Action) -> bool {
     match action {
         Action::Hold(hold) => hold.replaces.is_some(),
         Action::ImportItems { items, .. } => items.iter().any(|row| row.profile.is_some()),
         Action::CountStock(count) => count.rows.iter().any(|row| row.sku.is_some()),
         Action::Transfer(transfer) => !transfer.sku_lines.is_empty(),
+        Action::ChangeLocation(change) => change.sells.is_some(),
         _ => action.item_sku().is_some(),
     }
 }
@@ -49,6 +50,7 @@ pub fn skus_in(action: &Action) -> Vec<Arc<str>> {
         Action::Buy(purchase) | Action::Hold(NewHold { purchase, .. }) => &purchase.sku_lines,
         Action::Return(units) => &units.sku_lines,
         Action::Ship(shipment) => &shipment.sku_lines,
+        Action::Reallocate(reallocation) => &reallocation.sku_lines,
         Action::Transfer(transfer) => &transfer.sku_lines,
         _ => return Vec::new(),
     };
@@ -87,6 +89,9 @@ pub fn items_in(action: &Action) -> Vec<ItemNumber> {
         Action::Return(units) => units.lines.iter().map(|line| line.item_number).collect(),
         Action::Transfer(transfer) => transfer.lines.iter().map(|line| line.item_number).collect(),
         Action::Ship(_)
+        | Action::ChangeShipment(_)
+        | Action::Reallocate(_)
+        | Action::BuyHoldWith(_)
         | Action::ChangeLocation(_)
         | Action::ChangeWebhook(_)
         | Action::ReportWebhook(_)

@@ -11,6 +11,7 @@ use crate::history::{
 mod location_sums;
 mod never_negative;
 mod one_state;
+mod physical_units;
 mod shelf_count;
 #[cfg(test)]
 mod testing;
@@ -35,5 +36,11 @@ pub fn judge(history: &OfficeHistory, replicas: &[Reports]) -> Findings {
         };
         replicas.iter().try_fold(0, |_, reports| of_replica(reports))
     };
-    ALL.into_iter().filter(|_| !history.shifts.is_empty()).map(|(name, check)| finding(name, each(check))).collect()
+    let physical =
+        (!history.chores.is_empty()).then(|| finding("physical_units", physical_units::check(&history.chores)));
+    ALL.into_iter()
+        .filter(|_| !history.shifts.is_empty())
+        .map(|(name, check)| finding(name, each(check)))
+        .chain(physical)
+        .collect()
 }

@@ -10,13 +10,20 @@ use serde::Deserialize;
 use serde_json::Value;
 use uuid::Uuid;
 
-use super::{Item, waiting::LimitedSale, warehouse::Shift};
+use super::{
+    Item,
+    waiting::LimitedSale,
+    warehouse::{Chore, Shift},
+};
 
 /// An item of [`crate::office`] that never runs out. Those above it are in limited sales or in the warehouse.
 pub const PLENTIFUL: Item = 300;
 
 /// The items of each clerk of the warehouse.
 pub const STORED: [[Item; 2]; 2] = [[8001, 8002], [8003, 8004]];
+
+/// The item of the storekeeper.
+pub const KEPT: Item = 8005;
 
 /// Whether only [`crate::office`] uses an item.
 pub fn is_office_item(item: Item) -> bool {
@@ -79,6 +86,8 @@ pub struct OfficeHistory {
     pub sales: Vec<LimitedSale>,
     /// What each clerk of the warehouse did, by its first item.
     pub shifts: BTreeMap<Item, Shift>,
+    /// What the storekeeper did.
+    pub chores: Vec<Chore>,
     /// If another system was connected.
     pub integration: Option<Integration>,
 }
@@ -102,7 +111,7 @@ pub struct Reports {
     pub journal: Vec<JournalEntry>,
     /// All orders, read without an index.
     pub orders: Vec<OrderDetails>,
-    /// Available plus held units of each tracked item that is not in [`STORED`].
+    /// Available plus held units of each tracked item that is not in [`STORED`] or [`KEPT`].
     pub on_hand: BTreeMap<Item, u64>,
     /// Some filters, and the orders that each has found.
     pub filtered: Vec<(OrderQuery, Vec<OrderId>)>,

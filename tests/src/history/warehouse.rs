@@ -65,3 +65,29 @@ pub struct Step {
 
 /// The steps of one clerk. The first adds its items.
 pub type Shift = Vec<Step>;
+
+/// Where a physical unit is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Spot {
+    /// At a supplier, or lost.
+    Outside,
+    Shelf(&'static str),
+    /// With the customer of an order.
+    Customer(Uuid),
+}
+
+/// One piece of the storekeeper's work, and what the store showed afterwards.
+#[derive(Debug, Clone, Default)]
+pub struct Chore {
+    /// Its requests and responses, for messages.
+    pub what: Vec<String>,
+    /// The units that were carried from one spot to another.
+    pub carried: Vec<(Spot, Spot, i64)>,
+    /// The units on each shelf that are promised to orders, by the storekeeper's own notes.
+    pub promised: BTreeMap<&'static str, i64>,
+    /// The location that has stopped selling, if any.
+    pub closed: Option<&'static str>,
+    /// The item's quantity.
+    pub on_sale: i64,
+    pub shown: BTreeMap<String, Shelf>,
+}

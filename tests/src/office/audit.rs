@@ -19,7 +19,7 @@ use crate::{
     Client, TIMEOUT, TestCluster,
     history::{
         Item,
-        reports::{Reports, STORED},
+        reports::{KEPT, Reports, STORED},
     },
     observe, try_eventually,
     watcher::direct_client,
@@ -105,7 +105,7 @@ impl Replica<'_> {
 
     async fn on_hand(&self, items: Vec<Item>) -> anyhow::Result<BTreeMap<Item, u64>> {
         let mut on_hand = BTreeMap::new();
-        for item in items.into_iter().filter(|item| !STORED.as_flattened().contains(item)) {
+        for item in items.into_iter().filter(|item| !STORED.as_flattened().contains(item) && *item != KEPT) {
             let both = (self.read(ReadScope::Item(item)).await?, self.read(ReadScope::Stock(item)).await?);
             let (Data::Item(Some(details)), Data::Stock(Some(stock))) = both else {
                 bail!("{} lacks item {item}", self.name)

@@ -30,13 +30,21 @@ struct Clerk {
     step: Step,
 }
 
-pub(super) async fn run(mut caller: Caller, items: [Item; 2]) -> anyhow::Result<()> {
+/// Waits for the upgrade if need be. Returns false if the clients are stopped first.
+pub(super) async fn turn_on_shipments(caller: &mut Caller) -> anyhow::Result<bool> {
     let turn_on = json!({"shipments": true});
     while caller.write(Method::PATCH, "/v1/shop", &turn_on).await?.unless(&["upgrade-required"])?.is_none() {
         if caller.is_stopped() {
-            return Ok(());
+            return Ok(false);
         }
         caller.pause(POLL_MS).await;
+    }
+    Ok(true)
+}
+
+pub(super) async fn run(mut caller: Caller, items: [Item; 2]) -> anyhow::Result<()> {
+    if !turn_on_shipments(&mut caller).await? {
+        return Ok(());
     }
     for (code, sells) in LOCATIONS {
         caller.write(Method::PUT, &format!("/v1/locations/{code}"), &json!({"sells": sells})).await?.success()?;

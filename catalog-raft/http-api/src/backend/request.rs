@@ -12,13 +12,16 @@ use axum::{
     },
 };
 use bytes::Bytes;
-use catalog_model::{CommandId, Revision, v2::Action};
+use catalog_model::{
+    CommandId, Revision,
+    v2::{Action, ItemPatch},
+};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use tokio::time::{Instant, timeout_at};
 
 use crate::{
     access::Server,
-    backend::{Author, Backend, ReadOptions, WithoutEdit},
+    backend::{Author, Backend, Lacks, ReadOptions},
     body::MAX_BODY,
     items::{self, Conditions, ItemName},
     key::{Key, parse_id},
@@ -40,7 +43,7 @@ pub struct Call {
     deadline: Instant,
     query: Vec<(String, String)>,
     author: Author,
-    is_without_edit: bool,
+    pub(crate) lacks: Lacks,
 }
 
 /// The query parameters that a route accepts. It is the state of the route's handler.
@@ -83,7 +86,7 @@ impl Call {
         }
         let (body, deadline) = (Mutex::new(body), backend.deadline());
         let author = head.extensions.remove().unwrap_or_default();
-        let is_without_edit = head.extensions.get::<WithoutEdit>().is_some();
+        let lacks = head.extensions.get().copied().unwrap_or_default();
         Self {
             backend,
             method: head.method,
@@ -93,7 +96,7 @@ impl Call {
             deadline,
             query,
             author,
-            is_without_edit,
+            lacks,
         }
     }
 
@@ -122,11 +125,14 @@ impl Call {
 
     /// Refuses what needs the right `edit` because of its body, which the gate has not seen.
     pub(crate) fn check_right(&self, action: &Action) -> Result<(), Refused> {
-        if !(self.is_without_edit && action.sets_prices()) {
-            return Ok(());
-        }
+        let what = match action {
+            _ if !self.lacks.edit => return Ok(()),
+            Action::ChangeItem(patch) if !changes_only_stock(patch) => "a change of more than the stock",
+            _ if action.sets_prices() => "a line with unit_cost",
+            _ => return Ok(()),
+        };
         let refuse = |status, code| {
-            let detail = "a line with unit_cost needs a token that may edit, and nothing was done";
+            let detail = format!("{what} needs a token that may edit, and nothing was done");
             Refused::from(Problem::new(status, code, detail).with("right", "edit"))
         };
         Err(match self.author.0 {
@@ -317,6 +323,13 @@ impl Call {
         };
         let _ = timeout_at(deadline, rest).await;
     }
+}
+
+/// It lists what is allowed, so that a new field needs `edit`.
+fn changes_only_stock(patch: &ItemPatch) -> bool {
+    let mut rest = patch.clone();
+    (rest.add_quantity, rest.location, rest.reason, rest.sku, rest.if_match) = Default::default();
+    rest == ItemPatch::new(patch.item_number)
 }
 
 /// Parses a revision from a client.

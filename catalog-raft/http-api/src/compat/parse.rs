@@ -56,7 +56,7 @@ pub(crate) fn route_of(path: &str) -> Option<(&'static str, Access)> {
         Endpoint::Quantity => ("/get_quantity", Access::Browse),
         Endpoint::Name => ("/get_name", Access::Browse),
         Endpoint::SetCost => ("/update_c", Access::Edit),
-        Endpoint::ChangeStock => ("/update_q", Access::Edit),
+        Endpoint::ChangeStock => ("/update_q", Access::Stock),
         Endpoint::Buy => ("/buy", Access::Buy),
         Endpoint::Invalidate => ("/invalidate", Access::Operate),
     })

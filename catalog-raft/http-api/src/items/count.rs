@@ -22,7 +22,7 @@ use crate::{
 /// # Errors
 /// 413 or 400 if the body is malformed, 422 if a value is out of range.
 pub fn parse_count(item_number: ItemNumber, body: &[u8]) -> Result<Action, Problem> {
-    let json::StockCount { on_hand, on_shelf, if_on_hand, if_on_shelf, location, end_holds, reason } =
+    let json::StockCount { on_hand, on_shelf, if_on_hand, if_on_shelf, location, end_holds, reason, without_committed } =
         parse("a stock count", MAX_BODY, body)?;
     let count = json::StockRow {
         item_number: None,
@@ -33,13 +33,16 @@ pub fn parse_count(item_number: ItemNumber, body: &[u8]) -> Result<Action, Probl
         if_on_hand,
         if_on_shelf,
         location,
+        without_committed,
     };
     check_shape(&count)?;
     action(vec![row(item_number, count)?], end_holds, reason)
 }
 
 fn check_shape(count: &json::StockRow) -> Result<(), Problem> {
-    if count.add_quantity.is_some() {
+    if count.without_committed == Some(true) && count.on_hand.is_none() {
+        Err(bad_request("without_committed belongs to on_hand: leave it out"))
+    } else if count.add_quantity.is_some() {
         let is_count =
             [&count.on_hand, &count.on_shelf, &count.if_on_hand, &count.if_on_shelf].iter().any(|it| it.is_some());
         if is_count { Err(bad_request("give either add_quantity or a count with its condition")) } else { Ok(()) }
@@ -79,6 +82,7 @@ fn row(item_number: ItemNumber, count: json::StockRow) -> Result<CountRow, Probl
     (row.if_on_hand, row.if_on_shelf) =
         (units("if_on_hand", count.if_on_hand)?, units("if_on_shelf", count.if_on_shelf)?);
     (row.sku, row.is_shelf) = (count.sku.map(Into::into), on_shelf.is_some());
+    row.without_committed = count.without_committed == Some(true);
     row.location = optional_code(count.location.as_deref())?;
     let out_of_range = || invalid(format!("add_quantity must be an integer from -{MAX_NUMBER} to {MAX_NUMBER}"));
     row.add_quantity = count.add_quantity.map(|change| change.signed().ok_or_else(out_of_range)).transpose()?;

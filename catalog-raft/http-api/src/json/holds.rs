@@ -68,6 +68,15 @@ pub struct HoldChange {
     pub seconds: Integer,
 }
 
+/// Options for buying a hold.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct HoldPurchase {
+    /// If true, the units leave at once, as at a till, and are not left to ship.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub shipped: Option<bool>,
+}
+
 /// Units that are kept for a customer, or a place in the waiting list for them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Hold {

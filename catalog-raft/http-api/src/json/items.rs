@@ -63,6 +63,10 @@ pub struct Item {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, default = true)]
     pub tracked: Option<bool>,
+    /// If false, its units count as shipped when they are sold, as those of a gift card do.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub requires_shipping: Option<bool>,
     /// If false, it cannot be ordered or held, and lists leave it out.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, default = true)]
@@ -317,6 +321,7 @@ impl Item {
         profile.attributes =
             self.attributes.iter().map(|(name, value)| (name.as_str().into(), value.as_str().into())).collect();
         (profile.untracked, profile.off_sale) = (!self.is_tracked(), !self.is_on_sale());
+        profile.no_shipping = self.requires_shipping == Some(false);
         profile.opens_at_ms = self.opens_at.as_ref().and_then(|text| text.parse().ok()).map(|Time(ms)| ms);
         profile
     }
@@ -348,6 +353,7 @@ impl From<&ItemDetails> for Item {
             options: (&profile.options).into(),
             attributes: profile.attributes.iter().map(|(name, value)| (name.to_string(), value.to_string())).collect(),
             tracked: profile.untracked.then_some(false),
+            requires_shipping: profile.no_shipping.then_some(false),
             on_sale: profile.off_sale.then_some(false),
             opens_at: profile.opens_at_ms.map(rfc3339),
             ..Self::from(item)

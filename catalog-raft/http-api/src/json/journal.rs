@@ -58,6 +58,10 @@ pub struct JournalEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub reference: Option<String>,
+    /// The id of the shipment that was made, changed or cancelled.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub shipment: Option<u64>,
 }
 
 /// What an entry says of one item.
@@ -88,6 +92,10 @@ pub struct JournalLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub list_cost: Option<u64>,
+    /// For `item-shipping`: the new setting.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub requires_shipping: Option<bool>,
 }
 
 /// How far a stream of the journal has come.
@@ -107,10 +115,15 @@ impl From<&v2::JournalEntry> for JournalEntry {
             unit_cost: line.unit_cost,
             previous_unit_cost: line.previous_unit_cost,
             list_cost: line.list_cost,
+            requires_shipping: line.requires_shipping,
             locations: line
                 .locations
                 .iter()
-                .map(|(code, change)| ChangeAt { location: code.to_string(), on_hand_change: *change })
+                .map(|(code, change)| ChangeAt {
+                    location: code.to_string(),
+                    on_hand_change: *change,
+                    quantity: line.quantities.iter().find(|(other, _)| other == code).map(|(_, units)| *units),
+                })
                 .collect(),
             sku: line.sku.as_deref().map(Into::into),
         };
@@ -122,6 +135,7 @@ impl From<&v2::JournalEntry> for JournalEntry {
             by: entry.by.as_deref().map(Into::into),
             reason: entry.reason.as_deref().map(Into::into),
             reference: entry.reference.as_deref().map(Into::into),
+            shipment: entry.shipment,
             lines: entry.lines.iter().map(line).collect(),
             currency: entry.currency.as_deref().map(Into::into),
         }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{Fulfilment, Integer, Options, Problem, UnitsAt, UnitsToShip, schema};
+use super::{Fulfilment, Integer, Options, Problem, Shipment, StockWarning, UnitsAt, UnitsToShip, schema};
 use crate::object::{objects, optional_objects};
 
 /// An order to place.
@@ -107,7 +107,7 @@ pub struct Order {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub currency: Option<String>,
-    /// How much was shipped, if the shop has shipments.
+    /// How much was shipped, if the shop or the order has shipments.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub fulfilment: Option<Fulfilment>,
@@ -126,6 +126,9 @@ pub struct Order {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Reference)]
     pub reference: Option<String>,
+    /// Its last 100 shipments, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shipments: Vec<Shipment>,
 }
 
 /// A line of an order or hold.
@@ -201,7 +204,7 @@ pub struct NewReturn {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Reason>)]
     pub reason: Option<String>,
-    /// Where the units go. By default where they came from.
+    /// Where shipped units go. By default where they came from. Unshipped ones stay where they are.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::LocationCode>)]
     pub location: Option<String>,
@@ -240,6 +243,9 @@ pub struct Cancellation {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Reason>)]
     pub reason: Option<String>,
+    /// Whether units that were shipped are back on the shelf. Without it they count as back, or with `strict_stock` it is refused.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub restock_shipped: Option<bool>,
 }
 
 /// The result of a cancellation.
@@ -253,6 +259,9 @@ pub struct Cancelled {
     /// The order as it is now; null if none was placed.
     #[schema(required)]
     pub order: Option<Order>,
+    /// What the request left open, and the store presumed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<StockWarning>,
 }
 
 /// Independent orders.

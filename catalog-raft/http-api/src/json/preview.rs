@@ -26,7 +26,7 @@ pub struct ImportPreview {
     pub errors: Vec<PreviewError>,
     /// How many errors there are.
     pub error_count: u64,
-    /// If the file can be read in several ways: these.
+    /// If the file can be read in several ways: these. Beside `requests`, they ask what a count includes.
     pub choices: Vec<PreviewChoice>,
     /// What was decided about prices, stock and what is on sale.
     pub warnings: Vec<String>,

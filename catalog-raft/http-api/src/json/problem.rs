@@ -138,6 +138,10 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub committed: Option<u64>,
+    /// With `cancellation-unclear`: the units that were shipped and have not come back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub shipped: Option<u64>,
     /// As `on_hand`, with the committed units.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]

@@ -44,6 +44,9 @@ macro_rules! with_profile {
             /// If false, it cannot be ordered or held, and lists leave it out.
             #[serde(skip_serializing_if = "Option::is_none")]
             pub on_sale: Option<bool>,
+            /// If false, its units count as shipped when they are sold, as those of a gift card do.
+            #[serde(skip_serializing_if = "Option::is_none")]
+            pub requires_shipping: Option<bool>,
             /// When its sale opens. Until then customers can only join its waiting list. Null opens it now.
             #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
             #[schema(value_type = Option<String>, format = DateTime)]
@@ -65,6 +68,7 @@ macro_rules! with_profile {
                     attributes: if named.is_empty() { patch.clear_attributes.then_some(None) } else { Some(Some(named)) },
                     tracked: patch.tracked,
                     on_sale: patch.on_sale,
+                    requires_shipping: patch.requires_shipping,
                     opens_at: patch.opens_at_ms.map(|at| at.map(Time)),
                     ..self
                 }
@@ -83,6 +87,7 @@ macro_rules! with_profile {
                 patch.attributes = attributes.map(|(name, to)| (name.as_str().into(), text(to))).collect();
                 patch.clear_attributes = self.attributes == Some(None);
                 (patch.tracked, patch.on_sale) = (self.tracked, self.on_sale);
+                patch.requires_shipping = self.requires_shipping;
                 patch.opens_at_ms = self.opens_at.map(|at| at.map(|Time(ms)| ms));
                 patch
             }

@@ -39,6 +39,10 @@ pub struct Shop {
     /// The origins from which the page loads pictures. They are set in the layout of this front end.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub image_origins: Vec<String>,
+    /// True if counts and cancellations that leave open where sold units are get 409.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub strict_stock: Option<bool>,
 }
 
 /// A change of the shop's settings, with at least one field. Null removes a setting.
@@ -61,6 +65,9 @@ pub struct ShopChange {
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub low_stock: Option<Option<Integer>>,
+    /// Refuses counts and cancellations that leave open where sold units are. Turn it on together with `shipments`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub strict_stock: Option<bool>,
 }
 
 impl From<&v2::Shop> for Shop {
@@ -72,6 +79,7 @@ impl From<&v2::Shop> for Shop {
             former_currencies: former.map(|currency| (currency.to_string(), currency.decimals().into())).collect(),
             name: shop.name.as_deref().map(Into::into),
             shipments: shop.shipments.then_some(true),
+            strict_stock: shop.strict_stock.then_some(true),
             low_stock: shop.low_stock,
             image_origins: Vec::new(),
             currency: code.map(Into::into),

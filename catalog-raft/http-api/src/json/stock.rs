@@ -4,7 +4,7 @@ use catalog_model::v2::WarehouseStock;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{Integer, LocationStock, schema};
+use super::{Integer, LocationStock, StockWarning, schema};
 use crate::object::objects;
 
 /// The stock of an item.
@@ -46,6 +46,9 @@ pub struct Stock {
     /// The revision that was read or written.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
+    /// What the request left open, and the store presumed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<StockWarning>,
 }
 
 impl Stock {
@@ -63,6 +66,7 @@ impl Stock {
             locations: LocationStock::all(warehouse),
             per_customer,
             ended_holds: None,
+            warnings: Vec::new(),
             revision,
         }
     }
@@ -100,6 +104,9 @@ pub struct StockCount {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::BuyerText>)]
     pub reason: Option<String>,
+    /// Confirms that `on_hand` leaves out the units that are sold and not shipped.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub without_committed: Option<bool>,
 }
 
 /// Counts of many items.
@@ -156,10 +163,13 @@ pub struct StockRow {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::QuantityChange>)]
     pub add_quantity: Option<Integer>,
+    /// Confirms that `on_hand` leaves out the units that are sold and not shipped.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub without_committed: Option<bool>,
 }
 
 /// The result of a batch of counts.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Counted {
     /// Rows in the batch.
     pub counted: u64,
@@ -170,4 +180,7 @@ pub struct Counted {
     /// The revision of the count.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
+    /// What the request left open, and the store presumed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<StockWarning>,
 }

@@ -31,6 +31,10 @@ pub struct Location {
     pub priority: u32,
     /// To which orders it sells.
     pub sells: Sells,
+    /// True while the `quantity` of some items does not reflect a change of `sells` yet. Orders already do.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub updating: Option<bool>,
 }
 
 /// All locations.
@@ -56,7 +60,7 @@ pub struct LocationChange {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<u32>, minimum = 0, maximum = 1000000)]
     pub priority: Option<Integer>,
-    /// A new location sells `always` by default. A change to or from that needs an empty location.
+    /// A new location sells `always` by default.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sells: Option<Sells>,
 }
@@ -103,9 +107,13 @@ pub struct ChangeAt {
     pub location: String,
     /// The change of its units on hand.
     pub on_hand_change: i64,
+    /// The units that this location ships, in a shipment, its corrections and a reallocation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub quantity: Option<u64>,
 }
 
-/// Units of an order that are left to ship.
+/// Units of an order at one location.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct UnitsToShip {
     /// The item.
@@ -114,9 +122,18 @@ pub struct UnitsToShip {
     /// How many units.
     #[schema(value_type = schema::Quantity)]
     pub quantity: u64,
-    /// Where they are.
+    /// Where they are, or left from.
     #[schema(value_type = schema::LocationCode)]
     pub location: String,
+}
+
+/// Something that a shop with `strict_stock` would have refused.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct StockWarning {
+    /// The code of that refusal: `count-unclear` or `cancellation-unclear`.
+    pub code: String,
+    /// What was presumed, and how to correct it.
+    pub detail: String,
 }
 
 /// How much of an order was shipped.
@@ -158,13 +175,19 @@ impl From<v2::Sells> for Sells {
 }
 
 impl From<&v2::Location> for Location {
-    fn from(v2::Location { code, name, priority, sells, .. }: &v2::Location) -> Self {
-        Self { code: code.to_string(), name: name.to_string(), priority: *priority, sells: (*sells).into() }
+    fn from(v2::Location { code, name, priority, sells, updating, .. }: &v2::Location) -> Self {
+        Self {
+            code: code.to_string(),
+            name: name.to_string(),
+            priority: *priority,
+            sells: (*sells).into(),
+            updating: updating.as_ref().map(|_| true),
+        }
     }
 }
 
 impl From<&Location> for v2::Location {
-    fn from(Location { code, name, priority, sells }: &Location) -> Self {
+    fn from(Location { code, name, priority, sells, .. }: &Location) -> Self {
         Self::new(code.as_str().into(), name.as_str().into(), *priority, (*sells).into())
     }
 }

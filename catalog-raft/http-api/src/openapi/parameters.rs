@@ -41,10 +41,13 @@ parameters! {
     OrderId = Path("id", named("Key"), "0198c5e0-0000-7000-8000-000000000001");
     /// The hold's id, or the `Idempotency-Key` that it was made with, percent-encoded.
     HoldId = Path("id", named("Key"), "0198c5e0-0000-7000-8000-000000000002");
+    /// The shipment's number in its order.
+    ShipmentId = Path("shipment", integer(1), 1);
     /// The location's code.
     LocationCode = Path("code", named("LocationCode"), "berlin");
 
-    /// Makes `quantity`, and with `stock=true` the other figures, those of this location. Such pages are not cached.
+    /// Makes `quantity`, and with `stock=true` the other figures, those of this location. `max_quantity` and `in_stock`
+    /// are about it too. Such pages are not cached.
     StockAt = Query("location", named("LocationCode"));
     /// Only those that concern this location. With `fulfilment=unshipped`: orders with units left to ship there.
     AtLocation = Query("location", named("LocationCode"));
@@ -70,6 +73,8 @@ parameters! {
     WithAttributes = Query("attributes", flag());
     /// Only those with this `reference`, compared exactly.
     WithReference = Query("reference", named("Reference"));
+    /// Only orders with a shipment that has this reference, compared exactly, and is not cancelled.
+    ShipmentReference = Query("shipment_reference", named("Reference"));
     /// `next` of the previous page. Without it, all items are listed.
     AfterChange = Query("after", string());
     /// Only items with this barcode.
@@ -133,10 +138,16 @@ parameters! {
     FileEncoding = Query("encoding", string());
     /// The decimal separator, if the file does not show it.
     FileDecimal = Query("decimal", one_of(&["point", "comma"]));
-    /// The name of the location whose stock counts, if the file has several.
+    /// The location that was counted. If the file has several, the others are left out.
     FileLocation = Query("location", string());
     /// Keeps the stock of each location of the file, or adds them up.
     FileLocations = Query("locations", one_of(&["all", "sum"]));
+    /// The store's location that gets the stock, if the file has another name for it.
+    FileInto = Query("into", named("LocationCode"));
+    /// Whether the file's quantities include the units that are sold and not shipped.
+    FileCount = Query("count", one_of(&["on-shelf", "without-committed"]));
+    /// Returns the count sheet of this location instead.
+    CountSheetOf = Query("location", named("LocationCode"));
     /// The sheet of a workbook.
     FileSheet = Query("sheet", string());
     /// What to do with rows whose item exists. The default is `refuse`, and `update` for a file without titles.

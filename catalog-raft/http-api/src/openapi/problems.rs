@@ -37,6 +37,7 @@ pub(crate) const CHANGED_SINCE: &str = "`changed-since`: the condition does not 
 pub(crate) const NOT_COUNTED: &str = "`below-held`: more units of `item_number` are `held` than were counted. \
     `stock-changed`: `on_hand` differs from `if_on_hand`, or `on_shelf` from `if_on_shelf`. `below-committed`: the `orders` have \
     more units `committed` than were counted. `location-needed`: the item has units outside `main`. \
+    `count-unclear`: with `strict_stock`, send `on_shelf`, or `on_hand` with `without_committed`. \
     `upgrade-required`: run `catalogctl upgrade finish` first.";
 pub(crate) const ALREADY_BOUGHT: &str = "`already-bought`: the hold has become `order`.";
 pub(crate) const NOT_HELD: &str = "`still-waiting`: it is a place in a waiting list. `not-served`: it was one, and \

@@ -11,7 +11,7 @@ use crate::{
 };
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![Route::new(Access::Edit, FRONTEND, routes!(preview)), Route::new(Access::Read, FRONTEND, routes!(export))]
+    vec![Route::new(Access::Stock, FRONTEND, routes!(preview)), Route::new(Access::Read, FRONTEND, routes!(export))]
 }
 
 /// Reads an item file, and says what importing it would do
@@ -20,7 +20,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// The file is read as by `catalogctl import`, and the parameters are that command's options.
 #[utoipa::path(
     post, path = "/v1/items:preview", operation_id = "previewImport", tag = "items",
-    params(FileColumn, FileEncoding, FileDecimal, FileLocation, FileLocations, FileSheet, ExistingItems, ExistingStock),
+    params(FileColumn, FileEncoding, FileDecimal, FileLocation, FileLocations, FileInto, FileCount, FileSheet, ExistingItems, ExistingStock),
     request_body(content = ItemFile, content_type = "application/octet-stream"),
     responses(
         (status = 200, description = "What was read. A file with `errors` has no `requests`.", body = ImportPreview),
@@ -37,10 +37,11 @@ async fn preview(call: Call) -> Handled {
 /// It has all columns, and each item once that exists during the whole download. If the store fails meanwhile, the connection is cut.
 #[utoipa::path(
     get, path = "/v1/items:export", operation_id = "exportItems", tag = "items",
-    params(ExportFor),
+    params(ExportFor, CountSheetOf),
     responses(
         (status = 200, description = "The file.", body = String, content_type = "text/csv; charset=utf-8",
             headers(("Content-Disposition" = String, description = "Has a browser save it."))),
+        (status = 404, description = NO_SUCH_LOCATION),
         (status = 409, description = UPGRADE_REQUIRED),
     ),
 )]

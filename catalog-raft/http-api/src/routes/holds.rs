@@ -1,7 +1,7 @@
 //! `/v1/holds`: keeps units for a customer who is about to pay.
 
 use axum::{http::StatusCode, response::IntoResponse};
-use catalog_model::v2::{Absence, Action, Data, HoldFilter, HoldPurchase, HoldQuery, Outcome, ReadScope};
+use catalog_model::v2::{self, Absence, Action, Data, HoldFilter, HoldQuery, Outcome, ReadScope};
 use utoipa_axum::routes;
 
 use super::{
@@ -11,8 +11,8 @@ use super::{
 };
 use crate::{
     backend::{Read, request::Call},
-    body::check_no_body,
-    json::{Hold, HoldChange, HoldPage, HoldState, NewHold, Order},
+    body::{MAX_BODY, parse},
+    json::{Hold, HoldChange, HoldPage, HoldPurchase, HoldState, NewHold, Order},
     openapi::{parameters::*, problems::*},
     page::{parse_customer, parse_hold_query, parse_number, parse_reference},
     problem::{Problem, bad_request},
@@ -166,12 +166,13 @@ async fn release(call: Call) -> Handled {
 /// Buys a hold, at its prices
 ///
 /// Safe to retry: there is only one order. A hold that has ended can be bought during its grace period. It then takes
-/// its units from stock again, or gets 409 `out-of-stock`. The request has no body, or `{}`.
+/// its units from stock again, or gets 409 `out-of-stock`.
 ///
 /// With `ahead`, a place in a waiting list can be bought too, at the price of joining.
 #[utoipa::path(
     post, path = "/v1/holds/{id}/order", operation_id = "buyHold", tag = "holds",
     params(HoldId, Ahead),
+    request_body(content = Option<HoldPurchase>, example = json!({"shipped": false})),
     responses(
         (status = 201, description = "The order. A retry shows its current `state`.", body = Order),
         (status = 404, description = format!("{NO_SUCH_HOLD} {NO_SUCH_ITEM}")),
@@ -179,9 +180,14 @@ async fn release(call: Call) -> Handled {
     ),
 )]
 async fn buy(mut call: Call) -> Handled {
-    let hold = call.id()?;
-    check_no_body(&call.body().await?)?;
-    let action =
-        if call.flag("ahead")? { Action::BuyHoldAhead(HoldPurchase::new(hold)) } else { Action::BuyHold { hold } };
+    let (mut purchase, body) = (v2::HoldPurchase::new(call.id()?), call.body().await?);
+    if !body.trim_ascii().is_empty() {
+        purchase.shipped = parse::<HoldPurchase>("a purchase of a hold", MAX_BODY, &body)?.shipped == Some(true);
+    }
+    let action = match (call.flag("ahead")?, purchase.shipped) {
+        (true, _) => Action::BuyHoldAhead(purchase),
+        (false, true) => Action::BuyHoldWith(purchase),
+        (false, false) => Action::BuyHold { hold: purchase.hold },
+    };
     call.write(action, None, placed).await
 }

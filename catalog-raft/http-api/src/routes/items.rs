@@ -32,7 +32,7 @@ pub(super) fn routes() -> Vec<Route> {
         Route::new(Access::Edit, FRONTEND, routes!(add)),
         Route::new(Access::Edit, FRONTEND, routes!(import)),
         Route::new(Access::Browse, FRONTEND_AND_REPLICA, routes!(get)),
-        Route::new(Access::Edit, FRONTEND, routes!(change)),
+        Route::new(Access::Stock, FRONTEND, routes!(change)),
         Route::new(Access::Edit, FRONTEND, routes!(withdraw)),
     ]
 }
@@ -85,16 +85,19 @@ fn parse_query(call: &Call) -> Result<ItemQuery, Problem> {
 /// It reads every item that matches, and is not cached.
 #[utoipa::path(
     get, path = "/v1/items:summary", operation_id = "countItems", tag = "items",
-    params(Topic, Search, Matching, Product, OnSale, MaxQuantity, InStock, Consistency, MinRevision),
+    params(Topic, Search, Matching, Product, OnSale, MaxQuantity, InStock, StockAt, Consistency, MinRevision),
     responses(
         (status = 200, description = "The numbers.", body = ItemSummary),
+        (status = 404, description = NO_SUCH_LOCATION),
         (status = 409, description = UPGRADE_REQUIRED),
     ),
 )]
 async fn summary(call: Call) -> Handled {
-    let Read { data: Data::ItemSummary(summary), origin } =
-        call.read(ReadScope::ItemSummary(parse_query(&call)?)).await?
-    else {
+    let mut query = parse_query(&call)?;
+    if let Some(code) = call.query("location") {
+        at_location::narrow(&call, &mut query, code).await?;
+    }
+    let Read { data: Data::ItemSummary(summary), origin } = call.read(ReadScope::ItemSummary(query)).await? else {
         return Err(Refused::unexpected_data());
     };
     call.page_response(origin, summary.topics.len(), move |revision| ItemSummary::new(&summary, revision)).await
@@ -135,7 +138,7 @@ async fn get(call: Call) -> Handled {
     request_body(content = NewItem, example = json!({
         "item_number": 8, "title": "Paxos Made Live", "topic": "Consensus", "cost": 40, "quantity": 3, "per_customer": 2,
         "sku": "PAXOS-PB", "barcode": "0012345678905", "product": "paxos", "options": {"Binding": "Paperback"},
-        "source_id": "4711", "attributes": {"vendor": "Ada"}, "tracked": true, "on_sale": true,
+        "source_id": "4711", "attributes": {"vendor": "Ada"}, "tracked": true, "requires_shipping": true, "on_sale": true,
         "opens_at": "2030-12-01T09:00:00Z", "locations": [{"location": "berlin", "quantity": 2}],
     })),
     responses(
@@ -160,7 +163,7 @@ async fn add(mut call: Call) -> Handled {
     request_body(content = ImportBatch, example = json!({"existing": "update", "items": [{
         "item_number": 101, "title": "Chains", "topic": "Replication", "cost": 15, "quantity": 5, "per_customer": 2,
         "sku": "CHAINS-PB", "barcode": "0012345678912", "product": "chains", "options": {"Binding": "Paperback"},
-        "source_id": "4712", "attributes": {"vendor": "Ada"}, "tracked": true, "on_sale": true, "opens_at": null,
+        "source_id": "4712", "attributes": {"vendor": "Ada"}, "tracked": true, "requires_shipping": true, "on_sale": true, "opens_at": null,
         "locations": [{"location": "berlin", "quantity": 2}],
     }]})),
     responses(
@@ -183,13 +186,15 @@ async fn import(mut call: Call) -> Handled {
 }
 
 /// Changes an item: all given fields or none
+///
+/// The right `stock` is enough only for `add_quantity`, with `location` and `reason`.
 #[utoipa::path(
     patch, path = "/v1/items/{n}", operation_id = "changeItem", tag = "items",
     params(ItemNumber, IfMatch, IfNoneMatch, IdempotencyKey),
     request_body(content = ItemChange, example = json!({
         "title": "Paxos Made Simple", "topic": "Consensus", "cost": 25, "add_quantity": -1, "per_customer": 40,
         "sku": "PAXOS-HC", "barcode": null, "product": "paxos", "options": {"Binding": "Hardcover"},
-        "source_id": "4713", "attributes": {"vendor": "Ada", "image": null}, "tracked": true, "on_sale": true,
+        "source_id": "4713", "attributes": {"vendor": "Ada", "image": null}, "tracked": true, "requires_shipping": true, "on_sale": true,
         "opens_at": null, "reason": "Water damage", "if_unchanged": {"barcode": null}, "location": "main",
     })),
     responses(
@@ -219,6 +224,7 @@ async fn change(mut call: Call) -> Handled {
         (status = 204, description = "Withdrawn.", headers(
             ("Live-Holds" = u64, description = "Holds with the item that can still be bought, if there are any."),
             ("Ended-Holds" = u64, description = "Holds that `end_holds` ended, if there were any."),
+            ("Committed-Units" = u64, description = "Sold units of the item that are still left to ship, if there are any."),
         )),
         (status = 404, description = NO_SUCH_ITEM),
         (status = 409, description = UPGRADE_REQUIRED),

@@ -42,7 +42,7 @@ pub(super) fn routes() -> Vec<Route> {
     get, path = "/v1/orders", operation_id = "listOrders", tag = "orders",
     params(
         Limit, AfterOrder, SortOrder, Consistency, MinRevision, OrderCustomer, WithItem, InState, FromTime, ToTime, Zone,
-        InFulfilment, AtLocation, WithReference, IdSuffix,
+        InFulfilment, AtLocation, WithReference, IdSuffix, ShipmentReference,
     ),
     responses(
         (status = 200, description = "The page.", body = OrderPage),
@@ -178,10 +178,11 @@ async fn return_units(mut call: Call) -> Handled {
 #[utoipa::path(
     post, path = "/v1/orders/{id}/cancel", operation_id = "cancelOrder", tag = "orders",
     params(OrderId),
-    request_body(content = Option<Cancellation>, example = json!({"unless_bought": false, "reason": "Ordered twice"})),
+    request_body(content = Option<Cancellation>, example = json!({"unless_bought": false, "reason": "Ordered twice", "restock_shipped": true})),
     responses(
         (status = 200, description = "Cancelled.", body = Cancelled),
-        (status = 409, description = "`already-bought`: with `unless_bought`, the `order` stands. `upgrade-required`: \
+        (status = 409, description = "`already-bought`: with `unless_bought`, the `order` stands. \
+            `cancellation-unclear`: with `strict_stock`, say in `restock_shipped` whether the `shipped` units are back. `upgrade-required`: \
             the options need `catalogctl upgrade finish` first."),
     ),
 )]

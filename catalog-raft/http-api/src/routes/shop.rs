@@ -44,7 +44,7 @@ async fn get(call: Call) -> Handled {
 #[utoipa::path(
     patch, path = "/v1/shop", operation_id = "changeShop", tag = "items",
     params(IdempotencyKey),
-    request_body(content = ShopChange, example = json!({"name": "Ada's Books", "currency": "EUR", "shipments": false, "low_stock": 2})),
+    request_body(content = ShopChange, example = json!({"name": "Ada's Books", "currency": "EUR", "shipments": false, "strict_stock": false, "low_stock": 2})),
     responses(
         (status = 200, description = "The settings after the change.", body = Shop),
         (status = 409, description = format!("`units-committed`: `committed` units are left to ship. {UPGRADE_REQUIRED}")),
@@ -69,7 +69,7 @@ fn document(call: &Call, shop: &v2::Shop) -> Shop {
 fn parse_change(body: &[u8]) -> Result<Action, Problem> {
     let change: ShopChange = parse("a change of the shop", MAX_BODY, body)?;
     if change == ShopChange::default() {
-        return Err(bad_request("nothing to change: give name, currency, shipments or low_stock"));
+        return Err(bad_request("nothing to change: give name, currency, shipments, strict_stock or low_stock"));
     }
     let invalid = |detail: String| Problem::new(422, "invalid", detail);
     let name = |name: String| check_identifier("name", &name).map(|()| Arc::from(name)).map_err(invalid);
@@ -80,7 +80,7 @@ fn parse_change(body: &[u8]) -> Result<Action, Problem> {
     let mut patch = ShopPatch::default();
     patch.name = change.name.map(|to| to.map(name).transpose()).transpose()?;
     patch.currency = change.currency.map(|to| to.map(code).transpose()).transpose()?;
-    patch.shipments = change.shipments;
+    (patch.shipments, patch.strict_stock) = (change.shipments, change.strict_stock);
     let units = |units: Integer| {
         units.at_least(0).ok_or_else(|| invalid(format!("low_stock must be an integer from 0 to {MAX_NUMBER}")))
     };

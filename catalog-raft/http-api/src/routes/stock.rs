@@ -12,7 +12,8 @@ use crate::{
     backend::{Read, ReadOptions, request::Call},
     body::{MAX_BATCH_BODY, MAX_BODY},
     items::{ItemName, parse_count, parse_counts},
-    json::{Counted, Stock, StockBatch, StockCount},
+    json::{Counted, Stock, StockBatch, StockCount, StockWarning},
+    notes::count_warnings,
     openapi::{parameters::*, problems::*},
     refusals::refusal,
     response::{Handled, Refused},
@@ -24,8 +25,8 @@ const MAX_NAMED_ORDERS: u32 = 20;
 pub(super) fn routes() -> Vec<Route> {
     vec![
         Route::new(Access::Browse, FRONTEND, routes!(get)),
-        Route::new(Access::Edit, FRONTEND, routes!(count)),
-        Route::new(Access::Edit, FRONTEND, routes!(count_many)),
+        Route::new(Access::Stock, FRONTEND, routes!(count)),
+        Route::new(Access::Stock, FRONTEND, routes!(count_many)),
     ]
 }
 
@@ -58,7 +59,11 @@ async fn get(call: Call) -> Handled {
 }
 
 /// Submits a count. `document` is its response.
-async fn submit(call: &Call, action: Action, document: fn(WarehouseCount, u64) -> Response) -> Handled {
+async fn submit(
+    call: &Call,
+    action: Action,
+    document: fn(WarehouseCount, Vec<StockWarning>, u64) -> Response,
+) -> Handled {
     let key = call.key()?;
     let decided = call.backend.write(action, &key, call.author(), call.deadline()).await;
     let orders = match decided.as_ref().map(|placed| (placed.answer.version, placed.answer.outcome.plain())) {
@@ -67,6 +72,7 @@ async fn submit(call: &Call, action: Action, document: fn(WarehouseCount, u64) -
         }
         _ => None,
     };
+    let warnings = count_warnings(&decided);
     Ok(call.write_response(decided, Some(&key), |answer| {
         let count = match answer.outcome {
             Outcome::WarehouseCounted(ref count) => (**count).clone(),
@@ -77,7 +83,7 @@ async fn submit(call: &Call, action: Action, document: fn(WarehouseCount, u64) -
                 return Err(orders.into_iter().fold(refusal(other), |problem, ids| problem.with("orders", ids)));
             }
         };
-        Ok(document(count, answer.version.revision))
+        Ok(document(count, warnings, answer.version.revision))
     }))
 }
 
@@ -106,6 +112,7 @@ async fn committed_orders(call: &Call, refusal: &WarehouseRefusal, min_revision:
     params(ItemNumber, IdempotencyKey),
     request_body(content = StockCount, example = json!({
         "on_hand": 98, "if_on_hand": 100, "if_on_shelf": 100, "end_holds": false, "reason": "Two were damaged", "location": "main",
+        "without_committed": true,
     })),
     responses(
         (status = 200, description = "The stock after the count.", body = Stock),
@@ -116,8 +123,12 @@ async fn committed_orders(call: &Call, refusal: &WarehouseRefusal, min_revision:
 async fn count(mut call: Call) -> Handled {
     let name = call.item()?;
     let action = name.apply_to(parse_count(name.number(), &call.json_body(MAX_BODY).await?)?);
-    submit(&call, action, |count, revision| {
-        ok(&Stock { ended_holds: Some(count.ended_holds), ..Stock::new(count.stock, &count.warehouse, revision) })
+    submit(&call, action, |count, warnings, revision| {
+        ok(&Stock {
+            ended_holds: Some(count.ended_holds),
+            warnings,
+            ..Stock::new(count.stock, &count.warehouse, revision)
+        })
     })
     .await
 }
@@ -127,7 +138,7 @@ async fn count(mut call: Call) -> Handled {
     post, path = "/v1/stock:batch", operation_id = "countStocks", tag = "items",
     params(IdempotencyKey),
     request_body(content = StockBatch, example = json!({
-        "counts": [{"item_number": 1, "on_hand": 98, "if_on_hand": 100, "if_on_shelf": 100, "location": "main"}, {"item_number": 3, "add_quantity": 12}],
+        "counts": [{"item_number": 1, "on_hand": 98, "if_on_hand": 100, "if_on_shelf": 100, "location": "main", "without_committed": true}, {"item_number": 3, "add_quantity": 12}],
         "end_holds": false, "reason": "Stocktake",
     })),
     responses(
@@ -138,8 +149,8 @@ async fn count(mut call: Call) -> Handled {
 )]
 async fn count_many(mut call: Call) -> Handled {
     let action = parse_counts(&call.json_body(MAX_BATCH_BODY).await?)?;
-    submit(&call, action, |WarehouseCount { counted, changed, ended_holds, .. }, revision| {
-        ok(&Counted { counted, changed, ended_holds, revision })
+    submit(&call, action, |WarehouseCount { counted, changed, ended_holds, .. }, warnings, revision| {
+        ok(&Counted { counted, changed, ended_holds, revision, warnings })
     })
     .await
 }

@@ -9,8 +9,8 @@ use axum::{
 };
 use bytes::Bytes;
 use catalog_model::{
-    KeyOrigin,
-    v2::{Action, Answer, Data, ItemDetails, ReadScope},
+    Buyer, KeyOrigin,
+    v2::{Action, Answer, Data, ItemDetails, Outcome, ReadScope},
 };
 use serde::Serialize;
 
@@ -66,6 +66,13 @@ impl Call {
         draft: impl FnOnce(&Answer) -> Draft,
     ) -> Response {
         let notes = decided.as_mut().map(|placed| placed.answer.outcome.take_notes()).unwrap_or_default();
+        if self.lacks.read_and_buy
+            && let Ok(placed) = &mut decided
+            && let Outcome::Placed(order) | Outcome::Returned(order) | Outcome::Shipped(order) =
+                &mut placed.answer.outcome
+        {
+            order.buyer = Buyer::default();
+        }
         let draft = match &decided {
             Ok(Placed { answer, .. }) => draft(answer).map_err(|problem| with_notes(problem, &answer.outcome, &notes)),
             Err(why) => Err(key.map_or_else(|| not_settled(why), |key| not_placed(why, key))),

@@ -1,4 +1,4 @@
-//! Locations, transfers and shipments.
+//! Locations and transfers.
 
 use axum::http::StatusCode;
 use catalog_model::{
@@ -11,13 +11,13 @@ use super::{Access, FRONTEND, Route, submit::ok};
 use crate::{
     backend::{Origin, Read, request::Call},
     body::MAX_BODY,
-    json::{Location, LocationChange, LocationList, NewShipment, NewTransfer, Order, Transfer, UnitsOfItem},
+    json::{Location, LocationChange, LocationList, NewTransfer, Transfer, UnitsOfItem},
     locations::{of_shop, parse_code},
     openapi::{parameters::*, problems::*},
     problem::Problem,
     refusals::refusal,
     response::{self, Handled, Refused},
-    warehouse::{parse_location, parse_shipment, parse_transfer},
+    warehouse::{parse_location, parse_transfer},
 };
 
 pub(super) fn routes() -> Vec<Route> {
@@ -25,8 +25,7 @@ pub(super) fn routes() -> Vec<Route> {
         Route::new(Access::Browse, FRONTEND, routes!(list)),
         Route::new(Access::Edit, FRONTEND, routes!(put)),
         Route::new(Access::Edit, FRONTEND, routes!(remove)),
-        Route::new(Access::Edit, FRONTEND, routes!(transfer)),
-        Route::new(Access::Edit, FRONTEND, routes!(ship)),
+        Route::new(Access::Stock, FRONTEND, routes!(transfer)),
     ]
 }
 
@@ -57,8 +56,8 @@ async fn list(call: Call) -> Handled {
     request_body(content = LocationChange, example = json!({"name": "Berlin shop", "priority": 2, "sells": "when-named"})),
     responses(
         (status = 200, description = "The location as it is now.", body = Location),
-        (status = 409, description = format!("`location-in-use`: `sells` cannot change to or from `always` while it has units, \
-            and never for `main`. `code-used`: a removed location had the code. `too-many-locations`. {UPGRADE_REQUIRED}")),
+        (status = 409, description = format!("`location-in-use`: no other location sells `always`, or this one is still \
+            `updating`. `code-used`: a removed location had the code. `too-many-locations`. {UPGRADE_REQUIRED}")),
     ),
 )]
 async fn put(mut call: Call) -> Handled {
@@ -113,32 +112,6 @@ async fn transfer(mut call: Call) -> Handled {
         let Outcome::Transferred(moved) = &answer.outcome else { return Err(refusal(&answer.outcome)) };
         let lines = moved.lines.iter().map(|&Line { item_number, quantity }| UnitsOfItem { item_number, quantity });
         Ok(ok(&Transfer { from, to, lines: lines.collect(), revision: answer.version.revision }))
-    })
-    .await
-}
-
-/// Ships units of an order: all that are named or none
-///
-/// Without `lines`, or without a body, all that are left to ship.
-#[utoipa::path(
-    post, path = "/v1/orders/{id}/shipments", operation_id = "shipUnits", tag = "warehouse",
-    params(OrderId, IdempotencyKey),
-    request_body(content = Option<NewShipment>, example = json!({
-        "lines": [{"item_number": 1, "quantity": 1}], "location": "main", "reference": "1Z999",
-    })),
-    responses(
-        (status = 200, description = "The order as it is now.", body = Order),
-        (status = 404, description = "`no-such-order`, `no-such-location`, or `no-such-item` for an unknown `sku`."),
-        (status = 409, description = format!("`not-bought`: only so many units of `item_number` are `left` to ship. \
-            `below-zero`: the `location` has too few free ones. `shipments-off`: the shop has no shipments. {UPGRADE_REQUIRED}")),
-    ),
-)]
-async fn ship(mut call: Call) -> Handled {
-    let (id, key, body) = (call.id()?, call.key()?, call.body().await?);
-    let action = parse_shipment(id, call.content_type(), &body)?;
-    call.write(action, Some(&key), |answer| match &answer.outcome {
-        Outcome::Shipped(order) => Ok(ok(&Order::from(order))),
-        outcome => Err(refusal(outcome)),
     })
     .await
 }

@@ -12,7 +12,7 @@ use crate::{
     backend::Decided,
     json,
     key::Key,
-    notes::with_notes,
+    notes::{cancellation_warnings, with_notes},
     problem::Problem,
     refusals::{already_bought, not_placed, refusal_of},
     time::rfc3339,
@@ -36,7 +36,7 @@ pub fn return_of(outcome: &Outcome) -> Result<json::Order, Problem> {
 /// The result of cancelling `id`, or why that was refused.
 pub fn cancellation_of(id: OrderId, outcome: &Outcome) -> Result<json::Cancelled, Problem> {
     let order = if *outcome == Outcome::Voided { None } else { Some(return_of(outcome)?) };
-    Ok(json::Cancelled { id: id.to_string(), cancelled: true, order })
+    Ok(json::Cancelled { id: id.to_string(), cancelled: true, order, warnings: cancellation_warnings(outcome) })
 }
 
 /// The hold `id` after a command, or why that was refused.
@@ -93,11 +93,6 @@ impl From<&OrderDetails> for json::Order {
     fn from(details: &OrderDetails) -> Self {
         let OrderDetails { order, buyer, returned, .. } = details;
         let units = |&Line { item_number, quantity }| json::UnitsOfItem { item_number, quantity };
-        let to_ship = |&Allocation { item_number, ref location, quantity }| json::UnitsToShip {
-            item_number,
-            quantity,
-            location: location.to_string(),
-        };
         let shipping = details.shipping.as_deref();
         Self {
             fulfilment: shipping.map(|shipping| match shipping.fulfilment() {
@@ -106,8 +101,9 @@ impl From<&OrderDetails> for json::Order {
                 Fulfilment::Shipped => json::Fulfilment::Shipped,
             }),
             shipped: shipping.map(|shipping| shipping.shipped.iter().map(units).collect()),
-            to_ship: shipping.map(|shipping| shipping.to_ship.iter().map(to_ship).collect()),
+            to_ship: shipping.map(|shipping| shipping.to_ship.iter().map(Into::into).collect()),
             references: shipping.iter().flat_map(|shipping| &shipping.references).map(ToString::to_string).collect(),
+            shipments: shipping.iter().flat_map(|shipping| &shipping.shipments).map(Into::into).collect(),
             id: order.id.to_string(),
             lines: lines_of(&order.lines, &details.skus, &details.options, &details.from, details.terms.as_deref()),
             reference: reference_of(details.terms.as_deref()),

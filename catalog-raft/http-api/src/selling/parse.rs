@@ -147,8 +147,10 @@ fn returned_lines(lines: Vec<json::ReturnLine>) -> Result<(Vec<Line>, Vec<SkuLin
 pub fn parse_cancellation(order: OrderId, body: &[u8]) -> Result<Action, Problem> {
     let mut cancellation = Cancellation::new(order);
     if !body.trim_ascii().is_empty() {
-        let json::Cancellation { unless_bought, reason } = body::parse("a cancellation", MAX_BODY, body)?;
+        let json::Cancellation { unless_bought, reason, restock_shipped } =
+            body::parse("a cancellation", MAX_BODY, body)?;
         cancellation.unless_bought = unless_bought.unwrap_or(false);
+        cancellation.restock_shipped = restock_shipped;
         cancellation.reason = body::optional_text("reason", reason, MAX_REASON).map_err(invalid)?;
     }
     Ok(Action::Cancel(cancellation))

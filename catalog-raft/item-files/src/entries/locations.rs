@@ -5,7 +5,33 @@ use std::collections::HashMap;
 use catalog_model::{MAX_NUMBER, v2::Sells};
 
 use super::{Entry, Reader};
-use crate::{field::Field, remarks::shown, table::Line};
+use crate::{Sheet, Unreadable, field::Field, remarks::shown, table::Line};
+
+impl Sheet {
+    /// To whom each location with a column sells, and its priority.
+    pub(super) fn location_settings(&self) -> Result<HashMap<String, (Sells, Option<u32>)>, Unreadable> {
+        let mut settings = HashMap::new();
+        for location in &self.mapping.location_columns {
+            let cells = self.lines.iter().filter_map(|line| Some((line.number, line.cell(location.priority?)?)));
+            let mut priority = None;
+            for (line, cell) in cells.filter(|(_, cell)| !cell.text().is_empty()) {
+                if !cell
+                    .text()
+                    .trim_end_matches(".0")
+                    .parse()
+                    .is_ok_and(|number| *priority.get_or_insert(number) == number)
+                {
+                    return Err(Unreadable {
+                        line,
+                        why: format!("{}: write the same whole number in all rows", self.mapping.quote(cell)),
+                    });
+                }
+            }
+            settings.insert(location.name.clone(), (location.sells, priority));
+        }
+        Ok(settings)
+    }
+}
 
 impl Reader<'_> {
     /// Moves the stock of a row to its locations. An empty cell says nothing.

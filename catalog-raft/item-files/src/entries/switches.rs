@@ -17,6 +17,7 @@ impl Reader<'_> {
         let quantity = mapping.text(line, Field::Quantity);
         entry.in_stock = if is_sold_out(quantity) { Some(false) } else { self.flag(line, Field::InStock)? };
         entry.profile.tracked = self.tracked(variant)?;
+        entry.profile.requires_shipping = self.flag(line, Field::RequiresShipping)?;
         let has_parents = mapping.has_any(&[Field::Type, Field::RowKind]);
         let shares_stock = quantity.eq_ignore_ascii_case("parent")
             || has_parents && quantity.is_empty() && has_quantity(mapping.text(parent, Field::Quantity))

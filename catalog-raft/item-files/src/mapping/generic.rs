@@ -9,14 +9,19 @@ use crate::{Options, field::Field, formats::woocommerce, table::Line};
 const MAX_NUMBER_DIGITS: usize = 9;
 
 impl Mapping {
-    pub(super) fn disambiguate(&mut self, lines: &[Line], options: &Options) -> Result<(), String> {
+    pub(super) fn disambiguate(
+        &mut self,
+        lines: &[Line],
+        options: &Options,
+        store_has_locations: bool,
+    ) -> Result<(), String> {
         if self.fields.get(&Field::Product) == self.fields.get(&Field::Title) {
             self.fields.remove(&Field::Product);
         }
         self.settle_in_stock(lines);
         self.settle_on_sale();
         self.settle_item_numbers(lines);
-        if options.location.is_none() && options.locations.is_none() {
+        if options.location.is_none() && options.locations.is_none() && !(store_has_locations && self.has_stock()) {
             self.settle_location(lines);
         }
         let Some(types) = woocommerce::type_column(self.names.len(), lines).filter(|_| !self.is_chosen(Field::Type))

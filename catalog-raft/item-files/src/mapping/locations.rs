@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// Why no location can be picked, and the choices.
-type Undecided = (String, Vec<Remedy>);
+pub(super) type Undecided = (String, Vec<Remedy>);
 
 /// A location that has its stock in columns.
 #[derive(Debug)]
@@ -28,6 +28,8 @@ pub struct LocationColumns {
     pub sells: Sells,
     /// The first with a value counts.
     pub columns: Vec<usize>,
+    /// The column with its priority.
+    pub priority: Option<usize>,
 }
 
 impl Mapping {
@@ -46,7 +48,7 @@ impl Mapping {
     fn own_columns(&mut self) -> Result<Vec<LocationColumns>, String> {
         let mut found: Vec<LocationColumns> = Vec::new();
         for column in self.unused().collect::<Vec<_>>() {
-            let Some((figure @ ("on_hand" | "on_shelf"), rest)) = self.names[column].split_once(':') else { continue };
+            let Some((figure, rest)) = own_column(&self.names[column]) else { continue };
             let (name, sells) = rest.split_once(':').unwrap_or((rest, Sells::Always.name()));
             let sells = Sells::ALL.into_iter().find(|known| known.name() == sells);
             let is_odd = !found.is_empty() && self.is_shelf != (figure == "on_shelf")
@@ -59,7 +61,9 @@ impl Mapping {
                 ));
             };
             self.is_shelf = figure == "on_shelf";
-            found.push(LocationColumns { name: name.to_owned(), sells, columns: vec![column] });
+            let priority =
+                self.names.iter().position(|other| other.to_lowercase() == format!("priority:{name}").to_lowercase());
+            found.push(LocationColumns { name: name.to_owned(), sells, columns: vec![column], priority });
         }
         Ok(found)
     }
@@ -71,6 +75,9 @@ impl Mapping {
             own.retain(|one| Some(&one.name) == self.location.as_ref());
             self.fields.retain(|field, _| !matches!(field, Field::Quantity | Field::Held | Field::OnHand));
             self.all_locations = Some(AllLocations::Sum);
+        }
+        if let ([_], Some(column)) = (&own[..], self.find("expected").first()) {
+            self.fields.insert(Field::Expected, *column);
         }
         self.location_columns = own;
         self.chosen.push(Field::Quantity);
@@ -106,6 +113,7 @@ impl Mapping {
                         name,
                         sells: Sells::Always,
                         columns: vec![column],
+                        priority: None,
                     }),
                 }
             }
@@ -129,7 +137,10 @@ impl Mapping {
                 let has_value = fields.into_iter().any(|field| has_quantity(self.text(line, field)));
                 *locations.entry(self.text(line, Field::Location)).or_default() |= has_value;
             }
-            self.location = pick(&locations, wanted)?;
+            self.location = pick(&locations, wanted).map_err(|(why, mut remedies)| {
+                remedies.extend((wanted.is_none() && self.has(Field::Title)).then(shelves_remedy));
+                (why, remedies)
+            })?;
             let is_elsewhere =
                 |line: &mut Line| self.location.as_ref().is_some_and(|name| name != self.text(line, Field::Location));
             let others: Vec<_> = lines.extract_if(.., is_elsewhere).collect();
@@ -169,7 +180,7 @@ impl Mapping {
     }
 
     /// The location, meaning and position of each column that belongs to a location.
-    fn local_columns(&self) -> Vec<(String, Field, usize)> {
+    pub(super) fn local_columns(&self) -> Vec<(String, Field, usize)> {
         match self.format.locations {
             Locations::AllBut(names) if !self.has(Field::Quantity) => {
                 let others = self.find(names);
@@ -196,6 +207,16 @@ impl Mapping {
             _ => Vec::new(),
         }
     }
+}
+
+pub(super) fn shelves_remedy() -> Remedy {
+    Remedy::new("--column", "location=", "if the column names shelves or bins")
+}
+
+/// The figure, in small letters, and the rest of the name of one of our own columns.
+pub(super) fn own_column(name: &str) -> Option<(String, &str)> {
+    let (figure, rest) = name.split_once(':')?;
+    Some((figure.to_lowercase(), rest)).filter(|(figure, _)| figure == "on_hand" || figure == "on_shelf")
 }
 
 /// The units in some cells. Negative ones count as 0, as they do in an import.

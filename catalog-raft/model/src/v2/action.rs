@@ -11,9 +11,10 @@ use super::{
         Cancellation, CountRow, Erasure, HoldPurchase, ItemPatch, NewHold, NewItem, Purchase, Return, StockCount,
         Withdrawal,
     },
+    shipments::{Reallocation, ShipmentChange},
     waiting::Opening,
     warehouse::{Shipment, Transfer},
-    webhooks::{WebhookChange, WebhookProgress},
+    webhooks::{WebhookChange, WebhookProgress, level_of_types},
 };
 use crate::{CommandId, Existing, KeyOrigin, MAX_LINES, OrderId, Revision, record};
 
@@ -107,15 +108,26 @@ pub enum Action {
     /// Stores how far the leader has come with a subscription.
     #[doc(hidden)]
     ReportWebhook(Box<WebhookProgress>),
+    /// As [`Action::BuyHold`], with options.
+    BuyHoldWith(HoldPurchase),
+    /// Corrects or cancels a shipment.
+    ChangeShipment(ShipmentChange),
+    /// Has another location ship units of an order.
+    Reallocate(Reallocation),
 }
 
 impl Action {
     /// The lowest level at which a group may log this action. Replicas of earlier levels could not decode it.
     pub fn min_level(&self) -> u8 {
-        let of_row = |row: &NewItem| row.min_level().max(if row.item_number.is_some() { 1 } else { 6 });
+        let of_profile = |patch: &Option<Box<ProfilePatch>>| patch.as_ref().map_or(1, |patch| patch.min_level());
+        let of_item = |item: &NewItem| item.min_level().max(of_profile(&item.profile));
+        let of_row = |row: &NewItem| of_item(row).max(if row.item_number.is_some() { 1 } else { 6 });
         match self {
-            Self::AddItem(item) => item.min_level().max(1),
-            Self::ChangeItem(patch) => patch.min_level().max(1),
+            Self::AddItem(item) => of_item(item),
+            Self::ChangeItem(patch) => {
+                let seen = patch.if_unchanged.as_ref().map_or(1, |seen| of_profile(&seen.profile));
+                patch.min_level().max(of_profile(&patch.profile)).max(seen)
+            }
             Self::WithdrawItem(withdrawal) => withdrawal.min_level().max(1),
             Self::LoadItems { items } | Self::ImportItems { items, .. } => items.iter().map(of_row).fold(1, u8::max),
             Self::Buy(purchase) => purchase.min_level().max(if purchase.is_plain() { 1 } else { 4 }),
@@ -130,7 +142,10 @@ impl Action {
             Self::Ship(shipment) => shipment.min_level().max(7),
             Self::Transfer(transfer) => transfer.min_level().max(7),
             Self::ChangeLocation(change) => change.min_level().max(7),
-            Self::ChangeWebhook(change) => change.min_level().max(7),
+            Self::BuyHoldWith(purchase) => purchase.min_level().max(8),
+            Self::ChangeShipment(change) => change.min_level().max(8),
+            Self::Reallocate(reallocation) => reallocation.min_level().max(8),
+            Self::ChangeWebhook(change) => change.min_level().max(change.types.as_deref().map_or(7, level_of_types)),
             Self::ReportWebhook(progress) => progress.min_level().max(7),
             Self::CountStock(count) => {
                 count.rows.iter().map(CountRow::min_level).fold(count.min_level().max(6), u8::max)
@@ -200,7 +215,7 @@ impl Action {
                 Shape::Edit { rows: 1 }
             }
             // Its outcome has the whole order.
-            Self::Ship(_) => Shape::Edit { rows: MAX_LINES },
+            Self::Ship(_) | Self::ChangeShipment(_) | Self::Reallocate(_) => Shape::Edit { rows: MAX_LINES },
             Self::Transfer(transfer) => Shape::Edit { rows: transfer.lines.len() + transfer.sku_lines.len() },
             Self::Erase(erasure) => Shape::Edit { rows: erasure.ids.len() },
             Self::LoadItems { items } | Self::ImportItems { items, .. } => Shape::Edit {
@@ -210,9 +225,11 @@ impl Action {
             Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) => {
                 Shape::Purchase { lines: purchase.lines.len() + purchase.sku_lines.len() }
             }
-            Self::BuyHold { .. } | Self::BuyHoldAhead(_) | Self::ExtendHold { .. } | Self::Cancel(_) => {
-                Shape::FollowUp { lines: 0, returns_lines: true }
-            }
+            Self::BuyHold { .. }
+            | Self::BuyHoldAhead(_)
+            | Self::BuyHoldWith(_)
+            | Self::ExtendHold { .. }
+            | Self::Cancel(_) => Shape::FollowUp { lines: 0, returns_lines: true },
             Self::ReleaseHold { .. } => Shape::FollowUp { lines: 0, returns_lines: false },
             Self::Return(units) => {
                 Shape::FollowUp { lines: units.lines.len() + units.sku_lines.len(), returns_lines: true }

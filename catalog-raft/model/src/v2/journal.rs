@@ -73,6 +73,18 @@ pub enum EntryKind {
     Shipment,
     /// Units moved between locations.
     Transfer,
+    /// A shipment got another reference.
+    ShipmentChange,
+    /// A shipment was cancelled, so its units are left to ship again.
+    ShipmentCancel,
+    /// Another location is to ship units of an order.
+    Reallocation,
+    /// The location of these units no longer sells always.
+    SetAside,
+    /// The location of these units sells always now.
+    PutOnSale,
+    /// An item requires shipping now, or no longer does.
+    ItemShipping,
 }
 
 impl EntryKind {
@@ -89,7 +101,22 @@ impl EntryKind {
         Self::Withdrawn,
         Self::Shipment,
         Self::Transfer,
+        Self::ShipmentChange,
+        Self::ShipmentCancel,
+        Self::Reallocation,
+        Self::SetAside,
+        Self::PutOnSale,
+        Self::ItemShipping,
     ];
+
+    /// The first level that knows it.
+    pub(crate) fn level(self) -> u8 {
+        match self {
+            _ if self <= Self::Withdrawn => 6,
+            _ if self <= Self::Transfer => 7,
+            _ => 8,
+        }
+    }
 
     /// Its name in JSON.
     pub fn name(self) -> &'static str {
@@ -105,6 +132,12 @@ impl EntryKind {
             Self::Withdrawn => "withdrawn",
             Self::Shipment => "shipment",
             Self::Transfer => "transfer",
+            Self::ShipmentChange => "shipment-change",
+            Self::ShipmentCancel => "shipment-cancel",
+            Self::Reallocation => "reallocation",
+            Self::SetAside => "set-aside",
+            Self::PutOnSale => "put-on-sale",
+            Self::ItemShipping => "item-shipping",
             Self::Unrecognized => "unrecognized",
         }
     }
@@ -134,6 +167,8 @@ record! {
         currency: Option<Arc<str>> = (tag 4, level 7),
         /// The reference of a shipment, or else that of the order.
         reference: Option<Arc<str>> = (tag 5, level 7),
+        /// The id of the shipment that was made, changed or cancelled.
+        shipment: Option<u64> = (tag 6, level 8),
     }
 }
 
@@ -159,6 +194,10 @@ record! {
         locations: Vec<(LocationCode, i64)> = (tag 3, level 7),
         /// For a line of an order with a price of its own: the price that the item had.
         list_cost: Option<u64> = (tag 4, level 7),
+        /// The parts of `quantity` that each location ships, for a shipment, its corrections and a reallocation.
+        quantities: Vec<(LocationCode, u64)> = (tag 5, level 8),
+        /// For [`EntryKind::ItemShipping`].
+        requires_shipping: Option<bool> = (tag 6, level 8),
     }
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::record;
+use crate::{ItemNumber, record};
 
 /// The location that every store has.
 pub const MAIN: &str = "main";
@@ -63,6 +63,21 @@ record! {
         priority: u32,
         /// To which orders it sells.
         sells: Sells,
+    }
+    optional {
+        /// While the quantities of some items do not reflect a change to or from [`Sells::Always`] yet.
+        updating: Option<QuantityUpdate> = (tag 1, level 8),
+    }
+}
+
+record! {
+    /// How far the quantities of items have followed a change of [`Location::sells`].
+    #[non_exhaustive]
+    pub struct QuantityUpdate: Response {
+        /// The last item that has.
+        done_to: ItemNumber,
+        /// Who made the change, for the journal.
+        by: Option<Arc<str>>,
     }
     optional {}
 }

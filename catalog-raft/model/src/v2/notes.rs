@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use crate::{ItemNumber, record};
+use crate::{ItemNumber, Line, record};
 
 record! {
     /// Facts about an outcome. They decide nothing, and a replica of an earlier release has none.
@@ -20,6 +20,8 @@ record! {
         short: Vec<ShortLine> = (tag 3, level 7),
         /// All SKUs of the command that no item has, if there are several.
         unknown_skus: Vec<Arc<str>> = (tag 4, level 7),
+        /// The committed units that a count may have included, or that a withdrawn item has left to ship.
+        committed: Vec<Line> = (tag 5, level 8),
     }
 }
 

@@ -236,7 +236,7 @@ pub enum Outcome {
     },
     /// In place of an outcome of a later version, which this program cannot decode.
     Unrecognized(UnrecognizedOutcome),
-    /// The order after units of it were shipped.
+    /// The order after units of it were shipped or reallocated, or a shipment was corrected.
     Shipped(OrderDetails),
     /// The units were moved.
     Transferred(Transferred),

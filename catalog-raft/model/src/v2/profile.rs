@@ -45,6 +45,8 @@ record! {
         off_sale: bool = (tag 8, level 6),
         /// When its sale opens, in milliseconds since the Unix epoch. Nothing is sold until the opening removes this.
         opens_at_ms: Option<u64> = (tag 9, level 6),
+        /// Its units count as shipped when they are sold, as those of a gift card do.
+        no_shipping: bool = (tag 10, level 8),
     }
 }
 
@@ -74,6 +76,8 @@ record! {
         clear_attributes: bool = (tag 9, level 6),
         /// See [`Profile::opens_at_ms`].
         opens_at_ms: Option<Option<u64>> = (tag 10, level 6),
+        /// The opposite of [`Profile::no_shipping`].
+        requires_shipping: Option<bool> = (tag 11, level 8),
     }
 }
 
@@ -98,6 +102,7 @@ impl Profile {
             untracked: patch.tracked.map_or(self.untracked, |tracked| !tracked),
             off_sale: patch.on_sale.map_or(self.off_sale, |on_sale| !on_sale),
             opens_at_ms: patch.opens_at_ms.unwrap_or(self.opens_at_ms),
+            no_shipping: patch.requires_shipping.map_or(self.no_shipping, |requires| !requires),
         }
     }
 
@@ -144,6 +149,8 @@ record! {
         former_locations: Vec<LocationCode> = (tag 7, level 7),
         /// The available units at which pages call an item low. No rule depends on it.
         low_stock: Option<u64> = (tag 8, level 7),
+        /// Refuses counts and cancellations that leave open where sold units are. It matters only with shipments.
+        strict_stock: bool = (tag 9, level 8),
     }
 }
 
@@ -173,5 +180,7 @@ record! {
         shipments: Option<bool> = (tag 3, level 7),
         /// See [`Shop::low_stock`].
         low_stock: Option<Option<u64>> = (tag 4, level 7),
+        /// See [`Shop::strict_stock`].
+        strict_stock: Option<bool> = (tag 5, level 8),
     }
 }

@@ -56,10 +56,10 @@ impl ReadScope {
             Self::Items(query) => query.min_level(),
             Self::Orders(query) => query.min_level(),
             Self::Holds(query) => query.min_level(),
-            Self::Journal(query) if query.kinds.iter().any(|kind| *kind > EntryKind::Withdrawn) => {
-                query.min_level().max(7)
+            Self::Journal(query) => {
+                let levels = query.kinds.iter().filter(|kind| **kind > EntryKind::Withdrawn).map(|kind| kind.level());
+                levels.fold(query.min_level(), u8::max)
             }
-            Self::Journal(query) => query.min_level(),
             Self::Sales(query) => query.min_level(),
             Self::Changes(query) => query.min_level().max(7),
             Self::Webhooks => 7,
@@ -112,6 +112,8 @@ record! {
         after_key: Vec<u8> = (tag 13, level 7),
         /// Only items that have units available, or are not tracked.
         in_stock: bool = (tag 14, level 7),
+        /// Makes `max_quantity` and `in_stock` about the free units at this location.
+        location: Option<LocationCode> = (tag 15, level 8),
     }
 }
 
@@ -146,7 +148,7 @@ record! {
         from_ms: Option<u64> = (tag 4, level 6),
         /// Only orders before this time.
         to_ms: Option<u64> = (tag 5, level 6),
-        /// Only orders that were shipped so far. In a shop without shipments there are none.
+        /// Only orders that were shipped so far.
         fulfilment: Option<Fulfilment> = (tag 6, level 7),
         /// Only orders with units from this location. With a filter for what is left to ship, those units must be left, and of `item`.
         location: Option<LocationCode> = (tag 7, level 7),
@@ -154,6 +156,8 @@ record! {
         reference: Option<String> = (tag 8, level 7),
         /// Only orders whose id ends in these 32 bits. There is no index for that.
         id_suffix: Option<u32> = (tag 9, level 7),
+        /// Only orders with a shipment that has this reference and is not cancelled.
+        shipment_reference: Option<String> = (tag 10, level 8),
     }
 }
 

@@ -201,7 +201,7 @@ record! {
         currency: Option<Arc<str>> = (tag 5, level 7),
         /// Where its units come from, sorted by item. Empty if it is from before the shop used locations.
         from: Vec<Allocation> = (tag 6, level 7),
-        /// If the shop has shipments.
+        /// If the shop has shipments, or the order has.
         shipping: Option<Box<Shipping>> = (tag 7, level 7),
         /// Its reference and list prices, if it has any.
         terms: Option<Arc<Terms>> = (tag 8, level 7),

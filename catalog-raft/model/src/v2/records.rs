@@ -142,7 +142,10 @@ record! {
         /// The hold or place.
         hold: OrderId,
     }
-    optional {}
+    optional {
+        /// See [`Purchase::shipped`].
+        shipped: bool = (tag 1, level 8),
+    }
 }
 
 record! {
@@ -199,6 +202,8 @@ record! {
         unless_bought: bool = (tag 1, level 6),
         /// Why, for the journal: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reason: Option<Arc<str>> = (tag 2, level 6),
+        /// Whether units that were shipped are back on the shelf. `None` presumes that they are, unless the shop is strict.
+        restock_shipped: Option<bool> = (tag 3, level 8),
     }
 }
 
@@ -239,6 +244,8 @@ record! {
         if_on_shelf: Option<u64> = (tag 5, level 7),
         /// Adds this to the stock, as [`ItemPatch::add_quantity`] does. `on_hand` and the conditions do not apply then.
         add_quantity: Option<i64> = (tag 6, level 7),
+        /// Confirms that `on_hand` leaves out the committed units.
+        without_committed: bool = (tag 7, level 8),
     }
 }
 

@@ -62,15 +62,10 @@ fn actions_keep_their_bytes_and_their_levels() {
         (Action::ExtendHold { hold: ID, seconds: 5 }, "080905"),
         (Action::ReleaseHold { hold: ID }, "0909"),
         (Action::Return(Return::new(ID, vec![], true)), "0a09000100"),
-        (Action::Cancel(Cancellation { order: ID, unless_bought: true, reason: None }), "0b0901010101"),
+        (Action::Cancel(Cancellation { unless_bought: true, ..Cancellation::new(ID) }), "0b0901010101"),
         (Action::CountStock(count), "0c0107050101020104020101010203010161"),
         (
-            Action::ChangeShop(ShopPatch {
-                name: Some(None),
-                currency: Some(Some("a".into())),
-                shipments: None,
-                low_stock: None,
-            }),
+            Action::ChangeShop(ShopPatch { name: Some(None), currency: Some(Some("a".into())), ..ShopPatch::new() }),
             "0d0201020100020401010161",
         ),
         (Action::Erase(Erasure::new(vec![ID])), "0e010900"),
@@ -93,11 +88,14 @@ fn actions_keep_their_bytes_and_their_levels() {
             ))),
             "150903040304000304020000",
         ),
+        (Action::BuyHoldWith(HoldPurchase { hold: ID, shipped: true }), "160901010101"),
+        (Action::ChangeShipment(ShipmentChange { cancel: true, ..ShipmentChange::new(ID, 3) }), "17090301020101"),
+        (Action::Reallocate(Reallocation::new(ID, "a".into(), vec![], true)), "18090161000100"),
     ];
     variants_keep(&actions);
     assert_eq!(
         actions.each_ref().map(|(action, _)| action.min_level()),
-        [6, 4, 6, 1, 6, 1, 6, 4, 4, 4, 4, 6, 6, 6, 6, 6, 7, 7, 7, 7, 7, 7]
+        [6, 4, 6, 1, 6, 1, 6, 4, 4, 4, 4, 6, 6, 6, 6, 6, 7, 7, 7, 7, 7, 7, 8, 8, 8]
     );
     for (action, _) in actions {
         let back = action.to_legacy().map(Action::from);
@@ -279,7 +277,7 @@ fn profiles_keep_their_bytes() {
         tracked: Some(false),
         on_sale: Some(false),
         clear_attributes: true,
-        opens_at_ms: None,
+        ..ProfilePatch::new()
     };
     keeps(
         &patch,
@@ -303,7 +301,8 @@ fn profiles_keep_their_bytes() {
 
 #[test]
 fn the_journal_and_waiting_lists_keep_their_bytes() {
-    let tags = ["00", "01", "02", "03", "04", "05", "06", "07", "08", "09", "0a", "0b"];
+    let tags =
+        ["00", "01", "02", "03", "04", "05", "06", "07", "08", "09", "0a", "0b", "0c", "0d", "0e", "0f", "10", "11"];
     let mut kinds = [EntryKind::ALL, &[EntryKind::Unrecognized]].concat();
     kinds[9..].rotate_right(1);
     variants_keep(&kinds.into_iter().zip(tags).collect::<Vec<_>>());
@@ -312,6 +311,27 @@ fn the_journal_and_waiting_lists_keep_their_bytes() {
     let line = JournalLine { sku: Some("a".into()), previous_unit_cost: Some(4), ..JournalLine::new(7, 2, -2, 5) };
     keeps(&line, "0702030502010301016102020104");
     keeps(&Wait::new(5, Some(6)), "05010600");
+}
+
+/// A replica of level 7 could not decode these, or would refuse what the others accept.
+#[test]
+fn what_is_nested_in_a_command_raises_its_level() {
+    let profile = Some(Box::new(ProfilePatch { requires_shipping: Some(true), ..ProfilePatch::new() }));
+    let item = NewItem { profile: profile.clone(), ..NewItem::new(Some(1), "a".into(), "b".into(), 1, 1) };
+    let seen = Some(Box::new(ItemValues { profile: profile.clone(), ..ItemValues::new() }));
+    let subscribe = |name: &str| {
+        Action::ChangeWebhook(Box::new(WebhookChange { types: Some(vec![name.into()]), ..WebhookChange::new(None) }))
+    };
+    for action in [
+        Action::AddItem(item.clone()),
+        Action::LoadItems { items: vec![item] },
+        Action::ChangeItem(ItemPatch { profile, ..ItemPatch::new(1) }),
+        Action::ChangeItem(ItemPatch { if_unchanged: seen, ..ItemPatch::new(1) }),
+        subscribe("order.reallocated"),
+    ] {
+        assert_eq!(action.min_level(), 8, "{action:?}");
+    }
+    assert_eq!(subscribe("order.*").min_level(), 7);
 }
 
 #[test]

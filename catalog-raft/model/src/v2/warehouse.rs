@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{locations::LocationCode, records::SkuLine};
+use super::{locations::LocationCode, records::SkuLine, shipments::ShipmentRecord};
 use crate::{ItemNumber, Line, OrderId, Stock, record};
 
 /// How many references of its shipments an order keeps. The journal has all.
@@ -82,6 +82,10 @@ record! {
     optional {
         /// The last [`MAX_REFERENCES`] references of its shipments.
         references: Vec<Arc<str>> = (tag 1, level 7),
+        /// Its last [`MAX_SHIPMENTS`](super::MAX_SHIPMENTS) shipments, oldest first.
+        shipments: Vec<ShipmentRecord> = (tag 2, level 8),
+        /// Shipped units that its cancellation restocked without being told that they are back.
+        presumed_back: u64 = (tag 3, level 8),
     }
 }
 
@@ -157,7 +161,7 @@ record! {
 }
 
 /// Why a command does not fit the locations or the shipments.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum WarehouseFault {
     /// The location does not exist.
@@ -166,7 +170,7 @@ pub enum WarehouseFault {
     CodeUsed,
     /// There are as many locations as there can be, or were as many codes.
     TooManyLocations,
-    /// The location has units, or is [`MAIN`](super::MAIN).
+    /// The location has units, such as those of the item, or is [`MAIN`](super::MAIN).
     LocationInUse,
     /// An order names a location that never sells.
     NeverSells,
@@ -188,6 +192,18 @@ pub enum WarehouseFault {
     ShipmentsOff,
     /// Shipments cannot be turned off while `units` are committed.
     UnitsCommitted,
+    /// The order has no such shipment, or no longer keeps it.
+    NoSuchShipment,
+    /// The shipment cannot be cancelled: only `units` of the item are still with the customer.
+    ShipmentReturned,
+    /// With [`Shop::strict_stock`](super::Shop::strict_stock): a count does not say whether it includes `units` committed ones.
+    CountUnclear,
+    /// With that setting: a cancellation does not say whether `units` shipped ones are back.
+    CancellationUnclear,
+    /// The quantities of items do not reflect the location's last change yet.
+    LocationBusy,
+    /// No other location sells always.
+    LastLocation,
 }
 
 record! {
@@ -208,5 +224,7 @@ record! {
         on_hand: u64 = (tag 4, level 7),
         /// See the fault.
         on_shelf: u64 = (tag 5, level 7),
+        /// Whether the order concerned is cancelled.
+        is_cancelled: bool = (tag 6, level 8),
     }
 }

@@ -36,7 +36,21 @@ pub const EVENT_TYPES: &[(EntryKind, &str)] = &[
     (EntryKind::Added, "item.added"),
     (EntryKind::Price, "item.priced"),
     (EntryKind::Withdrawn, "item.withdrawn"),
+    (EntryKind::ShipmentChange, "order.shipment_changed"),
+    (EntryKind::ShipmentCancel, "order.shipment_cancelled"),
+    (EntryKind::Reallocation, "order.reallocated"),
+    (EntryKind::SetAside, "stock.set_aside"),
+    (EntryKind::PutOnSale, "stock.put_on_sale"),
+    (EntryKind::ItemShipping, "item.shipping_changed"),
 ];
+/// The most patterns that replicas of level 7 accept in a subscription.
+const MAX_TYPES_AT_LEVEL_7: usize = 22;
+
+/// The first level whose replicas accept these patterns.
+pub(super) fn level_of_types(patterns: &[Arc<str>]) -> u8 {
+    let named = EVENT_TYPES.iter().filter(|(_, name)| patterns.iter().any(|pattern| **pattern == **name));
+    named.map(|(kind, _)| kind.level()).fold(if patterns.len() > MAX_TYPES_AT_LEVEL_7 { 8 } else { 7 }, u8::max)
+}
 
 /// The kinds of entries that patterns such as `order.placed`, `order.*` and `*` stand for.
 pub fn kinds_of_types(patterns: &[Arc<str>]) -> Vec<EntryKind> {

@@ -91,7 +91,12 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
 }
 
 /// Makes an order of a hold. Sending it again gives the same order. One that has ended takes its units from `supply`.
-pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, supply: Supply<'_>) -> Result<Outcome, Stop> {
+pub(crate) fn buy(
+    context: &mut Context<'_>,
+    id: OrderId,
+    supply: Supply<'_>,
+    is_shipped: bool,
+) -> Result<Outcome, Stop> {
     let Some(hold) = context.selling.holds.get(id).filter(|hold| !hold.released).cloned() else {
         return match context.order_of_hold(id)? {
             Some(order) => Ok(Outcome::Placed(order)),
@@ -125,7 +130,7 @@ pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, supply: Supply<'_>) ->
     context.put_hold(id, None);
     let extras = OrderExtras {
         source,
-        sources: context.commit(&hold.lines, &from, false),
+        sources: context.commit(&hold.lines, &from, is_shipped),
         buyer: hold.buyer,
         terms: hold.terms,
         skus: hold.skus.into(),

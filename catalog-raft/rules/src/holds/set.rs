@@ -62,9 +62,9 @@ impl Holds {
         if code == MAIN { self.held(item_number) - units } else { units }
     }
 
-    /// Whether any unit is held at a location other than main.
-    pub fn uses(&self, code: &str) -> bool {
-        self.elsewhere.values().any(|held| held.contains_key(code))
+    /// The first item with a unit that is held at a location other than main.
+    pub fn first_at(&self, code: &str) -> Option<ItemNumber> {
+        self.elsewhere.iter().find(|(_, held)| held.contains_key(code)).map(|(item_number, _)| *item_number)
     }
 
     /// When the next one ends, by the store's time.

@@ -4,7 +4,7 @@ use std::io;
 
 use catalog_model::{
     KeyOrigin,
-    v2::{Action, Answer, Command, Notes, Outcome},
+    v2::{Answer, Command, Notes, Outcome},
 };
 
 use super::{body::Body, repeats};
@@ -42,7 +42,9 @@ impl Catalogue {
         let outcome = commands::execute(&mut context, command, &body)?;
         let mut notes = further_faults(&context, &command.action, &outcome);
         let sku = sku_of_refusal(&context, &outcome);
-        if notes != Notes::default() && changes.level >= Level::Seven {
+        notes.committed = std::mem::take(&mut changes.committed);
+        let stored_since = if notes.committed.is_empty() { Level::Seven } else { Level::Eight };
+        if notes != Notes::default() && changes.level >= stored_since {
             // The stock may have changed when a retry comes.
             let mut annotated = outcome.clone();
             annotated.annotate(notes.clone());
@@ -105,7 +107,7 @@ impl Catalogue {
     fn remember(&mut self, changes: &mut EntryChanges, command: &Command, body: &Body, outcome: &Outcome) {
         let outcome = match outcome {
             // The order has the hold's id, under which it is found.
-            Outcome::Placed(_) if matches!(command.action, Action::BuyHold { .. } | Action::BuyHoldAhead(_)) => return,
+            Outcome::Placed(_) if !command.action.takes_units() => return,
             // There may be room when the client tries again.
             Outcome::TooManyHolds | Outcome::TooManyPlaces => return,
             Outcome::Placed(_) => Remembered::Placed,

@@ -62,6 +62,8 @@ pub(crate) fn answer(
                     (*order, Outcome::Returned)
                 }
                 Action::Ship(shipment) => (shipment.order, Outcome::Shipped),
+                Action::ChangeShipment(change) => (change.order, Outcome::Shipped),
+                Action::Reallocate(reallocation) => (reallocation.order, Outcome::Shipped),
                 _ => return Err(lacks(command, first)),
             };
             let order = context.order(order)?.ok_or_else(|| lacks(command, first))?;

@@ -26,6 +26,8 @@ struct Counted<'a> {
     location: &'a LocationCode,
     on_hand: u64,
     change: i64,
+    /// Committed units of which the row does not say whether they were counted.
+    unclear: u64,
 }
 
 /// Applies all rows of a count, or none.
@@ -59,6 +61,10 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
     }
 
     let (ended_holds, mut changed) = (end_holds(context, &rows)?, 0);
+    for row in &rows {
+        context.take_undeducted(row.item_number, row.location);
+        context.changes.note_committed(row.item_number, row.unclear);
+    }
     // Somebody has confirmed a single row. The unchanged rows of a batch, such as an hourly sync, would flood the journal.
     for &Counted { item_number, location, change, .. } in
         rows.iter().filter(|row| row.change != 0 || count.rows.len() == 1)
@@ -135,6 +141,10 @@ fn check<'a>(
             Outcome::StockChanged { item_number, on_hand: before }
         });
     }
+    let unclear = if row.is_shelf || row.without_committed { 0 } else { committed };
+    if unclear > 0 && selling.shop.strict_stock {
+        return Err(refusal(WarehouseFault::CountUnclear, unclear, 0, 0));
+    }
     let Some(on_hand) = row.on_hand.checked_sub(if row.is_shelf { committed } else { 0 }) else {
         return Err(refusal(WarehouseFault::BelowCommitted, committed, 0, row.on_hand));
     };
@@ -145,7 +155,7 @@ fn check<'a>(
             Outcome::BelowHeld { item_number, on_hand, held }
         });
     }
-    Ok(Counted { item_number, location, on_hand, change: on_hand.cast_signed() - before.cast_signed() })
+    Ok(Counted { item_number, location, on_hand, change: on_hand.cast_signed() - before.cast_signed(), unclear })
 }
 
 /// Releases the newest holds until the rest fit into what was counted. Returns how many.

@@ -76,6 +76,7 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
 
     let (added, updated) = (new.len() as u64, updates.len() as u64);
     updates.into_iter().for_each(|item| replace(context, item));
+    profiles.iter().for_each(|change| context.journal_item_shipping(change));
     context.set_limits(limits)?;
     insert(context, new, profiles)?;
     Ok(Outcome::Imported { added, updated, kept: rows.len() as u64 - added - updated })

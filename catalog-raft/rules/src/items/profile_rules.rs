@@ -17,7 +17,7 @@ use super::{profiles::Identifier, stock::Cause};
 use crate::{
     context::Context,
     level::Level,
-    rows::{Table, item_key},
+    rows::{Shelf, Table, item_key},
     waiting::set::List,
     warehouse::locations::locations_of,
 };
@@ -83,7 +83,7 @@ impl Context<'_> {
             if !profile.untracked && !self.view.is_tracked(item_number) {
                 for Location { code, .. } in locations_of(&self.selling.shop) {
                     let moved = moves.iter().filter(|(other, _)| other == code).map(|(_, change)| change).sum();
-                    let on_hand = self.selling.available_at(self.view, item_number, code).saturating_add_signed(moved);
+                    let on_hand = self.view.available_at(item_number, code).saturating_add_signed(moved);
                     let held = self.selling.holds.held_at(item_number, code);
                     if on_hand < held {
                         return Err(Outcome::BelowHeld { item_number, on_hand, held });
@@ -119,16 +119,39 @@ impl Context<'_> {
         );
         self.view.set_profile(item_number, now);
         if starts_tracking {
-            self.journal_stock(EntryKind::Count, item_number, 0);
+            self.deduct_committed(item_number);
         }
     }
 
-    /// Stores the shop's settings, and returns the outcome of that.
-    pub fn put_shop(&mut self, shop: Shop) -> Outcome {
+    /// Takes what was sold untracked, and is still on the shelf, out of the free units as far as they go.
+    fn deduct_committed(&mut self, item_number: ItemNumber) {
+        let mut changes = Vec::new();
+        for Shelf { location, .. } in self.view.shelves.of(item_number).to_vec() {
+            let units =
+                self.take_undeducted(item_number, &location).min(self.view.available_at(item_number, &location));
+            if units > 0 {
+                let change = self.move_stock_at(item_number, &location, -units.cast_signed(), Cause::Tracking);
+                changes.push((location, change));
+            }
+        }
+        self.journal_stock_at(EntryKind::Count, item_number, &changes);
+    }
+
+    /// Adds an entry to the journal if a profile is about to change whether an existing item requires shipping.
+    pub fn journal_item_shipping(&mut self, &ProfileChange { item_number, ref profile, .. }: &ProfileChange) {
+        if self.view.item(item_number).is_some() && self.view.requires_shipping(item_number) == profile.no_shipping {
+            let mut line = self.journal_line(item_number);
+            line.requires_shipping = Some(!profile.no_shipping);
+            self.journal(EntryKind::ItemShipping, None, vec![line]);
+        }
+    }
+
+    /// Stores the shop's settings.
+    pub fn put_shop(&mut self, shop: Shop) {
         let [before, now] = [&self.selling.shop, &shop].map(|shop| (*shop != Shop::default()).then_some(shop));
         self.changes.selling.change(Table::Shop, &[], before, now);
-        self.selling.shop = shop.clone();
-        Outcome::ShopChanged(shop)
+        self.view.shelves.set_locations(&shop);
+        self.selling.shop = shop;
     }
 
     /// The item that has a SKU now.
@@ -177,13 +200,15 @@ pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outco
         }
         shop.former_currencies.push((context.changes.version, former));
     }
+    shop.strict_stock = patch.strict_stock.unwrap_or(shop.strict_stock);
     shop.shipments = patch.shipments.unwrap_or(shop.shipments);
     if context.selling.shop.shipments && !shop.shipments {
         let mut refusal = WarehouseRefusal::new(WarehouseFault::UnitsCommitted);
-        refusal.units = context.selling.shelves.all_committed();
+        refusal.units = context.view.shelves.all_committed();
         if refusal.units > 0 {
             return Outcome::WarehouseRefused(refusal);
         }
     }
-    context.put_shop(shop)
+    context.put_shop(shop.clone());
+    Outcome::ShopChanged(shop)
 }

@@ -107,8 +107,9 @@ impl View {
     fn passes(&self, query: &ItemQuery, item: &Item) -> bool {
         let number = item.item_number;
         let text_of = |identifier: Identifier| Some(&**identifier.of(self.profiles.get(number)?)?);
-        query.max_quantity.is_none_or(|most| item.quantity <= most && self.is_tracked(number))
-            && (!query.in_stock || item.quantity > 0 || !self.is_tracked(number))
+        let free = || query.location.as_ref().map_or(item.quantity, |code| self.available_at(number, code));
+        query.max_quantity.is_none_or(|most| free() <= most && self.is_tracked(number))
+            && (!query.in_stock || free() > 0 || !self.is_tracked(number))
             && (query.on_sale == SaleFilter::Any || self.is_paused(number) == (query.on_sale == SaleFilter::OffSale))
             && identifiers(query).all(|(identifier, text)| text_of(identifier) == Some(text))
     }

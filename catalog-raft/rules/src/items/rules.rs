@@ -6,7 +6,7 @@ use std::io;
 
 use catalog_model::{
     Item, ItemNumber, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, Version,
-    v2::{EntryKind, ItemPatch, ItemValues, LocationCode, NewItem, Outcome, Profile, WarehouseFault, Withdrawal},
+    v2::{EntryKind, ItemPatch, ItemValues, LocationCode, MAIN, NewItem, Outcome, Profile, WarehouseFault, Withdrawal},
 };
 
 use super::{profile_rules::ProfileChange, stock::Cause, view::View};
@@ -95,6 +95,7 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
         context.journal_stock_at(EntryKind::Adjustment, item_number, &moves);
     }
     if let Some(change) = profile {
+        context.journal_item_shipping(&change);
         context.set_profile(item_number, change.profile);
     }
     context.set_limits(per_customer.map(|limit| (item_number, limit)))?;
@@ -104,7 +105,7 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
 /// The changes at each location that add `change` to the stock of an item.
 pub(super) fn adjustment(
     context: &Context<'_>,
-    &Item { item_number, quantity, .. }: &Item,
+    item @ &Item { item_number, .. }: &Item,
     change: i64,
     location: Option<&LocationCode>,
 ) -> Result<Vec<(LocationCode, i64)>, Outcome> {
@@ -113,7 +114,8 @@ pub(super) fn adjustment(
     if i128::from(context.most_on_hand(item_number)) + i128::from(change) > i128::from(MAX_NUMBER) {
         return Err(Outcome::TooLarge);
     }
-    let left = location.map_or(quantity, |code| context.selling.available_at(context.view, item_number, code));
+    let left =
+        location.map_or_else(|| context.view.sellable(item), |code| context.view.available_at(item_number, code));
     match location {
         _ if change == 0 => Ok(Vec::new()),
         Some(_) if left.checked_add_signed(change).is_none() => {
@@ -158,6 +160,7 @@ pub(crate) fn withdraw(context: &mut Context<'_>, withdrawal: &Withdrawal) -> Re
     let row = if knows_when { Row::WithdrawnAt(context.changes.version.revision) } else { Row::Withdrawn };
     context.view.withdraw(item_number, row);
     context.clear_shelves(item_number);
+    context.changes.note_committed(item_number, context.view.shelves.committed(item_number));
     context.set_profile(item_number, Profile::default());
     // The outcome is stored, so below level 6 it must stay what earlier releases store.
     let holds = if context.changes.level >= Level::Six {
@@ -172,8 +175,9 @@ pub(crate) fn withdraw(context: &mut Context<'_>, withdrawal: &Withdrawal) -> Re
     Ok(Outcome::Withdrawn { live_holds: 0, ended_holds: holds.len() as u64 })
 }
 
-fn item_of(item_number: ItemNumber, row: &NewItem, version: Version) -> Item {
-    let NewItem { cost, quantity, .. } = *row;
+fn item_of(context: &Context<'_>, item_number: ItemNumber, row: &NewItem) -> Item {
+    let quantity = if context.view.shelves.is_in_quantity(item_number, MAIN) { row.quantity } else { 0 };
+    let (cost, version) = (row.cost, context.changes.version);
     Item { item_number, title: row.title.clone(), topic: row.topic.clone(), cost, quantity, version }
 }
 
@@ -200,9 +204,13 @@ pub(super) fn insert(
 ) -> io::Result<()> {
     rows.sort_unstable_by_key(|(number, _)| *number);
     rows.iter().for_each(|(number, _)| context.changes.added(*number));
-    context.view.add(rows.iter().map(|(number, row)| item_of(*number, row, context.changes.version)).collect());
+    let items = rows.iter().map(|(number, row)| item_of(context, *number, row)).collect();
+    context.view.add(items);
     profiles.into_iter().for_each(|change| context.set_profile(change.item_number, change.profile));
     for &(item_number, row) in &rows {
+        if !context.view.shelves.is_in_quantity(item_number, MAIN) {
+            context.change_shelf(item_number, locations::main(), row.quantity.cast_signed(), 0);
+        }
         let mut changes = vec![(locations::main().clone(), row.quantity.cast_signed())];
         for (code, units) in row.elsewhere.iter().filter(|(_, units)| *units > 0) {
             changes

@@ -29,7 +29,7 @@ impl Cause {
 }
 
 impl Context<'_> {
-    /// Adds `change` to the quantity, and so to the units at main. The caller has checked that the result is in range. A withdrawn item has no stock.
+    /// Adds `change` to the quantity. The caller has checked that the result is in range. A withdrawn item has no stock.
     /// Returns the change that was made. Unless it is a sale or a hold, the caller adds it to the journal.
     pub fn move_stock(&mut self, item_number: ItemNumber, change: i64, cause: Cause) -> i64 {
         if cause.is_selling() && !self.view.is_tracked(item_number) {
@@ -67,7 +67,7 @@ impl Context<'_> {
     /// The free units of an item if all its holds ended.
     pub fn most_on_hand(&self, item_number: ItemNumber) -> u64 {
         let quantity = self.view.item(item_number).map_or(0, |item| item.quantity);
-        quantity + self.selling.set_aside(item_number) + self.selling.holds.held(item_number)
+        quantity + self.view.shelves.set_aside(item_number) + self.selling.holds.held(item_number)
     }
 }
 

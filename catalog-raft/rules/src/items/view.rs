@@ -12,6 +12,7 @@ use crate::{
     items::profiles::{Identifier, Profiles},
     rows::Row,
     search::{Described, Lookup, set_of},
+    warehouse::shelf_set::Shelves,
 };
 
 /// The items at one revision. A clone takes constant time, never changes, and is read without a lock.
@@ -23,6 +24,7 @@ pub struct View {
     rows: Pages<ItemSlot>,
     pub(crate) index: IndexState,
     pub(crate) profiles: Profiles,
+    pub(crate) shelves: Shelves,
     live: u64,
     /// How many numbers are taken without a gap at the end of the range, below and including [`MAX_NUMBER`].
     last_taken: u64,
@@ -123,6 +125,10 @@ impl View {
     /// Whether the item is not on sale.
     pub(crate) fn is_paused(&self, item_number: ItemNumber) -> bool {
         self.profiles.get(item_number).is_some_and(|profile| profile.off_sale)
+    }
+
+    pub(crate) fn requires_shipping(&self, item_number: ItemNumber) -> bool {
+        self.profiles.get(item_number).is_none_or(|profile| !profile.no_shipping)
     }
 
     /// Whether the item is live and tracked.

@@ -50,7 +50,7 @@ impl Context<'_> {
     pub fn put_extras(&mut self, order: Version, before: &OrderExtras, now: &OrderExtras) {
         let stored = Some(before).filter(|before| **before != OrderExtras::default());
         self.changes.selling.change(Table::OrderExtras, &version_key(order), stored, Some(now));
-        // Units are committed only when an order is placed, so a second change in one entry undoes the first.
+        // A second change in one entry undoes the first.
         if before.is_left_to_ship() != now.is_left_to_ship() && self.changes.unshipped.remove(&order).is_none() {
             self.changes.unshipped.insert(order, now.is_left_to_ship());
         }

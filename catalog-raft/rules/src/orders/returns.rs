@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use catalog_model::{
     ItemNumber, Line, MAX_NUMBER, Order,
-    v2::{Cancellation, EntryKind, LocationCode, Outcome, Return},
+    v2::{Cancellation, EntryKind, LocationCode, Outcome, Return, WarehouseFault, WarehouseRefusal},
 };
 
 use super::lookup::{find, journal_line_of, lines_of};
@@ -15,8 +15,19 @@ use crate::{
     level::Level,
     orders::rules as orders,
     rows::{OrderExtras, Source},
-    warehouse::{locations, shipments::left_to_ship},
+    warehouse::{locations, shipments::left_to_ship, sources::with_customer},
 };
+
+/// How a return or a cancellation takes units back.
+struct Terms<'a> {
+    cause: Cause,
+    restock_shipped: bool,
+    restock_committed: bool,
+    only_committed: bool,
+    /// Where shipped units go.
+    location: Option<&'a LocationCode>,
+    presumed_back: u64,
+}
 
 /// Takes back units of an order; without lines, all that are left. `lines` are those by number.
 pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line]) -> Result<Outcome, Stop> {
@@ -25,7 +36,7 @@ pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line
     let mut lines = lines_of(context, &extras, lines, &units.sku_lines)?;
     units.location.as_ref().map(|code| locations::find(&context.selling.shop, code)).transpose()?;
     if units.unshipped {
-        lines = left_to_ship(&extras.sources_of(&order), lines)?;
+        lines = left_to_ship(context, &extras, &extras.sources_of(&order), lines)?;
     } else if lines.is_empty() {
         lines = left.iter().map(|(&item_number, &quantity)| Line { item_number, quantity }).collect();
         lines.retain(|line| line.quantity > 0);
@@ -36,7 +47,15 @@ pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line
         let left = left.get(&item_number).copied().unwrap_or(0);
         return Err(Outcome::NotBought { item_number, left }.into());
     }
-    give_back(context, order, extras, &lines, units, Cause::Return)
+    let terms = Terms {
+        cause: Cause::Return,
+        restock_shipped: units.restock,
+        restock_committed: units.restock,
+        only_committed: units.unshipped,
+        location: units.location.as_ref(),
+        presumed_back: 0,
+    };
+    give_back(context, order, extras, &lines, &terms)
 }
 
 /// Takes back all that is left of an order. If there is none, its id becomes void.
@@ -48,7 +67,15 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
         }
         let left = left_of(&order, &extras).into_iter().filter(|(_, quantity)| *quantity > 0);
         let lines: Vec<_> = left.map(|(item_number, quantity)| Line { item_number, quantity }).collect();
-        return give_back(context, order, extras, &lines, &Return::new(id, Vec::new(), true), Cause::Cancellation);
+        let terms = Terms {
+            cause: Cause::Cancellation,
+            restock_shipped: cancellation.restock_shipped.unwrap_or(true),
+            restock_committed: true,
+            only_committed: false,
+            location: None,
+            presumed_back: presumed_back(context, cancellation, &order, &extras)?,
+        };
+        return give_back(context, order, extras, &lines, &terms);
     }
     // A void id stays void, and has one row in the ledger.
     if context.order(id)?.is_none() {
@@ -63,6 +90,26 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
     Ok(Outcome::Voided)
 }
 
+/// The shipped units that a cancellation would restock although it does not say that they are back. A strict shop refuses that.
+fn presumed_back(
+    context: &Context<'_>,
+    cancellation: &Cancellation,
+    order: &Order,
+    extras: &OrderExtras,
+) -> Result<u64, Outcome> {
+    let shop = &context.selling.shop;
+    if !shop.shipments || cancellation.restock_shipped.is_some() {
+        return Ok(0);
+    }
+    let sources = extras.sources_of(order);
+    let counted = order.lines.iter().filter(|line| {
+        context.counts_shipped(extras, line.item_number) && context.view.requires_shipping(line.item_number)
+    });
+    let mut refusal = WarehouseRefusal::new(WarehouseFault::CancellationUnclear);
+    refusal.units = counted.map(|line| with_customer(&sources, line.item_number)).sum();
+    if shop.strict_stock && refusal.units > 0 { Err(Outcome::WarehouseRefused(refusal)) } else { Ok(refusal.units) }
+}
+
 /// The units of each item that were bought and not taken back.
 fn left_of(order: &Order, extras: &OrderExtras) -> BTreeMap<ItemNumber, u64> {
     let mut left: BTreeMap<_, _> = order.lines.iter().map(|line| (line.item_number, line.quantity)).collect();
@@ -73,13 +120,13 @@ fn left_of(order: &Order, extras: &OrderExtras) -> BTreeMap<ItemNumber, u64> {
 }
 
 /// Marks units of an item as taken back: first shipped ones, unless `only_committed`, and then committed ones, whose commitment ends.
-/// Returns where they came from.
+/// Returns where they came from, and whether they had left.
 fn take_from(
     context: &mut Context<'_>,
     sources: &mut [Source],
     line: &Line,
     only_committed: bool,
-) -> Vec<(LocationCode, u64)> {
+) -> Vec<(LocationCode, u64, bool)> {
     let (mut left, mut origins) = (line.quantity, Vec::new());
     for is_shipped in [true, false].into_iter().skip(only_committed.into()) {
         for source in sources.iter_mut().filter(|source| source.item_number == line.item_number) {
@@ -93,26 +140,30 @@ fn take_from(
                 (source.committed, source.cancelled) = (source.committed - units, source.cancelled + units);
                 context.change_shelf(line.item_number, &source.location, 0, -units.cast_signed());
             }
-            origins.push((source.location.clone(), units));
+            origins.push((source.location.clone(), units, is_shipped));
             left -= units;
         }
     }
     origins
 }
 
-/// `how` has the options; its lines are not read.
 fn give_back(
     context: &mut Context<'_>,
     order: Arc<Order>,
     extras: OrderExtras,
     lines: &[Line],
-    how: &Return,
-    cause: Cause,
+    terms: &Terms<'_>,
 ) -> Result<Outcome, Stop> {
-    // An order of an untracked item took no units, so none come back, even if the item is tracked now.
-    let level = context.changes.level;
-    let restocks = |item_number| how.restock && (level < Level::Seven || !extras.unstocked.contains(&item_number));
-    for line in lines.iter().filter(|line| restocks(line.item_number) && context.view.is_tracked(line.item_number)) {
+    let (cause, level) = (terms.cause, context.changes.level);
+    let restocks = |context: &Context<'_>, item_number, is_shipped| match is_shipped {
+        true => terms.restock_shipped && context.counts_shipped(&extras, item_number),
+        false => terms.restock_committed && context.counts_committed(&extras, item_number),
+    };
+    // The holds of a withdrawn item count too: what an earlier release has refused must stay refused.
+    let may_grow = |item_number| {
+        context.view.is_tracked(item_number) && (level != Level::Seven || !extras.unstocked.contains(&item_number))
+    };
+    for line in lines.iter().filter(|line| terms.restock_committed && may_grow(line.item_number)) {
         // Held units come back some day, and a stock must not exceed what a number can be.
         if context.most_on_hand(line.item_number) + line.quantity > MAX_NUMBER {
             return Err(Outcome::TooLarge.into());
@@ -122,10 +173,10 @@ fn give_back(
     for line @ &Line { item_number, .. } in lines {
         context.ensure_opening(item_number);
         let mut entry = journal_line_of(&order, &extras, line);
-        for (origin, units) in take_from(context, &mut sources, line, how.unshipped) {
-            let still_there = locations::find(&context.selling.shop, &origin).is_ok().then_some(&origin);
-            let code = how.location.as_ref().or(still_there).unwrap_or(locations::main());
-            let change = if restocks(item_number) {
+        for (origin, units, is_shipped) in take_from(context, &mut sources, line, terms.only_committed) {
+            let named = terms.location.filter(|_| is_shipped || level < Level::Eight);
+            let code = named.unwrap_or(locations::or_main_if_gone(&context.selling.shop, &origin));
+            let change = if restocks(context, item_number, is_shipped) {
                 context.move_stock_at(item_number, code, units.cast_signed(), cause)
             } else {
                 0
@@ -133,6 +184,11 @@ fn give_back(
             add_change(&mut entry, code, change);
         }
         journal.push(entry);
+    }
+    if lines.is_empty() && level >= Level::Eight {
+        // Nothing is left to take back, but readers look for the entry under the order's items.
+        let none = order.lines.iter().map(|line| Line { item_number: line.item_number, quantity: 0 });
+        journal.extend(none.map(|line| journal_line_of(&order, &extras, &line)));
     }
     context.remove_bought_units(extras.buyer.customer.as_deref(), order.version, lines)?;
     let mut returned: BTreeMap<_, _> = extras.returned.iter().map(|line| (line.item_number, line.quantity)).collect();
@@ -145,6 +201,10 @@ fn give_back(
     if !extras.sources.is_empty() {
         now.sources = sources;
     }
+    let presumed_back = extras.presumed_back + terms.presumed_back;
+    if level >= Level::Eight {
+        now.presumed_back = presumed_back;
+    }
     if now != extras {
         let kind = if cause == Cause::Cancellation { EntryKind::Cancel } else { EntryKind::Return };
         context.journal(kind, Some(order.id), journal);
@@ -153,5 +213,5 @@ fn give_back(
         }
         context.put_extras(order.version, &extras, &now);
     }
-    Ok(Outcome::Returned(now.into_details(order, &context.selling.shop)))
+    Ok(Outcome::Returned(OrderExtras { presumed_back, ..now }.into_details(order, &context.selling.shop)))
 }

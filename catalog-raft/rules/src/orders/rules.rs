@@ -129,6 +129,9 @@ pub(crate) fn record(
         extras.by = changes.by.clone();
         extras.unstocked.extend(lines.iter().map(|line| line.item_number).filter(|number| !view.is_stocked(*number)));
     }
+    if changes.level >= Level::Eight && !extras.sources.is_empty() {
+        extras.shipments = Some(Vec::new());
+    }
     if extras != OrderExtras::default() {
         context.put_extras(context.changes.version, &OrderExtras::default(), &extras);
     }
@@ -203,7 +206,7 @@ pub(crate) fn shortage(
         0
     } else if context.view.is_tracked(item_number) {
         let freed = |hold: &StoredHold| hold.units_at(item_number, |code| is_pooled(&selling.shop, code));
-        item.quantity + supply.replaced().map_or(0, freed)
+        context.view.sellable(item) + supply.replaced().map_or(0, freed)
     } else {
         u64::MAX
     };

@@ -44,8 +44,10 @@ impl Reports<'_> {
     /// The next batch, or `None` if there is nothing to index. Below level 6 there never is: a return leaves no entry there, and an
     /// older program may still take over the disk.
     pub fn next_batch(self) -> io::Result<Option<IndexBatch>> {
-        let has_rows = |table| self.rows(table, &[], self.tail()).next().is_some();
-        let is_due = self.meta.level >= Level::Six && (has_rows(Table::Orders) || has_rows(Table::Journal));
+        let tails =
+            [(Table::Orders, self.tail()), (Table::Journal, self.tail()), (Table::Journal, self.shipment_tail())];
+        let has_rows = |(table, tail)| self.rows(table, &[], tail).next().is_some();
+        let is_due = self.meta.level >= Level::Six && tails.into_iter().any(has_rows);
         self.finish(is_due.then(|| self.index(self.tail_within(self.bounds.batch))))
     }
 
@@ -92,7 +94,9 @@ impl Reports<'_> {
             rows.push(Term::state(state).row(version, &[version]));
         }
         rows.push(RowWrite::put(Table::Postings, &PROGRESS_KEY, &progress, 40));
-        IndexBatch { customers, rows, revision: progress.watermark - 1 }
+        let (shipments, watermark) = self.index_shipments();
+        rows.extend(shipments);
+        IndexBatch { customers, rows, revision: progress.watermark.min(watermark) - 1 }
     }
 }
 

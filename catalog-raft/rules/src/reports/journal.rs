@@ -67,11 +67,10 @@ impl Reports<'_> {
                     && (is_at_main || line.locations.iter().any(|(other, _)| other == code))
             };
             let found = matches.then(|| self.with_extras(entry)).filter(|entry| {
-                let has_stock = entry.kind != EntryKind::Price;
                 query
                     .location
                     .as_ref()
-                    .is_none_or(|code| has_stock && entry.lines.iter().any(|line| is_there(line, code)))
+                    .is_none_or(|code| has_stock(entry.kind) && entry.lines.iter().any(|line| is_there(line, code)))
             });
             if (found.is_some() && entries.len() == limit) || (next != start && self.is_page_spent()) {
                 return JournalPage::new(entries, next, true);
@@ -132,12 +131,12 @@ impl Reports<'_> {
             entry.reference = extras.terms.and_then(|terms| terms.reference.clone());
         } else if let Some(order) = entry.order {
             mark = Some(self.era_of_id(order));
-            if entry.kind != EntryKind::Shipment {
+            if entry.kind != EntryKind::Shipment && entry.shipment.is_none() {
                 let terms = self.get(Table::OrderIds, &id_key(order)).and_then(|version| self.extras(version).terms);
                 entry.reference = terms.and_then(|terms| terms.reference.clone());
             }
         }
-        let has_locations = self.shop.had_locations_at(entry.cursor.version) && entry.kind != EntryKind::Price;
+        let has_locations = self.shop.had_locations_at(entry.cursor.version) && has_stock(entry.kind);
         for line in &mut entry.lines {
             if !has_locations {
                 line.locations.clear();
@@ -148,6 +147,10 @@ impl Reports<'_> {
         entry.currency = currency_of(&self.shop, entry.cursor.version, mark);
         entry
     }
+}
+
+fn has_stock(kind: EntryKind) -> bool {
+    !matches!(kind, EntryKind::Price | EntryKind::ItemShipping)
 }
 
 fn wants(query: &JournalQuery, kind: EntryKind) -> bool {
@@ -162,6 +165,7 @@ fn entries_of((version, row, order): Change) -> Vec<JournalEntry> {
             entry.order = stored.order;
             if stored.kind != EntryKind::Opening {
                 (entry.by, entry.reason, entry.reference) = (row.by.clone(), row.reason.clone(), row.reference.clone());
+                entry.shipment = row.shipment;
             }
             entries.push(entry);
         }

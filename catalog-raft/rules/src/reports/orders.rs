@@ -12,6 +12,7 @@ use super::{
     Reports,
     postings::Term,
     scan::{Scan, Span},
+    shipments::has_reference,
 };
 use crate::{
     currencies::present_era,
@@ -41,6 +42,7 @@ fn fits_warehouse(details: &OrderDetails, query: &OrderQuery) -> bool {
     let has_state =
         |wanted| wanted == Fulfilment::Unshipped || shipping.is_some_and(|shipping| shipping.fulfilment() == wanted);
     query.fulfilment.is_none_or(has_state)
+        && query.shipment_reference.as_deref().is_none_or(|wanted| shipping.is_some_and(|it| has_reference(it, wanted)))
         && if wants_unshipped(query) {
             shipping.is_some_and(|shipping| shipping.to_ship.iter().any(is_wanted))
         } else {
@@ -96,6 +98,10 @@ impl Reports<'_> {
             let mut find = self.order_finder();
             return Box::new(self.rows(Table::Unshipped, &[], span).map(move |(version, _)| (version, find(version))));
         }
+        if let Some(reference) = &query.shipment_reference {
+            let mut find = self.order_finder();
+            return Box::new(self.versions_of_shipment(reference, span).map(move |version| (version, find(version))));
+        }
         let (indexed, tail) =
             (span.within(self.indexed_in_time(query.from_ms, query.to_ms)), scan(span.within(self.tail())));
         let versions = match (&query.reference, &query.customer, query.state, query.item) {
@@ -131,7 +137,7 @@ impl Reports<'_> {
     }
 
     pub(super) fn returned_orders(&self, row: &JournalRow) -> impl Iterator<Item = Version> {
-        let returns = row.entries.iter().filter(|entry| entry.kind != EntryKind::Shipment);
+        let returns = row.entries.iter().filter(|entry| matches!(entry.kind, EntryKind::Return | EntryKind::Cancel));
         returns.filter_map(|entry| self.get(Table::OrderIds, &id_key(entry.order?)))
     }
 }

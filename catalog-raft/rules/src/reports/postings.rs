@@ -76,7 +76,7 @@ pub(super) fn reference_row(reference: &str, order: Version) -> RowWrite {
     RowWrite::put(Table::CustomerOrders, &key_of(reference_hash(reference), order), &(), 24)
 }
 
-fn key_of(hash: [u8; HASH_BYTES], order: Version) -> [u8; 20] {
+pub(super) fn key_of(hash: [u8; HASH_BYTES], order: Version) -> [u8; 20] {
     let mut key = [0; 20];
     key[..HASH_BYTES].copy_from_slice(&hash);
     key[HASH_BYTES..].copy_from_slice(&version_key(order));

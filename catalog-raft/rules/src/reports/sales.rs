@@ -51,7 +51,7 @@ impl Reports<'_> {
         let returns = row.entries.iter().filter(|entry| matches!(entry.kind, EntryKind::Return | EntryKind::Cancel));
         returns.flat_map(move |entry| {
             let era = entry.order.map_or(0, |order| self.era_of_id(order));
-            entry.lines.iter().map(move |line| {
+            entry.lines.iter().filter(|line| line.quantity > 0).map(move |line| {
                 let totals = Totals { returned: sum(line.quantity, line.unit_cost), ..Totals::default() };
                 Sale { time_ms: row.time_ms, era, item: line.item_number, totals, placed: None }
             })

@@ -183,13 +183,18 @@ impl Reports<'_> {
 
     /// The start of the tail: whole revisions, up to the one that exceeds `bytes` of the ledger or of the journal.
     pub(super) fn tail_within(&self, bytes: usize) -> Span {
-        [Table::Orders, Table::Journal].into_iter().fold(self.tail(), |span, table| {
-            let mut sum = 0;
-            let last = self.rows(table, &[], span).find(|(_, value)| {
-                sum += value.len();
-                sum > bytes
-            });
-            last.map_or(span, |(version, _)| span.within(Span::of_revisions(0..version.revision + 1)))
-        })
+        [Table::Orders, Table::Journal]
+            .into_iter()
+            .fold(self.tail(), |span, table| self.start_within(span, table, bytes))
+    }
+
+    /// The same of any span, in one table.
+    pub(super) fn start_within(&self, span: Span, table: Table, bytes: usize) -> Span {
+        let mut sum = 0;
+        let last = self.rows(table, &[], span).find(|(_, value)| {
+            sum += value.len();
+            sum > bytes
+        });
+        last.map_or(span, |(version, _)| span.within(Span::of_revisions(0..version.revision + 1)))
     }
 }

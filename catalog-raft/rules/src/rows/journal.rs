@@ -33,6 +33,8 @@ record! {
         withdrawn: Option<(Arc<str>, NamedTexts)> = (tag 3, level 7),
         /// The reference of a shipment.
         reference: Option<Arc<str>> = (tag 4, level 7),
+        /// Its id.
+        shipment: Option<u64> = (tag 5, level 8),
     }
 }
 
@@ -42,6 +44,6 @@ pub struct StoredEntry {
     pub kind: EntryKind,
     /// The order of a return or a cancellation.
     pub order: Option<OrderId>,
-    /// Sorted by item. The cancellation of an order that was returned in full has none.
+    /// Sorted by item. Below level 8, the cancellation of an order that was returned in full has none.
     pub lines: Vec<JournalLine>,
 }

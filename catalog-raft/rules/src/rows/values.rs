@@ -167,6 +167,12 @@ record! {
         references: Vec<Arc<str>> = (tag 11, level 7),
         /// Its reference and list prices, if it has any.
         terms: Option<Arc<v2::Terms>> = (tag 12, level 7),
+        /// `None` without `sources`, and until an order from below level 8 is shipped or corrected.
+        shipments: Option<Vec<v2::ShipmentRecord>> = (tag 13, level 8),
+        /// Those of `unstocked` that were tracked when units were shipped, so that a return restocks them.
+        tracked_later: Vec<ItemNumber> = (tag 14, level 8),
+        /// See [`v2::Shipping::presumed_back`].
+        presumed_back: u64 = (tag 15, level 8),
     }
 }
 

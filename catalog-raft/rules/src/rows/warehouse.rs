@@ -10,14 +10,18 @@ record! {
         /// Sorted by location. None is empty.
         shelves: Box<[Shelf]>,
     }
-    optional {}
+    optional {
+        /// Committed units that were sold while the item was untracked, since the last count of their location. Its free units still
+        /// include them.
+        undeducted: Box<[(LocationCode, u64)]> = (tag 1, level 8),
+    }
 }
 
 /// The units of an item at one location, besides held ones.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Shelf {
     pub location: LocationCode,
-    /// Free units. Always 0 for main.
+    /// Free units. 0 for main while its units are in the quantity.
     pub available: u64,
     /// Units that are sold and not shipped.
     pub committed: u64,

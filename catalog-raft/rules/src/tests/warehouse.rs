@@ -56,19 +56,20 @@ pub(super) fn count_shelf(item_number: u64, code: Option<&str>, units: u64, end_
     Action::CountStock(count)
 }
 
-fn fault(outcome: Outcome) -> WarehouseFault {
+#[track_caller]
+pub(super) fn fault(outcome: Outcome) -> WarehouseFault {
     let Outcome::WarehouseRefused(refusal) = outcome else { panic!("{outcome:?}") };
     refusal.fault
 }
 
 /// The free and the committed units of item 1 at each location.
-fn shelves(shop: &Shop) -> Vec<(u64, u64)> {
+pub(super) fn shelves(shop: &Shop) -> Vec<(u64, u64)> {
     let catalogue = &shop.replica.catalogue;
     catalogue.selling.stock_everywhere(&catalogue.view, 1).map(|stock| (stock.available, stock.committed)).collect()
 }
 
 /// Main, north and till have 2, 3 and 4 units of item 1. Main has 5 of item 2.
-fn three_locations() -> Shop {
+pub(super) fn three_locations() -> Shop {
     let mut shop = Shop::new(&[9, 5]);
     shop.ok(shipments(true));
     for (code, sells, units) in [("north", Sells::Always, 3), ("till", Sells::WhenNamed, 4)] {
@@ -150,7 +151,7 @@ fn nothing_is_guessed_about_a_location() {
     assert!(matches!(shop.act(count(&[(2, 7)], false)), Outcome::Counted { changed: 1, .. }));
     assert_eq!(fault(shop.act(transfer("main", "north", &[(1, 3), (2, 1)]))), BelowZero);
     assert_eq!(shop.stock(2), (7, 0));
-    for change in [location("north", None, 0), location("north", Some(Sells::Never), 2), location("main", None, 0)] {
+    for change in [location("north", None, 0), location("main", None, 0)] {
         assert_eq!(fault(shop.act(change)), LocationInUse);
     }
     shop.ok(edit(1, |patch| patch.add_quantity = Some(-4)));

@@ -15,15 +15,15 @@ use proptest::{collection::vec, prelude::*, test_runner::RngSeed};
 
 use super::{
     Level, Limits, Replica, add,
+    corrections::{correct, read, reallocate},
     feed::Mirror,
+    physical,
     selling::limit,
     shop::{buy_place, count, edit, edit_profile, join},
+    sold_units::{buy_at_till, cancel, strict},
     warehouse::{count_shelf, lines, location, purchase_from, ship, shipments, transfer},
 };
-use crate::{
-    reports::Reports,
-    warehouse::locations::{locations_of, or_main},
-};
+use crate::warehouse::locations::{locations_of, or_main};
 
 /// The kind of command, its item, a number, two locations, and how far back the command is that it refers to.
 type Step = (u8, u64, u64, [usize; 2], usize);
@@ -35,6 +35,7 @@ const CODES: [&str; 4] = [MAIN, "north", "till", "van"];
 const SELLS: [Sells; 4] = [Sells::Always, Sells::Always, Sells::WhenNamed, Sells::Never];
 const REPEAT: u8 = 60;
 const RESTORE: u8 = 63;
+const KINDS: u8 = RESTORE + 40;
 
 fn action((kind, item, number, [one, other], _): Step, earlier: CommandId) -> Action {
     let (flag, code) = (number > 2, CODES[one]);
@@ -84,9 +85,23 @@ fn action((kind, item, number, [one, other], _): Step, earlier: CommandId) -> Ac
     }
 }
 
-fn read(replica: &Replica, scope: &ReadScope) -> Data {
-    let applied = replica.catalogue.applied();
-    Reports::new(&replica.store, applied, replica.catalogue.meta()).read(scope, applied, None).unwrap().1
+/// The commands of level 8, and more shipments and stock for them to work on.
+fn correction((kind, item, number, [one, other], _): Step, earlier: CommandId, order: CommandId) -> Action {
+    let (flag, code) = (number > 2, CODES[one]);
+    let some = &[(item, 1)][..usize::from(other < 2)];
+    match kind - RESTORE {
+        1..=8 => ship(order, some, (!flag).then_some(code)),
+        9..=14 => correct(order, 1 + u64::from(other == 0), (!flag).then_some(code)),
+        15..=19 => reallocate(order, some, code, flag),
+        20..=21 => cancel(order, (other > 0).then_some(flag)),
+        22..=24 => action((35, item, number, [one, other], 0), order),
+        25..=27 => location(code, Some(SELLS[other]), 2),
+        28 => edit_profile(item, |profile| profile.requires_shipping = Some(flag)),
+        29..=30 => edit_profile(item, |profile| profile.tracked = Some(flag)),
+        31 => strict(flag),
+        32 => buy_at_till(earlier),
+        _ => count_shelf(item, Some(code), 5 + number, false),
+    }
 }
 
 fn orders(replica: &Replica, fulfilment: Option<Fulfilment>) -> Vec<OrderDetails> {
@@ -118,6 +133,22 @@ fn stock(replica: &Replica, of: fn(&LocationStock) -> u64) -> Units {
     sum(all)
 }
 
+/// `None` unless the item is tracked.
+fn on_shelves(replica: &Replica, item: u64) -> Option<physical::Changes> {
+    let all = stock(replica, |stock| stock.available + stock.held + stock.committed).into_iter();
+    let of_item = all.filter_map(|((other, code), units)| (other == item).then_some((code, units)));
+    replica.catalogue.view.is_stocked(item).then(|| of_item.collect())
+}
+
+fn check_quantities(replica: &Replica) {
+    let (shop, view) = (&replica.catalogue.selling.shop, &replica.catalogue.view);
+    for item in ITEMS.into_iter().filter_map(|item| view.item(item)) {
+        let pooled = locations_of(shop).iter().filter(|location| location.sells == Sells::Always);
+        let free = pooled.map(|location| view.available_at(item.item_number, &location.code)).sum();
+        assert!(view.sellable(item) == free && (item.quantity == free || replica.catalogue.has_backlog()), "{item:?}");
+    }
+}
+
 fn check_journal(replica: &Replica) {
     let Data::Journal(page) = read(replica, &ReadScope::Journal(JournalQuery::new(None, 1000, false))) else {
         panic!()
@@ -147,6 +178,10 @@ fn check_orders(replica: &Replica) {
         let Some(shipping) = &order.shipping else { continue };
         let [shipped, returned] = [&shipping.shipped, &order.returned]
             .map(|all| all.iter().find(|units| units.item_number == line.item_number).map_or(0, |it| it.quantity));
+        let recorded =
+            shipping.shipments.iter().filter(|record| !record.cancelled).flat_map(|record| record.lines.clone());
+        let recorded = of_item(recorded.collect());
+        assert!(recorded == shipped || (recorded, shipped) == (0, line.quantity), "{order:?}");
         let cancelled = line.quantity.checked_sub(shipped + of_item(to_ship(order))).expect("no unit counts twice");
         assert!((cancelled..=cancelled + shipped).contains(&returned), "{order:?}");
     }
@@ -176,7 +211,7 @@ fn supply(replica: &Replica, purchase: &Purchase) -> Option<Vec<(String, Vec<u64
         let pooled = locations_of(&selling.shop).iter().filter(|location| location.sells == Sells::Always);
         codes = pooled.map(|location| location.code.clone()).collect();
     }
-    let free = |code: &str, item| if view.is_tracked(item) { selling.available_at(view, item, code) } else { 99 };
+    let free = |code: &str, item| if view.is_tracked(item) { view.available_at(item, code) } else { 99 };
     let row = |code: &str| (code.to_owned(), purchase.lines.iter().map(|line| free(code, line.item_number)).collect());
     let is_quiet = purchase.lines.iter().all(|line| selling.waiting.count(line.item_number) == 0);
     (is_quiet && !replica.catalogue.has_backlog()).then(|| codes.iter().map(|code| row(code)).collect())
@@ -205,13 +240,15 @@ fn check_allocation(purchase: &Purchase, supply: &[(String, Vec<u64>)], outcome:
     }
 }
 
-fn run(opens_at: usize, entries: &[Vec<Step>]) {
+fn run(opens_at: usize, upgrades_at: usize, entries: &[Vec<Step>]) {
     let limits = Limits { revisions: 10, records: 100, steps: 1, places: 12, ..Limits::default() };
     let mut replicas = [(); 2].map(|()| Replica::new(limits));
     let (mut sent, mut now_ms) = (Vec::<Command>::new(), 0);
     let mut mirror = Mirror::default();
     for (at, steps) in entries.iter().enumerate() {
-        let first = sent.len();
+        let (first, placed) = (sent.len(), orders(&replicas[0], None));
+        let level = if at < upgrades_at { Level::Seven } else { Level::Eight };
+        replicas.iter_mut().for_each(|replica| replica.newest = level);
         let mut actions: Vec<Action> = (0..if at == 0 { 2 } else { 0 }).map(|_| add(None, "t").into()).collect();
         if at == opens_at {
             actions.push(shipments(true));
@@ -225,8 +262,13 @@ fn run(opens_at: usize, entries: &[Vec<Step>]) {
         }
         for &step in steps {
             let earlier = sent.len().saturating_sub(step.4);
-            let repeated = sent.get(earlier).filter(|_| step.0 >= REPEAT).cloned();
-            sent.push(repeated.unwrap_or_else(|| new(&sent, action(step, CommandId(earlier as u128)))));
+            let repeated = sent.get(earlier).filter(|_| (REPEAT..=RESTORE).contains(&step.0)).cloned();
+            let earlier = CommandId(earlier as u128);
+            let order = placed.get(placed.len().saturating_sub(1 + step.4 % 3)).map_or(earlier, |it| it.order.id);
+            let action = if step.0 > RESTORE { correction(step, earlier, order) } else { action(step, earlier) };
+            if action.min_level() <= level as u8 {
+                sent.push(repeated.unwrap_or_else(|| new(&sent, action)));
+            }
         }
         // Holds end in an entry of their own, so the first command meets the stock that was read before it.
         now_ms += 1_000;
@@ -235,11 +277,22 @@ fn run(opens_at: usize, entries: &[Vec<Step>]) {
             Action::Buy(purchase) => Some((purchase, supply(&replicas[0], purchase)?)),
             _ => None,
         });
+        let before = ITEMS.map(|item| on_shelves(&replicas[0], item));
         let [one, other] = replicas.each_mut().map(|replica| replica.apply(now_ms, &sent[first..]));
         assert_eq!((&one.answers, one.rows, one.event), (&other.answers, other.rows, other.event));
         if let Some((purchase, supply)) = order {
             check_allocation(purchase, &supply, &one.answers[0].outcome);
         }
+        for (item, before) in ITEMS.into_iter().zip(before).filter(|_| level == Level::Eight) {
+            if let ([command], Some(before), Some(mut changes)) =
+                (&sent[first..], before, on_shelves(&replicas[0], item))
+            {
+                before.into_iter().for_each(|(code, units)| *changes.entry(code).or_default() -= units);
+                changes.retain(|_, change| *change != 0);
+                physical::check(&command.action, &one.answers[0].outcome, &placed, item, &changes);
+            }
+        }
+        check_quantities(&replicas[0]);
         check_journal(&replicas[0]);
         check_orders(&replicas[0]);
         check_holds(&replicas[0], &sent);
@@ -248,7 +301,7 @@ fn run(opens_at: usize, entries: &[Vec<Step>]) {
 
         if steps.iter().any(|step| step.0 == RESTORE) {
             for replica in &mut replicas {
-                replica.store.meta = replica.store.meta.restored(Level::Seven, (at as u128 + 1) << 100);
+                replica.store.meta = replica.store.meta.restored(level, (at as u128 + 1) << 100);
                 replica.catalogue = replica.store.restore(limits).unwrap();
             }
         }
@@ -265,8 +318,39 @@ proptest! {
     #[test]
     fn stock_orders_and_the_journal_agree_at_each_location(
         opens_at in 0..6_usize,
-        entries in vec(vec((0..=RESTORE, 1..3_u64, 0..9_u64, [0..4_usize, 0..4_usize], 1..9_usize), 0..4), 10..50),
+        upgrades_at in 0..15_usize,
+        entries in vec(vec((0..KINDS, 1..3_u64, 0..9_u64, [0..4_usize, 0..4_usize], 1..9_usize), 0..4), 10..80),
     ) {
-        run(opens_at, &entries);
+        run(opens_at, upgrades_at, &entries);
     }
+}
+
+/// A digest of all states that fixed histories of level 7 go through.
+fn digest_at_level_7() -> u128 {
+    let mut draws = (0_u64..).map(|n| xxhash_rust::xxh3::xxh3_64(&n.to_le_bytes()));
+    let mut below = |bound: u64| draws.next().unwrap() % bound;
+    let mut digest = 0_u128;
+    for _ in 0..200 {
+        let mut replica = Replica::new(Limits::default());
+        replica.newest = Level::Seven;
+        let mut actions: Vec<Action> = vec![add(None, "t").into(), add(None, "t").into(), shipments(true)];
+        actions.extend((1..4).map(|one| location(CODES[one], Some(SELLS[one]), 2)));
+        let mut orders = vec![CommandId(0)];
+        for at in 0..100 {
+            let step = (below(REPEAT.into()) as u8, 1 + below(2), below(9), [(); 2].map(|()| below(4) as usize), 0);
+            let earlier = orders[orders.len().saturating_sub(1 + below(3) as usize)];
+            let action = actions.get(at).cloned().unwrap_or_else(|| action(step, earlier));
+            let command = Command::new(CommandId(at as u128), KeyOrigin::Client, replica.next() - 1, action);
+            let outcome = replica.apply(1 + 500 * at as u64, std::slice::from_ref(&command)).answers.remove(0).outcome;
+            orders.extend((command.action.takes_units() && outcome.took_effect()).then_some(command.id));
+            digest = digest.rotate_left(1) ^ replica.catalogue.hash();
+        }
+    }
+    digest
+}
+
+/// The digest is the one that the rules of release 1.1.0 give.
+#[test]
+fn histories_of_level_7_keep_their_hashes() {
+    assert_eq!(format!("{:032x}", digest_at_level_7()), "GOLD");
 }

@@ -156,7 +156,8 @@ impl Context<'_> {
     pub(super) fn units_for_list(&self, item_number: ItemNumber) -> (u64, u64) {
         let Some(item) = self.view.item(item_number) else { return (0, 0) };
         let held = self.selling.held_in_pool(item_number);
-        let available = if self.view.is_tracked(item_number) { item.quantity } else { MAX_NUMBER.saturating_sub(held) };
+        let available =
+            if self.view.is_tracked(item_number) { self.view.sellable(item) } else { MAX_NUMBER.saturating_sub(held) };
         (if self.view.is_paused(item_number) { 0 } else { available }, available + held)
     }
 }

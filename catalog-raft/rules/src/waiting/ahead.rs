@@ -16,9 +16,9 @@ use crate::{
 };
 
 /// Makes an order of a hold, or of a place that its customer has not left, at the price of joining.
-pub(crate) fn buy_hold_or_place(context: &mut Context<'_>, id: OrderId) -> Result<Outcome, Stop> {
+pub(crate) fn buy_hold_or_place(context: &mut Context<'_>, id: OrderId, is_shipped: bool) -> Result<Outcome, Stop> {
     let Some(place) = context.selling.waiting.place(id).filter(|place| place.state != HoldState::Ended).cloned() else {
-        return holds::buy(context, id, Supply::Ahead);
+        return holds::buy(context, id, Supply::Ahead, is_shipped);
     };
     let (item_number, customer) = (place.line.item_number, place.buyer.customer.as_deref());
     let lines = vec![place.line];
@@ -39,7 +39,7 @@ pub(crate) fn buy_hold_or_place(context: &mut Context<'_>, id: OrderId) -> Resul
     let extras = OrderExtras {
         source: OrderSource::EndedHold,
         erased: customer.is_none(),
-        sources: context.commit(&lines, &from, false),
+        sources: context.commit(&lines, &from, is_shipped),
         buyer: place.buyer,
         terms: place.terms,
         skus: place.sku.map(|sku| (item_number, sku)).into_iter().collect(),

@@ -78,7 +78,7 @@ impl Context<'_> {
             0
         } else if self.view.is_tracked(item_number) {
             let freed = supply.replaced().map_or(0, |hold| hold.units_at(item_number, |at| at == &**code));
-            self.selling.available_at(self.view, item_number, code) + freed
+            self.view.available_at(item_number, code) + freed
         } else {
             u64::MAX
         }
@@ -102,7 +102,7 @@ impl Context<'_> {
 
     /// The changes that remove units of an item's quantity as an order would.
     pub fn removal(&self, item_number: ItemNumber, quantity: u64) -> Vec<(LocationCode, i64)> {
-        let free = |item_number, code: &LocationCode| self.selling.available_at(self.view, item_number, code);
+        let free = |item_number, code: &LocationCode| self.view.available_at(item_number, code);
         let from = allocate(&[Line { item_number, quantity }], &self.candidates(None), true, free);
         from.into_iter().flatten().map(|units| (units.location, -units.quantity.cast_signed())).collect()
     }
@@ -115,7 +115,7 @@ impl Context<'_> {
     /// Adds the units of lines, times `sign`, to the stock where they are allocated.
     pub fn move_lines(&mut self, lines: &[OrderLine], from: &[Allocation], sign: i64, cause: Cause) {
         for line in lines.iter().filter(|_| from.is_empty()) {
-            self.move_stock(line.item_number, sign * line.quantity.cast_signed(), cause);
+            self.move_stock_at(line.item_number, locations::main(), sign * line.quantity.cast_signed(), cause);
         }
         for units in from {
             self.move_stock_at(units.item_number, &units.location, sign * units.quantity.cast_signed(), cause);

@@ -1,15 +1,18 @@
 //! How locations are added, changed and removed.
 
 use catalog_model::v2::{
-    Location, LocationChange, MAIN, MAX_IDENTIFIER, MAX_LOCATION_CODES, MAX_LOCATIONS, Outcome, Sells, WarehouseFault,
-    is_location_code,
+    Location, LocationChange, LocationCode, MAIN, MAX_IDENTIFIER, MAX_LOCATION_CODES, MAX_LOCATIONS, Outcome,
+    QuantityUpdate, Sells, WarehouseFault, WarehouseRefusal, is_location_code,
 };
 
 use super::{
     locations::{find, locations_of},
-    refusal_at,
+    quantity_update, refusal_at,
 };
-use crate::context::{Context, Stop};
+use crate::{
+    context::{Context, Stop},
+    level::Level,
+};
 
 pub(crate) fn change(context: &mut Context<'_>, change: &LocationChange) -> Result<Outcome, Stop> {
     let (code, mut shop) = (&change.code, context.selling.shop.clone());
@@ -18,13 +21,9 @@ pub(crate) fn change(context: &mut Context<'_>, change: &LocationChange) -> Resu
     }
     let before = find(&shop, code).cloned();
     shop.locations = locations_of(&shop).iter().filter(|other| other.code != *code).cloned().collect();
-    let check_unused = || {
-        let is_used = **code == *MAIN || context.selling.shelves.uses(code) || context.selling.holds.uses(code);
-        if is_used { Err(refusal_at(WarehouseFault::LocationInUse, code)) } else { Ok(()) }
-    };
     if change.remove {
         before?;
-        check_unused()?;
+        check_unused(context, code)?;
         shop.former_locations.push(code.clone());
     } else {
         if shop.former_locations.contains(code) {
@@ -38,13 +37,37 @@ pub(crate) fn change(context: &mut Context<'_>, change: &LocationChange) -> Resu
         now.name = change.name.clone().unwrap_or(now.name);
         now.priority = change.priority.unwrap_or(now.priority);
         now.sells = change.sells.unwrap_or(now.sells);
-        // It would change the quantity of every item that is there.
         if before.is_ok_and(|before| (before.sells == Sells::Always) != (now.sells == Sells::Always)) {
-            check_unused()?;
+            now.updating = match check_unused(context, code) {
+                Ok(()) => None,
+                Err(in_use) if context.changes.level < Level::Eight => return Err(in_use.into()),
+                Err(_) if now.updating.is_some() => return Err(refusal_at(WarehouseFault::LocationBusy, code).into()),
+                Err(_) => Some(QuantityUpdate::new(0, context.changes.by.clone())),
+            };
         }
         shop.locations.push(now);
         shop.locations.sort_by(|one, other| (one.priority, &one.code).cmp(&(other.priority, &other.code)));
     }
+    // Orders of untracked items are never short, so they need a location to come from.
+    if shop.locations.iter().all(|location| location.sells != Sells::Always) {
+        return Err(refusal_at(WarehouseFault::LastLocation, code).into());
+    }
     shop.locations_since.get_or_insert(context.changes.version);
-    Ok(context.put_shop(shop))
+    context.put_shop(shop);
+    quantity_update::begin(context, code);
+    Ok(Outcome::ShopChanged(context.selling.shop.clone()))
+}
+
+fn check_unused(context: &Context<'_>, code: &LocationCode) -> Result<(), Outcome> {
+    let mut refusal = WarehouseRefusal::new(WarehouseFault::LocationInUse);
+    refusal.location = Some(code.clone());
+    if **code != *MAIN {
+        let item_number = context.view.shelves.first_at(code).or_else(|| context.selling.holds.first_at(code));
+        if item_number.is_none() {
+            return Ok(());
+        }
+        // The outcome is stored, so below level 8 it must stay what earlier releases store.
+        refusal.item_number = item_number.filter(|_| context.changes.level >= Level::Eight);
+    }
+    Err(Outcome::WarehouseRefused(refusal))
 }

@@ -30,9 +30,9 @@ pub(crate) fn find<'a>(shop: &'a Shop, code: &LocationCode) -> Result<&'a Locati
     }
 }
 
-/// Whether the free units at a location count in the quantities of items.
+/// Whether a location sells always.
 pub(crate) fn is_pooled(shop: &Shop, code: &str) -> bool {
-    code == MAIN || shop.location(code).is_some_and(|location| location.sells == Sells::Always)
+    shop.location(code).map_or(code == MAIN, |location| location.sells == Sells::Always)
 }
 
 /// The allocations of lines, given what is stored of them: nothing if all are at main.
@@ -43,4 +43,9 @@ pub(crate) fn or_main(from: &[Allocation], lines: &[OrderLine]) -> Vec<Allocatio
         quantity: line.quantity,
     };
     if from.is_empty() { lines.iter().map(at_main).collect() } else { from.to_vec() }
+}
+
+/// Where units go back to that came from a location: there, or to main if it was removed.
+pub(crate) fn or_main_if_gone<'a>(shop: &Shop, code: &'a LocationCode) -> &'a LocationCode {
+    if shop.location(code).is_some() { code } else { main() }
 }

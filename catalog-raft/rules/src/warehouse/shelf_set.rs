@@ -1,19 +1,37 @@
-//! The stored shelves of all items, in memory.
+//! The stored shelves of all items, in memory, and the free units that follow from them.
 
-use std::collections::BTreeMap;
+use std::sync::Arc;
 
-use catalog_model::{ItemNumber, v2::Shop};
+use catalog_model::{
+    Item, ItemNumber,
+    v2::{Location, LocationCode, MAIN, Sells, Shop},
+};
+use imbl::OrdMap;
 
 use super::locations;
-use crate::rows::{Shelf, StoredShelves};
+use crate::{
+    items::view::View,
+    rows::{Shelf, StoredShelves},
+};
 
 /// The rows of [`Table::Shelves`](crate::rows::Table::Shelves). That of a withdrawn item stays until its committed units are gone.
-#[derive(Debug, Default)]
-pub(crate) struct Shelves(pub(super) BTreeMap<ItemNumber, StoredShelves>);
+/// A clone takes constant time.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Shelves {
+    pub(super) rows: OrdMap<ItemNumber, StoredShelves>,
+    /// The shop's locations whose units are missing from the quantities of some or all items.
+    apart: Arc<[Location]>,
+}
 
 impl Shelves {
     pub fn of(&self, item_number: ItemNumber) -> &[Shelf] {
-        self.0.get(&item_number).map_or(&[], |row| &row.shelves)
+        self.rows.get(&item_number).map_or(&[], |row| &row.shelves)
+    }
+
+    /// Call this whenever the shop's settings change.
+    pub fn set_locations(&mut self, shop: &Shop) {
+        self.apart =
+            shop.locations.iter().filter(|one| one.sells != Sells::Always || one.updating.is_some()).cloned().collect();
     }
 
     /// Adds a stored row. Its codes share their memory with those of `shop`.
@@ -23,24 +41,65 @@ impl Shelves {
                 shelf.location = location.code.clone();
             }
         }
-        self.0.insert(item_number, row);
+        self.rows.insert(item_number, row);
     }
 
-    /// Whether any free or committed unit is at a location. Only rare edits need this scan.
-    pub fn uses(&self, code: &str) -> bool {
-        self.all().any(|shelf| *shelf.location == *code)
+    /// Whether an item's quantity includes its free units at a location.
+    pub fn is_in_quantity(&self, item_number: ItemNumber, code: &str) -> bool {
+        let found = self.apart.iter().find(|location| *location.code == *code);
+        found.is_none_or(|location| (location.sells == Sells::Always) != lags(location, item_number))
+    }
+
+    /// The free units of an item that are not in its quantity.
+    pub fn set_aside(&self, item_number: ItemNumber) -> u64 {
+        let shelves = self.of(item_number).iter();
+        shelves.filter(|shelf| !self.is_in_quantity(item_number, &shelf.location)).map(|shelf| shelf.available).sum()
+    }
+
+    /// The first item with a free or committed unit at a location. Only rare edits need this scan.
+    pub fn first_at(&self, code: &str) -> Option<ItemNumber> {
+        let found = self.rows.iter().find(|(_, row)| row.shelves.iter().any(|shelf| *shelf.location == *code));
+        found.map(|(item_number, _)| *item_number)
     }
 
     /// The committed units of all items.
     pub fn all_committed(&self) -> u64 {
-        self.all().map(|shelf| shelf.committed).fold(0, u64::saturating_add)
+        self.rows.values().flat_map(|row| &row.shelves).map(|shelf| shelf.committed).fold(0, u64::saturating_add)
     }
 
     pub fn committed(&self, item_number: ItemNumber) -> u64 {
         self.of(item_number).iter().map(|shelf| shelf.committed).sum()
     }
 
-    fn all(&self) -> impl Iterator<Item = &Shelf> {
-        self.0.values().flat_map(|row| &row.shelves)
+    /// See [`StoredShelves::undeducted`].
+    pub fn undeducted(&self, item_number: ItemNumber, code: &LocationCode) -> u64 {
+        let mut all = self.rows.get(&item_number).into_iter().flat_map(|row| &row.undeducted);
+        all.find(|(other, _)| other == code).map_or(0, |(_, units)| *units)
+    }
+}
+
+/// Whether an item's quantity is still that from before the location's last change.
+fn lags(location: &Location, item_number: ItemNumber) -> bool {
+    location.updating.as_ref().is_some_and(|update| item_number > update.done_to)
+}
+
+impl View {
+    /// The free units of an item at a location.
+    pub(crate) fn available_at(&self, item_number: ItemNumber, code: &str) -> u64 {
+        let shelves = self.shelves.of(item_number).iter();
+        if code != MAIN || !self.shelves.is_in_quantity(item_number, MAIN) {
+            return shelves.filter(|shelf| *shelf.location == *code).map(|shelf| shelf.available).sum();
+        }
+        let pooled = shelves.filter(|shelf| self.shelves.is_in_quantity(item_number, &shelf.location));
+        self.item(item_number).map_or(0, |item| item.quantity - pooled.map(|shelf| shelf.available).sum::<u64>())
+    }
+
+    /// The free units at the locations that sell always. That is the item's quantity, unless it lags behind a location's change.
+    pub(crate) fn sellable(&self, item: &Item) -> u64 {
+        let changed = self.shelves.apart.iter().filter(|location| lags(location, item.item_number));
+        changed.fold(item.quantity, |sum, location| {
+            let units = self.available_at(item.item_number, &location.code);
+            if location.sells == Sells::Always { sum + units } else { sum - units }
+        })
     }
 }

@@ -2,7 +2,8 @@
 //!
 //! An item's row keeps the pooled quantity: the sum of its free units at the locations that always sell. A second row,
 //! its shelves, has its free units at locations other than `main`, and its committed units. The free and held units at
-//! `main` are not stored: they are what the other locations leave of the totals.
+//! `main` are not stored: they are what the other locations leave of the totals. Only a `main` that has stopped selling
+//! has its free units on a shelf.
 //!
 //! With a row for each item and location, every shop would pay for locations. This way a shop without them stores
 //! nothing more, and caches, watchers and waiting lists see only the quantity. The orders that are left to ship are in
@@ -15,46 +16,30 @@
 
 use catalog_model::{
     ItemNumber,
-    v2::{LocationCode, LocationStock, MAIN, WarehouseStock},
+    v2::{LocationCode, LocationStock, MAIN, Sells, WarehouseStock},
 };
 
-use super::locations::{is_pooled, locations_of};
+use super::locations::locations_of;
 use crate::{
     context::Context,
     items::{stock::Cause, view::View},
+    level::Level,
     rows::{Shelf, StoredShelves, Table, item_key},
     selling::Selling,
 };
 
 impl Selling {
-    /// The free units of an item that are not in its quantity.
-    pub fn set_aside(&self, item_number: ItemNumber) -> u64 {
-        let shelves = self.shelves.of(item_number).iter();
-        shelves.filter(|shelf| !is_pooled(&self.shop, &shelf.location)).map(|shelf| shelf.available).sum()
-    }
-
-    /// The held units of an item that would come back into its quantity.
+    /// The held units of an item that are at locations which sell always.
     pub fn held_in_pool(&self, item_number: ItemNumber) -> u64 {
-        let aside = self.holds.held_elsewhere(item_number).filter(|(code, _)| !is_pooled(&self.shop, code));
-        self.holds.held(item_number) - aside.map(|(_, units)| units).sum::<u64>()
-    }
-
-    /// The free units of an item at a location.
-    pub fn available_at(&self, view: &View, item_number: ItemNumber, code: &str) -> u64 {
-        let shelves = self.shelves.of(item_number).iter();
-        if code != MAIN {
-            return shelves.filter(|shelf| *shelf.location == *code).map(|shelf| shelf.available).sum();
-        }
-        let pooled = shelves.filter(|shelf| is_pooled(&self.shop, &shelf.location)).map(|shelf| shelf.available);
-        view.item(item_number).map_or(0, |item| item.quantity - pooled.sum::<u64>())
+        let aside = self.shop.locations.iter().filter(|location| location.sells != Sells::Always);
+        self.holds.held(item_number) - aside.map(|one| self.holds.held_at(item_number, &one.code)).sum::<u64>()
     }
 
     /// The stock of a live item at a location.
     pub fn stock_at(&self, view: &View, item_number: ItemNumber, code: &LocationCode) -> LocationStock {
         let held = if view.is_tracked(item_number) { self.holds.held_at(item_number, code) } else { 0 };
-        let shelf = self.shelves.of(item_number).iter().find(|shelf| shelf.location == *code);
-        let (available, committed) =
-            (self.available_at(view, item_number, code), shelf.map_or(0, |shelf| shelf.committed));
+        let shelf = view.shelves.of(item_number).iter().find(|shelf| shelf.location == *code);
+        let (available, committed) = (view.available_at(item_number, code), shelf.map_or(0, |shelf| shelf.committed));
         LocationStock::new(code.clone(), available, held, committed)
     }
 
@@ -66,9 +51,9 @@ impl Selling {
     /// What shipments and locations add to the stock of a live item. It is the default in a shop that uses neither.
     pub fn warehouse_stock(&self, view: &View, item_number: ItemNumber) -> WarehouseStock {
         let mut stock = WarehouseStock::default();
-        stock.committed = self.shop.shipments.then(|| self.shelves.committed(item_number));
+        stock.committed = self.shop.shipments.then(|| view.shelves.committed(item_number));
         if self.shop.locations_since.is_some() {
-            stock.set_aside = self.set_aside(item_number);
+            stock.set_aside = view.shelves.set_aside(item_number);
             stock.locations = self.stock_everywhere(view, item_number).collect();
         }
         stock
@@ -78,13 +63,14 @@ impl Selling {
 impl Context<'_> {
     /// As [`Context::move_stock`], at any location.
     pub fn move_stock_at(&mut self, item_number: ItemNumber, code: &LocationCode, change: i64, cause: Cause) -> i64 {
-        if **code == *MAIN {
+        let is_in_quantity = self.view.shelves.is_in_quantity(item_number, code);
+        if is_in_quantity && **code == *MAIN {
             return self.move_stock(item_number, change, cause);
         }
         if self.view.item(item_number).is_none() || (cause.is_selling() && !self.view.is_tracked(item_number)) {
             return 0;
         }
-        if is_pooled(&self.selling.shop, code) {
+        if is_in_quantity {
             self.move_stock(item_number, change, cause);
         } else {
             // A start replays the sales that an item's row lacks against its quantity, so the row must not lack this one.
@@ -97,8 +83,11 @@ impl Context<'_> {
 
     /// Adds to the free and to the committed units of a shelf. The caller has checked that the results are in range.
     pub fn change_shelf(&mut self, item_number: ItemNumber, code: &LocationCode, available: i64, committed: i64) {
-        let before = self.selling.shelves.0.remove(&item_number);
-        let mut shelves = before.as_ref().map_or_else(Vec::new, |row| row.shelves.to_vec());
+        let mut undeducted = self.view.shelves.undeducted(item_number, code);
+        if self.changes.level >= Level::Eight && !self.view.is_tracked(item_number) {
+            undeducted = undeducted.saturating_add_signed(committed);
+        }
+        let mut shelves = self.view.shelves.of(item_number).to_vec();
         let at = shelves.binary_search_by(|shelf| shelf.location.cmp(code)).unwrap_or_else(|at| {
             let location = self.selling.shop.location(code).map_or(code, |location| &location.code).clone();
             shelves.insert(at, Shelf { location, available: 0, committed: 0 });
@@ -108,14 +97,30 @@ impl Context<'_> {
         shelves[at].available = add(shelves[at].available, available);
         shelves[at].committed = add(shelves[at].committed, committed);
         shelves.retain(|shelf| shelf.available > 0 || shelf.committed > 0);
-        let now = (!shelves.is_empty()).then(|| StoredShelves::new(shelves.into()));
+        self.put_shelves(item_number, shelves.into(), (code, undeducted));
+    }
+
+    /// Notes that the free units at a location no longer include any committed ones. Returns how many they did.
+    pub fn take_undeducted(&mut self, item_number: ItemNumber, code: &LocationCode) -> u64 {
+        let units = self.view.shelves.undeducted(item_number, code);
+        if units > 0 {
+            self.put_shelves(item_number, self.view.shelves.of(item_number).into(), (code, 0));
+        }
+        units
+    }
+
+    fn put_shelves(&mut self, item_number: ItemNumber, shelves: Box<[Shelf]>, (code, units): (&LocationCode, u64)) {
+        let before = self.view.shelves.rows.remove(&item_number);
+        let others = before.iter().flat_map(|row| &row.undeducted).filter(|(other, _)| other != code).cloned();
+        let undeducted = others.chain((units > 0).then(|| (code.clone(), units))).collect();
+        let now = (!shelves.is_empty()).then_some(StoredShelves { shelves, undeducted });
         self.changes.selling.change(Table::Shelves, &item_key(item_number), before.as_ref(), now.as_ref());
-        self.selling.shelves.0.extend(now.map(|row| (item_number, row)));
+        self.view.shelves.rows.extend(now.map(|row| (item_number, row)));
     }
 
     /// Removes the free units of a withdrawn item.
     pub fn clear_shelves(&mut self, item_number: ItemNumber) {
-        for shelf in self.selling.shelves.of(item_number).to_vec() {
+        for shelf in self.view.shelves.of(item_number).to_vec() {
             self.change_shelf(item_number, &shelf.location, -shelf.available.cast_signed(), 0);
         }
     }

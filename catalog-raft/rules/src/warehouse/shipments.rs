@@ -1,71 +1,98 @@
 //! How the committed units of an order leave the shop.
 
+use std::sync::Arc;
+
 use catalog_model::{
     ItemNumber, Line,
-    v2::{EntryKind, LocationCode, MAX_REASON, MAX_REFERENCES, Outcome, Shipment, WarehouseFault, WarehouseRefusal},
+    v2::{
+        Allocation, EntryKind, LocationCode, MAX_REASON, Outcome, Shipment, ShipmentRecord, WarehouseFault,
+        WarehouseRefusal,
+    },
 };
 
-use super::{locations, refusal_of_units};
+use super::{locations, refusal_of_units, sources::source_at};
 use crate::{
     context::{Context, Stop},
     idempotency::body::merged,
     items::stock::Cause,
     journal::add_change,
+    level::Level,
     orders::lookup::{find, journal_line_of, lines_of},
-    rows::Source,
+    rows::{OrderExtras, Source},
 };
 
 /// Ships units of an order; without lines, all that are left. `lines` are those by number.
 pub(crate) fn ship(context: &mut Context<'_>, shipment: &Shipment, lines: &[Line]) -> Result<Outcome, Stop> {
-    if shipment.reference.as_ref().is_some_and(|text| !(1..=MAX_REASON).contains(&text.chars().count())) {
-        return Err(Outcome::Invalid.into());
-    }
+    check_reference(shipment.reference.as_ref())?;
     let (order, extras) = find(context, shipment.order)?.ok_or(Outcome::NoSuchOrder)?;
-    if !context.selling.shop.shipments {
-        return Err(Outcome::WarehouseRefused(WarehouseRefusal::new(WarehouseFault::ShipmentsOff)).into());
-    }
+    check_shipments_on(context)?;
     let target = shipment.location.as_ref();
     target.map(|code| locations::find(&context.selling.shop, code)).transpose()?;
-    let mut sources = extras.sources_of(&order);
-    let lines = left_to_ship(&sources, lines_of(context, &extras, lines, &shipment.sku_lines)?)?;
-    // Only units that the order took from stock can be exchanged for others.
-    let exchanges = |context: &Context<'_>, item| context.view.is_stocked(item) && !extras.unstocked.contains(&item);
-    for line in lines.iter().filter(|line| exchanges(context, line.item_number)) {
-        target.map_or(Ok(()), |code| check_free_units(context, &sources, line, code))?;
+    let mut now = OrderExtras { sources: extras.sources_of(&order), ..extras.clone() };
+    let lines = left_to_ship(context, &extras, &now.sources, lines_of(context, &extras, lines, &shipment.sku_lines)?)?;
+    for line in lines.iter().filter(|line| context.counts_committed(&extras, line.item_number)) {
+        target.map_or(Ok(()), |code| check_free_units(context, &now.sources, line, code))?;
     }
 
-    let mut journal = Vec::with_capacity(lines.len());
+    let (mut journal, mut records) = (Vec::with_capacity(lines.len()), extras.shipment_records());
+    let mut record = ShipmentRecord::new(records.last().map_or(1, |last| last.id + 1), Vec::new());
+    (record.time_ms, record.reference) = (Some(context.changes.time_ms), shipment.reference.clone());
     for line @ &Line { item_number, quantity } in &lines {
         context.ensure_opening(item_number);
-        let mut entry = journal_line_of(&order, &extras, line);
-        for (origin, units) in take_committed(&mut sources, item_number, quantity, target) {
+        let (mut entry, is_counted) =
+            (journal_line_of(&order, &extras, line), context.counts_committed(&extras, item_number));
+        for (origin, units) in take_committed(&mut now.sources, item_number, quantity, target) {
             context.change_shelf(item_number, &origin, 0, -units.cast_signed());
             let place = target.unwrap_or(&origin);
-            source_at(&mut sources, item_number, place).shipped += units;
+            source_at(&mut now.sources, item_number, place).shipped += units;
+            match record.lines.last_mut().filter(|last| last.item_number == item_number && last.location == *place) {
+                Some(last) => last.quantity += units,
+                None => record.lines.push(Allocation { item_number, location: place.clone(), quantity: units }),
+            }
             add_change(&mut entry, place, 0);
-            if *place != origin && exchanges(context, item_number) {
+            if *place != origin && is_counted {
                 for (code, change) in [(place, -units.cast_signed()), (&origin, units.cast_signed())] {
                     add_change(&mut entry, code, context.move_stock_at(item_number, code, change, Cause::Adjustment));
                 }
             }
         }
+        if is_counted && !context.counts_shipped(&now, item_number) {
+            now.tracked_later.push(item_number);
+        }
         journal.push(entry);
     }
-    context.journal(EntryKind::Shipment, Some(order.id), journal);
-    let mut now = extras.clone();
-    now.sources = sources;
-    if let Some(reference) = &shipment.reference {
-        context.journal_reference(reference);
-        now.references.retain(|other| other != reference);
-        now.references.push(reference.clone());
-        now.references.drain(..now.references.len().saturating_sub(MAX_REFERENCES));
+    context.journal_shipment(EntryKind::Shipment, order.id, &record, journal);
+    shipment.reference.iter().for_each(|reference| now.add_reference(reference));
+    if context.changes.level >= Level::Eight {
+        records.push(record);
+        now.keep_shipments(records);
     }
     context.put_extras(order.version, &extras, &now);
     Ok(Outcome::Shipped(now.into_details(order, &context.selling.shop)))
 }
 
-/// The lines if they are left to ship, or, without any, all that is.
-pub(crate) fn left_to_ship(sources: &[Source], asked: Vec<Line>) -> Result<Vec<Line>, Outcome> {
+pub(super) fn check_reference(reference: Option<&Arc<str>>) -> Result<(), Outcome> {
+    if reference.is_none_or(|text| (1..=MAX_REASON).contains(&text.chars().count())) {
+        Ok(())
+    } else {
+        Err(Outcome::Invalid)
+    }
+}
+
+pub(super) fn check_shipments_on(context: &Context<'_>) -> Result<(), Outcome> {
+    if context.selling.shop.shipments {
+        return Ok(());
+    }
+    Err(Outcome::WarehouseRefused(WarehouseRefusal::new(WarehouseFault::ShipmentsOff)))
+}
+
+/// The lines if `sources` have them left to ship, or, without any, all that is.
+pub(crate) fn left_to_ship(
+    context: &Context<'_>,
+    extras: &OrderExtras,
+    sources: &[Source],
+    asked: Vec<Line>,
+) -> Result<Vec<Line>, Outcome> {
     let left =
         merged(sources.iter().map(|one| Line { item_number: one.item_number, quantity: one.committed }).collect());
     let mut lines = asked;
@@ -79,19 +106,22 @@ pub(crate) fn left_to_ship(sources: &[Source], asked: Vec<Line>) -> Result<Vec<L
         lines.iter().find(|line| line.quantity > left_of(line.item_number))
     };
     short.map(|line| line.item_number).map_or(Ok(lines), |item| {
-        Err(Outcome::WarehouseRefused(refusal_of_units(WarehouseFault::NotLeftToShip, item, None, left_of(item))))
+        let mut refusal = refusal_of_units(WarehouseFault::NotLeftToShip, item, None, left_of(item));
+        // The outcome is stored, so below level 8 it must stay what earlier releases store.
+        refusal.is_cancelled = extras.cancelled && context.changes.level >= Level::Eight;
+        Err(Outcome::WarehouseRefused(refusal))
     })
 }
 
 /// Refuses a line for which a location has too few committed and free units.
-fn check_free_units(
+pub(super) fn check_free_units(
     context: &Context<'_>,
     sources: &[Source],
     line: &Line,
     code: &LocationCode,
 ) -> Result<(), Outcome> {
     let there = sources.iter().filter(|source| source.item_number == line.item_number && source.location == *code);
-    let free = context.selling.available_at(context.view, line.item_number, code);
+    let free = context.view.available_at(line.item_number, code);
     if there.map(|source| source.committed).sum::<u64>() + free >= line.quantity {
         return Ok(());
     }
@@ -99,7 +129,7 @@ fn check_free_units(
 }
 
 /// Removes committed units from sources, first from the preferred one. Returns where they were.
-fn take_committed(
+pub(super) fn take_committed(
     sources: &mut [Source],
     item_number: ItemNumber,
     mut left: u64,
@@ -113,14 +143,4 @@ fn take_committed(
         (units > 0).then(|| (source.location.clone(), units))
     };
     of_item.into_iter().filter_map(take).collect()
-}
-
-fn source_at<'a>(sources: &'a mut Vec<Source>, item_number: ItemNumber, code: &LocationCode) -> &'a mut Source {
-    let found = sources.iter().position(|source| source.item_number == item_number && source.location == *code);
-    let at = found.unwrap_or_else(|| {
-        let at = sources.partition_point(|source| source.item_number <= item_number);
-        sources.insert(at, Source::empty(item_number, code.clone()));
-        at
-    });
-    &mut sources[at]
 }

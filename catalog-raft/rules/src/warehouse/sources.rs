@@ -9,6 +9,7 @@ use super::locations::{main, or_main};
 use crate::{
     context::Context,
     idempotency::body::merged,
+    level::Level,
     rows::{OrderExtras, Source},
 };
 
@@ -16,6 +17,26 @@ impl Source {
     pub(crate) fn empty(item_number: ItemNumber, location: LocationCode) -> Self {
         Self { item_number, location, ordered: 0, committed: 0, shipped: 0, returned: 0, cancelled: 0 }
     }
+}
+
+/// The source of an item at a location. It is added if there is none.
+pub(crate) fn source_at<'a>(
+    sources: &'a mut Vec<Source>,
+    item_number: ItemNumber,
+    code: &LocationCode,
+) -> &'a mut Source {
+    let found = sources.iter().position(|source| source.item_number == item_number && source.location == *code);
+    let at = found.unwrap_or_else(|| {
+        let at = sources.partition_point(|source| source.item_number <= item_number);
+        sources.insert(at, Source::empty(item_number, code.clone()));
+        at
+    });
+    &mut sources[at]
+}
+
+/// The units of an item that were shipped and not taken back.
+pub(crate) fn with_customer(sources: &[Source], item_number: ItemNumber) -> u64 {
+    sources.iter().filter(|one| one.item_number == item_number).map(|one| one.shipped - one.returned).sum()
 }
 
 impl OrderExtras {
@@ -35,7 +56,8 @@ impl OrderExtras {
 
     /// What clients see of them.
     pub(crate) fn origins_and_shipping(&self, order: &Order, shop: &Shop) -> (Vec<Allocation>, Option<Box<Shipping>>) {
-        if !shop.shipments && shop.locations_since.is_none() {
+        let has_shipping = shop.shipments || self.has_shipments();
+        if !has_shipping && shop.locations_since.is_none() {
             return (Vec::new(), None);
         }
         let sources = self.sources_of(order);
@@ -51,11 +73,12 @@ impl OrderExtras {
         let has_origins = shop.had_locations_at(order.version) || sources.iter().any(|one| one.location != *main());
         let from =
             if has_origins { allocations(|one| one.committed + one.shipped + one.cancelled) } else { Vec::new() };
-        let shipping = shop.shipments.then(|| {
+        let shipping = has_shipping.then(|| {
             let shipped = sources.iter().filter(|source| source.shipped > 0);
             let shipped = shipped.map(|source| Line { item_number: source.item_number, quantity: source.shipped });
             let mut shipping = Shipping::new(merged(shipped.collect()), allocations(|one| one.committed));
             shipping.references.clone_from(&self.references);
+            (shipping.shipments, shipping.presumed_back) = (self.shipment_records(), self.presumed_back);
             Box::new(shipping)
         });
         (from, shipping)
@@ -63,10 +86,21 @@ impl OrderExtras {
 }
 
 impl Context<'_> {
+    /// Whether an order's committed units of an item are part of its stock, so that they can become free or be exchanged.
+    pub fn counts_committed(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
+        self.counts_shipped(extras, item_number)
+            || (self.changes.level >= Level::Eight && self.view.is_stocked(item_number))
+    }
+
+    /// Whether its shipped ones were. Those that left while the item was untracked took no stock, so they bring none back.
+    pub fn counts_shipped(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
+        let took_none = extras.unstocked.contains(&item_number) && !extras.tracked_later.contains(&item_number);
+        self.view.is_stocked(item_number) && (self.changes.level < Level::Seven || !took_none)
+    }
+
     /// Refuses lines whose committed units would be more than a number can be. No stock bounds those of an untracked item.
     pub fn check_commitment(&self, lines: &[OrderLine]) -> Result<(), Outcome> {
-        let is_too_many =
-            |line: &OrderLine| self.selling.shelves.committed(line.item_number) + line.quantity > MAX_NUMBER;
+        let is_too_many = |line: &OrderLine| self.view.shelves.committed(line.item_number) + line.quantity > MAX_NUMBER;
         if self.selling.shop.shipments && lines.iter().any(is_too_many) { Err(Outcome::TooLarge) } else { Ok(()) }
     }
 
@@ -77,6 +111,7 @@ impl Context<'_> {
             return Vec::new();
         }
         let source = |Allocation { item_number, location, quantity }| {
+            let commits = commits && self.view.requires_shipping(item_number);
             let (committed, shipped) = if commits { (quantity, 0) } else { (0, quantity) };
             if commits {
                 self.change_shelf(item_number, &location, 0, quantity.cast_signed());

@@ -13,7 +13,7 @@ use cluster_config::{Layout, Right};
 use cluster_tls::Principal;
 use futures::{FutureExt, TryFutureExt, future::Either};
 use http_api::{
-    backend::{Author, WithoutEdit},
+    backend::{Author, Lacks},
     problem::Problem,
     routes::{self, Access},
 };
@@ -191,7 +191,7 @@ impl Gate {
         let is_foreign_batch = self.0.servers_route == Some(path)
             && !matches!(credential, Credential::Certificate(Principal::Frontend(_)));
         let is_audited = is_foreign_batch
-            || matches!(access, Access::Edit | Access::Operate | Access::UndoSale)
+            || matches!(access, Access::Edit | Access::Stock | Access::Operate | Access::UndoSale)
             || (access == Access::Webhooks && !request.method().is_safe());
         let line = is_audited.then(|| Box::new(credential.actor(caller.from).does(&what())));
         if let Some(tokens) = tokens {
@@ -199,9 +199,9 @@ impl Gate {
                 request.extensions_mut().insert(credential.permissions(tokens));
             } else if is_audited || (access == Access::Buy && self.0.servers_route != Some(path)) {
                 request.extensions_mut().insert(Author(credential.name()));
-                if access == Access::Buy && !credential.may(Right::Edit) && !tokens.anyone_may(Right::Edit) {
-                    request.extensions_mut().insert(WithoutEdit);
-                }
+                let lacks = |right| !credential.may(right) && !tokens.anyone_may(right);
+                let read_and_buy = lacks(Right::Buy) && lacks(Right::Read);
+                request.extensions_mut().insert(Lacks { edit: lacks(Right::Edit), read_and_buy });
             }
         }
         Ok(line)

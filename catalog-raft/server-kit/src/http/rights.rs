@@ -117,10 +117,13 @@ impl Credential {
             Access::ReadById if has(Right::Buy) => Right::Buy,
             Access::Read | Access::ReadById => Right::Read,
             Access::Buy | Access::UndoSale => Right::Buy,
-            Access::Edit => Right::Edit,
+            Access::Stock if has(Right::Stock) => Right::Stock,
+            // Released programs expect a refusal to name `edit`.
+            Access::Stock | Access::Edit => Right::Edit,
         };
         let refuse = |status, code, more: &str| {
-            let detail = format!("{:.40} needs a token that may {right}{more}", route(path));
+            let or_stock = if access == Access::Stock { ", or the right stock for work on the stock" } else { "" };
+            let detail = format!("{:.40} needs a token that may {right}{or_stock}{more}", route(path));
             Err(Problem::new(status, code, detail).with("right", right.to_string()))
         };
         let may = has(right);

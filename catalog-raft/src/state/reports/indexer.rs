@@ -67,7 +67,9 @@ impl Indexer {
                 if state.db.space().is_low() {
                     break;
                 }
-                let step = threads::run_blocking(move || state.index_step(is_urgent, is_quiet || round == 0)).await;
+                let step =
+                    threads::run_blocking(move || state.index_step(is_urgent, is_urgent || is_quiet || round == 0))
+                        .await;
                 // The runtime is shutting down, or the step has panicked, which ends the process.
                 let Ok(reached) = step else { return };
                 self.stepped.send_replace(());

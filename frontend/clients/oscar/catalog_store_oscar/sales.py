@@ -123,7 +123,9 @@ def _send(key: str, units: Counter[str], order: Any) -> None:
         known = Counter({str(sku_of[line.item_number]): line.quantity for line in sold.shipped or []})
         if parcel := shipped - known:
             # The same state gives the same key, so a shipment that is still on its way counts once.
+            # A shipment that was cancelled in the store has used its key.
             state = hashlib.sha256(json.dumps(known, sort_keys=True).encode()).hexdigest()[:16]
+            state += "".join([f".{one.id}" for one in sold.shipments or [] if one.cancelled][-1:])
             store().orders.ship(key, lines=_lines(parcel), key=f"{key}.shipment.{state}")
     if is_cancelled and (rest := units - shipped):
         # A cancellation would put the shipped units back into stock too.

@@ -93,6 +93,8 @@ class Attempts:
     def judge(self, response: httpx.Response, content: bytes) -> Json | float:
         """Returns the result or the pause before the next attempt, or raises."""
         status = response.status_code
+        if status == 200 and response.headers.get("Content-Type", "").startswith("text/csv"):
+            return {"csv": content.decode()}
         body = {} if status == 204 else json_object(content)
         revision = response.headers.get("X-Revision", "")
         if self._key and revision.isdecimal():

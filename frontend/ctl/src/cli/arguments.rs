@@ -46,7 +46,7 @@ pub struct Buy {
     #[arg(required_unless_present = "hold", value_name = "ITEM[xQUANTITY][@COST]")]
     pub lines: Vec<LineWord>,
     /// Buy the units of this hold, at its prices. However often you run it, they are bought once
-    #[arg(long, value_name = "HOLD", value_parser = key::parse, conflicts_with_all = ["lines", "customer", "note", "reference", "key", "shipped", "location", "no_split"])]
+    #[arg(long, value_name = "HOLD", value_parser = key::parse, conflicts_with_all = ["lines", "customer", "note", "reference", "key", "location", "no_split"])]
     pub hold: Option<String>,
     /// Take free units although others wait for them, or the item is paused or not open yet. With --hold, a place in a waiting
     /// list can be bought too. Needs the right edit
@@ -135,7 +135,7 @@ pub struct Return {
     /// Take only units that were not shipped. Otherwise shipped ones come first
     #[arg(long)]
     pub unshipped: bool,
-    /// Where the units go. By default where they came from
+    /// Where shipped units go. By default where they came from. Unshipped ones stay where they are
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Option<String>,
     /// The reason.
@@ -192,6 +192,9 @@ pub struct SetStock {
     /// The number is all that lies on the shelf, including units that are sold and not shipped
     #[arg(long)]
     pub on_shelf: bool,
+    /// The number leaves those out. With neither option, a terminal asks
+    #[arg(long, conflicts_with = "on_shelf")]
+    pub without_committed: bool,
     /// Only if the store has this many units on the shelf
     #[arg(long, value_name = "UNITS", value_parser = count())]
     pub if_on_shelf: Option<u64>,

@@ -13,8 +13,8 @@ with the same id, for --claim-seconds. Buy it then, or claim the full --seconds 
 pub(super) const CANCEL: &str = "\
 Cancel an order, whether it was placed or not.
 
-Use it if you do not know whether something was bought. If the order was placed, all that is left of it goes back into stock, shipped units too. If \
-not, it never will be: a request that is still on its way is refused. A hold with this id ends.
+Use it if you do not know whether something was bought. If the order was placed, all that is left of it goes back into stock, shipped units too \
+unless you give --restock-shipped no. If not, it never will be: a request that is still on its way is refused. A hold with this id ends.
 
 A text that looks like a mistyped id is refused, unless it is the key of an order or hold.";
 
@@ -31,6 +31,7 @@ Count all units on hand, including those that are held for customers: of 5 count
 held units is refused, unless you give --end-holds. What was sold between your count and this command is not subtracted: \
 --if-on-hand refuses the count in that case.
 
-In a shop with shipments, count the shelf and give --on-shelf: units that are sold and not shipped are subtracted too.
+In a shop with shipments, count the shelf and give --on-shelf: units that are sold and not shipped are subtracted too. If you \
+left those out, give --without-committed.
 
 Until the store is at level 6 (see catalogctl upgrade), items with holds are refused.";

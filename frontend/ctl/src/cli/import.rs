@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum, value_parser};
-use import_plan::{Shape, parse_all_locations, parse_decimal, parse_encoding};
-use item_files::{AllLocations, ColumnChoice, Encoding, Options};
+use import_plan::{Shape, parse_all_locations, parse_count_kind, parse_decimal, parse_encoding};
+use item_files::{AllLocations, ColumnChoice, CountKind, Encoding, Options};
 use money::Decimal;
 use serde::{Deserialize, Serialize};
 
@@ -72,7 +72,7 @@ pub struct ReadingOptions {
     /// The decimal separator, if the file does not show it: point or comma
     #[arg(long, value_name = "SEPARATOR", value_parser = parse_decimal)]
     pub decimal: Option<Decimal>,
-    /// The location whose stock counts, if the file has several
+    /// The location that was counted. If the file has several, the others are left out
     #[arg(long, value_name = "NAME")]
     pub location: Option<String>,
     /// all: keep the stock of each location of the file, and add those that the store lacks. sum: add them up
@@ -81,6 +81,12 @@ pub struct ReadingOptions {
     /// The sheet of a workbook. The default is the first with known columns
     #[arg(long, value_name = "NAME")]
     pub sheet: Option<String>,
+    /// The store's location that gets the stock, if the file has another name for it
+    #[arg(long, value_name = "CODE")]
+    pub into: Option<String>,
+    /// Whether the quantities include the units that are sold and not shipped
+    #[arg(long, value_name = "on-shelf|without-committed", value_parser = parse_count_kind)]
+    pub count: Option<CountKind>,
 }
 
 /// What an import does with rows whose item exists.
@@ -114,6 +120,8 @@ impl ReadingOptions {
             location: self.location.clone(),
             locations: self.locations,
             sheet: self.sheet.clone(),
+            into: self.into.clone(),
+            count: self.count,
         }
     }
 }

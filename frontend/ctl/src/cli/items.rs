@@ -106,6 +106,9 @@ pub struct ProfileOptions {
     /// Whether it is listed, and can be bought
     #[arg(long)]
     on_sale: Option<YesNo>,
+    /// With no, its units count as shipped when they are sold, as those of a gift card do
+    #[arg(long)]
+    requires_shipping: Option<YesNo>,
     /// Sell nothing before this time, and then draw the order of those who wait: 18:00, 'tomorrow 9:30' or '2030-12-01 18:00'
     /// in this machine's time zone, 2030-12-01T18:00Z, or +10m. none opens the sale now
     #[arg(long, value_name = "TIME", value_parser = opens_at)]
@@ -126,6 +129,7 @@ impl ProfileOptions {
         patch.attributes = self.attributes.iter().map(|(name, value)| (name.as_str().into(), text(value))).collect();
         patch.tracked = self.tracked.map(|given| given == YesNo::Yes);
         patch.on_sale = self.on_sale.map(|given| given == YesNo::Yes);
+        patch.requires_shipping = self.requires_shipping.map(|given| given == YesNo::Yes);
         patch.opens_at_ms = self.opens_at.map(|time| time.0);
         patch
     }
@@ -166,18 +170,32 @@ pub struct ItemFilter {
     /// Show the quantities at this location
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     location: Option<String>,
+    /// Only tracked items with at most this many units available
+    #[arg(long, value_name = "UNITS", value_parser = count())]
+    max_quantity: Option<u64>,
+    /// Only items that have units available, or are not tracked
+    #[arg(long)]
+    in_stock: bool,
 }
 
 impl ItemFilter {
     /// The parameters of the request. Defaults are `None`, because older servers know none of them.
-    pub fn query(&self) -> [(&'static str, Option<String>); 5] {
-        let Self { sku, barcode, product, on_sale, location } = self.clone();
+    pub fn query(&self) -> [(&'static str, Option<String>); 7] {
+        let Self { sku, barcode, product, on_sale, location, max_quantity, in_stock } = self.clone();
         let on_sale = match on_sale {
             OnSale::Yes => None,
             OnSale::No => Some("false".to_owned()),
             OnSale::Any => Some("any".to_owned()),
         };
-        [("sku", sku), ("barcode", barcode), ("product", product), ("on_sale", on_sale), ("location", location)]
+        [
+            ("sku", sku),
+            ("barcode", barcode),
+            ("product", product),
+            ("on_sale", on_sale),
+            ("location", location),
+            ("max_quantity", max_quantity.map(|units| units.to_string())),
+            ("in_stock", in_stock.then(|| "true".to_owned())),
+        ]
     }
 }
 

@@ -19,7 +19,7 @@ use crate::{failure::Failure, output::note};
 #[derive(Debug, Args)]
 pub struct Orders {
     /// Id of the order to show, or the key under which it was sent
-    #[arg(conflicts_with_all = ["limit", "after", "newest", "customer", "reference", "item", "state", "fulfilment", "location", "from", "to", "zone"])]
+    #[arg(conflicts_with_all = ["limit", "after", "newest", "customer", "reference", "shipment_reference", "item", "state", "fulfilment", "location", "from", "to", "zone"])]
     pub id: Option<String>,
     /// List at most this many orders
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u64).range(1..))]
@@ -36,6 +36,9 @@ pub struct Orders {
     /// Only orders with this reference. Case matters
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub reference: Option<String>,
+    /// Only orders with a shipment that has this reference, such as a tracking number
+    #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
+    pub shipment_reference: Option<String>,
     /// Only orders with this item: its number, or sku:TEXT
     #[arg(long)]
     pub item: Option<ItemRef>,

@@ -48,7 +48,7 @@ pub enum TokenAction {
     Add {
         /// Who gets it, such as till-3. The audit log has this name
         name: String,
-        /// What it may do, separated by commas: browse, read, buy, edit, operate
+        /// What it may do, separated by commas: browse, read, buy, stock, edit, operate
         #[arg(long, required = true, value_name = "RIGHTS", value_delimiter = ',')]
         can: Vec<Right>,
         /// The most requests a second, at each server

@@ -19,25 +19,10 @@ fn sells(text: &str) -> Result<Sells, &'static str> {
 pub enum LocationAction {
     /// List the locations, in the order in which an order asks them
     List,
-    /// Add a location, or change its settings
-    #[command(visible_alias = "add")]
-    Set {
-        /// Its code, such as berlin. It is never changed or reused
-        #[arg(value_parser = location_code)]
-        code: String,
-        /// Its name, for people
-        #[arg(long, value_name = "TEXT", value_parser = identifier)]
-        name: Option<String>,
-        /// Orders ask the lowest first. main begins with 1, and a new location with 2
-        #[arg(long, value_parser = value_parser!(u64).range(0..=1_000_000))]
-        priority: Option<u64>,
-        /// always: to all orders. when-named: to those with --location, as at a till. never: returns to inspect, goods in transit
-        #[arg(long, value_name = "always|when-named|never", value_parser = sells)]
-        sells: Option<Sells>,
-        /// The key of this change.
-        #[command(flatten)]
-        key: KeyOption,
-    },
+    /// Add a location. If it exists, this warns, and changes its settings
+    Add(LocationSettings),
+    /// Change the settings of a location. If it does not exist, this warns, and adds it
+    Set(LocationSettings),
     /// Remove an empty location, for good
     Remove {
         /// Its code
@@ -47,6 +32,25 @@ pub enum LocationAction {
         #[command(flatten)]
         key: KeyOption,
     },
+}
+
+#[derive(Debug, Args)]
+pub struct LocationSettings {
+    /// Its code, such as berlin. It is never changed or reused
+    #[arg(value_parser = location_code)]
+    pub code: String,
+    /// Its name, for people
+    #[arg(long, value_name = "TEXT", value_parser = identifier)]
+    pub name: Option<String>,
+    /// Orders ask the lowest first. main begins with 1, and a new location with 2
+    #[arg(long, value_parser = value_parser!(u64).range(0..=1_000_000))]
+    pub priority: Option<u64>,
+    /// always: to all orders. when-named: to those with --location, as at a till. never: returns to inspect, goods in transit
+    #[arg(long, value_name = "always|when-named|never", value_parser = sells)]
+    pub sells: Option<Sells>,
+    /// The key of this change.
+    #[command(flatten)]
+    pub key: KeyOption,
 }
 
 /// Where the units of an order or a hold may come from.
@@ -83,6 +87,66 @@ pub struct Ship {
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub reference: Option<String>,
     /// The key of this shipment.
+    #[command(flatten)]
+    pub key: KeyOption,
+}
+
+#[derive(Debug, Subcommand)]
+pub enum ShipmentAction {
+    /// List the shipments of an order, with those that were cancelled
+    List {
+        /// Id of the order
+        #[arg(value_parser = key::parse)]
+        order: String,
+    },
+    /// Add, correct or remove the reference of a shipment
+    Change {
+        #[command(flatten)]
+        which: Correction,
+        /// A tracking number or the like. '' is none
+        #[arg(long, value_name = "TEXT")]
+        reference: String,
+    },
+    /// Cancel a shipment: its units are on the shelf, and left to ship again
+    Cancel(Correction),
+}
+
+#[derive(Debug, Args)]
+pub struct Correction {
+    /// Id of the order
+    #[arg(value_parser = key::parse)]
+    pub order: String,
+    /// Number of the shipment in the order
+    pub shipment: u64,
+    /// The reason.
+    #[command(flatten)]
+    pub why: ReasonOption,
+    /// The key of this change.
+    #[command(flatten)]
+    pub key: KeyOption,
+}
+
+#[derive(Debug, Args)]
+pub struct Reallocate {
+    /// Id of the order
+    #[arg(value_parser = key::parse)]
+    pub order: String,
+    /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. All that is left to ship elsewhere if no item is given
+    #[arg(value_name = "ITEM[xQUANTITY]", value_parser = returned_word)]
+    pub lines: Vec<LineWord>,
+    /// The location that is to ship them. It must have as many free units
+    #[arg(long, value_name = "CODE", value_parser = location_code)]
+    pub to: String,
+    /// Only units that are committed here
+    #[arg(long, value_name = "CODE", value_parser = location_code)]
+    pub from: Option<String>,
+    /// The units that were committed until now are missing or damaged. Otherwise they can be sold again
+    #[arg(long)]
+    pub no_restock: bool,
+    /// The reason.
+    #[command(flatten)]
+    pub why: ReasonOption,
+    /// The key of this change.
     #[command(flatten)]
     pub key: KeyOption,
 }

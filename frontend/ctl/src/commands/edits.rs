@@ -74,6 +74,9 @@ async fn change_one(tools: &mut Tools, item: &ItemRef, change: &ItemChange, key:
             effects::holds(&tools.store, number).await,
         );
     }
+    if change.tracked == Some(true) {
+        effects::tell_of_committed(&tools.store, number).await;
+    }
     let limit = change.per_customer.as_ref().and_then(|limit| limit.as_ref()?.at_least(1));
     items::print(tools, &Item { per_customer: limit, ..item }).await
 }
@@ -98,6 +101,8 @@ struct Customers {
     ended_holds: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     ended_places: Option<u64>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    committed: Option<u64>,
 }
 
 impl Customers {
@@ -107,6 +112,7 @@ impl Customers {
         Self {
             live_holds: sum("live-holds"),
             ended_holds: sum("ended-holds"),
+            committed: sum("committed-units"),
             ended_places: (places > 0).then_some(places),
         }
     }
@@ -115,6 +121,11 @@ impl Customers {
         if let Some(count) = self.live_holds {
             tools.out.line(format_args!(
                 "holds that can still be bought: {count}; see catalogctl holds, and catalogctl release to end one"
+            ))?;
+        }
+        if let Some(units) = self.committed {
+            tools.out.line(format_args!(
+                "sold units that are left to ship: {units}; see catalogctl orders --fulfilment unshipped"
             ))?;
         }
         self.ended_holds.map_or(Ok(()), |count| tools.out.line(format_args!("holds ended: {count}")))?;

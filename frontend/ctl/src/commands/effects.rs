@@ -1,7 +1,5 @@
 //! What a change of an item does besides what it says: to those who wait for it or hold it, and to its sale.
 
-use std::io::{self, IsTerminal};
-
 use catalog_model::v2::ProfilePatch;
 use http_api::{
     json::{HoldPage, Item, ItemChange, WaitingList},
@@ -14,6 +12,7 @@ use crate::{
     http::{Store, StoreRequest, path_with},
     key::Key,
     output::{local_time, note, warn},
+    prompt, stock,
 };
 
 /// The places that wait for an item. Like all counts here it is 0 if it cannot be read: the change does not depend on it.
@@ -94,13 +93,15 @@ pub fn confirm_free_items(change: &ItemChange, items: &[Item]) -> Result<(), Fai
          confirms that they are free",
         server_kit::text::first_of(&free)
     ));
-    if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
-        return Ok(());
-    }
-    note("put them on sale for nothing? [y/N]");
-    let mut answer = String::new();
-    match io::stdin().read_line(&mut answer) {
-        Ok(_) if matches!(&*answer.trim().to_lowercase(), "y" | "yes") => Ok(()),
-        _ => Err(Failure::refused("nothing was changed")),
+    prompt::confirm("put them on sale for nothing?")
+}
+
+/// Says that the shelf needs a count, if an item whose tracking was just switched on has units to ship.
+pub async fn tell_of_committed(store: &Store, item_number: u64) {
+    let stock = stock::read(store, item_number).await.ok().flatten();
+    if let Some((committed @ 1.., on_shelf)) = stock.and_then(|stock| stock.committed.zip(stock.on_shelf)) {
+        note(format_args!(
+            "the store has {on_shelf} on the shelf, with {committed} sold and not shipped: catalogctl set-stock --on-shelf corrects that"
+        ));
     }
 }

@@ -12,7 +12,7 @@ use std::{
 use cluster_config::file::Replacement;
 use http_api::json::Item;
 use import_plan::stored;
-use item_files::{ExportColumns, For, Rows};
+use item_files::{CountSheet, ExportColumns, For, Rows};
 use serde::Serialize;
 use tempfile::SpooledTempFile;
 
@@ -37,10 +37,21 @@ struct Opening {
     opens_at: String,
 }
 
-pub async fn export(tools: &mut Tools, file: Option<&Path>, for_spreadsheet: bool) -> Result<(), Failure> {
+pub async fn export(
+    tools: &mut Tools,
+    file: Option<&Path>,
+    for_spreadsheet: bool,
+    location: Option<String>,
+) -> Result<(), Failure> {
     let reader = if for_spreadsheet { For::Spreadsheets } else { For::Programs };
+    if let Some(code) = &location
+        && warehouse::locations(&tools.store).await?.iter().all(|known| known.code != *code)
+    {
+        return Err(Failure::refused(format_args!("there is no location {code}: see catalogctl location")));
+    }
+    let sheet = location.map(CountSheet);
     let Some(path) = file.filter(|path| !["-", "/dev/stdout"].map(Path::new).contains(path)) else {
-        let (csv, summary) = collect(tools, reader).await?;
+        let (csv, summary) = collect(tools, reader, sheet).await?;
         let mut csv = BufReader::new(csv);
         let mut chunk = Vec::new();
         while !csv.fill_buf().map_err(not_collected)?.is_empty() {
@@ -59,12 +70,16 @@ pub async fn export(tools: &mut Tools, file: Option<&Path>, for_spreadsheet: boo
         Failure::refused(format_args!("{name} cannot be written: {error}; write elsewhere, or free some space"))
     };
     let replaces = fs::metadata(path).is_ok_and(|data| data.is_file() && data.len() > 0);
+    // An earlier sheet may hold counts that are not imported yet.
+    if replaces && sheet.is_some() {
+        return Err(Failure::refused(format_args!("{name} exists: remove it, or write elsewhere")));
+    }
     if replaces && Rows::new(File::open(path).map_err(failed)?).is_err() {
         return Err(Failure::refused(format_args!(
             "{name} exists and is not an item file: remove it, or write elsewhere"
         )));
     }
-    let (mut csv, summary) = collect(tools, reader).await?;
+    let (mut csv, summary) = collect(tools, reader, sheet).await?;
     let mut draft = Replacement::begin(path, 0o666).map_err(failed)?;
     io::copy(&mut csv, &mut draft).map_err(failed)?;
     draft.commit().map_err(failed)?;
@@ -85,7 +100,10 @@ fn not_collected(error: io::Error) -> Failure {
 }
 
 /// Reads all items. The last one may decide which columns there are, so the pages wait in a spool, one on each line.
-async fn collect(tools: &Tools, reader: For) -> Result<(SpooledTempFile, Summary), Failure> {
+async fn collect(tools: &Tools, reader: For, sheet: Option<CountSheet>) -> Result<(SpooledTempFile, Summary), Failure> {
+    if let Some(sheet) = sheet {
+        return collect_sheet(tools, reader, &sheet).await;
+    }
     let Prices(currency) = Prices::of(&tools.shop(false).await?);
     let (mut pages, mut columns, mut rows) = (SpooledTempFile::new(IN_MEMORY), ExportColumns::new(currency), 0);
     let (mut scheduled, mut has_locations) = (Vec::new(), false);
@@ -104,6 +122,19 @@ async fn collect(tools: &Tools, reader: For) -> Result<(SpooledTempFile, Summary
         columns = columns.with_locations(warehouse::locations(&tools.store).await?.iter().map(Into::into).collect());
     }
     Ok((csv(pages, columns, reader).map_err(not_collected)?, Summary { rows, revision, scheduled }))
+}
+
+async fn collect_sheet(tools: &Tools, reader: For, sheet: &CountSheet) -> Result<(SpooledTempFile, Summary), Failure> {
+    let (mut csv, mut chunk, mut rows) = (SpooledTempFile::new(IN_MEMORY), Vec::new(), 0);
+    sheet.write_header(&mut chunk, reader);
+    let keep = |items: Vec<Item>| {
+        rows += items.iter().filter(|item| item.is_tracked()).count() as u64;
+        items.into_iter().for_each(|item| sheet.write_row(&mut chunk, reader, &stored(item)));
+        csv.write_all(&std::mem::take(&mut chunk)).map_err(not_collected)
+    };
+    let revision = each_page(&tools.store, 0, keep).await?;
+    csv.rewind().map_err(not_collected)?;
+    Ok((csv, Summary { rows, revision, scheduled: Vec::new() }))
 }
 
 fn csv(mut pages: SpooledTempFile, columns: ExportColumns, reader: For) -> io::Result<SpooledTempFile> {

@@ -1,6 +1,6 @@
 //! `hold`, `holds`, `extend`, `release` and `buy --hold`.
 
-use http_api::json::{Hold, HoldChange, HoldPage, HoldState, NewHold};
+use http_api::json::{Hold, HoldChange, HoldPage, HoldPurchase, HoldState, NewHold};
 use jiff::tz::TimeZone;
 use serde::Serialize;
 use server_kit::table::Align;
@@ -72,9 +72,9 @@ fn state(hold: &Hold) -> HoldState {
     hold.state.unwrap_or(if hold.seconds_left > 0 { HoldState::Held } else { HoldState::Ended })
 }
 
-pub async fn buy(tools: &mut Tools, hold: &str, ahead: bool) -> Result<(), Failure> {
+pub async fn buy(tools: &mut Tools, hold: &str, ahead: bool, shipped: bool) -> Result<(), Failure> {
     let path = path_with(&(key::path("/v1/holds", hold) + "/order"), orders::ahead_query(ahead));
-    let request = StoreRequest::post(path, "{}", &key::fresh());
+    let request = StoreRequest::post(path, body(&HoldPurchase { shipped: shipped.then_some(true) }), &key::fresh());
     let answer = tools.write(&request).await.map_err(|mut error| {
         if let RequestError::Refused { problem, .. } = &mut error
             && problem.code == "out-of-stock"

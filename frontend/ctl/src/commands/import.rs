@@ -181,6 +181,7 @@ impl Run<'_> {
                             on_hand: row.quantity,
                             location: None,
                             is_shelf: false,
+                            without_committed: false,
                         })
                         .map_err(|why| Unreadable { line, why })
                     }))

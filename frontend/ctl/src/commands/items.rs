@@ -137,6 +137,7 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
         ("limit", item.per_customer.map(|units| format!("{units} for each customer"))),
         ("tracked", (!item.is_tracked()).then(|| "no: it never runs out".to_owned())),
         ("on sale", (!item.is_on_sale()).then(|| "no".to_owned())),
+        ("shipping", item.requires_shipping.map(|_| "not required".to_owned())),
         ("opens", item.opens_at.as_deref().map(local_time)),
         ("sku", text(&item.sku)),
         ("barcode", text(&item.barcode)),

@@ -91,11 +91,23 @@ impl Listed<9> for JournalEntry {
     fn table_rows(&self, prices: Prices) -> Vec<[String; 9]> {
         let row = |line: &JournalLine| {
             let previous = line.previous_unit_cost.map(|cost| format!("was {}", prices.format(cost)));
-            let details: Vec<_> =
-                [self.order.clone(), previous, locations(line), self.reference.clone(), self.reason.clone()]
-                    .into_iter()
-                    .flatten()
-                    .collect();
+            let shipment = self.shipment.map(|id| format!("shipment {id}"));
+            let parts = line.locations.iter().filter_map(|at| Some(format!("{} from {}", at.quantity?, at.location)));
+            let split =
+                Some(parts.collect::<Vec<_>>()).filter(|parts| parts.len() > 1).map(|parts| parts.join(" and "));
+            let setting = line.requires_shipping.map(|yes| if yes { "required" } else { "not required" }.to_owned());
+            let details: Vec<_> = [
+                self.order.clone(),
+                shipment,
+                previous,
+                setting,
+                split.or_else(|| locations(line)),
+                self.reference.clone(),
+                self.reason.clone(),
+            ]
+            .into_iter()
+            .flatten()
+            .collect();
             [
                 self.cursor.clone(),
                 self.time.clone(),

@@ -67,6 +67,11 @@ impl Tools {
         }
     }
 
+    /// Whether a request has to confirm what the store would presume anyway. Below level 8 it could not.
+    pub(super) async fn may_be_strict(&self) -> bool {
+        !self.shop(true).await.is_ok_and(|shop| shop.strict_stock.is_none())
+    }
+
     /// Reads the currency once. It cannot fail: an order that was placed must be printed.
     pub(super) async fn prices(&mut self) -> Prices {
         if self.prices.is_none() && !self.out.is_json() {

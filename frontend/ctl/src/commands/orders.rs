@@ -1,6 +1,6 @@
 //! `buy` and `orders`.
 
-use http_api::json::{NewLine, NewOrder, Order, OrderLine, OrderPage, OrderState, UnitsToShip};
+use http_api::json::{NewLine, NewOrder, Order, OrderLine, OrderPage, OrderState, Shipment, UnitsToShip};
 use server_kit::{
     table::{Align, Columns},
     text::shown,
@@ -101,6 +101,7 @@ pub async fn print(tools: &mut Tools, order: &Order) -> Result<(), Failure> {
             tools.out.line(format_args!("{name}: {text}"))?;
         }
     }
+    print_shipments(tools, &order.shipments)?;
     if order.erased == Some(true) {
         tools.out.line("customer and note: erased")?;
     }
@@ -113,10 +114,24 @@ fn to_ship(order: &Order) -> String {
     if order.lines.iter().all(|line| line.from.is_empty()) {
         return in_short(units.map(|units| (units.item_number, units.quantity)));
     }
+    located(units)
+}
+
+fn located<'a>(units: impl Iterator<Item = &'a UnitsToShip>) -> String {
     units
         .map(|units| format!("{}x{} at {}", units.item_number, units.quantity, units.location))
         .collect::<Vec<_>>()
         .join(", ")
+}
+
+pub fn print_shipments(tools: &mut Tools, shipments: &[Shipment]) -> Result<(), Failure> {
+    for Shipment { id, lines, time, reference, cancelled } in shipments {
+        let time = time.as_ref().map(|time| format!(" of {time}")).unwrap_or_default();
+        let state = if cancelled.is_some() { ", cancelled" } else { "" };
+        let reference = reference.as_ref().map(|text| format!(" ({})", shown(text))).unwrap_or_default();
+        tools.out.line(format_args!("shipment {id}{time}{state}: {}{reference}", located(lines.iter())))?;
+    }
+    Ok(())
 }
 
 /// Prints the lines of an order or hold.
@@ -164,6 +179,7 @@ pub async fn list(tools: &mut Tools, args: &Orders) -> Result<(), Failure> {
         ("order", args.newest.then(|| "newest".to_owned())),
         ("customer", args.customer.clone()),
         ("reference", args.reference.clone()),
+        ("shipment_reference", args.shipment_reference.clone()),
         ("item", tools.item_filter(args.item.as_ref()).await?.map(|number| number.to_string())),
         ("state", args.state.clone()),
         ("fulfilment", args.fulfilment.clone()),

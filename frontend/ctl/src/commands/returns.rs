@@ -1,7 +1,7 @@
 //! `return` and `cancel`.
 
 use catalog_model::CommandId;
-use http_api::json::{Cancellation, Cancelled, NewReturn, ReturnLine};
+use http_api::json::{Cancellation, Cancelled, NewReturn, Order, ReturnLine};
 
 use super::{Tools, body, orders};
 use crate::{
@@ -10,6 +10,7 @@ use crate::{
     http::{RequestError, StoreRequest},
     key,
     output::warn,
+    prompt,
 };
 
 /// The lines of a return, a shipment or a transfer. `None` without any, which means all that is left of an order.
@@ -40,6 +41,7 @@ pub async fn cancel(
     tools: &mut Tools,
     order: &str,
     unless_bought: bool,
+    mut restock_shipped: Option<bool>,
     reason: Option<String>,
 ) -> Result<(), Failure> {
     if key::is_near_id(order) && !is_known(tools, order).await? {
@@ -49,11 +51,25 @@ pub async fn cancel(
             key::order_id(order)
         )));
     }
-    let body = body(&Cancellation { unless_bought: unless_bought.then_some(true), reason });
+    if restock_shipped.is_none() && !unless_bought && prompt::can_ask() {
+        restock_shipped = ask_about_shipped(tools, order).await?;
+    }
+    let is_presumed = restock_shipped == Some(true) && !tools.may_be_strict().await;
+    let body = body(&Cancellation {
+        unless_bought: unless_bought.then_some(true),
+        reason,
+        restock_shipped: restock_shipped.filter(|_| !is_presumed),
+    });
     let request = StoreRequest::post(key::path("/v1/orders", order) + "/cancel", body, &key::fresh());
     let answer = tools.write(&request).await.map_err(|error| tools.repeatable_failed(error))?;
-    let cancelled: Cancelled = answer.json()?;
-    if cancelled.order.as_ref().and_then(|order| order.shipped.as_ref()).is_some_and(|lines| !lines.is_empty()) {
+    let mut cancelled: Cancelled = answer.json()?;
+    cancelled.warnings.retain(|_| !is_presumed);
+    // Servers of release 1.1.0 send neither warnings nor shipments.
+    let is_unrecorded =
+        |order: &Order| order.shipments.is_empty() && order.shipped.as_ref().is_some_and(|lines| !lines.is_empty());
+    if restock_shipped.is_none()
+        && (!cancelled.warnings.is_empty() || cancelled.order.as_ref().is_some_and(is_unrecorded))
+    {
         warn(
             "shipped units of this order count as back in stock: if they are not, remove them with catalogctl add-stock",
         );
@@ -63,7 +79,8 @@ pub async fn cancel(
     }
     match &cancelled.order {
         Some(order) => {
-            tools.out.line(format_args!("order {} is cancelled, and its units are taken back", cancelled.id))?;
+            let which = if restock_shipped == Some(false) { "unshipped " } else { "" };
+            tools.out.line(format_args!("order {} is cancelled, and its {which}units are taken back", cancelled.id))?;
             orders::print(tools, order).await
         }
         None => {
@@ -73,6 +90,22 @@ pub async fn cancel(
             ))
         }
     }
+}
+
+/// `None` if no unit of the order is with its customer.
+async fn ask_about_shipped(tools: &Tools, key: &str) -> Result<Option<bool>, Failure> {
+    let order: Order =
+        match tools.store.send(&StoreRequest::get(key::path("/v1/orders", key) + "?read=linearizable")).await {
+            Ok(answer) => answer.json()?,
+            Err(RequestError::Refused { .. }) => return Ok(None),
+            Err(error) => return Err(tools.store.failed(error, None)),
+        };
+    let Some(to_ship) = &order.to_ship else { return Ok(None) };
+    let here = to_ship.iter().map(|units| units.quantity).chain(order.returned.iter().map(|units| units.quantity));
+    let out = here.fold(order.lines.iter().map(|line| line.quantity).sum(), u64::saturating_sub);
+    (out > 0)
+        .then(|| prompt::yes_or_no(format_args!("the order has {out} shipped: are they back on the shelf?")))
+        .transpose()
 }
 
 /// Whether the store knows an order or a hold with this key.

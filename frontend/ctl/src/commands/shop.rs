@@ -4,7 +4,13 @@ use http_api::json::{ItemPage, OrderPage, Shop, ShopChange};
 use server_kit::text::shown;
 
 use super::{Tools, body, lookup::Prices};
-use crate::{cli::NewCurrency, failure::Failure, http::StoreRequest, key::Key, output::warn};
+use crate::{
+    cli::NewCurrency,
+    failure::Failure,
+    http::StoreRequest,
+    key::Key,
+    output::{note, warn},
+};
 
 /// The cost that is shown if the shop has no priced item.
 const EXAMPLE_COST: u64 = 1250;
@@ -13,16 +19,26 @@ pub async fn shop(
     tools: &mut Tools,
     name: Option<String>,
     shipments: Option<bool>,
+    strict_stock: Option<bool>,
     low_stock: Option<u64>,
     key: &Key,
 ) -> Result<(), Failure> {
     let name = name.map(|name| Some(name).filter(|name| !name.is_empty()));
     let shop = read_or_change(
         tools,
-        &ShopChange { name, currency: None, shipments, low_stock: low_stock.map(|units| Some(units.into())) },
+        &ShopChange {
+            name,
+            currency: None,
+            shipments,
+            strict_stock,
+            low_stock: low_stock.map(|units| Some(units.into())),
+        },
         key,
     )
     .await?;
+    if shipments == Some(true) && strict_stock.or(shop.strict_stock).is_none() {
+        note("--strict-stock yes refuses the counts and cancellations that could sell a unit twice");
+    }
     if tools.out.is_json() {
         return tools.out.json(&shop);
     }
@@ -30,7 +46,8 @@ pub async fn shop(
         tools.out.line(format_args!("{label:<10}{}", shown(value.as_deref().unwrap_or("-"))))?;
     }
     shop.low_stock.map_or(Ok(()), |units| tools.out.line(format_args!("low stock {units}")))?;
-    if shop.shipments == Some(true) { tools.out.line("shipments yes") } else { Ok(()) }
+    shop.shipments.map_or(Ok(()), |_| tools.out.line("shipments yes"))?;
+    shop.strict_stock.map_or(Ok(()), |_| tools.out.line("strict    yes"))
 }
 
 pub async fn currency(tools: &mut Tools, new: Option<NewCurrency>, key: &Key) -> Result<(), Failure> {

@@ -1,7 +1,7 @@
 //! `set-stock`: sets the units on hand to what was counted.
 
-use http_api::json::{Counted, Item, Stock, StockBatch, StockCount, StockRow};
-use serde::Serialize;
+use http_api::json::{Counted, Item, ItemPage, Stock, StockBatch, StockCount, StockRow};
+use serde::{Serialize, de::DeserializeOwned};
 use tokio::time::Instant;
 
 use super::{Tools, body, items};
@@ -13,24 +13,35 @@ use crate::{
     key,
     legacy_stock::{self, ChangeResult},
     output::{note, warn},
-    stock,
+    prompt, stock,
 };
 
+const COUNT_AGAIN: &str = "if your count includes those, run it again with --on-shelf";
+
 pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure> {
-    let key = args.key.get();
+    let (key, meaning) = (args.key.get(), includes_committed(tools, args).await?);
+    let (is_shelf, is_clear) = (meaning == Some(true), meaning.is_some());
     let count = StockCount {
-        on_hand: (!args.on_shelf).then(|| args.quantity.into()),
-        on_shelf: args.on_shelf.then(|| args.quantity.into()),
+        on_hand: (!is_shelf).then(|| args.quantity.into()),
+        without_committed: (meaning == Some(false) && tools.may_be_strict().await).then_some(true),
+        on_shelf: is_shelf.then(|| args.quantity.into()),
         if_on_shelf: args.if_on_shelf.map(Into::into),
         location: args.location.clone(),
         if_on_hand: args.if_on_hand.map(Into::into),
         end_holds: args.options.end_holds.then_some(true),
         reason: args.options.reason.clone(),
     };
-    let is_of_warehouse = args.on_shelf || args.if_on_shelf.is_some() || args.location.is_some();
+    let is_of_warehouse = is_shelf || args.if_on_shelf.is_some() || args.location.is_some();
     let item_number = match &args.item {
         ItemRef::Number(number) => *number,
-        ItemRef::Sku(sku) => return set_by_sku(tools, sku, count, &key).await,
+        ItemRef::Sku(sku) => {
+            let counted = set_by_sku(tools, sku, count, &key).await?;
+            let Some(item) = read_item(tools, &args.item).await? else {
+                return print_unread(tools, &counted, is_clear || counted.warnings.is_empty());
+            };
+            warn_if_committed(&item, args, is_clear);
+            return print(tools, &item, counted.ended_holds).await;
+        }
     };
     let path = format!("/v1/items/{item_number}");
     let request = StoreRequest::put(format!("{path}/stock"), body(&count), &key.text).repeated(key.is_given);
@@ -46,45 +57,90 @@ pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure
         }
         Err(error) => return Err(tools.write_failed(error, &key)),
     };
-    let item = tools.store.read(StoreRequest::get(path).not_before(counted.revision)).await?;
+    let Some(item) = read_if_permitted(tools, StoreRequest::get(path).not_before(counted.revision)).await? else {
+        return print_unread(tools, &counted, is_clear || counted.warnings.is_empty());
+    };
     let mut item = stock::merge(item, &counted);
     if counted.committed.is_none() && tools.shop(false).await.is_ok_and(|shop| shop.shipments.is_some()) {
         item.committed = stock::read(&tools.store, item_number).await.ok().flatten().and_then(|stock| stock.committed);
     }
-    warn_if_committed(&item, args.on_shelf);
+    warn_if_committed(&item, args, is_clear);
     print(tools, &item, counted.ended_holds.unwrap_or(0)).await
 }
 
 /// Sends the SKU itself, so that a retry is the same count even if the SKU has moved.
-async fn set_by_sku(tools: &mut Tools, sku: &str, count: StockCount, key: &key::Key) -> Result<(), Failure> {
-    let StockCount { on_hand, on_shelf, if_on_hand, if_on_shelf, location, end_holds, reason } = count;
-    let is_shelf = on_shelf.is_some();
-    let counts = vec![StockRow {
-        item_number: None,
-        sku: Some(sku.to_owned()),
-        add_quantity: None,
+async fn set_by_sku(tools: &mut Tools, sku: &str, count: StockCount, key: &key::Key) -> Result<Counted, Failure> {
+    let StockCount { on_hand, on_shelf, if_on_hand, if_on_shelf, location, end_holds, reason, without_committed } =
+        count;
+    let sku = Some(sku.to_owned());
+    let row = StockRow {
+        sku,
         on_hand,
         on_shelf,
         if_on_hand,
         if_on_shelf,
         location,
-    }];
-    let body = body(&StockBatch { counts, end_holds, reason });
-    let request = StoreRequest::post("/v1/stock:batch", body, &key.text).repeated(key.is_given);
-    let counted: Counted = tools.write(&request).await.map_err(|error| tools.write_failed(error, key))?.json()?;
-    let item = tools.find_sku(sku, true).await?;
-    let now = tools.store.read(StoreRequest::get(format!("/v1/items/{}/stock", item.item_number))).await?;
-    let item = stock::merge(item, &now);
-    warn_if_committed(&item, is_shelf);
-    print(tools, &item, counted.ended_holds).await
+        without_committed,
+        ..StockRow::default()
+    };
+    let body = body(&StockBatch { counts: vec![row], end_holds, reason });
+    items::write(tools, StoreRequest::post("/v1/stock:batch", body, &key.text), key).await?.json()
 }
 
-fn warn_if_committed(item: &Item, is_shelf: bool) {
-    if let Some(units) = item.committed.filter(|units| *units > 0 && !is_shelf) {
-        warn(format_args!(
-            "units that are sold and not shipped: {units}; if your count includes those, run it again with --on-shelf"
-        ));
+/// A token may count without the right to read.
+async fn read_if_permitted<T: DeserializeOwned>(tools: &Tools, request: StoreRequest) -> Result<Option<T>, Failure> {
+    match tools.store.send(&request).await {
+        Ok(answer) => answer.json().map(Some),
+        Err(RequestError::Refused { problem, .. }) if matches!(problem.status, 401 | 403) => Ok(None),
+        Err(error) => Err(tools.store.failed(error, None)),
     }
+}
+
+/// The item with its stock, if the token may read it.
+async fn read_item(tools: &Tools, item: &ItemRef) -> Result<Option<Item>, Failure> {
+    if read_if_permitted::<ItemPage>(tools, StoreRequest::get("/v1/items?limit=1")).await?.is_none() {
+        return Ok(None);
+    }
+    let item: Item = match item {
+        ItemRef::Number(number) => {
+            tools.store.read(StoreRequest::get(format!("/v1/items/{number}?read=linearizable"))).await?
+        }
+        ItemRef::Sku(sku) => tools.find_sku(sku, true).await?,
+    };
+    let now = tools.store.read(StoreRequest::get(format!("/v1/items/{}/stock", item.item_number))).await?;
+    Ok(Some(stock::merge(item, &now)))
+}
+
+/// Whether the number includes committed units, if the options or the user say so.
+async fn includes_committed(tools: &mut Tools, args: &SetStock) -> Result<Option<bool>, Failure> {
+    if args.on_shelf || args.without_committed {
+        return Ok(Some(args.on_shelf));
+    }
+    let item = if prompt::can_ask() { read_item(tools, &args.item).await? } else { None };
+    let Some(units) = item.and_then(|item| committed(&item, args)) else { return Ok(None) };
+    let answer = prompt::yes_or_no(format_args!("{units} are sold and not shipped: does your count include them?"))?;
+    tools.arguments.push(if answer { "--on-shelf" } else { "--without-committed" }.to_owned());
+    Ok(Some(answer))
+}
+
+/// The committed units where the count is, if there are any.
+fn committed(item: &Item, args: &SetStock) -> Option<u64> {
+    let there = item.locations.iter().find(|there| Some(&there.location) == args.location.as_ref());
+    there.map_or(item.committed, |there| there.committed).filter(|units| *units > 0)
+}
+
+fn warn_if_committed(item: &Item, args: &SetStock, is_clear: bool) {
+    if let Some(units) = committed(item, args).filter(|_| !is_clear) {
+        warn(format_args!("units that are sold and not shipped: {units}; {COUNT_AGAIN}"));
+    }
+}
+
+/// Reports a count by its response alone.
+fn print_unread(tools: &mut Tools, response: &impl Serialize, is_clear: bool) -> Result<(), Failure> {
+    if !is_clear {
+        warn(format_args!("some units are sold and not shipped; {COUNT_AGAIN}"));
+    }
+    if tools.out.is_json() { tools.out.json(response) } else { tools.out.line("the count is saved") }
 }
 
 async fn print(tools: &mut Tools, item: &Item, ended_holds: u64) -> Result<(), Failure> {

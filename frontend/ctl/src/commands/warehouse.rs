@@ -1,15 +1,17 @@
-//! `location`, `transfer` and `ship`.
+//! `location` and `transfer`.
 
 use catalog_model::v2::Sells;
-use http_api::json::{Location, LocationChange, LocationList, NewShipment, NewTransfer, Transfer};
+use http_api::json::{Location, LocationChange, LocationList, NewTransfer, Transfer};
 use server_kit::table::{Align, Columns};
 
 use super::{Tools, body, items::write, orders, returns::unpriced_lines};
 use crate::{
-    cli::{self, LocationAction},
+    cli::{self, LocationAction, LocationSettings},
     failure::Failure,
     http::{RequestError, Store, StoreRequest},
     key,
+    output::{note, warn},
+    prompt,
 };
 
 /// All locations. Servers that are too old to know them list none.
@@ -33,12 +35,8 @@ pub async fn add_all(store: &Store, locations: &[Location]) -> Result<(), Failur
 pub async fn location(tools: &mut Tools, action: LocationAction) -> Result<(), Failure> {
     let listed = match action {
         LocationAction::List => tools.store.read::<LocationList>(StoreRequest::get("/v1/locations")).await?.locations,
-        LocationAction::Set { code, name, priority, sells, key } => {
-            let (key, change) =
-                (key.get(), LocationChange { name, priority: priority.map(Into::into), sells: sells.map(Into::into) });
-            let request = StoreRequest::put(format!("/v1/locations/{code}"), body(&change), &key.text);
-            vec![write(tools, request, &key).await?.json()?]
-        }
+        LocationAction::Add(settings) => vec![put(tools, settings, false).await?],
+        LocationAction::Set(settings) => vec![put(tools, settings, true).await?],
         LocationAction::Remove { code, key } => {
             let key = key.get();
             write(tools, StoreRequest::delete(format!("/v1/locations/{code}"), &key.text), &key).await?;
@@ -51,11 +49,36 @@ pub async fn location(tools: &mut Tools, action: LocationAction) -> Result<(), F
     if tools.out.is_json() {
         return listed.iter().try_for_each(|location| tools.out.json(location));
     }
-    let row = |Location { code, name, priority, sells }| {
+    let row = |Location { code, name, priority, sells, .. }| {
         [code, priority.to_string(), Sells::from(sells).name().to_owned(), name]
     };
     let columns = [("CODE", Align::Left), ("PRIORITY", Align::Right), ("SELLS", Align::Left), ("NAME", Align::Left)];
     tools.out.line(Columns::new(columns).part(&listed.into_iter().map(row).collect::<Vec<_>>()))
+}
+
+/// Both `add` and `set` have always done either, so the other case is only questioned.
+async fn put(tools: &mut Tools, settings: LocationSettings, should_exist: bool) -> Result<Location, Failure> {
+    let LocationSettings { code, name, priority, sells, key } = settings;
+    // A token may edit without the right to read.
+    let known = locations(&tools.store).await.unwrap_or_default();
+    if !known.is_empty() && known.iter().any(|location| location.code == code) != should_exist {
+        let codes = known.iter().map(|location| &*location.code).collect::<Vec<_>>().join(", ");
+        match should_exist {
+            true => warn(format_args!(
+                "there is no location {code}, only {codes}: this adds it, and a code is never reused"
+            )),
+            false => warn(format_args!("the location {code} exists: this changes its settings")),
+        }
+        prompt::confirm("go on?")?;
+    }
+    let (key, change) =
+        (key.get(), LocationChange { name, priority: priority.map(Into::into), sells: sells.map(Into::into) });
+    let request = StoreRequest::put(format!("/v1/locations/{code}"), body(&change), &key.text);
+    let location: Location = write(tools, request, &key).await?.json()?;
+    if location.updating.is_some() {
+        note("orders follow the change now; the quantities in lists are being updated");
+    }
+    Ok(location)
 }
 
 pub async fn transfer(tools: &mut Tools, args: cli::Transfer) -> Result<(), Failure> {
@@ -67,12 +90,4 @@ pub async fn transfer(tools: &mut Tools, args: cli::Transfer) -> Result<(), Fail
     }
     let units = orders::in_short(moved.lines.iter().map(|line| (line.item_number, line.quantity)));
     tools.out.line(format_args!("moved from {} to {}: {units}", moved.from, moved.to))
-}
-
-pub async fn ship(tools: &mut Tools, args: cli::Ship) -> Result<(), Failure> {
-    let (key, lines) = (args.key.get(), unpriced_lines(&args.lines)?);
-    let body = body(&NewShipment { lines, location: args.location, reference: args.reference });
-    let request = StoreRequest::post(key::path("/v1/orders", &args.order) + "/shipments", body, &key.text);
-    let order = write(tools, request, &key).await?.json()?;
-    orders::print(tools, &order).await
 }

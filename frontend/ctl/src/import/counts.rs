@@ -47,6 +47,8 @@ pub struct WantedCount {
     pub location: Option<String>,
     /// Whether they include those that are sold and not shipped.
     pub is_shelf: bool,
+    /// Whether to confirm that they do not.
+    pub without_committed: bool,
 }
 
 /// Consecutive counts, by item number and location.
@@ -116,12 +118,12 @@ async fn count_part(
         return Ok(false);
     };
     let count = |wanted: &WantedCount| {
-        let &WantedCount { item_number, on_hand, ref location, is_shelf, .. } = wanted;
+        let &WantedCount { item_number, on_hand, ref location, is_shelf, without_committed, .. } = wanted;
         let (item, revision) = current.get(&item_number)?;
         let there = item.locations.iter().find(|there| Some(&*there.location) == location.as_deref());
         let held = there.map_or(item.held, |there| there.held);
         let before = ItemStock { on_hand: item.units(location.as_deref(), is_shelf), held, revision: *revision };
-        Some(Count { item_number, location: location.clone(), is_shelf, on_hand, before })
+        Some(Count { item_number, location: location.clone(), is_shelf, without_committed, on_hand, before })
     };
     let mut counts: Vec<Count> =
         part.values().filter_map(count).filter(|count| count.on_hand != count.before.on_hand).collect();
@@ -155,7 +157,9 @@ async fn send(
     batch: PendingCount,
     was_sent: bool,
 ) -> Result<Result<(), Problem>, Stopped> {
-    let row = |count: &Count| count_row(count.item_number, count.location.as_deref(), count.on_hand, count.is_shelf);
+    let row = |count: &Count| {
+        count_row(count.item_number, count.location.as_deref(), count.on_hand, count.is_shelf, count.without_committed)
+    };
     let body = StockBatch {
         counts: batch.counts.iter().map(row).collect(),
         end_holds: batch.options.end_holds.then_some(true),

@@ -2,20 +2,23 @@
 
 use std::time::Duration;
 
-use http_api::json::{ItemPage, Location, Shop};
+use catalog_model::v2;
+use http_api::json::{ItemPage, Location, LocationList, Shop};
 use import_plan::{Keys, Shape, words};
-use item_files::{Entries, Entry, Options, Plan, Pricing, Rows, Sheet, StoredItem};
+use item_files::{Entries, Entry, Options, Outline, Plan, Pricing, Rows, Sheet, StoredItem, WARNING};
 use money::Currency;
+use serde::de::DeserializeOwned;
 
 use super::{listing, planned::Planned, preview, source::Source};
 use crate::{
     cli::{Import, Stock},
-    commands::warehouse,
     failure::Failure,
     http::{RequestError, Store, StoreRequest},
     output::{Output, busy, note},
+    prompt,
 };
 
+const SHOP: &str = "/v1/shop?read=linearizable";
 /// The most rows that an import names for one reason. A preview names all.
 const MAX_NAMED: usize = 100;
 
@@ -41,7 +44,7 @@ pub fn check_only(source: &Source, args: &Import) -> Result<u64, Failure> {
     if streamable(source, args)? == Streamable::All {
         return Ok(source.check()?.rows);
     }
-    let file = entries(source, open(source, args)?, Pricing::FormOnly)?;
+    let file = entries(source, open(source, args, &[])?, Pricing::FormOnly)?;
     source.print_notes();
     note("keys and currency were not compared with the store: --preview does that");
     Ok(file.entries.len() as u64)
@@ -53,7 +56,7 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
     if !args.restart && source.progress.as_ref().is_some_and(|path| path.exists()) {
         return Planned::load(source, args, streamable != Streamable::Nothing);
     }
-    if streamable == Streamable::All {
+    if streamable == Streamable::All && !must_compare(store, source, args).await? {
         return Ok(None);
     }
     let file = File::read(store, source, args).await?;
@@ -81,6 +84,32 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
     Ok(Some(Planned::new(file.plan(source, args, &items)?, shape, new_locations, args, revision)))
 }
 
+/// Whether a file that could be streamed needs a plan, to ask about committed units. A script is only warned.
+async fn must_compare(store: &Store, source: &Source, args: &Import) -> Result<bool, Failure> {
+    let shop: Option<Shop> = if args.stock == Some(Stock::Set) { read_setting(store, SHOP).await? } else { None };
+    let Some(shop) = shop.filter(|shop| shop.shipments.is_some()) else { return Ok(false) };
+    let asks = shop.strict_stock.is_some() || prompt::can_ask();
+    if !asks {
+        source.tell(&[format!(
+            "{WARNING}if the quantities include units that are sold and not shipped, add --count on-shelf"
+        )]);
+    }
+    Ok(asks)
+}
+
+/// `None` if the servers are too old for it, or the token may not read. Without that right, no plan is made.
+async fn read_setting<T: DeserializeOwned>(store: &Store, path: &str) -> Result<Option<T>, Failure> {
+    match store.send(&StoreRequest::get(path)).await {
+        Ok(answer) => answer.json().map(Some),
+        Err(RequestError::Refused { problem, .. })
+            if problem.needs_upgrade() || matches!(problem.status, 401 | 403) =>
+        {
+            Ok(None)
+        }
+        Err(error) => Err(store.failed(error, None)),
+    }
+}
+
 pub async fn preview(store: &Store, out: &mut Output, source: &Source, args: &Import) -> Result<(), Failure> {
     let file = File::read(store, source, args).await?;
     let revision = newest_revision(store).await.map_err(|error| store.failed(error, None))?;
@@ -97,30 +126,38 @@ struct File {
     columns: String,
     currency: Option<Currency>,
     new_locations: Vec<Location>,
+    is_strict: bool,
 }
 
 impl File {
     async fn read(store: &Store, source: &Source, args: &Import) -> Result<Self, Failure> {
-        let sheet = open(source, args)?;
-        let shape = Shape::of(&sheet);
+        let list: Option<LocationList> = read_setting(store, "/v1/locations?read=linearizable").await?;
+        let known: Vec<_> = list.iter().flat_map(|list| &list.locations).map(Into::into).collect();
+        let sheet = open(source, args, &known)?;
+        let is_strict = read_setting::<Shop>(store, SHOP).await?.is_some_and(|shop| shop.strict_stock.is_some());
+        let shape = Shape::of(&sheet, is_strict);
         let currency =
             if sheet.has_prices() || sheet.has_currency() || args.preview { currency(store).await? } else { None };
         let (columns, mut entries) = (sheet.columns(), entries(source, sheet, Pricing::Store(currency))?);
         let mut new_locations = Vec::new();
         if entries.has_locations() {
-            let known: Vec<_> = warehouse::locations(store).await?.iter().map(Into::into).collect();
+            entries.notes.clear();
             for location in entries.place(&known).map_err(|faults| source.wrong(&faults))? {
                 source.tell(&[words::note_of_location(&location)]);
                 new_locations.push((&location).into());
             }
+            source.tell(&entries.notes);
         }
-        Ok(Self { shape, currency, columns, entries, new_locations })
+        Ok(Self { shape, currency, columns, entries, new_locations, is_strict })
     }
 
     fn plan<'a>(self, source: &Source, args: &Import, items: &'a [StoredItem]) -> Result<Plan<'a>, Failure> {
         let ((existing, stock), name, rows) = (args.modes(self.shape), &source.name, self.entries.entries.len());
         let plan = Plan::new(self.entries, items, existing.into(), stock == Stock::Set)
             .map_err(|faults| source.wrong(&faults))?;
+        if let Some(question) = plan.unclear.as_ref().filter(|_| self.is_strict || prompt::can_ask()) {
+            return Err(source.wrong(question));
+        }
         source.tell(&words::notes_of(
             &plan,
             if args.preview { usize::MAX } else { MAX_NAMED },
@@ -141,9 +178,10 @@ fn reading<T>(work: impl FnOnce() -> T) -> T {
     result
 }
 
-fn open(source: &Source, args: &Import) -> Result<Sheet, Failure> {
+fn open(source: &Source, args: &Import, locations: &[v2::Location]) -> Result<Sheet, Failure> {
     let file = source.again()?;
-    let sheet = reading(|| Sheet::open(file, &args.options())).map_err(|faults| source.wrong(&faults))?;
+    let sheet = reading(|| Sheet::open_outlined(file, &args.options(), locations, &mut Outline::default()))
+        .map_err(|faults| source.wrong(&faults))?;
     source.tell(sheet.notes());
     Ok(sheet)
 }
@@ -159,7 +197,7 @@ fn entries(source: &Source, sheet: Sheet, pricing: Pricing) -> Result<Entries, F
 }
 
 pub(super) async fn currency(store: &Store) -> Result<Option<Currency>, Failure> {
-    match store.send(&StoreRequest::get("/v1/shop?read=linearizable")).await {
+    match store.send(&StoreRequest::get(SHOP)).await {
         Ok(answer) => Ok(answer.json::<Shop>()?.currency.as_deref().and_then(Currency::from_code)),
         Err(RequestError::Refused { problem, .. }) if problem.needs_upgrade() => Ok(None),
         Err(error) => Err(store.failed(error, None)),

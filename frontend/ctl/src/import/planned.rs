@@ -112,7 +112,14 @@ impl Planned {
     pub fn wanted(&self) -> impl Iterator<Item = WantedCount> {
         self.counts.iter().enumerate().map(|(at, &[line, item_number, on_hand])| {
             let location = self.count_locations.get(at).cloned().flatten();
-            WantedCount { line, item_number, on_hand, location, is_shelf: self.shape.is_shelf }
+            WantedCount {
+                line,
+                item_number,
+                on_hand,
+                location,
+                is_shelf: self.shape.is_shelf,
+                without_committed: self.shape.without_committed,
+            }
         })
     }
 
@@ -142,9 +149,9 @@ impl Planned {
     }
 }
 
-/// Without `--locations` it is the text in a plan of release 1.0.0.
+/// Without the options that they lacked, it is the text in the plans of earlier releases.
 fn options_text(args: &Import) -> String {
-    format!("{:?}", args.options()).replace(" locations: None,", "")
+    format!("{:?}", args.options()).replace(" locations: None,", "").replace(", into: None, count: None", "")
 }
 
 fn path_of(source: &Source) -> Option<PathBuf> {

@@ -42,6 +42,8 @@ pub(super) struct Count {
     /// Whether the units here and in `before` are those on the shelf.
     #[serde(default)]
     pub is_shelf: bool,
+    #[serde(default)]
+    pub without_committed: bool,
     pub on_hand: u64,
     /// The item as it was read before the count.
     pub before: ItemStock,

@@ -1,6 +1,6 @@
 //! Lists items with the stock of one location.
 
-use catalog_model::v2::{Data, ItemDetails, ItemQuery, ReadScope, SortField};
+use catalog_model::v2::{Data, ItemDetails, ItemQuery, LocationCode, ReadScope, SortField};
 
 use crate::{
     backend::{Read, request::Call},
@@ -13,21 +13,25 @@ use crate::{
     warehouse::no_such_location,
 };
 
-pub(super) async fn list(call: &Call, mut query: ItemQuery, code: &str) -> Handled {
+/// Checks a location, and makes the filters of `query` about it.
+pub(super) async fn narrow(call: &Call, query: &mut ItemQuery, code: &str) -> Result<LocationCode, Refused> {
     let code = parse_code(code).map_err(bad_request)?;
-    let sort = query.sort;
-    let pooled = [
-        ("max_quantity", query.max_quantity.is_some()),
-        ("in_stock", query.in_stock),
-        ("sort=quantity", sort.is_some_and(|sort| sort.field == SortField::Quantity)),
-    ];
-    if let Some((name, _)) = pooled.iter().find(|(_, is_given)| *is_given) {
-        let detail = format!("{name} is about all locations that sell always: leave it out, or leave out location");
-        return Err(bad_request(detail).into());
+    if query.sort.is_some_and(|sort| sort.field == SortField::Quantity) {
+        return Err(bad_request(
+            "sort=quantity is about all locations that sell always: leave it out, or leave out location",
+        )
+        .into());
     }
     if !read_locations(call).await?.0.iter().any(|location| location.code == code) {
         return Err(no_such_location(&code).into());
     }
+    // Replicas of release 1.1.0 can answer a query without it.
+    query.location = (query.max_quantity.is_some() || query.in_stock).then(|| code.clone());
+    Ok(code)
+}
+
+pub(super) async fn list(call: &Call, mut query: ItemQuery, code: &str) -> Handled {
+    let (code, sort) = (narrow(call, &mut query, code).await?, query.sort);
     let with_stock = std::mem::replace(&mut query.with_stock, true);
     let Read { data: Data::Items { items, more }, origin } = call.read(ReadScope::Items(query)).await? else {
         return Err(Refused::unexpected_data());

@@ -12,6 +12,7 @@ use catalog_model::{
 use crate::{
     backend::request::Call,
     items::{Conditions, parse_if_match},
+    notes,
     problem::Problem,
     refusals::refusal,
     response::{CACHE_STATUS, Handled, REVISION, Refused, SERVED_BY, or_not_modified},
@@ -44,7 +45,9 @@ pub(super) async fn write(
 ) -> Handled {
     let (mut key, mut if_match) = (call.key()?, conditions.first());
     loop {
-        let decided = call.backend.write(action(if_match)?, &key, call.author(), call.deadline()).await;
+        let action = action(if_match)?;
+        call.check_right(&action)?;
+        let decided = call.backend.write(action, &key, call.author(), call.deadline()).await;
         if let Ok(placed) = &decided
             && let Outcome::ChangedSince { version } = *placed.answer.outcome.plain()
             && conditions.hold_for(version)
@@ -52,7 +55,12 @@ pub(super) async fn write(
             key.id = CommandId::from_key(&format!("{}/{version}", key.id)).expect("digits and hyphens are a key");
             if_match = Some(version);
         } else {
-            return Ok(call.write_response(decided, Some(&key), draft));
+            let committed = notes::committed(&decided).first().map(|line| line.quantity);
+            let mut response = call.write_response(decided, Some(&key), draft);
+            if let Some(units) = committed {
+                response.headers_mut().insert("committed-units", units.into());
+            }
+            return Ok(response);
         }
     }
 }

@@ -60,6 +60,7 @@ impl ReadScope {
                 sort: _,
                 after_key: _,
                 in_stock: _,
+                location: _,
             }) => {
                 let (after, limit) = if sku.or(barcode).or(product).is_some()
                     || on_sale == SaleFilter::OffSale

@@ -99,6 +99,14 @@ pub fn describe(action: &Action) -> Option<Value> {
             "order": shipment.order.to_string(), "shipped": describe_lines(&shipment.lines, &shipment.sku_lines),
             "location": shipment.location,
         }),
+        Action::ChangeShipment(change) => json!({
+            "order": change.order.to_string(), "shipment": change.shipment, "cancelled": change.cancel.then_some(true),
+            "reason": change.reason,
+        }),
+        Action::Reallocate(units) => json!({
+            "order": units.order.to_string(), "reallocated": describe_lines(&units.lines, &units.sku_lines), "from": units.from,
+            "to": units.to, "restock": units.restock, "reason": units.reason,
+        }),
         Action::Transfer(transfer) => json!({
             "from": transfer.from, "to": transfer.to, "lines": describe_lines(&transfer.lines, &transfer.sku_lines),
             "reason": transfer.reason,
@@ -116,12 +124,13 @@ pub fn describe(action: &Action) -> Option<Value> {
         Action::Erase(erasure) => json!({"erased": erasure.ids.len()}),
         Action::Cancel(cancel) => json!({
             "order": cancel.order.to_string(), "cancelled": true, "unless_bought": cancel.unless_bought.then_some(true),
-            "reason": cancel.reason,
+            "reason": cancel.reason, "restock_shipped": cancel.restock_shipped,
         }),
         Action::ChangeShop(patch) => {
             let settings = [("name", &patch.name), ("currency", &patch.currency)].into_iter();
             let settings = settings.filter_map(|(name, to)| Some((name, json!(to.as_ref()?))));
-            return Some(settings.chain(patch.shipments.map(|on| ("shipments", json!(on)))).collect());
+            let switches = [("shipments", patch.shipments), ("strict_stock", patch.strict_stock)].into_iter();
+            return Some(settings.chain(switches.filter_map(|(name, on)| Some((name, json!(on?))))).collect());
         }
         Action::Buy(purchase) if purchase.ahead => {
             let by_number =
@@ -133,6 +142,7 @@ pub fn describe(action: &Action) -> Option<Value> {
         Action::Buy(_)
         | Action::Hold(_)
         | Action::BuyHold { .. }
+        | Action::BuyHoldWith(_)
         | Action::ExtendHold { .. }
         | Action::ReportWebhook(_)
         | Action::ReleaseHold { .. } => return None,

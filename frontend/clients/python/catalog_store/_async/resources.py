@@ -136,6 +136,32 @@ class Orders(Resource):
         """A shipment of `lines`, or of all that is left."""
         return types.Order(await self._http.write("POST", f"/orders/{segment(id)}/shipments", members(options), key))
 
+    async def shipments(self, id: str, *, read: Read = None) -> Sequence[types.Shipment]:
+        """Oldest first, with those that were cancelled."""
+        found = await self._http.read(f"/orders/{segment(id)}/shipments", {"read": read})
+        return [types.Shipment(shipment) for shipment in found["shipments"]]
+
+    async def update_shipment(
+        self, id: str, shipment: int, *, reference: str | None, reason: str | None = None, key: str | None = None
+    ) -> types.Order:
+        """None removes the reference."""
+        path = f"/orders/{segment(id)}/shipments/{shipment:d}"
+        return types.Order(await self._http.write("PATCH", path, {"reference": reference, "reason": reason}, key))
+
+    async def cancel_shipment(
+        self, id: str, shipment: int, *, reason: str | None = None, key: str | None = None
+    ) -> types.Order:
+        """Its units are on the shelf, and left to ship again."""
+        path = f"/orders/{segment(id)}/shipments/{shipment:d}/cancel"
+        return types.Order(await self._http.write("POST", path, {"reason": reason}, key))
+
+    async def reallocate(
+        self, id: str, *, key: str | None = None, **options: Unpack[params.NewReallocation]
+    ) -> types.Order:
+        """Has the location `to` ship `lines`, or all that is left."""
+        path = f"/orders/{segment(id)}/reallocations"
+        return types.Order(await self._http.write("POST", path, members(options), key))
+
 
 class Holds(Resource):
     async def create(
@@ -144,10 +170,10 @@ class Holds(Resource):
         """Reserves all lines or none, once for each `key`. A repeated call returns the hold in its present `state`."""
         return types.Hold(await self._http.write("POST", "/holds", members(options, lines=lines), checked_key(key)))
 
-    async def buy(self, id: str, *, ahead: bool | None = None) -> types.Order:
+    async def buy(self, id: str, *, ahead: bool | None = None, shipped: bool | None = None) -> types.Order:
         """Safe to repeat. Raises `Cancelled` if the order was cancelled since."""
         path = f"/holds/{segment(id)}/order" + query_string({"ahead": ahead})
-        return placed(await self._http.write("POST", path, id=id))
+        return placed(await self._http.write("POST", path, {"shipped": True} if shipped else None, id=id))
 
     async def extend(self, id: str, *, seconds: int, key: str | None = None) -> types.Hold:
         return types.Hold(await self._http.write("PATCH", f"/holds/{segment(id)}", {"seconds": seconds}, key))
@@ -200,6 +226,10 @@ class Locations(Resource):
 
     async def remove(self, code: str, *, key: str | None = None) -> None:
         await self._http.write("DELETE", f"/locations/{segment(code)}", None, key)
+
+    async def count_sheet(self, code: str) -> str:
+        """CSV that an import reads back as the count of this location."""
+        return str((await self._http.read("/items:export", {"location": checked_key(code)}))["csv"])
 
 
 class Shop(Resource):

@@ -1,0 +1,142 @@
+//! The shipments of an order, and their corrections.
+
+use catalog_model::v2::{self, Answer, Data, Outcome, ReadScope, WarehouseFault, WarehouseRefusal};
+use utoipa_axum::routes;
+
+use super::{
+    Access, FRONTEND, Route,
+    submit::{Draft, ok},
+};
+use crate::{
+    backend::{Read, request::Call},
+    body::MAX_BODY,
+    json::{NewReallocation, NewShipment, Order, ShipmentCancellation, ShipmentChange, ShipmentList},
+    openapi::{parameters::*, problems::*},
+    page::digits,
+    problem::Problem,
+    refusals::{absent_order, refusal},
+    response::{Handled, Refused},
+    shipments::{parse_cancellation, parse_change, parse_reallocation, parse_shipment},
+    warehouse::problem_of,
+};
+
+pub(super) fn routes() -> Vec<Route> {
+    vec![
+        Route::new(Access::Stock, FRONTEND, routes!(ship)),
+        Route::new(Access::ReadById, FRONTEND, routes!(list)),
+        Route::new(Access::Stock, FRONTEND, routes!(change)),
+        Route::new(Access::Stock, FRONTEND, routes!(cancel)),
+        Route::new(Access::Stock, FRONTEND, routes!(reallocate)),
+    ]
+}
+
+fn order(answer: &Answer) -> Draft {
+    match &answer.outcome {
+        Outcome::Shipped(order) => Ok(ok(&Order::from(order))),
+        outcome => Err(refusal(outcome)),
+    }
+}
+
+/// An empty change of the shipment in the path.
+fn named(call: &Call) -> Result<v2::ShipmentChange, Problem> {
+    let unknown = || problem_of(&WarehouseRefusal::new(WarehouseFault::NoSuchShipment));
+    Ok(v2::ShipmentChange::new(call.id()?, call.path().split('/').nth(5).and_then(digits).ok_or_else(unknown)?))
+}
+
+/// Ships units of an order: all that are named or none
+///
+/// Without `lines`, or without a body, all that are left to ship.
+#[utoipa::path(
+    post, path = "/v1/orders/{id}/shipments", operation_id = "shipUnits", tag = "warehouse",
+    params(OrderId, IdempotencyKey),
+    request_body(content = Option<NewShipment>, example = json!({
+        "lines": [{"item_number": 1, "quantity": 1}], "location": "main", "reference": "1Z999",
+    })),
+    responses(
+        (status = 200, description = "The order as it is now.", body = Order),
+        (status = 404, description = "`no-such-order`, `no-such-location`, or `no-such-item` for an unknown `sku`."),
+        (status = 409, description = format!("`not-bought`: only so many units of `item_number` are `left` to ship. \
+            `below-zero`: the `location` has too few free ones. `shipments-off`: the shop has no shipments. {UPGRADE_REQUIRED}")),
+    ),
+)]
+async fn ship(mut call: Call) -> Handled {
+    let (id, key, body) = (call.id()?, call.key()?, call.body().await?);
+    call.write(parse_shipment(id, call.content_type(), &body)?, Some(&key), order).await
+}
+
+/// Lists the shipments of an order, with those that were cancelled
+#[utoipa::path(
+    get, path = "/v1/orders/{id}/shipments", operation_id = "listShipments", tag = "warehouse",
+    params(OrderId, Consistency, MinRevision),
+    responses((status = 200, description = "The shipments.", body = ShipmentList), (status = 404, description = NO_SUCH_ORDER)),
+)]
+async fn list(call: Call) -> Handled {
+    let Read { data: Data::Order(found), origin } = call.read(ReadScope::Order(call.id()?)).await? else {
+        return Err(Refused::unexpected_data());
+    };
+    let list =
+        found.map(|order| ok(&ShipmentList { shipments: Order::from(&order).shipments, revision: origin.revision }));
+    Ok(call.read_response(origin, list.map_err(absent_order)))
+}
+
+/// Adds, corrects or removes the reference of a shipment
+#[utoipa::path(
+    patch, path = "/v1/orders/{id}/shipments/{shipment}", operation_id = "changeShipment", tag = "warehouse",
+    params(OrderId, ShipmentId, IdempotencyKey),
+    request_body(content = ShipmentChange, example = json!({"reference": "1Z998", "reason": "Mistyped"})),
+    responses(
+        (status = 200, description = "The order as it is now.", body = Order),
+        (status = 404, description = "`no-such-order` or `no-such-shipment`."),
+        (status = 409, description = UPGRADE_REQUIRED),
+    ),
+)]
+async fn change(mut call: Call) -> Handled {
+    let body = call.json_body(MAX_BODY).await?;
+    call.write(parse_change(named(&call)?, &body)?, Some(&call.key()?), order).await
+}
+
+/// Cancels a shipment
+///
+/// Its units are on the shelf that they left, and are left to ship again. Nothing goes on sale.
+#[utoipa::path(
+    post, path = "/v1/orders/{id}/shipments/{shipment}/cancel", operation_id = "cancelShipment", tag = "warehouse",
+    params(OrderId, ShipmentId, IdempotencyKey),
+    request_body(content = Option<ShipmentCancellation>, example = json!({"reason": "Wrong order"})),
+    responses(
+        (status = 200, description = "The order as it is now.", body = Order),
+        (status = 404, description = "`no-such-order` or `no-such-shipment`."),
+        (status = 409, description = format!("`shipment-returned`: only so many units of `item_number` are `left` with the \
+            customer. `shipments-off`: the shop has no shipments. {UPGRADE_REQUIRED}")),
+    ),
+)]
+async fn cancel(mut call: Call) -> Handled {
+    let body = call.body().await?;
+    call.write(parse_cancellation(named(&call)?, call.content_type(), &body)?, Some(&call.key()?), order).await
+}
+
+/// Moves unshipped units of an order to another location: all that are named or none
+#[utoipa::path(
+    post, path = "/v1/orders/{id}/reallocations", operation_id = "reallocateUnits", tag = "warehouse",
+    params(OrderId, IdempotencyKey),
+    request_body(content = NewReallocation, example = json!({
+        "to": "berlin", "from": "main", "lines": [{"item_number": 1, "quantity": 1}], "restock": false, "reason": "Missing",
+    })),
+    responses(
+        (status = 200, description = "The order as it is now.", body = Order),
+        (status = 404, description = "`no-such-order`, `no-such-location`, or `no-such-item` for an unknown `sku`."),
+        (status = 409, description = format!("`not-bought`: only so many units of `item_number` are `left` to move. \
+            `below-zero`: the `location` has too few free ones. `never-sells`. `shipments-off`. {UPGRADE_REQUIRED}")),
+    ),
+)]
+async fn reallocate(mut call: Call) -> Handled {
+    let body = call.json_body(MAX_BODY).await?;
+    call.write(parse_reallocation(call.id()?, &body)?, Some(&call.key()?), |answer| {
+        order(answer).map_err(|mut problem| {
+            if problem.code == "not-bought" {
+                problem.detail = problem.detail.replace("of the order to ship", "of the order to move there");
+            }
+            problem
+        })
+    })
+    .await
+}

@@ -1,0 +1,74 @@
+//! Validates requests that make or correct shipments.
+//!
+//! Errors are 415 for the content type, 413 for the length, 400 for the shape, and 422 for a value out of range.
+
+use std::sync::Arc;
+
+use catalog_model::{
+    OrderId,
+    v2::{Action, MAX_REASON, Reallocation, Shipment, ShipmentChange},
+};
+use serde::de::DeserializeOwned;
+
+use crate::{
+    body::{self, MAX_BODY, optional_text},
+    items::parse_content_type,
+    json,
+    locations::{invalid, optional_code, parse_code},
+    problem::Problem,
+    selling::unpriced_lines,
+};
+
+pub fn parse_shipment(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
+    let json::NewShipment { lines, location, reference } = parse_optional("a shipment", content_type, body)?;
+    let mut shipment = Shipment::new(order, Vec::new());
+    (shipment.lines, shipment.sku_lines) =
+        lines.map(|lines| unpriced_lines("a shipment", lines)).transpose()?.unwrap_or_default();
+    (shipment.location, shipment.reference) = (optional_code(location.as_deref())?, text("reference", reference)?);
+    Ok(Action::Ship(shipment))
+}
+
+pub fn parse_change(mut change: ShipmentChange, body: &[u8]) -> Result<Action, Problem> {
+    let json::ShipmentChange { reference, reason } = body::parse("a change of a shipment", MAX_BODY, body)?;
+    (change.reference, change.reason) = (Some(text("reference", reference)?), text("reason", reason)?);
+    Ok(Action::ChangeShipment(change))
+}
+
+pub fn parse_cancellation(
+    mut change: ShipmentChange,
+    content_type: Option<&str>,
+    body: &[u8],
+) -> Result<Action, Problem> {
+    let json::ShipmentCancellation { reason } = parse_optional("a cancellation", content_type, body)?;
+    (change.cancel, change.reason) = (true, text("reason", reason)?);
+    Ok(Action::ChangeShipment(change))
+}
+
+pub fn parse_reallocation(order: OrderId, body: &[u8]) -> Result<Action, Problem> {
+    let json::NewReallocation { to, from, lines, restock, reason } = body::parse("a reallocation", MAX_BODY, body)?;
+    if from.as_ref() == Some(&to) {
+        return Err(invalid("from and to must be different locations"));
+    }
+    let (lines, sku_lines) =
+        lines.map(|lines| unpriced_lines("a reallocation", lines)).transpose()?.unwrap_or_default();
+    let mut reallocation = Reallocation::new(order, parse_code(&to).map_err(invalid)?, lines, restock.unwrap_or(true));
+    (reallocation.from, reallocation.reason) = (optional_code(from.as_deref())?, text("reason", reason)?);
+    reallocation.sku_lines = sku_lines;
+    Ok(Action::Reallocate(reallocation))
+}
+
+fn text(name: &str, text: Option<String>) -> Result<Option<Arc<str>>, Problem> {
+    optional_text(name, text, MAX_REASON).map_err(invalid)
+}
+
+fn parse_optional<T: DeserializeOwned + Default>(
+    what: &str,
+    content_type: Option<&str>,
+    body: &[u8],
+) -> Result<T, Problem> {
+    if body.is_empty() {
+        return Ok(T::default());
+    }
+    parse_content_type(content_type)?;
+    body::parse(what, MAX_BODY, body)
+}

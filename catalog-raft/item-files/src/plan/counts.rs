@@ -1,0 +1,123 @@
+//! Decides which quantities of a file become counts of existing items.
+
+use catalog_model::v2::LocationCode;
+
+use crate::{Entries, Entry, Faults, Remedy, StoredItem, notes::Notes};
+
+/// A row that sets the stock of its existing item.
+#[derive(Debug)]
+pub struct Count<'a> {
+    pub line: u64,
+    pub before: &'a StoredItem,
+    /// The units in the file: on hand, or on the shelf if the file counts that.
+    pub on_hand: u64,
+    /// The same in the store.
+    pub stored: u64,
+    /// Where, if the file says so.
+    pub location: Option<LocationCode>,
+}
+
+impl Count<'_> {
+    fn committed(&self) -> u64 {
+        self.before.units(self.location.as_deref(), true) - self.before.units(self.location.as_deref(), false)
+    }
+}
+
+pub(super) struct Counter {
+    sets_stock: bool,
+    is_shelf: bool,
+    /// Whether the file says if its quantities include committed units.
+    is_clear: bool,
+    is_own_format: bool,
+    unclear: Option<Faults>,
+    outdated: Faults,
+}
+
+impl Counter {
+    pub fn new(&Entries { is_shelf, is_without_committed, is_own_format, .. }: &Entries, sets_stock: bool) -> Self {
+        let is_clear = is_shelf || is_without_committed;
+        Self { sets_stock, is_shelf, is_clear, is_own_format, unclear: None, outdated: Faults::default() }
+    }
+
+    /// The question about committed units, if one is open.
+    pub fn finish(self) -> Result<Option<Faults>, Faults> {
+        if self.outdated.count > 0 { Err(self.outdated) } else { Ok(self.unclear) }
+    }
+
+    pub fn count<'a>(&mut self, entry: &Entry, before: &'a StoredItem, notes: &mut Notes) -> Vec<Count<'a>> {
+        let line = entry.line;
+        if entry.on_hand.is_none()
+            && entry.in_stock == Some(before.units(None, false) == 0 && !before.profile.untracked)
+        {
+            notes.warn("existing items whose availability differs, left alone because the row has no quantity", line);
+        }
+        let whole = entry.locations.is_empty().then_some((None, entry.on_hand));
+        let parts = entry.locations.iter().map(|(code, units)| (Some(code.clone()), *units)).chain(whole);
+        let counts = parts.filter_map(|(location, on_hand)| {
+            Some(Count {
+                line,
+                before,
+                on_hand: on_hand?,
+                stored: before.units(location.as_deref(), self.is_shelf),
+                location,
+            })
+        });
+        let mut counts: Vec<_> = counts.collect();
+        let differs = |count: &Count<'_>| count.on_hand != count.stored;
+        if !self.sets_stock {
+            if counts.iter().any(differs) {
+                notes.add("existing items that keep their stock (--stock set takes the file's)", line);
+            }
+            return Vec::new();
+        }
+        // An equal number would differ as a count of the shelf. Only in our own export is it known to be what the store said.
+        let is_open =
+            |count: &&Count<'_>| !self.is_clear && count.committed() > 0 && (differs(count) || !self.is_own_format);
+        if let Some(count) = counts.iter().find(is_open) {
+            notes.warn(
+                "counted items with units that are sold and not shipped (if the count has those, add --count on-shelf)",
+                line,
+            );
+            self.unclear.get_or_insert_with(|| question(count));
+        }
+        counts.retain(|count| differs(count) && self.is_current(count, entry.expected, notes));
+        if !counts.is_empty() && before.profile.untracked && entry.profile.tracked != Some(true) {
+            notes.warn("counted items that stay untracked, so they never run out", line);
+        }
+        counts
+    }
+
+    /// A row of a count sheet must not undo what has arrived or left since the sheet was made.
+    fn is_current(
+        &mut self,
+        &Count { line, on_hand, stored, .. }: &Count<'_>,
+        expected: Option<u64>,
+        notes: &mut Notes,
+    ) -> bool {
+        let Some(expected) = expected.filter(|expected| *expected != stored) else { return true };
+        if on_hand == expected {
+            notes.warn(
+                "unedited rows whose stock has changed since the sheet was made, left as the store has them",
+                line,
+            );
+        } else {
+            let why = format!(
+                "the stock has gone from {expected} to {stored} since the sheet was made: check that {on_hand} are there now, \
+                 and write {stored} under expected"
+            );
+            self.outdated.add(line, why);
+        }
+        false
+    }
+}
+
+fn question(count: &Count<'_>) -> Faults {
+    let why = format!(
+        "item {} has {} sold and not shipped: say with --count whether the quantities include such units",
+        count.before.item_number,
+        count.committed()
+    );
+    let remedies =
+        [("on-shelf", "if everything on the shelf was counted"), ("without-committed", "if sold units were left out")];
+    Faults::question(count.line, why, remedies.map(|(kind, condition)| Remedy::new("--count", kind, condition)).into())
+}

@@ -1,0 +1,75 @@
+//! The index of orders by the references of their shipments.
+//!
+//! It has a watermark of its own, because a disk that release 1.1.0 has indexed lacks it.
+
+use std::collections::BTreeSet;
+
+use catalog_model::{
+    Revision, Version,
+    v2::{Data, OrderQuery, Shipping},
+};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use super::{
+    Reports,
+    postings::key_of,
+    scan::{Scan, Span},
+};
+use crate::rows::{JournalRow, RowWrite, Table, id_key};
+
+/// The key of the first revision that is not indexed, in [`Table::Postings`]. No term has this prefix.
+const WATERMARK_KEY: [u8; 14] = [0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
+
+/// The rows share the table of customers, under hashes of their own.
+fn hash(reference: &str) -> [u8; 8] {
+    xxh3_64_with_seed(reference.as_bytes(), 2).to_be_bytes()
+}
+
+pub(super) fn has_reference(shipping: &Shipping, wanted: &str) -> bool {
+    let standing = shipping.shipments.iter().filter(|record| !record.cancelled);
+    standing.flat_map(|record| &record.reference).chain(&shipping.references).any(|reference| **reference == *wanted)
+}
+
+impl Reports<'_> {
+    pub(super) fn shipment_tail(&self) -> Span {
+        Span::of_revisions(self.get(Table::Postings, &WATERMARK_KEY).unwrap_or(0)..self.revision + 1)
+    }
+
+    /// The rows for the start of that tail, and the new watermark.
+    pub(super) fn index_shipments(&self) -> (Vec<RowWrite>, Revision) {
+        let span = self.start_within(self.shipment_tail(), Table::Journal, self.bounds.batch);
+        let keys = self
+            .journal_rows(span)
+            .filter_map(|(_, row)| Some(key_of(hash(row.reference.as_ref()?), self.order_of(&row)?)));
+        let mut rows: Vec<_> = keys.map(|key| RowWrite::put(Table::CustomerOrders, &key, &(), 24)).collect();
+        rows.push(RowWrite::put(Table::Postings, &WATERMARK_KEY, &span.end.revision, 24));
+        (rows, span.end.revision)
+    }
+
+    /// As `with_index`, for a query by the reference of a shipment.
+    pub(super) fn orders_by_shipment(&mut self, query: &OrderQuery, at_least: Revision) -> Data {
+        let tail = self.shipment_tail();
+        if self.start_within(tail, Table::Journal, self.bounds.tail) != tail {
+            if tail.start.revision <= at_least {
+                return Data::IndexNotReady { percent: (tail.start.revision * 100 / tail.end.revision) as u8 };
+            }
+            self.revision = tail.start.revision - 1;
+        }
+        self.bytes_read.set(0);
+        self.order_page(query)
+    }
+
+    /// The orders with a shipment that has or had this reference.
+    pub(super) fn versions_of_shipment(&self, reference: &str, span: Span) -> Scan<'_, Version> {
+        let recent =
+            self.journal_rows(self.shipment_tail()).filter(|(_, row)| row.reference.as_deref() == Some(reference));
+        let recent: BTreeSet<_> =
+            recent.filter_map(|(_, row)| self.order_of(&row)).filter(|order| span.contains(*order)).collect();
+        let indexed = self.rows(Table::CustomerOrders, &hash(reference), span).map(|(version, _)| version);
+        span.union(Box::new(indexed), Box::new(span.directed(Vec::from_iter(recent)).into_iter()))
+    }
+
+    fn order_of(&self, row: &JournalRow) -> Option<Version> {
+        self.get(Table::OrderIds, &id_key(row.entries.iter().find_map(|entry| entry.order)?))
+    }
+}

@@ -1,0 +1,127 @@
+//! How a shipment is corrected or cancelled, and how unshipped units move to another location.
+
+use catalog_model::{
+    Line, MAX_NUMBER,
+    v2::{Allocation, EntryKind, Outcome, Reallocation, Sells, ShipmentChange, WarehouseFault, WarehouseRefusal},
+};
+
+use super::{
+    locations, refusal_at, refusal_of_units,
+    shipments::{check_free_units, check_reference, check_shipments_on, left_to_ship, take_committed},
+    sources::{source_at, with_customer},
+};
+use crate::{
+    context::{Context, Stop},
+    idempotency::body::merged,
+    items::stock::Cause,
+    journal::add_change,
+    orders::lookup::{find, journal_line_of, lines_of},
+    rows::{OrderExtras, Source},
+};
+
+/// A change that has been made already succeeds, and does nothing.
+pub(crate) fn change_shipment(context: &mut Context<'_>, change: &ShipmentChange) -> Result<Outcome, Stop> {
+    if change.cancel == change.reference.is_some() {
+        return Err(Outcome::Invalid.into());
+    }
+    check_reference(change.reference.as_ref().and_then(Option::as_ref))?;
+    let (order, extras) = find(context, change.order)?.ok_or(Outcome::NoSuchOrder)?;
+    let (mut now, mut records) = (extras.clone(), extras.shipment_records());
+    let is_listed = context.selling.shop.shipments || extras.has_shipments();
+    let Some(stored) = records.iter_mut().find(|record| is_listed && record.id == change.shipment) else {
+        return Err(Outcome::WarehouseRefused(WarehouseRefusal::new(WarehouseFault::NoSuchShipment)).into());
+    };
+    let mut record = stored.clone();
+    record.cancelled |= change.cancel;
+    record.reference = change.reference.clone().unwrap_or(record.reference);
+    let before = std::mem::replace(stored, record.clone());
+    if record != before {
+        let line = |units: &Allocation| Line { item_number: units.item_number, quantity: units.quantity };
+        let lines = merged(record.lines.iter().map(line).collect());
+        if change.cancel {
+            check_cancellation(context, &now.sources, &lines)?;
+            record.lines.iter().for_each(|units| commit_again(context, &mut now.sources, units));
+        }
+        let kind = if change.cancel { EntryKind::ShipmentCancel } else { EntryKind::ShipmentChange };
+        let journal = lines.iter().map(|line| journal_line_of(&order, &extras, line)).collect();
+        context.journal_shipment(kind, order.id, &record, journal);
+        now.keep_shipments(records);
+        now.correct_references(&before, &record);
+        context.put_extras(order.version, &extras, &now);
+    }
+    Ok(Outcome::Shipped(now.into_details(order, &context.selling.shop)))
+}
+
+fn check_cancellation(context: &Context<'_>, sources: &[Source], lines: &[Line]) -> Result<(), Outcome> {
+    check_shipments_on(context)?;
+    for &Line { item_number, quantity } in lines {
+        let left = with_customer(sources, item_number);
+        if left < quantity {
+            return Err(Outcome::WarehouseRefused(refusal_of_units(
+                WarehouseFault::ShipmentReturned,
+                item_number,
+                None,
+                left,
+            )));
+        }
+        if context.view.shelves.committed(item_number) + quantity > MAX_NUMBER {
+            return Err(Outcome::TooLarge);
+        }
+    }
+    Ok(())
+}
+
+fn commit_again(context: &mut Context<'_>, sources: &mut Vec<Source>, units: &Allocation) {
+    let &Allocation { item_number, ref location, quantity } = units;
+    let source = source_at(sources, item_number, location);
+    source.shipped -= quantity;
+    // A return does not name its shipment. What was booked to this one came from another.
+    let mut misplaced = source.returned.saturating_sub(source.shipped);
+    source.returned -= misplaced;
+    for other in sources.iter_mut().filter(|source| source.item_number == item_number) {
+        let moved = misplaced.min(other.shipped - other.returned);
+        (other.returned, misplaced) = (other.returned + moved, misplaced - moved);
+    }
+    let code = locations::or_main_if_gone(&context.selling.shop, location);
+    source_at(sources, item_number, code).committed += quantity;
+    context.change_shelf(item_number, code, 0, quantity.cast_signed());
+}
+
+/// Moves all lines or none.
+pub(crate) fn reallocate(context: &mut Context<'_>, reallocation: &Reallocation) -> Result<Outcome, Stop> {
+    let Reallocation { to, from, lines, sku_lines, restock, .. } = reallocation;
+    let (order, extras) = find(context, reallocation.order)?.ok_or(Outcome::NoSuchOrder)?;
+    check_shipments_on(context)?;
+    from.as_ref().map(|code| locations::find(&context.selling.shop, code)).transpose()?;
+    if locations::find(&context.selling.shop, to)?.sells == Sells::Never {
+        return Err(refusal_at(WarehouseFault::NeverSells, to).into());
+    }
+    let mut now = OrderExtras { sources: extras.sources_of(&order), ..extras.clone() };
+    let stays =
+        |source: &&mut Source| source.location == *to || from.as_ref().is_some_and(|from| source.location != *from);
+    let mut movable = now.sources.clone();
+    movable.iter_mut().filter(stays).for_each(|source| source.committed = 0);
+    let lines = left_to_ship(context, &extras, &movable, lines_of(context, &extras, lines, sku_lines)?)?;
+    for line in lines.iter().filter(|line| context.view.is_stocked(line.item_number)) {
+        check_free_units(context, &movable, line, to)?;
+    }
+
+    let mut journal = Vec::with_capacity(lines.len());
+    for line @ &Line { item_number, quantity } in &lines {
+        let (mut entry, is_stocked) = (journal_line_of(&order, &extras, line), context.view.is_stocked(item_number));
+        entry.quantities.push((to.clone(), quantity));
+        let origins = take_committed(&mut movable, item_number, quantity, None).into_iter();
+        let origins = origins.map(|(code, units)| (code, -units.cast_signed(), *restock));
+        for (code, committed, moves_stock) in origins.chain([(to.clone(), quantity.cast_signed(), true)]) {
+            let source = source_at(&mut now.sources, item_number, &code);
+            source.committed = source.committed.saturating_add_signed(committed);
+            context.change_shelf(item_number, &code, 0, committed);
+            let free = if is_stocked && moves_stock { -committed } else { 0 };
+            add_change(&mut entry, &code, context.move_stock_at(item_number, &code, free, Cause::Adjustment));
+        }
+        journal.push(entry);
+    }
+    context.journal(EntryKind::Reallocation, Some(order.id), journal);
+    context.put_extras(order.version, &extras, &now);
+    Ok(Outcome::Shipped(now.into_details(order, &context.selling.shop)))
+}

@@ -1,0 +1,54 @@
+//! Brings the quantities of items in line with a stocked location that has begun or ceased to sell always.
+//!
+//! The location may have every item of the shop, and rewriting them all in one entry would stall the orders behind it. So they
+//! follow in steps, by number. Decisions do not wait for that: they use `View::sellable`.
+
+use catalog_model::{
+    ItemNumber,
+    v2::{EntryKind, Location, LocationCode, MAIN, QuantityUpdate, Sells},
+};
+
+use crate::{context::Context, items::stock::Cause, journal::add_change};
+
+/// Takes the first step with the command itself, which is all that a small shop needs.
+pub(crate) fn begin(context: &mut Context<'_>, code: &LocationCode) {
+    let is_updating = |location: &Location| location.code == *code && location.updating.is_some();
+    let Some(at) = context.selling.shop.locations.iter().position(is_updating) else { return };
+    let waiting = &mut context.selling.waiting;
+    Vec::from_iter(waiting.lists.keys().copied()).into_iter().for_each(|item_number| waiting.wake(item_number));
+    step(context, at);
+}
+
+/// Takes the next step, if any is left.
+pub(crate) fn advance(context: &mut Context<'_>) {
+    if let Some(at) = context.selling.shop.locations.iter().position(|location| location.updating.is_some()) {
+        step(context, at);
+    }
+}
+
+fn step(context: &mut Context<'_>, at: usize) {
+    let (mut shop, count) = (context.selling.shop.clone(), context.selling.max_steps);
+    let location = &mut shop.locations[at];
+    let Some(QuantityUpdate { done_to, by, .. }) = location.updating.take() else { return };
+    (context.changes.by, context.changes.reason) = (by.clone(), None);
+    let next: Vec<_> = context.view.live_above(done_to).take(count).map(|item| item.item_number).collect();
+    next.iter().for_each(|item_number| update(context, *item_number, location));
+    location.updating = next.get(count - 1).map(|last| QuantityUpdate::new(*last, by));
+    context.put_shop(shop);
+}
+
+fn update(context: &mut Context<'_>, item_number: ItemNumber, Location { code, sells, .. }: &Location) {
+    let stock = context.selling.stock_at(context.view, item_number, code);
+    if stock.available + stock.held == 0 {
+        return;
+    }
+    let mut line = context.journal_line(item_number);
+    line.quantity = stock.available + stock.held;
+    add_change(&mut line, code, 0);
+    let (kind, sign) = if *sells == Sells::Always { (EntryKind::PutOnSale, 1) } else { (EntryKind::SetAside, -1) };
+    let change = context.move_stock(item_number, sign * stock.available.cast_signed(), Cause::Adjustment);
+    if **code == *MAIN {
+        context.change_shelf(item_number, code, -change, 0);
+    }
+    context.journal(kind, None, vec![line]);
+}

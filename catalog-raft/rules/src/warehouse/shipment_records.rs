@@ -1,0 +1,62 @@
+//! The list of shipments that an order keeps, and their references.
+
+use std::sync::Arc;
+
+use catalog_model::v2::{Allocation, MAIN, MAX_REFERENCES, MAX_SHIPMENT_LINES, MAX_SHIPMENTS, ShipmentRecord};
+
+use crate::rows::{OrderExtras, Source};
+
+impl OrderExtras {
+    /// Below level 8 an order kept only sums and references, so all that left then is one record.
+    pub(crate) fn shipment_records(&self) -> Vec<ShipmentRecord> {
+        if let Some(records) = &self.shipments {
+            return records.clone();
+        }
+        let units = |one: &Source| Allocation {
+            item_number: one.item_number,
+            location: one.location.clone(),
+            quantity: one.shipped,
+        };
+        let mut record = ShipmentRecord::new(1, self.sources.iter().filter(|one| one.shipped > 0).map(units).collect());
+        record.reference = self.references.last().cloned();
+        Vec::from_iter((!record.lines.is_empty()).then_some(record))
+    }
+
+    /// Whether a shipment is known to have been made. Below level 8, one without a reference that took a whole order from outside
+    /// main left the same row as a sale without shipments.
+    pub(crate) fn has_shipments(&self) -> bool {
+        if let Some(records) = &self.shipments {
+            return !records.is_empty();
+        }
+        self.sources.iter().any(|source| source.shipped > 0)
+            && (!self.references.is_empty()
+                || self.sources.iter().all(|source| *source.location == *MAIN)
+                || self.sources.iter().any(|source| source.shipped != source.ordered))
+    }
+
+    /// Stores the last of `records`, as many as an order keeps.
+    pub(crate) fn keep_shipments(&mut self, mut records: Vec<ShipmentRecord>) {
+        let mut lines: usize = records.iter().map(|record| record.lines.len()).sum();
+        while records.len() > MAX_SHIPMENTS || (lines > MAX_SHIPMENT_LINES && records.len() > 1) {
+            lines -= records.remove(0).lines.len();
+        }
+        self.shipments = Some(records);
+    }
+
+    pub(crate) fn add_reference(&mut self, reference: &Arc<str>) {
+        self.references.retain(|other| other != reference);
+        self.references.push(reference.clone());
+        self.references.drain(..self.references.len().saturating_sub(MAX_REFERENCES));
+    }
+
+    /// Updates the references after the stored record `before` has become `now`.
+    pub(crate) fn correct_references(&mut self, before: &ShipmentRecord, now: &ShipmentRecord) {
+        // The record from below level 8 may stand for several references.
+        let had = |text: &Arc<str>| before.reference.as_ref() == Some(text) || (now.cancelled && now.time_ms.is_none());
+        let standing = self.shipments.iter().flatten().filter(|record| !record.cancelled);
+        self.references.retain(|text| !had(text) || standing.clone().any(|one| one.reference.as_ref() == Some(text)));
+        if let Some(reference) = now.reference.as_ref().filter(|_| !now.cancelled) {
+            self.add_reference(reference);
+        }
+    }
+}

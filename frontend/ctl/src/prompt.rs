@@ -1,0 +1,39 @@
+//! Questions to a person at a terminal. Scripts are never asked.
+
+use std::{
+    fmt::Display,
+    io::{self, IsTerminal},
+};
+
+use crate::{failure::Failure, output::note};
+
+pub fn can_ask() -> bool {
+    io::stdin().is_terminal() && io::stderr().is_terminal()
+}
+
+/// There is no default: any other answer ends the command.
+pub fn yes_or_no(question: impl Display) -> Result<bool, Failure> {
+    note(format_args!("{question} [y/n]"));
+    read_answer().ok_or_else(declined)
+}
+
+/// Ends the command unless the answer is yes. A script goes on.
+pub fn confirm(question: impl Display) -> Result<(), Failure> {
+    if !can_ask() {
+        return Ok(());
+    }
+    note(format_args!("{question} [y/N]"));
+    if read_answer() == Some(true) { Ok(()) } else { Err(declined()) }
+}
+
+fn read_answer() -> Option<bool> {
+    match &*io::stdin().lines().next()?.ok()?.trim().to_lowercase() {
+        "y" | "yes" => Some(true),
+        "n" | "no" => Some(false),
+        _ => None,
+    }
+}
+
+fn declined() -> Failure {
+    Failure::refused("nothing was changed")
+}
