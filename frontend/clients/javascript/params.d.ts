@@ -3,6 +3,7 @@
 export interface Cancellation {
   unless_bought?: boolean | null;
   reason?: string | null;
+  restock_shipped?: boolean | null;
 }
 
 export interface HoldFilter {
@@ -49,6 +50,7 @@ export interface ImportRow {
   attributes?: Record<string, string | null> | null;
   tracked?: boolean | null;
   on_sale?: boolean | null;
+  requires_shipping?: boolean | null;
   opens_at?: string | null;
 }
 
@@ -69,6 +71,7 @@ export interface ItemChange {
   attributes?: Record<string, string | null> | null;
   tracked?: boolean | null;
   on_sale?: boolean | null;
+  requires_shipping?: boolean | null;
   opens_at?: string | null;
 }
 
@@ -104,6 +107,7 @@ export interface ItemValues {
   attributes?: Record<string, string | null> | null;
   tracked?: boolean | null;
   on_sale?: boolean | null;
+  requires_shipping?: boolean | null;
   opens_at?: string | null;
 }
 
@@ -142,6 +146,7 @@ export interface NewItem {
   attributes?: Record<string, string | null> | null;
   tracked?: boolean | null;
   on_sale?: boolean | null;
+  requires_shipping?: boolean | null;
   opens_at?: string | null;
 }
 
@@ -151,6 +156,14 @@ export interface NewLine {
   quantity: number;
   max_unit_cost?: number | null;
   unit_cost?: number | null;
+}
+
+export interface NewReallocation {
+  to: string;
+  from?: string | null;
+  lines?: Array<ReturnLine> | null;
+  restock?: boolean | null;
+  reason?: string | null;
 }
 
 export interface NewReturn {
@@ -193,6 +206,7 @@ export interface OrderFilter {
   location?: string;
   reference?: string;
   id_suffix?: string;
+  shipment_reference?: string;
 }
 
 export interface OrderOptions {
@@ -226,6 +240,7 @@ export interface ShopChange {
   currency?: string | null;
   shipments?: boolean | null;
   low_stock?: number | null;
+  strict_stock?: boolean | null;
 }
 
 export interface StockCount {
@@ -236,6 +251,7 @@ export interface StockCount {
   if_on_hand?: number | null;
   end_holds?: boolean | null;
   reason?: string | null;
+  without_committed?: boolean | null;
 }
 
 export interface StockOptions {
@@ -252,6 +268,7 @@ export interface StockRow {
   location?: string | null;
   if_on_hand?: number | null;
   add_quantity?: number | null;
+  without_committed?: boolean | null;
 }
 
 export interface TransferOptions {

@@ -10,12 +10,14 @@ export class BadRequest extends Refused {}
 export class BelowCommitted extends Refused {}
 export class BelowHeld extends Refused {}
 export class BelowZero extends Refused {}
+export class CancellationUnclear extends Refused {}
 export class Cancelled extends Refused {}
 export class CannotFill extends Refused {}
 export class ChangedSince extends Refused {}
 export class CodeUsed extends Refused {}
 export class Compacted extends Refused {}
 export class ContentTooLarge extends Refused {}
+export class CountUnclear extends Refused {}
 export class CursorGone extends Refused {}
 export class CustomerNeeded extends Refused {}
 export class EditConflict extends Refused {}
@@ -36,6 +38,7 @@ export class NoSuchHold extends Refused {}
 export class NoSuchItem extends Refused {}
 export class NoSuchLocation extends Refused {}
 export class NoSuchOrder extends Refused {}
+export class NoSuchShipment extends Refused {}
 export class NoSuchWebhook extends Refused {}
 export class NotBought extends Refused {}
 export class NotFound extends Refused {}
@@ -47,6 +50,7 @@ export class NumberTaken extends Refused {}
 export class OutOfStock extends Refused { lines: NonNullable<Problem["lines"]>; }
 export class PriceChanged extends Refused {}
 export class SaleRunning extends Refused {}
+export class ShipmentReturned extends Refused {}
 export class ShipmentsOff extends Refused {}
 export class SkuTaken extends Refused {}
 export class SourceIdTaken extends Refused {}

@@ -6,11 +6,13 @@ export interface CancelResult {
   id: string;
   cancelled: boolean;
   order: Order | null;
+  warnings?: Array<StockWarning>;
 }
 
 export interface ChangeAt {
   location: string;
   on_hand_change: number;
+  quantity?: number;
 }
 
 export interface Counted {
@@ -18,6 +20,7 @@ export interface Counted {
   changed: number;
   ended_holds: number;
   revision: number;
+  warnings?: Array<StockWarning>;
 }
 
 export interface Hold {
@@ -57,6 +60,7 @@ export interface Item {
   options?: Record<string, string>;
   attributes?: Record<string, string>;
   tracked: boolean;
+  requires_shipping?: boolean;
   on_sale: boolean;
   opens_at?: string;
   held?: number;
@@ -97,6 +101,7 @@ export interface JournalEntry {
   lines: Array<JournalLine>;
   currency?: string;
   reference?: string;
+  shipment?: number;
 }
 
 export interface JournalLine {
@@ -108,6 +113,7 @@ export interface JournalLine {
   sku?: string;
   locations?: Array<ChangeAt>;
   list_cost?: number;
+  requires_shipping?: boolean;
 }
 
 export interface Location {
@@ -115,6 +121,7 @@ export interface Location {
   name: string;
   priority: number;
   sells: string;
+  updating?: boolean;
 }
 
 export interface LocationStock {
@@ -143,6 +150,7 @@ export interface Order {
   to_ship?: Array<UnitsToShip>;
   references?: Array<string>;
   reference?: string;
+  shipments?: Array<Shipment>;
 }
 
 export interface OrderLine {
@@ -190,6 +198,7 @@ export interface Problem {
   items?: Array<ProblemRow>;
   location?: string;
   committed?: number;
+  shipped?: number;
   on_shelf?: number;
   orders?: Array<string>;
 }
@@ -235,6 +244,14 @@ export interface SalesTotals {
   net: SalesSum;
 }
 
+export interface Shipment {
+  id: number;
+  lines: Array<UnitsToShip>;
+  time?: string;
+  reference?: string;
+  cancelled?: boolean;
+}
+
 export interface Shop {
   name?: string;
   currency?: string;
@@ -243,6 +260,7 @@ export interface Shop {
   shipments?: boolean;
   low_stock?: number;
   image_origins?: Array<string>;
+  strict_stock?: boolean;
 }
 
 export interface ShortLine {
@@ -263,6 +281,12 @@ export interface Stock {
   per_customer?: number;
   ended_holds?: number;
   revision: number;
+  warnings?: Array<StockWarning>;
+}
+
+export interface StockWarning {
+  code: string;
+  detail: string;
 }
 
 export interface Transfer {

@@ -11,6 +11,7 @@ from typing_extensions import Required, TypedDict
 class Cancellation(TypedDict, total=False):
     unless_bought: bool | None
     reason: str | None
+    restock_shipped: bool | None
 
 
 class HoldFilter(TypedDict, total=False):
@@ -57,6 +58,7 @@ class ImportRow(TypedDict, total=False):
     attributes: Mapping[str, str | None] | None
     tracked: bool | None
     on_sale: bool | None
+    requires_shipping: bool | None
     opens_at: str | None
 
 
@@ -77,6 +79,7 @@ class ItemChange(TypedDict, total=False):
     attributes: Mapping[str, str | None] | None
     tracked: bool | None
     on_sale: bool | None
+    requires_shipping: bool | None
     opens_at: str | None
 
 
@@ -112,6 +115,7 @@ class ItemValues(TypedDict, total=False):
     attributes: Mapping[str, str | None] | None
     tracked: bool | None
     on_sale: bool | None
+    requires_shipping: bool | None
     opens_at: str | None
 
 
@@ -150,6 +154,7 @@ class NewItem(TypedDict, total=False):
     attributes: Mapping[str, str | None] | None
     tracked: bool | None
     on_sale: bool | None
+    requires_shipping: bool | None
     opens_at: str | None
 
 
@@ -159,6 +164,14 @@ class NewLine(TypedDict, total=False):
     quantity: Required[int]
     max_unit_cost: int | None
     unit_cost: int | None
+
+
+class NewReallocation(TypedDict, total=False):
+    to: Required[str]
+    from_: str | None
+    lines: Sequence[ReturnLine] | None
+    restock: bool | None
+    reason: str | None
 
 
 class NewReturn(TypedDict, total=False):
@@ -201,6 +214,7 @@ class OrderFilter(TypedDict, total=False):
     location: str
     reference: str
     id_suffix: str
+    shipment_reference: str
 
 
 class OrderOptions(TypedDict, total=False):
@@ -234,6 +248,7 @@ class ShopChange(TypedDict, total=False):
     currency: str | None
     shipments: bool | None
     low_stock: int | None
+    strict_stock: bool | None
 
 
 class StockCount(TypedDict, total=False):
@@ -244,6 +259,7 @@ class StockCount(TypedDict, total=False):
     if_on_hand: int | None
     end_holds: bool | None
     reason: str | None
+    without_committed: bool | None
 
 
 class StockOptions(TypedDict, total=False):
@@ -260,6 +276,7 @@ class StockRow(TypedDict, total=False):
     location: str | None
     if_on_hand: int | None
     add_quantity: int | None
+    without_committed: bool | None
 
 
 class TransferOptions(TypedDict, total=False):

@@ -11,11 +11,13 @@ class CancelResult(Document):
     id: str
     cancelled: bool
     order: Order | None
+    warnings: list[StockWarning] | None
 
 
 class ChangeAt(Document):
     location: str
     on_hand_change: int
+    quantity: int | None
 
 
 class Counted(Document):
@@ -23,6 +25,7 @@ class Counted(Document):
     changed: int
     ended_holds: int
     revision: int
+    warnings: list[StockWarning] | None
 
 
 class Hold(Document):
@@ -62,6 +65,7 @@ class Item(Document):
     options: dict[str, str] | None
     attributes: dict[str, str] | None
     tracked: bool
+    requires_shipping: bool | None
     on_sale: bool
     opens_at: str | None
     held: int | None
@@ -102,6 +106,7 @@ class JournalEntry(Document):
     lines: list[JournalLine]
     currency: str | None
     reference: str | None
+    shipment: int | None
 
 
 class JournalLine(Document):
@@ -113,6 +118,7 @@ class JournalLine(Document):
     sku: str | None
     locations: list[ChangeAt] | None
     list_cost: int | None
+    requires_shipping: bool | None
 
 
 class Location(Document):
@@ -120,6 +126,7 @@ class Location(Document):
     name: str
     priority: int
     sells: str
+    updating: bool | None
 
 
 class LocationStock(Document):
@@ -148,6 +155,7 @@ class Order(Document):
     to_ship: list[UnitsToShip] | None
     references: list[str] | None
     reference: str | None
+    shipments: list[Shipment] | None
 
 
 class OrderLine(Document):
@@ -195,6 +203,7 @@ class Problem(Document):
     items_: list[ProblemRow] | None
     location: str | None
     committed: int | None
+    shipped: int | None
     on_shelf: int | None
     orders: list[str] | None
 
@@ -240,6 +249,14 @@ class SalesTotals(Document):
     net: SalesSum
 
 
+class Shipment(Document):
+    id: int
+    lines: list[UnitsToShip]
+    time: str | None
+    reference: str | None
+    cancelled: bool | None
+
+
 class Shop(Document):
     name: str | None
     currency: str | None
@@ -248,6 +265,7 @@ class Shop(Document):
     shipments: bool | None
     low_stock: int | None
     image_origins: list[str] | None
+    strict_stock: bool | None
 
 
 class ShortLine(Document):
@@ -268,6 +286,12 @@ class Stock(Document):
     per_customer: int | None
     ended_holds: int | None
     revision: int
+    warnings: list[StockWarning] | None
+
+
+class StockWarning(Document):
+    code: str
+    detail: str
 
 
 class Transfer(Document):

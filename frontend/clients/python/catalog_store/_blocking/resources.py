@@ -137,6 +137,32 @@ class Orders(Resource):
         """A shipment of `lines`, or of all that is left."""
         return types.Order(self._http.write("POST", f"/orders/{segment(id)}/shipments", members(options), key))
 
+    def shipments(self, id: str, *, read: Read = None) -> Sequence[types.Shipment]:
+        """Oldest first, with those that were cancelled."""
+        found = self._http.read(f"/orders/{segment(id)}/shipments", {"read": read})
+        return [types.Shipment(shipment) for shipment in found["shipments"]]
+
+    def update_shipment(
+        self, id: str, shipment: int, *, reference: str | None, reason: str | None = None, key: str | None = None
+    ) -> types.Order:
+        """None removes the reference."""
+        path = f"/orders/{segment(id)}/shipments/{shipment:d}"
+        return types.Order(self._http.write("PATCH", path, {"reference": reference, "reason": reason}, key))
+
+    def cancel_shipment(
+        self, id: str, shipment: int, *, reason: str | None = None, key: str | None = None
+    ) -> types.Order:
+        """Its units are on the shelf, and left to ship again."""
+        path = f"/orders/{segment(id)}/shipments/{shipment:d}/cancel"
+        return types.Order(self._http.write("POST", path, {"reason": reason}, key))
+
+    def reallocate(
+        self, id: str, *, key: str | None = None, **options: Unpack[params.NewReallocation]
+    ) -> types.Order:
+        """Has the location `to` ship `lines`, or all that is left."""
+        path = f"/orders/{segment(id)}/reallocations"
+        return types.Order(self._http.write("POST", path, members(options), key))
+
 
 class Holds(Resource):
     def create(
@@ -145,10 +171,10 @@ class Holds(Resource):
         """Reserves all lines or none, once for each `key`. A repeated call returns the hold in its present `state`."""
         return types.Hold(self._http.write("POST", "/holds", members(options, lines=lines), checked_key(key)))
 
-    def buy(self, id: str, *, ahead: bool | None = None) -> types.Order:
+    def buy(self, id: str, *, ahead: bool | None = None, shipped: bool | None = None) -> types.Order:
         """Safe to repeat. Raises `Cancelled` if the order was cancelled since."""
         path = f"/holds/{segment(id)}/order" + query_string({"ahead": ahead})
-        return placed(self._http.write("POST", path, id=id))
+        return placed(self._http.write("POST", path, {"shipped": True} if shipped else None, id=id))
 
     def extend(self, id: str, *, seconds: int, key: str | None = None) -> types.Hold:
         return types.Hold(self._http.write("PATCH", f"/holds/{segment(id)}", {"seconds": seconds}, key))
@@ -201,6 +227,10 @@ class Locations(Resource):
 
     def remove(self, code: str, *, key: str | None = None) -> None:
         self._http.write("DELETE", f"/locations/{segment(code)}", None, key)
+
+    def count_sheet(self, code: str) -> str:
+        """CSV that an import reads back as the count of this location."""
+        return str((self._http.read("/items:export", {"location": checked_key(code)}))["csv"])
 
 
 class Shop(Resource):
