@@ -107,7 +107,7 @@ fn shown_rows(plan: &Plan<'_>, currency: Option<Currency>) -> Vec<PreviewRow> {
         Some(item) => row(step.line, "update", &item.title, words::changes(item, &step.row, price)),
         None => row(step.line, "add", &step.row.title, words::addition(&step.row, price)),
     };
-    let of_count = |Count { line, before, on_hand, stored, location }: &Count<'_>| {
+    let of_count = |Count { line, before, on_hand, stored, location, .. }: &Count<'_>| {
         let place = location.as_ref().map_or_else(String::new, |code| format!(" at {code}"));
         row(*line, "count", &before.title, format!("stock{place} {stored} -> {on_hand}"))
     };

@@ -70,16 +70,9 @@ pub(crate) fn requests(
 ) -> Vec<PreviewRequest> {
     let located = locations.iter().map(location_request).map(|(path, body)| request("PUT", &path, &body, Vec::new()));
     let counts = plan.counts.iter().map(|count| {
-        (
-            count.line,
-            count_row(
-                count.before.item_number,
-                count.location.as_deref(),
-                count.on_hand,
-                shape.is_shelf,
-                shape.without_committed,
-            ),
-        )
+        let (item_number, location) = (count.before.item_number, count.location.as_deref());
+        let row = count_row(item_number, location, count.on_hand, shape.is_shelf, shape.without_committed);
+        (count.line, StockRow { if_on_shelf: count.if_on_shelf.map(Into::into), ..row })
     });
     let counted = batches(counts).map(|(lines, counts)| {
         request("POST", "/v1/stock:batch", &StockBatch { counts, end_holds: None, reason: None }, lines)

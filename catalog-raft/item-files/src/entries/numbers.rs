@@ -41,15 +41,24 @@ impl Separators {
     pub fn of(sheet: &Sheet, variants: &[Variant<'_>]) -> Result<Self, Faults> {
         // Our own format has whole numbers, with errors of their own.
         let quantities = if sheet.mapping.follows(Rule::Exact) { &[] } else { &QUANTITIES[..] };
-        Ok(Self { prices: decide(sheet, variants, &AMOUNTS)?, quantities: decide(sheet, variants, quantities)? })
+        let at_locations = variants.iter().flat_map(|Variant { line, .. }| {
+            let columns = sheet.mapping.location_columns.iter().flat_map(|location| &location.columns);
+            let cells =
+                columns.filter_map(|column| line.cell(*column)).chain(sheet.mapping.cell(line, Field::Expected));
+            cells.map(|cell| (line.number, cell))
+        });
+        Ok(Self {
+            prices: decide(sheet, cells(sheet, variants, &AMOUNTS))?,
+            quantities: decide(sheet, cells(sheet, variants, quantities).chain(at_locations))?,
+        })
     }
 }
 
-fn decide(sheet: &Sheet, variants: &[Variant<'_>], fields: &[Field]) -> Result<Option<Decimal>, Faults> {
+fn decide<'a>(sheet: &Sheet, cells: impl Iterator<Item = (u64, &'a Cell)> + Clone) -> Result<Option<Decimal>, Faults> {
     if sheet.decimal.is_some() {
         return Ok(sheet.decimal);
     }
-    let mut texts = cells(sheet, variants, fields).filter(|(_, cell)| cell.kind != Kind::Number);
+    let mut texts = cells.filter(|(_, cell)| cell.kind != Kind::Number);
     let mut evidence = texts.clone().filter_map(|(line, cell)| Some((Decimal::shown_by(cell.text())?, line, cell)));
     let Some((decimal, first_line, first)) = evidence.next() else {
         let is_ambiguous =

@@ -15,6 +15,8 @@ pub struct Count<'a> {
     pub stored: u64,
     /// Where, if the file says so.
     pub location: Option<LocationCode>,
+    /// What a count sheet expects, so that the store can refuse the row if a parcel leaves before it arrives.
+    pub if_on_shelf: Option<u64>,
 }
 
 impl Count<'_> {
@@ -60,6 +62,7 @@ impl Counter {
                 on_hand: on_hand?,
                 stored: before.units(location.as_deref(), self.is_shelf),
                 location,
+                if_on_shelf: entry.expected.filter(|_| self.is_shelf),
             })
         });
         let mut counts: Vec<_> = counts.collect();

@@ -181,6 +181,7 @@ impl Run<'_> {
                             on_hand: row.quantity,
                             location: None,
                             is_shelf: false,
+                            if_on_shelf: None,
                             without_committed: false,
                         })
                         .map_err(|why| Unreadable { line, why })
@@ -203,6 +204,10 @@ impl Run<'_> {
                     self.progress()
                 )),
                 Stopped::NotSaved(error) => self.with_progress(source.not_saved(&error)),
+                Stopped::Failed(RequestError::Refused { problem, .. }) if problem.code == "stock-changed" => {
+                    let (why, progress) = (advice::of(&problem), self.progress());
+                    Failure::refused(format_args!("{why}\n{progress}; --restart lists the rows to count again"))
+                }
                 Stopped::Failed(RequestError::Refused { problem, .. }) => {
                     Failure::refused(self.so_far(&advice::of(&problem)))
                 }

@@ -11,7 +11,7 @@ use std::{
 };
 
 use futures::{StreamExt, stream};
-use http_api::json::{Counted, StockBatch};
+use http_api::json::{Counted, StockBatch, StockRow};
 use import_plan::{BATCH_ROWS, count_row, stored};
 use item_files::StoredItem;
 
@@ -49,6 +49,7 @@ pub struct WantedCount {
     pub is_shelf: bool,
     /// Whether to confirm that they do not.
     pub without_committed: bool,
+    pub if_on_shelf: Option<u64>,
 }
 
 /// Consecutive counts, by item number and location.
@@ -118,12 +119,20 @@ async fn count_part(
         return Ok(false);
     };
     let count = |wanted: &WantedCount| {
-        let &WantedCount { item_number, on_hand, ref location, is_shelf, without_committed, .. } = wanted;
+        let &WantedCount { item_number, on_hand, ref location, is_shelf, without_committed, if_on_shelf, .. } = wanted;
         let (item, revision) = current.get(&item_number)?;
         let there = item.locations.iter().find(|there| Some(&*there.location) == location.as_deref());
         let held = there.map_or(item.held, |there| there.held);
         let before = ItemStock { on_hand: item.units(location.as_deref(), is_shelf), held, revision: *revision };
-        Some(Count { item_number, location: location.clone(), is_shelf, without_committed, on_hand, before })
+        Some(Count {
+            item_number,
+            location: location.clone(),
+            is_shelf,
+            without_committed,
+            if_on_shelf,
+            on_hand,
+            before,
+        })
     };
     let mut counts: Vec<Count> =
         part.values().filter_map(count).filter(|count| count.on_hand != count.before.on_hand).collect();
@@ -157,8 +166,15 @@ async fn send(
     batch: PendingCount,
     was_sent: bool,
 ) -> Result<Result<(), Problem>, Stopped> {
-    let row = |count: &Count| {
-        count_row(count.item_number, count.location.as_deref(), count.on_hand, count.is_shelf, count.without_committed)
+    let row = |count: &Count| StockRow {
+        if_on_shelf: count.if_on_shelf.map(Into::into),
+        ..count_row(
+            count.item_number,
+            count.location.as_deref(),
+            count.on_hand,
+            count.is_shelf,
+            count.without_committed,
+        )
     };
     let body = StockBatch {
         counts: batch.counts.iter().map(row).collect(),

@@ -37,6 +37,9 @@ pub struct Planned {
     /// The location of each count. A plan of release 1.0.0 has none.
     #[serde(default)]
     count_locations: Vec<Option<String>>,
+    /// What a count sheet expects on the shelf, for each count.
+    #[serde(default)]
+    count_guards: Vec<Option<u64>>,
     /// The locations to add first.
     #[serde(default)]
     pub new_locations: Vec<Location>,
@@ -62,6 +65,7 @@ impl Planned {
             changed_prices: Some(plan.changed_prices()),
             options: options_text(args),
             new_locations,
+            count_guards: plan.counts.iter().map(|count| count.if_on_shelf).collect(),
             count_locations: plan.counts.iter().map(|count| count.location.as_deref().map(Into::into)).collect(),
             revision,
             counts: plan.counts.iter().map(|count| [count.line, count.before.item_number, count.on_hand]).collect(),
@@ -117,6 +121,7 @@ impl Planned {
                 item_number,
                 on_hand,
                 location,
+                if_on_shelf: self.count_guards.get(at).copied().flatten(),
                 is_shelf: self.shape.is_shelf,
                 without_committed: self.shape.without_committed,
             }

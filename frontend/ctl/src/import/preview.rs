@@ -28,7 +28,7 @@ pub fn print(out: &mut Output, name: &str, plan: &Plan<'_>, currency: Option<Cur
             ))?,
         }
     }
-    for Count { line, before: StoredItem { item_number, title, .. }, on_hand, stored, location } in &plan.counts {
+    for Count { line, before: StoredItem { item_number, title, .. }, on_hand, stored, location, .. } in &plan.counts {
         if out.is_json() {
             let mut item = json!({"item_number": item_number, "on_hand": on_hand});
             location.iter().for_each(|code| item["location"] = json!(code));

@@ -44,6 +44,8 @@ pub(super) struct Count {
     pub is_shelf: bool,
     #[serde(default)]
     pub without_committed: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub if_on_shelf: Option<u64>,
     pub on_hand: u64,
     /// The item as it was read before the count.
     pub before: ItemStock,
