@@ -64,6 +64,7 @@ async fn facts(cluster: &TestCluster) -> Value {
         read(cluster, "/v1/items?q=mugs&match=fuzzy&sort=-cost").await["items"][0]["sku"],
         read(cluster, "/v1/orders?fulfilment=unshipped&location=north").await["orders"][0]["to_ship"],
         read(cluster, "/v1/orders/ada").await["references"],
+        read(cluster, "/v1/orders?shipment_reference=2Z").await["orders"][0]["shipments"].as_array().unwrap(),
         read(cluster, "/v1/holds/cy").await["lines"],
         read(cluster, "/v1/sales").await["total"],
         read(cluster, "/v1/shop").await,
@@ -105,6 +106,21 @@ async fn a_shop_with_all_features_is_recovered_to_before_a_wrong_import() {
     assert_eq!(arrives("order.placed").await["data"]["lines"][0]["unit_cost"], 700);
     arrives("order.shipped").await;
 
+    // Each correction has its event.
+    post(cluster, "/v1/orders/ada/shipments", "wrong-parcel", json!({})).await;
+    for (method, path, body, event) in [
+        (Method::POST, "orders/ada/shipments/2/cancel", json!({}), "order.shipment_cancelled"),
+        (Method::PATCH, "orders/ada/shipments/1", json!({"reference": "2Z"}), "order.shipment_changed"),
+        (Method::PUT, "locations/north", json!({"sells": "never"}), "stock.set_aside"),
+        (Method::POST, "orders/ada/reallocations", json!({"to": "main"}), "order.reallocated"),
+        (Method::PUT, "locations/north", json!({"sells": "always"}), "stock.put_on_sale"),
+        (Method::PATCH, "items/sku:MUG", json!({"requires_shipping": false}), "item.shipping_changed"),
+    ] {
+        write(cluster, method, &format!("/v1/{path}"), event, body).await;
+        arrives(event).await;
+    }
+    post(cluster, "/v1/orders/ada/reallocations", "back", json!({"to": "north"})).await;
+
     // A place keeps its own price until an import brings its unit, at a second location and at another list price.
     post(cluster, "/v1/holds", "bob", json!({"lines": [{"sku": "PRINT", "quantity": 2}], "seconds": 3600})).await;
     for customer in ["cy", "di"] {
@@ -132,6 +148,7 @@ async fn a_shop_with_all_features_is_recovered_to_before_a_wrong_import() {
     assert_eq!((&bought["total"], &bought["to_ship"][0]["location"]), (&json!(8000), &json!("north")));
     let changed = read(cluster, &format!("/v1/items:changes?after={}", cursor.as_str().unwrap())).await;
     assert_eq!(changed["items"].as_array().unwrap().len(), 2);
+    write(cluster, Method::PATCH, "/v1/orders/ada/shipments/1", "lost", json!({"reference": null})).await;
     cluster.ctl(&["erase-customer", "erased-ada"]).await;
     let erased = read(cluster, "/v1/orders?fulfilment=unshipped").await["orders"][0].take();
     assert_eq!(

@@ -118,6 +118,31 @@ class Routes(Scenario):
         kinds = self.iterate("journal.list", item=item["item_number"], kind=["transfer", "shipment"])
         self.assertEqual([entry["kind"] for entry in kinds], ["transfer", "shipment", "shipment"])
 
+    def test_corrections(self) -> None:
+        item, key, code = cluster.new_item(), new_key(), f"shop-{uuid.uuid4().hex[:8]}"
+        self.call("shop.update", shipments=True)
+        self.call("locations.put", code)
+        self.call("stock.transfer", lines(item, 2), to=code, **{"from": "main"})
+        self.call("locations.put", code, sells="when-named")
+        self.call("orders.create", lines(item, 2), key=key)
+        self.call("orders.ship", key)
+        self.call("orders.update_shipment", key, 1, reference=code)
+        self.assertEqual(len(self.iterate("orders.list", shipment_reference=code)), 1)
+        self.assertNotIn("references", self.call("orders.update_shipment", key, 1, reference=None))
+        self.call("orders.cancel_shipment", key, 1, reason="wrong order", key=new_key())
+        self.assertTrue(self.call("orders.shipments", key)[0]["cancelled"])
+        order = self.call("orders.reallocate", key, to=code, restock=False, **{"from": "main"})
+        self.assertEqual(order["to_ship"][0]["location"], code)
+        self.assertRegex(self.call("locations.count_sheet", code), rf"\n{item['item_number']},.*,2,2\n")
+        self.call("orders.ship", key)
+        self.call("orders.cancel", key, restock_shipped=False)
+        self.call("locations.remove", code)
+        hold = self.call("holds.create", lines(item), key=new_key())
+        self.assertEqual(self.call("holds.buy", hold["id"], shipped=True)["to_ship"], [])
+        self.call("items.update", item["sku"], requires_shipping=False)
+        self.assertEqual(self.call("orders.create", lines(item), key=new_key())["to_ship"], [])
+        self.assertEqual(self.call("stock.get", item["sku"])["on_shelf"], 4)
+
     def test_misuse_sends_nothing(self) -> None:
         line = [{"item_number": 1, "quantity": 1}]
         for method, first in [("orders.create", line), ("holds.create", line), ("orders.take_back", "ada-1")]:

@@ -3,6 +3,8 @@
 //!
 //! `frontend/ctl/tests` has the tests that need a simulated store.
 
+mod corrections;
+mod counting;
 mod empty_store;
 mod erasure;
 mod imports;
@@ -44,6 +46,13 @@ impl Run {
         self
     }
 
+    /// The run, if it has printed `words` on either stream.
+    #[track_caller]
+    pub fn says(self, words: &str) -> Self {
+        assert!(self.out.contains(words) || self.err.contains(words), "{words:?} is not in {self:#?}");
+        self
+    }
+
     /// The lines of the output as JSON.
     #[track_caller]
     pub fn json(&self) -> Vec<Value> {
@@ -72,6 +81,21 @@ fn command(cluster: &TestCluster, arguments: &[&str]) -> Command {
 pub async fn ctl(cluster: &TestCluster, arguments: &[&str]) -> Run {
     let output = command(cluster, arguments).output().await;
     Run::of(&output.unwrap_or_else(|error| panic!("catalogctl: {error}: build the programs first, or run make test")))
+}
+
+/// Runs a command line whose words are separated by spaces.
+pub async fn run(cluster: &TestCluster, line: &str) -> Run {
+    ctl(cluster, &line.split(' ').collect::<Vec<_>>()).await
+}
+
+/// The same at a terminal, where the user types `answer`. All that it prints is in `out`.
+pub async fn at_terminal(cluster: &TestCluster, line: &str, answer: &str) -> Run {
+    let script = format!(r#"echo '{answer}' | script -qec '"$PROGRAM" -c "$LAYOUT" {line}' /dev/null"#);
+    let mut shell = Command::new("sh");
+    shell
+        .env("PROGRAM", binaries().expect("built programs").join("catalogctl"))
+        .env("LAYOUT", &cluster.cluster.selector);
+    Run::of(&shell.env_remove("CATALOG_STORE_ADDRESS").args(["-c", &script]).output().await.expect("a shell"))
 }
 
 /// Starts the program on the cluster.

@@ -31,7 +31,7 @@ pub fn file(cluster: &TestCluster, name: &str, text: &str) -> String {
 }
 
 /// The units on hand, at each location that has any.
-async fn stock(cluster: &TestCluster, sku: &str) -> Value {
+pub async fn stock(cluster: &TestCluster, sku: &str) -> Value {
     let item =
         ctl(cluster, &["show", &format!("sku:{sku}"), "--linearizable", "-o", "json"]).await.expect(0).document();
     let stocked = item["locations"].as_array().expect("locations").iter().filter(|there| there["on_hand"] != 0);
@@ -63,7 +63,7 @@ async fn locations_come_in_by_column_or_row_and_survive_an_export() {
     assert_eq!(stock(&cluster, "PAN").await, json!({"main": 1, "koln": 2}));
 
     ctl(&cluster, &["shop", "--shipments", "yes"]).await.expect(0);
-    ctl(&cluster, &["location", "add", "van", "--sells", "never"]).await.expect(0);
+    ctl(&cluster, &["location", "add", "van", "--sells", "never", "--priority", "9"]).await.expect(0);
     ctl(&cluster, &["transfer", "sku:MUG", "--from", "koln", "--to", "van"]).await.expect(0);
     ctl(&cluster, &["hold", "sku:MUG"]).await.expect(0);
     ctl(&cluster, &["buy", "sku:MUG", "--location", "main-outlet"]).await.expect(0);
@@ -72,11 +72,15 @@ async fn locations_come_in_by_column_or_row_and_survive_an_export() {
     let expected = json!({"main-outlet": 4, "koln": 4, "van": 1});
     assert_eq!(stock(&cluster, "MUG").await, expected);
 
+    ctl(&cluster, &["change", "sku:PAN", "--requires-shipping", "no"]).await.expect(0);
+    ctl(&cluster, &["location", "set", "main", "--priority", "0"]).await.expect(0);
     let export = cluster.cluster.run_dir.join("export.csv").display().to_string();
     ctl(&cluster, &["export", &export]).await.expect(0);
     ctl(&cluster, &["import", &export, "--existing", "update", "--stock", "set"]).await.expect(0);
     let copy = empty_store("ctl-locations-copy").await;
-    ctl(&copy, &["import", &export]).await.expect(0);
+    ctl(&copy, &["import", &export]).await.expect(0).says("main keeps its priority 1, although the file has 0");
+    assert_eq!(ctl(&copy, &["locations", "-o", "json"]).await.json().pop().unwrap()["priority"], 9);
+    ctl(&copy, &["show", "sku:PAN"]).await.says("shipping  not required");
     assert_eq!([stock(&cluster, "MUG").await, stock(&copy, "MUG").await], [expected.clone(), expected]);
     assert_eq!(ctl(&copy, &["show", "sku:MUG", "-o", "json"]).await.expect(0).document()["quantity"], 8);
 }

@@ -5,6 +5,7 @@ mod authors;
 mod certificates;
 mod changing;
 mod commands;
+mod customers;
 mod profiles;
 mod rights;
 mod servers;

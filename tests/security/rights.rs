@@ -9,31 +9,43 @@ use tests::{Options, TestCluster};
 use crate::stranger::{client, edit_layout, logs, status, token};
 
 const PORTS: [&str; 3] = ["frontend-1", "order-1", "catalog-1"];
-const RIGHTS: [&str; 5] = ["browse", "read", "buy", "edit", "operate"];
+const RIGHTS: [&str; 6] = ["browse", "read", "buy", "stock", "edit", "operate"];
 /// Rights, and methods and paths that need one of them.
-const NEEDS: [(&str, &str, &str); 14] = [
+const NEEDS: [(&str, &str, &str); 18] = [
     ("", "GET HEAD", "/ /page/app.js /livez /readyz /openapi.json /problems/invalid"),
     ("browse read", "GET HEAD POST", "/list /search/x /lookup/1 /lookup /get_quantity/1 /get_name/1"),
     ("browse read", "GET HEAD", "/v1/items /v1/items/1 /v1/items/1/stock /v1/items/1/waiting-list /v1/watch"),
     ("browse read", "GET HEAD", "/v1/items:summary /v1/locations"),
-    ("edit", "POST PUT DELETE", "/v1/items:preview /v1/locations/north /v1/transfers /v1/orders/k/shipments"),
+    (
+        "stock edit",
+        "POST PUT DELETE",
+        "/v1/items:preview /v1/transfers /v1/orders/k/shipments /v1/items/7/stock /v1/stock:batch",
+    ),
+    (
+        "stock edit",
+        "POST PATCH",
+        "/v1/items/7 /v1/orders/k/shipments/1 /v1/orders/k/shipments/1/cancel /v1/orders/k/reallocations",
+    ),
+    ("stock edit", "GET HEAD POST", "/update_q/1/1 /update_q/"),
+    ("edit", "DELETE", "/v1/items/7"),
+    ("buy", "POST", "/v1/holds?ahead=true /v1/orders:batch?ahead=true /buy/1?ahead=true"),
     (
         "read",
         "GET HEAD",
         "/v1/orders /v1/holds /v1/journal /v1/sales /v1/items:changes /v1/items:export /v1/items:summary?on_sale=any",
     ),
-    ("read buy", "GET HEAD", "/v1/orders/k /v1/holds/k"),
+    ("read buy", "GET HEAD", "/v1/orders/k /v1/orders/k/shipments /v1/holds/k"),
     ("buy", "GET HEAD POST", "/buy/1 /buy/ /buy /buy/%31"),
     (
         "buy",
         "POST PATCH PUT DELETE",
         "/v1/orders /v1/orders:batch /v1/orders/k/returns /v1/orders/k/cancel /v1/holds /v1/holds/k /v1/holds/k/order",
     ),
-    ("edit", "GET HEAD POST", "/update_c/1/9 /update_q/1/1 /update_c /update_q/"),
+    ("edit", "GET HEAD POST", "/update_c/1/9 /update_c"),
     (
         "edit",
         "POST PATCH PUT DELETE",
-        "/v1/items /v1/items:batch /v1/items/7 /v1/items/7/stock /v1/items/7/open /v1/stock:batch",
+        "/v1/items /v1/items:batch /v1/items/7/open /v1/locations/north /v1/shop /v1/customers:erase",
     ),
     ("operate", "GET HEAD", "/metrics /v1/cluster /v1/status /invalidate/1"),
     ("two at once", "GET HEAD", "/v1/webhooks /v1/webhooks/k"),
@@ -75,7 +87,7 @@ async fn each_route_needs_its_right_on_every_port() {
             }
         }
         let has_written = cluster.status("catalog-1").await.state_hash != before;
-        assert_eq!(has_written, ["buy", "edit"].contains(has), "{has}");
+        assert_eq!(has_written, ["buy", "stock", "edit"].contains(has), "{has}");
     }
     let partner = token(&cluster, "partner", &["--can", "operate,read"]).await;
     assert_eq!(status(http.get(cluster.front() + "/v1/webhooks").bearer_auth(partner)).await, 200);

@@ -264,6 +264,65 @@ async fn new_features_wait_for_the_end_of_an_upgrade() {
     }
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn shipments_from_1_1_0_stay_visible_and_are_corrected_once_the_upgrade_is_finished() {
+    let Some((cluster, old, new, _)) =
+        start_old(binaries_of_1_1_0(), "upgrade-shipments", Options::new().frontends(2)).await
+    else {
+        return;
+    };
+    let run = async |line: &str| cluster.runs("catalogctl", &line.split(' ').collect::<Vec<_>>()).await;
+    let succeeds = async |line: &str, words: &str| {
+        let (succeeded, output) = run(line).await;
+        assert!(succeeded && output.contains(words), "{line}: {output}");
+    };
+    for line in [
+        "shop --shipments yes",
+        "location add north",
+        "add-stock 1 9 --location north",
+        "buy 1x4 --key ada",
+        "ship ada 1 --reference 1Z",
+        "hold 1 --key bob",
+    ] {
+        succeeds(line, "").await;
+    }
+    let corrections = [
+        "shipment change ada 1 --reference 2Z --key a",
+        "shipment cancel ada 1 --key b",
+        "reallocate ada --to north --key c",
+        "change 2 --requires-shipping no --key d",
+        "shop --strict-stock yes --key e",
+        "buy --hold bob --shipped",
+    ];
+    cluster.stop("frontend-2").await;
+    for nodes in [&["frontend-1", "order-1", "order-2", "catalog-1"][..], &["catalog-2", "catalog-3"]] {
+        for node in nodes {
+            cluster.stop(node).await;
+            start_from(&cluster, node, &new).await;
+        }
+        for line in corrections {
+            let (succeeded, output) = run(line).await;
+            assert!(!succeeded && output.contains("upgrade"), "{line}: {output}");
+        }
+        succeeds("set-stock 1 50 --location main --without-committed", "").await;
+        succeeds("ship ada 1", "").await;
+        cluster.wait_equal_hashes().await;
+    }
+    succeeds("shipment list ada", "shipment 1: 1x3 at main (1Z)").await;
+    succeeds("orders --shipment-reference 1Z", "1x4").await;
+    finish(&cluster).await;
+    for line in corrections {
+        succeeds(line, "").await;
+    }
+    // A front end that was forgotten still understands the corrected orders.
+    start_from(&cluster, "frontend-2", &old).await;
+    let shop = Shop::new(&cluster);
+    let order = shop.get_at("frontend-2", "/v1/orders/ada?read=linearizable").await.expect(200).json();
+    assert_eq!(order["to_ship"], json!([{"item_number": 1, "quantity": 4, "location": "north"}]));
+    shop.get_at("frontend-2", "/v1/journal").await.expect(200);
+    shop.post_at("frontend-2", "/v1/orders/bob/cancel", json!({})).await.expect(422);
+}
+
 /// Starts a cluster of the earlier release. Returns it with the folders of the old and the new programs, and its level.
 async fn start_old(old: Option<PathBuf>, name: &str, options: Options) -> Option<(TestCluster, PathBuf, PathBuf, u64)> {
     let old = old?;

@@ -11,14 +11,14 @@ use crate::{browser::browser, shop::lose_first_answers};
 const GERMAN: &str = "Nummer;Bezeichnung;Betrag;Vorrat;Bild\nA-1;<b>Tasse</b>;12,50;3;https://bilder.example/1.png\nA-2;Kanne;30,00;1;\n";
 
 impl Admin {
-    async fn upload(&self, text: &str, shown: &str) {
+    pub(super) async fn upload(&self, text: &str, shown: &str) {
         let path = self.cluster.cluster.run_dir.join("my items.csv");
         std::fs::write(&path, text).unwrap();
         self.type_into("#import-file", path.to_str().unwrap()).await;
         self.is_read(shown).await;
     }
 
-    async fn is_read(&self, shown: &str) {
+    pub(super) async fn is_read(&self, shown: &str) {
         self.until(
             "document.querySelector('.admin [data-key=Options]') && !document.querySelector('.stack[aria-busy]')",
         )
@@ -26,7 +26,7 @@ impl Admin {
         self.sees(VIEW, shown).await;
     }
 
-    async fn imports(&self, label: &str, result: &str) {
+    pub(super) async fn imports(&self, label: &str, result: &str) {
         self.type_into(&button(label), &ENTER.to_string()).await;
         self.sees(DIALOG, result).await;
     }

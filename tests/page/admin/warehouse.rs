@@ -65,7 +65,7 @@ async fn orders_are_shipped_and_locations_are_counted() {
     admin.sees(VIEW, "References <i>1Z</i>").await;
 
     admin.choose("Cancel order").await;
-    admin.sees(DIALOG, "includes units that were shipped").await;
+    admin.is_refused("Say whether the shipped units are back").await;
     admin.choose("Keep order").await;
     admin.choose("Return items").await;
     admin.fill("item-1", "1").await;
@@ -77,5 +77,69 @@ async fn orders_are_shipped_and_locations_are_counted() {
     admin.sees(VIEW, "Status Partly returned Shipped").await;
     admin.visit("orders?fulfilment=unshipped", "No orders match").await;
     admin.visit("items/1", "On shelf 16 To ship 0 Held 0 Set aside 7 Available 9").await;
+    admin.has_no_errors().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn mistakes_are_corrected() {
+    let Some(admin) = Admin::start("admin-corrections", Options::single()).await else { return };
+    admin.visit("settings", "Not recorded").await;
+    admin.choose("Edit").await;
+    admin.sees(DIALOG, "Record shipments").await;
+    admin.click("[name=shipments]").await;
+    admin.save().await;
+    admin.sees(VIEW, "cancellations are refused").await;
+    admin.choose("Add location").await;
+    admin.fill("code", "main").await;
+    admin.fill("name", "<b>North</b>").await;
+    admin.is_refused("exists").await;
+    admin.fill("code", "north").await;
+    admin.save().await;
+    admin.patch("/v1/items/1", json!({"add_quantity": 5, "location": "north"})).await;
+    let id = admin.create("/v1/orders", json!({"lines": [{"item_number": 1, "quantity": 3}]})).await;
+    admin.post(&format!("/v1/orders/{id}/shipments"), json!({"reference": "typo"})).await;
+    admin.choose("Change").await;
+    admin.select("sells", "never").await;
+    admin.save().await;
+    admin.sees(VIEW, "Does not sell").await;
+    admin.looks_right("locations").await;
+    assert_eq!(admin.download("Count sheet").await[0]["on_shelf:main"], "97");
+
+    admin.visit("orders", "1 order").await;
+    admin.search("typo").await;
+    admin.choose("Edit reference").await;
+    admin.fill("reference", "<i>1Z</i>").await;
+    admin.save().await;
+    admin.sees(VIEW, "Reference <i>1Z</i>").await;
+    admin.looks_right("shipment").await;
+    admin.choose("Cancel shipment").await;
+    admin.save().await;
+    admin.choose("Change location").await;
+    admin.select("to", "north").await;
+    admin.is_refused("Say what became").await;
+    admin.select("restock", "no").await;
+    admin.looks_right("reallocation").await;
+    admin.save().await;
+    admin.sees(VIEW, "3 from <b>North</b> · 3 to ship").await;
+
+    admin.patch("/v1/shop", json!({"strict_stock": false})).await;
+    admin.visit("import", "Choose a file").await;
+    admin.upload("item_number,Location,Qty\n1,north,9\n", "count include them?").await;
+    admin.choose("If everything on the shelf was counted").await;
+    admin.is_read("stock at north 5 → 9").await;
+    admin.imports("Import 1 item", "1 changed").await;
+    admin.visit("items?show=low&location=north", "6 items").await;
+
+    admin.post(&format!("/v1/orders/{id}/shipments"), json!({})).await;
+    admin.visit(&format!("orders/{id}"), "Shipment 2").await;
+    admin.choose("Cancel order").await;
+    admin.select("restock_shipped", "no").await;
+    admin.save().await;
+    admin.visit("items/1", "To ship 0 Held 0 Set aside 97 Available 6").await;
+    admin.sees(HISTORY, "Shipment of 3 cancelled").await;
+    admin.choose("Edit").await;
+    admin.click("[name=requires_shipping]").await;
+    admin.save().await;
+    admin.sees(VIEW, "Shipping Not needed").await;
     admin.has_no_errors().await;
 }

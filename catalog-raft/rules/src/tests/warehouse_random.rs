@@ -352,5 +352,5 @@ fn digest_at_level_7() -> u128 {
 /// The digest is the one that the rules of release 1.1.0 give.
 #[test]
 fn histories_of_level_7_keep_their_hashes() {
-    assert_eq!(format!("{:032x}", digest_at_level_7()), "GOLD");
+    assert_eq!(format!("{:032x}", digest_at_level_7()), "60ca05ab129cc1e2f8274af89a483a9b");
 }
