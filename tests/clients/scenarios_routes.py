@@ -127,7 +127,7 @@ class Routes(Scenario):
         self.call("orders.create", lines(item, 2), key=key)
         self.call("orders.ship", key)
         self.call("orders.update_shipment", key, 1, reference=code)
-        self.assertEqual(len(self.iterate("orders.list", shipment_reference=code)), 1)
+        self.assertEqual(len(list(self.iterate("orders.list", shipment_reference=code))), 1)
         self.assertNotIn("references", self.call("orders.update_shipment", key, 1, reference=None))
         self.call("orders.cancel_shipment", key, 1, reason="wrong order", key=new_key())
         self.assertTrue(self.call("orders.shipments", key)[0]["cancelled"])

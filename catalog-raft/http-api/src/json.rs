@@ -7,6 +7,7 @@
 
 mod access;
 mod changes;
+mod corrections;
 mod customers;
 mod holds;
 mod items;
@@ -29,9 +30,9 @@ mod watch;
 mod webhooks;
 
 pub use self::{
-    access::*, changes::*, customers::*, holds::*, items::*, journal::*, movements::*, orders::*, preview::*,
-    problem::*, profile::Options, sales::*, shipments::*, shop::*, stock::*, summary::*, time::Time, waiting::*,
-    warehouse::*, watch::*, webhooks::*,
+    access::*, changes::*, corrections::*, customers::*, holds::*, items::*, journal::*, movements::*, orders::*,
+    preview::*, problem::*, profile::Options, sales::*, shipments::*, shop::*, stock::*, summary::*, time::Time,
+    waiting::*, warehouse::*, watch::*, webhooks::*,
 };
 pub use crate::number::Integer;
 

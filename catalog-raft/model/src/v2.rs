@@ -8,6 +8,7 @@
 
 mod action;
 mod changes;
+mod corrections;
 mod journal;
 pub mod legacy;
 mod locations;
@@ -19,7 +20,6 @@ mod query;
 mod read;
 mod records;
 mod sales;
-mod shipments;
 mod sorting;
 #[cfg(test)]
 mod tests;
@@ -30,6 +30,7 @@ mod webhooks;
 pub use self::{
     action::{Action, Command},
     changes::{ChangeCursor, ChangeQuery, InvalidChangeCursor},
+    corrections::{Reallocation, ShipmentChange},
     journal::{Cursor, EntryKind, InvalidCursor, JournalEntry, JournalLine, JournalPage, JournalQuery},
     locations::{
         Location, LocationChange, LocationCode, MAIN, MAX_LOCATION_CODE, MAX_LOCATION_CODES, MAX_LOCATIONS,
@@ -52,12 +53,12 @@ pub use self::{
         SkuLine, StockCount, Withdrawal,
     },
     sales::{ItemSales, SALES_STEP_MS, Sales, SalesQuery, Sum, Totals},
-    shipments::{MAX_SHIPMENT_LINES, MAX_SHIPMENTS, Reallocation, ShipmentChange, ShipmentRecord},
     sorting::{Sort, SortField},
     waiting::{DEFAULT_CLAIM_SECONDS, HoldState, MAX_PLACES, MAX_WAIT_SECONDS, Opening, SaleState, Wait, WaitingList},
     warehouse::{
-        Allocation, Fulfilment, LocationStock, MAX_REFERENCES, Shipment, Shipping, Transfer, Transferred,
-        WarehouseCount, WarehouseFault, WarehouseRefusal, WarehouseStock,
+        Allocation, Fulfilment, LocationStock, MAX_REFERENCES, MAX_SHIPMENT_LINES, MAX_SHIPMENTS, Shipment,
+        ShipmentRecord, Shipping, Transfer, Transferred, WarehouseCount, WarehouseFault, WarehouseRefusal,
+        WarehouseStock,
     },
     webhooks::{
         Attempt, EVENT_TYPES, FAILING_AFTER_MS, Health, ITEM_CHANGED, MAX_WEBHOOK_BATCH, MAX_WEBHOOK_URL, MAX_WEBHOOKS,

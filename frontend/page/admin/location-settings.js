@@ -52,6 +52,6 @@ export function locationsCard(page) {
   ];
   return new Panel(page, async (signal) => {
     all = (await get("/v1/locations", {}, signal)).locations;
-    return [card("Locations", may("edit") && button("Add location", () => editLocation(all)), table("Locations", columns, all, ({ code }) => code))];
+    return [card("Locations", may("edit") && button("Add location", () => editLocation(all, undefined)), table("Locations", columns, all, ({ code }) => code))];
   }).element;
 }

@@ -5,13 +5,13 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
+    corrections::{Reallocation, ShipmentChange},
     locations::LocationChange,
     profile::{ProfilePatch, ShopPatch},
     records::{
         Cancellation, CountRow, Erasure, HoldPurchase, ItemPatch, NewHold, NewItem, Purchase, Return, StockCount,
         Withdrawal,
     },
-    shipments::{Reallocation, ShipmentChange},
     waiting::Opening,
     warehouse::{Shipment, Transfer},
     webhooks::{WebhookChange, WebhookProgress, level_of_types},

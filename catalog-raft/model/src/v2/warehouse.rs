@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{locations::LocationCode, records::SkuLine, shipments::ShipmentRecord};
+use super::{locations::LocationCode, records::SkuLine};
 use crate::{ItemNumber, Line, OrderId, Stock, record};
 
 /// How many references of its shipments an order keeps. The journal has all.
@@ -82,7 +82,7 @@ record! {
     optional {
         /// The last [`MAX_REFERENCES`] references of its shipments.
         references: Vec<Arc<str>> = (tag 1, level 7),
-        /// Its last [`MAX_SHIPMENTS`](super::MAX_SHIPMENTS) shipments, oldest first.
+        /// Its last [`MAX_SHIPMENTS`] shipments, oldest first.
         shipments: Vec<ShipmentRecord> = (tag 2, level 8),
         /// Shipped units that its cancellation restocked without being told that they are back.
         presumed_back: u64 = (tag 3, level 8),
@@ -226,5 +226,29 @@ record! {
         on_shelf: u64 = (tag 5, level 7),
         /// Whether the order concerned is cancelled.
         is_cancelled: bool = (tag 6, level 8),
+    }
+}
+
+/// How many of its last shipments an order keeps. The journal has all.
+pub const MAX_SHIPMENTS: usize = 100;
+/// How many lines those have together, unless the last one alone has more.
+pub const MAX_SHIPMENT_LINES: usize = 1_000;
+
+record! {
+    /// Units of an order that left together.
+    #[non_exhaustive]
+    pub struct ShipmentRecord: Response {
+        /// Its number in the order, from 1.
+        id: u64,
+        /// The units and where they left from, sorted by item.
+        lines: Vec<Allocation>,
+    }
+    optional {
+        /// In milliseconds since the Unix epoch. The one record of all that left below level 8 has no time.
+        time_ms: Option<u64> = (tag 1, level 8),
+        /// A tracking number or the like.
+        reference: Option<Arc<str>> = (tag 2, level 8),
+        /// Whether it was cancelled, so that its units do not count as shipped.
+        cancelled: bool = (tag 3, level 8),
     }
 }

@@ -1,18 +1,15 @@
-//! The stored shelves of all items, in memory, and the free units that follow from them.
+//! The stored shelves of all items, in memory.
 
 use std::sync::Arc;
 
 use catalog_model::{
-    Item, ItemNumber,
-    v2::{Location, LocationCode, MAIN, Sells, Shop},
+    ItemNumber,
+    v2::{Location, LocationCode, Sells, Shop},
 };
 use imbl::OrdMap;
 
 use super::locations;
-use crate::{
-    items::view::View,
-    rows::{Shelf, StoredShelves},
-};
+use crate::rows::{Shelf, StoredShelves};
 
 /// The rows of [`Table::Shelves`](crate::rows::Table::Shelves). That of a withdrawn item stays until its committed units are gone.
 /// A clone takes constant time.
@@ -50,6 +47,11 @@ impl Shelves {
         found.is_none_or(|location| (location.sells == Sells::Always) != lags(location, item_number))
     }
 
+    /// The locations whose last change has not reached an item's quantity.
+    pub(super) fn lagging(&self, item_number: ItemNumber) -> impl Iterator<Item = &Location> {
+        self.apart.iter().filter(move |location| lags(location, item_number))
+    }
+
     /// The free units of an item that are not in its quantity.
     pub fn set_aside(&self, item_number: ItemNumber) -> u64 {
         let shelves = self.of(item_number).iter();
@@ -81,25 +83,4 @@ impl Shelves {
 /// Whether an item's quantity is still that from before the location's last change.
 fn lags(location: &Location, item_number: ItemNumber) -> bool {
     location.updating.as_ref().is_some_and(|update| item_number > update.done_to)
-}
-
-impl View {
-    /// The free units of an item at a location.
-    pub(crate) fn available_at(&self, item_number: ItemNumber, code: &str) -> u64 {
-        let shelves = self.shelves.of(item_number).iter();
-        if code != MAIN || !self.shelves.is_in_quantity(item_number, MAIN) {
-            return shelves.filter(|shelf| *shelf.location == *code).map(|shelf| shelf.available).sum();
-        }
-        let pooled = shelves.filter(|shelf| self.shelves.is_in_quantity(item_number, &shelf.location));
-        self.item(item_number).map_or(0, |item| item.quantity - pooled.map(|shelf| shelf.available).sum::<u64>())
-    }
-
-    /// The free units at the locations that sell always. That is the item's quantity, unless it lags behind a location's change.
-    pub(crate) fn sellable(&self, item: &Item) -> u64 {
-        let changed = self.shelves.apart.iter().filter(|location| lags(location, item.item_number));
-        changed.fold(item.quantity, |sum, location| {
-            let units = self.available_at(item.item_number, &location.code);
-            if location.sells == Sells::Always { sum + units } else { sum - units }
-        })
-    }
 }

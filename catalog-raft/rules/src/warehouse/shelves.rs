@@ -15,7 +15,7 @@
 //! - An item that is only at `main`, with no committed units, needs no row here.
 
 use catalog_model::{
-    ItemNumber,
+    Item, ItemNumber,
     v2::{LocationCode, LocationStock, MAIN, Sells, WarehouseStock},
 };
 
@@ -27,6 +27,27 @@ use crate::{
     rows::{Shelf, StoredShelves, Table, item_key},
     selling::Selling,
 };
+
+impl View {
+    /// The free units of an item at a location.
+    pub(crate) fn available_at(&self, item_number: ItemNumber, code: &str) -> u64 {
+        let shelves = self.shelves.of(item_number).iter();
+        if code != MAIN || !self.shelves.is_in_quantity(item_number, MAIN) {
+            return shelves.filter(|shelf| *shelf.location == *code).map(|shelf| shelf.available).sum();
+        }
+        let pooled = shelves.filter(|shelf| self.shelves.is_in_quantity(item_number, &shelf.location));
+        self.item(item_number).map_or(0, |item| item.quantity - pooled.map(|shelf| shelf.available).sum::<u64>())
+    }
+
+    /// The free units at the locations that sell always. That is the item's quantity, unless it lags behind a location's change.
+    pub(crate) fn sellable(&self, item: &Item) -> u64 {
+        let changed = self.shelves.lagging(item.item_number);
+        changed.fold(item.quantity, |sum, location| {
+            let units = self.available_at(item.item_number, &location.code);
+            if location.sells == Sells::Always { sum + units } else { sum - units }
+        })
+    }
+}
 
 impl Selling {
     /// The held units of an item that are at locations which sell always.

@@ -1,33 +1,9 @@
-//! The records of an order's shipments, and the commands that correct them.
+//! The commands that correct a shipment, or the location that is to ship.
 
 use std::sync::Arc;
 
-use super::{locations::LocationCode, records::SkuLine, warehouse::Allocation};
+use super::{locations::LocationCode, records::SkuLine};
 use crate::{Line, OrderId, record};
-
-/// How many of its last shipments an order keeps. The journal has all.
-pub const MAX_SHIPMENTS: usize = 100;
-/// How many lines those have together, unless the last one alone has more.
-pub const MAX_SHIPMENT_LINES: usize = 1_000;
-
-record! {
-    /// Units of an order that left together.
-    #[non_exhaustive]
-    pub struct ShipmentRecord: Response {
-        /// Its number in the order, from 1.
-        id: u64,
-        /// The units and where they left from, sorted by item.
-        lines: Vec<Allocation>,
-    }
-    optional {
-        /// In milliseconds since the Unix epoch. The one record of all that left below level 8 has no time.
-        time_ms: Option<u64> = (tag 1, level 8),
-        /// A tracking number or the like.
-        reference: Option<Arc<str>> = (tag 2, level 8),
-        /// Whether it was cancelled, so that its units do not count as shipped.
-        cancelled: bool = (tag 3, level 8),
-    }
-}
 
 record! {
     /// Corrects the reference of a shipment, or cancels it.
@@ -35,7 +11,7 @@ record! {
     pub struct ShipmentChange: Request {
         /// The order.
         order: OrderId,
-        /// See [`ShipmentRecord::id`].
+        /// See [`ShipmentRecord::id`](super::ShipmentRecord::id).
         shipment: u64,
     }
     optional {
