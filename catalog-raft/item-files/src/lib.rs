@@ -50,6 +50,6 @@ pub use outline::Outline;
 pub use plan::{Count, Plan, Step, find_items, loose_key};
 pub use remarks::escaped;
 pub use rows::{Found, Row, Rows};
-pub use sheet::Sheet;
+pub use sheet::{RawSheet, Sheet};
 pub use values::check_cost_currency;
 pub use write::{For, write_header, write_row, write_spreadsheet_text};

@@ -29,18 +29,16 @@ pub struct Sheet {
     notes: Vec<String>,
 }
 
-impl Sheet {
-    pub fn open(source: impl Read, options: &Options) -> Result<Self, Faults> {
-        Self::open_outlined(source, options, &[], &mut Outline::default())
-    }
+/// The header and the rows of a file, before its columns have meanings.
+pub struct RawSheet {
+    names: Vec<String>,
+    lines: Vec<Line>,
+    header: (u64, Option<usize>),
+    notes: Vec<String>,
+}
 
-    /// As [`Sheet::open`], for a store with these locations, and fills in `outline` as far as it gets.
-    pub fn open_outlined(
-        source: impl Read,
-        options: &Options,
-        store: &[Location],
-        outline: &mut Outline,
-    ) -> Result<Self, Faults> {
+impl RawSheet {
+    pub fn read(source: impl Read, options: &Options) -> Result<Self, Faults> {
         let chosen: Vec<_> = options.columns.iter().filter(|choice| !choice.column.is_empty()).collect();
         let named: Vec<_> =
             chosen.iter().filter(|one| one.position().is_none()).map(|one| normalize(&one.column)).collect();
@@ -74,10 +72,22 @@ impl Sheet {
             let width = first.fields.or_else(|| lines.iter().map(Line::width).max());
             (1..=width.unwrap_or(0)).map(|position| position.to_string()).collect()
         };
+        Ok(Self { names, lines, header, notes })
+    }
+
+    /// Finds the meanings for a store with these locations, and fills in `outline` as far as it gets.
+    pub fn recognise(self, options: &Options, store: &[Location], outline: &mut Outline) -> Result<Sheet, Faults> {
+        let Self { names, mut lines, header, mut notes } = self;
         *outline = Outline::of(&names, &lines);
         let mapping = Mapping::new(names, header.0, &mut lines, options, store, outline)?;
         notes.splice(..0, mapping.describe());
-        Ok(Self { lines, mapping, header, decimal: options.decimal, notes })
+        Ok(Sheet { lines, mapping, header, decimal: options.decimal, notes })
+    }
+}
+
+impl Sheet {
+    pub fn open(source: impl Read, options: &Options) -> Result<Self, Faults> {
+        RawSheet::read(source, options)?.recognise(options, &[], &mut Outline::default())
     }
 
     /// What was recognised and what was skipped, each a sentence.

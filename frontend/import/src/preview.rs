@@ -4,7 +4,7 @@ use std::io::Read;
 
 use catalog_model::v2;
 use http_api::json::{ImportPreview, Item, Location, PreviewChoice, PreviewColumn, PreviewError, PreviewRow};
-use item_files::{Count, Faults, Outline, Plan, Pricing, Remedy, Sheet, Step, Unreadable, WARNING};
+use item_files::{Count, Faults, Outline, Plan, Pricing, RawSheet, Remedy, Sheet, Step, Unreadable, WARNING};
 use money::Currency;
 use serde::{Deserialize, Serialize};
 
@@ -38,7 +38,8 @@ pub fn preview(
     pages: impl Iterator<Item = Vec<Item>>,
 ) -> ImportPreview {
     let (mut outline, mut preview) = (Outline::default(), ImportPreview::default());
-    let sheet = Sheet::open_outlined(file, &choices.reading, &store.known_locations(), &mut outline);
+    let sheet = RawSheet::read(file, &choices.reading)
+        .and_then(|raw| raw.recognise(&choices.reading, &store.known_locations(), &mut outline));
     if let Err(faults) = sheet.and_then(|sheet| plan(sheet, choices, store, pages, &mut preview)) {
         preview.error_count = faults.count;
         preview.errors = faults.first.into_iter().map(|(line, detail)| PreviewError { line, detail }).collect();

@@ -5,7 +5,7 @@ use std::time::Duration;
 use catalog_model::v2;
 use http_api::json::{ItemPage, Location, LocationList, Shop};
 use import_plan::{Keys, Shape, words};
-use item_files::{Entries, Entry, Options, Outline, Plan, Pricing, Rows, Sheet, StoredItem, WARNING};
+use item_files::{Entries, Entry, Options, Outline, Plan, Pricing, RawSheet, Rows, Sheet, StoredItem, WARNING};
 use money::Currency;
 use serde::de::DeserializeOwned;
 
@@ -44,7 +44,7 @@ pub fn check_only(source: &Source, args: &Import) -> Result<u64, Failure> {
     if streamable(source, args)? == Streamable::All {
         return Ok(source.check()?.rows);
     }
-    let file = entries(source, open(source, args, &[])?, Pricing::FormOnly)?;
+    let file = entries(source, recognise(source, open(source, args)?, args, &[])?, Pricing::FormOnly)?;
     source.print_notes();
     note("keys and currency were not compared with the store: --preview does that");
     Ok(file.entries.len() as u64)
@@ -131,9 +131,10 @@ struct File {
 
 impl File {
     async fn read(store: &Store, source: &Source, args: &Import) -> Result<Self, Failure> {
+        let raw = open(source, args)?;
         let list: Option<LocationList> = read_setting(store, "/v1/locations?read=linearizable").await?;
         let known: Vec<_> = list.iter().flat_map(|list| &list.locations).map(Into::into).collect();
-        let sheet = open(source, args, &known)?;
+        let sheet = recognise(source, raw, args, &known)?;
         let is_strict = read_setting::<Shop>(store, SHOP).await?.is_some_and(|shop| shop.strict_stock.is_some());
         let shape = Shape::of(&sheet, is_strict);
         let currency =
@@ -178,9 +179,13 @@ fn reading<T>(work: impl FnOnce() -> T) -> T {
     result
 }
 
-fn open(source: &Source, args: &Import, locations: &[v2::Location]) -> Result<Sheet, Failure> {
+fn open(source: &Source, args: &Import) -> Result<RawSheet, Failure> {
     let file = source.again()?;
-    let sheet = reading(|| Sheet::open_outlined(file, &args.options(), locations, &mut Outline::default()))
+    reading(|| RawSheet::read(file, &args.options())).map_err(|faults| source.wrong(&faults))
+}
+
+fn recognise(source: &Source, raw: RawSheet, args: &Import, locations: &[v2::Location]) -> Result<Sheet, Failure> {
+    let sheet = reading(|| raw.recognise(&args.options(), locations, &mut Outline::default()))
         .map_err(|faults| source.wrong(&faults))?;
     source.tell(sheet.notes());
     Ok(sheet)
