@@ -105,7 +105,7 @@ fn batches_keep_their_bytes() {
 #[test]
 fn a_batch_of_an_unknown_level_says_what_to_install() {
     let error = Batch(vec![9, 0, 0].into()).decode().unwrap_err().to_string();
-    assert!(error.starts_with("is of level 9, and this program knows levels up to 7: install"), "{error}");
+    assert!(error.starts_with("is of level 9, and this program knows levels up to 8: install"), "{error}");
 }
 
 #[test]

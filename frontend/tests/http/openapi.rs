@@ -124,6 +124,10 @@ async fn the_described_bodies_are_accepted() {
         } else if path.contains("{id}") {
             described.frontend.json(Method::PATCH, "/v1/shop", r#"{"shipments": true}"#).await;
             described.sell_examples().await;
+            described.frontend.json(Method::PATCH, "/v1/items/1", r#"{"add_quantity": 1, "location": "berlin"}"#).await;
+            if path.contains("{shipment}") {
+                described.frontend.json(Method::POST, &described.example("/v1/orders/{id}/shipments"), "{}").await;
+            }
         }
         let (media, place) = (&body["content"]["application/json"], described.example(path));
         let (schema, example) = (&media["schema"], &media["example"]);
@@ -165,7 +169,7 @@ async fn the_described_bodies_are_accepted() {
         }
         bodies += 1;
     }
-    assert_eq!(bodies, 19);
+    assert_eq!(bodies, 23);
 }
 
 #[tokio::test]
@@ -324,6 +328,16 @@ async fn answers_have_the_described_form() {
     for status in [200, 409] {
         let place = format!("{}/shipments", placed.header("location"));
         described.json(status, Method::POST, ship, &place, &json!({"reference": "1Z"})).await;
+    }
+    for (method, path, body, status) in [
+        ("GET", "shipments", Value::Null, 200),
+        ("PATCH", "shipments/1", json!({"reference": "2Z"}), 200),
+        ("POST", "shipments/1/cancel", Value::Null, 200),
+        ("POST", "shipments/2/cancel", Value::Null, 404),
+        ("POST", "reallocations", json!({"to": "berlin"}), 200),
+        ("POST", "reallocations", json!({"to": "berlin"}), 409),
+    ] {
+        described.expect(&format!("{method} {}/{path}", placed.header("location")), body, status, Value::Null).await;
     }
     for place in ["/v1/locations", "/v1/journal?location=main", "/v1/items?stock=true&location=berlin"] {
         described.get(200, place.split('?').next().unwrap(), place).await;

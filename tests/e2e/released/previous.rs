@@ -181,7 +181,8 @@ async fn restore_backup(release: Release, backup: &str) {
 fn released_members(now: &Value, recorded: &Value) -> Value {
     match now {
         Value::Object(members) => {
-            let known = members.iter().filter(|(name, _)| recorded.get(name).is_some() || *name != "currency");
+            let is_new = |name: &str| recorded.get(name).is_none() && ["currency", "shipments"].contains(&name);
+            let known = members.iter().filter(|(name, _)| !is_new(name));
             known.map(|(name, value)| (name.clone(), released_members(value, &recorded[name]))).collect()
         }
         Value::Array(values) => (0..).zip(values).map(|(at, value)| released_members(value, &recorded[at])).collect(),

@@ -287,7 +287,10 @@ mod tests {
         let mut all = kinds("*");
         all.sort();
         assert_eq!(all, EntryKind::ALL, "each kind has a type");
-        assert_eq!(kinds("item.*"), [EntryKind::Added, EntryKind::Price, EntryKind::Withdrawn]);
+        assert_eq!(
+            kinds("item.*"),
+            [EntryKind::Added, EntryKind::Price, EntryKind::Withdrawn, EntryKind::ItemShipping]
+        );
         assert_eq!(kinds("order.placed"), [EntryKind::Order]);
         for unknown in ["", "order", "ord*", "order.p*", "*.placed", ITEM_CHANGED] {
             assert_eq!(kinds(unknown), [], "{unknown}");
