@@ -15,7 +15,12 @@ use crate::history::{
 /// The name of this property.
 pub const NAME: &str = "skus";
 
-type State = BTreeMap<Item, Variant>;
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct State {
+    items: BTreeMap<Item, Variant>,
+    /// What was committed while its item was not tracked. It leaves the quantity when tracking starts.
+    owed: BTreeMap<Item, u64>,
+}
 
 /// Checks this property, given the ledger's orders of these items. Returns the number of writes and reads checked.
 pub fn check(history: &History, ledger: &[Sale]) -> Result<u64, Violation> {
@@ -32,7 +37,7 @@ pub fn check(history: &History, ledger: &[Sale]) -> Result<u64, Violation> {
     }
     check_ledger(writes.into_values(), ledger)?;
     history.sku_reads.iter().for_each(|read| revisions.entry(read.revision).or_default().1.push(read));
-    let mut possible = BTreeSet::from([State::new()]);
+    let mut possible = BTreeSet::from([State::default()]);
     for (revision, (writes, reads)) in revisions {
         let after = possible.iter().flat_map(|state| successors(state, &writes));
         let after: BTreeSet<_> = after.filter(|state| reads.iter().all(|read| shows(read, state))).collect();
@@ -46,7 +51,9 @@ pub fn check(history: &History, ledger: &[Sale]) -> Result<u64, Violation> {
 
 fn check_ledger<'a>(writes: impl Iterator<Item = &'a SkuWrite>, ledger: &[Sale]) -> CheckResult {
     let sold = writes.filter_map(|write| match (write.command, &write.decision) {
-        (SkuCommand::Order(_, units), Some((at, SkuOutcome::Sold(item, _)))) => Some((write.key, *at, *item, units)),
+        (SkuCommand::Order(_, units), Some((at, SkuOutcome::Sold(item, _) | SkuOutcome::Committed(item, _)))) => {
+            Some((write.key, *at, *item, units))
+        }
         _ => None,
     });
     let mut sold: BTreeSet<_> = sold.collect();
@@ -59,7 +66,7 @@ fn check_ledger<'a>(writes: impl Iterator<Item = &'a SkuWrite>, ledger: &[Sale])
 }
 
 fn shows(read: &SkuRead, state: &State) -> bool {
-    state.values().filter(|item| read.sku.is_none() || item.sku == read.sku).eq(&read.items)
+    state.items.values().filter(|item| read.sku.is_none() || item.sku == read.sku).eq(&read.items)
 }
 
 /// The states after `writes`, in each order that explains their outcomes.
@@ -70,13 +77,18 @@ fn successors(state: &State, writes: &[(SkuCommand, &SkuOutcome)]) -> Vec<State>
     let starting_with = |first| {
         let (mut state, mut rest) = (state.clone(), writes.to_vec());
         let (command, outcome) = rest.remove(first);
-        let expected = apply(&mut state, command).unwrap_or_else(|code| SkuOutcome::Refused(code.to_owned()));
+        let commits = matches!(outcome, SkuOutcome::Committed(..));
+        let expected = apply(&mut state, command, commits).unwrap_or_else(|code| SkuOutcome::Refused(code.to_owned()));
         if expected == *outcome { successors(&state, &rest) } else { Vec::new() }
     };
     (0..writes.len()).flat_map(starting_with).collect()
 }
 
-fn apply(state: &mut State, command: SkuCommand) -> Result<SkuOutcome, &'static str> {
+fn apply(
+    State { items: state, owed }: &mut State,
+    command: SkuCommand,
+    commits: bool,
+) -> Result<SkuOutcome, &'static str> {
     const UNKNOWN: &str = "no-such-item";
     match command {
         SkuCommand::Create => {
@@ -91,13 +103,22 @@ fn apply(state: &mut State, command: SkuCommand) -> Result<SkuOutcome, &'static 
             state.get_mut(&item).ok_or(UNKNOWN)?.sku = sku;
         }
         SkuCommand::AssignAll(skus) => state.values_mut().zip(skus).for_each(|(item, sku)| item.sku = Some(sku)),
-        SkuCommand::Track(item, on) => state.get_mut(&item).ok_or(UNKNOWN)?.tracked = (!on).then_some(false),
+        SkuCommand::Track(item, on) => {
+            let variant = state.get_mut(&item).ok_or(UNKNOWN)?;
+            variant.tracked = (!on).then_some(false);
+            if on {
+                variant.quantity = variant.quantity.saturating_sub(owed.remove(&item).unwrap_or(0));
+            }
+        }
         SkuCommand::Order(sku, units) => {
             let item = state.values_mut().find(|item| item.sku == Some(sku)).ok_or(UNKNOWN)?;
             if item.tracked.is_none() {
                 item.quantity = item.quantity.checked_sub(units).ok_or("out-of-stock")?;
+            } else if commits {
+                *owed.entry(item.item_number).or_default() += units;
             }
-            return Ok(SkuOutcome::Sold(item.item_number, sku));
+            let sold = if commits { SkuOutcome::Committed } else { SkuOutcome::Sold };
+            return Ok(sold(item.item_number, sku));
         }
     }
     Ok(SkuOutcome::Changed)
@@ -162,6 +183,17 @@ mod tests {
         rejects(|_, ledger| ledger.push(ledger[0].clone()));
         rejects(|_, ledger| drop(ledger.pop()));
         rejects(|history, _| history.sku_writes[2].decision = Some((2, Changed)));
+    }
+
+    #[test]
+    fn rejects_committed_units_that_are_on_sale_once_tracking_starts() {
+        let (mut history, ledger) = correct();
+        history.sku_writes[6].decision = Some((6, Committed(203, 'C')));
+        history.sku_writes.push(SkuWrite { key: Uuid::max(), command: Track(203, true), decision: Some((7, Changed)) });
+        history.sku_reads[0].items[0].tracked = None;
+        assert!(check(&history, &ledger).is_err());
+        history.sku_reads[0].items[0].quantity = 0;
+        assert_eq!(check(&history, &ledger), Ok(10));
     }
 
     #[test]

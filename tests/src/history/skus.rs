@@ -30,6 +30,8 @@ pub enum SkuOutcome {
     Changed,
     /// The order has this item, with this SKU.
     Sold(Item, char),
+    /// Likewise, and its units stay on the shelf because shipments are on.
+    Committed(Item, char),
     /// The code of the refusal.
     Refused(String),
 }

@@ -120,9 +120,10 @@ fn request(command: SkuCommand) -> (String, Value) {
 fn outcome_of(answer: &Answer) -> Option<SkuOutcome> {
     let body: Value = serde_json::from_slice(&answer.body).ok()?;
     let line = &body["lines"][0];
+    let sold = if body["to_ship"][0].is_object() { SkuOutcome::Committed } else { SkuOutcome::Sold };
     Some(match answer.status {
         200 => SkuOutcome::Changed,
-        201 => SkuOutcome::Sold(line["item_number"].as_u64()?, line["sku"].as_str()?.parse().ok()?),
+        201 => sold(line["item_number"].as_u64()?, line["sku"].as_str()?.parse().ok()?),
         _ => SkuOutcome::Refused(body["type"].as_str()?.strip_prefix("/problems/")?.to_owned()),
     })
 }
