@@ -11,7 +11,7 @@ export CARGO_TARGET_DIR
 # `source` compiles RocksDB even where micromamba could install a prebuilt one. What ships or is measured always compiles it.
 ROCKSDB ?=
 export ROCKSDB
-bench growth questions microbench test-systemd test-kubernetes: override ROCKSDB = source
+bench cost growth questions microbench test-systemd test-kubernetes: override ROCKSDB = source
 
 # A number for cluster-config/config_N.toml, or a path. Default: the layout that is running, or else 4.
 LAYOUT ?=
@@ -60,8 +60,10 @@ WATCHERS ?=
 PROFILE ?=
 # DRIVER=loadgen uses our load generator instead of wrk.
 DRIVER ?=
-# Another version for `make bench` to compare with: 1.0.0, or a folder with its programs.
+# Another version for `make bench` and `make cost` to compare with: 1.0.0, 1.1.0, or a folder with its programs.
 BASELINE ?=
+release-1.0.0 := 819eff5
+release-1.1.0 := 4d57d333
 
 # The tag of the container images.
 TAG ?= local
@@ -82,7 +84,7 @@ $(if $(filter-out source,$(ROCKSDB)),$(error ROCKSDB is source or empty, not $(R
 examples := $(if $(filter no,$(EXAMPLES)),--no-examples)
 
 .DEFAULT_GOAL := help
-.PHONY: help up demo drop test test-full test-rules test-upgrade status kill stop restart upgrade backup restore pause resume logs down clean check fix bench growth questions bench-peers microbench faults faults-mutants overload simulate simulation tools build harness browser page images compose-up compose-demo compose-down dist replace add remove
+.PHONY: help up demo drop test test-full test-rules test-upgrade status kill stop restart upgrade backup restore pause resume logs down clean check fix bench cost growth questions bench-peers microbench faults faults-mutants overload simulate simulation tools build harness browser page images compose-up compose-demo compose-down dist replace add remove
 
 help: ## shows this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-15s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
@@ -255,12 +257,15 @@ define measure
 		$(if $(SECONDS),--seconds '$(SECONDS)') $(if $(TIMES),--times '$(TIMES)') $(if $(ITEMS),--items '$(ITEMS)') \
 		$(if $(ORDERS),--orders '$(ORDERS)') $(if $(WATCHERS),--watchers '$(WATCHERS)') $(if $(RESUME),--resume) \
 		$(if $(filter loadgen,$(DRIVER)),--loadgen) \
-		$(if $(BASELINE),--baseline $(if $(filter 1.0.0,$(BASELINE)),"$$(.ci/build/released 819eff5 dist)",'$(BASELINE)')) \
+		$(if $(BASELINE),--baseline $(if $(release-$(BASELINE)),"$$(.ci/build/released $(release-$(BASELINE)) dist)",'$(BASELINE)')) \
 		$(if $(DOCS),--docs docs/benchmarks.md)
 endef
 
-bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=1.0.0|FOLDER DOCS=yes RESUME=yes]
+bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=1.1.0|FOLDER DOCS=yes RESUME=yes]
 	$(call measure,peers)
+
+cost: tools ## counts the instructions, allocations, system calls, context switches and rows of one order [BASELINE=1.1.0|FOLDER]
+	$(call measure,cost)
 
 bench-peers: tools ## installs the peers of make bench that are missing
 	@.ci/setup/peers

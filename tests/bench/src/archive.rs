@@ -26,6 +26,7 @@ use crate::{
     report::Report,
     settings::Settings,
     store::Store,
+    turns::alternate,
 };
 
 const ITEMS: u64 = 1_000;
@@ -54,17 +55,15 @@ fn keyed_orders(store: &Store) -> anyhow::Result<Requests> {
 pub async fn rate(settings: &Settings, report: &mut Report) -> anyhow::Result<()> {
     let (_archive, archived) = archived_store(Options::new()).await?;
     let (plain, _) = Store::start("not-archived", ITEMS, Options::new()).await?;
-    let (mut with, mut without) = (Vec::new(), Vec::new());
-    for round in 0..=settings.rounds {
-        for is_archived in [round % 2 == 0, round % 2 == 1] {
-            let (store, samples) = if is_archived { (&archived, &mut with) } else { (&plain, &mut without) };
-            let sample = run_loadgen(&store.front(), keyed_orders(store)?, CONNECTIONS, settings.seconds).await?;
-            // The first round warms up.
-            samples.extend((round > 0).then_some(sample));
-            // Its last upload must not slow the other store.
-            archived.cluster.wait_archived().await?;
-        }
-    }
+    let [with, without] = alternate(settings, async |side| {
+        let store = [&archived, &plain][side];
+        // Long enough for an upload.
+        let sample = run_loadgen(&store.front(), keyed_orders(store)?, CONNECTIONS, 2).await?;
+        // Its last upload must not slow the other store.
+        archived.cluster.wait_archived().await?;
+        Ok(sample)
+    })
+    .await?;
     let figure =
         Figure::new("archive", "keyed orders while archiving", format!("{CONNECTIONS} connections"), "/s", with);
     report.add(figure.beside("not archiving", without, Some(MIN_RATIO)))

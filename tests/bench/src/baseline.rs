@@ -114,21 +114,20 @@ impl Pair {
         driver: &Driver,
         report: &mut Report,
     ) -> anyhow::Result<()> {
-        let (case, mut cpu) = (Case::new(Kind::Ours, work, 64), [Vec::new(), Vec::new()]);
-        let [current, baseline] = alternate(settings, async |side| {
-            let store = &self.stores[side];
-            let (before, began) = (store.cpu_seconds()?, Instant::now());
-            let sample = ours(store, driver, case, 1).await?;
-            cpu[side].push((store.cpu_seconds()? - before) / (sample.value * began.elapsed().as_secs_f64()) * 1e6);
-            Ok(sample)
-        })
-        .await?;
+        let case = Case::new(Kind::Ours, work, 64);
+        let [current, baseline] =
+            alternate(settings, async |side| ours(&self.stores[side], driver, case, 1).await).await?;
         let target = |bound: Option<Bound>| bound.filter(|_| self.has_targets);
         let figure = Figure::new(row, case.to_string(), case.at(), "/s", current);
         report.add(figure.beside(&self.name, baseline, target(min_ratio.map(Bound::AtLeast))))?;
         if work == Workload::Order {
-            // The first turn warms up.
-            let [current, baseline] = cpu.map(|turns| turns.into_iter().skip(1));
+            let [current, baseline] = alternate(settings, async |side| {
+                let store = &self.stores[side];
+                let (before, began) = (store.cpu_seconds()?, Instant::now());
+                let orders = ours(store, driver, case, 1).await?.value * began.elapsed().as_secs_f64();
+                Ok(((store.cpu_seconds()? - before) / orders * 1e6).into())
+            })
+            .await?;
             let figure = Figure::new(row, "CPU time of all servers per order", case.at(), "µs", current);
             report.add(figure.beside(&self.name, baseline, target(Some(Bound::AtMost(CPU_TARGET)))))?;
         }

@@ -12,6 +12,7 @@ use crate::{
     report::Report,
     settings::Settings,
     store::Store,
+    turns::alternate,
 };
 
 const ROW: &str = "consistency";
@@ -26,24 +27,19 @@ const MAX_LOOKUPS: usize = 1_000_000;
 /// The store must be running.
 pub async fn run(settings: &Settings, store: &Store, driver: &Driver, report: &mut Report) -> anyhow::Result<()> {
     let (order, buy) = (store.address("order-1"), RequestSpec::get("/buy/{item}").any_of(1, 1_000));
-    let (mut followed, mut alone) = (Vec::new(), Vec::new());
-    for round in 0..settings.rounds {
-        // Swap the order in each round.
-        for follows in [round % 2 == 0, round % 2 == 1] {
-            if follows {
-                // Fill the cache, so that each change invalidates an entry.
-                let lookup = RequestSpec::get("/lookup/{item}").any_of(1, 1_000);
-                driver.run(&store.front(), &lookup, CLIENTS, 1).await?;
-            } else {
-                store.cluster.stop("frontend-1").await;
-            }
-            let sample = driver.run(&order, &buy, CLIENTS, settings.seconds).await?;
-            (if follows { &mut followed } else { &mut alone }).push(sample);
-            if !follows {
-                store.cluster.restart("frontend-1").await;
-            }
+    let lookup = RequestSpec::get("/lookup/{item}").any_of(1, 1_000);
+    let [followed, alone] = alternate(settings, async |side| {
+        if side == 0 {
+            // Fill the cache, so that each change invalidates an entry.
+            driver.run(&store.front(), &lookup, CLIENTS, 1).await?;
+            return driver.run(&order, &buy, CLIENTS, 1).await;
         }
-    }
+        store.cluster.stop("frontend-1").await;
+        let sample = driver.run(&order, &buy, CLIENTS, 1).await;
+        store.cluster.restart("frontend-1").await;
+        sample
+    })
+    .await?;
     let at = format!("{CLIENTS} connections");
     let figure = Figure::new(ROW, "buys at an order server, a front end follows", at, "/s", followed);
     report.add(figure.beside("nobody follows", alone, None))?;

@@ -126,7 +126,7 @@ impl Driver {
             p99_ms: ms(summary.p99),
             max_ms: ms(summary.max),
             refused: summary.refused + summary.broken,
-            hit_rate: None,
+            ..Sample::default()
         })
     }
 }
@@ -140,15 +140,7 @@ pub async fn run_loadgen(address: &str, requests: Requests, connections: u32, se
     let now = std::time::Instant::now();
     let interval = clients.take_interval(now);
     ensure!(interval.stats.responses() > 0, "no responses from {address}: {} connections broke", interval.stats.broken);
-    let ms = |quantile| Some(interval.stats.quantile_us(quantile) as f64 / 1e3);
-    Ok(Sample {
-        value: interval.stats.ok() as f64 / (now - interval.began).as_secs_f64(),
-        p50_ms: ms(0.5),
-        p99_ms: ms(0.99),
-        max_ms: ms(1.0),
-        refused: interval.stats.errors(),
-        hit_rate: interval.stats.hit_rate(),
-    })
+    Ok(Sample::of(&interval.stats, now - interval.began))
 }
 
 /// Builds wrk's Lua script. Requests with varying items are built by string concatenation, which is cheapest for wrk.

@@ -1,5 +1,8 @@
 //! A figure is one measured quantity, with its samples, its target and its comparisons.
 
+use std::time::Duration;
+
+use ::tests::load::stats::Stats;
 use serde::{Deserialize, Serialize};
 use server_kit::text::grouped;
 
@@ -19,6 +22,33 @@ pub struct Sample {
     /// From 0 to 1.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub hit_rate: Option<f64>,
+    /// The value of a second measurement of the same build in the same round.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub control: Option<f64>,
+    /// Whether other guests of the host took the processors in every attempt.
+    #[serde(default)]
+    pub is_disturbed: bool,
+}
+
+impl Sample {
+    /// The rate and the latencies of a load that `took` so long.
+    pub fn of(stats: &Stats, took: Duration) -> Self {
+        let ms = |quantile| Some(stats.quantile_us(quantile) as f64 / 1e3);
+        Self {
+            value: stats.ok() as f64 / took.as_secs_f64(),
+            p50_ms: ms(0.5),
+            p99_ms: ms(0.99),
+            max_ms: ms(1.0),
+            refused: stats.errors(),
+            hit_rate: stats.hit_rate(),
+            ..Self::default()
+        }
+    }
+
+    pub fn set_control(&mut self, control: &Self) {
+        self.control = Some(control.value);
+        self.is_disturbed |= control.is_disturbed;
+    }
 }
 
 impl From<f64> for Sample {
@@ -147,6 +177,32 @@ impl Figure {
         Spread::of(self.samples.iter().map(|sample| sample.value))
     }
 
+    /// The factor by which the build differed from itself, in either direction. Three quarters of the rounds are within it.
+    pub fn noise(&self) -> Option<f64> {
+        let ratios = self.samples.iter().filter_map(|sample| Some(sample.value / sample.control?));
+        let mut factors: Vec<f64> = ratios.map(|ratio| ratio.max(ratio.recip())).collect();
+        factors.sort_by(f64::total_cmp);
+        factors.get((factors.len() * 3).div_ceil(4).checked_sub(1)?).copied()
+    }
+
+    /// `1.51 ×`, or `no difference` if the build differs as much from itself.
+    pub fn ratio_text(&self, ratio: f64) -> String {
+        match self.noise() {
+            Some(noise) if ratio.max(ratio.recip()) <= noise => "no difference".to_owned(),
+            _ => format!("{} ×", format_number(ratio)),
+        }
+    }
+
+    /// How far its ratios can be trusted.
+    pub fn control_text(&self) -> Option<String> {
+        let all = self.samples.iter().chain(self.beside.iter().flat_map(|one| &one.samples));
+        let control = format!("control ±{:.0} %", (self.noise()? - 1.0) * 100.0);
+        Some(match all.filter(|sample| sample.is_disturbed).count() {
+            0 => control,
+            disturbed => format!("{control}, {disturbed} disturbed"),
+        })
+    }
+
     /// For each target, whether it was met.
     pub fn verdicts(&self) -> impl Iterator<Item = bool> {
         let absolute = self.bound.zip(self.spread());
@@ -175,6 +231,16 @@ mod tests {
         let figure = ours.beside("nginx", [50.0, 20.0], Some(Bound::AtLeast(2.5)));
         assert_eq!(figure.beside[0].ratio, Some(Spread { median: 2.0, least: 2.0, most: 2.0 }));
         assert_eq!(figure.bound(Bound::AtMost(90.0)).verdicts().collect::<Vec<_>>(), [true, false]);
+    }
+
+    #[test]
+    fn a_difference_within_the_controls_spread_is_none() {
+        let samples = [100.0, 120.0, 95.0, 300.0].map(|control| Sample { control: Some(control), ..100.0.into() });
+        let figure = Figure::new("order", "orders", "64", "/s", samples);
+        assert_eq!(figure.control_text().unwrap(), "control ±20 %");
+        let texts = [0.8, 0.85, 1.15, 1.25].map(|ratio| figure.ratio_text(ratio));
+        assert_eq!(texts, ["0.80 ×", "no difference", "no difference", "1.25 ×"]);
+        assert_eq!(Figure::new("items", "memory", "", "MB", [1.0]).ratio_text(1.01), "1.01 ×");
     }
 
     #[test]

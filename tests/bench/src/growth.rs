@@ -20,6 +20,7 @@ use crate::{
     report::Report,
     settings::Settings,
     store::Store,
+    turns::alternate,
 };
 
 /// Items in the small store. They all fit in the front end's cache.
@@ -83,17 +84,8 @@ impl StorePair<'_> {
 
     /// Alternates between the stores every second, so that a slow period of the machine affects both.
     async fn compare(&self, settings: &Settings, driver: &Driver, what: &str, load: Load) -> anyhow::Result<Figure> {
-        let (mut large, mut small) = (Vec::new(), Vec::new());
-        for store in [self.small, self.store] {
-            load.run(driver, store).await?;
-        }
-        for turn in 0..settings.rounds * settings.seconds {
-            // Swap the order in each turn.
-            for is_large in [turn % 2 == 0, turn % 2 == 1] {
-                let (store, rates) = if is_large { (self.store, &mut large) } else { (self.small, &mut small) };
-                rates.push(load.run(driver, store).await?);
-            }
-        }
+        let stores = [self.store, self.small];
+        let [large, small] = alternate(settings, async |side| Ok(load.run(driver, stores[side]).await?.into())).await?;
         Ok(Figure::new(self.row, what, &self.at, "/s", large).beside("the small store", small, Some(MIN_RATIO)))
     }
 

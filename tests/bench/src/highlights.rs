@@ -2,7 +2,7 @@
 
 use crate::figure::Figure;
 
-/// The published label, the row, and a substring of the figure's name. An empty substring selects the row's first
+/// The published label, the row, and a substring of the figure's name or conditions. An empty substring selects the row's first
 /// figure.
 pub type Highlight = (&'static str, &'static str, &'static str);
 
@@ -11,11 +11,13 @@ const ALONE: Highlight = ("Buy, one request at a time", "alone", "buy");
 const BUY: Highlight = ("Buy one contended item", "buy", "");
 const FAILOVER: Highlight = ("Pause of writes when the leader is killed", "failover", "until buys resume");
 const ORDER: Highlight = ("Place an order with an idempotency key", "order", "");
+const ONE_ORDER: Highlight = ("Place one order at a time", "order", "1 client");
+const ARRIVALS: Highlight = ("p99 of orders that arrive at random", "arrivals", "");
 const CHECKOUT: Highlight = ("Checkout: hold, then buy", "checkout", "");
 const MEMORY: Highlight = ("Memory of a replica", "items", "memory of a catalog");
 
 /// The figures in the README.
-pub const OVERVIEW: &[Highlight] = &[READ, ORDER, CHECKOUT, FAILOVER, MEMORY];
+pub const OVERVIEW: &[Highlight] = &[READ, ORDER, ONE_ORDER, ARRIVALS, CHECKOUT, FAILOVER, MEMORY];
 
 /// The groups of bars in the chart.
 pub const CHART: &[Highlight] = &[READ, BUY, ALONE];
@@ -28,12 +30,18 @@ pub const TABLES: [(&str, &[Highlight]); 7] = [
             READ,
             ("Read with TLS and a token", "tls", "lookup"),
             ORDER,
+            (ORDER.0, "order", "256"),
+            ONE_ORDER,
+            ARRIVALS,
+            (ARRIVALS.0, "arrivals", "1,000"),
+            (ARRIVALS.0, "arrivals", "3,000"),
             CHECKOUT,
             ("Orders in batches of 100", "batch", ""),
             BUY,
             ALONE,
             FAILOVER,
             MEMORY,
+            ("CPU of an idle cluster, of one core", "idle", "CPU of all"),
         ],
     ),
     (
@@ -112,5 +120,5 @@ pub fn is_shown(row: &str) -> bool {
 
 /// The figure of a highlight, if it was measured.
 pub fn find<'a>(figures: &'a [Figure], (_, row, name): &Highlight) -> Option<&'a Figure> {
-    figures.iter().find(|figure| figure.row == *row && figure.what.contains(name))
+    figures.iter().find(|figure| figure.row == *row && (figure.what.contains(name) || figure.at.contains(name)))
 }

@@ -46,6 +46,41 @@ pub fn warn_if_busy() -> f64 {
     load
 }
 
+/// The time of all processors since the machine started.
+#[derive(Debug, Clone, Copy)]
+pub struct Ticks {
+    pub all: u64,
+    /// The part in which the host ran other guests although this one had work.
+    pub stolen: u64,
+}
+
+impl Ticks {
+    pub fn now() -> anyhow::Result<Self> {
+        let stat = fs::read_to_string("/proc/stat")?;
+        // `cpu user nice system idle iowait irq softirq steal`
+        let ticks: Vec<u64> = stat.split_whitespace().skip(1).take(8).map_while(|word| word.parse().ok()).collect();
+        Ok(Self { all: ticks.iter().sum(), stolen: *ticks.get(7).context("cannot parse /proc/stat")? })
+    }
+
+    /// From 0 to 1.
+    pub fn stolen_since(self, before: Self) -> f64 {
+        self.stolen.saturating_sub(before.stolen) as f64 / self.all.saturating_sub(before.all).max(1) as f64
+    }
+}
+
+/// The context switches of a process's current threads, voluntary or not.
+pub fn context_switches(pid: i32) -> anyhow::Result<f64> {
+    let mut switches = 0.0;
+    for thread in fs::read_dir(format!("/proc/{pid}/task"))? {
+        // The thread may have ended since the directory was listed.
+        let status = fs::read_to_string(thread?.path().join("status")).unwrap_or_default();
+        for (_, count) in status.lines().filter_map(|line| line.split_once("voluntary_ctxt_switches:")) {
+            switches += count.trim().parse::<f64>()?;
+        }
+    }
+    Ok(switches)
+}
+
 /// A process's CPU time, user plus system.
 pub fn cpu_seconds(pid: i32) -> anyhow::Result<f64> {
     let stat = fs::read_to_string(format!("/proc/{pid}/stat"))?;

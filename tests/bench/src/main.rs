@@ -8,6 +8,7 @@ mod backup;
 mod baseline;
 mod chart;
 mod consistency;
+mod cost;
 mod drive;
 mod figure;
 mod fuzzy;
@@ -34,6 +35,7 @@ mod turns;
 mod warehouse;
 mod watchers;
 mod webhooks;
+mod writers;
 
 use std::{process::ExitCode, sync::Arc};
 
@@ -76,6 +78,7 @@ async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, repo
         let large = async |report: &mut Report| baseline::large_ledger(settings, programs, driver, report).await;
         report.attempt("baseline-ledger", large).await;
     }
+    report.attempt("cost", async |report| cost::run(settings, report).await).await;
     report.attempt("items", async |report| growth::items(settings, driver, report).await).await;
     report.attempt("skus", async |report| profiles::rates(settings, driver, report).await).await;
     report.attempt("warehouse", async |report| warehouse::rate(settings, report).await).await;

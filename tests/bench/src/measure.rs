@@ -21,6 +21,7 @@ use crate::{
     shop,
     store::Store,
     system::{CACHED, Kind, Systems, etcd, postgres, redis},
+    writers::{Writer, at_random, back_to_back},
 };
 
 /// The item that all clients buy.
@@ -31,11 +32,14 @@ pub const ORDERS_PER_BATCH: usize = 100;
 const WARM_UP_SECONDS: u32 = 1;
 /// Time for a system to settle before idle measurements. Also the period over which idle CPU time is measured.
 const SETTLE: Duration = Duration::from_secs(3);
+/// That period for a whole system. The kernel reports each process's time in steps of 10 ms.
+const REST: Duration = Duration::from_secs(10);
 
 /// Runs the workload unmeasured on a system that has just started, unless that would distort the result.
 pub async fn warm_up(systems: &Systems, driver: &Driver, case: Case) -> anyhow::Result<()> {
     if case.connections > 0 && !matches!(case.work, Workload::Miss | Workload::ThreeFiles) {
-        measure(systems, driver, case, WARM_UP_SECONDS).await?;
+        let work = if matches!(case.work, Workload::Arrivals(_)) { Workload::Arrivals(1_000) } else { case.work };
+        measure(systems, driver, Case::new(case.kind, work, case.connections), WARM_UP_SECONDS).await?;
     }
     Ok(())
 }
@@ -46,8 +50,9 @@ pub async fn measure(systems: &Systems, driver: &Driver, case: Case, seconds: u3
     let spec = match case.kind {
         _ if case.work == Workload::Memory => {
             sleep(SETTLE).await;
-            return Ok(systems.memory()?.into());
+            return Ok((machine::memory(&systems.pids())? / 1e6).into());
         }
+        _ if case.work == Workload::Rest => return cpu_percent(&systems.pids(), REST).await,
         Kind::Disk => {
             let folder = systems.folder.turn("disk")?;
             return tokio::task::spawn_blocking(move || three_files(&folder, seconds)).await?;
@@ -57,7 +62,7 @@ pub async fn measure(systems: &Systems, driver: &Driver, case: Case, seconds: u3
         Kind::Redis => return redis::drive(systems.address()?, connections, seconds).await,
         Kind::Postgres => return postgres::drive(&systems.folder, systems.address()?, connections, seconds).await,
         Kind::Bare | Kind::Nginx | Kind::NginxTls => RequestSpec::get(case.work.cached_path()),
-        Kind::Etcd => RequestSpec::post(etcd::PUT_PATH, etcd::PUT.to_owned()),
+        Kind::Etcd => return write(etcd::putters(systems.address()?, connections).await?, case, seconds).await,
     };
     driver.run(systems.address()?, &spec, connections, seconds).await
 }
@@ -68,7 +73,9 @@ pub async fn ours(store: &Store, driver: &Driver, case: Case, seconds: u32) -> a
     let cached = format!("/lookup/{CACHED}");
     let spec = match case.work {
         Workload::Lookup | Workload::Item => RequestSpec::get(case.work.cached_path()),
-        Workload::Order => return shop::orders(store, connections, seconds).await,
+        Workload::Order | Workload::Arrivals(_) => {
+            return write(shop::buyers(store, connections).await?, case, seconds).await;
+        }
         Workload::Checkout => return shop::checkouts(store, connections, seconds).await,
         Workload::Linearizable => RequestSpec::get(format!("{cached}?read=linearizable")),
         // More items than the cache holds, none of which is bought.
@@ -77,9 +84,18 @@ pub async fn ours(store: &Store, driver: &Driver, case: Case, seconds: u32) -> a
         Workload::Batch => return batch(store, driver, connections, seconds).await,
         Workload::KeyedBatch => return shop::keyed_batches(store, connections, seconds).await,
         Workload::Idle => return idle(store).await,
-        Workload::Memory | Workload::ThreeFiles => anyhow::bail!("{:?} is not a request workload", case.work),
+        Workload::Memory | Workload::Rest | Workload::ThreeFiles => {
+            anyhow::bail!("{:?} is not a request workload", case.work)
+        }
     };
     driver.run(&address, &spec, connections, seconds).await
+}
+
+async fn write(mut writers: Vec<impl Writer>, case: Case, seconds: u32) -> anyhow::Result<Sample> {
+    match case.work {
+        Workload::Arrivals(per_second) => at_random(writers, per_second, seconds).await,
+        _ => back_to_back(&mut writers, seconds).await,
+    }
 }
 
 /// Batched orders. The load generator does not see the outcome of each order, so the count is checked against the
@@ -103,12 +119,16 @@ async fn idle(store: &Store) -> anyhow::Result<Sample> {
     let dead = store.follower().await?;
     store.cluster.kill(&dead).await;
     sleep(SETTLE).await;
-    let pid = store.pid(&store.cluster.leader().await)?;
-    let (before, began) = (machine::cpu_seconds(pid)?, Instant::now());
-    sleep(SETTLE).await;
-    let percent = (machine::cpu_seconds(pid)? - before) / began.elapsed().as_secs_f64() * 100.0;
+    let sample = cpu_percent(&[store.pid(&store.cluster.leader().await)?], SETTLE).await;
     store.cluster.restart(&dead).await;
-    Ok(percent.into())
+    sample
+}
+
+async fn cpu_percent(pids: &[i32], period: Duration) -> anyhow::Result<Sample> {
+    let used = || pids.iter().copied().map(machine::cpu_seconds).sum::<anyhow::Result<f64>>();
+    let (before, began) = (used()?, Instant::now());
+    sleep(period).await;
+    Ok(((used()? - before) / began.elapsed().as_secs_f64() * 100.0).into())
 }
 
 /// Measures the disk alone: repeatedly appends to three files and syncs them in parallel, like three replicas on one
@@ -126,9 +146,7 @@ fn three_files(folder: &Path, seconds: u32) -> anyhow::Result<Sample> {
         synced.context("cannot write and sync a file")?;
         stats.record_response(200, at.elapsed());
     }
-    let ms = |quantile| Some(stats.quantile_us(quantile) as f64 / 1e3);
-    let value = stats.responses() as f64 / began.elapsed().as_secs_f64();
-    Ok(Sample { value, p50_ms: ms(0.5), p99_ms: ms(0.99), max_ms: ms(1.0), ..Sample::default() })
+    Ok(Sample::of(&stats, began.elapsed()))
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@
 use anyhow::Context;
 
 use crate::{
-    figure::{Figure, Spread, format_number},
+    figure::{Figure, Sample, Spread, format_number},
     highlights::{self, Highlight, OVERVIEW, TABLES},
     results::Results,
     setup::Setup,
@@ -61,19 +61,23 @@ fn table(figures: &[Figure], highlights: &[Highlight], range: fn(Spread) -> Stri
         };
         let ratios = figure.beside.iter().filter_map(|one| {
             let (name, ratio) = (one.what.split(": ").next()?, one.ratio?);
-            Some(format!("{name}: {} ×{}", format_number(ratio.median), range(ratio)))
+            Some(format!("{name}: {}{}", figure.ratio_text(ratio.median), range(ratio)))
         });
-        let ratios = ratios.collect::<Vec<_>>().join("; ");
-        let result = figure.with_unit(values.median) + &range(values) + &p99(figure);
+        let ratios = ratios.chain(figure.control_text()).collect::<Vec<_>>().join("; ");
+        let result = figure.with_unit(values.median) + &range(values) + &latency(figure);
         format!("| {label} | {} | {result} | {ratios} |\n", figure.at)
     };
     let lines: String = highlights.iter().map(line).collect();
     format!("| what | at | result | relative to |\n|---|---|---|---|\n{lines}")
 }
 
-fn p99(figure: &Figure) -> String {
-    let times = Spread::of(figure.samples.iter().filter_map(|sample| sample.p99_ms));
-    times.map_or_else(String::new, |times| format!(", p99 {} ms", format_number(times.median)))
+/// The p99 of a rate, or the median that belongs to a p99.
+fn latency(figure: &Figure) -> String {
+    let text = |name: &str, time: fn(&Sample) -> Option<f64>| {
+        let times = Spread::of(figure.samples.iter().filter_map(time))?;
+        Some(format!(", {name} {} ms", format_number(times.median)))
+    };
+    text("p99", |sample| sample.p99_ms).or_else(|| text("p50", |sample| sample.p50_ms)).unwrap_or_default()
 }
 
 fn range(values: Spread) -> String {

@@ -1,5 +1,5 @@
 //! Runs the rows that compare one workload across systems. In each round, the systems take turns, so that compared
-//! samples are close in time.
+//! samples are close in time. After the peers, our store is started and measured again, as the control.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,12 +8,13 @@ use server_kit::say;
 
 use crate::{
     drive::Driver,
-    figure::{Bound, Figure, Sample},
+    figure::{Bound, Figure, Sample, format_number},
     measure::{measure, warm_up},
     report::{Report, caught},
     rows::{Case, LOADS, Load},
     settings::Settings,
     system::{Kind, Systems},
+    turns::undisturbed,
 };
 
 /// Measures and reports the selected rows.
@@ -36,15 +37,16 @@ pub async fn run(
         }
     }
     let mut samples: BTreeMap<Case, Vec<Sample>> = BTreeMap::new();
+    let mut controls = samples.clone();
     for round in 1..=settings.rounds {
-        for turn in cases.chunk_by(|one, next| one.shares_turn(next)) {
-            let kind = turn[0].kind;
+        for (turn, is_control) in turns(&cases) {
+            let (kind, samples) = (turn[0].kind, if is_control { &mut controls } else { &mut samples });
             // Idle measurements are taken only once.
             if skipped.contains_key(&kind) || (round > 1 && turn[0].connections == 0) {
                 continue;
             }
             report.step(&format!("round {round} of {}: {kind}, {}", settings.rounds, turn[0].at()));
-            if let Err(error) = caught(run_turn(settings, turn, systems, driver, report, &mut samples)).await {
+            if let Err(error) = caught(run_turn(settings, turn, systems, driver, report, samples)).await {
                 // It may have started partially.
                 let _ = systems.stop(kind).await;
                 if is_required(kind) {
@@ -57,6 +59,10 @@ pub async fn run(
             }
         }
     }
+    for (case, controls) in controls {
+        let pairs = samples.get_mut(&case).into_iter().flatten().zip(controls);
+        pairs.for_each(|(sample, control)| sample.set_control(&control));
+    }
     for figure in loads().flat_map(|load| figures(load, &samples)) {
         report.add(figure)?;
     }
@@ -64,6 +70,15 @@ pub async fn run(
         say!("skipped: {kind}: {reason}");
     }
     Ok(())
+}
+
+/// The turns of one round, and whether each is a control.
+fn turns(cases: &[Case]) -> impl Iterator<Item = (&[Case], bool)> {
+    cases.chunk_by(Case::shares_group).flat_map(|group| {
+        let turns = || group.chunk_by(Case::shares_turn);
+        let ours = turns().filter(|turn| matches!(turn[0].kind, Kind::Ours | Kind::OursTls));
+        turns().map(|turn| (turn, false)).chain(ours.map(|turn| (turn, true)))
+    })
 }
 
 /// Whether a failure of this system fails its rows. A failing peer is only skipped.
@@ -93,14 +108,15 @@ async fn run_turn(
     systems.start(kind).await.context("starting")?;
     warm_up(systems, driver, cases[0]).await.context("warming up")?;
     for case in cases {
-        let sample = match caught(measure(systems, driver, *case, settings.seconds)).await.context(*case) {
+        let measured = undisturbed(async || measure(systems, driver, *case, settings.seconds).await);
+        let sample = match caught(measured).await.context(*case) {
             Err(error) if is_required(kind) => {
                 fail_rows(&[*case], &error, report);
                 continue;
             }
             sample => sample?,
         };
-        report.step(&format!("    {case}, {}: {:.0} {}", case.at(), sample.value, case.unit()));
+        report.step(&format!("    {case}, {}: {} {}", case.at(), format_number(sample.value), case.unit()));
         samples.entry(*case).or_default().push(sample);
     }
     systems.stop(kind).await.context("stopping")
@@ -113,10 +129,11 @@ fn figures(load: &'static Load, samples: &BTreeMap<Case, Vec<Sample>>) -> Vec<Fi
         let ours = samples.get(&case)?.iter().cloned();
         let mut figure = Figure::new(load.row, case.to_string(), case.at(), case.unit(), ours);
         figure.bound = case.bound();
-        for (kind, work, min_ratio) in load.beside {
+        for (kind, work, target) in load.beside {
             let other = Case::new(*kind, *work, *connections);
             let Some(theirs) = samples.get(&other) else { continue };
-            let bound = (*min_ratio > 0.0).then_some(Bound::AtLeast(*min_ratio));
+            let bound = if case.unit() == "/s" { Bound::AtLeast(*target) } else { Bound::AtMost(*target) };
+            let bound = (*target > 0.0).then_some(bound);
             figure = figure.beside(other.to_string(), theirs.iter().cloned(), bound);
         }
         Some(figure)
@@ -137,6 +154,6 @@ mod tests {
         let [figure]: [Figure; 1] = figures(buy, &samples).try_into().unwrap();
         let beside: Vec<_> = figure.beside.iter().map(|one| one.what.as_str()).collect();
         assert_eq!(beside, ["etcd: puts of one key"]);
-        assert_eq!(figure.verdicts().collect::<Vec<_>>(), [true], "the ratio is 6 and the target is 5");
+        assert_eq!(figure.verdicts().collect::<Vec<_>>(), [true], "the ratio is 6 and the target is 2");
     }
 }

@@ -2,15 +2,18 @@
 
 use std::fmt;
 
+use server_kit::text::grouped;
+
 use crate::{
     figure::Bound,
     system::{CACHED, Kind},
 };
 
 /// All rows, each with its groups.
-pub static ROWS: [(&str, &[&str]); 31] = [
+pub static ROWS: [(&str, &[&str]); 33] = [
     ("item", &["peers", "shop"]),
     ("order", &["peers", "shop"]),
+    ("arrivals", &["peers", "shop"]),
     ("checkout", &["peers", "shop"]),
     ("batch", &["peers", "shop"]),
     ("skus", &["peers", "shop"]),
@@ -38,6 +41,7 @@ pub static ROWS: [(&str, &[&str]); 31] = [
     ("archive", &["growth"]),
     ("archive-loss", &["growth"]),
     ("replay", &["growth"]),
+    ("cost", &[]),
     ("baseline", &[]),
     ("baseline-ledger", &[]),
 ];
@@ -51,24 +55,29 @@ pub struct Load {
     pub work: Workload,
     /// The connection counts to measure. Each connection has one request in flight.
     pub connections: &'static [u32],
-    /// The comparisons, each with its minimum ratio, or 0 for no target.
+    /// The comparisons, each with its target ratio, or 0 for none. That is a minimum for rates, and otherwise a maximum.
     pub beside: &'static [(Kind, Workload, f64)],
 }
 
-pub static LOADS: [Load; 14] = {
+pub static LOADS: [Load; 20] = {
     use {Kind as K, Workload as W};
     const fn load(row: &'static str, work: W, connections: &'static [u32], beside: &'static [(K, W, f64)]) -> Load {
         Load { row, kind: K::Ours, work, connections, beside }
     }
-    const BUYS: &[(K, W, f64)] = &[(K::Etcd, W::Buy, 5.0), (K::Postgres, W::Buy, 20.0), (K::Redis, W::Buy, 0.45)];
+    const BUYS: &[(K, W, f64)] = &[(K::Etcd, W::Buy, 2.0), (K::Postgres, W::Buy, 20.0), (K::Redis, W::Buy, 0.45)];
     const ALONE: &[(K, W, f64)] =
-        &[(K::Etcd, W::Buy, 1.1), (K::Postgres, W::Buy, 0.0), (K::Redis, W::Buy, 0.0), (K::Disk, W::ThreeFiles, 0.0)];
+        &[(K::Etcd, W::Buy, 1.0), (K::Postgres, W::Buy, 0.0), (K::Redis, W::Buy, 0.0), (K::Disk, W::ThreeFiles, 0.0)];
     const MEMORY: &[(K, W, f64)] =
         &[(K::Etcd, W::Memory, 0.0), (K::Postgres, W::Memory, 0.0), (K::Redis, W::Memory, 0.0)];
     [
         load("item", W::Item, &[64], &[(K::Nginx, W::Item, 1.2)]),
-        load("order", W::Order, &[64], &[(K::Etcd, W::Buy, 4.5), (K::Ours, W::Buy, 0.0)]),
-        load("checkout", W::Checkout, &[64], &[(K::Etcd, W::Buy, 2.0)]),
+        load("order", W::Order, &[64], &[(K::Etcd, W::Buy, 2.0)]),
+        load("order", W::Order, &[256], &[(K::Etcd, W::Buy, 1.5)]),
+        load("order", W::Order, &[1], &[(K::Etcd, W::Buy, 1.0)]),
+        load("arrivals", W::Arrivals(100), &[256], &[(K::Etcd, W::Arrivals(100), 1.0)]),
+        load("arrivals", W::Arrivals(1_000), &[256], &[(K::Etcd, W::Arrivals(1_000), 1.0)]),
+        load("arrivals", W::Arrivals(3_000), &[256], &[(K::Etcd, W::Arrivals(3_000), 1.0)]),
+        load("checkout", W::Checkout, &[64], &[(K::Etcd, W::Buy, 1.0)]),
         load("batch", W::Batch, &[64], &[(K::Ours, W::Buy, 6.0)]),
         load("lookup", W::Lookup, &[64, 256], &[(K::Nginx, W::Lookup, 1.2), (K::Bare, W::Lookup, 0.9)]),
         Load {
@@ -82,6 +91,7 @@ pub static LOADS: [Load; 14] = {
         load("alone", W::Buy, &[1], ALONE),
         load("alone", W::Lookup, &[1], &[(K::Nginx, W::Lookup, 0.0), (K::Bare, W::Lookup, 0.0)]),
         load("idle", W::Memory, &[0], MEMORY),
+        load("idle", W::Rest, &[0], &[(K::Etcd, W::Rest, 1.0)]),
         load("idle", W::Idle, &[0], &[]),
     ]
 };
@@ -101,6 +111,10 @@ impl Load {
 pub enum Workload {
     /// Memory use without load.
     Memory,
+    /// The CPU use of all processes without load.
+    Rest,
+    /// The p99 of so many orders a second, or of a peer's writes, that arrive at random.
+    Arrivals(u32),
     /// Lookups of uncached items, round-robin.
     Miss,
     /// One cached item, with `read=linearizable`.
@@ -154,13 +168,21 @@ impl Case {
         Self { connections, writes: !reads, kind, work }
     }
 
+    /// Whether both belong to one group of turns, whose samples are compared with each other.
+    pub fn shares_group(&self, other: &Self) -> bool {
+        (self.connections, self.writes) == (other.connections, other.writes)
+    }
+
     /// Whether both are measured in one turn of a system, between its start and its stop.
     pub fn shares_turn(&self, other: &Self) -> bool {
-        (self.connections, self.writes, self.kind) == (other.connections, other.writes, other.kind)
+        self.shares_group(other) && self.kind == other.kind
     }
 
     /// The conditions, for [`crate::figure::Figure::at`].
     pub fn at(&self) -> String {
+        if let Workload::Arrivals(per_second) = self.work {
+            return format!("{} a second", grouped(per_second.into()));
+        }
         match self.connections {
             0 => "no load".to_owned(),
             1 => "1 client".to_owned(),
@@ -179,7 +201,8 @@ impl Case {
     pub fn unit(&self) -> &'static str {
         match self.work {
             Workload::Memory => "MB",
-            Workload::Idle => "%",
+            Workload::Idle | Workload::Rest => "%",
+            Workload::Arrivals(_) => "ms",
             _ => "/s",
         }
     }
@@ -191,6 +214,8 @@ impl fmt::Display for Case {
             (Kind::Etcd, Workload::Buy) => "puts of one key",
             (Kind::Postgres, Workload::Buy) => "updates of one row",
             (Kind::Redis, Workload::Buy) => "decrements of one key",
+            (_, Workload::Arrivals(_)) => "p99 of random arrivals",
+            (_, Workload::Rest) => "CPU of all processes",
             (_, Workload::Lookup) => "cached lookup",
             (_, Workload::Item) => "GET /v1/items/{n}",
             (_, Workload::Order) => "POST /v1/orders with key and customer",

@@ -14,16 +14,44 @@ use ::tests::load::{
 use anyhow::ensure;
 use futures::future::try_join_all;
 
-use crate::{drive::run_loadgen, figure::Sample, measure::ORDERS_PER_BATCH, store::Store};
+use crate::{
+    figure::Sample,
+    measure::ORDERS_PER_BATCH,
+    store::Store,
+    writers::{Writer, back_to_back},
+};
 
 /// The body of an order or a hold. The `{item}` placeholder numbers the customers here.
 const PURCHASE: &str = r#"{"lines": [{"item_number": 1, "quantity": 1}], "customer": "customer-{item}"}"#;
 
-/// `POST /v1/orders`, each with a new key.
-pub async fn orders(store: &Store, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
+/// Sends `POST /v1/orders`, each with a new key.
+#[derive(Debug)]
+pub struct Buyer {
+    connection: Connection,
+    orders: Requests,
+    request: Vec<u8>,
+}
+
+impl Writer for Buyer {
+    async fn write(&mut self) -> anyhow::Result<()> {
+        self.orders.next(&mut rand::rng(), &mut self.request);
+        let response = self.connection.ask(&self.request).await?;
+        ensure!(response.status == 201, "{}: {}", response.status, String::from_utf8_lossy(response.body));
+        Ok(())
+    }
+}
+
+pub async fn buyers(store: &Store, count: u32) -> anyhow::Result<Vec<Buyer>> {
     let order = Template::new(Method::Post, &store.front(), "/v1/orders", Some(PURCHASE)).with_key();
-    let requests = Requests::new("buy".parse()?, "1-100000".parse()?, Order::Uniform, order.clone(), order)?;
-    run_loadgen(&store.front(), requests, connections, seconds).await
+    let buyer = async |_| {
+        let orders = Requests::new("buy".parse()?, "1-100000".parse()?, Order::Uniform, order.clone(), order.clone())?;
+        Ok(Buyer { connection: Connection::open(&store.front()).await?, orders, request: Vec::new() })
+    };
+    try_join_all((0..count).map(&buyer)).await
+}
+
+pub async fn orders(store: &Store, connections: u32, seconds: u32) -> anyhow::Result<Sample> {
+    back_to_back(&mut buyers(store, connections).await?, seconds).await
 }
 
 /// `POST /v1/orders:batch`, each order with a new key and a customer. The stock confirms that none was deduplicated.
@@ -72,8 +100,5 @@ pub async fn checkouts(store: &Store, connections: u32, seconds: u32) -> anyhow:
         Ok(())
     };
     try_join_all((1..=u64::from(connections)).map(&client)).await?;
-    let stats = stats.take();
-    let ms = |quantile| Some(stats.quantile_us(quantile) as f64 / 1e3);
-    let value = stats.ok() as f64 / began.elapsed().as_secs_f64();
-    Ok(Sample { value, p50_ms: ms(0.5), p99_ms: ms(0.99), max_ms: ms(1.0), ..Sample::default() })
+    Ok(Sample::of(&stats.take(), began.elapsed()))
 }

@@ -165,6 +165,8 @@ impl Systems {
             }
             // On SIGTERM, PostgreSQL would wait for its clients.
             (Kind::Postgres, Some(peer)) => peer.stop(Signal::INT).await?,
+            // On SIGTERM, its last leader would try for seconds to hand over.
+            (Kind::Etcd, Some(peer)) => peer.stop(Signal::KILL).await?,
             (_, Some(peer)) => peer.stop(Signal::TERM).await?,
             (_, None) => {}
         }
@@ -180,13 +182,12 @@ impl Systems {
         self.peer.as_ref().map(|peer| peer.address.as_str()).context("no peer is running")
     }
 
-    /// The memory of all processes of the running system, in megabytes.
-    pub fn memory(&self) -> anyhow::Result<f64> {
+    /// The servers of the running system.
+    pub fn pids(&self) -> Vec<i32> {
         let cluster = &self.ours.cluster.cluster;
-        let pids: Vec<i32> = match &self.peer {
+        match &self.peer {
             Some(peer) => peer.servers.iter().map(Server::pid).collect(),
             None => cluster.nodes().iter().filter_map(|node| cluster.pid(node)).collect(),
-        };
-        Ok(machine::memory(&pids)? / 1e6)
+        }
     }
 }

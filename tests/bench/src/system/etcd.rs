@@ -1,31 +1,28 @@
 //! etcd with three members and default settings, except for the ports.
 
+mod grpc;
+
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, ensure};
 use futures::{StreamExt, stream::FuturesUnordered};
 use local_cluster::launch::free_addresses;
 use serde_json::Value;
-use tests::{
-    Client, Request, TIMEOUT,
-    load::clients::{Clients, Plan},
-    try_eventually,
-};
+use tests::{Client, Request, TIMEOUT, try_eventually};
 use tokio::{
     process::Command,
+    task::JoinSet,
     time::{interval, sleep},
 };
 
+pub use self::grpc::putters;
 use super::Peer;
 use crate::{
-    drive::RequestSpec,
     process::{Folder, Server, find},
+    writers::Writer,
 };
 
 const MEMBERS: usize = 3;
-pub const PUT_PATH: &str = "/v3/kv/put";
-/// The key `item` and the value `1`, in base64.
-pub const PUT: &str = r#"{"key": "aXRlbQ==", "value": "MQ=="}"#;
 
 /// Starts the cluster. The peer's address is the leader's, so that puts are not forwarded.
 pub(super) async fn start(folder: &Folder) -> anyhow::Result<Peer> {
@@ -37,17 +34,19 @@ pub async fn failover(folder: &Folder, clients: u32, warm_up: Duration) -> anyho
     let (mut group, addresses) = start_members(folder).await?;
     let leader = addresses.iter().position(|address| *address == group.address).context("no leader")?;
     let follower = &addresses[(leader + 1) % MEMBERS];
-    let _load =
-        Clients::start(Plan::new(follower, RequestSpec::post(PUT_PATH, PUT.to_owned()).requests(follower)?, clients));
+    let (writers, mut load) = (putters(follower, clients).await?, JoinSet::new());
+    for mut writer in writers.clone() {
+        load.spawn(async move { while writer.write().await.is_ok() {} });
+    }
     sleep(warm_up).await;
     drop(group.servers.remove(leader));
     // A put that was forwarded to the dead leader hangs for seconds, so keep sending new ones.
-    let (began, http) = (Instant::now(), Client::without_pool());
+    let began = Instant::now();
     let (mut puts, mut ticks) = (FuturesUnordered::new(), interval(Duration::from_millis(10)));
     while began.elapsed() < TIMEOUT {
         tokio::select! {
-            _ = ticks.tick() => puts.push(http.try_send(Request::post(format!("http://{follower}{PUT_PATH}"), PUT))),
-            Some(Ok(response)) = puts.next() => if response.status == 200 { return Ok(began.elapsed()) },
+            _ = ticks.tick() => puts.push(async { writers[0].clone().write().await }),
+            Some(Ok(())) = puts.next() => return Ok(began.elapsed()),
         }
     }
     anyhow::bail!("no put succeeded within {TIMEOUT:?}")

@@ -1,0 +1,46 @@
+//! Puts as etcd's own clients send them: gRPC calls that share one HTTP/2 connection.
+
+use anyhow::ensure;
+use axum::http::{HeaderValue, Request, Uri};
+use bytes::Bytes;
+use tokio::net::TcpStream;
+
+use crate::writers::Writer;
+
+/// gRPC's frame (not compressed, 9 bytes) around a `PutRequest` with the key `item` and the value `1`.
+const PUT: &[u8] = b"\0\0\0\0\x09\x0a\x04item\x12\x011";
+
+#[derive(Debug, Clone)]
+pub struct Putter {
+    connection: h2::client::SendRequest<Bytes>,
+    uri: Uri,
+}
+
+/// The connection closes when the last of them is dropped.
+pub async fn putters(address: &str, count: u32) -> anyhow::Result<Vec<Putter>> {
+    let socket = TcpStream::connect(address).await?;
+    socket.set_nodelay(true)?;
+    let (connection, driver) = h2::client::handshake(socket).await?;
+    tokio::spawn(driver);
+    Ok(vec![Putter { connection, uri: format!("http://{address}/etcdserverpb.KV/Put").parse()? }; count as usize])
+}
+
+impl Writer for Putter {
+    async fn write(&mut self) -> anyhow::Result<()> {
+        let request = Request::post(&self.uri)
+            .header("content-type", HeaderValue::from_static("application/grpc"))
+            .header("te", HeaderValue::from_static("trailers"))
+            .body(())?;
+        std::future::poll_fn(|context| self.connection.poll_ready(context)).await?;
+        let (response, mut message) = self.connection.send_request(request, false)?;
+        message.send_data(Bytes::from_static(PUT), true)?;
+        let (head, mut body) = response.await?.into_parts();
+        while let Some(chunk) = body.data().await {
+            body.flow_control().release_capacity(chunk?.len())?;
+        }
+        // A refusal has its status in the headers.
+        let trailers = body.trailers().await?.unwrap_or(head.headers);
+        ensure!(trailers.get("grpc-status").is_some_and(|status| status == "0"), "etcd refused a put: {trailers:?}");
+        Ok(())
+    }
+}
