@@ -76,6 +76,12 @@ impl Seen {
         *self.leader.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
     }
 
+    /// Asks the leader for its revision. Returns whether it has answered.
+    async fn refresh(&self, catalog: &CatalogClient, deadline: Instant) -> bool {
+        let group = catalog.group();
+        catalog.read_index(deadline).await.map(|revision| self.note(group, revision)).is_ok()
+    }
+
     fn leader_within(&self, age: Duration) -> bool {
         self.leader.lock().unwrap_or_else(PoisonError::into_inner).is_some_and(|at| at.elapsed() <= age)
     }
@@ -193,6 +199,10 @@ impl Submitter {
                     log(&unlogged.into_inner());
                 }
                 let is_other_store = self.catalog.group() != group;
+                // Either store may have answered. Later reads must include these orders if the new one has.
+                if is_other_store && !self.seen.refresh(&self.catalog, deadline).await {
+                    return vec![Err(NotPlaced::Unknown); count];
+                }
                 let placed = submitted.answers.into_iter().map(|answer| Placed { leader, answer });
                 placed.map(|placed| if is_other_store { placed.after_reset() } else { Ok(placed) }).collect()
             }
@@ -237,11 +247,8 @@ fn log(orders: &[Arc<Order>]) {
 /// Asks for the leader's revision while no orders are answered, so that new ids get a recent `issued_at` and `/readyz` is right.
 async fn probe(catalog: CatalogClient, seen: Arc<Seen>) {
     loop {
-        let group = catalog.group();
-        if !seen.leader_within(PROBE_EVERY)
-            && let Ok(revision) = catalog.read_index(Instant::now() + PROBE_TIMEOUT).await
-        {
-            seen.note(group, revision);
+        if !seen.leader_within(PROBE_EVERY) {
+            seen.refresh(&catalog, Instant::now() + PROBE_TIMEOUT).await;
         }
         sleep(PROBE_EVERY).await;
     }

@@ -1,6 +1,7 @@
 //! The server as its users see it, over a catalog of one replica that is made up.
 
 mod fake;
+mod reset;
 mod selling;
 
 use std::{path::Path, time::Duration};

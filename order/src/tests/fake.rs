@@ -8,7 +8,7 @@ use std::{
 use catalog_model::{
     Command, CommandId, KeyOrigin,
     encoding::{decode, encode},
-    protocol::{Envelope, RESPONSE, Refusal, Request, Response, Status},
+    protocol::{Envelope, RESPONSE, ReadAt, Refusal, Request, Response, Status},
     v2::{
         self, Action, NewItem,
         legacy::{OrderForm, ResponseForm},
@@ -29,6 +29,8 @@ pub(super) enum Mode {
     /// Orders are decided, and their answers wait for another mode.
     HoldSubmits,
     NoLeader,
+    /// The next order loses its connection, and finds a replica with another disk.
+    ResetAtSubmit,
 }
 
 /// A handle on the replica.
@@ -44,6 +46,8 @@ struct State {
     store: MemoryStore,
     commands: Vec<Command>,
     submits: usize,
+    incarnation: u128,
+    last_read: Option<ReadAt>,
 }
 
 impl Fake {
@@ -58,7 +62,8 @@ impl Fake {
         while store.catalogue().applied() < START {
             store.submit(0, Vec::new());
         }
-        let state = State { mode: Mode::Answer, store, commands: Vec::new(), submits: 0 };
+        let state =
+            State { mode: Mode::Answer, store, commands: Vec::new(), submits: 0, incarnation: 1, last_read: None };
         let fake = Self { address: listener.local_addr().unwrap().to_string(), state: Arc::new(Mutex::new(state)) };
         tokio::spawn({
             let state = fake.state.clone();
@@ -80,6 +85,10 @@ impl Fake {
         self.state.lock().unwrap().commands.clone()
     }
 
+    pub(super) fn last_read(&self) -> Option<ReadAt> {
+        self.state.lock().unwrap().last_read
+    }
+
     pub(super) fn submits(&self) -> usize {
         self.state.lock().unwrap().submits
     }
@@ -91,7 +100,8 @@ impl Fake {
 
 async fn serve(stream: TcpStream, state: Arc<Mutex<State>>) {
     let Ok((hello, mut reader, mut writer)) = accept(stream).await else { return };
-    let welcome = Welcome::Accepted { id: hello.receiver, incarnation: 1 };
+    let incarnation = state.lock().unwrap().incarnation;
+    let welcome = Welcome::Accepted { id: hello.receiver, incarnation };
     if answer_hello(&mut writer, &welcome).await.is_err() {
         return;
     }
@@ -99,6 +109,13 @@ async fn serve(stream: TcpStream, state: Arc<Mutex<State>>) {
     while let Ok(Some(frame)) = reader.next().await {
         let Envelope { id, body } = decode(&frame.payload).unwrap();
         let held = matches!(body, Request::Submit { .. });
+        {
+            let mut state = state.lock().unwrap();
+            if held && state.mode == Mode::ResetAtSubmit {
+                (state.mode, state.incarnation) = (Mode::Answer, incarnation + 1);
+                return;
+            }
+        }
         let Some(body) = state.lock().unwrap().answer(body) else { continue };
         let (state, writer) = (state.clone(), writer.clone());
         tokio::spawn(async move {
@@ -116,7 +133,8 @@ impl State {
         let leads = self.mode != Mode::NoLeader;
         match request {
             Request::Status => Some(Response::Status(Box::new(self.status()))),
-            Request::Read { view, .. } => {
+            Request::Read { view, at, .. } => {
+                self.last_read = Some(at);
                 let form = OrderForm::of_scope(&view);
                 let data = self.store.read(&view.into()).into_legacy(form);
                 Some(Response::Read { revision: self.revision(), data, last: true })
