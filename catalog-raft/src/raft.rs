@@ -4,11 +4,13 @@
 //! many. What is stored and sent has types of our own, so openraft can be updated without changing a format.
 //! `patches/base2histogram` replaces the crate behind its statistics.
 //!
-//! Three faults of this alpha are guarded against. Check each when you update it:
+//! These faults of this alpha are guarded against. Check each when you update it:
 //!
 //! - It can send a commit index of a later term (`network/wire.rs`). This guard must stay while a peer may run 1.0.0.
 //! - It can read a part of the log that is purged (`log/reader.rs`).
 //! - Its responses to heartbeats wait for a sync (`network/heartbeats.rs`).
+//! - A handover that fails never ends (`group/handover.rs`).
+//! - It can acknowledge a snapshot before a sync, and apply entries ahead of one (`network/installs.rs`).
 
 mod known_level;
 

@@ -43,7 +43,7 @@ use crate::{
     },
     log::{LogStore, mark},
     metrics_page::MetricsPage,
-    network::{Failover, Identity, Network, start_pulses},
+    network::{Failover, Identity, Installs, Network, start_pulses},
     raft::newest_level,
     restore, seed,
     serve::{
@@ -160,6 +160,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         log: log.clone(),
         snapshots: snapshots.clone(),
         received: data.join(SNAPSHOTS),
+        installs: Installs::default(),
         proposals: proposals.clone(),
         reads: reads.clone(),
         membership: membership.clone(),

@@ -61,6 +61,12 @@ impl Syncs {
         times.running.is_empty() && times.last_ended.is_none_or(|at| at.elapsed() >= time)
     }
 
+    /// No sync begins while the result is kept.
+    #[cfg(test)]
+    pub fn hang(&self) -> Box<dyn fmt::Debug + '_> {
+        Box::new(self.lock())
+    }
+
     fn lock(&self) -> MutexGuard<'_, Times> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -26,11 +26,11 @@ use crate::{
     disk::{Db, Space, codec::StoredVote},
     log::LogStore,
     network::{
-        Failover, heartbeats,
+        Failover, Installs, heartbeats,
         pending_acks::PendingAcks,
         raft_timeout::{RAFT_TIMEOUT, in_time},
     },
-    raft::{SnapshotMeta, StoredMembership},
+    raft::{SnapshotMeta, StoredMembership, Vote},
     state::{Raft, Snapshot, SnapshotReceiver},
 };
 
@@ -46,17 +46,21 @@ const MAX_ANSWERS_PER_WRITE: usize = 64;
 pub async fn serve_raft(
     failover: &Failover,
     log: &LogStore,
-    snapshots: &Path,
+    (snapshots, installs): (&Path, &Installs),
     purpose: Purpose,
     reader: FrameReader<OwnedReadHalf>,
-    writer: OwnedWriteHalf,
+    mut writer: OwnedWriteHalf,
 ) -> io::Result<()> {
     let (raft, db) = (failover.raft(), failover.db());
     match purpose {
         Purpose::RaftData => serve_appends(raft, db.clone(), reader, writer).await,
         Purpose::RaftHeartbeat => heartbeats::serve(failover, reader, writer).await,
         Purpose::RaftVote => serve_votes(failover, log, reader, writer).await,
-        Purpose::RaftSnapshot => receive_snapshot(raft, snapshots, db.space(), reader, writer).await,
+        Purpose::RaftSnapshot => {
+            let (vote, snapshot) = receive_snapshot(snapshots, db.space(), reader, &mut writer).await?;
+            let installed = SnapshotInstalled { vote: installs.install(raft, log, vote, snapshot).await?.into() };
+            write_frame(&mut writer, kind::SNAPSHOT_INSTALLED, &encode(&installed)).await
+        }
         other => Err(invalid(format!("{other:?} is not a purpose of Raft"))),
     }
 }
@@ -170,12 +174,11 @@ async fn serve_votes(
 }
 
 async fn receive_snapshot(
-    raft: &Raft,
     folder: &Path,
     space: &Space,
     mut reader: FrameReader<OwnedReadHalf>,
-    mut writer: OwnedWriteHalf,
-) -> io::Result<()> {
+    writer: &mut OwnedWriteHalf,
+) -> io::Result<(Vote, Snapshot)> {
     let begin = match next_chunk(&mut reader).await? {
         Some(frame) if frame.kind == kind::SNAPSHOT_BEGIN => decode::<SnapshotBegin>(&frame.payload)?,
         _ => return Err(invalid("a snapshot without its beginning".to_owned())),
@@ -190,7 +193,7 @@ async fn receive_snapshot(
         match next_chunk(&mut reader).await? {
             Some(frame) if frame.kind == kind::SNAPSHOT_CHUNK => {
                 receiver.write(frame.payload).await?;
-                write_frame(&mut writer, kind::SNAPSHOT_CHUNK_ANSWER, &[]).await?;
+                write_frame(writer, kind::SNAPSHOT_CHUNK_ANSWER, &[]).await?;
             }
             Some(frame) if frame.kind == kind::SNAPSHOT_END => break,
             _ => return Err(invalid("an incomplete snapshot".to_owned())),
@@ -203,10 +206,7 @@ async fn receive_snapshot(
     };
     let file = receiver.finish(&meta).await?;
     tracing::info!("received a snapshot of {} bytes up to {:?}", file.len(), begin.last_log_id);
-    let snapshot = Snapshot { meta, snapshot: file };
-    let response = raft.install_full_snapshot(begin.vote.into(), snapshot).await.map_err(io::Error::other)?;
-    let installed = SnapshotInstalled { vote: response.vote.into() };
-    write_frame(&mut writer, kind::SNAPSHOT_INSTALLED, &encode(&installed)).await
+    Ok((begin.vote.into(), Snapshot { meta, snapshot: file }))
 }
 
 async fn next_chunk(reader: &mut FrameReader<OwnedReadHalf>) -> io::Result<Option<Frame>> {

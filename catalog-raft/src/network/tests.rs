@@ -1,5 +1,7 @@
 //! A real Raft as a follower, and what it makes of a leader's messages.
 
+mod guards;
+
 use std::{sync::Arc, time::Duration};
 
 use catalog_model::encoding::encode;
@@ -21,6 +23,10 @@ use crate::{
 
 /// Replica 2, which never stands for election, and so connects to nobody.
 async fn follower(db: &Db) -> Raft {
+    follower_with_log(db).await.0
+}
+
+async fn follower_with_log(db: &Db) -> (Raft, LogStore) {
     let identity = Identity {
         cluster: "shop".into(),
         name: "catalog-2".into(),
@@ -32,7 +38,7 @@ async fn follower(db: &Db) -> Raft {
     };
     let config = Arc::new(Config { enable_elect: false, ..Config::default() }.validate().unwrap());
     let (log, machine) = (LogStore::open(db.clone(), 1 << 20).unwrap(), StateMachine::open(db.clone()).unwrap());
-    Raft::new(2, config, Network::new(Arc::new(identity)), log, machine).await.unwrap()
+    (Raft::new(2, config, Network::new(Arc::new(identity)), log.clone(), machine).await.unwrap(), log)
 }
 
 fn append(term: u64, prev: Option<LogId>, entries: &[LogId], commit: Option<LogId>) -> AppendRequest {
