@@ -39,6 +39,8 @@ EPISODES ?=
 SECONDS ?=
 # The number of seeds that `make simulate` runs, unless MINUTES is set.
 SEEDS ?= 100
+# STEADY=yes simulates only faults that must cause no election.
+STEADY ?=
 # Selects tests by name, one planted bug of `make faults-mutants`, or rows of `make bench` and `make microbench`.
 ONLY ?=
 # The commit of the release that `make test-upgrade` starts from.
@@ -289,9 +291,9 @@ simulation: tools
 	@.ci/build/with-target cargo build --locked -p simulation --features simulation
 	@mkdir -p $(BUILT)-simulation && cp "$$CARGO_TARGET_DIR/debug/simulate" $(BUILT)-simulation/.new && mv $(BUILT)-simulation/.new $(BUILT)-simulation/simulate
 
-simulate: simulation ## runs the store in one process, with simulated network, disks and time [SEEDS=100 MINUTES=... SEED=... SECONDS=12]
+simulate: simulation ## runs the store in one process, with simulated network, disks and time [SEEDS=100 MINUTES=... SEED=... SECONDS=12 STEADY=yes]
 	@$(BUILT)-simulation/simulate --seeds '$(SEEDS)' $(if $(MINUTES),--minutes '$(MINUTES)') \
-		$(if $(SEED),--seed '$(SEED)') $(if $(SECONDS),--seconds '$(SECONDS)')
+		$(if $(SEED),--seed '$(SEED)') $(if $(SECONDS),--seconds '$(SECONDS)') $(if $(filter yes,$(STEADY)),--steady)
 
 # One build of a patched copy of the sources contains all planted bugs. Its programs get their own folder, which no other target uses.
 faults-mutants: harness ## plants each bug of tests/mutants, and reports which check finds it [ONLY=dedup-skipped]

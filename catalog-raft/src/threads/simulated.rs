@@ -3,7 +3,7 @@
 
 use std::{
     cell::RefCell,
-    collections::BTreeMap,
+    collections::{BTreeMap, HashMap},
     io,
     ops::Range,
     path::{Path, PathBuf},
@@ -11,7 +11,10 @@ use std::{
 };
 
 use rand::Rng;
-use tokio::sync::oneshot;
+use tokio::{
+    runtime::{self, Handle},
+    sync::oneshot,
+};
 
 /// Whether this is a simulation. Its disk is not the machine's.
 pub const IS_SIMULATED: bool = true;
@@ -22,24 +25,26 @@ const WORK_US: Range<u64> = 20..2_000;
 
 thread_local! {
     static SLOW: RefCell<BTreeMap<PathBuf, Duration>> = const { RefCell::new(BTreeMap::new()) };
+    /// The folder of each host that has synced, by its runtime.
+    static FOLDERS: RefCell<HashMap<runtime::Id, PathBuf>> = RefCell::default();
 }
 
-/// Makes every later sync of the replica in folder `dir` take so much longer.
+/// Makes every later sync, and all other work with files, of the replica in folder `dir` take so much longer.
 pub fn slow_syncs(dir: &Path, by: Duration) {
     SLOW.with_borrow_mut(|slow| slow.insert(dir.to_owned(), by));
 }
 
 /// Waits as long as a sync takes.
 pub(crate) async fn sync_time(dir: &Path) {
-    let slow = SLOW.with_borrow(|slow| slow.get(dir).copied().unwrap_or_default());
-    let micros = rand::rng().random_range(SYNC_US);
-    tokio::time::sleep(slow + Duration::from_micros(micros)).await;
+    FOLDERS.with_borrow_mut(|folders| _ = folders.entry(Handle::current().id()).or_insert_with(|| dir.to_owned()));
+    disk_time(SYNC_US).await;
 }
 
-/// Waits as long as other work takes.
-async fn work_time() {
-    let micros = rand::rng().random_range(WORK_US);
-    tokio::time::sleep(Duration::from_micros(micros)).await;
+async fn disk_time(micros: Range<u64>) {
+    let slow = FOLDERS
+        .with_borrow(|folders| SLOW.with_borrow(|slow| slow.get(folders.get(&Handle::current().id())?).copied()));
+    let micros = rand::rng().random_range(micros);
+    tokio::time::sleep(slow.unwrap_or_default() + Duration::from_micros(micros)).await;
 }
 
 /// True half of the time.
@@ -49,7 +54,7 @@ pub(crate) fn coin_toss() -> bool {
 
 /// Runs `work` after its time has passed.
 pub async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> io::Result<T> {
-    work_time().await;
+    disk_time(WORK_US).await;
     Ok(work())
 }
 
@@ -87,7 +92,7 @@ pub async fn spawn_until_ready<T: Send + 'static>(
     let (done, result) = oneshot::channel();
     let made = work(&|| ());
     tokio::spawn(async move {
-        work_time().await;
+        disk_time(WORK_US).await;
         let _ = done.send(made);
     });
     Ok(result)

@@ -2,7 +2,7 @@
 //! they saw.
 
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fs,
     path::Path,
     sync::{
@@ -53,6 +53,10 @@ pub struct SharedState {
     pub leader: Option<String>,
     /// How often the leader has changed.
     pub elections: u64,
+    /// The terms in which a leader was seen.
+    pub terms: BTreeSet<u64>,
+    /// Replicas that the leader is yet to be asked to hand over to.
+    pub successors: Vec<String>,
     pub verdict: Option<CheckedHistory>,
 }
 
@@ -128,6 +132,8 @@ async fn run(layout: &Layout, plan: &faults::Plan, shared: &Arc<Mutex<SharedStat
     });
     shared.lock().expect("nobody panics with it").is_working = true;
     while !shared.lock().expect("nobody panics with it").faults_are_over {
+        let successors = std::mem::take(&mut shared.lock().expect("nobody panics with it").successors);
+        successors.iter().for_each(|name| faults::effect::request_handover(watcher::direct_client(layout), name));
         sleep(PAUSE).await;
     }
     tracing::info!("FAULTS are over");
@@ -265,6 +271,7 @@ async fn sample(replicas: Vec<(String, String)>, shared: Arc<Mutex<SharedState>>
                     shared.elections += u64::from(shared.leader.is_some());
                     tracing::info!("{name} leads in term {term}");
                 }
+                shared.terms.insert(term);
                 (shared.leader, newest) = (Some(name.clone()), term);
             }
             samples.push(Sample { name, applied, state_hash });

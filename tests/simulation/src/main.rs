@@ -49,6 +49,9 @@ struct Args {
     /// Runs another test instead of random faults: a firewall refuses followers, and the leader is killed.
     #[arg(long, conflicts_with = "old_answers")]
     failover: bool,
+    /// Draws only faults that the leader must outlast, and fails if there is an election.
+    #[arg(long, conflicts_with_all = ["old_answers", "failover"])]
+    steady: bool,
     /// Runs one seed in this process, with this folder.
     #[arg(long, hide = true)]
     one: Option<PathBuf>,
@@ -59,7 +62,7 @@ fn main() -> anyhow::Result<ExitCode> {
     match (&args.one, args.seed) {
         (Some(folder), Some(seed)) if args.old_answers => old_answers::run(folder, seed),
         (Some(folder), Some(seed)) if args.failover => failover::run(folder, seed),
-        (Some(folder), Some(seed)) => one::run(folder, seed, args.seconds),
+        (Some(folder), Some(seed)) => one::run(folder, seed, args.seconds, args.steady),
         _ => runner::run(&args),
     }
 }

@@ -16,7 +16,10 @@ use cluster_config::Layout;
 use tests::{
     checks::Violation,
     disk::Layer,
-    faults::{Kind, Plan},
+    faults::{
+        Kind, Plan,
+        plan::{Step, Victim},
+    },
     trial,
 };
 use tracing_subscriber::fmt::{format::Writer, time::FormatTime};
@@ -29,7 +32,7 @@ use crate::{
 
 /// The faults that can be simulated: those that cut, delay, end or lose. Processes cannot be paused, and all share one
 /// clock.
-const KINDS: [Kind; 19] = [
+const KINDS: [Kind; 21] = [
     Kind::KillOne,
     Kind::KillTwo,
     Kind::KillAll,
@@ -49,19 +52,28 @@ const KINDS: [Kind; 19] = [
     Kind::PowerOne,
     Kind::PowerAll,
     Kind::SlowDisk,
+    Kind::SnapshotStall,
+    Kind::LostSuccessor,
 ];
+/// Faults that must cause no election with the default timeouts, whichever servers they hit.
+const HARMLESS: [Kind; 6] =
+    [Kind::KillOrder, Kind::KillFront, Kind::CutFromClients, Kind::CutStream, Kind::CutOrder, Kind::SlowDisk];
+/// The same, as long as they all hit one follower.
+const HARMLESS_AT_A_FOLLOWER: [Kind; 6] =
+    [Kind::KillOne, Kind::PowerOne, Kind::Unheard, Kind::Deaf, Kind::Strand, Kind::SnapshotStall];
 /// Longest simulated time. It includes the start, the faults, the recovery, and unknown outcomes.
 const LONGEST: Duration = Duration::from_secs(180);
 
 /// Simulated milliseconds since the start, for the trace.
 pub static NOW_MS: AtomicU64 = AtomicU64::new(0);
 
-/// Runs one seed and leaves its report in `folder`.
-pub fn run(folder: &Path, seed: u64, seconds: u64) -> anyhow::Result<ExitCode> {
+/// Runs one seed and leaves its report in `folder`. With `is_steady`, an election is a violation.
+pub fn run(folder: &Path, seed: u64, seconds: u64, is_steady: bool) -> anyhow::Result<ExitCode> {
     trace(folder)?;
     die_of_panics();
     let layer = Layer::of_this_process()?;
-    let plan = Plan::draw_of(seed, Duration::from_secs(seconds.max(3)), false, &KINDS);
+    let lasts = Duration::from_secs(seconds.max(3));
+    let plan = if is_steady { harmless_plan(seed, lasts) } else { Plan::draw_of(seed, lasts, false, &KINDS) };
     let layout = layout(plan.catalogs, plan.snapshots, folder)?;
     let shared = Arc::new(Mutex::new(SharedState::default()));
     let mut report = Report::default();
@@ -79,19 +91,27 @@ pub fn run(folder: &Path, seed: u64, seconds: u64) -> anyhow::Result<ExitCode> {
         }
         None => {}
     }
+    let terms = &shared.lock().expect("nobody panics with it").terms;
+    if is_steady && terms.len() != 1 {
+        report
+            .broken(Violation { property: "no_election", what: format!("there were leaders in the terms {terms:?}") });
+    }
     fs::write(folder.join(REPORT), serde_json::to_vec(&report)?)?;
     Ok(ExitCode::SUCCESS)
+}
+
+fn harmless_plan(seed: u64, lasts: Duration) -> Plan {
+    let mut plan = Plan::draw_of(seed, lasts, false, &[HARMLESS, HARMLESS_AT_A_FOLLOWER].concat());
+    for planned in plan.faults.iter_mut().filter(|planned| HARMLESS_AT_A_FOLLOWER.contains(&planned.fault.kind)) {
+        planned.fault.victim = Victim::Follower;
+    }
+    plan
 }
 
 /// Advances the simulation, and begins and ends faults when they are due.
 fn play(world: &mut World<'_>, layer: &Layer, plan: &Plan, shared: &Mutex<SharedState>, report: &mut Report) {
     let mut began = None;
-    let mut due: Vec<(Duration, usize, bool)> = Vec::new();
-    for (at, planned) in plan.faults.iter().enumerate() {
-        due.extend([(planned.start, at, true), (planned.end, at, false)]);
-    }
-    due.sort();
-    let mut due = due.into_iter().peekable();
+    let mut due = plan.steps().into_iter().peekable();
     let (wall, epoch) = (std::time::Instant::now(), std::time::UNIX_EPOCH.elapsed().unwrap_or_default());
     loop {
         let now = world.sim().elapsed();
@@ -109,12 +129,14 @@ fn play(world: &mut World<'_>, layer: &Layer, plan: &Plan, shared: &Mutex<Shared
             began = Some(now);
         }
         if let Some(began) = began {
-            while let Some((_, at, begins)) = due.next_if(|(time, ..)| now >= began + *time) {
-                let changed = if begins {
-                    report.faults += 1;
-                    world.begin(at, &plan.faults[at], leader.clone())
-                } else {
-                    world.end(at)
+            while let Some((_, step, at)) = due.next_if(|(time, ..)| now >= began + *time) {
+                let changed = match step {
+                    Step::Begin => world.begin(at, &plan.faults[at], leader.clone()).map(|successor| {
+                        report.faults += 1;
+                        shared.lock().expect("nobody panics with it").successors.extend(successor);
+                    }),
+                    Step::TakeEffect => world.take_effect(at),
+                    Step::End => world.end(at),
                 };
                 if let Err(error) = changed {
                     report.broken(Violation { property: "no_exit", what: format!("{error:#}") });

@@ -137,6 +137,7 @@ fn one(folder: &Path, object: &Path, seed: u64, args: &Args) -> anyhow::Result<R
         .arg(folder)
         .args(args.old_answers.then_some("--old-answers"))
         .args(args.failover.then_some("--failover"))
+        .args(args.steady.then_some("--steady"))
         .envs(layer.environment(object))
         .env("RANDOM_SEED", seed.to_string())
         .stdin(Stdio::null())
@@ -174,7 +175,8 @@ fn tell(total: &mut Total, seed: u64, report: Report, folder: &Path, args: &Args
         for (property, what) in &report.violations {
             say!("      {property}: {what}");
         }
-        say!("      again: make simulate SEED={seed} SEEDS=1 SECONDS={}", args.seconds);
+        let steady = if args.steady { " STEADY=yes" } else { "" };
+        say!("      again: make simulate SEED={seed} SEEDS=1 SECONDS={}{steady}", args.seconds);
     }
     if args.keep || !report.violations.is_empty() {
         match keep(folder, &args.out.join(seed.to_string())) {

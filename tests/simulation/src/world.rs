@@ -146,7 +146,8 @@ impl<'a> World<'a> {
         self.sim.step()
     }
 
-    pub fn begin(&mut self, id: usize, planned: &Planned, leader: Option<String>) -> anyhow::Result<()> {
+    /// Returns the replica that the leader must be asked to hand over to.
+    pub fn begin(&mut self, id: usize, planned: &Planned, leader: Option<String>) -> anyhow::Result<Option<String>> {
         self.servers.leader = leader;
         let effect = Effect::of(&planned.fault, &self.servers);
         let lasts = planned.end.saturating_sub(planned.start).as_millis();
@@ -156,9 +157,17 @@ impl<'a> World<'a> {
             merged([&effect]).into_iter().map(|((from, to), link)| format!("{from}>{to} {:?}", link.cut)).collect();
         let links = links.into_iter().collect::<Vec<_>>().join(", ");
         tracing::info!("FAULT {id} begins: {name} for {lasts} ms ({leader} leads) {down}{links}");
-        let powerless = effect.powerless.clone();
+        let (powerless, successor) = (effect.powerless.clone(), effect.successor.clone());
         self.active.insert(id, effect);
-        self.settle(&powerless)
+        self.settle(&powerless).map(|()| successor)
+    }
+
+    /// Begins the second stage of a fault that has one.
+    pub fn take_effect(&mut self, id: usize) -> anyhow::Result<()> {
+        let Some(effect) = self.active.get_mut(&id).filter(|effect| effect.then.is_some()) else { return Ok(()) };
+        tracing::info!("FAULT {id} takes effect");
+        effect.take_effect();
+        self.settle(&[])
     }
 
     pub fn end(&mut self, id: usize) -> anyhow::Result<()> {

@@ -2,6 +2,9 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
+use catalog_net::client::CatalogClient;
+use tokio::time::Instant;
+
 use super::{
     Kind,
     plan::{Fault, Victim},
@@ -57,6 +60,10 @@ pub struct Effect {
     pub paused: Vec<String>,
     /// Links that are not normal.
     pub links: Vec<(Pair, Link)>,
+    /// The replica that the leader is asked to hand over to.
+    pub successor: Option<String>,
+    /// What replaces all this when the fault takes effect.
+    pub then: Option<Box<Self>>,
 }
 
 impl Servers {
@@ -64,6 +71,10 @@ impl Servers {
         match (victim, &self.leader) {
             (Victim::Leader, Some(leader)) => leader,
             (Victim::Leader, None) => &self.catalogs[0],
+            (Victim::Follower, leader) => {
+                let leader = self.catalogs.iter().position(|name| Some(name) == leader.as_ref());
+                self.catalog(Victim::Nth(leader.map_or(0, |at| at + 1)))
+            }
             (Victim::Nth(n), _) => &self.catalogs[n % self.catalogs.len()],
         }
     }
@@ -81,6 +92,13 @@ impl Servers {
     fn others(&self, than: &[String]) -> Vec<String> {
         self.catalogs.iter().filter(|name| !than.contains(name)).cloned().collect()
     }
+}
+
+/// Asks the leader to hand over to the replica `name`, and does not wait for the outcome.
+pub fn request_handover(catalog: CatalogClient, name: &str) {
+    let successor = catalog.replicas().find(|replica| replica.name == name).map(|replica| replica.id);
+    let deadline = Instant::now() + Kind::LostSuccessor.takes_effect_after();
+    tokio::spawn(async move { catalog.transfer_leader(successor, deadline).await });
 }
 
 /// One of `servers`. None of them can be the leader, so a victim `Leader` means the first.
@@ -147,6 +165,19 @@ impl Effect {
             }
             Kind::SyncFails => Self { failing: victim_alone(), powerless: victim_alone(), ..Self::default() },
             Kind::SnapshotDeath => Self { down: victim_alone(), dying_in_snapshot: victim_alone(), ..Self::default() },
+            Kind::SnapshotStall => {
+                let (here, stall) =
+                    (victim_alone(), Duration::from_millis(200) + Duration::from_secs(2).mul_f64(severity));
+                let then = Some(Box::new(Self { slow: vec![(here[0].clone(), stall)], ..Self::default() }));
+                Self { then, ..Self::links(both_ways(&here, &servers.others(&here)), Link::cut(Cut::Refused)) }
+            }
+            Kind::LostSuccessor => {
+                let successor = servers.catalog(Victim::Follower).clone();
+                let then = Some(Box::new(Self { down: vec![successor.clone()], ..Self::default() }));
+                // It dies while it syncs its own vote.
+                let slow = vec![(successor.clone(), kind.takes_effect_after() * 2)];
+                Self { slow, successor: Some(successor), then, ..Self::default() }
+            }
             Kind::Flip => {
                 let here = victim_alone();
                 let all = [servers.others(&here), servers.orders.clone(), servers.fronts.clone()].concat();
@@ -181,6 +212,9 @@ impl Effect {
 
     /// The fault takes effect: servers with failing syncs are down, and those that are to die during a snapshot start.
     pub fn take_effect(&mut self) {
+        if let Some(then) = self.then.take() {
+            *self = *then;
+        }
         self.down.append(&mut self.failing);
         self.down.retain(|node| !self.dying_in_snapshot.contains(node));
     }

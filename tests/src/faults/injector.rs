@@ -16,11 +16,11 @@ use apply::{DiskAction, SNAPSHOTS};
 
 use super::{
     disks::Disks,
-    effect::{Effect, Servers, merged},
+    effect::{Effect, Servers, merged, request_handover},
     plan::{Plan, Planned},
     strangers::Strangers,
 };
-use crate::{checks::Violation, cluster::TestCluster, disk::Disk, net::Cut};
+use crate::{checks::Violation, cluster::TestCluster, disk::Disk, net::Cut, watcher::direct_client};
 
 /// What a replica that ends because of a damaged disk must say: one of these.
 const SAYS_WHAT_TO_DO: [&str; 2] = ["new id", "this replica exits"];
@@ -119,8 +119,12 @@ impl<'a> FaultInjector<'a> {
             true => (effect.damaged.clone(), DiskAction::Damage),
             false => (effect.copied.clone(), DiskAction::Copy),
         };
+        let successor = effect.successor.clone();
         self.active.insert(id, effect);
         self.apply(now, &hit, action);
+        if let Some(successor) = successor {
+            request_handover(direct_client(&self.cluster.cluster.layout), &successor);
+        }
     }
 
     /// A fault takes effect: servers lose power, or start with an old disk, or are told to die during a snapshot.
@@ -135,7 +139,11 @@ impl<'a> FaultInjector<'a> {
             *self.counts.entry(planned.fault.kind.name()).or_default() += 1;
             return self.apply(now, &older, DiskAction::UseCopy);
         }
+        let has_second_stage = effect.then.is_some();
         effect.take_effect();
+        if has_second_stage {
+            return self.apply(now, &[], DiskAction::Start);
+        }
         let (powerless, dying_in_snapshot) = (effect.powerless.clone(), effect.dying_in_snapshot.clone());
         if !powerless.is_empty() {
             self.apply(now, &powerless, DiskAction::PowerLost);

@@ -76,6 +76,10 @@ pub enum Kind {
     HungSync,
     /// Writes to the log file and to standard error do not return, at all servers.
     BlockedLog,
+    /// A catalog is cut off until it needs a snapshot, and its disk stalls while it gets one.
+    SnapshotStall,
+    /// The leader hands over to a follower, which is killed before it has asked for votes.
+    LostSuccessor,
 }
 
 /// What a kind of fault needs of the disks. An episode has only one sort.
@@ -89,7 +93,7 @@ pub enum Needs {
 }
 
 impl Kind {
-    pub const ALL: [Self; 35] = [
+    pub const ALL: [Self; 37] = [
         Self::KillOne,
         Self::KillTwo,
         Self::KillAll,
@@ -125,6 +129,8 @@ impl Kind {
         Self::SlowDns,
         Self::HungSync,
         Self::BlockedLog,
+        Self::SnapshotStall,
+        Self::LostSuccessor,
     ];
 
     /// Name in tables of faults.
@@ -165,6 +171,8 @@ impl Kind {
             Self::SlowDns => "slow DNS",
             Self::HungSync => "hung sync",
             Self::BlockedLog => "blocked log",
+            Self::SnapshotStall => "stalled disk within a snapshot",
+            Self::LostSuccessor => "handover whose target dies",
         }
     }
 
@@ -183,6 +191,7 @@ impl Kind {
             Self::PowerOne | Self::PowerAll | Self::SlowDisk | Self::SyncFails | Self::ClockJump => Needs::Layer,
             Self::SnapshotDeath | Self::Flip | Self::OldFolder => Needs::Layer,
             Self::SlowDns | Self::HungSync | Self::BlockedLog => Needs::Layer,
+            Self::SnapshotStall | Self::LostSuccessor => Needs::Layer,
             Self::FullOne | Self::FullAll => Needs::SmallDisks,
             _ => Needs::Nothing,
         }
@@ -192,9 +201,9 @@ impl Kind {
     pub const fn shortest(self) -> Duration {
         match self {
             Self::SnapshotDeath | Self::Flip => Duration::from_millis(2500),
-            Self::OldFolder => Duration::from_millis(5000),
+            Self::OldFolder | Self::SnapshotStall => Duration::from_millis(5000),
             Self::FullOne | Self::FullAll | Self::Overload => Duration::from_millis(800),
-            Self::SyncFails => Duration::from_millis(400),
+            Self::SyncFails | Self::LostSuccessor => Duration::from_millis(400),
             Self::SlowDns | Self::HungSync | Self::BlockedLog => Duration::from_millis(1500),
             _ => Duration::from_millis(60),
         }
@@ -212,10 +221,11 @@ impl Kind {
     }
 
     /// How long after its start the fault takes effect: time for a sync to fail and the server to end; time to fall so far
-    /// behind that a snapshot is needed; time for a copied folder to become outdated.
+    /// behind that a snapshot is needed; time for a copied folder to become outdated; time for a handover to begin.
     pub const fn takes_effect_after(self) -> Duration {
         match self {
-            Self::SyncFails => Duration::from_millis(300),
+            Self::SyncFails | Self::LostSuccessor => Duration::from_millis(300),
+            Self::SnapshotStall => Duration::from_millis(3000),
             Self::SnapshotDeath => Duration::from_millis(1200),
             Self::OldFolder => Duration::from_millis(3500),
             _ => Duration::ZERO,

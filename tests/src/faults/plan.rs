@@ -25,6 +25,8 @@ const MOST_FAULTS: usize = 100;
 pub enum Victim {
     /// The leader at the start of the fault.
     Leader,
+    /// The catalog after that leader.
+    Follower,
     /// The n-th server, modulo their number.
     Nth(usize),
 }
@@ -114,7 +116,9 @@ impl Plan {
             start += gap.mul_f64(-rng.random_range(f64::MIN_POSITIVE..1.0).ln());
         }
         faults.sort_by_key(|planned| planned.start);
-        let snapshots = snapshots || faults.iter().any(|planned| planned.fault.kind == Kind::SnapshotDeath);
+        let needs_snapshots =
+            |planned: &Planned| matches!(planned.fault.kind, Kind::SnapshotDeath | Kind::SnapshotStall);
+        let snapshots = snapshots || faults.iter().any(needs_snapshots);
         let mixed = rng.random_ratio(1, 3);
         let erasures = if rng.random() { 3 } else { 0 };
         let threads = if rng.random_ratio(1, 3) { 4 } else { 0 };
