@@ -4,8 +4,10 @@
 //! the other waits. Each batch is then half as large as it could be, at the same cost. So the next batch waits for the
 //! clients that have just received their results, as group commit does in databases (PostgreSQL's `commit_delay`,
 //! MySQL's `binlog_group_commit_sync_delay`), and the groups merge. It waits up to twice as long as the previous batch
-//! took: on a busy machine, a third of the clients need more than once that time. If the clients do not return, waits
-//! become rare.
+//! took: on a busy machine, a third of the clients need more than once that time.
+//!
+//! Shoppers who arrive at random also fill a batch that waits, but gain nothing. They differ in that more of them arrive
+//! while that batch is in flight. Such a wait was in vain, and makes waits rare.
 //!
 //! **While CPU time is short.** A process that mostly answers other requests would send one small batch after another,
 //! and the work for them would take time from everything else. So small batches leave at intervals of [`APART`].
@@ -21,8 +23,10 @@ use super::{
 
 /// The longest wait for clients to return.
 const MAX_WAIT: Duration = Duration::from_millis(10);
-/// How many batches skip the wait after one in vain: at first, and at most. The number doubles each time.
-const SKIPS: (u32, u32) = (4, 1024);
+/// How many batches skip the wait after one in vain: at least, and at most.
+const SKIPS: (u32, u32) = (2, 1024);
+/// So many batches in a row must have had company before one waits. A burst after a stall is no pool of clients.
+const CROWDED_BATCHES: u32 = 8;
 
 /// The previous batch, and whether waiting has been worthwhile.
 #[derive(Debug)]
@@ -30,6 +34,9 @@ pub(super) struct Delay {
     /// Weight of the previous batch, and when it left.
     last_weight: usize,
     last_left: Instant,
+    /// The weight that it waited for, if it did.
+    last_wanted: Option<usize>,
+    crowded: u32,
     /// How many batches still skip the wait, and how many will after the next wait in vain.
     skips: u32,
     next_skips: u32,
@@ -38,7 +45,8 @@ pub(super) struct Delay {
 
 impl Delay {
     pub fn new() -> Self {
-        Self { last_weight: 0, last_left: Instant::now(), skips: 0, next_skips: SKIPS.0, load: Load::default() }
+        let (last_weight, last_wanted, crowded, skips, load) = Default::default();
+        Self { last_weight, last_left: Instant::now(), last_wanted, crowded, skips, next_skips: SKIPS.0, load }
     }
 
     /// Records the batch that leaves.
@@ -49,36 +57,32 @@ impl Delay {
 
     /// Waits before the next batch is taken from the queue.
     pub async fn wait<T, R, E>(&mut self, queue: &Queue<T, R, E>) {
+        let queued = queue.lock().weight;
         if queue.limits.gather
-            && let Some(max_wait) = self.max_wait(self.last_left.elapsed())
+            && let Some(wanted) = self.wanted(queued)
         {
-            let wanted = queue.lock().weight + self.last_weight;
-            let all_came = queue.wait_for_weight(wanted, Instant::now() + max_wait).await;
-            let any_delayed = queue.lock().weight > 0;
-            self.record_wait(all_came, any_delayed);
+            queue.wait_for_weight(wanted, Instant::now() + (self.last_left.elapsed() * 2).min(MAX_WAIT)).await;
         }
         if queue.limits.few > 0 && self.load.is_high() {
             queue.wait_for_weight(queue.limits.few, self.last_left + APART).await;
         }
     }
 
-    /// How long to wait after a batch that took `took`; `None` to skip the wait.
-    fn max_wait(&mut self, took: Duration) -> Option<Duration> {
-        if self.skips > 0 {
-            self.skips -= 1;
-            return None;
+    /// The weight to wait for, if any, after `queued` arrived while the previous batch was in flight.
+    fn wanted(&mut self, queued: usize) -> Option<usize> {
+        if let Some(wanted) = self.last_wanted.take() {
+            let is_pool = self.last_weight * 4 >= wanted * 3 && queued * 4 < self.last_weight;
+            if is_pool {
+                self.next_skips = (self.next_skips / 2).max(SKIPS.0);
+            } else {
+                (self.skips, self.next_skips) = (self.next_skips, (self.next_skips * 4).min(SKIPS.1));
+            }
         }
-        Some((took * 2).min(MAX_WAIT))
-    }
-
-    /// Records whether all expected items came, and whether the wait delayed any item.
-    fn record_wait(&mut self, all_came: bool, any_delayed: bool) {
-        if all_came {
-            self.next_skips = SKIPS.0;
-        } else if any_delayed {
-            self.skips = self.next_skips;
-            self.next_skips = (self.next_skips * 2).min(SKIPS.1);
-        }
+        let clients = queued + self.last_weight;
+        self.crowded = if clients > 1 { self.crowded.saturating_add(1) } else { 0 };
+        self.last_wanted = (self.skips == 0 && self.crowded >= CROWDED_BATCHES).then_some(clients);
+        self.skips = self.skips.saturating_sub(1);
+        self.last_wanted
     }
 }
 
@@ -141,22 +145,10 @@ mod tests {
 
     #[test]
     fn waits_in_vain_become_rare() {
-        let took = Duration::from_millis(3);
-        let mut delay = Delay::new();
-        let mut waits = Vec::new();
-        for batch in 0..5_000 {
-            if let Some(max_wait) = delay.max_wait(took) {
-                assert_eq!(max_wait, took * 2);
-                waits.push(batch);
-                delay.record_wait(false, true);
-            }
-        }
-        assert_eq!(waits, [0, 5, 14, 31, 64, 129, 258, 515, 1_028, 2_053, 3_078, 4_103]);
-        while delay.max_wait(took).is_none() {}
-        delay.record_wait(true, true);
-        assert_eq!(delay.max_wait(Duration::from_secs(1)), Some(MAX_WAIT));
-        // Nothing was delayed, so this wait was not in vain.
-        delay.record_wait(false, false);
-        assert!(delay.max_wait(took).is_some());
+        let mut delay = Delay { last_weight: 5, ..Delay::new() };
+        let waits: Vec<_> = (0..3_000).filter(|_| delay.wanted(5).is_some()).collect();
+        assert_eq!(waits, [7, 10, 19, 52, 181, 694, 1_719, 2_744]);
+        while delay.wanted(0).is_none() {}
+        assert!((0..100).all(|_| delay.wanted(0) == Some(5)), "now all clients travel together");
     }
 }

@@ -231,24 +231,54 @@ async fn a_batch_is_limited_by_weight_and_a_heavier_item_is_sent_alone() {
     assert_eq!(batcher.queued(), 0);
 }
 
+/// How long a batch of [`timed`] takes.
+const CALL: Duration = Duration::from_millis(4);
+
+/// A batcher that tells each item the size of its batch.
+fn timed(gather: bool) -> Batcher<(), usize, ()> {
+    Batcher::new(Limits { gather, ..LIMITS }, |items: Vec<()>, _| async move {
+        tokio::time::sleep(CALL).await;
+        Ok(vec![items.len(); items.len()])
+    })
+}
+
 /// Two groups of clients that take turns merge into one.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_batch_waits_for_clients_that_return_at_once() {
-    let (batcher, mut calls) = controlled(Limits { gather: true, ..LIMITS });
-    let first: Vec<_> = (0..3).map(|item| spawn_run(&batcher, item)).collect();
-    let (items, _, reply) = calls.recv().await.unwrap();
-    assert_eq!(items, [0, 1, 2]);
-    let others: Vec<_> = (10..15).map(|item| spawn_run(&batcher, item)).collect();
-    queued(&batcher, 5).await;
-    // Makes the first batch take long enough for the longest wait.
-    tokio::time::sleep(Duration::from_millis(50)).await;
-    reply.send(Ok(items)).unwrap();
-    let again: Vec<_> = (20..23).map(|item| spawn_run(&batcher, item)).collect();
-    let (items, _, reply) = calls.recv().await.unwrap();
-    assert_eq!(items, [10, 11, 12, 13, 14, 20, 21, 22]);
-    reply.send(Ok(items)).unwrap();
-    for client in first.into_iter().chain(others).chain(again) {
-        client.await.unwrap().unwrap();
+    for (gather, expected) in [(false, 4), (true, 8)] {
+        let batcher = timed(gather);
+        let client = async |number: u32| {
+            tokio::time::sleep(CALL / 2 * (number % 2)).await;
+            let mut sizes = Vec::new();
+            for _ in 0..40 {
+                sizes.push(batcher.run((), soon()).await.unwrap());
+                tokio::time::sleep(CALL / 4).await;
+            }
+            assert_eq!(sizes[10..30], [expected; 20]);
+        };
+        futures::future::join_all((0..8).map(client)).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn gathering_does_not_lengthen_the_tail_of_random_arrivals() {
+    use rand::{Rng, SeedableRng};
+    for per_second in [100.0, 1_000.0, 3_000.0] {
+        let p99 = async |gather| {
+            let (batcher, mut rng) = (timed(gather), rand::rngs::StdRng::seed_from_u64(1));
+            let (mut due, mut running) = (Instant::now(), JoinSet::new());
+            for _ in 0..per_second as u32 * 20 {
+                due += Duration::from_secs_f64(-rng.random_range(1e-9..1.0_f64).ln() / per_second);
+                tokio::time::sleep_until(due).await;
+                let (batcher, arrived) = (batcher.clone(), Instant::now());
+                running.spawn(async move { batcher.run((), soon()).await.map(|_| arrived.elapsed()).unwrap() });
+            }
+            let mut times = running.join_all().await;
+            times.sort();
+            times[times.len() * 99 / 100]
+        };
+        let (with, without) = (p99(true).await, p99(false).await);
+        assert!(with <= without, "{with:?} instead of {without:?} at {per_second} a second");
     }
 }
 
@@ -257,14 +287,14 @@ async fn a_batch_waits_for_clients_that_return_at_once() {
 async fn clients_that_do_not_return_delay_a_batch_only_briefly() {
     let (batcher, mut calls) = controlled(Limits { gather: true, ..LIMITS });
     let mut running = vec![spawn_run(&batcher, 0)];
-    for item in 1..10 {
+    for item in 1..30 {
         let (items, _, reply) = calls.recv().await.unwrap();
         running.push(spawn_run(&batcher, item));
         queued(&batcher, 1).await;
         reply.send(Ok(items)).unwrap();
     }
     let (items, _, reply) = calls.recv().await.unwrap();
-    assert_eq!(items, [9]);
+    assert_eq!(items, [29]);
     reply.send(Ok(items)).unwrap();
     for client in running {
         client.await.unwrap().unwrap();
