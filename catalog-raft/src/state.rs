@@ -243,7 +243,7 @@ impl State {
         let mut unwritten = lock_beside_writes(&self.unwritten).expect(NOT_POISONED);
         if let Some(Unwritten { rows, applied, format }) = unwritten.take() {
             let mut batch = batch_of(rows.iter().map(RowWrite::size));
-            rows.iter().for_each(|row| put_row(&self.db, &mut batch, row));
+            put_rows(&self.db, &mut batch, &rows);
             batch.put_cf(self.db.cf(CF_STATE), STATE_APPLIED, applied);
             if let Some(format) = format {
                 self.db.put_format(&mut batch, format);
@@ -277,12 +277,16 @@ pub(super) fn column_family(table: Table) -> &'static str {
     table.spec().name
 }
 
-/// Adds a row to a batch.
-pub(super) fn put_row(db: &Db, batch: &mut WriteBatch, row: &RowWrite) {
-    let cf = db.cf(column_family(row.table()));
-    match row.value() {
-        Some(value) => batch.put_cf(cf, row.key(), value),
-        None => batch.delete_cf(cf, row.key()),
+/// Adds rows to a batch. A column family is found by its name, so that is done once for each run of rows.
+pub(super) fn put_rows<'a>(db: &Db, batch: &mut WriteBatch, rows: impl IntoIterator<Item = &'a RowWrite>) {
+    let mut run = None;
+    for row in rows {
+        run.take_if(|(table, _)| *table != row.table());
+        let (_, cf) = *run.get_or_insert_with(|| (row.table(), db.cf(column_family(row.table()))));
+        match row.value() {
+            Some(value) => batch.put_cf(cf, row.key(), value),
+            None => batch.delete_cf(cf, row.key()),
+        }
     }
 }
 

@@ -77,7 +77,14 @@ impl Fields {
         input.next_element()?.ok_or_else(|| Error::custom("a record ends early"))
     }
 
+    /// Most records have none of their optional fields, and should not pay a call for each.
+    #[inline]
     pub fn take<T: DeserializeOwned + Default, E: Error>(&mut self, tag: u8) -> Result<T, E> {
+        if self.0.is_empty() { Ok(T::default()) } else { self.find(tag) }
+    }
+
+    #[inline(never)]
+    fn find<T: DeserializeOwned + Default, E: Error>(&mut self, tag: u8) -> Result<T, E> {
         match self.0.iter().position(|(found, _)| *found == tag) {
             Some(at) => decode(&self.0.remove(at).1).map_err(E::custom),
             None => Ok(T::default()),

@@ -9,11 +9,13 @@ use std::{
 };
 
 /// The options of jemalloc, which the servers allocate with. Without its own thread it returns freed memory only while the
-/// program keeps allocating, so a server at rest would keep a third more than it needs.
+/// program keeps allocating, so a server at rest would keep a third more than it needs. Its thread caches hold the buffers
+/// of a batch of requests, and are trimmed less often than once for each batch.
 #[allow(unsafe_code, reason = "jemalloc declares this symbol as a weak `const char *`, and reads a C string from it")]
 #[unsafe(export_name = "malloc_conf")]
 #[used]
-static ALLOCATOR_OPTIONS: &u8 = &b"background_thread:true,max_background_threads:1,dirty_decay_ms:1000\0"[0];
+static ALLOCATOR_OPTIONS: &u8 = &b"background_thread:true,max_background_threads:1,dirty_decay_ms:1000,\
+    tcache_nslots_small_min:64,tcache_gc_incr_bytes:524288\0"[0];
 
 /// The percentages of the limit at which a warning is logged, and below which the next one is possible.
 const WARN_AT: u64 = 80;

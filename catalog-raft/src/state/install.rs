@@ -17,7 +17,7 @@ use crate::{
         db::Db,
         keys::{CF_STATE, STATE_APPLIED, STATE_INSTALLING},
     },
-    state::{Applied, State, column_family, encode_applied, put_row},
+    state::{Applied, State, column_family, encode_applied, put_rows},
 };
 
 /// About the bytes in one write to the database.
@@ -80,7 +80,7 @@ fn replace(db: &Db, file: &SnapshotFile) -> io::Result<(Header, Catalogue)> {
         let table = rows.table;
         for row in rows {
             let (key, value) = row?;
-            derived_rows(table, &key, &value)?.iter().for_each(|row| put_row(db, &mut batch, row));
+            put_rows(db, &mut batch, &derived_rows(table, &key, &value)?);
             batch.put_cf(db.cf(column_family(table)), &key, &value);
             if batch.size_in_bytes() >= WRITE_BYTES {
                 db.write(std::mem::take(&mut batch));

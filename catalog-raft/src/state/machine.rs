@@ -32,6 +32,8 @@ use crate::{
 pub const SNAPSHOTS: &str = "snapshots";
 /// The most entries whose changes are written together.
 const MAX_ENTRIES_PER_WRITE: usize = 64;
+/// About eight orders. Applying them takes less than letting others run first.
+const SHORT_ENTRY_BYTES: usize = 400;
 
 type EntryToApply = EntryResponder<TypeConfig>;
 
@@ -145,6 +147,10 @@ fn let_others_run() {
     std::thread::yield_now();
 }
 
+fn is_long(entry: &Entry) -> bool {
+    matches!(&entry.payload, EntryPayload::Normal(batch) if batch.0.len() > SHORT_ENTRY_BYTES)
+}
+
 type Decoded = (Entry, Option<(Level, Commands)>, Option<openraft::storage::ApplyResponder<TypeConfig>>);
 
 fn decode((entry, responder): EntryToApply) -> io::Result<Decoded> {
@@ -176,14 +182,18 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let mut chunks = entries.ready_chunks(MAX_ENTRIES_PER_WRITE);
         while let Some(chunk) = chunks.next().await {
             let chunk = chunk.into_iter().collect::<Result<Vec<_>, _>>()?;
-            if chunk.iter().all(|(_, responder)| responder.is_none()) {
-                // A follower's clients do not wait for this.
+            let has_clients = chunk.iter().any(|(_, responder)| responder.is_some());
+            let is_long = chunk.len() > 1 || chunk.iter().any(|(entry, _)| is_long(entry));
+            if is_long && !has_clients {
+                // No client waits for a follower.
                 let_others_run();
             }
             self.apply_together(chunk)?;
-            // The answers go out first.
-            tokio::task::yield_now().await;
-            let_others_run();
+            if is_long || has_clients {
+                // The answers go out first.
+                tokio::task::yield_now().await;
+                let_others_run();
+            }
             self.state.write_deferred();
         }
         Ok(())

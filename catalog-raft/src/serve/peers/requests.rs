@@ -79,6 +79,11 @@ impl Peers {
                 reply.send(Response::Refused(Refusal::Invalid(why))).await;
                 continue;
             }
+            if let Request::Control(protocol::Request::Status) = body {
+                // Every other server asks several times a second.
+                reply.send(control(self, protocol::Request::Status).await.into()).await;
+                continue;
+            }
             if let Some(parts) = self.read_now(&body) {
                 if !reply.parts(&self.reads, parts).await {
                     break;
@@ -156,6 +161,7 @@ struct Reply {
 }
 
 impl Reply {
+    /// The larger futures are boxed, because a task is copied several times, and most are submissions.
     async fn request(&self, peers: &Peers, request: Request, audit_events: AuditEvents) {
         let Peers { proposals, reads, security, .. } = peers;
         let response = match request {
@@ -177,11 +183,11 @@ impl Reply {
                 }
             }
             Request::Read { scope, at, wait_ms } => {
-                let parts = reads.read_v2(&scope, at, wait(wait_ms)).await;
-                self.parts(reads, parts).await;
+                let parts = Box::pin(reads.read_v2(&scope, at, wait(wait_ms))).await;
+                Box::pin(self.parts(reads, parts)).await;
                 return;
             }
-            Request::Control(request) => control(peers, request).await.into(),
+            Request::Control(request) => Box::pin(control(peers, request)).await.into(),
         };
         if let Response::Refused(refusal) = &response {
             reads.metrics().refused(refusal);

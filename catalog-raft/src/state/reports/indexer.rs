@@ -19,7 +19,7 @@ use tokio::{
 use super::{DiskTables, or_fatal};
 use crate::{
     disk::db::batch_of,
-    state::{NOT_POISONED, State, column_family, put_row},
+    state::{NOT_POISONED, State, column_family, put_rows},
     threads,
 };
 
@@ -120,9 +120,11 @@ impl State {
                 self.tables().ok().filter(|now| now.generation == source.generation && !self.db.space().is_low())?;
             let may_be_erased = are_customers && now.applied.state.erased_at != source.applied.state.erased_at;
             let mut write = batch_of(rows.iter().map(RowWrite::size));
-            for row in rows.iter().filter(|row| !(may_be_erased && or_fatal(is_erased(&now, row)))) {
-                put_row(&self.db, &mut write, row);
-            }
+            put_rows(
+                &self.db,
+                &mut write,
+                rows.iter().filter(|row| !(may_be_erased && or_fatal(is_erased(&now, row)))),
+            );
             self.db.write(write);
             drop(writing);
             // The lock is not fair, and the state machine may be waiting for it.
