@@ -39,6 +39,7 @@ use crate::{
         rest,
         scrubber::Scrubber,
         snapshots::Snapshots,
+        timers,
         upgrade::Upgrades,
     },
     log::{LogStore, mark},
@@ -190,6 +191,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         let _ = is_shut_down.changed().await;
     }));
     tokio::spawn(exit_when_raft_ends(raft.clone()));
+    tokio::spawn(timers::run(raft.clone()));
     tokio::spawn(failover.run());
     tokio::spawn(scrubber.run());
     if let Some(archive) = archive {

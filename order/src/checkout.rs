@@ -2,33 +2,30 @@
 
 use std::{
     convert::Infallible,
-    fmt::Write,
     sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
 
 use catalog_model::{
-    MAX_TITLE, Order, Revision,
+    Revision,
     protocol::{MAX_SUBMIT, Refusal},
     v2::{Command, Outcome},
 };
 use catalog_net::{
     batch::{Batcher, Limits, NoResult},
     client::CatalogClient,
+    next_tick,
 };
 use futures::future::join_all;
 use order_link::{
     NotPlaced,
     v2::{Placed, parts_by_lines},
 };
-use server_kit::{http::trace, server::LOG_MESSAGE_BYTES};
-use tokio::{
-    sync::mpsc,
-    time::{Instant, sleep},
-};
+use server_kit::http::trace;
+use tokio::time::Instant;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::results::Results;
+use crate::{results::Results, sales_log::SalesLog};
 
 /// Batches in flight: one travels while the other is decided.
 const IN_FLIGHT: usize = 2;
@@ -38,10 +35,6 @@ const HEARD_BEFORE: Duration = Duration::from_millis(50);
 const PROBE_EVERY: Duration = Duration::from_millis(500);
 /// How long that may take.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
-/// Sales are logged together this often. Logging each batch would wake the log's thread each time.
-const LOG_EVERY: Duration = Duration::from_millis(20);
-/// The most batches whose sales wait to be logged.
-const UNLOGGED: usize = 1024;
 /// How long a leader counts as known after its last answer. Longer than an election, which would otherwise make every order server
 /// unready at once.
 const LEADER_KNOWN_FOR: Duration = Duration::from_secs(3);
@@ -54,6 +47,7 @@ pub(crate) struct Checkout {
     batcher: Batcher<Vec<Command>, Vec<Result<Placed, NotPlaced>>, Infallible>,
     seen: Arc<Seen>,
     results: Arc<Results>,
+    sold: Arc<SalesLog>,
     /// Aborted with the last handle.
     _tasks: Arc<[AbortOnDropHandle<()>; 2]>,
 }
@@ -92,16 +86,23 @@ impl Checkout {
     pub(crate) fn new(catalog: CatalogClient, queue: usize) -> Self {
         let seen = Arc::new(Seen::default());
         let limits = Limits { queued: queue, batch: MAX_SUBMIT, in_flight: IN_FLIGHT, gather: false, few: 0 };
-        let (sold, unlogged) = mpsc::channel(UNLOGGED);
+        let sold = Arc::<SalesLog>::default();
         let batcher = Batcher::new(limits, {
-            let submitter = Submitter { catalog: catalog.clone(), seen: seen.clone(), sold };
+            let submitter = Submitter { catalog: catalog.clone(), seen: seen.clone(), sold: sold.clone() };
             move |requests: Vec<Vec<Command>>, deadline| {
                 let submitter = submitter.clone();
                 async move { Ok(submitter.submit_all(requests, heard_before(deadline)).await) }
             }
         });
-        let tasks = [tokio::spawn(probe(catalog.clone(), seen.clone())), tokio::spawn(log_sales(unlogged))];
-        Self { catalog, batcher, seen, results: Arc::default(), _tasks: Arc::new(tasks.map(AbortOnDropHandle::new)) }
+        let tasks = [tokio::spawn(probe(catalog.clone(), seen.clone())), tokio::spawn(sold.clone().run())];
+        Self {
+            catalog,
+            batcher,
+            seen,
+            sold,
+            results: Arc::default(),
+            _tasks: Arc::new(tasks.map(AbortOnDropHandle::new)),
+        }
     }
 
     /// The greatest revision seen in any answer, the `issued_at` of a new id. `None` before the first.
@@ -156,6 +157,7 @@ impl Checkout {
     /// Takes no more, and returns when all that was taken has its outcome.
     pub(crate) async fn close(&self) {
         self.batcher.close().await;
+        self.sold.flush();
     }
 }
 
@@ -171,7 +173,7 @@ fn heard_before(deadline: Instant) -> Instant {
 struct Submitter {
     catalog: CatalogClient,
     seen: Arc<Seen>,
-    sold: mpsc::Sender<Vec<Arc<Order>>>,
+    sold: Arc<SalesLog>,
 }
 
 impl Submitter {
@@ -195,9 +197,7 @@ impl Submitter {
                     Outcome::Placed(details) => Some(details.order.clone()),
                     _ => None,
                 });
-                if let Err(unlogged) = self.sold.try_send(sales.collect()) {
-                    log(&unlogged.into_inner());
-                }
+                self.sold.add(sales);
                 let is_other_store = self.catalog.group() != group;
                 // Either store may have answered. Later reads must include these orders if the new one has.
                 if is_other_store && !self.seen.refresh(&self.catalog, deadline).await {
@@ -211,45 +211,12 @@ impl Submitter {
     }
 }
 
-/// Logs what was sold, a little later, because a line costs as much as an order.
-async fn log_sales(mut sold: mpsc::Receiver<Vec<Arc<Order>>>) {
-    while let Some(orders) = sold.recv().await {
-        log(&orders);
-        while let Ok(orders) = sold.try_recv() {
-            // Answers go first.
-            tokio::task::yield_now().await;
-            log(&orders);
-        }
-        sleep(LOG_EVERY).await;
-    }
-}
-
-/// Logs a line for each sale, and many lines in one message, because a message costs far more than a line.
-fn log(orders: &[Arc<Order>]) {
-    if !tracing::enabled!(tracing::Level::INFO) {
-        return;
-    }
-    let mut lines = String::with_capacity(LOG_MESSAGE_BYTES + MAX_TITLE);
-    for (order, line) in orders.iter().flat_map(|order| order.lines.iter().map(move |line| (order, line))) {
-        if lines.len() >= LOG_MESSAGE_BYTES {
-            tracing::info!(%lines);
-            lines.clear();
-        }
-        // A title with a line break would look like another sale.
-        let title = if line.title.contains('\n') { line.title.replace('\n', " ").into() } else { line.title.clone() };
-        let _endless = writeln!(lines, "Bought book {title} request={} quantity={}", order.id, line.quantity);
-    }
-    if !lines.is_empty() {
-        tracing::info!(%lines);
-    }
-}
-
 /// Asks for the leader's revision while no orders are answered, so that new ids get a recent `issued_at` and `/readyz` is right.
 async fn probe(catalog: CatalogClient, seen: Arc<Seen>) {
     loop {
         if !seen.leader_within(PROBE_EVERY) {
             seen.refresh(&catalog, Instant::now() + PROBE_TIMEOUT).await;
         }
-        sleep(PROBE_EVERY).await;
+        next_tick(PROBE_EVERY).await;
     }
 }

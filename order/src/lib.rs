@@ -4,6 +4,7 @@ mod api;
 mod checkout;
 mod metrics;
 mod results;
+mod sales_log;
 pub mod server;
 #[cfg(test)]
 mod tests;

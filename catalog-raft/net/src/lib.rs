@@ -14,10 +14,12 @@ mod resolver;
 #[cfg_attr(feature = "simulation", path = "simulated.rs")]
 mod sockets;
 mod stream;
+mod tick;
 mod transport;
 pub mod watch;
 
 pub use resolver::resolve;
 pub use sockets::{TcpListener, TcpStream, connect, detect_dead_peer, resolve_ahead};
 pub use stream::{OwnedReadHalf, OwnedWriteHalf, Stream, send};
+pub use tick::next_tick;
 pub use transport::{Port, Transport, is_certificate_error, is_refusal_by_peer};

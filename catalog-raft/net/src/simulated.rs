@@ -2,6 +2,7 @@
 
 use std::{io, time::Duration};
 
+use tokio::time::Instant;
 pub use turmoil::net::{
     TcpListener, TcpStream,
     tcp::{OwnedReadHalf, OwnedWriteHalf},
@@ -28,4 +29,9 @@ pub(crate) fn prepare(stream: &TcpStream) -> io::Result<()> {
 /// Reports an idle runtime, so that a simulation does not depend on the load of the machine.
 pub(crate) fn busy() -> (Duration, u32) {
     (Duration::ZERO, 1)
+}
+
+/// The time, and how long this simulated host has run.
+pub(crate) fn clock() -> (Instant, Duration) {
+    (Instant::now(), turmoil::elapsed())
 }

@@ -1,12 +1,12 @@
-//! Sockets of the operating system, and how busy its threads are.
+//! Sockets of the operating system, its clock, and how busy its threads are.
 
-use std::{io, net::SocketAddr, time::Duration};
+use std::{io, net::SocketAddr, sync::OnceLock, time::Duration};
 
-use tokio::net::TcpSocket;
 pub use tokio::net::{
     TcpListener, TcpStream,
     tcp::{OwnedReadHalf, OwnedWriteHalf},
 };
+use tokio::{net::TcpSocket, time::Instant};
 
 use crate::resolver::resolve;
 
@@ -31,6 +31,13 @@ pub async fn connect(address: &str) -> io::Result<TcpStream> {
 /// Looks up the host of `host:port`, so that a later [`connect`] does not wait for the name service. A failure is logged.
 pub async fn resolve_ahead(address: &str) {
     let _ = resolve(address).await;
+}
+
+/// The time, and how long ago the process first asked for it.
+pub(crate) fn clock() -> (Instant, Duration) {
+    static START: OnceLock<std::time::Instant> = OnceLock::new();
+    let now = Instant::now();
+    (now, now.into_std().saturating_duration_since(*START.get_or_init(std::time::Instant::now)))
 }
 
 fn socket_for(peer: SocketAddr) -> io::Result<TcpSocket> {

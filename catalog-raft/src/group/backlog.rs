@@ -15,6 +15,7 @@ use catalog_model::{
     CommandId, KeyOrigin,
     v2::{Action, Command, Opening},
 };
+use catalog_net::next_tick;
 
 use super::{
     hold_clock::leadership,
@@ -30,7 +31,7 @@ const MAX_OPENINGS: usize = 500;
 /// Runs as long as the replica does. A proposal that fails is made again, here or by the next leader.
 pub async fn run(raft: &Raft, state: &State, proposals: &Proposals) {
     loop {
-        tokio::time::sleep(POLL_INTERVAL).await;
+        next_tick(POLL_INTERVAL).await;
         while leadership(raft) == Some(true) && propose(state, proposals).await {}
     }
 }

@@ -6,11 +6,9 @@ use catalog_model::{
     CommandId, KeyOrigin, Revision,
     v2::{Action, Command, Data, PausedBy, ReadScope, Webhook, WebhookProgress},
 };
+use catalog_net::next_tick;
 use cluster_config::webhooks::Guard;
-use tokio::{
-    sync::watch,
-    time::{Instant, sleep},
-};
+use tokio::{sync::watch, time::Instant};
 use webhooks::{Counters, Http, Store, Subscription};
 
 use super::{
@@ -33,14 +31,14 @@ pub async fn run(raft: Raft, reads: Reads, proposals: Proposals, guard: Guard) {
     let leader = Arc::new(Leader { state: reads.state().clone(), proposals });
     let has_work = || leadership(&raft) == Some(true) && reads.fault().get().is_none() && !leader.ids().is_empty();
     loop {
-        sleep(POLL_INTERVAL).await;
+        next_tick(POLL_INTERVAL).await;
         // A new leader may not have applied the last pause or removal yet.
         let deadline = Instant::now() + TIMEOUT;
         let catch_up = async { reads.wait_for(reads.confirm_read_index(deadline).await?, deadline).await };
         if has_work() && catch_up.await.is_ok() {
             let until_deposed = async {
                 while has_work() {
-                    sleep(POLL_INTERVAL).await;
+                    next_tick(POLL_INTERVAL).await;
                 }
             };
             tokio::select! {

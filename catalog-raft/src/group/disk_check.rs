@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use tokio::time::sleep;
+use catalog_net::next_tick;
 
 use crate::{disk::Db, log::LogStore};
 
@@ -19,7 +19,7 @@ pub async fn run(db: Db, log: LogStore) {
 
 async fn sync_when_idle(db: &Db, log: &LogStore) {
     loop {
-        sleep(CHECK).await;
+        next_tick(CHECK).await;
         // On a full disk a sync may have to wait for space.
         if db.syncs().is_idle_for(IDLE) && !db.space().is_low() {
             log.synced().await;
@@ -30,7 +30,7 @@ async fn sync_when_idle(db: &Db, log: &LogStore) {
 async fn log_stalls(db: &Db) {
     let mut was_stalled = false;
     loop {
-        sleep(CHECK).await;
+        next_tick(CHECK).await;
         let stall = db.syncs().stall();
         match stall {
             Some(stall) if !was_stalled => tracing::error!("{stall}; this replica is not ready until the sync returns"),

@@ -5,6 +5,7 @@ use std::{collections::BTreeSet, time::Duration};
 
 use anyhow::bail;
 use catalog_model::NodeId;
+use catalog_net::next_tick;
 use openraft::{
     Instant as _, ServerState, async_runtime::watch::WatchReceiver, network::RaftNetworkFactory, raft::VoteRequest,
 };
@@ -42,7 +43,7 @@ pub async fn to_one_of(raft: &Raft, successors: &BTreeSet<NodeId>) {
 /// leader stays: reads need a leader.
 pub async fn when_disk_is_unfit(raft: Raft, mut network: Network, db: Db) {
     loop {
-        sleep(SPACE_CHECK).await;
+        next_tick(SPACE_CHECK).await;
         let why = match db.syncs().stall() {
             Some(stall) => stall.to_string(),
             None if db.space().is_low() => db.space().to_string(),

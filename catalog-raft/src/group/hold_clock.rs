@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use catalog_net::next_tick;
 use catalog_rules::Level;
 use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver};
-use tokio::time::{Instant, sleep};
+use tokio::time::Instant;
 
 use super::proposals::Proposals;
 use crate::state::{Raft, State};
@@ -23,7 +24,7 @@ pub async fn run(raft: Raft, state: &State, proposals: Proposals) {
     let (mut applied, mut applied_at) = (0, Instant::now());
     loop {
         let before = Instant::now();
-        sleep(LOOK_EVERY).await;
+        next_tick(LOOK_EVERY).await;
         let (revision, next_end) = state.next_end();
         if revision != applied {
             (applied, applied_at) = (revision, Instant::now());

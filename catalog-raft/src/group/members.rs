@@ -10,7 +10,10 @@ use catalog_model::{
     NodeId,
     protocol::{MemberChange, Members, Progress, Refusal, Response},
 };
-use catalog_net::client::{CatalogClient, members_of};
+use catalog_net::{
+    client::{CatalogClient, members_of},
+    next_tick,
+};
 use futures::future::join_all;
 use http_api::hint::TOOL;
 use openraft::{
@@ -191,7 +194,7 @@ impl Membership {
     /// Returns when other replicas report that this one, which was a member, is one no longer.
     pub async fn until_removed(&self, peers: &CatalogClient) -> anyhow::Result<Removed> {
         loop {
-            sleep(REMOVED_CHECK).await;
+            next_tick(REMOVED_CHECK).await;
             let own = self.identity.id;
             // The statuses are there anyway, but may be old or show a membership that is not committed. They only decide
             // whether to ask for the members.

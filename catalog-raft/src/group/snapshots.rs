@@ -6,6 +6,7 @@ use catalog_model::{
     Revision,
     protocol::{Refusal, SnapshotAsked},
 };
+use catalog_net::next_tick;
 use cluster_config::Layout;
 use openraft::{Instant as _, async_runtime::watch::WatchReceiver};
 use server_kit::server::SnapshotSignal;
@@ -96,7 +97,7 @@ impl Snapshots {
         let mut last = None;
         loop {
             let is_requested = tokio::select! {
-                () = sleep(CHECK) => false,
+                () = next_tick(CHECK) => false,
                 () = signal.arrives() => true,
                 () = self.requested.notified() => true,
             };

@@ -4,10 +4,9 @@
 use std::{sync::Arc, time::Duration};
 
 use catalog_model::protocol::{Refusal, Release, Response, Rise, Upgrade, UpgradeStep};
-use catalog_net::frame::ReplicaProgram;
+use catalog_net::{frame::ReplicaProgram, next_tick};
 use catalog_rules::Level;
 use openraft::async_runtime::watch::WatchReceiver;
-use tokio::time::sleep;
 
 use super::{
     notes::{NoteBook, Notes},
@@ -43,7 +42,7 @@ impl Upgrades {
     /// Raises the level when it is time. Returns never.
     pub async fn run(&self) {
         loop {
-            sleep(LOOK_EVERY).await;
+            next_tick(LOOK_EVERY).await;
             if self.raft.is_leader()
                 && let Rise::In { level, ms: 0 } = self.look().rise
                 && let Err(refusal) = self.raise(level).await

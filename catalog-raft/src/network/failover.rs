@@ -4,7 +4,7 @@
 //! would depose healthy leaders, so followers look for evidence instead.
 //!
 //! Each follower keeps an idle connection to the leader. Its evidence is that this connection has closed and a new one
-//! is refused, or that it has missed six of the leader's pulses (`silence.rs`). It then polls the other voters, which
+//! is refused, or that it has missed four of the leader's pulses (`silence.rs`). It then polls the other voters, which
 //! check for themselves at that moment. If a majority has evidence, the voter with the longest log is told to stand, as
 //! in a handover. Otherwise Raft's timeouts take over.
 //!
@@ -55,13 +55,13 @@ use crate::{
 
 /// How long a voter waits for the leader's host to refuse a connection.
 const PROBE_TIMEOUT: Duration = Duration::from_millis(80);
-/// How long a voter may take to respond, in intervals between pulses. With the recommended timeouts that is nearly four round trips,
+/// How long a voter may take to respond, in intervals between pulses. With the recommended timeouts that is about four round trips,
 /// and connecting takes two.
-const RESPONSE_INTERVALS: u32 = 5;
+const RESPONSE_INTERVALS: u32 = 4;
 /// For how long after the loss of the connection the voters are polled. Raft's timeouts take over from there.
 const POLL_FOR: Duration = Duration::from_millis(400);
 /// The same after the pulses have stopped, in intervals between them.
-const POLL_INTERVALS: u32 = 16;
+const POLL_INTERVALS: u32 = 12;
 /// The pause between two polls, and between two attempts to connect during that time.
 const POLL_PAUSE: Duration = Duration::from_millis(5);
 /// The pause between two attempts to connect otherwise.
@@ -178,8 +178,7 @@ impl Failover {
     async fn watch_pulses(&self, mut poll: Poll<'_>) {
         let (interval, mut is_polled) = (pulses::interval(&self.raft), false);
         loop {
-            sleep(interval).await;
-            self.silence.tick();
+            self.silence.listen(interval).await;
             let is_silent = self.silence.has_evidence(poll.vote);
             if is_silent && !is_polled {
                 tracing::info!("the leader {} has fallen silent: asking the other voters", poll.leader);

@@ -1,4 +1,4 @@
-//! While this replica leads, sends a pulse to every other voter several times per heartbeat. `silence.rs` counts the missing ones.
+//! While this replica leads, sends a pulse to every other voter several times per election timeout. `silence.rs` counts the missing ones.
 //!
 //! Pulses have a thread of their own, so a leader that is only busy keeps sending them. An older replica closes the connection, and
 //! never has evidence of silence.
@@ -6,7 +6,10 @@
 use std::{io, sync::Arc, time::Duration};
 
 use catalog_model::encoding::encode;
-use catalog_net::frame::{Purpose, write_frame};
+use catalog_net::{
+    frame::{Purpose, write_frame},
+    next_tick,
+};
 use openraft::{ServerState, async_runtime::watch::WatchReceiver};
 use tokio::{task::JoinSet, time::sleep};
 
@@ -14,7 +17,7 @@ use super::{channel::Destination, identity::Identity, wire::kind};
 use crate::{disk::codec::StoredVote, state::Raft, threads};
 
 /// Pulses within the shortest election timeout.
-const PER_ELECTION_TIMEOUT: u32 = 8;
+const PER_ELECTION_TIMEOUT: u32 = 6;
 /// The pause after a connection has failed.
 const RECONNECT_PAUSE: Duration = Duration::from_millis(250);
 
@@ -48,7 +51,7 @@ async fn send(to: Destination, vote: StoredVote, interval: Duration) {
     loop {
         if let Ok(mut connected) = to.clone().connect().await {
             while write_frame(&mut connected.writer, kind::PULSE, &pulse).await.is_ok() {
-                sleep(interval).await;
+                next_tick(interval).await;
             }
         }
         sleep(RECONNECT_PAUSE).await;

@@ -8,19 +8,25 @@ use std::{
     time::Duration,
 };
 
-use tokio::time::Instant;
+use tokio::{
+    sync::Notify,
+    time::{Instant, timeout},
+};
 
 use crate::raft::Vote;
 
 /// So many ticks without a sign of life are evidence.
-const MISSED: u32 = 6;
+const MISSED: u32 = 3;
 /// After evidence against one leader, there is none against the next for this long. On a network that keeps stalling, Raft's longer
 /// timeouts then decide.
 const PAUSE: Duration = Duration::from_secs(10);
 
 /// What a follower has heard of its leader.
 #[derive(Debug, Default)]
-pub(super) struct Silence(Mutex<Heard>);
+pub(super) struct Silence {
+    heard: Mutex<Heard>,
+    sign_of_life: Notify,
+}
 
 #[derive(Debug, Default)]
 struct Heard {
@@ -37,6 +43,7 @@ impl Silence {
         let mut heard = self.lock();
         if heard.leader <= Some(vote) {
             (heard.leader, heard.missed) = (Some(vote), 0);
+            self.sign_of_life.notify_one();
         }
     }
 
@@ -45,11 +52,18 @@ impl Silence {
         let mut heard = self.lock();
         if heard.leader == Some(vote) {
             heard.missed = 0;
+            self.sign_of_life.notify_one();
         }
     }
 
-    /// Counts the time of one pulse.
-    pub fn tick(&self) {
+    /// Waits for a sign of life, and counts a tick if a pulse is overdue. While pulses come, no timer wakes this replica.
+    pub async fn listen(&self, between_pulses: Duration) {
+        if timeout(between_pulses * 7 / 5, self.sign_of_life.notified()).await.is_err() {
+            self.tick();
+        }
+    }
+
+    fn tick(&self) {
         let mut heard = self.lock();
         heard.missed = heard.missed.saturating_add(1);
     }
@@ -66,7 +80,7 @@ impl Silence {
     }
 
     fn lock(&self) -> MutexGuard<'_, Heard> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.heard.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 

@@ -10,7 +10,7 @@ use std::{
 
 use bytes::Bytes;
 use catalog_model::{encoding::decode, v2::FIRST_LEVEL};
-use catalog_net::{Transport, deliveries::Deliveries};
+use catalog_net::{Transport, deliveries::Deliveries, next_tick};
 use hyper::StatusCode;
 use tokio::time::Instant;
 
@@ -131,7 +131,7 @@ impl Servers {
             let seen = self.check(index).await;
             self.mark(index, seen.as_ref().map(|_| ()).map_err(|trouble| trouble.why.as_str()));
             *self.entries[index].trouble.lock().unwrap_or_else(PoisonError::into_inner) = seen.err();
-            tokio::time::sleep(HEALTH_EVERY).await;
+            next_tick(HEALTH_EVERY).await;
         }
     }
 

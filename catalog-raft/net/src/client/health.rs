@@ -6,10 +6,11 @@ use catalog_model::{
     protocol::{DIFFERS, Request, Response, Status},
     v2::legacy::ResponseForm,
 };
-use tokio::time::{Instant, sleep, timeout, timeout_at};
+use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::{Shared, link::ReplicaLink, links::bit, members::members_of, newest::lost_entries};
+use crate::next_tick;
 
 /// The time between two checks of a replica.
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -74,10 +75,11 @@ async fn check_repeatedly(shared: Arc<Shared>, index: usize) {
                 }
             }
         }
-        sleep(FAST_INTERVAL).await;
-        let woken = timeout(INTERVAL - FAST_INTERVAL, shared.check_now.notified());
-        // Woken early or not, the next check starts now.
-        drop(woken.await);
+        let earliest = Instant::now() + FAST_INTERVAL;
+        tokio::select! {
+            () = next_tick(INTERVAL) => {}
+            () = shared.check_now.notified() => sleep_until(earliest).await,
+        }
     }
 }
 

@@ -9,6 +9,7 @@ use catalog_model::{
 use catalog_net::{
     OwnedReadHalf, OwnedWriteHalf,
     frame::{FrameReader, write_frame},
+    next_tick,
 };
 use tokio::time::timeout;
 
@@ -65,7 +66,7 @@ pub(super) async fn serve(
         }
         tokio::select! {
             changed = progress.changed() => if changed.is_err() { return Ok(()) },
-            () = tokio::time::sleep(Duration::from_millis(WATCH_IDLE_MS)) => match reads.left_behind() {
+            () = next_tick(Duration::from_millis(WATCH_IDLE_MS)) => match reads.left_behind() {
                 Some(stall) => return Err(io::Error::other(stall.to_string())),
                 None => is_idle = true,
             },
