@@ -86,7 +86,7 @@ impl Costs {
     /// Under valgrind, timers fire many times as often for each order. So they are slowed, and their work is subtracted.
     async fn count_in_programs(&mut self, programs: &Path, out: &Path) -> anyhow::Result<()> {
         let wrappers = callgrind::wrap(programs)?;
-        let options = Options::new().steady().raft("heartbeat_ms", 500).set("deadline_ms", 30_000);
+        let options = Options::new().steady().raft("heartbeat_ms", 1_000).set("deadline_ms", 30_000);
         let (store, _) = Store::start_programs("cost", 1, options, Some(wrappers.path().to_owned())).await?;
         let take = async |label: &str| {
             let (nodes, mut counts) = (store.cluster.cluster.nodes(), Vec::new());

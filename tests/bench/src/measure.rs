@@ -37,6 +37,10 @@ const REST: Duration = Duration::from_secs(10);
 
 /// Runs the workload unmeasured on a system that has just started, unless that would distort the result.
 pub async fn warm_up(systems: &Systems, driver: &Driver, case: Case) -> anyhow::Result<()> {
+    if case.kind == Kind::Ours && matches!(case.work, Workload::Arrivals(_)) {
+        // Unlike a peer, it has the orders of earlier turns, and may still be indexing them.
+        systems.ours.until_idle().await?;
+    }
     if case.connections > 0 && !matches!(case.work, Workload::Miss | Workload::ThreeFiles) {
         let work = if matches!(case.work, Workload::Arrivals(_)) { Workload::Arrivals(1_000) } else { case.work };
         measure(systems, driver, Case::new(case.kind, work, case.connections), WARM_UP_SECONDS).await?;

@@ -27,7 +27,7 @@ const RECOVERY_TIMEOUT: Duration = Duration::from_secs(600);
 /// Delay before memory is read, so that pending work finishes and allocators release pages.
 const SETTLE: Duration = Duration::from_secs(1);
 /// A period, and the CPU seconds within it below which a store counts as idle.
-const IDLE: (Duration, f64) = (Duration::from_secs(3), 0.3);
+const IDLE: (Duration, f64) = (Duration::from_secs(3), 0.6);
 
 /// Dropping a store stops its processes and deletes its data.
 #[derive(Debug)]

@@ -13,7 +13,6 @@ use anyhow::Context;
 use rustix::process::Signal;
 
 use crate::{
-    machine,
     process::{Folder, Server, find},
     store::Store,
 };

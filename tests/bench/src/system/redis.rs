@@ -32,7 +32,7 @@ pub(super) async fn start(folder: &Folder) -> anyhow::Result<Peer> {
         std::fs::create_dir(&data)?;
         let mut command = Command::new(&program);
         command.args(["--port", port, "--bind", "127.0.0.1", "--save", "", "--appendonly", "yes", "--dir"]);
-        command.arg(data).args(["--appendfsync", "always", "--daemonize", "no"]);
+        command.arg(data).args(["--appendfsync", "always", "--daemonize", "no", "--repl-diskless-sync-delay", "0"]);
         if *port != ports[0] {
             command.args(["--replicaof", "127.0.0.1", ports[0]]);
         }

@@ -9,6 +9,8 @@ use crate::writers::Writer;
 
 /// gRPC's frame (not compressed, 9 bytes) around a `PutRequest` with the key `item` and the value `1`.
 const PUT: &[u8] = b"\0\0\0\0\x09\x0a\x04item\x12\x011";
+/// With the default window, h2 takes the small responses to 256 calls for a flood, and closes the connection.
+const WINDOW: u32 = 4 << 20;
 
 #[derive(Debug, Clone)]
 pub struct Putter {
@@ -20,7 +22,8 @@ pub struct Putter {
 pub async fn putters(address: &str, count: u32) -> anyhow::Result<Vec<Putter>> {
     let socket = TcpStream::connect(address).await?;
     socket.set_nodelay(true)?;
-    let (connection, driver) = h2::client::handshake(socket).await?;
+    let (connection, driver) =
+        h2::client::Builder::new().initial_connection_window_size(WINDOW).handshake(socket).await?;
     tokio::spawn(driver);
     Ok(vec![Putter { connection, uri: format!("http://{address}/etcdserverpb.KV/Put").parse()? }; count as usize])
 }
