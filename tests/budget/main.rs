@@ -1,0 +1,12 @@
+//! What an order with a key and a customer may cost. If a test fails, `make cost BASELINE=…` shows where the cost is. Raise a budget
+//! only for what every shop needs.
+
+mod entries;
+mod servers;
+
+const ORDER: &str = r#"{"lines": [{"item_number": 1, "quantity": 1}], "customer": "ada"}"#;
+
+/// A budget must stay close, or it would hide the next loss.
+fn is_within(counted: u64, budget: u64) -> bool {
+    counted <= budget && counted * 10 >= budget * 9
+}
