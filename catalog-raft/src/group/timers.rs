@@ -27,6 +27,8 @@ pub async fn run(raft: Raft) -> Option<()> {
             // Each message of the leader renews the vote, and Raft counts its election timeout from there.
             let heard = raft.with_raft_state(|state| state.vote_last_modified()).await.ok()?;
             let quiet_for = leader.and(heard).and_then(|at| election_min.checked_sub(at.elapsed()));
+            // A sleep of zero would repeat for ever in simulated time.
+            let quiet_for = quiet_for.filter(|left| !left.is_zero());
             raft.runtime_config().tick(quiet_for.is_none());
             quiet_for.map_or_else(|| next_tick(heartbeat), sleep)
         };
