@@ -190,7 +190,8 @@ async fn an_order_can_be_read_before_it_is_written() {
     let buy = command(1, Action::PlaceOrder { lines: vec![Line { item_number: 7, quantity: 1 }] });
     let id = buy.id;
     {
-        let mut applying = std::pin::pin!(apply(&mut machine, 2, vec![buy]));
+        // Retries make the entry long, so that it takes a leader's path although nobody waits for it.
+        let mut applying = std::pin::pin!(apply(&mut machine, 2, vec![buy; 32]));
         assert!(futures::poll!(&mut applying).is_pending());
         let on_disk = || read_applied(state.db()).unwrap().revision();
         assert_eq!((state.applied(), on_disk()), (2, 1));
