@@ -14,6 +14,8 @@ use tokio::{sync::Notify, task::yield_now};
 const LOG_EVERY: Duration = Duration::from_millis(250);
 /// So many orders are logged without waiting for that, because orders wait while lines are made.
 const ENOUGH: usize = 128;
+/// With so many, the task has fallen behind, and whoever adds more logs them.
+const MAX_UNLOGGED: usize = 16_384;
 
 #[derive(Debug, Default)]
 pub(crate) struct SalesLog {
@@ -25,7 +27,10 @@ impl SalesLog {
     pub(crate) fn add(&self, orders: impl Iterator<Item = Arc<Order>>) {
         let mut unlogged = self.unlogged();
         unlogged.extend(orders);
-        if unlogged.len() >= ENOUGH {
+        if unlogged.len() >= MAX_UNLOGGED {
+            drop(unlogged);
+            self.flush();
+        } else if unlogged.len() >= ENOUGH {
             self.has_enough.notify_one();
         }
     }

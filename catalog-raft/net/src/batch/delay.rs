@@ -61,7 +61,7 @@ impl Delay {
         if queue.limits.gather
             && let Some(wanted) = self.wanted(queued)
         {
-            queue.wait_for_weight(wanted, Instant::now() + (self.last_left.elapsed() * 2).min(MAX_WAIT)).await;
+            queue.wait_for_weight(wanted, Instant::now() + max_wait(self.last_left.elapsed())).await;
         }
         if queue.limits.few > 0 && self.load.is_high() {
             queue.wait_for_weight(queue.limits.few, self.last_left + APART).await;
@@ -84,6 +84,11 @@ impl Delay {
         self.skips = self.skips.saturating_sub(1);
         self.last_wanted
     }
+}
+
+/// How long to wait after a batch that `took` so long.
+fn max_wait(took: Duration) -> Duration {
+    (took * 2).min(MAX_WAIT)
 }
 
 #[cfg(test)]
@@ -141,6 +146,12 @@ mod tests {
         let queue = queue();
         let _few = push(&queue, 1);
         delay(false).wait(&queue).await;
+    }
+
+    #[test]
+    fn a_wait_is_bounded() {
+        assert_eq!(max_wait(Duration::from_millis(3)), Duration::from_millis(6));
+        assert_eq!(max_wait(Duration::from_secs(1)), MAX_WAIT);
     }
 
     #[test]
