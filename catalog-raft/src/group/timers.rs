@@ -1,5 +1,4 @@
-//! Runs openraft's timer only while an election may be due. It ticks five times for each heartbeat, which was a third of the
-//! wake-ups of an idle replica.
+//! Runs openraft's timer only while an election may be due. It would wake an idle replica five times for each heartbeat.
 
 use std::time::Duration;
 

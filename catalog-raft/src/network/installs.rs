@@ -1,7 +1,7 @@
 //! Passes received snapshots to Raft, and guards against two faults of openraft.
 //!
 //! - If it accepts a snapshot while it installs another, it can apply entries that the second has replaced, and panics. Nothing
-//!   else holds up its commands while it takes a snapshot: a vote is synced in its own task, and it reads notifications first.
+//!   else holds up its commands while it takes a snapshot: it takes none while it syncs a vote, and it reads notifications first.
 //! - It acknowledges a snapshot of entries that it knows to be committed at once, even if they are not synced here.
 
 use std::{io, sync::Arc};

@@ -32,7 +32,7 @@ use crate::{
 pub const SNAPSHOTS: &str = "snapshots";
 /// The most entries whose changes are written together.
 const MAX_ENTRIES_PER_WRITE: usize = 64;
-/// About eight orders. Applying them takes less than letting others run first.
+/// A few orders. A follower applies them without yielding, which saves context switches.
 const SHORT_ENTRY_BYTES: usize = 400;
 
 type EntryToApply = EntryResponder<TypeConfig>;
