@@ -83,7 +83,7 @@ async fn each_server_stays_within_its_allocations() {
     }
     // Timers add to some orders, and the last steps of others count for the next.
     let usual = counts.map(|mut counts| *counts.select_nth_unstable(ORDERS / 10).1);
-    let budgets = [92, 70, 101];
+    let budgets = [90, 70, 101];
     assert!(
         usual.iter().zip(budgets).all(|(count, budget)| is_within(*count, budget)),
         "replica, order server and front end: {usual:?}"
