@@ -14,7 +14,7 @@ use tokio::time::{sleep, timeout};
 use crate::{disk::Db, network::Network, raft::Vote, state::Raft};
 
 /// A voter that lacks at most this many entries can take the leadership. While a leader hands over, it takes no writes and sends
-/// no heartbeats, so a successor far behind would stop the group until [`TRANSFER_TIMEOUT`].
+/// no heartbeats, so a successor far behind would stop the group until `TRANSFER_TIMEOUT`.
 pub const MAX_LAG_TO_LEAD: u64 = 200;
 /// How long a leader waits for its successor.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
