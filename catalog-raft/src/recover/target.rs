@@ -80,8 +80,9 @@ fn known_ms(history: &History) -> u64 {
 async fn wait_for(source: &Source, history: &mut History, time_ms: u64) -> anyhow::Result<()> {
     let (began, timeout_ms) = (Instant::now(), HEARTBEAT_TIMEOUT.as_millis() as u64);
     let is_expected = |history: &History| {
-        let next_ms = history.heartbeat().map_or(0, |heartbeat| heartbeat.time_ms + timeout_ms);
-        known_ms(history) < time_ms && time_ms.max(now_ms()) < next_ms && began.elapsed() < HEARTBEAT_TIMEOUT
+        // Any recent object is a sign of life: a new archiver has written no heartbeat yet.
+        let known_ms = known_ms(history);
+        known_ms < time_ms && time_ms.max(now_ms()) - known_ms < timeout_ms && began.elapsed() < HEARTBEAT_TIMEOUT
     };
     if is_expected(history) {
         note(format_args!("waiting up to {} s for the archiver to reach that time", HEARTBEAT_TIMEOUT.as_secs()));
@@ -274,6 +275,16 @@ mod tests {
         archive.add_heartbeat(12, 500).await;
         assert_eq!(archive.until(500, false).await, Ok(12));
         archive.assert_refused(501, "it may lack writes").await;
+    }
+
+    #[tokio::test]
+    async fn the_first_heartbeat_of_a_new_archiver_is_awaited() {
+        let now = now_ms();
+        let archive = Archive::new(&[&[now - 1]]).await;
+        let mut history = History::with_bases(&archive.source.store, archive.id).await.unwrap();
+        archive.add_heartbeat(11, now).await;
+        let found = find(&archive.source, &mut history, Some(Until::Time(now)), Shortfall { is_allowed: false }).await;
+        assert_eq!(found.unwrap(), 11);
     }
 
     #[tokio::test]
