@@ -29,8 +29,9 @@ pub(super) enum Mode {
     /// Orders are decided, and their answers wait for another mode.
     HoldSubmits,
     NoLeader,
-    /// The next order loses its connection, and finds a replica with another disk.
-    ResetAtSubmit,
+    /// The next order loses its connection, and finds a replica with another disk, in this mode.
+    ResetAtSubmit(&'static Mode),
+    SilentReadIndex,
 }
 
 /// A handle on the replica.
@@ -111,8 +112,8 @@ async fn serve(stream: TcpStream, state: Arc<Mutex<State>>) {
         let held = matches!(body, Request::Submit { .. });
         {
             let mut state = state.lock().unwrap();
-            if held && state.mode == Mode::ResetAtSubmit {
-                (state.mode, state.incarnation) = (Mode::Answer, incarnation + 1);
+            if held && let Mode::ResetAtSubmit(next) = state.mode {
+                (state.mode, state.incarnation) = (*next, incarnation + 1);
                 return;
             }
         }
@@ -146,6 +147,7 @@ impl State {
             | Request::TransferLeader { .. }
             | Request::Upgrade(_) => None,
             _ if !leads => Some(Response::Refused(Refusal::NotLeader { leader: None })),
+            Request::ReadIndex { .. } if self.mode == Mode::SilentReadIndex => None,
             Request::ReadIndex { .. } => Some(Response::ReadIndex(self.revision())),
             Request::Submit { commands, .. } => {
                 self.submits += 1;
