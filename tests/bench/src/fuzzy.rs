@@ -111,11 +111,6 @@ pub async fn run(settings: &Settings, driver: &Driver, report: &mut Report) -> a
             Figure::new("fuzzy", format!("uncached search for {what}"), &at, "ms", times).bound(Bound::AtMost(20.0)),
         )?;
     }
-    for path in ["/v1/items?sort=cost&limit=", "/v1/items?sort=-title&limit=", "/v1/items:summary?max_quantity="] {
-        let times =
-            miss_latencies(&mut connection, &address, (91..100).map(|number| format!("{path}{number}"))).await?;
-        report.add(Figure::new("fuzzy", format!("uncached {path}N"), &at, "ms", times))?;
-    }
 
     let searcher = async |first: usize| -> anyhow::Result<Infallible> {
         let mut connection = Connection::open(&address).await?;
@@ -138,7 +133,16 @@ pub async fn run(settings: &Settings, driver: &Driver, report: &mut Report) -> a
         "/s",
         beside,
     );
-    report.add(figure.beside("without them", alone, Some(Bound::AtLeast(0.5))))
+    report.add(figure.beside("without them", alone, Some(Bound::AtLeast(0.5))))?;
+
+    // Last, because a sort can miss its deadline, which ends the row.
+    let mut connection = Connection::open(&address).await?;
+    for path in ["/v1/items?sort=cost&limit=", "/v1/items?sort=-title&limit=", "/v1/items:summary?max_quantity="] {
+        let times =
+            miss_latencies(&mut connection, &address, (91..100).map(|number| format!("{path}{number}"))).await?;
+        report.add(Figure::new("fuzzy", format!("uncached {path}N"), &at, "ms", times))?;
+    }
+    Ok(())
 }
 
 /// Sends the requests sequentially, and returns the latencies of the cache misses in milliseconds.
