@@ -34,7 +34,11 @@ const LOADS: [(u32, u32); 2] = [(1, 500), (64, 100)];
 const PROGRAMS: [(&str, &str); 4] =
     [("", "all servers"), ("catalog", "replicas"), ("order", "order servers"), ("frontend", "front end")];
 /// For how long the work of an idle server is counted.
-const IDLE: Duration = Duration::from_secs(3);
+const IDLE: Duration = Duration::from_secs(6);
+/// Replicas index orders some seconds after the last one, and that belongs to their cost.
+const SETTLE: Duration = Duration::from_secs(10);
+/// An index batch has a row for each order, so far more.
+const MAX_IDLE_ROWS: f64 = 20.0;
 
 /// The counts of one build, always in the same order.
 #[derive(Default)]
@@ -99,18 +103,19 @@ impl Costs {
         for load @ (clients, orders) in LOADS {
             let mut buyers = shop::buyers(&store, clients).await?;
             place(&mut buyers, orders / 10).await?;
-            sleep(IDLE).await;
+            sleep(SETTLE).await;
             let start = take("idle").await?;
+            place(&mut buyers, orders).await?;
+            sleep(SETTLE).await;
+            let busy = take(&clients.to_string()).await?;
             sleep(IDLE).await;
             let idle = take("idle").await?;
-            place(&mut buyers, orders).await?;
-            // Some work for an order follows its response.
-            sleep(IDLE).await;
-            let busy = take(&clients.to_string()).await?;
+            let is_settled = idle.iter().all(|([.., rows], _)| *rows <= MAX_IDLE_ROWS);
+            ensure!(is_settled, "a replica was still indexing after {SETTLE:?}; repeat this on a quieter machine");
             for (at, what) in callgrind::COUNTED.into_iter().enumerate() {
                 let counts =
-                    start.iter().zip(&idle).zip(&busy).map(|(((_, began), (idle, between)), (busy, ended))| {
-                        busy[at] - idle[at] * (*ended - *between).div_duration_f64(*between - *began)
+                    start.iter().zip(&busy).zip(&idle).map(|(((_, began), (busy, between)), (idle, ended))| {
+                        busy[at] - idle[at] * (*between - *began).div_duration_f64(*ended - *between)
                     });
                 self.add(what, &store, load, counts);
             }
