@@ -2,7 +2,10 @@
 
 use std::time::Duration;
 
-use crate::history::{History, Revision, selling::Ask};
+use crate::history::{
+    History, Revision,
+    selling::{Ask, Asked},
+};
 
 /// The store's time goes on by at most this much from one entry to the next, whatever a clock says.
 const LONGEST_STEP: Duration = Duration::from_secs(2);
@@ -30,7 +33,9 @@ impl<'a> Times<'a> {
         let plain = history.writes.iter().filter_map(|write| Some((write.start, write.end, write.decided_at()?)));
         let (mut answered, mut sent): (Vec<_>, Vec<_>) =
             plain.map(|(start, end, revision)| ((end, revision), (start, revision))).unzip();
-        for asked in history.selling.asked.iter().filter(|asked| asked.is_decided()) {
+        // `upgrade-required` needs no log entry, so it also comes while the store takes no writes and its time stands still.
+        let is_logged = |asked: &&Asked| asked.is_decided() && !asked.was_refused("upgrade-required");
+        for asked in history.selling.asked.iter().filter(is_logged) {
             let Some(revision) = asked.revision else { continue };
             answered.push((asked.end, revision));
             // The others may be answered with what an earlier request did.
@@ -110,4 +115,23 @@ impl<'a> Times<'a> {
 fn pause(from: Duration, to: Duration) -> Duration {
     let pause = to.saturating_sub(from);
     if pause > PAUSE { pause } else { Duration::ZERO }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{super::testing::correct, *};
+    use crate::history::selling::Reply;
+
+    #[test]
+    fn only_responses_that_need_an_entry_show_that_the_time_went_on() {
+        let (from, to) = (Duration::from_secs(5), Duration::from_secs(13));
+        let may_lack = |code: &str| {
+            let (mut history, _) = correct();
+            for asked in history.selling.asked.iter_mut().filter(|asked| (from..to).contains(&asked.start)) {
+                asked.reply = Reply::Refused(code.to_owned(), None);
+            }
+            Times::of(&history).may_lack(from, to)
+        };
+        assert_eq!(["out-of-stock", "upgrade-required"].map(may_lack), [Duration::ZERO, to - from]);
+    }
 }
