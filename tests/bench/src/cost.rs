@@ -37,8 +37,8 @@ const PROGRAMS: [(&str, &str); 4] =
 const IDLE: Duration = Duration::from_secs(6);
 /// Replicas index orders some seconds after the last one, and that belongs to their cost.
 const SETTLE: Duration = Duration::from_secs(10);
-/// An index batch has a row for each order, so far more.
-const MAX_IDLE_ROWS: f64 = 20.0;
+/// An idle replica stores its peers' reports, about four rows a second. Indexing writes a row for each order of a load.
+const MAX_IDLE_ROWS: f64 = 200.0;
 
 /// The counts of one build, always in the same order.
 #[derive(Default)]
