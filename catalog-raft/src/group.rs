@@ -3,6 +3,7 @@
 
 pub mod archive_progress;
 pub mod archive_source;
+pub mod archiver_queue;
 pub mod backlog;
 pub mod backups;
 pub mod clocks;

@@ -13,6 +13,7 @@ pub mod log;
 pub mod metrics;
 pub mod metrics_page;
 pub mod network;
+pub mod new_store;
 pub mod raft;
 pub mod recover;
 pub mod replica;

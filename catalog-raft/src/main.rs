@@ -8,7 +8,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use catalog_raft::{
-    hosted, recover, replica,
+    hosted, new_store, recover, replica,
     rescue::{self, Rescued},
     restore,
 };
@@ -37,6 +37,12 @@ struct Args {
     /// Only checks and stages a backup, or - for standard input. It is restored when all replicas start with empty folders.
     #[arg(long, value_name = "BACKUP", conflicts_with_all = ["check", "check_config"])]
     restore: Option<PathBuf>,
+    /// Only permits this replica to found one new store, in spite of `allow_new_store = false`.
+    #[arg(long, conflicts_with_all = ["check", "check_config", "restore", "rescue", "recover"])]
+    new_store: bool,
+    /// For cluster-config install: only prints what a replica's folder has.
+    #[arg(long, value_name = "FOLDER", hide = true)]
+    inspect: Option<PathBuf>,
     /// Only writes a backup of a stopped replica's folder, for when most replicas are lost. Exits with
     /// status 3 if the backup was written, but the folder is damaged and writes may be missing.
     #[arg(long, num_args = 2, value_names = ["FOLDER", "BACKUP"], conflicts_with_all = ["check", "check_config", "restore"])]
@@ -62,7 +68,11 @@ struct Pod {
 
 fn main() -> ExitCode {
     server_kit::version::set_commit(option_env!("CATALOG_STORE_COMMIT"));
-    let Args { server: args, pod, restore, rescue, recover, recovery } = arguments::of_process();
+    let Args { server: args, pod, restore, new_store, inspect, rescue, recover, recovery } = arguments::of_process();
+    if let Some(folder) = inspect {
+        let printed = new_store::Contents::of(&folder).map(|contents| server_kit::say!("{contents:?}"));
+        return server::ended("catalog-raft", printed.map_err(Into::into));
+    }
     if let Some([url, file]) = recover.as_deref() {
         return server::ended("catalog-raft", recover::recover(url, file.as_ref(), &recovery));
     }
@@ -71,12 +81,12 @@ fn main() -> ExitCode {
             Ok(Rescued::Incomplete) => return ExitCode::from(INCOMPLETE),
             rescued => rescued.map(drop),
         },
-        _ => run(args, pod, restore),
+        _ => run(args, pod, restore, new_store),
     };
     server::ended("catalog-raft", result)
 }
 
-fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>) -> anyhow::Result<()> {
+fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>, is_new_store: bool) -> anyhow::Result<()> {
     let mut layout = Layout::load(&args.config)?;
     if let Some(host) = pod.host.as_deref().filter(|_| restore.is_none() && !args.check && !args.check_config) {
         let waiting = hosted::wait_for_usable_id(&args.config, host, &args.run_dir);
@@ -92,6 +102,11 @@ fn run(args: server::Args, pod: Pod, restore: Option<PathBuf>) -> anyhow::Result
     if let Some(backup) = restore {
         return restore::lay_ready(&layout, &node, &args.run_dir, &backup);
     }
+    let data = args.run_dir.join(&node.name);
+    if is_new_store {
+        return new_store::permit(&data);
+    }
+    layout.allows_new_store |= new_store::is_permitted(&data);
     if args.check_config {
         return server::check_config(&layout, &node.name);
     }

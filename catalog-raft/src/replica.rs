@@ -45,6 +45,7 @@ use crate::{
     log::{LogStore, mark},
     metrics_page::MetricsPage,
     network::{Failover, Identity, Installs, Network, start_pulses},
+    new_store,
     raft::newest_level,
     restore, seed,
     serve::{
@@ -167,7 +168,12 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         membership: membership.clone(),
         integrity: integrity.clone(),
         backups,
-        archive: ArchiveSource { reads: reads.clone(), log: log.clone(), progress: archive.clone() },
+        archive: ArchiveSource {
+            reads: reads.clone(),
+            log: log.clone(),
+            progress: archive.clone(),
+            queue: Default::default(),
+        },
         upgrades: upgrades.clone(),
         refusals: RefusalLog::default(),
         log_requests: layout.log_requests,
@@ -217,6 +223,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     tokio::select! {
         result = async {
             founding::join_or_found(&raft, &identity, &layout, seed::check(&layout)).await?;
+            new_store::revoke(&data)?;
             tokio::select! {
                 loading = seed::load_once(&raft, &reads, &proposals, &layout) => loading,
                 removed = membership.until_removed(reads.peers()) => Err(removed?.into()),

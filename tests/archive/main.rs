@@ -9,3 +9,4 @@ mod pairs;
 mod points;
 mod support;
 mod timelines;
+mod turns;

@@ -158,3 +158,24 @@ async fn a_host_with_a_lost_disk_waits_for_a_new_id_and_then_takes_its_place() {
     cluster.launch("catalog-2");
     says("The data here is that of catalog-4, so give this host the id 4").await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_permission_to_found_a_store_is_used_up() {
+    let cluster = TestCluster::prepare("found-once", &Options::single().set("allow_new_store", false)).await;
+    let permit = async || server(&cluster, "catalog-raft").arg("--new-store").status().await.unwrap().success();
+    let contents = async || {
+        let output = server(&cluster, "catalog-raft").arg("--inspect").arg(cluster.data("catalog-1")).output().await;
+        String::from_utf8(output.unwrap().stdout).unwrap()
+    };
+    assert!(permit().await);
+    assert_eq!(contents().await, "Staged\n");
+    cluster.start_all().await.unwrap();
+    assert_eq!(Shop::new(&cluster).buy(1).await.text(), BOUGHT);
+    assert_eq!(contents().await, "Data\n");
+    assert!(!permit().await && !cluster.data("catalog-1/new-store").exists());
+    cluster.kill("catalog-1").await;
+    fs::remove_dir_all(cluster.data("catalog-1")).unwrap();
+    cluster.launch("catalog-1");
+    assert!(cluster.wait_serving(&["catalog-1"]).await.unwrap_err().to_string().contains("allow_new_store"));
+    assert_eq!(contents().await, "Empty\n");
+}

@@ -1,8 +1,8 @@
 //! Messages between an archiver and a replica, on a connection for backups. The archiver asks, and the replica responds to each
 //! request. Later versions may add fields at the end of a message.
 //!
-//! Since version 1.2, [`Findings`] follow a request for the position, and [`Details`] its response. Only a replica that sends
-//! details knows the requests after `Entries`.
+//! Since version 1.2, [`Findings`] and an optional [`Ticket`] follow a request for the position, and [`Details`] its response. Only a
+//! replica that sends details knows the requests after `Entries`.
 
 use catalog_model::Revision;
 use serde::{Deserialize, Serialize};
@@ -73,6 +73,16 @@ pub struct Details {
     pub purged_erasure: Revision,
     /// The archive, and a revision that it had, as this disk remembers them.
     pub archived: Option<(String, Revision)>,
+    /// The tickets of the archivers that it hears from.
+    pub queue: Vec<Ticket>,
+}
+
+/// An archiver's place among those that take turns. The one with the lowest works.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Ticket {
+    pub number: u64,
+    /// Random. It decides between archivers that drew a number at the same time.
+    pub archiver: u128,
 }
 
 /// What an archiver has found in the archive.

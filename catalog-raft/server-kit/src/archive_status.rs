@@ -20,6 +20,8 @@ pub struct ArchiveStatus {
     pub reported_seconds_ago: Option<u64>,
     /// When the archiver began its last full check of what the archive holds.
     pub checked_seconds_ago: Option<u64>,
+    /// When the last drill ended, unless it has failed.
+    pub drilled_seconds_ago: Option<u64>,
 }
 
 impl ArchiveStatus {

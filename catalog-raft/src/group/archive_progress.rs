@@ -15,6 +15,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use server_kit::archive_status::ArchiveStatus;
 use tokio::time::{Instant, sleep};
 
+use super::proposals::now_ms;
 use crate::{
     disk::start::write_archived,
     log::LogStore,
@@ -107,11 +108,13 @@ impl ArchiveProgress {
     pub fn status(&self) -> ArchiveStatus {
         let status = ArchiveStatus { lag_seconds: self.lag().as_secs(), ..ArchiveStatus::default() };
         let Some(report) = &self.lock().reported else { return status };
+        let drill_ms = report.findings.drill_ms.filter(|_| !report.findings.has_drill_failed);
         ArchiveStatus {
             revision: Some(report.revision),
             problem: report.unknown().map(|(_, why)| why.to_owned()).or_else(|| report.findings.problem.clone()),
             reported_seconds_ago: Some(report.at.elapsed().as_secs()),
             checked_seconds_ago: report.checked_ago().map(|ago| ago.as_secs()),
+            drilled_seconds_ago: drill_ms.map(|ms| now_ms().saturating_sub(ms) / 1000),
             ..status
         }
     }

@@ -4,7 +4,7 @@ use std::{io, sync::Arc, time::Duration};
 
 use archive::{
     HistoryId, Segment,
-    wire::{Details, Findings, Position, REQUEST, RESPONSE, Request, Response},
+    wire::{Details, Findings, Position, REQUEST, RESPONSE, Request, Response, Ticket},
 };
 use catalog_model::{
     Revision,
@@ -19,7 +19,7 @@ use catalog_net::{
 use openraft::{EntryPayload, RaftLogReader};
 use tokio::time::{Instant, timeout};
 
-use super::{archive_progress::ArchiveProgress, proposals::now_ms, reads::Reads};
+use super::{archive_progress::ArchiveProgress, archiver_queue::ArchiverQueue, proposals::now_ms, reads::Reads};
 use crate::{
     disk::{
         codec::encode_entry,
@@ -44,6 +44,7 @@ pub struct ArchiveSource {
     pub log: LogStore,
     /// `None` if the layout has no `[archive]`.
     pub progress: Option<Arc<ArchiveProgress>>,
+    pub queue: ArchiverQueue,
 }
 
 impl ArchiveSource {
@@ -56,16 +57,21 @@ impl ArchiveSource {
         sends: impl FnOnce(Revision),
     ) -> io::Result<()> {
         let (mut sends, mut reported) = (Some(sends), 0);
+        let mut _place;
         loop {
             if frame.kind != REQUEST {
                 return Err(io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {}", frame.kind)));
             }
             let (request, rest) = decode_first(&frame.payload)?;
+            let (findings, ticket): (Findings, Option<Ticket>) = match request {
+                Request::Position { .. } if !rest.is_empty() => decode_first(rest)?.0,
+                _ => Default::default(),
+            };
+            _place = ticket.map(|ticket| self.queue.enter(ticket));
             if let Request::Position { archived: Some((history, revision)) } = request
                 && let Some(progress) = &self.progress
                 && HistoryId::of(self.reads.state().group()) == Some(history)
             {
-                let findings: Findings = if rest.is_empty() { Findings::default() } else { decode_first(rest)?.0 };
                 if reported == 0 && revision > 0 {
                     self.remember(&findings.url, revision)?;
                 }
@@ -158,6 +164,7 @@ impl ArchiveSource {
             restored: Restored::on(db)?.map_or(0, |restored| restored.revision),
             purged_erasure: erased_at.unwrap_or_else(|| scrub::scrubbed(db)),
             archived: read_archived(db)?,
+            queue: self.queue.tickets(),
         })
     }
 }

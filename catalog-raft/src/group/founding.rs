@@ -75,7 +75,7 @@ pub struct IdUsed {
 #[error(
     "the data folders of all replicas are empty, and the layout says `allow_new_store = false`. \
      If this store has had data, check that its disks are mounted and that --run-dir is right, or restore a backup with \
-     catalog-raft --restore. To start a new store, remove that line from the layout until the store runs"
+     cluster-config install --restore or catalog-raft --restore. To start a new store, run this replica once with --new-store"
 )]
 pub struct NewStoreForbidden;
 

@@ -24,6 +24,7 @@ mod log;
 mod replicas;
 mod shared;
 pub(crate) mod timeline;
+mod turns;
 
 use std::{cell::Cell, time::Duration};
 
@@ -37,7 +38,7 @@ use tokio::{
     time::{Instant, sleep},
 };
 
-use self::{log::Log, replicas::Replicas, shared::Session};
+use self::{log::Log, replicas::Replicas, shared::Session, turns::Turns};
 pub(crate) use self::{replicas::own_clock_ms, shared::Archiver};
 use crate::signals::interrupted;
 
@@ -58,11 +59,20 @@ impl Archiver {
         format: LogFormat,
     ) -> Self {
         let (started, written) = ((Instant::now(), own_clock_ms()), Cell::default());
-        Self { store, recipients, keep_days, replicas: Replicas::new(catalog), log: Log::new(format), started, written }
+        Self {
+            store,
+            recipients,
+            keep_days,
+            replicas: Replicas::new(catalog),
+            log: Log::new(format),
+            started,
+            written,
+            has_uploaded: Default::default(),
+        }
     }
 
     /// Archives until Ctrl-C or SIGTERM. It outlasts all failures of replicas and of the store.
-    pub async fn run(&self) {
+    pub async fn run(&self, takes_turns: bool) {
         let stop = SetOnce::new();
         let stopped = async {
             if interrupted().await.is_err() {
@@ -72,24 +82,32 @@ impl Archiver {
             sleep(STOP_TIMEOUT).await;
             self.log.warn("stop", "stopped before the last writes were archived");
         };
-        let histories = async {
-            let mut pause = RETRY_PAUSE;
-            while !stop.initialized() {
-                pause = match self.follow(&stop).await {
-                    Ok(()) => RETRY_PAUSE,
-                    Err(error) => {
-                        self.log.warn("start", format_args!("{error:#}; retrying"));
-                        (pause * 2).min(MAX_RETRY_PAUSE)
-                    }
-                };
-                let _ = tokio::time::timeout(pause, stop.wait()).await;
+        let work = async {
+            if takes_turns {
+                Turns::new(self).run(&stop).await
+            } else {
+                self.archive(&stop).await
             }
             self.log.info("stopped");
         };
         tokio::select! {
             () = stopped => {}
-            () = histories => {}
+            () = work => {}
             () = self.replicas.poll(&self.log) => {}
+        }
+    }
+
+    async fn archive(&self, stop: &SetOnce<()>) {
+        let mut pause = RETRY_PAUSE;
+        while !stop.initialized() {
+            pause = match self.follow(stop).await {
+                Ok(()) => RETRY_PAUSE,
+                Err(error) => {
+                    self.log.warn("start", format_args!("{error:#}; retrying"));
+                    (pause * 2).min(MAX_RETRY_PAUSE)
+                }
+            };
+            let _ = tokio::time::timeout(pause, stop.wait()).await;
         }
     }
 

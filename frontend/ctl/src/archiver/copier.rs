@@ -79,6 +79,7 @@ impl Copier<'_> {
         };
         let (name, object) = segment.pack(&archiver.recipients)?;
         archiver.store.create(&name.key(), object.into()).await?;
+        archiver.has_uploaded.notify_waiters();
         self.session.tail.borrow_mut().add_segment(name);
         // The checker may have gone back meanwhile.
         if self.session.progress.get().copied != copied {

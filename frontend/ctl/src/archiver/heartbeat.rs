@@ -20,10 +20,11 @@ pub(super) async fn run(session: &Session<'_>) {
             sleep(RETRY_PAUSE).await;
             continue;
         };
-        if store.note(session.id, note).await.is_ok()
-            && let Some(before) = last.replace(note).filter(|before| *before != note)
-        {
-            let _ = store.delete(&before.key(session.id)).await;
+        if store.note(session.id, note).await.is_ok() {
+            session.archiver.has_uploaded.notify_waiters();
+            if let Some(before) = last.replace(note).filter(|before| *before != note) {
+                let _ = store.delete(&before.key(session.id)).await;
+            }
         }
         sleep(Heartbeat::INTERVAL).await;
     }
@@ -32,7 +33,7 @@ pub(super) async fn run(session: &Session<'_>) {
 async fn next(session: &Session<'_>, link: &mut Link) -> anyhow::Result<Heartbeat> {
     let (replicas, began) = (&session.archiver.replicas, Instant::now());
     let (replica, _) = replicas.of(session.group).into_iter().next().context("no replica responds")?;
-    let (position, details) = link.position(&replicas.catalog, &replica, None).await?;
+    let (position, details) = link.position(&replicas.catalog, &replica).await?;
     ensure!(position.history == Some(session.group), "it has another history by now");
     let time_ms = details.context("it runs version 1.1.0")?.now_ms.min(super::own_clock_ms());
     let revision = link.read_index(&replicas.catalog, &replica).await?;

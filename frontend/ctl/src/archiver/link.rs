@@ -4,7 +4,7 @@ use std::{io::ErrorKind, time::Duration};
 
 use anyhow::{Context, bail};
 use archive::HistoryId;
-use archive::wire::{Details, Findings, Position, REQUEST, RESPONSE, Request, Response};
+use archive::wire::{Details, Findings, Position, REQUEST, RESPONSE, Request, Response, Ticket};
 use catalog_model::{
     NodeId, Revision,
     encoding::{decode_first, encode},
@@ -38,15 +38,25 @@ impl Link {
         Ok(self.exchange(catalog, to, &encode(&request)).await?.0)
     }
 
-    /// Tells a replica how far its group is archived, if given, and asks what it has. Version 1.1.0 has no details.
+    /// Asks a replica what it has. Version 1.1.0 has no details.
     pub async fn position(
         &mut self,
         catalog: &CatalogClient,
         to: &ReplicaAddress,
+    ) -> anyhow::Result<(Position, Option<Details>)> {
+        self.report(catalog, to, None, None).await
+    }
+
+    /// As [`Link::position`], and tells it how far its group is archived.
+    pub async fn report(
+        &mut self,
+        catalog: &CatalogClient,
+        to: &ReplicaAddress,
         report: Option<(HistoryId, Revision, Findings)>,
+        ticket: Option<Ticket>,
     ) -> anyhow::Result<(Position, Option<Details>)> {
         let (archived, findings) = report.map(|(group, revision, findings)| ((group, revision), findings)).unzip();
-        let request = encode(&(Request::Position { archived }, findings.unwrap_or_default()));
+        let request = encode(&(Request::Position { archived }, findings.unwrap_or_default(), ticket));
         match self.exchange(catalog, to, &request).await? {
             (Response::Position(position), details) => Ok((position, details)),
             _ => bail!("an unexpected response"),

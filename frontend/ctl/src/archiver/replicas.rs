@@ -10,7 +10,7 @@ use std::{
 
 use archive::{
     HistoryId, Store,
-    wire::{Details, Findings, Position},
+    wire::{Details, Findings, Position, Ticket},
 };
 use catalog_model::{NodeId, Revision};
 use catalog_net::client::{CatalogClient, ReplicaAddress};
@@ -33,6 +33,8 @@ type Heard = (Position, Option<Details>, Instant);
 pub(super) struct Replicas {
     /// Learns of replicas that replace those of the layout.
     pub catalog: CatalogClient,
+    /// This archiver's, if it takes turns with others.
+    pub ticket: Cell<Option<Ticket>>,
     positions: RefCell<BTreeMap<NodeId, Heard>>,
     report: RefCell<Option<Report>>,
     /// When a replica last responded on a new connection.
@@ -53,12 +55,22 @@ pub(super) struct Report {
 
 impl Replicas {
     pub fn new(catalog: CatalogClient) -> Self {
-        Self { catalog, positions: RefCell::default(), report: RefCell::default(), connected_at: Cell::default() }
+        Self {
+            catalog,
+            ticket: Cell::default(),
+            positions: RefCell::default(),
+            report: RefCell::default(),
+            connected_at: Cell::default(),
+        }
     }
 
     /// Sets what the replicas are told from now on.
     pub fn report(&self, report: Report) {
         self.report.replace(Some(report));
+    }
+
+    pub fn stop_reporting(&self) {
+        self.report.take();
     }
 
     /// Tells them that nothing is known to be recoverable.
@@ -138,29 +150,31 @@ impl Replicas {
         let (mut link, began, mut connected_at) = (Link::default(), Instant::now(), None);
         while let Some(replica) = self.catalog.replicas().find(|replica| replica.id == id) {
             let name = &replica.name;
-            let trouble = match link.position(&self.catalog, replica, self.report_for(connected_at)).await {
-                Ok((position, details)) => {
-                    if connected_at.is_none() {
-                        connected_at = Some(Instant::now());
-                        self.connected_at.set(connected_at);
+            let trouble =
+                match link.report(&self.catalog, replica, self.report_for(connected_at), self.ticket.get()).await {
+                    Ok((position, details)) => {
+                        if connected_at.is_none() {
+                            connected_at = Some(Instant::now());
+                            self.connected_at.set(connected_at);
+                        }
+                        self.positions.borrow_mut().insert(id, (position, details, Instant::now()));
+                        if !position.keeps_log {
+                            Some(
+                                "its layout has no [archive], so it purges log that is not archived: restart it"
+                                    .to_owned(),
+                            )
+                        } else if position.history.is_none() && began.elapsed() > FOUNDING_TIMEOUT {
+                            Some("its group is not founded, or below level 5: see catalogctl upgrade".to_owned())
+                        } else {
+                            None
+                        }
                     }
-                    self.positions.borrow_mut().insert(id, (position, details, Instant::now()));
-                    if !position.keeps_log {
-                        Some(
-                            "its layout has no [archive], so it purges log that is not archived: restart it".to_owned(),
-                        )
-                    } else if position.history.is_none() && began.elapsed() > FOUNDING_TIMEOUT {
-                        Some("its group is not founded, or below level 5: see catalogctl upgrade".to_owned())
-                    } else {
-                        None
+                    Err(error) => {
+                        connected_at = None;
+                        self.positions.borrow_mut().remove(&id);
+                        Some(format!("{error:#}"))
                     }
-                }
-                Err(error) => {
-                    connected_at = None;
-                    self.positions.borrow_mut().remove(&id);
-                    Some(format!("{error:#}"))
-                }
-            };
+                };
             match trouble {
                 Some(why) => log.warn(name, format_args!("{name}: {why}")),
                 None if log.clear(name) => log.info(format_args!("{name} responds")),

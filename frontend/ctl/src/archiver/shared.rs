@@ -25,6 +25,8 @@ pub(crate) struct Archiver {
     pub(super) started: (Instant, u64),
     /// The group that it has last made a folder for. Replicas remember that only a moment later.
     pub(super) written: Cell<Option<HistoryId>>,
+    /// Signalled after each segment and heartbeat.
+    pub(super) has_uploaded: Notify,
 }
 
 /// The archiving of one history.

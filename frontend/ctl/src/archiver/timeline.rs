@@ -106,7 +106,7 @@ pub(crate) async fn is_rolled_back(
     group: HistoryId,
     tail: &Tail,
 ) -> anyhow::Result<bool> {
-    let (position, details) = link.position(catalog, replica, None).await?;
+    let (position, details) = link.position(catalog, replica).await?;
     ensure!(position.history == Some(group), "it has another history by now");
     if details.is_none() {
         return Ok(false);

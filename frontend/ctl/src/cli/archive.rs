@@ -21,6 +21,9 @@ pub enum ArchiveAction {
         /// Only validate the layout, keys, certificates and the presence of credentials
         #[arg(long)]
         check_config: bool,
+        /// Stand by while another archiver with this option works, and take over when it fails
+        #[arg(long, env = "CATALOG_STORE_TAKE_TURNS")]
+        take_turns: bool,
     },
     /// Show the histories, what can be recovered, gaps and the lag; fail if the newest state cannot be recovered
     Status {

@@ -39,12 +39,12 @@ pub async fn archive(
             Subject { url: url.clone(), store, keys: Some(recipients.keys()), catalog: catalog("catalogctl").ok() };
         return inspect(out, &subject, &action).await;
     }
-    if let ArchiveAction::Run { check_config: true } = action {
+    if let ArchiveAction::Run { check_config: true, .. } = action {
         return transport::of_tool(&layout).map(drop).map_err(wrong);
     }
     let archiver = Archiver::new(store, recipients, *keep_days, catalog("archiver").map_err(wrong)?, layout.log_format);
     let ArchiveAction::Base { create } = action else {
-        archiver.run().await;
+        archiver.run(matches!(action, ArchiveAction::Run { take_turns: true, .. })).await;
         return Ok(());
     };
     let progress = busy("uploading a base");

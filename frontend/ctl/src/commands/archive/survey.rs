@@ -82,7 +82,7 @@ impl Subject {
     async fn most_advanced(&self) -> Option<(ReplicaAddress, HistoryId, Revision)> {
         let catalog = self.catalog.as_ref()?;
         let positions = catalog.replicas().map(|replica| async move {
-            let (position, _) = timeout(TIMEOUT, Link::default().position(catalog, replica, None)).await.ok()?.ok()?;
+            let (position, _) = timeout(TIMEOUT, Link::default().position(catalog, replica)).await.ok()?.ok()?;
             Some((replica.clone(), position.history?, position.applied))
         });
         let all = Vec::from_iter(join_all(positions).await.into_iter().flatten());
