@@ -25,6 +25,10 @@ async fn operators_see_the_cluster_change_its_leader_and_build_snapshots() {
         assert_eq!(server(&seen, node)["state"], "up", "{seen}");
     }
     assert_eq!(server(&seen, &leader)["role"], "leader");
+    let verdict = ctl(&cluster, &["status", "--production", "-o", "json"]).await.expect(1).out;
+    for gap in ["no TLS", "no archive", "all replicas on one host", "a single front end"] {
+        assert!(verdict.contains(gap), "{verdict}");
+    }
     // One address is enough to find the whole cluster.
     let front = cluster.cluster.address("frontend-1").expect("an address").to_owned();
     let by_address = {

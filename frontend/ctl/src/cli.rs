@@ -313,6 +313,9 @@ pub enum Command {
         /// Refresh every second
         #[arg(long)]
         watch: bool,
+        /// Only say whether the cluster is fit for production, and exit with 1 unless it is
+        #[arg(long, conflicts_with = "watch")]
+        production: bool,
     },
     /// Add the items of a file. An interrupted import continues when you run it again
     #[command(long_about = IMPORT)]

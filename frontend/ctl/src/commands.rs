@@ -171,7 +171,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::EraseCustomer { customer } => erase::erase_customer(&mut tools, customer).await,
         Command::Watch { after, count } => watch::watch(&mut tools, after, count).await,
         Command::Webhook { action } => webhooks::webhook(&mut tools, action.unwrap_or(WebhookAction::List)).await,
-        Command::Status { watch } => status::status(&mut tools, watch).await,
+        Command::Status { watch, production } => status::status(&mut tools, watch, production).await,
         Command::Import(args) => import::import(&mut tools, &args).await,
         Command::Export { file, for_spreadsheet, location } => {
             export::export(&mut tools, file.as_deref(), for_spreadsheet, location).await

@@ -1,5 +1,7 @@
 //! `status`: the state of all servers, from what front ends report about others and what each server reports about itself.
 
+mod production;
+
 use std::{
     collections::BTreeMap,
     io::{IsTerminal, stdout},
@@ -26,6 +28,7 @@ use server_kit::{
 };
 use tokio::time::{Instant, sleep};
 
+use self::production::Verdict;
 use super::Tools;
 use crate::{advice, failure::Failure, http::distrust, problem::Problem};
 
@@ -117,7 +120,7 @@ enum Replica {
     },
 }
 
-pub async fn status(tools: &mut Tools, watch: bool) -> Result<(), Failure> {
+pub async fn status(tools: &mut Tools, watch: bool, only_verdict: bool) -> Result<(), Failure> {
     loop {
         let began = Instant::now();
         let mut servers = look(tools).await;
@@ -129,6 +132,12 @@ pub async fn status(tools: &mut Tools, watch: bool) -> Result<(), Failure> {
             check_rights(tools).await?;
         }
         let warnings = add_warnings(tools, &mut servers).await;
+        let cluster = &tools.store.cluster;
+        let verdict = Verdict::of(cluster.layout.as_ref(), cluster.scheme() == "https", &servers);
+        if only_verdict {
+            if tools.out.is_json() { tools.out.json(&verdict) } else { tools.out.line(&verdict) }?;
+            break if verdict.is_fit() { Ok(()) } else { Err(Failure::refused("not all checks have passed")) };
+        }
         let is_terminal = stdout().is_terminal();
         if watch && is_terminal && !tools.out.is_json() {
             tools.out.bytes(b"\x1b[H\x1b[2J")?;
@@ -136,6 +145,9 @@ pub async fn status(tools: &mut Tools, watch: bool) -> Result<(), Failure> {
         print(tools, &servers)?;
         if !tools.out.is_json() {
             warnings.iter().try_for_each(|warning| tools.out.line(warning))?;
+            if servers.iter().any(answers) {
+                tools.out.line(verdict)?;
+            }
         }
         let outage = outage(tools, &servers);
         if !watch {
