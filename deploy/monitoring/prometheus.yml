@@ -1,4 +1,4 @@
-# Prometheus for the three machines of the operating guide. Use it as it is, or copy `rule_files` and the job into your own file.
+# Prometheus for three machines. List all your servers here, and use this file or copy `rule_files` and the job.
 # The rules and the dashboard need the job's name and the labels `cluster` and `role`.
 
 global:

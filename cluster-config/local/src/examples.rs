@@ -10,7 +10,8 @@ use server_kit::say;
 use crate::{launch::Cluster, run_folder};
 
 /// An item file without rows, beside the layout.
-const EMPTY_FILE: &str = "no-items.csv";
+pub const EMPTY_FILE: &str = "no-items.csv";
+pub const HEADER: &str = "item_number,title,topic,cost,quantity\n";
 
 /// Gives the layout an empty file of first items, unless it names a file already. It must be in the layout, because a
 /// leader loads the first items at any start at which the store is still empty.
@@ -32,7 +33,7 @@ pub fn leave_out(cluster: &mut Cluster) -> anyhow::Result<()> {
     };
     if !file.exists() {
         std::fs::create_dir_all(&cluster.run_dir)
-            .and_then(|()| edit::save(&file, "item_number,title,topic,cost,quantity\n"))
+            .and_then(|()| edit::save(&file, HEADER))
             .with_context(|| format!("cannot write {}", file.display()))?;
     }
     run_folder::rewrite(cluster, |text| edit::with_items(text, Path::new(EMPTY_FILE)))?;

@@ -3,20 +3,26 @@
 
 use std::{path::PathBuf, process::ExitCode};
 
+use anyhow::Context;
 use clap::{Parser, Subcommand};
+use cluster_authority::Authority;
+use cluster_config::Layout;
 use local_cluster::{
+    bundle,
     containers::{Compose, PROJECT, SECRETS},
     examples, run_folder,
 };
 use server_kit::{arguments, output, say};
 
+mod bucket;
 mod commands;
 mod deadline;
 mod demo;
+mod host;
 mod probe;
 mod programs;
 
-/// Starts, inspects and operates a cluster on this machine.
+/// Sets up a cluster for production, or runs one on this machine.
 #[derive(Debug, Parser)]
 #[command(name = "cluster-config", version)]
 struct Cli {
@@ -33,6 +39,12 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
+    /// Prepares a store for production: writes a bundle for each machine, with TLS, tokens and an archive key.
+    Init(commands::init::Init),
+    /// Installs this machine's bundle, and starts its servers under systemd. Running it again is harmless.
+    Install(commands::install::Install),
+    /// Writes the machines' bundles again, after an edit of the layout that -c names.
+    Bundle,
     /// Starts the nodes that do not run, and waits until the cluster serves.
     Up {
         /// Folder of built programs to install first. Default: the folder of this program.
@@ -99,6 +111,9 @@ enum Command {
     Replace {
         /// The name of the lost replica.
         node: String,
+        /// The new machine's name or address, if it differs. All servers of the lost machine move there.
+        #[arg(long, conflicts_with = "client", value_parser = host::parse)]
+        host: Option<String>,
         #[command(flatten)]
         at: commands::replicas::NewAddress,
     },
@@ -206,6 +221,16 @@ async fn main() -> ExitCode {
 
 async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
     let config = cli.config.as_deref();
+    match &cli.command {
+        Command::Init(init) => return init.run().map(|()| ExitCode::SUCCESS),
+        Command::Install(install) => return install.run().await.map(|()| ExitCode::SUCCESS),
+        Command::Bundle => {
+            let layout = Layout::load(config.context("name the operator's layout: -c shop/layout.toml")?)?;
+            say!("{}", bundle::directions(&bundle::write_all(&layout, &Authority::open(&layout)?)?));
+            return Ok(ExitCode::SUCCESS);
+        }
+        _ => {}
+    }
     if let Command::Demo { from, compose, tag, victim } = &cli.command {
         let target = match (from, compose) {
             (_, Some(file)) => demo::Target::Containers { file, tag },
@@ -261,7 +286,9 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
     if let Command::Replace { .. } | Command::Add { .. } | Command::Remove { .. } = &cli.command {
         let cluster = run_folder::open_or_named(config, &cli.run_dir)?;
         match &cli.command {
-            Command::Replace { node, at } => commands::replicas::replace(cluster, node, at).await?,
+            Command::Replace { node, host, at } => {
+                commands::replicas::replace(cluster, node, at, host.as_deref()).await?
+            }
             Command::Add { node, at } => commands::replicas::add(cluster, node.as_deref(), at).await?,
             Command::Remove { node } => commands::replicas::remove(cluster, node).await?,
             _ => {}
@@ -278,6 +305,9 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
     let cluster = open(config, &cli.run_dir)?;
     match &cli.command {
         Command::Up { .. }
+        | Command::Init(_)
+        | Command::Install(_)
+        | Command::Bundle
         | Command::Clean
         | Command::Demo { .. }
         | Command::Drop { .. }

@@ -7,7 +7,10 @@ use cluster_config::{Layout, layout::edit};
 use http_api::hint::{LAYOUT, TOOL};
 use serde::{Deserialize, Serialize};
 
-use crate::launch::{BINARIES, Cluster};
+use crate::{
+    bundle,
+    launch::{BINARIES, Cluster},
+};
 
 /// The file that remembers the layout.
 const FILE: &str = "cluster.json";
@@ -17,6 +20,8 @@ const COPY: &str = "layout.toml";
 const DEFAULT_LAYOUT: &str = "4";
 /// The layout of the systemd units.
 pub const INSTALLED_LAYOUT: &str = "/etc/catalog-store/layout.toml";
+/// Beside it, on a machine that was installed from a bundle.
+pub const INSTALLED_BUNDLE: &str = "installed.json";
 
 #[derive(Serialize, Deserialize)]
 struct Remembered {
@@ -60,6 +65,10 @@ pub fn installed(layout: &Path) -> Option<String> {
 /// As [`open`]. If `run_dir` has no cluster, it opens the servers of the layout `config`, or else of the installed one.
 pub fn open_or_named(config: Option<&str>, run_dir: &Path) -> anyhow::Result<Cluster> {
     let named = config.map(absolute).transpose()?.or_else(|| installed(Path::new(INSTALLED_LAYOUT)));
+    let given = config.and(named.clone()).and_then(|selector| cluster(selector, run_dir).ok());
+    if let Some(cluster) = given.filter(|cluster| bundle::folder(&cluster.layout).is_some()) {
+        return Ok(Cluster { is_installed: true, ..cluster });
+    }
     let (Some(selector), None) = (named, remembered(run_dir)?) else { return open(config, run_dir) };
     let cluster = cluster(selector, run_dir)?;
     // Without programs in the run folder, no server was or can be started from there.
@@ -103,7 +112,7 @@ pub fn rewrite(
         text = edit::with_items(&text, &std::path::absolute(items)?)?;
     }
     let text = change(&text)?;
-    let layout = Layout::parse(&text, &path)?;
+    let layout = Layout { file: Some(path.clone()), ..Layout::parse(&text, &path)? };
     let folder = if cluster.is_installed { Ok(()) } else { std::fs::create_dir_all(&cluster.run_dir) };
     folder.and_then(|()| edit::save(&path, &text)).with_context(|| format!("cannot write {}", path.display()))?;
     if is_shipped {

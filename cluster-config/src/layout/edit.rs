@@ -4,7 +4,7 @@ use std::path::Path;
 
 use toml_edit::{ArrayOfTables, DocumentMut, Item, Table, value};
 
-use super::{CatalogNode, Error};
+use super::{CatalogNode, Error, check, is_loopback};
 
 /// Adds `node` after the other replicas.
 pub fn add(text: &str, node: &CatalogNode) -> Result<String, Error> {
@@ -30,6 +30,33 @@ pub fn remove(text: &str, old: u64) -> Result<String, Error> {
     let catalogs = catalogs(&mut layout)?;
     find(catalogs, old)?;
     catalogs.retain(|table| id(table) != Some(old));
+    Ok(layout.to_string())
+}
+
+/// Where a server at `host` listens, unless that is `host` itself. A name is no place to listen at, because Debian resolves a machine's
+/// own name to loopback.
+pub fn listen_host(host: &str, is_public: bool) -> Option<&'static str> {
+    let is_name = host.parse::<std::net::IpAddr>().is_err();
+    ((is_name || is_public) && !is_loopback(host)).then_some(if host.contains(':') { "[::]" } else { "0.0.0.0" })
+}
+
+/// Moves all servers of the host `old` to `new`, with their ports. IPv6 addresses have no brackets.
+pub fn move_host(text: &str, old: &str, new: &str) -> Result<String, Error> {
+    let mut layout = parse(text)?;
+    let shown = if new.contains(':') { format!("[{new}]") } else { new.to_owned() };
+    for table in layout.iter_mut().filter_map(|(_, item)| item.as_array_of_tables_mut()).flat_map(|all| all.iter_mut())
+    {
+        for (key, listen_key) in [("client", "listen_client"), ("peer", "listen_peer"), ("address", "listen")] {
+            let address = |key| table.get(key).and_then(Item::as_str);
+            let port = |key| Some(address(key)?.rsplit_once(':')?.1.to_owned());
+            let is_moved = address(key).is_some_and(|address| check::host(address) == Ok(old));
+            let (Some(port), listen_port) = (port(key).filter(|_| is_moved), port(listen_key)) else { continue };
+            set(table, key, value(format!("{shown}:{port}")));
+            if let Some(any) = listen_host(new, listen_port.is_some()) {
+                set(table, listen_key, value(format!("{any}:{}", listen_port.unwrap_or(port))));
+            }
+        }
+    }
     Ok(layout.to_string())
 }
 
@@ -202,6 +229,18 @@ mod tests {
         let again = add(&text, &node(5, 905, None)).expect("a layout");
         let error = Layout::parse(&again, Path::new("layout.toml")).expect_err("5 is retired").to_string();
         assert!(error.contains("id 5 is `retired`"), "{error}");
+    }
+
+    #[test]
+    fn a_host_moves_with_all_its_servers_and_no_other() {
+        let text = "[tls]\n[[catalog]]\nid = 1\nclient = '10.0.0.1:1'\npeer = '10.0.0.1:2'\n[[order]]\nid = 1\n\
+                    address = '10.0.0.11:3'\n[[frontend]]\nid = 1\naddress = '10.0.0.1:4'\nlisten = '0.0.0.0:5'\n";
+        let moved = |new| {
+            let moved = layout(&move_host(text, "10.0.0.1", new).unwrap());
+            Vec::from_iter(moved.own_addresses()).join(" ")
+        };
+        assert_eq!(moved("fd00::2"), "[fd00::2]:1 [fd00::2]:2 10.0.0.11:3 [fd00::2]:4 [::]:5");
+        assert_eq!(moved("b"), "b:1 b:2 10.0.0.11:3 b:4 0.0.0.0:1 0.0.0.0:2 0.0.0.0:5");
     }
 
     #[test]

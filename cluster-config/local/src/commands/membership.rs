@@ -4,6 +4,7 @@ use std::{
     collections::BTreeSet,
     fmt::Display,
     fs::File,
+    path::Path,
     time::{Duration, Instant},
 };
 
@@ -16,7 +17,7 @@ use catalog_net::client::{CatalogClient, Error, incarnation_of};
 use cluster_authority::Authority;
 use cluster_config::{CatalogNode, layout};
 use http_api::hint::{NODE, TOOL};
-use local_cluster::{launch::Cluster, run_folder};
+use local_cluster::{bundle, launch::Cluster, run_folder};
 use rustix::fs::{FlockOperation, flock};
 use server_kit::{say, security::transport};
 use tokio::time::sleep;
@@ -53,6 +54,12 @@ pub(super) struct MembershipChange {
 
 impl MembershipChange {
     pub fn begin(cluster: Cluster) -> anyhow::Result<Self> {
+        ensure!(
+            !Path::new(&cluster.selector).with_file_name(run_folder::INSTALLED_BUNDLE).exists(),
+            "this machine's layout comes from a bundle: run this where cluster-config init ran, with -c shop/layout.toml"
+        );
+        // Also finds a missing authority before anything is changed.
+        bundle::refresh(&cluster.layout)?;
         let lock = if cluster.is_installed {
             File::open(&cluster.selector).with_context(|| format!("cannot read {}", cluster.selector))?
         } else {
@@ -143,7 +150,7 @@ impl MembershipChange {
         run_folder::rewrite(&mut self.cluster, change)?;
         let path = self.cluster.selector.clone();
         self.say(format_args!("{what} in {path}"));
-        Ok(())
+        bundle::refresh(&self.cluster.layout).map(drop)
     }
 
     pub async fn ensure_silent(&self, member: &Member) -> anyhow::Result<()> {
@@ -198,7 +205,7 @@ impl MembershipChange {
 
     /// Gives a new replica its certificate, or says how.
     fn certify(&self, name: &str) -> anyhow::Result<()> {
-        if self.cluster.layout.tls.is_none() {
+        if self.cluster.layout.tls.is_none() || bundle::folder(&self.cluster.layout).is_some() {
             return Ok(());
         }
         match Authority::open(&self.cluster.layout) {

@@ -10,7 +10,10 @@ use cluster_config::{
     layout::{edit, is_loopback},
 };
 use http_api::hint::{ADDRESSES, NODE, TOOL};
-use local_cluster::launch::{Cluster, free_addresses};
+use local_cluster::{
+    bundle,
+    launch::{Cluster, free_addresses},
+};
 use server_kit::say;
 
 use super::{membership::MembershipChange, services, signals::STOP_TIMEOUT, status};
@@ -35,17 +38,22 @@ impl NewAddress {
 }
 
 /// Replaces `node`, which is lost for good, by a replica with a new id.
-pub async fn replace(cluster: Cluster, node: &str, at: &NewAddress) -> anyhow::Result<()> {
+pub async fn replace(cluster: Cluster, node: &str, at: &NewAddress, host: Option<&str>) -> anyhow::Result<()> {
     let old = id_of(node)?;
     let mut change = MembershipChange::begin(cluster)?;
     let members = change.members().await?;
     let begun = change.cluster.layout.catalogs.iter().find(|known| known.replaces == Some(old)).cloned();
     let successor = match (begun, layout_node(&change, old)) {
         (Some(successor), _) => {
+            let current = bundle::host_of(&change.cluster.layout, &successor.name);
+            ensure!(
+                host.is_none_or(|host| host == current),
+                "{node} has a successor at {current} already: correct that address in the layout, and run this again"
+            );
             change.say(format_args!("{} replaces {node}", successor.name));
             successor
         }
-        (None, Some(lost)) => begin_replacement(&mut change, &members, &lost, at).await?,
+        (None, Some(lost)) => begin_replacement(&mut change, &members, &lost, at, host).await?,
         (None, None) if change.cluster.layout.retired.contains(&old) => {
             if let Some((successor, lost)) = unfinished(&change.cluster, &members) {
                 bail!("{successor} is replacing {lost}: run {TOOL} replace {NODE}{lost}");
@@ -77,6 +85,7 @@ async fn begin_replacement(
     members: &Members,
     lost: &CatalogNode,
     at: &NewAddress,
+    host: Option<&str>,
 ) -> anyhow::Result<CatalogNode> {
     let name = &lost.name;
     let member = members.get(lost.id);
@@ -95,10 +104,21 @@ async fn begin_replacement(
     let id = next_id(&change.cluster, members);
     let place = at.node(id).unwrap_or_else(|| CatalogNode { id, name: self::name(id), ..lost.clone() });
     let successor = CatalogNode { replaces: Some(unfinished.unwrap_or(lost.id)), ..place };
-    change.say(format_args!("{name} does not answer; {} will replace it at {}", successor.name, successor.peer));
+    let address = host.unwrap_or(&successor.peer);
+    change.say(format_args!("{name} does not answer; {} will replace it at {address}", successor.name));
     let what = format!("{} replaces {name}", successor.name);
-    change.rewrite(&what, |text| edit::replace(text, lost.id, &successor))?;
-    Ok(successor)
+    let layout = &change.cluster.layout;
+    let old_host = bundle::host_of(layout, name).to_owned();
+    ensure!(
+        host.is_none()
+            || layout.catalogs.iter().all(|it| it.id == lost.id || bundle::host_of(layout, &it.name) != old_host),
+        "{old_host} has other replicas, which cannot move: use --client and --peer instead of --host"
+    );
+    change.rewrite(&what, |text| {
+        let text = edit::replace(text, lost.id, &successor)?;
+        host.map_or(Ok(text.clone()), |host| edit::move_host(&text, &old_host, host))
+    })?;
+    layout_node(change, id).context("the successor is in the layout")
 }
 
 /// Adds a voter: `node` of the layout, or an addition that was begun before, or a new replica.
@@ -212,7 +232,9 @@ pub async fn remove(cluster: Cluster, node: &str) -> anyhow::Result<()> {
     }
     change.rewrite(&format!("{node} is retired"), |text| edit::remove(text, old))?;
     change.wait_for_front_ends().await?;
-    if change.cluster.is_installed {
+    if bundle::folder(&change.cluster.layout).is_some() {
+        say!("if the machine of {node} has no other server, run there: sudo systemctl disable --now catalog-store");
+    } else if change.cluster.is_installed {
         say!("on the machine of {node}, whose data is kept, run: {}", services::disable(&node));
     }
     remind_of_layout(&change.cluster);
@@ -220,7 +242,9 @@ pub async fn remove(cluster: Cluster, node: &str) -> anyhow::Result<()> {
 }
 
 fn remind_of_layout(cluster: &Cluster) {
-    if cluster.is_installed && !cluster.layout.hosts().all(is_loopback) {
+    if let Some(folder) = bundle::folder(&cluster.layout) {
+        say!("the other machines have the old layout: {}", bundle::directions(&folder));
+    } else if cluster.is_installed && !cluster.layout.hosts().all(is_loopback) {
         say!("copy {} to all other machines; their servers need no restart", cluster.selector);
     }
 }

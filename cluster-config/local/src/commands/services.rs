@@ -2,7 +2,7 @@
 
 use cluster_config::CatalogNode;
 use http_api::hint::{NODE, TOOL, unit};
-use local_cluster::{launch::Cluster, run_folder::INSTALLED_LAYOUT};
+use local_cluster::{bundle, launch::Cluster, run_folder::INSTALLED_LAYOUT};
 
 /// The command that does `verb`, `stop` or `restart`, to the replica `name`.
 pub(super) fn command(cluster: &Cluster, verb: &str, name: &str) -> String {
@@ -16,6 +16,14 @@ pub(super) fn command(cluster: &Cluster, verb: &str, name: &str) -> String {
 /// How to start the new replica `node`.
 pub(super) fn start(cluster: &Cluster, node: &CatalogNode) -> String {
     let (name, layout) = (&node.name, &cluster.selector);
+    if let Some(folder) = bundle::folder(&cluster.layout) {
+        let host = bundle::host_of(&cluster.layout, name);
+        let file = bundle::file_name(host);
+        return format!(
+            "    waiting for {name}. In another terminal, copy the new {} to {host}, and run there:\n        sudo cluster-config install {file}",
+            folder.join(&file).display()
+        );
+    }
     let mut lines = vec![format!("waiting for {name} at {}. On its machine, in another terminal:", node.peer)];
     lines.push(format!("    # on another machine, first copy {layout} from here to {INSTALLED_LAYOUT}"));
     lines.extend(node.replaces.map(|old| format!("    {}", disable(&format!("catalog-{old}")))));

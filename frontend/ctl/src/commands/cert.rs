@@ -7,6 +7,7 @@ use std::{io, time::Duration};
 use catalog_net::Transport;
 use cluster_authority::{Authority, Exchange, Host};
 use cluster_config::Layout;
+use local_cluster::bundle;
 use serde_json::json;
 use server_kit::{security::inspect, text::shell_word};
 use tokio::time::{Instant, sleep};
@@ -34,26 +35,27 @@ pub async fn cert(mut out: Output, layout: &Layout, action: CertAction, timeout:
                 "{}\nthe authority's key is in {home}: keep it secret, and keep a copy",
                 issued(&authority.complete(days)?)
             );
-            report(&mut out, &authority, &done)?;
+            report(&mut out, layout, &authority, &done)?;
         }
         CertAction::Renew(CertOptions { days, names }) => {
             let authority = Authority::open(layout)?;
             authority.add_names(&names)?;
-            report(&mut out, &authority, &issued(&authority.renew(days)?))?;
+            report(&mut out, layout, &authority, &issued(&authority.renew(days)?))?;
         }
         CertAction::NewAuthority { options: CertOptions { days, names }, force } => {
             let authority = Authority::open(layout)?;
             authority.add_names(&names)?;
             // The last run may have been interrupted within its step.
             authority.complete(days)?;
+            let needs_copies = bundle::folder(layout).is_some() || !copies(&authority).is_empty();
             loop {
                 if !force && authority.exchange() != Exchange::Done {
                     wait_for_servers(layout, &authority, timeout).await?;
                 }
                 let reached = authority.advance(days)?;
-                report(&mut out, &authority, step(reached))?;
+                report(&mut out, layout, &authority, step(reached))?;
                 if reached == Exchange::Done {
-                    if !force && copies(&authority).is_empty() {
+                    if !force && !needs_copies {
                         wait_for_servers(layout, &authority, timeout).await?;
                     } else {
                         crate::output::note(
@@ -62,7 +64,7 @@ pub async fn cert(mut out: Output, layout: &Layout, action: CertAction, timeout:
                     }
                     break;
                 }
-                if force || !copies(&authority).is_empty() {
+                if force || needs_copies {
                     crate::output::note("when all servers have these files, run catalogctl cert new-authority again");
                     break;
                 }
@@ -89,8 +91,11 @@ fn step(reached: Exchange) -> &'static str {
     }
 }
 
-fn report(out: &mut Output, authority: &Authority<'_>, done: &str) -> Result<(), Failure> {
-    let copies = copies(authority);
+fn report(out: &mut Output, layout: &Layout, authority: &Authority<'_>, done: &str) -> Result<(), Failure> {
+    let (done, copies) = match bundle::folder(layout) {
+        Some(_) => (format!("{done}\n{}", bundle::directions(&bundle::write_all(layout, authority)?)), Vec::new()),
+        None => (done.to_owned(), copies(authority)),
+    };
     if out.is_json() {
         out.json(&json!({"done": done, "copy": copies, "exchanging": authority.exchange() != Exchange::Done}))?;
     } else if copies.is_empty() {

@@ -6,6 +6,7 @@ use std::{path::Path, time::Duration};
 
 use cluster_config::{Layout, layout::is_loopback};
 use http_api::hint::{SECURE, TOOL};
+use local_cluster::bundle;
 use serde_json::json;
 use server_kit::{
     security::token_file::{self, Token},
@@ -51,7 +52,9 @@ pub async fn run(
     };
     if out.is_json() { out.json(&document) } else { out.line(text) }?;
     out.flush()?;
-    if layout.hosts().all(is_loopback) {
+    if let Some(directions) = bundle::refresh(layout)? {
+        note(directions);
+    } else if layout.hosts().all(is_loopback) {
         note("servers know of it within a second");
     } else {
         note(format_args!(

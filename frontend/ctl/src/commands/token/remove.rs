@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, path::Path, time::Duration};
 
 use cluster_config::{Layout, layout::is_loopback};
+use local_cluster::bundle;
 use serde_json::json;
 use server_kit::security::{inspect, token_file, transport};
 use tokio::time::{Instant, sleep};
@@ -35,7 +36,8 @@ pub(super) async fn remove(
         removed.iter().try_for_each(|name| out.line(format_args!("{name} is removed from {}", file.display())))?;
         out.flush()?;
     }
-    let is_local = |node: &&str| layout.hosts_of(node).all(is_loopback);
+    let directions = bundle::refresh(layout)?;
+    let is_local = |node: &&str| directions.is_none() && layout.hosts_of(node).all(is_loopback);
     let began = Instant::now();
     let Rollout { current, outdated, unknown } = loop {
         // Read each time: another command may change the file meanwhile.
@@ -56,7 +58,11 @@ pub(super) async fn remove(
         }
         unknown.iter().try_for_each(|(node, why)| out.line(format_args!("{node} could not be checked: {why}")))?;
         if !outdated.iter().chain(unknown.keys()).all(is_local) {
-            out.line("copy the file to the other machines, and check with catalogctl status")?;
+            out.line(
+                directions
+                    .as_deref()
+                    .unwrap_or("copy the file to the other machines, and check with catalogctl status"),
+            )?;
         }
     }
     out.flush()?;

@@ -1,0 +1,69 @@
+//! The user, folders and programs that the package gives a machine.
+
+use std::{
+    ffi::OsStr,
+    fs::DirBuilder,
+    os::unix::{
+        fs::{DirBuilderExt, chown},
+        process::CommandExt,
+    },
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use anyhow::{Context, ensure};
+use rustix::{fs::Mode, process};
+
+pub const ETC: &str = "/etc/catalog-store";
+pub const DATA: &str = "/var/lib/catalog-store";
+pub const BACKUPS: &str = "/var/backups/catalog-store";
+
+/// The user of the servers.
+#[derive(Debug, Clone, Copy)]
+pub struct User {
+    pub uid: u32,
+    pub gid: u32,
+}
+
+impl User {
+    pub fn command(self, program: impl AsRef<OsStr>) -> Command {
+        let mut command = Command::new(program);
+        command.uid(self.uid).gid(self.gid).current_dir("/");
+        command
+    }
+}
+
+/// Checks that a bundle can be installed here, and creates the folders that are missing.
+pub fn prepare() -> anyhow::Result<User> {
+    ensure!(process::geteuid().is_root(), "this needs root: run it with sudo");
+    ensure!(Path::new("/run/systemd/system").exists(), "this needs systemd; without it, use cluster-config up");
+    let missing = "install the Debian package or the tarball of this version first";
+    output(Command::new("systemctl").args(["cat", "catalog-store.service"])).context(missing)?;
+    let id = |kind| anyhow::Ok(output(Command::new("id").args([kind, "catalog-store"])).context(missing)?.parse()?);
+    let user = User { uid: id("-u")?, gid: id("-g")? };
+    process::umask(Mode::from(0o022));
+    std::fs::create_dir_all(ETC)?;
+    for (folder, mode) in [(DATA, 0o750), (BACKUPS, 0o700)] {
+        DirBuilder::new()
+            .recursive(true)
+            .mode(mode)
+            .create(folder)
+            .with_context(|| format!("cannot create {folder}"))?;
+        // A new disk that is mounted there belongs to root. A file server may refuse this; the units then say what they lack.
+        let _ = chown(folder, Some(user.uid), Some(user.gid));
+    }
+    Ok(user)
+}
+
+/// Another program of the package.
+pub fn program(name: &str) -> anyhow::Result<PathBuf> {
+    Ok(std::env::current_exe()?.with_file_name(name))
+}
+
+/// Runs a command, and returns what it has printed. Its message becomes the error.
+pub fn output(command: &mut Command) -> anyhow::Result<String> {
+    let name = command.get_program().display().to_string();
+    let output = command.output().with_context(|| format!("cannot run {name}"))?;
+    ensure!(output.status.success(), "{name} has failed: {}", String::from_utf8_lossy(&output.stderr).trim());
+    Ok(String::from_utf8_lossy(&output.stdout).trim().to_owned())
+}

@@ -1,0 +1,29 @@
+//! A machine's name or address, as a person types it.
+
+use std::net::{IpAddr, ToSocketAddrs, UdpSocket};
+
+use anyhow::Context;
+
+/// Returns the one spelling by which hosts can be compared. IPv6 addresses have no brackets.
+pub fn parse(text: &str) -> Result<String, &'static str> {
+    let text = text.trim();
+    let name = text.trim_end_matches('.').to_ascii_lowercase();
+    match text.trim_matches(['[', ']']).parse::<IpAddr>() {
+        Ok(ip) if ip.is_unspecified() || ip.is_multicast() => Err("give an address that one machine has"),
+        Ok(ip) => Ok(ip.to_canonical().to_string()),
+        Err(_) if cluster_tls::is_server_name(&name) => Ok(name),
+        Err(_) => Err("write a host name in ASCII or an IP address, without scheme, user and port, as in 10.1.0.11"),
+    }
+}
+
+/// The host as it stands before a port.
+pub fn bracketed(host: &str) -> String {
+    if host.contains(':') { format!("[{host}]") } else { host.to_owned() }
+}
+
+pub fn is_this_machine(host: &str) -> anyhow::Result<bool> {
+    let mut addresses = (host, 1)
+        .to_socket_addrs()
+        .with_context(|| format!("{host} cannot be resolved: add it to DNS or /etc/hosts"))?;
+    Ok(addresses.any(|at| at.ip().is_loopback() || UdpSocket::bind((at.ip(), 0)).is_ok()))
+}
