@@ -40,4 +40,6 @@ export function account() {
 /** @type {(right: string, what: string) => HTMLElement} Stands in for content that needs `right`. */
 export const locked = (right, what) => h("div", { class: "card blank" },
   h("p", {}, `To see ${what}, you need a token with the right “${right}”.`),
-  button(access.name ? "Use another token" : "Sign in", signIn, "primary"));
+  button(access.name ? "Use another token" : "Sign in", signIn, "primary"),
+  h("p", {}, "Ask whoever set up the shop. They were shown a token for staff then, and can make you your own with ",
+    h("code", {}, `catalogctl token add NAME --can read,buy,edit${right === "operate" ? ",operate" : ""}`), "."));

@@ -26,6 +26,7 @@ async fn it_offers_what_the_token_permits_and_signs_out() {
     let order = admin.create("/v1/orders", basket("lovelace", 1, 1)).await;
 
     admin.visit("", "To see sales, you need a token").await;
+    admin.sees(VIEW, "catalogctl token add NAME --can read,buy,edit").await;
     rules::are_kept(&admin, "the admin without a token").await;
     admin.picture("admin-signed-out.png", false).await;
     admin.visit("items/1", "Available 99").await;
