@@ -95,8 +95,10 @@ async fn a_restored_backup_has_all_orders_before_it() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_disk_of_three_is_enough_for_all_orders() {
-    let blocks = blocks("docs/operations/recovery.md", "Loss of a majority of disks");
-    let [rescue] = &blocks[..] else { panic!("{blocks:?}") };
+    let step = &blocks("docs/operations/recovery.md", "The majority")[0][1];
+    let mut rescue = blocks(BACKUP, "Restore a backup").remove(0);
+    rescue.iter_mut().for_each(|command| *command = command.replace(EXAMPLE, "rescued.backup"));
+    rescue.insert(1, step.replace("left$ sudo ", "run/built/").replace("/var/lib/catalog-store", "run"));
     let reader = Reader::new("rescue").await;
     let shop = Shop::new(&reader.cluster);
     buy(&shop, 5).await;
@@ -105,7 +107,7 @@ async fn one_disk_of_three_is_enough_for_all_orders() {
     let lost = ["catalog-1", "catalog-2"].map(str::to_owned);
     reader.cluster.kill_at_once(&lost);
     lost.iter().for_each(|node| fs::remove_dir_all(reader.cluster.data(node)).expect("its folder"));
-    reader.run(rescue).await;
+    reader.run(&rescue).await;
     assert_eq!(shop.ledger("frontend-1").await, ledger);
     assert_eq!(shop.stock(1).await, stock);
     buy(&shop, 1).await;
