@@ -2,7 +2,7 @@
 # What the steps inside both test hosts share: waiting, and customers who keep buying. The script defines `api`, which is curl
 # with the credentials, `front`, the front end's URL, and `diagnose`.
 
-[ -e /test/is-test-host ] || { echo "run make test-systemd or make test-kubernetes instead" >&2; exit 1; }
+[ -e "${TEST_FILES:-/test}/is-test-host" ] || { echo "run make test-systemd or make test-kubernetes instead" >&2; exit 1; }
 STOCK=1000000
 work=$(mktemp -d)
 touch "$work/sold" "$work/retries"
