@@ -159,3 +159,29 @@ async fn a_restored_store_calls_nobody_until_it_is_told_to() {
     let types: Vec<_> = requests.iter().map(|request| request.events()[0]["type"].take()).collect();
     assert_eq!(types, ["store.restored", "item.priced"]);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn headers_reach_the_receiver_and_nobody_else() {
+    let partner = Partner::start().await;
+    let (cluster, url) = (&partner.cluster("webhooks-headers").await, partner.receiver.url("/"));
+    let added =
+        webhook(cluster, &format!("add {url} --type '*' --key erp --header 'Authorization: Bearer s3:cret'")).await;
+    for (header, why) in
+        [("Host: s3:cret", "reserved"), ("Webhook-Id: 1", "reserved"), ("A: s3:cret\r\nB: c", "one line")]
+    {
+        let said = sh(cluster, &format!("catalogctl webhook change erp --header '{header}'"), 1, why).await;
+        assert!(!said.contains("s3:cret"), "{said}");
+    }
+    let sent = async || {
+        webhook(cluster, "test erp").await;
+        partner.take_until("webhook.test").await.pop().expect("a request").headers.remove("authorization")
+    };
+    webhook(cluster, "rotate erp").await;
+    cluster.kill("catalog-1").await;
+    cluster.restart("catalog-1").await;
+    assert_eq!(sent().await.as_deref(), Some("Bearer s3:cret"));
+    let shown = format!("{added}{}{}", webhook(cluster, "list").await, cluster.log("catalog-1"));
+    assert!(!shown.contains("s3:cret"), "{shown}");
+    webhook(cluster, "change erp --no-headers").await;
+    assert_eq!(sent().await, None);
+}

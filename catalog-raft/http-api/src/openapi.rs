@@ -2,9 +2,11 @@
 //!
 //! A handler declares what is particular to it. The errors and headers that whole classes of routes share are added here.
 
+mod events;
 mod headers;
 pub mod parameters;
 pub(crate) mod problems;
+mod requests;
 
 use utoipa::{
     OpenApi,
@@ -19,6 +21,8 @@ use crate::{
     json, problem,
     routes::{Access, ROUTES, Route, Server},
 };
+
+const OPEN_ENUM: &str = "x-extensible-enum";
 
 #[derive(OpenApi)]
 #[openapi(
@@ -63,16 +67,23 @@ pub fn document() -> openapi::OpenApi {
     document
 }
 
+/// The last step, once the document has all schemas.
+pub fn finish(document: &mut openapi::OpenApi) {
+    open_enums(document);
+    requests::tighten(document);
+    events::add(document);
+}
+
 /// Lists the values of each enum as `x-extensible-enum`. Generated clients refuse a value that `enum` lacks, and later versions
 /// add some.
-pub fn open_enums(document: &mut openapi::OpenApi) {
+fn open_enums(document: &mut openapi::OpenApi) {
     fn open(schema: &mut RefOr<openapi::Schema>) {
         match schema {
             RefOr::T(openapi::Schema::Object(object)) => {
                 object.properties.values_mut().for_each(open);
                 // What has a default is a choice of the client.
                 if let Some(values) = object.enum_values.take_if(|_| object.default.is_none()) {
-                    object.extensions.get_or_insert_default().insert("x-extensible-enum".to_owned(), values.into());
+                    object.extensions.get_or_insert_default().insert(OPEN_ENUM.to_owned(), values.into());
                 }
             }
             RefOr::T(openapi::Schema::Array(array)) => {

@@ -1,10 +1,11 @@
 //! Validates the settings of subscriptions, and words their refusals.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
+use axum::http::{HeaderName, HeaderValue};
 use catalog_model::v2::{
     Cursor, EVENT_TYPES, ITEM_CHANGED, MAX_WEBHOOK_BATCH, MAX_WEBHOOK_URL, MAX_WEBHOOKS, Outcome, Position,
-    WebhookChange, WebhookFault, WebhookRefusal, kinds_of_types,
+    SecretHeaders, WebhookChange, WebhookFault, WebhookRefusal, kinds_of_types,
 };
 
 use crate::{json, problem::Problem};
@@ -15,7 +16,7 @@ fn invalid(detail: impl Into<String>) -> Problem {
 
 /// Checks settings, and puts them into a command.
 pub(crate) fn set(change: &mut WebhookChange, settings: json::WebhookChange) -> Result<(), Problem> {
-    let json::WebhookChange { url, types, batch, paused } = settings;
+    let json::WebhookChange { url, types, batch, paused, headers } = settings;
     if url.as_ref().is_some_and(|url| !(1..=MAX_WEBHOOK_URL).contains(&url.len())) {
         return Err(invalid(format!("url must be 1 to {MAX_WEBHOOK_URL} bytes long")));
     }
@@ -24,7 +25,34 @@ pub(crate) fn set(change: &mut WebhookChange, settings: json::WebhookChange) -> 
     }
     (change.url, change.batch, change.paused) = (url.map(Into::into), batch, paused);
     change.types = types.map(check_types).transpose()?;
+    change.headers = headers.map(check_headers).transpose()?;
     Ok(())
+}
+
+/// No message has a value, nor a malformed name, which may contain one.
+fn check_headers(given: BTreeMap<String, String>) -> Result<SecretHeaders, Problem> {
+    // These would change where a request goes, where it ends, or what it means.
+    const RESERVED: [&str; 8] =
+        ["host", "connection", "expect", "keep-alive", "te", "trailer", "transfer-encoding", "upgrade"];
+    let mut headers = BTreeMap::new();
+    for (name, value) in given {
+        let name =
+            HeaderName::try_from(name).map_err(|_| invalid("a header's name has only letters, digits and dashes"))?;
+        let (name, value) = (name.as_str(), value.trim());
+        if RESERVED.contains(&name) || name.starts_with("content-") || name.starts_with("webhook-") {
+            return Err(invalid(format!("the header {name:.60} is reserved: leave it out")));
+        }
+        if value.is_empty() || !value.is_ascii() || HeaderValue::try_from(value).is_err() {
+            return Err(invalid(format!(
+                "the value of the header {name:.60} must be one line of ASCII, and not empty"
+            )));
+        }
+        if headers.insert(name.to_owned(), value.to_owned()).is_some() {
+            return Err(invalid(format!("the header {name:.60} is given twice")));
+        }
+    }
+    let headers = Some(SecretHeaders(headers.into_iter().collect())).filter(SecretHeaders::fit);
+    headers.ok_or_else(|| invalid("a subscription has at most 16 headers, with 8 KiB in all"))
 }
 
 fn check_types(types: Vec<String>) -> Result<Vec<Arc<str>>, Problem> {

@@ -62,8 +62,8 @@ pub use self::{
     },
     webhooks::{
         Attempt, EVENT_TYPES, FAILING_AFTER_MS, Health, ITEM_CHANGED, MAX_WEBHOOK_BATCH, MAX_WEBHOOK_URL, MAX_WEBHOOKS,
-        PausedBy, Position, SECRET_OVERLAP_MS, Secret, Webhook, WebhookChange, WebhookChanged, WebhookFault,
-        WebhookProgress, WebhookRefusal, kinds_of_types,
+        PausedBy, Position, SECRET_OVERLAP_MS, Secret, SecretHeaders, Webhook, WebhookChange, WebhookChanged,
+        WebhookFault, WebhookProgress, WebhookRefusal, kinds_of_types,
     },
 };
 

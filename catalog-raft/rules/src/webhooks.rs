@@ -33,6 +33,9 @@ pub(crate) fn change(
         put(context, stored.webhook.id, None);
         return Ok(Outcome::WebhookChanged(changed));
     }
+    if let Some(headers) = &change.headers {
+        stored.headers = Some(headers.clone()).filter(|headers| headers.fit()).ok_or(Outcome::Invalid)?;
+    }
     let webhook = &mut stored.webhook;
     if let Some(position) = change.position {
         if std::mem::discriminant(&position) != std::mem::discriminant(&webhook.position) {

@@ -23,12 +23,13 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 
 struct Leader {
     state: Arc<State>,
+    reads: Reads,
     proposals: Proposals,
 }
 
 /// Runs as long as the replica does.
 pub async fn run(raft: Raft, reads: Reads, proposals: Proposals, guard: Guard) {
-    let leader = Arc::new(Leader { state: reads.state().clone(), proposals });
+    let leader = Arc::new(Leader { state: reads.state().clone(), reads: reads.clone(), proposals });
     let has_work = || leadership(&raft) == Some(true) && reads.fault().get().is_none() && !leader.ids().is_empty();
     loop {
         next_tick(POLL_INTERVAL).await;
@@ -76,7 +77,11 @@ impl Store for Leader {
     fn subscription(&self, id: CommandId) -> Option<Subscription> {
         let stored = self.state.webhook(id)?;
         let previous = stored.previous.filter(|(_, until_ms)| now_ms() < *until_ms).map(|(secret, _)| secret);
-        Some(Subscription { webhook: stored.webhook, secrets: [stored.secret].into_iter().chain(previous).collect() })
+        Some(Subscription {
+            webhook: stored.webhook,
+            secrets: [stored.secret].into_iter().chain(previous).collect(),
+            headers: stored.headers,
+        })
     }
 
     fn revisions(&self) -> watch::Receiver<Revision> {
@@ -91,6 +96,10 @@ impl Store for Leader {
         }
         let at_least = self.state.written_revision().ok()?;
         Some(self.state.read_reports(scope, at_least, None).ok()?.1)
+    }
+
+    async fn still_leads(&self) -> bool {
+        self.reads.confirm_read_index(Instant::now() + TIMEOUT).await.is_ok()
     }
 
     async fn report(&self, reports: Vec<WebhookProgress>) -> bool {

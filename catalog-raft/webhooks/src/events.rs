@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use catalog_model::{
-    Version,
+    Revision, Version,
     v2::{
         ChangeQuery, ChangedItem, Data, EVENT_TYPES, ITEM_CHANGED, JournalEntry, JournalQuery, Position, ReadScope,
         Webhook, kinds_of_types,
@@ -32,41 +32,57 @@ struct Envelope<'a, T> {
     r#type: &'a str,
     id: &'a str,
     timestamp: String,
+    revision: Revision,
     data: T,
 }
 
 impl Event {
-    fn new(kind: &str, id: String, position: Option<Position>, time_ms: u64, data: impl Serialize) -> Self {
-        let json = json::to_vec(&Envelope { r#type: kind, id: &id, timestamp: rfc3339(time_ms), data });
+    fn new(
+        kind: &str,
+        id: String,
+        position: Option<Position>,
+        time_ms: u64,
+        revision: Revision,
+        data: impl Serialize,
+    ) -> Self {
+        let json = json::to_vec(&Envelope { r#type: kind, id: &id, timestamp: rfc3339(time_ms), revision, data });
         Self { id, position, time_ms, json }
     }
 
     fn of_entry(entry: &JournalEntry) -> Option<Self> {
         let (_, kind) = EVENT_TYPES.iter().find(|(kind, _)| *kind == entry.kind)?;
         let (id, position) = (format!("evt_{}", entry.cursor), Position::Journal(entry.cursor));
-        Some(Self::new(kind, id, Some(position), entry.time_ms, json::JournalEntry::from(entry)))
+        Some(Self::new(
+            kind,
+            id,
+            Some(position),
+            entry.time_ms,
+            entry.cursor.version.revision,
+            json::JournalEntry::from(entry),
+        ))
     }
 
     /// Items have no time, so it is that of reading.
     fn of_item(item: &ChangedItem, now_ms: u64) -> Self {
         let (id, position) = (format!("evt_{}", item.cursor), Position::Items(Some(item.cursor)));
-        Self::new(ITEM_CHANGED, id, Some(position), now_ms, json::ChangedItem::from(item))
+        Self::new(ITEM_CHANGED, id, Some(position), now_ms, item.cursor.revision, json::ChangedItem::from(item))
     }
 
     /// Tells a receiver to discard what it got after the position of the subscription.
-    pub fn restored(position: Position, at_ms: u64) -> Self {
+    pub fn restored(position: Position, at_ms: u64, revision: Revision) -> Self {
         Self::new(
             "store.restored",
             format!("restored_{at_ms}"),
             None,
             at_ms,
+            revision,
             json!({"resume_after": position.to_string()}),
         )
     }
 
     pub fn test(webhook: &Webhook, asked: Version, now_ms: u64) -> Self {
         let id = format!("test_{}-{}", asked.revision, asked.n);
-        Self::new("webhook.test", id, None, now_ms, json!({"webhook": webhook.id.to_string()}))
+        Self::new("webhook.test", id, None, now_ms, asked.revision, json!({"webhook": webhook.id.to_string()}))
     }
 }
 

@@ -75,10 +75,11 @@ impl Http {
 }
 
 impl Transport for Http {
-    async fn post(&mut self, url: &str, Request { headers, body }: Request) -> Result<Reply, String> {
+    async fn post(&mut self, url: &str, Request { headers, own_headers, body }: Request) -> Result<Reply, String> {
         let target = self.guard.target(url)?;
         let request = self.client(url, &target).await?.post(target.url).header(CONTENT_TYPE, "application/json");
         let request = headers.into_iter().fold(request, |request, (name, value)| request.header(name, value));
+        let request = own_headers.0.into_iter().fold(request, |request, (name, value)| request.header(name, value));
         let mut response = request.body(body).send().await.map_err(|error| cause(&error.without_url()))?;
         let retry_after = response.headers().get(RETRY_AFTER).and_then(|value| retry_after(value, SystemTime::now()));
         let reply = Reply { status: response.status().as_u16(), retry_after };

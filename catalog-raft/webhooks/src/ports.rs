@@ -5,7 +5,7 @@ use std::{sync::atomic::AtomicU64, time::Duration};
 use bytes::Bytes;
 use catalog_model::{
     CommandId, Revision,
-    v2::{Data, ReadScope, Secret, Webhook, WebhookProgress},
+    v2::{Data, ReadScope, Secret, SecretHeaders, Webhook, WebhookProgress},
 };
 use tokio::sync::watch;
 
@@ -16,6 +16,7 @@ pub struct Subscription {
     pub webhook: Webhook,
     /// The keys that sign now, the newest first.
     pub secrets: Vec<Secret>,
+    pub headers: SecretHeaders,
 }
 
 pub trait Store: Send + Sync + 'static {
@@ -29,6 +30,9 @@ pub trait Store: Send + Sync + 'static {
 
     /// Reads a page of the journal or of changed items, or `None` if that is not possible now. It may block.
     fn read(&self, scope: &ReadScope) -> Option<Data>;
+
+    /// Whether a majority confirms that this replica leads.
+    fn still_leads(&self) -> impl Future<Output = bool> + Send;
 
     /// Commits reports, and returns whether that is known to have happened.
     fn report(&self, reports: Vec<WebhookProgress>) -> impl Future<Output = bool> + Send;
@@ -53,6 +57,8 @@ pub struct Counters {
 pub struct Request {
     /// The `webhook-id`, `webhook-timestamp` and `webhook-signature`.
     pub headers: [(&'static str, String); 3],
+    /// Those of the subscription.
+    pub own_headers: SecretHeaders,
     /// JSON.
     pub body: Bytes,
 }

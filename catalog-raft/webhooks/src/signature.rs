@@ -18,7 +18,7 @@ pub(crate) fn sign(id: &str, body: Bytes, now_ms: u64, secrets: &[Secret]) -> Re
     };
     let signatures = secrets.iter().map(signature).collect::<Vec<_>>().join(" ");
     let headers = [("webhook-id", id.to_owned()), ("webhook-timestamp", timestamp), ("webhook-signature", signatures)];
-    Request { headers, body }
+    Request { headers, body, own_headers: Default::default() }
 }
 
 #[cfg(test)]

@@ -28,6 +28,7 @@ struct Shop {
     journal: Mutex<Vec<JournalEntry>>,
     revision: watch::Sender<Revision>,
     reports: Mutex<Vec<Instant>>,
+    is_deposed: Mutex<bool>,
     began: Instant,
     counters: Counters,
 }
@@ -48,8 +49,16 @@ impl Shop {
             version,
             version,
         ));
-        let (journal, reports, counters) = Default::default();
-        Arc::new(Self { webhook, journal, revision: watch::Sender::new(0), reports, began: Instant::now(), counters })
+        let (journal, reports, is_deposed, counters) = Default::default();
+        Arc::new(Self {
+            webhook,
+            journal,
+            revision: watch::Sender::new(0),
+            reports,
+            is_deposed,
+            began: Instant::now(),
+            counters,
+        })
     }
 
     fn sell(&self, count: usize, reason: &str) {
@@ -81,7 +90,7 @@ impl Store for Shop {
     }
 
     fn subscription(&self, _: CommandId) -> Option<Subscription> {
-        Some(Subscription { webhook: self.stored(), secrets: vec![Secret::default()] })
+        Some(Subscription { webhook: self.stored(), secrets: vec![Secret::default()], headers: Default::default() })
     }
 
     fn revisions(&self) -> watch::Receiver<Revision> {
@@ -95,6 +104,10 @@ impl Store for Shop {
         let entries: Vec<_> = rest.iter().take(query.limit as usize).cloned().collect();
         let (next, more) = (entries.last().map_or(after, |last| last.cursor), entries.len() < rest.len());
         Some(Data::Journal(JournalPage::new(entries, next, more)))
+    }
+
+    async fn still_leads(&self) -> bool {
+        !*self.is_deposed.lock().unwrap()
     }
 
     async fn report(&self, reports: Vec<WebhookProgress>) -> bool {
@@ -265,4 +278,20 @@ async fn batches_keep_to_their_count_and_to_a_mebibyte() {
     let attempts = receiver.attempts.lock().unwrap();
     assert_eq!((attempts.len(), &*attempts[1].1.headers[0].1), (5, "batch_evt_301-0-0_evt_600-0-0"));
     assert!(attempts.iter().all(|(_, request, _)| request.body.len() <= MAX_BODY));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_sender_that_is_not_confirmed_as_leader_holds_back_what_it_has_read() {
+    let (shop, receiver) = (Shop::new(1), Receiver::default());
+    receiver.answer(503, Some(5));
+    shop.sell(2, "");
+    start(&shop, &receiver);
+    seconds(1).await;
+    *shop.is_deposed.lock().unwrap() = true;
+    receiver.answer(204, None);
+    seconds(30).await;
+    assert_eq!(receiver.attempts.lock().unwrap().len(), 1);
+    *shop.is_deposed.lock().unwrap() = false;
+    seconds(5).await;
+    assert_eq!(receiver.accepted(), [1, 2]);
 }

@@ -25,6 +25,8 @@ const TIMEOUT: Duration = Duration::from_secs(15);
 const PACE: Duration = Duration::from_millis(25);
 /// It looks at least this often, because a read may have to be repeated without a commit.
 const IDLE: Duration = Duration::from_secs(1);
+/// For so long a confirmation of the leadership is trusted. An election takes longer.
+const CONFIRMED_FOR: Duration = Duration::from_millis(100);
 /// The longest description of a failure, in characters. It goes into the log.
 const MAX_ERROR: usize = 500;
 
@@ -46,6 +48,7 @@ pub(crate) struct Worker<S, T> {
     message: Option<Message>,
     failures: u32,
     retry_at: Option<Instant>,
+    confirmed_at: Option<Instant>,
 }
 
 impl<S: Store, T: Transport> Worker<S, T> {
@@ -63,6 +66,7 @@ impl<S: Store, T: Transport> Worker<S, T> {
             message: None,
             failures: 0,
             retry_at: None,
+            confirmed_at: None,
         }
     }
 
@@ -89,6 +93,7 @@ impl<S: Store, T: Transport> Worker<S, T> {
         self.adopt(webhook);
         if let Some((asked, None)) = webhook.test
             && self.progress.test.as_ref().is_none_or(|(answered, _)| *answered != asked)
+            && self.still_leads().await
         {
             let message = Message::of(&[Event::test(webhook, asked, self.store.now_ms())], webhook.batch);
             self.progress.test = Some((asked, self.send(subscription, &message).await.0));
@@ -103,8 +108,20 @@ impl<S: Store, T: Transport> Worker<S, T> {
         }
         // The lag must show while the receiver hangs.
         self.published.send_replace(self.progress.clone());
+        if !self.still_leads().await {
+            return false;
+        }
         self.deliver(subscription).await;
         !self.queue.is_empty() || self.has_more
+    }
+
+    /// After a pause of this process, a successor may have sent newer events than those in the queue.
+    async fn still_leads(&mut self) -> bool {
+        let now = Instant::now();
+        if self.confirmed_at.is_none_or(|at| now - at >= CONFIRMED_FOR) {
+            self.confirmed_at = self.store.still_leads().await.then_some(now);
+        }
+        self.confirmed_at.is_some()
     }
 
     /// Takes over what requests have changed. Only a seek moves the position, so other changes repeat no event.
@@ -124,7 +141,8 @@ impl<S: Store, T: Transport> Worker<S, T> {
     async fn fill(&mut self, webhook: &Webhook) {
         self.has_more = false;
         if let Some(at_ms) = webhook.restored_at_ms.filter(|_| !self.progress.told_restore) {
-            (self.queue, self.has_more) = (vec![Event::restored(self.progress.position, at_ms)], true);
+            (self.queue, self.has_more) =
+                (vec![Event::restored(self.progress.position, at_ms, webhook.epoch.revision)], true);
             return self.note_lag();
         }
         let (store, scope) = (self.store.clone(), events::scope(webhook, self.read_to));
@@ -173,7 +191,8 @@ impl<S: Store, T: Transport> Worker<S, T> {
     }
 
     async fn send(&mut self, subscription: &Subscription, message: &Message) -> (Attempt, Option<Duration>) {
-        let request = sign(&message.id, message.body.clone(), self.store.now_ms(), &subscription.secrets);
+        let mut request = sign(&message.id, message.body.clone(), self.store.now_ms(), &subscription.secrets);
+        request.own_headers.clone_from(&subscription.headers);
         let reply = timeout(TIMEOUT, self.transport.post(&subscription.webhook.url, request)).await;
         let reply = reply.unwrap_or_else(|_| Err(format!("no response within {} s", TIMEOUT.as_secs())));
         let error = match reply.as_ref().map(|reply| reply.status) {

@@ -16,7 +16,7 @@ struct LocalSchemas;
 
 static DOCUMENT: LazyLock<String> = LazyLock::new(|| {
     let mut document = http_api::openapi::document().merge_from(LocalSchemas::openapi());
-    http_api::openapi::open_enums(&mut document);
+    http_api::openapi::finish(&mut document);
     document.to_pretty_json().expect("the document has only text keys") + "\n"
 });
 static ETAG: LazyLock<HeaderValue> = LazyLock::new(|| page::etag_of(&DOCUMENT));

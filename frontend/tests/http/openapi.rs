@@ -150,8 +150,7 @@ async fn the_described_bodies_are_accepted() {
             let mut named: BTreeSet<&str> = refused.body.split('`').skip(1).step_by(2).collect();
             assert!(named.remove("foreign"), "{refused:?}");
             assert_eq!(named, properties.keys().map(String::as_str).collect(), "{path} {at}: {refused:?}");
-            // A line has either a number or a SKU, and a count one of two figures. Only their descriptions say so: `oneOf` would
-            // split the generated model.
+            // A line has either a number or a SKU, and a count one of two figures.
             let is_line = properties.contains_key("sku") && !properties.contains_key("title");
             let is_either = |name: &str| {
                 ["on_hand", "on_shelf", "add_quantity"].contains(&name)
@@ -399,4 +398,22 @@ async fn errors_of_an_unavailable_store_have_the_described_form() {
     assert!(value(&unknown.body)["idempotency_key"].is_string(), "{unknown:?}");
     let unknown = json!({"orders": [{"lines": line}]});
     assert!(!described.json(200, Method::POST, batch, batch, &unknown).await.header("retry-after").is_empty());
+}
+
+#[tokio::test]
+async fn the_schemas_of_requests_refuse_what_the_store_refuses() {
+    let document = Described::open("").await.document;
+    for (name, body, is_valid) in [
+        ("NewLine", json!({"quantity": 1}), false),
+        ("ReturnLine", json!({"quantity": 1, "sku": "A", "item_number": 1}), false),
+        ("StockCount", json!({"on_hand": 1, "on_shelf": 1}), false),
+        ("StockCount", json!({"on_hand": 1, "on_shelf": null}), true),
+        ("StockRow", json!({"sku": "A", "on_hand": 1, "add_quantity": 1}), false),
+    ] {
+        assert_eq!(document.errors(document.schema(name), &body).is_empty(), is_valid, "{name} {body}");
+    }
+    let parameters = document.0["paths"]["/v1/orders"]["get"]["parameters"].as_array().unwrap();
+    let state = parameters.iter().find(|parameter| parameter["name"] == "state").unwrap();
+    assert!(state["schema"]["enum"].is_array() && document.schema("OrderState")["enum"].is_null());
+    assert!(document.schema("LocationChange")["properties"]["sells"]["oneOf"][0]["enum"].is_array());
 }

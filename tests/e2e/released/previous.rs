@@ -181,7 +181,9 @@ async fn restore_backup(release: Release, backup: &str) {
 fn released_members(now: &Value, recorded: &Value) -> Value {
     match now {
         Value::Object(members) => {
-            let is_new = |name: &str| recorded.get(name).is_none() && ["currency", "shipments"].contains(&name);
+            let is_new = |name: &str| {
+                recorded.get(name).is_none() && ["currency", "shipments", "revision", "order_reference"].contains(&name)
+            };
             let known = members.iter().filter(|(name, _)| !is_new(name));
             known.map(|(name, value)| (name.clone(), released_members(value, &recorded[name]))).collect()
         }

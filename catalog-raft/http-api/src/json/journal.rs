@@ -62,6 +62,14 @@ pub struct JournalEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub shipment: Option<u64>,
+    /// The reference of the order, also in the entries of its shipments.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub order_reference: Option<String>,
+    /// With this as `X-Min-Revision`, a read includes the entry's change. Absent from servers before version 1.2.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Revision)]
+    pub revision: Option<u64>,
 }
 
 /// What an entry says of one item.
@@ -127,7 +135,11 @@ impl From<&v2::JournalEntry> for JournalEntry {
                 .collect(),
             sku: line.sku.as_deref().map(Into::into),
         };
+        let is_shipment = entry.kind == v2::EntryKind::Shipment || entry.shipment.is_some();
+        let order_reference = if is_shipment { &entry.order_reference } else { &entry.reference };
         Self {
+            order_reference: order_reference.as_deref().map(Into::into),
+            revision: Some(entry.cursor.version.revision),
             cursor: entry.cursor.to_string(),
             time: rfc3339(entry.time_ms),
             kind: entry.kind.name().to_owned(),

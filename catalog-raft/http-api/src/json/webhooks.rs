@@ -1,5 +1,7 @@
 //! Documents of `/v1/webhooks`.
 
+use std::collections::BTreeMap;
+
 use catalog_model::v2::{self, PausedBy};
 use serde::{Deserialize, Serialize};
 use utoipa::{ToSchema, openapi::ObjectBuilder};
@@ -24,6 +26,9 @@ pub struct NewWebhook {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, maximum = 1000)]
     pub batch: Option<u32>,
+    /// Sent with each request, such as `Authorization`: at most 16, with 8 KiB in all. No response shows them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub headers: Option<BTreeMap<String, String>>,
 }
 
 /// A change of a subscription, with at least one field.
@@ -46,6 +51,9 @@ pub struct WebhookChange {
     /// True pauses it. False resumes it where it stopped, or ends its wait after a failure.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub paused: Option<bool>,
+    /// Replaces all its headers. An empty object removes them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub headers: Option<BTreeMap<String, String>>,
 }
 
 /// Where a subscription is to continue.

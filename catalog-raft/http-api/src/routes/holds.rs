@@ -76,7 +76,7 @@ fn query_of(call: &Call) -> Result<HoldQuery, Problem> {
 )]
 async fn get(call: Call) -> Handled {
     let id = call.id()?;
-    let Read { data: Data::Hold(hold), origin } = call.read(ReadScope::Hold(id)).await? else {
+    let Read { data: Data::Hold(hold), origin } = call.read_by_id(ReadScope::Hold(id)).await? else {
         return Err(Refused::unexpected_data());
     };
     let draft = match hold {

@@ -70,7 +70,7 @@ async fn list(call: Call) -> Handled {
 )]
 async fn get(call: Call) -> Handled {
     let id = call.id().map_err(|_| no_such_order())?;
-    let Read { data: Data::Order(order), origin } = call.read(ReadScope::Order(id)).await? else {
+    let Read { data: Data::Order(order), origin } = call.read_by_id(ReadScope::Order(id)).await? else {
         return Err(Refused::unexpected_data());
     };
     Ok(call.read_response(origin, order.map(|order| ok(&Order::from(&order))).map_err(absent_order)))

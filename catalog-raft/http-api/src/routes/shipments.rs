@@ -71,7 +71,7 @@ async fn ship(mut call: Call) -> Handled {
     responses((status = 200, description = "The shipments.", body = ShipmentList), (status = 404, description = NO_SUCH_ORDER)),
 )]
 async fn list(call: Call) -> Handled {
-    let Read { data: Data::Order(found), origin } = call.read(ReadScope::Order(call.id()?)).await? else {
+    let Read { data: Data::Order(found), origin } = call.read_by_id(ReadScope::Order(call.id()?)).await? else {
         return Err(Refused::unexpected_data());
     };
     let list =

@@ -10,12 +10,12 @@ use axum::{
 use bytes::Bytes;
 use catalog_model::{
     Buyer, KeyOrigin,
-    v2::{Action, Answer, Data, ItemDetails, Outcome, ReadScope},
+    v2::{Absence, Action, Answer, Data, ItemDetails, Outcome, ReadScope},
 };
 use serde::Serialize;
 
 use crate::{
-    backend::{Decided, Origin, Placed, Read, request::Call},
+    backend::{Decided, Origin, Placed, Read, ReadOptions, request::Call},
     items::{ItemName, parse_content_type},
     json,
     key::Key,
@@ -108,6 +108,17 @@ impl Call {
     /// Reads a state as recent as the request asks for.
     pub(super) async fn read(&self, scope: ReadScope) -> Result<Read, Refused> {
         Ok(self.backend.read(scope, self.read_options()?, self.deadline()).await?.ready()?)
+    }
+
+    /// Reads an order or a hold. The caller may have its id from an event or from another front end, so a front end says that it is
+    /// unknown only once the leader has confirmed that.
+    pub(super) async fn read_by_id(&self, scope: ReadScope) -> Result<Read, Refused> {
+        let (options, read) = (self.read_options()?, self.read(scope.clone()).await?);
+        let is_unknown = matches!(read.data, Data::Order(Err(Absence::Unknown)) | Data::Hold(Err(Absence::Unknown)));
+        if !is_unknown || options.linearizable || self.backend.server() != super::Server::Frontend {
+            return Ok(read);
+        }
+        Ok(self.backend.read(scope, ReadOptions { linearizable: true, ..options }, self.deadline()).await?.ready()?)
     }
 
     pub(super) fn read_response(&self, origin: Origin, draft: Draft) -> Response {

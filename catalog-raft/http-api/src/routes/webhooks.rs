@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::http::StatusCode;
 use base64::{Engine, engine::general_purpose::STANDARD};
 use catalog_model::{
-    CommandId,
+    CommandId, Revision,
     v2::{
         self, Action, Answer, ChangeQuery, Cursor, Data, JournalQuery, Outcome, Position, ReadScope, Secret,
         WebhookFault,
@@ -25,10 +25,9 @@ use crate::{
     body::{MAX_BODY, check_no_body, parse},
     journal::read_page,
     json::{NewWebhook, Webhook, WebhookAttempt, WebhookChange, WebhookList, WebhookSeek},
-    key::Key,
     openapi::{parameters::*, problems::*},
     problem::{Problem, bad_request},
-    refusals::{not_settled, refusal},
+    refusals::refusal,
     response::{self, Handled, Refused},
     time::to_millis,
     webhooks::{parse_position, problem_of, set, start_of},
@@ -146,7 +145,7 @@ async fn get(call: Call) -> Handled {
     post, path = "/v1/webhooks", operation_id = "addWebhook", tag = "webhooks",
     params(IdempotencyKey),
     request_body(content = NewWebhook, example = json!({
-        "url": "https://erp.example/hook", "types": ["order.*"], "after": "now", "batch": 1,
+        "url": "https://erp.example/hook", "types": ["order.*"], "after": "now", "batch": 1, "headers": {"X-Shop": "berlin"},
     })),
     responses(
         (status = 201, description = "The subscription, with its `secret`.", body = Webhook),
@@ -156,9 +155,10 @@ async fn get(call: Call) -> Handled {
     ),
 )]
 async fn add(mut call: Call) -> Handled {
-    let NewWebhook { url, types, after, batch } = parse("a subscription", MAX_BODY, &call.json_body(MAX_BODY).await?)?;
+    let NewWebhook { url, types, after, batch, headers } =
+        parse("a subscription", MAX_BODY, &call.json_body(MAX_BODY).await?)?;
     let mut change = v2::WebhookChange::new(None);
-    set(&mut change, WebhookChange { url: Some(url), types: Some(types), batch, paused: None })?;
+    set(&mut change, WebhookChange { url: Some(url), types: Some(types), batch, paused: None, headers })?;
     check_address(&call, &change)?;
     let start = start_of(change.types.as_deref().unwrap_or_default());
     locate(&call, &mut change, after.as_deref().unwrap_or("now"), start).await?;
@@ -175,6 +175,7 @@ async fn add(mut call: Call) -> Handled {
     params(WebhookId, IdempotencyKey),
     request_body(content = WebhookChange, example = json!({
         "url": "https://erp.example/hook", "types": ["order.placed", "order.cancelled"], "batch": 100, "paused": false,
+        "headers": {"X-Shop": "berlin"},
     })),
     responses(
         (status = 200, description = "The subscription as it is now.", body = Webhook),
@@ -187,7 +188,7 @@ async fn change(mut call: Call) -> Handled {
     let mut change = v2::WebhookChange::new(Some(id_of(&call)?));
     let settings: WebhookChange = parse("a change of a subscription", MAX_BODY, &call.json_body(MAX_BODY).await?)?;
     if settings == WebhookChange::default() {
-        return Err(bad_request("nothing to change: give url, types, batch or paused").into());
+        return Err(bad_request("nothing to change: give url, types, batch, headers or paused").into());
     }
     set(&mut change, settings)?;
     check_address(&call, &change)?;
@@ -250,10 +251,11 @@ async fn rotate(mut call: Call) -> Handled {
 
 /// Sends one event of the type `webhook.test`, even if the subscription is paused
 ///
-/// It takes up to 35 seconds. The response has the receiver's status, never its body.
+/// It takes up to 35 seconds. The response has the receiver's status, never its body. A retry with the same key sends no
+/// second event.
 #[utoipa::path(
     post, path = "/v1/webhooks/{id}/test", operation_id = "testWebhook", tag = "webhooks",
-    params(WebhookId),
+    params(WebhookId, IdempotencyKey),
     responses(
         (status = 200, description = "What became of the event. It has an `error` if it failed.", body = WebhookAttempt),
         (status = 404, description = NO_SUCH_WEBHOOK),
@@ -265,22 +267,24 @@ async fn test(mut call: Call) -> Handled {
     check_no_body(&call.body().await?)?;
     let mut change = v2::WebhookChange::new(Some(id));
     change.test = true;
-    let decided =
-        call.backend.write(Action::ChangeWebhook(Box::new(change)), &Key::made(), call.author(), call.deadline()).await;
-    let asked = decided.map_err(|why| not_settled(&why))?.answer;
-    if !asked.outcome.took_effect() {
-        return Err(refusal(asked.outcome.plain()).into());
-    }
-    // Only replicas have the secret, so the leader sends the event and reports through the log.
-    let (options, until) =
-        (ReadOptions { linearizable: false, min_revision: asked.version.revision }, Instant::now() + TEST_TIMEOUT);
+    let (action, key) = (Action::ChangeWebhook(Box::new(change)), call.key()?);
+    let decided = call.backend.write(action, &key, call.author(), call.deadline()).await;
+    let attempt = match decided.as_ref().ok().filter(|placed| placed.answer.outcome.took_effect()) {
+        Some(placed) => Some(test_result(&call, id, placed.answer.version.revision).await?),
+        None => None,
+    };
+    Ok(call
+        .write_response(decided, Some(&key), |answer| attempt.as_ref().map(ok).ok_or_else(|| refusal(&answer.outcome))))
+}
+
+/// Only replicas have the secret, so the leader sends the event and reports through the log.
+async fn test_result(call: &Call, id: CommandId, asked: Revision) -> Result<WebhookAttempt, Refused> {
+    let (options, until) = (ReadOptions { linearizable: false, min_revision: asked }, Instant::now() + TEST_TIMEOUT);
     while Instant::now() < until {
         sleep(TEST_POLL).await;
-        let (webhooks, origin) = read_all(&call, options, call.backend.deadline()).await?;
+        let (webhooks, _) = read_all(call, options, call.backend.deadline()).await?;
         if let Some((_, Some(attempt))) = &find(webhooks, id)?.test {
-            let mut response = ok(&WebhookAttempt::from(attempt));
-            response::from_state(&mut response, origin.revision, call.backend.replica_name(origin.replica));
-            return Ok(response);
+            return Ok(attempt.into());
         }
     }
     Err(Refused::new(503, "unavailable", "the leader has not reported on the test event in time: try again"))

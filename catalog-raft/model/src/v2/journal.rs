@@ -169,6 +169,8 @@ record! {
         reference: Option<Arc<str>> = (tag 5, level 7),
         /// The id of the shipment that was made, changed or cancelled.
         shipment: Option<u64> = (tag 6, level 8),
+        /// The reference of the order, in an entry whose `reference` is a shipment's.
+        order_reference: Option<Arc<str>> = (tag 7, level 8),
     }
 }
 

@@ -72,6 +72,23 @@ impl fmt::Debug for Secret {
     }
 }
 
+/// The names and values of headers that go with each delivery. `Debug` shows only the names.
+#[derive(Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+pub struct SecretHeaders(pub Vec<(String, String)>);
+
+impl SecretHeaders {
+    /// Whether there are at most 16, with at most 8 KiB in all.
+    pub fn fit(&self) -> bool {
+        self.0.len() <= 16 && self.0.iter().map(|(name, value)| name.len() + value.len()).sum::<usize>() <= 8 << 10
+    }
+}
+
+impl fmt::Debug for SecretHeaders {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.0.iter().map(|(name, _)| name)).finish()
+    }
+}
+
 /// All events up to here have been delivered.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Position {
@@ -214,6 +231,8 @@ record! {
         test: bool = (tag 8, level 7),
         /// Removes it.
         remove: bool = (tag 9, level 7),
+        /// Replaces its headers.
+        headers: Option<SecretHeaders> = (tag 10, level 8),
     }
 }
 

@@ -131,9 +131,12 @@ impl Reports<'_> {
             entry.reference = extras.terms.and_then(|terms| terms.reference.clone());
         } else if let Some(order) = entry.order {
             mark = Some(self.era_of_id(order));
-            if entry.kind != EntryKind::Shipment && entry.shipment.is_none() {
-                let terms = self.get(Table::OrderIds, &id_key(order)).and_then(|version| self.extras(version).terms);
-                entry.reference = terms.and_then(|terms| terms.reference.clone());
+            let terms = self.get(Table::OrderIds, &id_key(order)).and_then(|version| self.extras(version).terms);
+            let reference = terms.and_then(|terms| terms.reference.clone());
+            if entry.kind == EntryKind::Shipment || entry.shipment.is_some() {
+                entry.order_reference = reference;
+            } else {
+                entry.reference = reference;
             }
         }
         let has_locations = self.shop.had_locations_at(entry.cursor.version) && has_stock(entry.kind);

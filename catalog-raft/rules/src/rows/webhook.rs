@@ -2,7 +2,7 @@
 
 use catalog_model::{
     record,
-    v2::{Secret, Webhook},
+    v2::{Secret, SecretHeaders, Webhook},
 };
 
 record! {
@@ -15,5 +15,7 @@ record! {
     optional {
         /// The key before the last rotation, and until when it signs too, in milliseconds since the Unix epoch.
         previous: Option<(Secret, u64)> = (tag 1, level 7),
+        /// Sent with each delivery, and never shown.
+        headers: SecretHeaders = (tag 2, level 8),
     }
 }

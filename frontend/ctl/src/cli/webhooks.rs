@@ -27,6 +27,9 @@ pub enum WebhookAction {
         /// The most events in one request. 1 by default
         #[arg(long, value_name = "COUNT", value_parser = batch())]
         batch: Option<u32>,
+        /// A header for each request, which is kept secret. Repeat it for several
+        #[arg(long = "header", value_name = "NAME: VALUE")]
+        headers: Vec<String>,
         /// The key of this change.
         #[command(flatten)]
         key: KeyOption,
@@ -37,7 +40,7 @@ pub enum WebhookAction {
         #[arg(value_parser = key::parse)]
         id: String,
     },
-    /// Change the URL, the types or the size of batches
+    /// Change the URL, the types, the headers or the size of batches
     #[command(group(clap::ArgGroup::new("settings").required(true).multiple(true)))]
     Change {
         /// The subscription.
@@ -52,6 +55,12 @@ pub enum WebhookAction {
         /// The most events in one request
         #[arg(long, value_name = "COUNT", value_parser = batch(), group = "settings")]
         batch: Option<u32>,
+        /// Its headers, in place of the present ones
+        #[arg(long = "header", value_name = "NAME: VALUE", group = "settings")]
+        headers: Vec<String>,
+        /// Remove its headers
+        #[arg(long, group = "settings", conflicts_with = "headers")]
+        no_headers: bool,
     },
     /// Stop sending. No event is lost
     Pause(WebhookWrite),

@@ -1,6 +1,6 @@
 //! `webhook`.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use http_api::json::{NewWebhook, Webhook, WebhookAttempt, WebhookChange, WebhookList, WebhookSeek};
 use server_kit::table::table;
@@ -28,13 +28,15 @@ pub async fn webhook(tools: &mut Tools, action: WebhookAction) -> Result<(), Fai
         WebhookAction::Test { id } => return test(tools, &id).await,
         WebhookAction::Remove(webhook) => return remove(tools, webhook).await,
         WebhookAction::Show { id } => tools.store.read(StoreRequest::get(path(&id, "?read=linearizable"))).await?,
-        WebhookAction::Add { url, types, after, batch, key } => {
-            let (key, body) = (key.get(), body(&NewWebhook { url, types, after, batch }));
+        WebhookAction::Add { url, types, after, batch, headers, key } => {
+            let headers = parse_headers(&headers)?;
+            let (key, body) = (key.get(), body(&NewWebhook { url, types, after, batch, headers }));
             write(tools, StoreRequest::post("/v1/webhooks", body, &key.text), &key).await?.json()?
         }
-        WebhookAction::Change { webhook, url, types, batch } => {
+        WebhookAction::Change { webhook, url, types, batch, headers, no_headers } => {
+            let headers = parse_headers(&headers)?.or(no_headers.then(BTreeMap::new));
             let types = (!types.is_empty()).then_some(types);
-            change(tools, webhook, &WebhookChange { url, types, batch, paused: None }).await?
+            change(tools, webhook, &WebhookChange { url, types, batch, paused: None, headers }).await?
         }
         WebhookAction::Pause(webhook) => change(tools, webhook, &pause(true)).await?,
         WebhookAction::Resume(webhook) => change(tools, webhook, &pause(false)).await?,
@@ -42,6 +44,16 @@ pub async fn webhook(tools: &mut Tools, action: WebhookAction) -> Result<(), Fai
         WebhookAction::Rotate(webhook) => post(tools, webhook, "/rotate", b"{}".to_vec()).await?,
     };
     print(tools, &webhook)
+}
+
+/// Not a parser of clap, whose message would quote the secret.
+fn parse_headers(lines: &[String]) -> Result<Option<BTreeMap<String, String>>, Failure> {
+    let pairs = lines.iter().filter_map(|line| line.split_once(':'));
+    let headers = BTreeMap::from_iter(pairs.map(|(name, value)| (name.to_owned(), value.to_owned())));
+    if headers.len() < lines.len() {
+        return Err(Failure::usage("give each header once, as --header 'Name: value'"));
+    }
+    Ok(Some(headers).filter(|headers| !headers.is_empty()))
 }
 
 async fn change(tools: &mut Tools, webhook: WebhookWrite, change: &WebhookChange) -> Result<Webhook, Failure> {

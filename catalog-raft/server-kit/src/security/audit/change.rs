@@ -119,6 +119,7 @@ pub fn describe(action: &Action) -> Option<Value> {
         Action::ChangeWebhook(change) => json!({
             "webhook": change.id.map(|id| id.to_string()), "host": change.url.as_deref().and_then(|url| url.split(['/', '?', '#']).nth(2)),
             "types": change.types, "batch": change.batch, "paused": change.paused, "after": change.position.map(|at| at.to_string()),
+            "headers": change.headers.as_ref().map(|all| Vec::from_iter(all.0.iter().map(|(name, _)| name))),
             "new_secret": change.secret.map(|_| true), "test": change.test.then_some(true), "removed": change.remove.then_some(true),
         }),
         Action::Erase(erasure) => json!({"erased": erasure.ids.len()}),

@@ -1,0 +1,61 @@
+//! What the schemas of requests say beyond their types: which values and which combinations of fields are accepted.
+
+use serde_json::{Value, json};
+use utoipa::openapi::{OpenApi, RefOr, Schema, schema::AdditionalProperties};
+
+const ITEM: &[&str] = &["item_number", "sku"];
+/// Of each group of fields, a request has exactly one.
+const EITHER: [(&str, &[&[&str]]); 4] = [
+    ("NewLine", &[ITEM]),
+    ("ReturnLine", &[ITEM]),
+    ("StockCount", &[&["on_hand", "on_shelf"]]),
+    ("StockRow", &[ITEM, &["on_hand", "on_shelf", "add_quantity"]]),
+];
+
+pub(super) fn tighten(document: &mut OpenApi) {
+    let schemas = &mut document.components.get_or_insert_default().schemas;
+    let shared = schemas.clone();
+    // A request gets a closed copy of an enum that is open in responses.
+    let close = |schema: &mut RefOr<Schema>| {
+        if let RefOr::Ref(reference) = schema
+            && let Some(RefOr::T(Schema::Object(open))) =
+                reference.ref_location.rsplit('/').next().and_then(|name| shared.get(name))
+            && let Some(values) = open.extensions.as_ref().and_then(|all| all.get(super::OPEN_ENUM)?.as_array())
+        {
+            let mut closed = open.clone();
+            (closed.enum_values, closed.extensions) = (Some(values.clone()), None);
+            *schema = closed.into();
+        }
+    };
+    let reads = document.paths.paths.values_mut().filter_map(|path| path.get.as_mut()?.parameters.as_mut());
+    for parameter in reads.flatten() {
+        if let RefOr::T(parameter) = parameter {
+            parameter.schema.iter_mut().for_each(close);
+        }
+    }
+    for (name, schema) in schemas {
+        let RefOr::T(Schema::Object(object)) = schema else { continue };
+        // Only requests refuse unknown fields.
+        if matches!(object.additional_properties.as_deref(), Some(AdditionalProperties::FreeForm(false))) {
+            for field in object.properties.values_mut() {
+                match field {
+                    RefOr::T(Schema::OneOf(choices)) => choices.items.iter_mut().for_each(close),
+                    field => close(field),
+                }
+            }
+        }
+        if let Some((_, groups)) = EITHER.iter().find(|(known, _)| known == name) {
+            // A `oneOf` at the top would make generators split the model.
+            let rules = Vec::from_iter(groups.iter().map(|fields| exactly_one(fields)));
+            let keywords = object.extensions.get_or_insert_default();
+            keywords.insert("if".to_owned(), json!({"type": "object"}));
+            keywords.insert("then".to_owned(), json!({"allOf": rules}));
+        }
+    }
+}
+
+/// A null counts as absent.
+fn exactly_one(fields: &[&str]) -> Value {
+    let has = |name: &&str| json!({"required": [name], "properties": {*name: {"not": {"type": "null"}}}, "additionalProperties": true});
+    json!({"oneOf": Vec::from_iter(fields.iter().map(has))})
+}
