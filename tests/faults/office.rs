@@ -1,8 +1,11 @@
 //! The journal, erasures, limited sales, the warehouse and webhooks across restarts and snapshots.
 
+use std::time::Duration;
+
 use tests::{
     Options, TIMEOUT, TestCluster,
     history::reports::OfficeHistory,
+    net::Link,
     office::Partner,
     trial::{HELD, ITEMS, Trial, items_csv},
     try_eventually,
@@ -68,7 +71,10 @@ async fn the_warehouse_survives_restarts() {
 async fn another_system_misses_nothing_when_it_and_the_leader_fail() {
     let partner = Partner::start(1).await;
     let options = Options::new().frontends(2).items_csv(items_csv(&[&ITEMS[..], &HELD].concat()));
-    let cluster = TestCluster::start("partner", options.webhooks_to(partner.address())).await;
+    let cluster = TestCluster::start("partner", options.webhooks_to(partner.address()).proxied()).await;
+    // So that events reach the partner before this front end knows of them.
+    let slow = Link { latency: Duration::from_millis(60), ..Link::default() };
+    cluster.catalogs().iter().for_each(|catalog| cluster.net().set_both("frontend-2/watch", catalog, slow));
     let selling = Selling { customers: 1, rate: 10, sku_clients: 1, ..Selling::SHORT };
     let mut trial = Trial::begin_with(cluster, 1, 1, false, Some(selling)).await.expect("a cluster that serves");
     trial.start_office(1, 0);
@@ -87,7 +93,7 @@ async fn another_system_misses_nothing_when_it_and_the_leader_fail() {
     let (_, _, report) = trial.judge().await.expect("a cluster at rest can be read");
     let violations: Vec<String> = report.violations.iter().map(ToString::to_string).collect();
     assert!(violations.is_empty(), "promises were broken:\n{}", violations.join("\n"));
-    for check in ["webhooks", "mirror", "pushed_mirror"] {
+    for check in ["webhooks", "mirror", "pushed_mirror", "told_is_known"] {
         assert!(report.selling_checked.get(check) > Some(&0), "{check} found nothing to look at");
     }
 }

@@ -19,6 +19,7 @@ mod clerk;
 mod consumer;
 mod customer;
 mod eraser;
+mod follow_up;
 mod partner;
 pub mod restore;
 mod seller;
@@ -59,6 +60,7 @@ impl Office {
     /// Connects another system by webhooks and the feed.
     pub fn connect(&mut self, partner: Partner) {
         self.tasks.spawn(partner.clone().run(self.caller.fork()));
+        self.tasks.spawn(partner.clone().follow_up(self.caller.fork()));
         self.partner = Some(partner);
     }
 

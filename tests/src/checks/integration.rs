@@ -17,7 +17,20 @@ pub fn judge(seen: &Integration, journal: &[JournalEntry]) -> Findings {
         finding("webhooks", first_deliveries(&seen.delivered, journal)),
         finding("mirror", equal(&seen.pulled_items, &seen.items)),
         finding("pushed_mirror", equal(&seen.pushed_items, &seen.items)),
+        finding("told_is_known", told_is_known(seen)),
     ]
+}
+
+fn told_is_known(seen: &Integration) -> anyhow::Result<usize> {
+    for read in &seen.follow_ups {
+        let item = read.path.strip_prefix("/v1/items/").and_then(|number| number.parse().ok());
+        let is_withdrawn = item.is_some_and(|item| !seen.items.contains_key(&item));
+        if !read.found.map_or(is_withdrawn, |found| found >= read.told) {
+            let requests = Vec::from_iter(seen.requests.iter().filter(|request| request.contains(&read.source)));
+            bail!("a read is behind what the store had told: {read:?}; deliveries: {requests:?}");
+        }
+    }
+    Ok(seen.follow_ups.len())
 }
 
 fn first_deliveries(delivered: &[Consumed], journal: &[JournalEntry]) -> anyhow::Result<usize> {
@@ -41,6 +54,18 @@ mod tests {
     };
 
     use super::*;
+    use crate::history::reports::FollowUp;
+
+    #[test]
+    fn only_a_withdrawal_excuses_a_read_that_finds_less() {
+        let passes = |path: &str, found| {
+            let follow_ups = vec![FollowUp { path: path.into(), told: 5, found, ..FollowUp::default() }];
+            told_is_known(&Integration { follow_ups, items: [(1, Value::Null)].into(), ..Integration::default() })
+                .is_ok()
+        };
+        assert!(passes("/v1/items/1", Some(5)) && passes("/v1/items/2", None));
+        assert!(!passes("/v1/items/1", Some(4)) && !passes("/v1/items/1", None) && !passes("/v1/orders/2", None));
+    }
 
     #[test]
     fn repeats_pass_but_gaps_disorder_and_stale_copies_do_not() {
@@ -53,6 +78,7 @@ mod tests {
                 pulled_items: [(1, pulled.into())].into(),
                 pushed_items: pushed.iter().map(|item| (*item, 5.into())).collect(),
                 items: [(1, 5.into())].into(),
+                ..Integration::default()
             };
             let findings = judge(&seen, &[1, 2, 3].map(entry)).into_iter();
             findings.filter(|(_, result)| result.is_err()).map(|(name, _)| name).collect::<Vec<_>>()

@@ -11,7 +11,7 @@ use serde_json::Value;
 use uuid::Uuid;
 
 use super::{
-    Item,
+    Item, Revision,
     waiting::LimitedSale,
     warehouse::{Chore, Shift},
 };
@@ -102,6 +102,22 @@ pub struct Integration {
     pub pushed_items: BTreeMap<Item, Value>,
     /// The items of the store.
     pub items: BTreeMap<Item, Value>,
+    /// Each request to its receiver: the time, the headers' id, the response, and the events' ids.
+    pub requests: Vec<String>,
+    pub follow_ups: Vec<FollowUp>,
+}
+
+/// A read of what the store has just told of.
+#[derive(Debug, Clone, Default)]
+pub struct FollowUp {
+    /// The event, entry or response.
+    pub source: String,
+    pub path: String,
+    /// What the libraries would send; 0 for an order, which needs none.
+    pub min_revision: Revision,
+    /// The revision of the item or order, in the source and in the response. `None` is a 404.
+    pub told: Revision,
+    pub found: Option<Revision>,
 }
 
 /// The books of one replica at rest.

@@ -10,12 +10,21 @@ use anyhow::{Context, ensure};
 use rand::{Rng, SeedableRng, rngs::StdRng};
 use reqwest::Method;
 use serde_json::{Value, json};
-use tokio::time::{Instant, sleep};
+use tokio::{
+    sync::watch,
+    time::{Instant, sleep, timeout},
+};
 
-use super::caller::{Caller, POLL_MS};
+use super::{
+    caller::{Caller, POLL_MS},
+    follow_up,
+};
 use crate::{
     TIMEOUT,
-    history::{Item, reports::Integration},
+    history::{
+        Item,
+        reports::{FollowUp, Integration},
+    },
     receiver::{Delivery, Reaction, Receiver},
 };
 
@@ -37,6 +46,8 @@ struct State {
     /// The items whose withdrawal was pushed.
     withdrawn: BTreeSet<Item>,
     seen: Integration,
+    /// Only the newest event is followed up: a front end is most likely to lack that one.
+    newest: watch::Sender<FollowUp>,
 }
 
 fn keep(items: &mut BTreeMap<Item, Value>, item: Value) {
@@ -61,13 +72,24 @@ impl State {
         keep(&mut self.seen.pushed_items, item);
     }
 
-    fn react(&mut self, delivery: &Delivery) -> Reaction {
+    fn record(&mut self, delivery: &Delivery) -> Reaction {
+        let events = delivery.events();
+        if let Some(read) = events.iter().rev().find_map(|it| follow_up::of(&it["id"], &it["revision"], &it["data"])) {
+            self.newest.send_replace(read);
+        }
+        let ids = Vec::from_iter(events.iter().filter_map(|event| event["id"].as_str())).join(" ");
+        let (now, id, reaction) = (jiff::Timestamp::now(), &delivery.headers["webhook-id"], self.react(events));
+        self.seen.requests.push(format!("{now:.3} {id} {reaction:?}: {ids}"));
+        reaction
+    }
+
+    fn react(&mut self, events: Vec<Value>) -> Reaction {
         let fails = self.rng.random_bool(self.failures);
         self.failed += usize::from(fails);
         if fails && (self.failures == 1.0 || self.rng.random()) {
             return [Reaction::Status(500), Reaction::Status(307), Reaction::Close][self.rng.random_range(0..3)];
         }
-        for mut event in delivery.events() {
+        for mut event in events {
             if event["type"] == "item.changed" {
                 self.keep_pushed(event["data"].take());
             } else {
@@ -90,10 +112,11 @@ impl Partner {
             cursor,
             withdrawn,
             seen,
+            newest: watch::Sender::default(),
         };
         let state = Arc::new(Mutex::new(state));
         let shared = state.clone();
-        let react = move |delivery| shared.lock().unwrap_or_else(PoisonError::into_inner).react(&delivery);
+        let react = move |delivery| shared.lock().unwrap_or_else(PoisonError::into_inner).record(&delivery);
         Self { receiver: Arc::new(Receiver::start(react).await), state }
     }
 
@@ -133,6 +156,19 @@ impl Partner {
             caller.revision = 0;
             self.read_feed(&mut caller, &format!("limit={limit}")).await?;
             caller.pause(POLL_MS).await;
+        }
+        Ok(())
+    }
+
+    pub(super) async fn follow_up(self, mut caller: Caller) -> anyhow::Result<()> {
+        let mut newest = self.state().newest.subscribe();
+        while !caller.is_stopped() {
+            newest.mark_unchanged();
+            if timeout(Duration::from_millis(POLL_MS.end), newest.changed()).await.is_ok() {
+                let event = newest.borrow().clone();
+                let done = follow_up::run(&mut caller, event).await?;
+                self.state().seen.follow_ups.extend(done);
+            }
         }
         Ok(())
     }
