@@ -1,7 +1,12 @@
 import type { Problem } from "./types.js";
 
 /** The base of this library's errors. */
-export class StoreError extends Error {}
+export class StoreError extends Error {
+  /** The `X-Request-Id` of the call, which servers log. */
+  requestId?: string;
+  /** Those of the last response, with names in lower case. */
+  headers?: Record<string, string>;
+}
 
 /** The store has refused the request, and nothing was done. It has the members of its problem. */
 export class Refused extends StoreError {

@@ -11,16 +11,34 @@ export interface StoreOptions {
   timeout?: number;
   /** Seconds for one attempt. 6 by default. */
   attemptTimeout?: number;
+  /** In place of the global one. It must honour the request's `signal`. */
+  fetch?: (url: string, request: RequestInit) => Promise<Response>;
+}
+
+export const VERSION: string;
+
+/** Every method takes these in its last argument. */
+export interface CallOptions {
+  /** In place of the client's. */
+  timeout?: number;
+  /** Throws its reason, or `OutcomeUnknown` if a write may have been sent. */
+  signal?: AbortSignal;
+}
+
+/** A page of a list. For the following one, pass `next` as `after`, with the same filters. null ends the list. */
+export interface Page<Entry> {
+  data: Entry[];
+  next: string | null;
 }
 
 /** An item's number, or its SKU as text. */
 export type ItemId = number | string;
 /** The idempotency key. Without one, the library makes one for this call. */
-type Key = { key?: string };
-type NeedsKey = { key: string };
-type Read = { read?: "linearizable" };
+type Key = { key?: string } & CallOptions;
+type NeedsKey = { key: string } & CallOptions;
+type Read = { read?: "linearizable"; min_revision?: number | null } & CallOptions;
 /** Aborting ends the loop over a stream. */
-type Abortable = { signal?: AbortSignal };
+type Abortable = { signal?: AbortSignal; timeout?: number };
 type List<Entry> = AsyncGenerator<Entry, void>;
 
 /** A page of the feed of changed items. Save `next` together with what you have copied. */
@@ -38,8 +56,11 @@ export class Store {
   items: {
     get(item: ItemId, options?: Read): Promise<T.Item>;
     /** Up to 200 SKUs take one request. Unknown ones are left out, and by default those that are not on sale. */
-    bySku(skus: Iterable<string>, filters?: T.ItemFilter): Promise<Map<string, T.Item>>;
-    list(filters?: T.ItemFilter): List<T.Item>;
+    bySku(skus: Iterable<string>, filters?: T.ItemFilter & CallOptions): Promise<Map<string, T.Item>>;
+    list(filters?: T.ItemFilter & CallOptions): List<T.Item>;
+    page(filters?: T.ItemFilter & CallOptions): Promise<Page<T.Item>>;
+    /** How many items match, in all and for each topic. */
+    summary(filters?: T.SummaryFilter & CallOptions): Promise<T.ItemSummary>;
     create(item: T.NewItem & Key): Promise<T.Item>;
     /** null removes a member. */
     update(item: ItemId, change: T.ItemChange & Key): Promise<T.Item>;
@@ -47,16 +68,16 @@ export class Store {
     /** Adds or updates up to 1,000 items, all or none. */
     batch(items: T.ImportRow[], options?: T.ImportOptions & Key): Promise<T.Imported>;
     /** Pages of the items that have changed since a cursor, or of all. After the last, a copy equals the store. */
-    changes(options?: { after?: string | null; limit?: number }): List<Changes>;
+    changes(options?: { after?: string | null; limit?: number } & CallOptions): List<Changes>;
     /** Each revision that changes items, live and without end. Throws `Compacted` rather than skip one. */
     watch(options?: { after?: number | null } & Abortable): List<T.WatchChange>;
-    waitingList(item: ItemId): Promise<T.WaitingList>;
+    waitingList(item: ItemId, options?: CallOptions): Promise<T.WaitingList>;
     /** Opens a limited sale now. */
-    open(item: ItemId): Promise<T.WaitingList>;
+    open(item: ItemId, options?: CallOptions): Promise<T.WaitingList>;
   };
 
   stock: {
-    get(item: ItemId): Promise<T.Stock>;
+    get(item: ItemId, options?: CallOptions): Promise<T.Stock>;
     count(item: ItemId, count: T.StockCount & Key): Promise<T.Stock>;
     /** Counts, or a delivery as rows with `add_quantity`: all or none. */
     batch(counts: T.StockRow[], options?: T.StockOptions & Key): Promise<T.Counted>;
@@ -69,9 +90,10 @@ export class Store {
     /** Places independent orders. Returns for each what `create` would return or throw. */
     batch(orders: T.OrderBatchEntry[], options: NeedsKey): Promise<Array<T.Order | StoreError>>;
     get(id: string, options?: Read): Promise<T.Order>;
-    list(filters?: T.OrderFilter): List<T.Order>;
+    list(filters?: T.OrderFilter & CallOptions): List<T.Order>;
+    page(filters?: T.OrderFilter & CallOptions): Promise<Page<T.Order>>;
     /** Takes everything back. An order or hold with this key that has not arrived yet will be refused. */
-    cancel(id: string, options?: T.Cancellation): Promise<T.CancelResult>;
+    cancel(id: string, options?: T.Cancellation & CallOptions): Promise<T.CancelResult>;
     /** A return of `lines`, or of all that is left. */
     takeBack(id: string, options: T.NewReturn & NeedsKey): Promise<T.Order>;
     /** A shipment of `lines`, or of all that is left. */
@@ -90,43 +112,60 @@ export class Store {
     /** Reserves all lines or none, once for each `key`. A repeated call returns the hold in its present `state`. */
     create(lines: T.NewLine[], options: T.HoldOptions & NeedsKey): Promise<T.Hold>;
     /** Safe to repeat. Throws `Cancelled` if the order was cancelled since. */
-    buy(id: string, options?: { ahead?: boolean; shipped?: boolean }): Promise<T.Order>;
+    buy(id: string, options?: { ahead?: boolean; shipped?: boolean } & CallOptions): Promise<T.Order>;
     extend(id: string, options: { seconds: number } & Key): Promise<T.Hold>;
     /** Safe to repeat. */
-    release(id: string): Promise<void>;
+    release(id: string, options?: CallOptions): Promise<void>;
     get(id: string, options?: Read): Promise<T.Hold>;
-    list(filters?: T.HoldFilter): List<T.Hold>;
+    list(filters?: T.HoldFilter & CallOptions): List<T.Hold>;
+    page(filters?: T.HoldFilter & CallOptions): Promise<Page<T.Hold>>;
   };
 
   journal: {
     /** The entries up to now. To continue later, pass the last `cursor` as `after`. */
-    list(filters?: T.JournalFilter): List<T.JournalEntry>;
+    list(filters?: T.JournalFilter & CallOptions): List<T.JournalEntry>;
+    page(filters?: T.JournalFilter & CallOptions): Promise<Page<T.JournalEntry>>;
     /** As `list`, and then live and without end. */
     follow(filters?: T.JournalFilter & Abortable): List<T.JournalEntry>;
   };
 
-  sales: { get(filters?: T.SalesFilter): Promise<T.SalesReport> };
+  sales: { get(filters?: T.SalesFilter & CallOptions): Promise<T.SalesReport> };
 
   locations: {
-    list(): List<T.Location>;
+    list(options?: CallOptions): List<T.Location>;
     put(code: string, change?: T.LocationChange & Key): Promise<T.Location>;
     remove(code: string, options?: Key): Promise<void>;
     /** CSV that an import reads back as the count of this location. */
-    countSheet(code: string): Promise<string>;
+    countSheet(code: string, options?: CallOptions): Promise<string>;
   };
 
   shop: {
-    get(): Promise<T.Shop>;
+    get(options?: CallOptions): Promise<T.Shop>;
     /** null removes a member. */
     update(change: T.ShopChange & Key): Promise<T.Shop>;
   };
 
   customers: {
     /** Removes `customer` and `note` from all of a customer's orders and holds. Safe to repeat. */
-    erase(customer: string): Promise<void>;
+    erase(customer: string, options?: CallOptions): Promise<void>;
   };
 
-  /** Any other route, such as `/v1/webhooks`, with the same retries and errors. */
+  webhooks: {
+    /** As `verifyWebhook`, with `data` typed by `type`. A later store can send types that are not listed. */
+    verify(...delivery: Parameters<typeof verifyWebhook>): Promise<T.Event[]>;
+    /** Only this and `rotate` return the `secret`. */
+    create(webhook: T.NewWebhook & Key): Promise<T.Webhook>;
+    get(id: string, options?: CallOptions): Promise<T.Webhook>;
+    list(options?: CallOptions): List<T.Webhook>;
+    update(id: string, change: T.WebhookChange & Key): Promise<T.Webhook>;
+    seek(id: string, options: { after: string } & Key): Promise<T.Webhook>;
+    rotate(id: string, options?: Key): Promise<T.Webhook>;
+    /** Sends one event, and waits at least 45 s for the result, whatever the `timeout`. */
+    test(id: string, options?: Key): Promise<T.WebhookAttempt>;
+    remove(id: string, options?: Key): Promise<void>;
+  };
+
+  /** Any other route, such as `/v1/cluster`, with the same retries and errors. */
   request(method: string, path: string, body?: unknown, options?: Key): Promise<any>;
 }
 
@@ -135,6 +174,7 @@ export interface WebhookEvent {
   id: string;
   type: string;
   timestamp: string;
+  revision?: number;
   data: Record<string, any>;
 }
 
@@ -145,3 +185,10 @@ export function verifyWebhook(
   secret: string,
   options?: { now?: number },
 ): Promise<WebhookEvent[]>;
+
+/** The headers with which the store would send `body`, for the tests of a receiver. */
+export function signWebhook(
+  body: string | Uint8Array | ArrayBuffer,
+  secret: string,
+  options?: { id?: string; now?: number },
+): Promise<Record<string, string>>;

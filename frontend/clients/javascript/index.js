@@ -1,170 +1,49 @@
 // The client of catalog-store. index.d.ts describes it.
 
-import { OutcomeUnknown, refusalOf } from "./errors.js";
-import { NoSuchHold } from "./refusals.js";
+import { resources } from "./resources.js";
 import { FrontEnds } from "./retries.js";
-import { Transport } from "./transport.js";
-import { checkedKey, itemOf, itemPath, members, queryString, segment, skuGroups } from "./wire.js";
+import { fetchWith, Transport } from "./transport.js";
 
 export { InvalidWebhook, OutcomeUnknown, Refused, StoreError, Unavailable } from "./errors.js";
 export * from "./refusals.js";
-export { verifyWebhook } from "./webhooks.js";
+export { signWebhook, verifyWebhook } from "./webhooks.js";
 
-/** @typedef {import("./index.js").Store} Declared */
-/** @typedef {import("./types.js").Order} Order */
+export const VERSION = "1.1.0";
 
 export class Store {
   /** @param {string | string[]} urls @param {import("./index.js").StoreOptions} [options] */
   constructor(urls, options = {}) {
-    const { token, timeout = 20, attemptTimeout = 6, ...unknown } = options;
-    for (const name in unknown) throw new TypeError(`there is no option ${name}: known are token, timeout and attemptTimeout`);
-    const http = new Transport(new FrontEnds(urls, timeout, attemptTimeout), token);
+    const { token, fetch, timeout = 20, attemptTimeout = 6, ...unknown } = options;
+    for (const name in unknown) throw new TypeError(`there is no option ${name}: known are token, fetch, timeout and attemptTimeout`);
+    const http = new Transport(new FrontEnds(urls), fetchWith(token, fetch), { timeout, attemptTimeout });
+    Object.assign(this, withCallOptions(http));
 
-    /** @param {string} path @param {string} member @param {object} query @param {(entry: any) => any} [convert] */
-    async function* list(path, member, query, convert = (entry) => entry) {
-      for await (const page of http.pages(path, query)) yield* page[member].map(convert);
-    }
-
-    /** @type {Declared["items"]} */
-    this.items = {
-      get: async (item, query) => itemOf(await http.read(itemPath(item), query)),
-      async bySku(skus, filters) {
-        const found = new Map();
-        for (const sku of skuGroups(skus)) {
-          for await (const item of list("/items", "items", { ...filters, sku }, itemOf)) found.set(item.sku, item);
-        }
-        return found;
-      },
-      list: (filters = {}) => list("/items", "items", filters, itemOf),
-      create: async ({ key, ...item }) => itemOf(await http.write("POST", "/items", members(item), key)),
-      update: async (item, { key, ...change }) => itemOf(await http.write("PATCH", itemPath(item), change, key)),
-      withdraw: async (item, { key, ...query } = {}) => void (await http.write("DELETE", itemPath(item) + queryString(query), null, key)),
-      batch: (items, { key, ...options } = {}) => http.write("POST", "/items:batch", members({ ...options, items }), key),
-      async *changes(query = {}) {
-        for await (const page of http.pages("/items:changes", query)) {
-          const all = /** @type {{item_number: number, withdrawn?: true}[]} */ (page.items);
-          const withdrawn = all.filter((item) => item.withdrawn).map((item) => item.item_number);
-          yield { items: all.filter((item) => !item.withdrawn).map(itemOf), withdrawn, next: page.next };
-        }
-      },
-      watch: (options = {}) => http.events("/watch", options, "change"),
-      waitingList: async (item) => http.read(`${itemPath(item)}/waiting-list`),
-      open: async (item) => http.write("POST", `${itemPath(item)}/open`),
-    };
-
-    /** @type {Declared["stock"]} */
-    this.stock = {
-      get: async (item) => http.read(`${itemPath(item)}/stock`),
-      count: async (item, { key, ...count }) => http.write("PUT", `${itemPath(item)}/stock`, members(count), key),
-      batch: (counts, { key, ...options } = {}) => http.write("POST", "/stock:batch", members({ ...options, counts }), key),
-      transfer: (lines, { key, ...options }) => http.write("POST", "/transfers", members({ ...options, lines }), key),
-    };
-
-    /** @type {Declared["orders"]} */
-    this.orders = {
-      async create(lines, options) {
-        const { key, ahead, ...order } = keyed(options);
-        return placed(await http.write("POST", `/orders${queryString({ ahead })}`, members({ ...order, lines }), key));
-      },
-      async batch(orders, options) {
-        const { key, ...rest } = keyed(options);
-        return (await http.write("POST", "/orders:batch", { ...rest, orders }, key)).orders.map(batchOutcome);
-      },
-      get: async (id, query) => http.read(`/orders/${segment(id)}`, query),
-      list: (filters = {}) => list("/orders", "orders", filters),
-      cancel: async (id, options = {}) => http.write("POST", `/orders/${segment(id)}/cancel`, members(options), null, id),
-      async takeBack(id, options) {
-        const { key, ...rest } = keyed(options);
-        return http.write("POST", `/orders/${segment(id)}/returns`, members(rest), key);
-      },
-      ship: async (id, { key, ...options } = {}) => http.write("POST", `/orders/${segment(id)}/shipments`, members(options), key),
-      shipments: async (id, query) => (await http.read(`/orders/${segment(id)}/shipments`, query)).shipments,
-      updateShipment: async (id, shipment, { key, ...change }) => http.write("PATCH", shipmentPath(id, shipment), change, key),
-      cancelShipment: async (id, shipment, { key, ...options } = {}) => http.write("POST", `${shipmentPath(id, shipment)}/cancel`, members(options), key),
-      reallocate: async (id, { key, ...options }) => http.write("POST", `/orders/${segment(id)}/reallocations`, members(options), key),
-    };
-
-    /** @type {Declared["holds"]} */
-    this.holds = {
-      async create(lines, options) {
-        const { key, ...hold } = keyed(options);
-        return http.write("POST", "/holds", members({ ...hold, lines }), key);
-      },
-      buy: async (id, { shipped, ...query } = {}) =>
-        placed(await http.write("POST", `/holds/${segment(id)}/order${queryString(query)}`, shipped ? { shipped } : null, null, id)),
-      extend: async (id, { key, ...change }) => http.write("PATCH", `/holds/${segment(id)}`, change, key),
-      async release(id) {
-        await http.write("DELETE", `/holds/${segment(id)}`, null, null, id).catch((error) => {
-          if (!(error instanceof NoSuchHold && (error.released || error.cancelled))) throw error;
-        });
-      },
-      get: async (id, query) => http.read(`/holds/${segment(id)}`, query),
-      list: (filters = {}) => list("/holds", "holds", filters),
-    };
-
-    /** @type {Declared["journal"]} */
-    this.journal = {
-      list: (filters = {}) => list("/journal", "entries", filters),
-      follow: (options = {}) => http.events("/journal", options, "entry"),
-    };
-
-    /** @type {Declared["sales"]} */
-    this.sales = { get: (filters) => http.read("/sales", filters) };
-
-    /** @type {Declared["locations"]} */
-    this.locations = {
-      list: () => list("/locations", "locations", {}),
-      put: async (code, { key, ...change } = {}) => http.write("PUT", `/locations/${segment(code)}`, members(change), key),
-      remove: async (code, { key } = {}) => void (await http.write("DELETE", `/locations/${segment(code)}`, null, key)),
-      countSheet: async (code) => (await http.read("/items:export", { location: checkedKey(code) })).csv,
-    };
-
-    /** @type {Declared["shop"]} */
-    this.shop = { get: () => http.read("/shop"), update: ({ key, ...change }) => http.write("PATCH", "/shop", change, key) };
-
-    /** @type {Declared["customers"]} */
-    this.customers = {
-      async erase(customer) {
-        while ((await http.write("POST", "/customers:erase", { customer })).more);
-      },
-    };
-
-    /** @type {Declared["request"]} */
-    this.request = async (method, path, body, { key } = {}) => {
+    /** @type {import("./index.js").Store["request"]} */
+    this.request = async (method, path, body, { key, ...limits } = {}) => {
       if (!path.startsWith("/v1/")) throw new TypeError(`the path must begin with /v1/, and is ${path}`);
       [method, path] = [method.toUpperCase(), path.slice("/v1".length)];
-      return method === "GET" ? http.read(path) : http.write(method, path, body, key);
+      return method === "GET" ? http.with(limits).read(path) : http.with(limits).write(method, path, body, key);
     };
   }
 }
 
-/** @type {(order: string, shipment: number) => string} */
-const shipmentPath = (order, shipment) => `/orders/${segment(order)}/shipments/${Number(shipment)}`;
-
-/** @type {<T extends {key: string}>(options: T) => T} */
-function keyed(options) {
-  checkedKey(options?.key);
-  return options;
-}
-
-/** @param {Order} order */
-function cancelled({ id }) {
-  const detail = "the order was placed and then cancelled: to order again, use a new key";
-  return refusalOf({ type: "/problems/cancelled", title: "Cancelled", status: 409, detail, order: id });
-}
-
 /**
- * A repeated order gets 201 even if it was cancelled since, and a caller would take that for a sale.
- * @param {Order} order
+ * Lets every method take `timeout` and `signal` in its last argument.
+ * @param {Transport} http
  */
-function placed(order) {
-  if (order.state === "cancelled") throw cancelled(order);
-  return order;
-}
-
-/** @param {{status: number, idempotency_key: string, order: Order, problem: import("./types.js").Problem}} entry */
-function batchOutcome({ status, idempotency_key, order, problem }) {
-  if (status === 429 || status >= 500) return new OutcomeUnknown(problem.detail, idempotency_key);
-  if (status >= 300) return refusalOf(problem);
-  return order.state === "cancelled" ? cancelled(order) : order;
+function withCallOptions(http) {
+  /** @type {(http: Transport) => Record<string, Record<string, Function>>} */
+  const methodsOf = resources;
+  const all = methodsOf(http);
+  for (const [subject, methods] of Object.entries(all)) {
+    for (const [name, method] of Object.entries(methods)) {
+      methods[name] = (/** @type {any[]} */ ...given) => {
+        const last = Object(given.at(-1));
+        if (!("timeout" in last || "signal" in last)) return method(...given);
+        const { timeout, signal, ...rest } = last;
+        return methodsOf(http.with({ timeout, signal }))[subject][name](...given.slice(0, -1), rest);
+      };
+    }
+  }
+  return all;
 }

@@ -11,9 +11,10 @@ export interface HoldFilter {
   after?: string | null;
   read?: "linearizable";
   customer?: string;
-  item?: number;
+  item?: number | string;
   state?: "held" | "waiting" | "any";
   reference?: string;
+  min_revision?: number | null;
 }
 
 export interface HoldOptions {
@@ -25,7 +26,7 @@ export interface HoldOptions {
   wait?: boolean | null;
   claim_seconds?: number | null;
   wait_seconds?: number | null;
-  locations?: Array<string> | null;
+  locations?: Array<string>;
   split?: boolean | null;
   reference?: string | null;
 }
@@ -41,7 +42,7 @@ export interface ImportRow {
   cost?: number | null;
   quantity?: number | null;
   per_customer?: number | null;
-  locations?: Array<UnitsAt> | null;
+  locations?: Array<UnitsAt>;
   sku?: string | null;
   barcode?: string | null;
   product?: string | null;
@@ -51,7 +52,7 @@ export interface ImportRow {
   tracked?: boolean | null;
   on_sale?: boolean | null;
   requires_shipping?: boolean | null;
-  opens_at?: string | null;
+  opens_at?: Date | string | null;
 }
 
 export interface ItemChange {
@@ -62,7 +63,7 @@ export interface ItemChange {
   per_customer?: number | null;
   reason?: string | null;
   if_unchanged?: ItemValues | null;
-  location?: string | null;
+  location?: string;
   sku?: string | null;
   barcode?: string | null;
   product?: string | null;
@@ -72,7 +73,7 @@ export interface ItemChange {
   tracked?: boolean | null;
   on_sale?: boolean | null;
   requires_shipping?: boolean | null;
-  opens_at?: string | null;
+  opens_at?: Date | string | null;
 }
 
 export interface ItemFilter {
@@ -82,6 +83,7 @@ export interface ItemFilter {
   after?: number | string | null;
   read?: "linearizable";
   stock?: boolean;
+  sku?: string | Array<string>;
   barcode?: string;
   product?: string;
   numbers?: Array<number>;
@@ -92,6 +94,7 @@ export interface ItemFilter {
   match?: "prefix" | "fuzzy";
   sort?: "title" | "-title" | "cost" | "-cost" | "quantity" | "-quantity";
   in_stock?: boolean;
+  min_revision?: number | null;
 }
 
 export interface ItemValues {
@@ -108,20 +111,21 @@ export interface ItemValues {
   tracked?: boolean | null;
   on_sale?: boolean | null;
   requires_shipping?: boolean | null;
-  opens_at?: string | null;
+  opens_at?: Date | string | null;
 }
 
 export interface JournalFilter {
   after?: string | null;
   limit?: number;
-  item?: number;
+  item?: number | string;
   kind?: string | Array<string>;
   order?: "oldest" | "newest";
   read?: "linearizable";
-  from?: string;
-  to?: string;
+  from?: string | Date;
+  to?: string | Date;
   zone?: string;
   location?: string;
+  min_revision?: number | null;
 }
 
 export interface LocationChange {
@@ -137,7 +141,7 @@ export interface NewItem {
   cost: number;
   quantity: number;
   per_customer?: number | null;
-  locations?: Array<UnitsAt> | null;
+  locations?: Array<UnitsAt>;
   sku?: string | null;
   barcode?: string | null;
   product?: string | null;
@@ -147,7 +151,7 @@ export interface NewItem {
   tracked?: boolean | null;
   on_sale?: boolean | null;
   requires_shipping?: boolean | null;
-  opens_at?: string | null;
+  opens_at?: Date | string | null;
 }
 
 export interface NewLine {
@@ -160,24 +164,32 @@ export interface NewLine {
 
 export interface NewReallocation {
   to: string;
-  from?: string | null;
-  lines?: Array<ReturnLine> | null;
+  from?: string;
+  lines?: Array<ReturnLine>;
   restock?: boolean | null;
   reason?: string | null;
 }
 
 export interface NewReturn {
-  lines?: Array<ReturnLine> | null;
+  lines?: Array<ReturnLine>;
   restock?: boolean | null;
   reason?: string | null;
-  location?: string | null;
+  location?: string;
   unshipped?: boolean | null;
 }
 
 export interface NewShipment {
-  lines?: Array<ReturnLine> | null;
-  location?: string | null;
+  lines?: Array<ReturnLine>;
+  location?: string;
   reference?: string | null;
+}
+
+export interface NewWebhook {
+  url: string;
+  types: Array<string>;
+  after?: string | null;
+  batch?: number | null;
+  headers?: Record<string, string> | null;
 }
 
 export interface OrderBatchEntry {
@@ -185,7 +197,7 @@ export interface OrderBatchEntry {
   customer?: string | null;
   note?: string | null;
   idempotency_key?: string | null;
-  locations?: Array<string> | null;
+  locations?: Array<string>;
   split?: boolean | null;
   shipped?: boolean | null;
   reference?: string | null;
@@ -197,22 +209,23 @@ export interface OrderFilter {
   order?: "oldest" | "newest";
   read?: "linearizable";
   customer?: string;
-  item?: number;
+  item?: number | string;
   state?: "placed" | "partly-returned" | "returned" | "cancelled";
-  from?: string;
-  to?: string;
+  from?: string | Date;
+  to?: string | Date;
   zone?: string;
   fulfilment?: "unshipped" | "partly-shipped" | "shipped";
   location?: string;
   reference?: string;
   id_suffix?: string;
   shipment_reference?: string;
+  min_revision?: number | null;
 }
 
 export interface OrderOptions {
   customer?: string | null;
   note?: string | null;
-  locations?: Array<string> | null;
+  locations?: Array<string>;
   split?: boolean | null;
   shipped?: boolean | null;
   reference?: string | null;
@@ -225,14 +238,15 @@ export interface ReturnLine {
 }
 
 export interface SalesFilter {
-  from?: string;
-  to?: string;
+  from?: string | Date;
+  to?: string | Date;
   zone?: string;
   by?: "day" | "item";
   limit?: number;
   offset?: number;
   read?: "linearizable";
   currency?: string;
+  min_revision?: number | null;
 }
 
 export interface ShopChange {
@@ -247,7 +261,7 @@ export interface StockCount {
   on_hand?: number | null;
   on_shelf?: number | null;
   if_on_shelf?: number | null;
-  location?: string | null;
+  location?: string;
   if_on_hand?: number | null;
   end_holds?: boolean | null;
   reason?: string | null;
@@ -265,10 +279,23 @@ export interface StockRow {
   on_hand?: number | null;
   on_shelf?: number | null;
   if_on_shelf?: number | null;
-  location?: string | null;
+  location?: string;
   if_on_hand?: number | null;
   add_quantity?: number | null;
   without_committed?: boolean | null;
+}
+
+export interface SummaryFilter {
+  topic?: string;
+  q?: string;
+  match?: "prefix" | "fuzzy";
+  product?: string;
+  on_sale?: boolean | "any";
+  max_quantity?: number;
+  in_stock?: boolean;
+  location?: string;
+  read?: "linearizable";
+  min_revision?: number | null;
 }
 
 export interface TransferOptions {
@@ -280,4 +307,12 @@ export interface TransferOptions {
 export interface UnitsAt {
   location: string;
   quantity: number;
+}
+
+export interface WebhookChange {
+  url?: string | null;
+  types?: Array<string> | null;
+  batch?: number | null;
+  paused?: boolean | null;
+  headers?: Record<string, string> | null;
 }

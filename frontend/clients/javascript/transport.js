@@ -1,30 +1,60 @@
 // Sends requests and follows streams, as `Attempts` decides.
 
 import { refusalOf } from "./errors.js";
-import { Attempts } from "./retries.js";
-import { checkedKey, eventParser, queryString, webCrypto } from "./wire.js";
+import { NoSuchItem } from "./refusals.js";
+import { Attempts, now } from "./retries.js";
+import { checkedKey, eventParser, filtersOf, itemPath, matchesNothing, queryString, webCrypto } from "./wire.js";
 
-/** @param {number} seconds */
-const sleep = (seconds) => new Promise((resolve) => setTimeout(resolve, seconds * 1000));
+/** @typedef {(url: string, request: RequestInit) => Promise<Response>} Fetch */
+
+/** @param {number} seconds @param {AbortSignal} [signal] ends it early */
+async function sleep(seconds, signal) {
+  const alarm = new Alarm(seconds, signal);
+  await new Promise((resolve) => alarm.signal.addEventListener("abort", resolve));
+}
+
+/** @type {(page: any) => boolean} */
+export const hasMore = (page) => page.more ?? page.next != null;
+
+/**
+ * The token stays in a closure, so that printing a client does not show it.
+ * @param {string | null} [token] @param {Fetch} [own] @returns {Fetch}
+ */
+export function fetchWith(token, own) {
+  // Checked here because the error of `fetch` would quote it.
+  if (token && !/^[!-~]+$/.test(token.trim())) throw new TypeError("the token has characters that no token has");
+  if (own != null && typeof own !== "function") throw new TypeError("fetch must be a function");
+  return async (url, request) => {
+    const headers = { ...request.headers, ...(token ? { Authorization: `Bearer ${token.trim()}` } : {}) };
+    // Frameworks such as Next.js would otherwise cache stock.
+    return (own ?? fetch)(url, { ...request, headers, redirect: "manual", cache: "no-store" });
+  };
+}
 
 export class Transport {
-  /** @param {import("./retries.js").FrontEnds} frontEnds @param {string | null} [token] */
-  constructor(frontEnds, token) {
-    // Checked here because the error of `fetch` would quote it.
-    if (token && !/^[!-~]+$/.test(token.trim())) throw new TypeError("the token has characters that no token has");
+  /** @param {import("./retries.js").FrontEnds} frontEnds @param {Fetch} fetch @param {import("./retries.js").Limits} limits */
+  constructor(frontEnds, fetch, limits) {
+    if (!(limits.timeout > 0 && limits.attemptTimeout > 0)) throw new TypeError("timeout and attemptTimeout must be positive numbers of seconds");
     this.frontEnds = frontEnds;
-    // In a closure, so that printing a client does not show the token.
-    this.fetch = (/** @type {string} */ url, /** @type {RequestInit} */ request) => {
-      const headers = { ...request.headers, ...(token ? { Authorization: `Bearer ${token.trim()}` } : {}) };
-      return fetch(url, { ...request, headers, redirect: "manual" });
-    };
+    this.fetch = fetch;
+    this.limits = limits;
   }
 
-  /** @param {string} path @param {object} [query] */
-  read(path, query = {}) {
-    const revision = this.frontEnds.minRevision();
-    const headers = revision === undefined ? undefined : { "X-Min-Revision": String(revision) };
-    return this.send(new Attempts(this.frontEnds, `GET /v1${path}`), path + queryString(query), { headers });
+  /** @param {import("./index.js").CallOptions} options */
+  with({ timeout, signal }) {
+    const limits = { ...this.limits, timeout: timeout ?? this.limits.timeout, signal: signal ?? this.limits.signal };
+    return new Transport(this.frontEnds, this.fetch, limits);
+  }
+
+  /** @param {string} path @param {object} [query] without it, the route may not know the parameter `read` */
+  async read(path, query) {
+    const [began, catchesUp] = [now(), query && this.frontEnds.mayLagDelivery()];
+    const { min_revision = 0, ...filters } = filtersOf(query ?? {});
+    if (catchesUp) filters.read = "linearizable";
+    const attempts = new Attempts(this.frontEnds, this.limits, `GET /v1${path}`);
+    const result = await this.send(attempts, path + queryString(filters), {}, BigInt(min_revision));
+    if (catchesUp) this.frontEnds.caughtUpAt = began;
+    return result;
   }
 
   /**
@@ -35,44 +65,64 @@ export class Transport {
     key = key == null ? (await webCrypto()).randomUUID() : checkedKey(key);
     const headers = { "Idempotency-Key": key, ...(body == null ? {} : { "Content-Type": "application/json" }) };
     const request = { method, headers, body: body == null ? undefined : JSON.stringify(body, refuseNaN) };
-    return this.send(new Attempts(this.frontEnds, `${method} /v1${path}`, id ?? key), path, request);
+    return this.send(new Attempts(this.frontEnds, this.limits, `${method} /v1${path}`, id ?? key), path, request);
   }
 
   /** @param {Attempts} attempts @param {string} path @param {RequestInit} request @returns {Promise<any>} */
-  async send(attempts, path, request) {
+  async send(attempts, path, request, atLeast = 0n) {
     for (;;) {
-      const alarm = new Alarm(attempts.seconds());
-      const result = await this.fetch(`${attempts.url}/v1${path}`, { ...request, signal: alarm.signal })
+      attempts.throwIfAborted();
+      const revision = attempts.key ? 0n : this.frontEnds.minRevision(atLeast);
+      const headers = { ...request.headers, "X-Request-Id": attempts.trace.requestId, ...(revision ? { "X-Min-Revision": String(revision) } : {}) };
+      const alarm = new Alarm(attempts.seconds(), this.limits.signal);
+      const result = await this.fetch(`${attempts.url}/v1${path}`, { ...request, headers, signal: alarm.signal })
         .then(async (response) => ({ response, text: await response.text() }))
-        .finally(() => alarm.stop())
+        .finally(() => alarm.release())
         .then(({ response, text }) => attempts.judge(response, text), (error) => attempts.broke(error));
       if (typeof result === "object") return result;
-      await sleep(result);
+      await sleep(result, this.limits.signal);
     }
+  }
+
+  /**
+   * The filter `item` takes only a number. Digits that are no SKU stand for one.
+   * @param {object} query
+   */
+  async resolved(query) {
+    const filters = filtersOf(query);
+    if (typeof filters.item !== "string") return filters;
+    try {
+      filters.item = (await this.read(itemPath(filters.item), { read: "linearizable" })).item_number;
+    } catch (error) {
+      if (!(error instanceof NoSuchItem && /^\d+$/.test(filters.item))) throw error;
+    }
+    return filters;
   }
 
   /** @param {string} path @param {object} query @returns {AsyncGenerator<any, void>} */
   async *pages(path, query) {
-    for (;;) {
-      const page = await this.read(path, query);
+    const filters = await this.resolved(query);
+    while (!matchesNothing(filters)) {
+      const page = await this.read(path, filters);
       yield page;
-      if (!(page.more ?? page.next != null)) return;
-      query = { ...query, after: page.next };
+      if (!hasMore(page)) return;
+      filters.after = page.next;
     }
   }
 
   /**
    * The data of the events named `wanted`, each once, from whichever front end works.
-   * @param {string} path @param {{signal?: AbortSignal}} options @param {string} wanted @returns {AsyncGenerator<any, void>}
+   * @param {string} path @param {object} filters @param {string} wanted @returns {AsyncGenerator<any, void>}
    */
-  async *events(path, { signal, ...query }, wanted) {
-    const attempts = new Attempts(this.frontEnds, `GET /v1${path}`);
+  async *events(path, filters, wanted) {
+    const { signal, ...limits } = this.limits;
+    // A stream reaches every revision by itself.
+    const query = queryString({ ...(await this.resolved(filters)), min_revision: null });
+    const attempts = new Attempts(this.frontEnds, limits, `GET /v1${path}`);
     /** @type {Record<string, string>} */
-    const headers = { Accept: "text/event-stream" };
+    const headers = { Accept: "text/event-stream", "X-Request-Id": attempts.trace.requestId };
     while (!signal?.aborted) {
-      const [alarm, parse] = [new Alarm(attempts.seconds()), eventParser()];
-      const abort = () => alarm.abort();
-      signal?.addEventListener("abort", abort);
+      const [alarm, parse] = [new Alarm(attempts.seconds(), signal), eventParser()];
       /** @type {unknown} */
       let failure = new Error("the stream has ended");
       /**
@@ -83,14 +133,18 @@ export class Transport {
       /** @type {object | number | undefined} */
       let pause;
       try {
-        const response = await this.fetch(`${attempts.url}/v1${path}${queryString(query)}`, { headers, signal: alarm.signal }).catch(note);
+        const response = await this.fetch(`${attempts.url}/v1${path}${query}`, { headers, signal: alarm.signal }).catch(note);
         if (response?.status === 200 && response.body) {
           const reader = response.body.getReader();
           for (let chunk; (chunk = (await reader.read().catch(note))?.value); ) {
             // Comments do not count: a front end without replicas sends them in place of its bookmarks.
             for (const event of parse(chunk)) {
               alarm.stop();
-              if (event.event === wanted) yield JSON.parse(event.data);
+              if (event.event === wanted) {
+                const data = JSON.parse(event.data);
+                this.frontEnds.saw(BigInt(data.revision ?? 0));
+                yield data;
+              }
               if (signal?.aborted) return;
               throwIfLost(event);
               if (event.id) headers["Last-Event-ID"] = event.id;
@@ -103,20 +157,25 @@ export class Transport {
           if (text !== undefined) pause = attempts.judge(response, text);
         }
       } finally {
-        signal?.removeEventListener("abort", abort);
-        alarm.stop();
         alarm.abort();
       }
-      if (!signal?.aborted) await sleep(typeof pause === "number" ? pause : attempts.broke(failure));
+      if (!signal?.aborted) await sleep(typeof pause === "number" ? pause : attempts.broke(failure), signal);
     }
   }
 }
 
-/** Aborts an attempt when its time is over. */
+/** Aborts an attempt when its time is over, or when the caller does. */
 class Alarm extends AbortController {
-  /** @param {number} seconds */
-  constructor(seconds) {
+  /** @param {number} seconds @param {AbortSignal} [caller] */
+  constructor(seconds, caller) {
     super();
+    const abort = () => this.abort();
+    caller?.addEventListener("abort", abort);
+    this.release = () => {
+      this.stop();
+      caller?.removeEventListener("abort", abort);
+    };
+    this.signal.addEventListener("abort", this.release);
     this.start(seconds);
   }
 
@@ -132,9 +191,10 @@ class Alarm extends AbortController {
 
 /**
  * JSON would turn NaN into null, which switches a guard such as `max_unit_cost` off.
- * @param {string} name @param {unknown} value
+ * @this {any} @param {string} name @param {unknown} value
  */
 function refuseNaN(name, value) {
+  if (value === null && this[name] instanceof Date) throw new TypeError(`${name} is an invalid Date`);
   if (typeof value === "number" && !Number.isFinite(value)) throw new TypeError(`${name} is ${value}, and must be an integer`);
   return value;
 }

@@ -2,6 +2,8 @@
 
 export * from "./params.js";
 
+export type Event = OrderEvent | JournalEvent | ItemEvent | RestoreEvent | ProbeEvent;
+
 export interface CancelResult {
   id: string;
   cancelled: boolean;
@@ -73,6 +75,14 @@ export interface Item {
   in_stock: boolean;
 }
 
+export interface ItemEvent {
+  type: "item.changed";
+  id: string;
+  timestamp: string;
+  data: Item | WithdrawnItem;
+  revision: number;
+}
+
 export interface ItemPut {
   type: "put";
   item_number: number;
@@ -82,6 +92,12 @@ export interface ItemPut {
   quantity: number;
   revision: number;
   n: number;
+}
+
+export interface ItemSummary {
+  total: number;
+  topics: Array<TopicCount>;
+  revision: number;
 }
 
 export interface ItemWithdrawn {
@@ -102,6 +118,16 @@ export interface JournalEntry {
   currency?: string;
   reference?: string;
   shipment?: number;
+  order_reference?: string;
+  revision?: number;
+}
+
+export interface JournalEvent {
+  type: "stock.opened" | "stock.adjusted" | "stock.counted" | "stock.transferred" | "item.added" | "item.priced" | "item.withdrawn" | "stock.set_aside" | "stock.put_on_sale" | "item.shipping_changed";
+  id: string;
+  timestamp: string;
+  data: JournalEntry;
+  revision: number;
 }
 
 export interface JournalLine {
@@ -153,6 +179,29 @@ export interface Order {
   shipments?: Array<Shipment>;
 }
 
+export interface OrderEntry {
+  cursor: string;
+  time: string;
+  kind: string;
+  order: string;
+  by?: string;
+  reason?: string;
+  lines: Array<JournalLine>;
+  currency?: string;
+  reference?: string;
+  shipment?: number;
+  order_reference?: string;
+  revision?: number;
+}
+
+export interface OrderEvent {
+  type: "order.placed" | "order.returned" | "order.cancelled" | "order.shipped" | "order.shipment_changed" | "order.shipment_cancelled" | "order.reallocated";
+  id: string;
+  timestamp: string;
+  data: OrderEntry;
+  revision: number;
+}
+
 export interface OrderLine {
   item_number: number;
   title: string;
@@ -162,6 +211,14 @@ export interface OrderLine {
   options?: Record<string, string>;
   from?: Array<UnitsAt>;
   list_cost?: number;
+}
+
+export interface ProbeEvent {
+  type: "webhook.test";
+  id: string;
+  timestamp: string;
+  data: WebhookProbe;
+  revision: number;
 }
 
 export interface Problem {
@@ -207,6 +264,18 @@ export interface ProblemRow {
   index: number;
   item_number: number;
   why: string;
+}
+
+export interface RestoreEvent {
+  type: "store.restored";
+  id: string;
+  timestamp: string;
+  data: RestoreNotice;
+  revision: number;
+}
+
+export interface RestoreNotice {
+  resume_after: string;
 }
 
 export interface SalesReport {
@@ -289,6 +358,11 @@ export interface StockWarning {
   detail: string;
 }
 
+export interface TopicCount {
+  topic: string;
+  total: number;
+}
+
 export interface Transfer {
   from: string;
   to: string;
@@ -329,4 +403,33 @@ export interface WaitingList {
 export interface WatchChange {
   revision: number;
   changes: Array<ItemPut | ItemWithdrawn>;
+}
+
+export interface Webhook {
+  id: string;
+  url: string;
+  types: Array<string>;
+  batch: number;
+  state: string;
+  paused_by?: string;
+  cursor: string;
+  lag_seconds: number;
+  failing_since?: string;
+  last_failure?: WebhookAttempt;
+  secret?: string;
+}
+
+export interface WebhookAttempt {
+  time: string;
+  status?: number;
+  error?: string;
+}
+
+export interface WebhookProbe {
+  webhook: string;
+}
+
+export interface WithdrawnItem {
+  item_number: number;
+  withdrawn: boolean;
 }

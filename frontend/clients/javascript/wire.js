@@ -2,6 +2,10 @@
 
 const MAX_SKUS = 200;
 const MAX_QUERY_BYTES = 7000; // Proxies such as nginx refuse a request line of more than 8 KiB.
+// These choose what is changed or read, so a missing value must not pass for an absent argument.
+const BODY_SELECTORS = ["from", "lines", "location", "locations"];
+const FILTERS = ["barcode", "currency", "customer", "fulfilment", "id_suffix", "in_stock", "item", "kind", "max_quantity",
+  "numbers", "product", "q", "reference", "shipment_reference", "sku", "state", "to", "topic"];
 
 /** Node 18 has no global `crypto`. The name is a variable, so that bundlers for other runtimes leave it alone. */
 export async function webCrypto(name = "node:crypto") {
@@ -30,19 +34,48 @@ export function itemPath(item) {
   return `/items/${item}`;
 }
 
+/** @param {object} options */
+export function checked(options, selectors = BODY_SELECTORS) {
+  for (const [name, value] of Object.entries(options)) {
+    if (value == null && selectors.includes(name)) throw new TypeError(`${name} is ${value}: give it a value, or leave it out if you mean all or the default`);
+    if (["counts", "items", "orders"].includes(name) && Array.isArray(value)) value.forEach((row) => checked(row));
+  }
+  return options;
+}
+
 /**
  * Leaves out what is null or undefined.
  * @param {object} options
  */
-export const members = (options) => Object.fromEntries(Object.entries(options).filter(([, value]) => value != null));
+export const members = (options) => Object.fromEntries(Object.entries(checked(options)).filter(([, value]) => value != null));
+
+/** @type {(query: object) => Record<string, any>} */
+export const filtersOf = (query) => Object.fromEntries(Object.entries(members(checked(query, FILTERS)))
+  .map(([name, value]) => [name, typeof value === "object" && Symbol.iterator in value ? [...value] : value]));
+
+/**
+ * The store would take an empty list, or a search without a word, for no filter.
+ * @param {Record<string, any>} filters
+ */
+export const matchesNothing = (filters) =>
+  Object.values(filters).some((value) => Array.isArray(value) && value.length === 0) || !/[\p{L}\p{N}]/u.test(filters.q ?? "any");
+
+/** @type {(value: unknown) => string} */
+function asText(value) {
+  if (value == null) throw new TypeError(`a list has the element ${value}`);
+  if (Array.isArray(value)) return value.map(asText).join();
+  return value instanceof Date ? value.toISOString() : String(value);
+}
 
 /**
  * Repeats `sku`, and joins other lists by commas.
  * @param {object} query
  */
 export function queryString(query) {
-  const pairs = Object.entries(members(query)).flatMap(([name, value]) =>
-    (name === "sku" ? [value].flat() : [value]).map((one) => [name, String(one)]));
+  const filters = filtersOf(query);
+  if (matchesNothing(filters)) throw new TypeError("a filter is empty: leave it out if you mean all");
+  const pairs = Object.entries(filters).flatMap(([name, value]) =>
+    (name === "sku" ? [value].flat() : [value]).map((one) => [name, asText(one)]));
   return pairs.length > 0 ? `?${new URLSearchParams(pairs)}` : "";
 }
 

@@ -24,6 +24,28 @@ class Document(dict[str, Any]):
                 return self.get(member)
             raise AttributeError(f"{type(self).__name__} has no member {name!r}")
 
+        def __setattr__(self, name: str, value: Any) -> None:
+            member = name.removesuffix("_")
+            if member in self or member in _hints(type(self)):
+                self[member] = value
+            else:
+                super().__setattr__(name, value)
+
+    @classmethod
+    def __get_pydantic_core_schema__(cls, _source: Any, handler: Any) -> Any:
+        """Lets a route of FastAPI return it."""
+        return handler(dict[str, Any])
+
+
+class WebhookEvent(Document):
+    """An event of a delivery. `id` is the same if it is sent again. `data` is a journal entry, or an item."""
+
+    id: str
+    type: str
+    timestamp: str
+    revision: int
+    data: dict[str, Any]
+
 
 @cache
 def _hints(kind: type) -> dict[str, Any]:
@@ -31,6 +53,8 @@ def _hints(kind: type) -> dict[str, Any]:
 
 
 def _convert(hint: Any, value: Any) -> Any:
+    if isinstance(value, Document):
+        return value
     for option in (hint, *get_args(hint)):
         if isinstance(value, list) and get_origin(option) is list:
             return [_convert(get_args(option)[0], element) for element in value]

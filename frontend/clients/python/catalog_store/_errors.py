@@ -9,6 +9,11 @@ from .types import Problem
 class StoreError(Exception):
     """The base of this library's errors."""
 
+    request_id: str | None = None
+    """The `X-Request-Id` of the call, which servers log."""
+    headers: Mapping[str, str] = {}
+    """Those of the last response, with names in lower case."""
+
 
 class Refused(StoreError):
     """The store has refused the request, and nothing was done. The members of `problem` are attributes too."""

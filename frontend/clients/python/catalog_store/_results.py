@@ -2,11 +2,12 @@
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Generic, TypeVar
 
-from ._document import Document
 from ._errors import OutcomeUnknown, Refused, StoreError
 from .types import Item, Order
+
+Entry = TypeVar("Entry")
 
 
 @dataclass(frozen=True)
@@ -18,13 +19,12 @@ class Changes:
     next: str
 
 
-class WebhookEvent(Document):
-    """An event of a delivery. `id` is the same if it is sent again. `data` is a journal entry, or an item."""
+@dataclass(frozen=True)
+class Page(Generic[Entry]):
+    """A page of a list. For the following one, pass `next` as `after`, with the same filters. None ends the list."""
 
-    id: str
-    type: str
-    timestamp: str
-    data: dict[str, Any]
+    data: list[Entry]
+    next: str | None
 
 
 def item_of(members: Mapping[str, Any]) -> Item:

@@ -4,6 +4,7 @@ import logging
 import random
 import re
 import time
+import uuid
 from collections.abc import Sequence
 from typing import Any
 
@@ -15,7 +16,7 @@ from ._wire import Json, json_object
 log = logging.getLogger("catalog_store")
 
 # Front ends show every write within a second. After a wipe, an older revision would fail all reads, so it is dropped.
-OWN_WRITES_SECONDS = 5
+SESSION_SECONDS = 5
 FIRST_PAUSE, LONGEST_PAUSE = 0.05, 1.0
 NEVER_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout)
 
@@ -23,29 +24,39 @@ NEVER_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout)
 class FrontEnds:
     """What all calls of a client share. Each update is one assignment, so threads and `fork` need no lock."""
 
-    def __init__(self, urls: str | Sequence[str], timeout: float, attempt_timeout: float) -> None:
+    # When this process last verified a webhook. Its revision is of no use here: it may be another store's.
+    delivered_at = float("-inf")
+
+    def __init__(self, urls: str | Sequence[str]) -> None:
         self.urls = [url.strip().rstrip("/") for url in (urls.split(",") if isinstance(urls, str) else urls)]
         if not self.urls or not all(re.fullmatch(r"https?://[^/?#@\s]+(/[^?#\s]*)?", url) for url in self.urls):
             raise ValueError("give the URLs of the front ends, such as https://host:35303, without a user or a query")
-        if not (timeout > 0 and attempt_timeout > 0):
-            raise ValueError("timeout and attempt_timeout must be positive numbers of seconds")
-        self.timeout, self.attempt_timeout = timeout, attempt_timeout
+        try:
+            if any((httpx.URL(url).port or 0) > 65535 for url in self.urls):
+                raise httpx.InvalidURL("the port is too high")
+        except httpx.InvalidURL as error:
+            raise ValueError(f"a front end's URL is malformed: {error}") from None
         self.current = 0
-        self._writes: dict[int, float] = {}
+        self.caught_up_at = float("-inf")
+        self._seen: dict[int, float] = {}
 
-    def wrote(self, revision: int) -> None:
+    def saw(self, revision: int) -> None:
         # An entry for each revision, so that a slower thread cannot overwrite a newer one.
         now = time.monotonic()
-        self._writes[revision] = now
-        known = self._writes.copy()
+        self._seen[revision] = now
+        known = self._seen.copy()
         newest = max(known, default=revision)
         for other, at in known.items():
-            if (other < newest and other != revision) or now - at > OWN_WRITES_SECONDS:
-                self._writes.pop(other, None)
+            if (other < newest and other != revision) or now - at > SESSION_SECONDS:
+                self._seen.pop(other, None)
+
+    def may_lag_delivery(self) -> bool:
+        """Whether the next read must be linearizable to include what a webhook has told of."""
+        return FrontEnds.delivered_at >= max(self.caught_up_at, time.monotonic() - SESSION_SECONDS)
 
     def min_revision(self) -> int | None:
         now = time.monotonic()
-        return max((known for known, at in self._writes.copy().items() if now - at <= OWN_WRITES_SECONDS), default=None)
+        return max((known for known, at in self._seen.copy().items() if now - at <= SESSION_SECONDS), default=None)
 
 
 class Timeouts(dict[str, Any]):
@@ -66,7 +77,10 @@ class Timeouts(dict[str, Any]):
 class Attempts:
     """The attempts of one call. `key` is None for a read."""
 
-    def __init__(self, front_ends: FrontEnds, what: str, key: str | None = None) -> None:
+    def __init__(self, front_ends: FrontEnds, limits: tuple[float, float], what: str, key: str | None = None) -> None:
+        self._timeout, self._attempt_timeout = limits
+        self.request_id = str(uuid.uuid4())
+        self._headers: dict[str, str] = {}
         self._front_ends, self._what, self._key = front_ends, what, key
         self._index = front_ends.current
         self._may_have_happened = False
@@ -74,7 +88,7 @@ class Attempts:
 
     def restart(self) -> None:
         """Starts the deadline, which a stream does again after each event."""
-        self._end = time.monotonic() + self._front_ends.timeout
+        self._end = time.monotonic() + self._timeout
         self._failures = 0
         self._pause = FIRST_PAUSE
 
@@ -84,7 +98,7 @@ class Attempts:
 
     def seconds(self) -> float:
         """How long the next attempt may take."""
-        return max(min(self._front_ends.attempt_timeout, self._end - time.monotonic()), 0.001)
+        return max(min(self._attempt_timeout, self._end - time.monotonic()), 0.001)
 
     def broke(self, error: httpx.RequestError) -> float:
         """Returns the pause before the next attempt, or raises if there is no time for one."""
@@ -92,13 +106,13 @@ class Attempts:
 
     def judge(self, response: httpx.Response, content: bytes) -> Json | float:
         """Returns the result or the pause before the next attempt, or raises."""
-        status = response.status_code
+        status, self._headers = response.status_code, dict(response.headers)
         if status == 200 and response.headers.get("Content-Type", "").startswith("text/csv"):
             return {"csv": content.decode()}
         body = {} if status == 204 else json_object(content)
         revision = response.headers.get("X-Revision", "")
-        if self._key and revision.isdecimal():
-            self._front_ends.wrote(int(revision))
+        if revision.isdecimal():
+            self._front_ends.saw(int(revision))
         if body is not None and 200 <= status < 300:
             return body
         retry_after = response.headers.get("Retry-After", "")
@@ -106,6 +120,7 @@ class Attempts:
         if body is None or not str(body.get("type")).startswith("/problems/"):
             return self.failed(f"status {status} with a body that is not the store's", did_nothing=False, wait=wait)
         refusal = Refused.of(body)
+        refusal.request_id, refusal.headers = self.request_id, self._headers
         if status in (408, 429) or status >= 500:
             return self.failed(str(refusal), did_nothing=status < 500 or refusal.code == "unavailable", wait=wait)
         # Only these come from the replicas, which know what became of an earlier attempt.
@@ -132,9 +147,11 @@ class Attempts:
             pause = wait + random.uniform(0, FIRST_PAUSE)
         # An attempt without time to finish could only turn "nothing was done" into "unknown".
         if time.monotonic() + pause + FIRST_PAUSE >= self._end:
-            raise self._error(f"no final response within {self._front_ends.timeout:g} s; the last attempt: {why}")
+            raise self._error(f"no final response within {self._timeout:g} s; the last attempt: {why}")
         return pause
 
     def _error(self, why: str) -> StoreError:
         why = f"{self._what}: {why}"
-        return OutcomeUnknown(why, self._key) if self._key and self._may_have_happened else Unavailable(why)
+        error = OutcomeUnknown(why, self._key) if self._key and self._may_have_happened else Unavailable(why)
+        error.request_id, error.headers = self.request_id, self._headers
+        return error

@@ -6,12 +6,18 @@ import json
 import re
 import time
 from collections.abc import Iterable
-from typing import Any, Protocol
+from typing import Any, Protocol, get_args, get_type_hints
 
+from ._document import WebhookEvent
 from ._errors import InvalidWebhook
-from ._results import WebhookEvent, item_of
+from ._results import item_of
+from ._retries import FrontEnds
+from .types import Event, WithdrawnItem
 
 TOLERANCE_SECONDS = 300
+CLASSES = {name: kind for kind in get_args(Event) for name in get_args(get_type_hints(kind)["type"])}
+
+Body = bytes | bytearray | memoryview | str
 
 
 class Headers(Protocol):
@@ -20,19 +26,37 @@ class Headers(Protocol):
     def items(self) -> Iterable[tuple[str, Any]]: ...
 
 
-def verify_webhook(body: bytes | str, headers: Headers, secret: str, *, now: float | None = None) -> list[WebhookEvent]:
-    """Returns the events of a delivery, one or a batch, or raises `InvalidWebhook`. `body` must be as it arrived."""
-    if not isinstance(body, bytes | str):
+def _bytes(body: Body) -> bytes:
+    if not isinstance(body, Body):
         raise TypeError("pass the body as it arrived, not its parsed JSON")
+    return body.encode() if isinstance(body, str) else bytes(body)
+
+
+def _key(secret: str) -> bytes:
     if not re.fullmatch(r"whsec_[A-Za-z0-9+/]+=*", secret):
         raise ValueError("the secret must be the subscription's, which begins with whsec_")
-    body = body.encode() if isinstance(body, str) else body
+    return base64.b64decode(secret.removeprefix("whsec_") + "==")
+
+
+def _signature(key: bytes, id: str, timestamp: str, body: bytes) -> str:
+    return "v1," + base64.b64encode(hmac.digest(key, f"{id}.{timestamp}.".encode() + body, "sha256")).decode()
+
+
+def sign_webhook(body: Body, secret: str, *, id: str = "evt_test", now: float | None = None) -> dict[str, str]:
+    """The headers with which the store would send `body`, for the tests of a receiver."""
+    timestamp = str(int(time.time() if now is None else now))
+    signature = _signature(_key(secret), id, timestamp, _bytes(body))
+    return {"webhook-id": id, "webhook-timestamp": timestamp, "webhook-signature": signature}
+
+
+def verify_webhook(body: Body, headers: Headers, secret: str, *, now: float | None = None) -> list[WebhookEvent]:
+    """Returns the events of a delivery, one or a batch, or raises `InvalidWebhook`. `body` must be as it arrived."""
+    body, key = _bytes(body), _key(secret)
     named = {name.lower(): str(value) for name, value in headers.items()}
     id, timestamp, signatures = (named.get(f"webhook-{name}", "") for name in ("id", "timestamp", "signature"))
     if not (id and signatures and (id + signatures).isascii() and re.fullmatch(r"[0-9]{1,15}", timestamp)):
         raise InvalidWebhook("webhook-id, webhook-timestamp or webhook-signature is missing or malformed")
-    key = base64.b64decode(secret.removeprefix("whsec_") + "==")
-    expected = "v1," + base64.b64encode(hmac.digest(key, f"{id}.{timestamp}.".encode() + body, "sha256")).decode()
+    expected = _signature(key, id, timestamp, body)
     # There are two for a day after the secret was rotated.
     if not any(hmac.compare_digest(expected, signature) for signature in signatures.split()):
         raise InvalidWebhook("the signature does not match: check the secret, and pass the body as it arrived")
@@ -41,6 +65,7 @@ def verify_webhook(body: bytes | str, headers: Headers, secret: str, *, now: flo
     delivery = json.loads(body)
     events = delivery["data"]["events"] if delivery["type"] == "batch" else [{"id": id, **delivery}]
     for event in events:
-        if event["type"] == "item.changed" and not event["data"].get("withdrawn"):
-            event["data"] = item_of(event["data"])
-    return [WebhookEvent(event) for event in events]
+        if event["type"] == "item.changed":
+            event["data"] = (WithdrawnItem if event["data"].get("withdrawn") else item_of)(event["data"])
+    FrontEnds.delivered_at = time.monotonic()
+    return [CLASSES.get(event["type"], WebhookEvent)(event) for event in events]

@@ -3,24 +3,33 @@
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping
+from datetime import date, datetime
+from decimal import Decimal
 from typing import Any
 from urllib.parse import quote, urlencode
+from uuid import UUID
 
 Json = dict[str, Any]
+Key = str | UUID
 
 MAX_SKUS = 200
 # Proxies such as nginx refuse a request line of more than 8 KiB.
 MAX_QUERY_BYTES = 7000
+# These choose what is changed or read, so a missing value must not pass for an absent argument.
+BODY_SELECTORS = {"from", "lines", "location", "locations"}
+FILTERS = {"barcode", "currency", "customer", "fulfilment", "id_suffix", "in_stock", "item", "kind", "max_quantity"}
+FILTERS |= {"numbers", "product", "q", "reference", "shipment_reference", "sku", "state", "to", "topic"}
 
 
-def checked_key(key: str) -> str:
+def checked_key(key: Key) -> str:
+    key = str(key) if isinstance(key, UUID) else key
     # URLs cannot have the segments "." and "..", so such an order could not be read or cancelled by its key.
     if not isinstance(key, str) or not re.fullmatch(r"[!-~]{1,255}", key) or key in (".", ".."):
         raise ValueError(f"a key or id must be text of 1 to 255 visible ASCII characters, not {key!r}")
     return key
 
 
-def segment(key: str) -> str:
+def segment(key: Key) -> str:
     return quote(checked_key(key), safe="")
 
 
@@ -29,21 +38,58 @@ def item_path(item: int | str) -> str:
     return f"/items/sku:{quote(item, safe='')}" if isinstance(item, str) else f"/items/{item:d}"
 
 
+def checked(options: Mapping[str, Any], selectors: set[str] = BODY_SELECTORS) -> Mapping[str, Any]:
+    for name, value in options.items():
+        if value is None and name.removesuffix("_") in selectors:
+            raise ValueError(f"{name} is None: give it a value, or leave it out if you mean all or the default")
+        if name in ("counts", "items", "orders") and isinstance(value, list | tuple):
+            for row in value:
+                checked(row)
+    return options
+
+
 def members(options: Mapping[str, Any], **more: Any) -> Json:
     """Leaves out what is None, and turns `from_` into `from`."""
-    return {name.removesuffix("_"): value for name, value in {**options, **more}.items() if value is not None}
+    return {name.removesuffix("_"): value for name, value in checked({**options, **more}).items() if value is not None}
+
+
+def filters_of(query: Mapping[str, Any]) -> Json:
+    def listed(value: Any) -> Any:
+        return list(value) if isinstance(value, Iterable) and not isinstance(value, str) else value
+
+    return {name: listed(value) for name, value in members(checked(query, FILTERS)).items()}
+
+
+def matches_nothing(filters: Mapping[str, Any]) -> bool:
+    """The store would take an empty list, or a search without a word, for no filter."""
+    return [] in filters.values() or not any(map(str.isalnum, str(filters.get("q", "any"))))
+
+
+def as_text(value: object) -> str:
+    """For the values that JSON lacks."""
+    if isinstance(value, datetime) and value.utcoffset() is None:
+        raise ValueError(f"{value} has no time zone: give it one, as with astimezone()")
+    if isinstance(value, date | UUID):
+        return value.isoformat() if isinstance(value, date) else str(value)
+    if isinstance(value, Decimal):
+        raise TypeError(f"{value!r} is not an int: prices are in minor units, as in int(price.scaleb(shop.decimals))")
+    raise TypeError(f"a value of the type {type(value).__name__} cannot be sent")
 
 
 def query_string(query: Mapping[str, Any]) -> str:
     def text(value: Any) -> str:
-        if isinstance(value, list | tuple | set):
-            return ",".join(map(str, value))
+        if isinstance(value, list):
+            return ",".join(map(text, value))
+        if value is None or isinstance(value, date):
+            return as_text(value)
         return str(value).lower() if isinstance(value, bool) else str(value)
 
-    pairs = [(name, text(value)) for name, value in members(query).items() if name != "sku"]
-    skus = query.get("sku") or []
-    pairs += [("sku", sku) for sku in ([skus] if isinstance(skus, str) else skus)]
-    return f"?{urlencode(pairs)}" if pairs else ""
+    query = filters_of(query)
+    if matches_nothing(query):
+        raise ValueError("a filter is empty: leave it out if you mean all")
+    skus = query.pop("sku", [])
+    pairs = [*query.items(), *(("sku", sku) for sku in (skus if isinstance(skus, list) else [skus]))]
+    return f"?{urlencode([(name, text(value)) for name, value in pairs])}" if pairs else ""
 
 
 def sku_groups(skus: Iterable[str]) -> Iterator[list[str]]:

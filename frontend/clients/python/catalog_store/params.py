@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from datetime import date
 from typing import Literal
+from uuid import UUID
 
 from typing_extensions import Required, TypedDict
 
@@ -19,21 +21,22 @@ class HoldFilter(TypedDict, total=False):
     after: str | None
     read: Literal["linearizable"]
     customer: str
-    item: int
+    item: int | str
     state: Literal["held", "waiting", "any"]
     reference: str
+    min_revision: int | None
 
 
 class HoldOptions(TypedDict, total=False):
     seconds: int | None
     customer: str | None
     note: str | None
-    replaces: str | None
+    replaces: UUID | str | None
     grace_seconds: int | None
     wait: bool | None
     claim_seconds: int | None
     wait_seconds: int | None
-    locations: Sequence[str] | None
+    locations: Sequence[str]
     split: bool | None
     reference: str | None
 
@@ -49,7 +52,7 @@ class ImportRow(TypedDict, total=False):
     cost: int | None
     quantity: int | None
     per_customer: int | None
-    locations: Sequence[UnitsAt] | None
+    locations: Sequence[UnitsAt]
     sku: str | None
     barcode: str | None
     product: str | None
@@ -59,7 +62,7 @@ class ImportRow(TypedDict, total=False):
     tracked: bool | None
     on_sale: bool | None
     requires_shipping: bool | None
-    opens_at: str | None
+    opens_at: date | str | None
 
 
 class ItemChange(TypedDict, total=False):
@@ -70,7 +73,7 @@ class ItemChange(TypedDict, total=False):
     per_customer: int | None
     reason: str | None
     if_unchanged: ItemValues | None
-    location: str | None
+    location: str
     sku: str | None
     barcode: str | None
     product: str | None
@@ -80,7 +83,7 @@ class ItemChange(TypedDict, total=False):
     tracked: bool | None
     on_sale: bool | None
     requires_shipping: bool | None
-    opens_at: str | None
+    opens_at: date | str | None
 
 
 class ItemFilter(TypedDict, total=False):
@@ -90,6 +93,7 @@ class ItemFilter(TypedDict, total=False):
     after: int | str | None
     read: Literal["linearizable"]
     stock: bool
+    sku: str | Sequence[str]
     barcode: str
     product: str
     numbers: Sequence[int]
@@ -100,6 +104,7 @@ class ItemFilter(TypedDict, total=False):
     match: Literal["prefix", "fuzzy"]
     sort: Literal["title", "-title", "cost", "-cost", "quantity", "-quantity"]
     in_stock: bool
+    min_revision: int | None
 
 
 class ItemValues(TypedDict, total=False):
@@ -116,20 +121,21 @@ class ItemValues(TypedDict, total=False):
     tracked: bool | None
     on_sale: bool | None
     requires_shipping: bool | None
-    opens_at: str | None
+    opens_at: date | str | None
 
 
 class JournalFilter(TypedDict, total=False):
     after: str | None
     limit: int
-    item: int
+    item: int | str
     kind: str | Sequence[str]
     order: Literal["oldest", "newest"]
     read: Literal["linearizable"]
-    from_: str
-    to: str
+    from_: str | date
+    to: str | date
     zone: str
     location: str
+    min_revision: int | None
 
 
 class LocationChange(TypedDict, total=False):
@@ -145,7 +151,7 @@ class NewItem(TypedDict, total=False):
     cost: Required[int]
     quantity: Required[int]
     per_customer: int | None
-    locations: Sequence[UnitsAt] | None
+    locations: Sequence[UnitsAt]
     sku: str | None
     barcode: str | None
     product: str | None
@@ -155,7 +161,7 @@ class NewItem(TypedDict, total=False):
     tracked: bool | None
     on_sale: bool | None
     requires_shipping: bool | None
-    opens_at: str | None
+    opens_at: date | str | None
 
 
 class NewLine(TypedDict, total=False):
@@ -168,32 +174,40 @@ class NewLine(TypedDict, total=False):
 
 class NewReallocation(TypedDict, total=False):
     to: Required[str]
-    from_: str | None
-    lines: Sequence[ReturnLine] | None
+    from_: str
+    lines: Sequence[ReturnLine]
     restock: bool | None
     reason: str | None
 
 
 class NewReturn(TypedDict, total=False):
-    lines: Sequence[ReturnLine] | None
+    lines: Sequence[ReturnLine]
     restock: bool | None
     reason: str | None
-    location: str | None
+    location: str
     unshipped: bool | None
 
 
 class NewShipment(TypedDict, total=False):
-    lines: Sequence[ReturnLine] | None
-    location: str | None
+    lines: Sequence[ReturnLine]
+    location: str
     reference: str | None
+
+
+class NewWebhook(TypedDict, total=False):
+    url: Required[str]
+    types: Required[Sequence[str]]
+    after: str | None
+    batch: int | None
+    headers: Mapping[str, str] | None
 
 
 class OrderBatchEntry(TypedDict, total=False):
     lines: Required[Sequence[NewLine]]
     customer: str | None
     note: str | None
-    idempotency_key: str | None
-    locations: Sequence[str] | None
+    idempotency_key: UUID | str | None
+    locations: Sequence[str]
     split: bool | None
     shipped: bool | None
     reference: str | None
@@ -205,22 +219,23 @@ class OrderFilter(TypedDict, total=False):
     order: Literal["oldest", "newest"]
     read: Literal["linearizable"]
     customer: str
-    item: int
+    item: int | str
     state: Literal["placed", "partly-returned", "returned", "cancelled"]
-    from_: str
-    to: str
+    from_: str | date
+    to: str | date
     zone: str
     fulfilment: Literal["unshipped", "partly-shipped", "shipped"]
     location: str
     reference: str
     id_suffix: str
     shipment_reference: str
+    min_revision: int | None
 
 
 class OrderOptions(TypedDict, total=False):
     customer: str | None
     note: str | None
-    locations: Sequence[str] | None
+    locations: Sequence[str]
     split: bool | None
     shipped: bool | None
     reference: str | None
@@ -233,14 +248,15 @@ class ReturnLine(TypedDict, total=False):
 
 
 class SalesFilter(TypedDict, total=False):
-    from_: str
-    to: str
+    from_: str | date
+    to: str | date
     zone: str
     by: Literal["day", "item"]
     limit: int
     offset: int
     read: Literal["linearizable"]
     currency: str
+    min_revision: int | None
 
 
 class ShopChange(TypedDict, total=False):
@@ -255,7 +271,7 @@ class StockCount(TypedDict, total=False):
     on_hand: int | None
     on_shelf: int | None
     if_on_shelf: int | None
-    location: str | None
+    location: str
     if_on_hand: int | None
     end_holds: bool | None
     reason: str | None
@@ -273,10 +289,23 @@ class StockRow(TypedDict, total=False):
     on_hand: int | None
     on_shelf: int | None
     if_on_shelf: int | None
-    location: str | None
+    location: str
     if_on_hand: int | None
     add_quantity: int | None
     without_committed: bool | None
+
+
+class SummaryFilter(TypedDict, total=False):
+    topic: str
+    q: str
+    match: Literal["prefix", "fuzzy"]
+    product: str
+    on_sale: bool | Literal["any"]
+    max_quantity: int
+    in_stock: bool
+    location: str
+    read: Literal["linearizable"]
+    min_revision: int | None
 
 
 class TransferOptions(TypedDict, total=False):
@@ -288,3 +317,11 @@ class TransferOptions(TypedDict, total=False):
 class UnitsAt(TypedDict, total=False):
     location: Required[str]
     quantity: Required[int]
+
+
+class WebhookChange(TypedDict, total=False):
+    url: str | None
+    types: Sequence[str] | None
+    batch: int | None
+    paused: bool | None
+    headers: Mapping[str, str] | None

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Literal
 
-from ._document import Document
+from ._document import Document, WebhookEvent
 
 
 class CancelResult(Document):
@@ -78,6 +78,14 @@ class Item(Document):
     in_stock: bool
 
 
+class ItemEvent(WebhookEvent):
+    type: Literal["item.changed"]
+    id: str
+    timestamp: str
+    data: Item | WithdrawnItem
+    revision: int
+
+
 class ItemPut(Document):
     type: Literal["put"]
     item_number: int
@@ -87,6 +95,12 @@ class ItemPut(Document):
     quantity: int
     revision: int
     n: int
+
+
+class ItemSummary(Document):
+    total: int
+    topics: list[TopicCount]
+    revision: int
 
 
 class ItemWithdrawn(Document):
@@ -107,6 +121,16 @@ class JournalEntry(Document):
     currency: str | None
     reference: str | None
     shipment: int | None
+    order_reference: str | None
+    revision: int | None
+
+
+class JournalEvent(WebhookEvent):
+    type: Literal["stock.opened", "stock.adjusted", "stock.counted", "stock.transferred", "item.added", "item.priced", "item.withdrawn", "stock.set_aside", "stock.put_on_sale", "item.shipping_changed"]  # noqa: E501
+    id: str
+    timestamp: str
+    data: JournalEntry
+    revision: int
 
 
 class JournalLine(Document):
@@ -158,6 +182,29 @@ class Order(Document):
     shipments: list[Shipment] | None
 
 
+class OrderEntry(Document):
+    cursor: str
+    time: str
+    kind: str
+    order: str
+    by: str | None
+    reason: str | None
+    lines: list[JournalLine]
+    currency: str | None
+    reference: str | None
+    shipment: int | None
+    order_reference: str | None
+    revision: int | None
+
+
+class OrderEvent(WebhookEvent):
+    type: Literal["order.placed", "order.returned", "order.cancelled", "order.shipped", "order.shipment_changed", "order.shipment_cancelled", "order.reallocated"]  # noqa: E501
+    id: str
+    timestamp: str
+    data: OrderEntry
+    revision: int
+
+
 class OrderLine(Document):
     item_number: int
     title: str
@@ -167,6 +214,14 @@ class OrderLine(Document):
     options: dict[str, str] | None
     from_: list[UnitsAt] | None
     list_cost: int | None
+
+
+class ProbeEvent(WebhookEvent):
+    type: Literal["webhook.test"]
+    id: str
+    timestamp: str
+    data: WebhookProbe
+    revision: int
 
 
 class Problem(Document):
@@ -212,6 +267,18 @@ class ProblemRow(Document):
     index: int
     item_number: float
     why: str
+
+
+class RestoreEvent(WebhookEvent):
+    type: Literal["store.restored"]
+    id: str
+    timestamp: str
+    data: RestoreNotice
+    revision: int
+
+
+class RestoreNotice(Document):
+    resume_after: str
 
 
 class SalesReport(Document):
@@ -294,6 +361,11 @@ class StockWarning(Document):
     detail: str
 
 
+class TopicCount(Document):
+    topic: str
+    total: int
+
+
 class Transfer(Document):
     from_: str
     to: str
@@ -334,3 +406,35 @@ class WaitingList(Document):
 class WatchChange(Document):
     revision: int
     changes: list[ItemPut | ItemWithdrawn]
+
+
+class Webhook(Document):
+    id: str
+    url: str
+    types: list[str]
+    batch: int
+    state: str
+    paused_by: str | None
+    cursor: str
+    lag_seconds: int
+    failing_since: str | None
+    last_failure: WebhookAttempt | None
+    secret: str | None
+
+
+class WebhookAttempt(Document):
+    time: str
+    status: int | None
+    error: str | None
+
+
+class WebhookProbe(Document):
+    webhook: str
+
+
+class WithdrawnItem(Document):
+    item_number: int
+    withdrawn: bool
+
+
+Event = OrderEvent | JournalEvent | ItemEvent | RestoreEvent | ProbeEvent

@@ -1,21 +1,28 @@
 """The client."""
 
+import copy
 import os
 from collections.abc import Sequence
+from dataclasses import replace
 from typing import Any
 
+import httpx
 from typing_extensions import Self
 
 from .._retries import FrontEnds
+from .._wire import Key
 from . import resources
+from .connections import Connections
 from .transport import Transport
+from .webhooks import Webhooks
 
 
 class AsyncStore:
     """A client of one store. Make one and share it.
 
     `urls` are the front ends. `ca` is the file of the store's authority, if the system does not trust it. `timeout`
-    limits a call with all its attempts, and `attempt_timeout` each of them, in seconds.
+    limits a call with all its attempts, and `attempt_timeout` each of them, in seconds. An `http_client` is used as it
+    is, and not closed.
     """
 
     def __init__(
@@ -26,8 +33,18 @@ class AsyncStore:
         ca: str | os.PathLike[str] | None = None,
         timeout: float = 20,
         attempt_timeout: float = 6,
+        http_client: httpx.AsyncClient | None = None,
     ) -> None:
-        self._http = Transport(FrontEnds(urls, timeout, attempt_timeout), token, ca)
+        self._use(Transport(FrontEnds(urls), Connections(token, ca, http_client), timeout, attempt_timeout))
+
+    def with_timeout(self, seconds: float) -> Self:
+        """This client with another `timeout`, for one call or many. They share their connections."""
+        other = copy.copy(self)
+        other._use(replace(self._http, timeout=seconds))
+        return other
+
+    def _use(self, transport: Transport) -> None:
+        self._http = transport
         self.items = resources.Items(self._http)
         self.stock = resources.Stock(self._http)
         self.orders = resources.Orders(self._http)
@@ -37,9 +54,10 @@ class AsyncStore:
         self.locations = resources.Locations(self._http)
         self.shop = resources.Shop(self._http)
         self.customers = resources.Customers(self._http)
+        self.webhooks = Webhooks(self._http)
 
-    async def request(self, method: str, path: str, body: object = None, *, key: str | None = None) -> dict[str, Any]:
-        """Any other route, such as `/v1/webhooks`, with the same retries and errors."""
+    async def request(self, method: str, path: str, body: object = None, *, key: Key | None = None) -> dict[str, Any]:
+        """Any other route, such as `/v1/cluster`, with the same retries and errors."""
         if not path.startswith("/v1/"):
             raise ValueError(f"the path must begin with /v1/, and is {path!r}")
         method, path = method.upper(), path.removeprefix("/v1")
@@ -47,7 +65,7 @@ class AsyncStore:
 
     async def close(self) -> None:
         """Closes the connections. A later call opens new ones."""
-        await self._http.close()
+        await self._http.connections.close()
 
     async def __aenter__(self) -> Self:
         return self

@@ -5,16 +5,19 @@ from collections.abc import Generator, Iterable, Sequence
 from contextlib import closing
 from typing import Literal
 
-from typing_extensions import Unpack
+from typing_extensions import TypedDict, Unpack
 
 from .. import params, types
 from .._errors import StoreError
 from .._refusals import NoSuchHold
-from .._results import Changes, batch_outcome, changes_of, item_of, placed
-from .._wire import checked_key, item_path, members, query_string, segment, sku_groups
+from .._results import Changes, Page, batch_outcome, changes_of, item_of, placed
+from .._wire import Key, checked, checked_key, item_path, matches_nothing, members, query_string, segment, sku_groups
 from .transport import Transport
 
-Read = Literal["linearizable"] | None
+
+class Recency(TypedDict, total=False):
+    read: Literal["linearizable"] | None
+    min_revision: int | None
 
 
 class Resource:
@@ -23,8 +26,8 @@ class Resource:
 
 
 class Items(Resource):
-    def get(self, item: int | str, *, read: Read = None) -> types.Item:
-        return item_of(self._http.read(item_path(item), {"read": read}))
+    def get(self, item: int | str, **recency: Unpack[Recency]) -> types.Item:
+        return item_of(self._http.read(item_path(item), recency))
 
     def by_sku(self, skus: Iterable[str], **filters: Unpack[params.ItemFilter]) -> dict[str, types.Item]:
         """Up to 200 SKUs take one request. Unknown ones are left out, and by default those that are not on sale."""
@@ -34,25 +37,34 @@ class Items(Resource):
                 found.update({item["sku"]: item_of(item) for item in page["items"]})
         return found
 
+    def page(self, **filters: Unpack[params.ItemFilter]) -> Page[types.Item]:
+        return self._http.page("/items", "items", filters, item_of)
+
     def list(self, **filters: Unpack[params.ItemFilter]) -> Generator[types.Item, None, None]:
         for page in self._http.pages("/items", filters):
             for item in page["items"]:
                 yield item_of(item)
 
-    def create(self, *, key: str | None = None, **item: Unpack[params.NewItem]) -> types.Item:
+    def summary(self, **filters: Unpack[params.SummaryFilter]) -> types.ItemSummary:
+        """How many items match, in all and for each topic."""
+        if matches_nothing(filters):
+            return types.ItemSummary({**self._http.read("/items:summary", {}), "total": 0, "topics": []})
+        return types.ItemSummary(self._http.read("/items:summary", filters))
+
+    def create(self, *, key: Key | None = None, **item: Unpack[params.NewItem]) -> types.Item:
         return item_of(self._http.write("POST", "/items", members(item), key))
 
     def update(
-        self, item: int | str, *, key: str | None = None, **change: Unpack[params.ItemChange]
+        self, item: int | str, *, key: Key | None = None, **change: Unpack[params.ItemChange]
     ) -> types.Item:
         """None removes a member."""
-        return item_of(self._http.write("PATCH", item_path(item), change, key))
+        return item_of(self._http.write("PATCH", item_path(item), checked(change), key))
 
-    def withdraw(self, item: int | str, *, key: str | None = None, end_holds: bool | None = None) -> None:
+    def withdraw(self, item: int | str, *, key: Key | None = None, end_holds: bool | None = None) -> None:
         self._http.write("DELETE", item_path(item) + query_string({"end_holds": end_holds}), None, key)
 
     def batch(
-        self, items: Sequence[params.ImportRow], *, key: str | None = None, **options: Unpack[params.ImportOptions]
+        self, items: Sequence[params.ImportRow], *, key: Key | None = None, **options: Unpack[params.ImportOptions]
     ) -> types.Imported:
         """Adds or updates up to 1,000 items, all or none."""
         return types.Imported(self._http.write("POST", "/items:batch", members(options, items=items), key))
@@ -69,7 +81,7 @@ class Items(Resource):
                 yield types.WatchChange(event)
 
     def waiting_list(self, item: int | str) -> types.WaitingList:
-        return types.WaitingList(self._http.read(f"{item_path(item)}/waiting-list"))
+        return types.WaitingList(self._http.read(f"{item_path(item)}/waiting-list", {}))
 
     def open(self, item: int | str) -> types.WaitingList:
         """Opens a limited sale now."""
@@ -81,18 +93,18 @@ class Stock(Resource):
         return types.Stock(self._http.read(f"{item_path(item)}/stock"))
 
     def count(
-        self, item: int | str, *, key: str | None = None, **count: Unpack[params.StockCount]
+        self, item: int | str, *, key: Key | None = None, **count: Unpack[params.StockCount]
     ) -> types.Stock:
         return types.Stock(self._http.write("PUT", f"{item_path(item)}/stock", members(count), key))
 
     def batch(
-        self, counts: Sequence[params.StockRow], *, key: str | None = None, **options: Unpack[params.StockOptions]
+        self, counts: Sequence[params.StockRow], *, key: Key | None = None, **options: Unpack[params.StockOptions]
     ) -> types.Counted:
         """Counts, or a delivery as rows with `add_quantity`: all or none."""
         return types.Counted(self._http.write("POST", "/stock:batch", members(options, counts=counts), key))
 
     def transfer(
-        self, lines: Sequence[params.ReturnLine], *, key: str | None = None, **options: Unpack[params.TransferOptions]
+        self, lines: Sequence[params.ReturnLine], *, key: Key | None = None, **options: Unpack[params.TransferOptions]
     ) -> types.Transfer:
         return types.Transfer(self._http.write("POST", "/transfers", members(options, lines=lines), key))
 
@@ -102,7 +114,7 @@ class Orders(Resource):
         self,
         lines: Sequence[params.NewLine],
         *,
-        key: str,
+        key: Key,
         ahead: bool | None = None,
         **options: Unpack[params.OrderOptions],
     ) -> types.Order:
@@ -110,54 +122,57 @@ class Orders(Resource):
         path = "/orders" + query_string({"ahead": ahead})
         return placed(self._http.write("POST", path, members(options, lines=lines), checked_key(key)))
 
-    def batch(self, orders: Sequence[params.OrderBatchEntry], *, key: str) -> Sequence[types.Order | StoreError]:
+    def batch(self, orders: Sequence[params.OrderBatchEntry], *, key: Key) -> Sequence[types.Order | StoreError]:
         """Places independent orders. Returns for each what `create` would return or raise."""
-        response = self._http.write("POST", "/orders:batch", {"orders": orders}, checked_key(key))
+        response = self._http.write("POST", "/orders:batch", checked({"orders": orders}), checked_key(key))
         return [batch_outcome(entry) for entry in response["orders"]]
 
-    def get(self, id: str, *, read: Read = None) -> types.Order:
-        return types.Order(self._http.read(f"/orders/{segment(id)}", {"read": read}))
+    def get(self, id: Key, **recency: Unpack[Recency]) -> types.Order:
+        return types.Order(self._http.read(f"/orders/{segment(id)}", recency))
+
+    def page(self, **filters: Unpack[params.OrderFilter]) -> Page[types.Order]:
+        return self._http.page("/orders", "orders", filters, types.Order)
 
     def list(self, **filters: Unpack[params.OrderFilter]) -> Generator[types.Order, None, None]:
         for page in self._http.pages("/orders", filters):
             for order in page["orders"]:
                 yield types.Order(order)
 
-    def cancel(self, id: str, **options: Unpack[params.Cancellation]) -> types.CancelResult:
+    def cancel(self, id: Key, **options: Unpack[params.Cancellation]) -> types.CancelResult:
         """Takes everything back. An order or hold with this key that has not arrived yet will be refused."""
         path = f"/orders/{segment(id)}/cancel"
         return types.CancelResult(self._http.write("POST", path, members(options), id=id))
 
-    def take_back(self, id: str, *, key: str, **options: Unpack[params.NewReturn]) -> types.Order:
+    def take_back(self, id: Key, *, key: Key, **options: Unpack[params.NewReturn]) -> types.Order:
         """A return of `lines`, or of all that is left."""
         path = f"/orders/{segment(id)}/returns"
         return types.Order(self._http.write("POST", path, members(options), checked_key(key)))
 
-    def ship(self, id: str, *, key: str | None = None, **options: Unpack[params.NewShipment]) -> types.Order:
+    def ship(self, id: Key, *, key: Key | None = None, **options: Unpack[params.NewShipment]) -> types.Order:
         """A shipment of `lines`, or of all that is left."""
         return types.Order(self._http.write("POST", f"/orders/{segment(id)}/shipments", members(options), key))
 
-    def shipments(self, id: str, *, read: Read = None) -> Sequence[types.Shipment]:
+    def shipments(self, id: Key, **recency: Unpack[Recency]) -> Sequence[types.Shipment]:
         """Oldest first, with those that were cancelled."""
-        found = self._http.read(f"/orders/{segment(id)}/shipments", {"read": read})
+        found = self._http.read(f"/orders/{segment(id)}/shipments", recency)
         return [types.Shipment(shipment) for shipment in found["shipments"]]
 
     def update_shipment(
-        self, id: str, shipment: int, *, reference: str | None, reason: str | None = None, key: str | None = None
+        self, id: Key, shipment: int, *, reference: str | None, reason: str | None = None, key: Key | None = None
     ) -> types.Order:
         """None removes the reference."""
         path = f"/orders/{segment(id)}/shipments/{shipment:d}"
         return types.Order(self._http.write("PATCH", path, {"reference": reference, "reason": reason}, key))
 
     def cancel_shipment(
-        self, id: str, shipment: int, *, reason: str | None = None, key: str | None = None
+        self, id: Key, shipment: int, *, reason: str | None = None, key: Key | None = None
     ) -> types.Order:
         """Its units are on the shelf, and left to ship again."""
         path = f"/orders/{segment(id)}/shipments/{shipment:d}/cancel"
         return types.Order(self._http.write("POST", path, {"reason": reason}, key))
 
     def reallocate(
-        self, id: str, *, key: str | None = None, **options: Unpack[params.NewReallocation]
+        self, id: Key, *, key: Key | None = None, **options: Unpack[params.NewReallocation]
     ) -> types.Order:
         """Has the location `to` ship `lines`, or all that is left."""
         path = f"/orders/{segment(id)}/reallocations"
@@ -166,20 +181,20 @@ class Orders(Resource):
 
 class Holds(Resource):
     def create(
-        self, lines: Sequence[params.NewLine], *, key: str, **options: Unpack[params.HoldOptions]
+        self, lines: Sequence[params.NewLine], *, key: Key, **options: Unpack[params.HoldOptions]
     ) -> types.Hold:
         """Reserves all lines or none, once for each `key`. A repeated call returns the hold in its present `state`."""
         return types.Hold(self._http.write("POST", "/holds", members(options, lines=lines), checked_key(key)))
 
-    def buy(self, id: str, *, ahead: bool | None = None, shipped: bool | None = None) -> types.Order:
+    def buy(self, id: Key, *, ahead: bool | None = None, shipped: bool | None = None) -> types.Order:
         """Safe to repeat. Raises `Cancelled` if the order was cancelled since."""
         path = f"/holds/{segment(id)}/order" + query_string({"ahead": ahead})
         return placed(self._http.write("POST", path, {"shipped": True} if shipped else None, id=id))
 
-    def extend(self, id: str, *, seconds: int, key: str | None = None) -> types.Hold:
+    def extend(self, id: Key, *, seconds: int, key: Key | None = None) -> types.Hold:
         return types.Hold(self._http.write("PATCH", f"/holds/{segment(id)}", {"seconds": seconds}, key))
 
-    def release(self, id: str) -> None:
+    def release(self, id: Key) -> None:
         """Safe to repeat."""
         try:
             self._http.write("DELETE", f"/holds/{segment(id)}", id=id)
@@ -187,8 +202,11 @@ class Holds(Resource):
             if not (error.released or error.cancelled):
                 raise
 
-    def get(self, id: str, *, read: Read = None) -> types.Hold:
-        return types.Hold(self._http.read(f"/holds/{segment(id)}", {"read": read}))
+    def get(self, id: Key, **recency: Unpack[Recency]) -> types.Hold:
+        return types.Hold(self._http.read(f"/holds/{segment(id)}", recency))
+
+    def page(self, **filters: Unpack[params.HoldFilter]) -> Page[types.Hold]:
+        return self._http.page("/holds", "holds", filters, types.Hold)
 
     def list(self, **filters: Unpack[params.HoldFilter]) -> Generator[types.Hold, None, None]:
         for page in self._http.pages("/holds", filters):
@@ -197,6 +215,9 @@ class Holds(Resource):
 
 
 class Journal(Resource):
+    def page(self, **filters: Unpack[params.JournalFilter]) -> Page[types.JournalEntry]:
+        return self._http.page("/journal", "entries", filters, types.JournalEntry)
+
     def list(self, **filters: Unpack[params.JournalFilter]) -> Generator[types.JournalEntry, None, None]:
         """The entries up to now. To continue later, pass the last `cursor` as `after`."""
         for page in self._http.pages("/journal", filters):
@@ -217,27 +238,27 @@ class Sales(Resource):
 
 class Locations(Resource):
     def list(self) -> Generator[types.Location, None, None]:
-        for location in (self._http.read("/locations"))["locations"]:
+        for location in (self._http.read("/locations", {}))["locations"]:
             yield types.Location(location)
 
     def put(
-        self, code: str, *, key: str | None = None, **change: Unpack[params.LocationChange]
+        self, code: str, *, key: Key | None = None, **change: Unpack[params.LocationChange]
     ) -> types.Location:
         return types.Location(self._http.write("PUT", f"/locations/{segment(code)}", members(change), key))
 
-    def remove(self, code: str, *, key: str | None = None) -> None:
+    def remove(self, code: str, *, key: Key | None = None) -> None:
         self._http.write("DELETE", f"/locations/{segment(code)}", None, key)
 
     def count_sheet(self, code: str) -> str:
         """CSV that an import reads back as the count of this location."""
-        return str((self._http.read("/items:export", {"location": checked_key(code)}))["csv"])
+        return str((self._http.read(f"/items:export?location={segment(code)}"))["csv"])
 
 
 class Shop(Resource):
     def get(self) -> types.Shop:
-        return types.Shop(self._http.read("/shop"))
+        return types.Shop(self._http.read("/shop", {}))
 
-    def update(self, *, key: str | None = None, **change: Unpack[params.ShopChange]) -> types.Shop:
+    def update(self, *, key: Key | None = None, **change: Unpack[params.ShopChange]) -> types.Shop:
         """None removes a member."""
         return types.Shop(self._http.write("PATCH", "/shop", change, key))
 

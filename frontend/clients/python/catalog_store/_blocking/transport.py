@@ -2,73 +2,86 @@
 """Sends requests and follows streams, as `Attempts` decides."""
 
 import json
-import os
-import re
-import ssl
 import time
 import uuid
-from collections.abc import Generator, Mapping
+from collections.abc import Callable, Generator, Mapping
+from contextlib import closing
+from dataclasses import dataclass
 from typing import Any
 
 import httpx
 
 from .._errors import Refused
+from .._refusals import NoSuchItem
+from .._results import Entry, Page
 from .._retries import Attempts, FrontEnds, Timeouts
-from .._wire import EventParser, Json, checked_key, json_object, query_string
+from .._wire import (
+    EventParser,
+    Json,
+    Key,
+    as_text,
+    checked_key,
+    filters_of,
+    item_path,
+    json_object,
+    matches_nothing,
+    query_string,
+)
+from .connections import Connections
 
 
+@dataclass(frozen=True)
 class Transport:
-    def __init__(self, front_ends: FrontEnds, token: str | None, ca: str | os.PathLike[str] | None) -> None:
-        self._front_ends = front_ends
-        self._headers = {"User-Agent": "catalog-store-python"}
-        if token:
-            # Checked here because the error of httpx would quote it.
-            if not re.fullmatch(r"[!-~]+", token.strip()):
-                raise ValueError("the token has characters that no token has")
-            self._headers["Authorization"] = f"Bearer {token.strip()}"
-        self._tls = ssl.create_default_context(cafile=ca)
-        self._pool: tuple[object, httpx.Client] | None = None
+    front_ends: FrontEnds
+    connections: Connections
+    timeout: float
+    attempt_timeout: float
 
-    def _client(self) -> httpx.Client:
-        # Connections that were inherited are still their owner's: using them would mix up responses.
-        owner = os.getpid()
-        pool = self._pool
-        if pool is None or pool[0] != owner:
-            limits = httpx.Limits(max_connections=None, max_keepalive_connections=32)
-            client = httpx.Client(headers=self._headers, verify=self._tls, limits=limits, trust_env=False)
-            pool = self._pool = (owner, client)
-        return pool[1]
+    def __post_init__(self) -> None:
+        if not (self.timeout > 0 and self.attempt_timeout > 0):
+            raise ValueError("timeout and attempt_timeout must be positive numbers of seconds")
 
-    def close(self) -> None:
-        client, self._pool = self._client(), None
-        client.close()
+    def _attempts(self, method: str, path: str, key: str | None = None) -> Attempts:
+        return Attempts(self.front_ends, (self.timeout, self.attempt_timeout), f"{method} /v1{path}", key)
+
+    def _open(self, attempts: Attempts, method: str, path: str, headers: Json, **options: Any) -> Any:
+        url = f"{attempts.url}/v1{path}"
+        headers = {**self.connections.headers, "X-Request-Id": attempts.request_id, **headers}
+        return self.connections.client().stream(method, url, headers=headers, follow_redirects=False, **options)
 
     def read(self, path: str, query: Mapping[str, Any] | None = None) -> Json:
-        revision = self._front_ends.min_revision()
-        headers = {} if revision is None else {"X-Min-Revision": str(revision)}
-        attempts = Attempts(self._front_ends, f"GET /v1{path}")
-        return self._send(attempts, "GET", path + query_string(query or {}), headers, None)
+        """Without `query`, the route may not know the parameter `read`."""
+        began, catches_up = time.monotonic(), query is not None and self.front_ends.may_lag_delivery()
+        filters = {**filters_of(query or {}), **({"read": "linearizable"} if catches_up else {})}
+        at_least = int(filters.pop("min_revision", 0))
+        result = self._send(self._attempts("GET", path), "GET", path + query_string(filters), {}, None, at_least)
+        if catches_up:
+            self.front_ends.caught_up_at = began
+        return result
 
     def write(
-        self, method: str, path: str, body: object = None, key: str | None = None, *, id: str | None = None
+        self, method: str, path: str, body: object = None, key: Key | None = None, *, id: Key | None = None
     ) -> Json:
         """`id` names the order or hold of a write that is safe to repeat without a key."""
-        key = str(uuid.uuid4()) if key is None else checked_key(key)
+        key = checked_key(uuid.uuid4() if key is None else key)
         headers = {"Idempotency-Key": key}
         content = None
         if body is not None:
             headers["Content-Type"] = "application/json"
-            content = json.dumps(body, ensure_ascii=False, separators=(",", ":"), allow_nan=False).encode()
-        attempts = Attempts(self._front_ends, f"{method} /v1{path}", id or key)
-        return self._send(attempts, method, path, headers, content)
+            text = json.dumps(body, ensure_ascii=False, separators=(",", ":"), allow_nan=False, default=as_text)
+            content = text.encode()
+        return self._send(self._attempts(method, path, str(id or key)), method, path, headers, content)
 
-    def _send(self, attempts: Attempts, method: str, path: str, headers: Json, content: bytes | None) -> Json:
+    def _send(
+        self, attempts: Attempts, method: str, path: str, headers: Json, content: bytes | None, at_least: int = 0
+    ) -> Json:
         while True:
-            url, timeouts = f"{attempts.url}/v1{path}", Timeouts(attempts.seconds())
+            timeouts = Timeouts(attempts.seconds())
+            revision = max(at_least, self.front_ends.min_revision() or 0) if method == "GET" else 0
+            sent = {**headers, "X-Min-Revision": str(revision)} if revision else headers
             try:
-                with self._client().stream(
-                    method, url, headers=headers, content=content, extensions={"timeout": timeouts}
-                ) as response:
+                opened = self._open(attempts, method, path, sent, content=content, extensions={"timeout": timeouts})
+                with opened as response:
                     body = self._body(response, timeouts)
                 result = attempts.judge(response, body)
             except httpx.RequestError as error:
@@ -84,23 +97,43 @@ class Transport:
             chunks.append(chunk)
         return b"".join(chunks)
 
+    def _resolved(self, query: Mapping[str, Any]) -> Json:
+        """The filter `item` takes only a number. Digits that are no SKU stand for one."""
+        filters = filters_of(query)
+        if isinstance(sku := filters.get("item"), str):
+            try:
+                filters["item"] = (self.read(item_path(sku), {"read": "linearizable"}))["item_number"]
+            except NoSuchItem:
+                if not sku.isdecimal():
+                    raise
+        return filters
+
+    def page(self, path: str, field: str, query: Mapping[str, Any], kind: Callable[[Any], Entry]) -> Page[Entry]:
+        """Skips the empty pages that a filter can cause."""
+        with closing(self.pages(path, query)) as pages:
+            for page in pages:
+                if page[field]:
+                    return Page(list(map(kind, page[field])), str(page["next"]) if _has_more(page) else None)
+        return Page([], None)
+
     def pages(self, path: str, query: Mapping[str, Any]) -> Generator[Json, None, None]:
-        while True:
+        query = self._resolved(query)
+        while not matches_nothing(query):
             page = self.read(path, query)
             yield page
-            if not page.get("more", page["next"] is not None):
+            if not _has_more(page):
                 return
             query = {**query, "after": page["next"]}
 
     def events(self, path: str, query: Mapping[str, Any], wanted: str) -> Generator[Json, None, None]:
         """The data of the events named `wanted`, each once, from whichever front end works."""
-        attempts = Attempts(self._front_ends, f"GET /v1{path}")
+        filters = self._resolved(query)
+        # A stream reaches every revision by itself.
+        attempts, path = self._attempts("GET", path), path + query_string({**filters, "min_revision": None})
         headers = {"Accept": "text/event-stream"}
-        silence = self._front_ends.attempt_timeout
         while True:
-            url = f"{attempts.url}/v1{path}{query_string(query)}"
             try:
-                with self._client().stream("GET", url, headers=headers, timeout=attempts.seconds()) as response:
+                with self._open(attempts, "GET", path, headers, timeout=attempts.seconds()) as response:
                     pause: Json | float = {}
                     if response.status_code != 200:
                         pause = attempts.judge(response, self._body(response, Timeouts(attempts.seconds())))
@@ -109,20 +142,26 @@ class Transport:
                         for chunk in response.iter_bytes():
                             for event in parser.feed(chunk):
                                 if event.get("event") == wanted:
-                                    yield json.loads(event["data"])
+                                    data = json.loads(event["data"])
+                                    self.front_ends.saw(data.get("revision", 0))
+                                    yield data
                                 _raise_if_lost(event)
                                 if "id" in event:
                                     headers["Last-Event-ID"] = event["id"]
                                 heard = time.monotonic()
                                 attempts.restart()
                             # A front end without replicas sends comments in place of its bookmarks.
-                            if time.monotonic() - heard > silence:
+                            if time.monotonic() - heard > self.attempt_timeout:
                                 break
                 if isinstance(pause, dict):
                     pause = attempts.failed("the stream has ended or stalled", did_nothing=True)
             except httpx.RequestError as error:
                 pause = attempts.broke(error)
             time.sleep(pause)
+
+
+def _has_more(page: Json) -> bool:
+    return bool(page.get("more", page["next"] is not None))
 
 
 def _raise_if_lost(event: Mapping[str, str]) -> None:

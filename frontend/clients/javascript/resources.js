@@ -1,0 +1,189 @@
+// The routes of `/v1`, by subject. index.d.ts describes them.
+
+import { OutcomeUnknown, refusalOf } from "./errors.js";
+import { NoSuchHold } from "./refusals.js";
+import { hasMore } from "./transport.js";
+import { verifyWebhook } from "./webhooks.js";
+import { checked, checkedKey, itemOf, itemPath, matchesNothing, members, queryString, segment, skuGroups } from "./wire.js";
+
+/** @typedef {import("./index.js").Store} Declared */
+/** @typedef {import("./types.js").Order} Order */
+
+/** A front end waits up to 35 s for the receiver of a test event. */
+const TEST_SECONDS = 45;
+
+/** @param {import("./transport.js").Transport} http */
+export function resources(http) {
+  /**
+   * Skips the empty pages that a filter can cause.
+   * @param {string} path @param {string} member @param {object} query @param {(entry: any) => any} [convert]
+   */
+  async function firstPage(path, member, query, convert = (entry) => entry) {
+    for await (const page of http.pages(path, query)) {
+      if (page[member].length > 0) return { data: page[member].map(convert), next: hasMore(page) ? String(page.next) : null };
+    }
+    return { data: [], next: null };
+  }
+
+  /** @param {string} path @param {string} member @param {object} query @param {(entry: any) => any} [convert] */
+  async function* list(path, member, query, convert = (entry) => entry) {
+    for await (const page of http.pages(path, query)) yield* page[member].map(convert);
+  }
+
+  /** @type {Declared["items"]} */
+  const items = {
+    get: async (item, query = {}) => itemOf(await http.read(itemPath(item), query)),
+    async bySku(skus, filters) {
+      const found = new Map();
+      for (const sku of skuGroups(skus)) {
+        for await (const item of list("/items", "items", { ...filters, sku }, itemOf)) found.set(item.sku, item);
+      }
+      return found;
+    },
+    list: (filters = {}) => list("/items", "items", filters, itemOf),
+    page: (filters = {}) => firstPage("/items", "items", filters, itemOf),
+    summary: async (filters = {}) =>
+      (matchesNothing(filters) ? { ...(await http.read("/items:summary", {})), total: 0, topics: [] } : http.read("/items:summary", filters)),
+    create: async ({ key, ...item }) => itemOf(await http.write("POST", "/items", members(item), key)),
+    update: async (item, { key, ...change }) => itemOf(await http.write("PATCH", itemPath(item), checked(change), key)),
+    withdraw: async (item, { key, ...query } = {}) => void (await http.write("DELETE", itemPath(item) + queryString(query), null, key)),
+    batch: async (items, { key, ...options } = {}) => http.write("POST", "/items:batch", members({ ...options, items }), key),
+    async *changes(query = {}) {
+      for await (const page of http.pages("/items:changes", query)) {
+        const all = /** @type {{item_number: number, withdrawn?: true}[]} */ (page.items);
+        const withdrawn = all.filter((item) => item.withdrawn).map((item) => item.item_number);
+        yield { items: all.filter((item) => !item.withdrawn).map(itemOf), withdrawn, next: page.next };
+      }
+    },
+    watch: (options = {}) => http.events("/watch", options, "change"),
+    waitingList: async (item) => http.read(`${itemPath(item)}/waiting-list`, {}),
+    open: async (item) => http.write("POST", `${itemPath(item)}/open`),
+  };
+
+  /** @type {Declared["stock"]} */
+  const stock = {
+    get: async (item) => http.read(`${itemPath(item)}/stock`),
+    count: async (item, { key, ...count }) => http.write("PUT", `${itemPath(item)}/stock`, members(count), key),
+    batch: async (counts, { key, ...options } = {}) => http.write("POST", "/stock:batch", members({ ...options, counts }), key),
+    transfer: async (lines, { key, ...options }) => http.write("POST", "/transfers", members({ ...options, lines }), key),
+  };
+
+  /** @type {Declared["orders"]} */
+  const orders = {
+    async create(lines, options) {
+      const { key, ahead, ...order } = keyed(options);
+      return placed(await http.write("POST", `/orders${queryString({ ahead })}`, members({ ...order, lines }), key));
+    },
+    async batch(orders, options) {
+      const { key, ...rest } = keyed(options);
+      return (await http.write("POST", "/orders:batch", checked({ ...rest, orders }), key)).orders.map(batchOutcome);
+    },
+    get: async (id, query = {}) => http.read(`/orders/${segment(id)}`, query),
+    list: (filters = {}) => list("/orders", "orders", filters),
+    page: (filters = {}) => firstPage("/orders", "orders", filters),
+    cancel: async (id, options = {}) => http.write("POST", `/orders/${segment(id)}/cancel`, members(options), null, id),
+    async takeBack(id, options) {
+      const { key, ...rest } = keyed(options);
+      return http.write("POST", `/orders/${segment(id)}/returns`, members(rest), key);
+    },
+    ship: async (id, { key, ...options } = {}) => http.write("POST", `/orders/${segment(id)}/shipments`, members(options), key),
+    shipments: async (id, query = {}) => (await http.read(`/orders/${segment(id)}/shipments`, query)).shipments,
+    updateShipment: async (id, shipment, { key, ...change }) => http.write("PATCH", shipmentPath(id, shipment), change, key),
+    cancelShipment: async (id, shipment, { key, ...options } = {}) => http.write("POST", `${shipmentPath(id, shipment)}/cancel`, members(options), key),
+    reallocate: async (id, { key, ...options }) => http.write("POST", `/orders/${segment(id)}/reallocations`, members(options), key),
+  };
+
+  /** @type {Declared["holds"]} */
+  const holds = {
+    async create(lines, options) {
+      const { key, ...hold } = keyed(options);
+      return http.write("POST", "/holds", members({ ...hold, lines }), key);
+    },
+    buy: async (id, { shipped, ...query } = {}) =>
+      placed(await http.write("POST", `/holds/${segment(id)}/order${queryString(query)}`, shipped ? { shipped } : null, null, id)),
+    extend: async (id, { key, ...change }) => http.write("PATCH", `/holds/${segment(id)}`, change, key),
+    async release(id) {
+      await http.write("DELETE", `/holds/${segment(id)}`, null, null, id).catch((error) => {
+        if (!(error instanceof NoSuchHold && (error.released || error.cancelled))) throw error;
+      });
+    },
+    get: async (id, query = {}) => http.read(`/holds/${segment(id)}`, query),
+    list: (filters = {}) => list("/holds", "holds", filters),
+    page: (filters = {}) => firstPage("/holds", "holds", filters),
+  };
+
+  /** @type {Declared["journal"]} */
+  const journal = {
+    list: (filters = {}) => list("/journal", "entries", filters),
+    page: (filters = {}) => firstPage("/journal", "entries", filters),
+    follow: (options = {}) => http.events("/journal", options, "entry"),
+  };
+
+  /** @type {Declared["sales"]} */
+  const sales = { get: (filters = {}) => http.read("/sales", filters) };
+
+  /** @type {Declared["locations"]} */
+  const locations = {
+    list: () => list("/locations", "locations", {}),
+    put: async (code, { key, ...change } = {}) => http.write("PUT", `/locations/${segment(code)}`, members(change), key),
+    remove: async (code, { key } = {}) => void (await http.write("DELETE", `/locations/${segment(code)}`, null, key)),
+    countSheet: async (code) => (await http.read(`/items:export?location=${segment(code)}`)).csv,
+  };
+
+  /** @type {Declared["shop"]} */
+  const shop = { get: () => http.read("/shop", {}), update: ({ key, ...change }) => http.write("PATCH", "/shop", change, key) };
+
+  /** @type {Declared["customers"]} */
+  const customers = {
+    async erase(customer) {
+      while ((await http.write("POST", "/customers:erase", { customer })).more);
+    },
+  };
+
+  /** @type {Declared["webhooks"]} */
+  const webhooks = {
+    verify: /** @type {Declared["webhooks"]["verify"]} */ (verifyWebhook),
+    create: async ({ key, ...webhook }) => http.write("POST", "/webhooks", members(webhook), key),
+    get: async (id) => http.read(`/webhooks/${segment(id)}`, {}),
+    list: () => list("/webhooks", "webhooks", {}),
+    update: async (id, { key, ...change }) => http.write("PATCH", `/webhooks/${segment(id)}`, members(change), key),
+    seek: async (id, { key, ...position }) => http.write("POST", `/webhooks/${segment(id)}/seek`, position, key),
+    rotate: async (id, { key } = {}) => http.write("POST", `/webhooks/${segment(id)}/rotate`, null, key),
+    test: async (id, { key } = {}) =>
+      http.with({ timeout: Math.max(http.limits.timeout, TEST_SECONDS) }).write("POST", `/webhooks/${segment(id)}/test`, null, key),
+    remove: async (id, { key } = {}) => void (await http.write("DELETE", `/webhooks/${segment(id)}`, null, key)),
+  };
+
+  return { items, stock, orders, holds, journal, sales, locations, shop, customers, webhooks };
+}
+
+/** @type {(order: string, shipment: number) => string} */
+const shipmentPath = (order, shipment) => `/orders/${segment(order)}/shipments/${Number(shipment)}`;
+
+/** @type {<T extends {key: string}>(options: T) => T} */
+function keyed(options) {
+  checkedKey(options?.key);
+  return options;
+}
+
+/** @param {Order} order */
+function cancelled({ id }) {
+  const detail = "the order was placed and then cancelled: to order again, use a new key";
+  return refusalOf({ type: "/problems/cancelled", title: "Cancelled", status: 409, detail, order: id });
+}
+
+/**
+ * A repeated order gets 201 even if it was cancelled since, and a caller would take that for a sale.
+ * @param {Order} order
+ */
+function placed(order) {
+  if (order.state === "cancelled") throw cancelled(order);
+  return order;
+}
+
+/** @param {{status: number, idempotency_key: string, order: Order, problem: import("./types.js").Problem}} entry */
+function batchOutcome({ status, idempotency_key, order, problem }) {
+  if (status === 429 || status >= 500) return new OutcomeUnknown(problem.detail, idempotency_key);
+  if (status >= 300) return refusalOf(problem);
+  return order.state === "cancelled" ? cancelled(order) : order;
+}

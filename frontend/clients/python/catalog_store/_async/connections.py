@@ -1,0 +1,38 @@
+"""The HTTP client, and the headers of all requests."""
+
+import asyncio
+import os
+import re
+import ssl
+
+import httpx
+
+
+class Connections:
+    def __init__(self, token: str | None, ca: str | os.PathLike[str] | None, own: httpx.AsyncClient | None) -> None:
+        self.headers = {"User-Agent": "catalog-store-python"}
+        if token:
+            # Checked here because the error of httpx would quote it.
+            if not re.fullmatch(r"[!-~]+", token.strip()):
+                raise ValueError("the token has characters that no token has")
+            self.headers["Authorization"] = f"Bearer {token.strip()}"
+        if own is not None and (ca or not isinstance(own, httpx.AsyncClient)):
+            raise TypeError("http_client must be an httpx.AsyncClient, and its `verify` takes the place of `ca`")
+        self._own, self._tls = own, ssl.create_default_context(cafile=ca)
+        self._pool: tuple[object, httpx.AsyncClient] | None = None
+
+    def client(self) -> httpx.AsyncClient:
+        if self._own is not None:
+            return self._own
+        # Connections that were inherited are still their owner's: using them would mix up responses.
+        owner = (os.getpid(), asyncio.get_running_loop())
+        pool = self._pool
+        if pool is None or pool[0] != owner:
+            limits = httpx.Limits(max_connections=None, max_keepalive_connections=32)
+            pool = self._pool = (owner, httpx.AsyncClient(verify=self._tls, limits=limits, trust_env=False))
+        return pool[1]
+
+    async def close(self) -> None:
+        client, self._pool = self.client(), None
+        if client is not self._own:
+            await client.aclose()
