@@ -13,9 +13,11 @@ import django
 from django.apps import apps
 from django.contrib.auth import get_user_model
 from django.core.management import CommandError, call_command
+from django.db import connection
 from django.test import Client, override_settings
 from django.urls import reverse
 from oscar.apps.checkout.signals import pre_payment
+from oscar.apps.order.signals import order_placed
 from oscar.apps.payment.exceptions import RedirectRequired, UnableToTakePayment
 from oscar.core.loading import get_class, get_model
 
@@ -27,6 +29,7 @@ from cluster import Json
 os.environ["DJANGO_SETTINGS_MODULE"] = "oscar_shop.settings"
 django.setup()
 
+from haystack.models import SearchResult  # noqa: E402
 from oscar.test import factories  # noqa: E402
 
 from oscar_shop.checkout.views import gateway  # noqa: E402
@@ -55,7 +58,7 @@ def outage() -> AbstractContextManager[Any]:
     return mock.patch.object(Transport, "_send", side_effect=Unavailable("a test"))
 
 
-class Checkout(unittest.TestCase):
+class Shop(unittest.TestCase):
     def setUp(self) -> None:
         gateway.reset_mock(side_effect=True)
         self.staff = signed_in(is_staff=True, is_superuser=True)
@@ -105,6 +108,12 @@ class Checkout(unittest.TestCase):
     def in_store(self, order: Any) -> list[Json]:
         return list(cluster.send("GET", f"/v1/orders?reference={order.number}&read=linearizable")["orders"])
 
+    def sync(self) -> str:
+        call_command("sync_store", stdout=(printed := io.StringIO()))
+        return printed.getvalue()
+
+
+class Checkout(Shop):
     def test_a_second_buyer_is_refused_while_the_first_pays_and_the_leader_dies(self) -> None:
         self.sell(1)
         first, second = self.at_preview(), self.at_preview()
@@ -218,6 +227,7 @@ class Checkout(unittest.TestCase):
 
     def test_what_an_outage_delays_is_sent_later(self) -> None:
         self.sell(3)
+        self.sync()
         buyer, down = self.at_preview(2), outage()
         gateway.side_effect = lambda *_: down.__enter__()
         self.addCleanup(down.__exit__, None, None, None)
@@ -230,6 +240,59 @@ class Checkout(unittest.TestCase):
         self.assert_stock(1, held=2)
         self.doCleanups()
         for expected in (f"order {order.number}: up to date\n", ""):
-            call_command("sync_store", stdout=(printed := io.StringIO()))
-            self.assertEqual(printed.getvalue(), expected)
+            self.assertEqual(self.sync(), expected)
             self.assert_stock(1, committed=1)
+
+    def test_a_page_of_products_takes_one_request(self) -> None:
+        products = []
+        for _ in range(20):
+            self.sell(1)
+            products.append(self.product)
+        shelf = factories.RangeFactory(products=products, is_public=True)
+
+        def search(*_: object, start_offset: int = 0, end_offset: int | None = None, **__: object) -> Json:
+            """As a real backend, which returns only keys. The simple one cannot apply Oscar's filters."""
+            found = [SearchResult("catalogue", "product", product.pk, 0) for product in products]
+            return {"results": found[start_offset:end_offset], "hits": len(found)}
+
+        backend = mock.patch("haystack.backends.simple_backend.SimpleSearchBackend.search", search)
+        backend.start()
+        self.addCleanup(backend.stop)
+        for page in (shelf.get_absolute_url(), reverse("catalogue:index")):
+            with mock.patch.object(Transport, "_send", autospec=True, side_effect=Transport._send) as send:
+                self.assertGreater(Client().get(page).content.decode().count("instock"), 10, page)
+            self.assertEqual(send.call_count, 1, page)
+
+    def test_an_order_that_a_receiver_rolls_back_is_logged_for_a_refund(self) -> None:
+        def broken(**_: object) -> None:
+            raise RuntimeError("analytics are down")
+
+        self.sell(2)
+        for left, is_atomic in [(2, False), (1, True)]:
+            with mock.patch.dict(connection.settings_dict, ATOMIC_REQUESTS=is_atomic):
+                buyer = self.at_preview()
+                order_placed.connect(broken)
+                with self.assertLogs(level="ERROR") as logs:
+                    self.place(buyer)
+                order_placed.disconnect(broken)
+                self.assertIn("refund any payment", logs.output[0])
+                self.assert_stock(left, committed=2 - left)
+                self.bought(buyer)
+        self.assert_stock(0, committed=2)
+
+    def test_a_limit_is_named(self) -> None:
+        self.sell(5)
+        cluster.send("PATCH", f"/v1/items/{self.item['item_number']}", {"per_customer": 2})
+        self.assertIn(f"{self.product.title} is limited to 2 per", self.place(self.at_preview(3)).content.decode())
+
+    def test_a_delivery_in_the_store_sends_the_stock_alerts(self) -> None:
+        self.sell(0)
+        self.sync()
+        user = get_user_model().objects.last()
+        alert = get_model("customer", "ProductAlert").objects.create(product=self.product, user=user)
+        cluster.send("PATCH", f"/v1/items/{self.item['item_number']}", {"add_quantity": 4})
+        for url in cluster.URLS:
+            cluster.send("GET", "/v1/shop?read=linearizable", url=url)
+        self.sync()
+        alert.refresh_from_db()
+        self.assertEqual((self.product.stockrecords.get().num_in_stock, alert.status), (4, "Closed"))

@@ -3,6 +3,8 @@
 from django.apps import AppConfig
 from django.conf import settings
 from django.core.exceptions import ImproperlyConfigured
+from django.core.signals import request_started
+from django.db.models.signals import post_init
 
 from .conf import store
 
@@ -17,6 +19,7 @@ class CatalogStoreConfig(AppConfig):
         # Models cannot be imported before this point.
         from oscar.apps.order.signals import order_status_changed
 
+        from . import page_products
         from .orders import on_status_change
 
         # Without the loader Oscar would go on selling its own stock, and nothing would say so.
@@ -24,3 +27,5 @@ class CatalogStoreConfig(AppConfig):
             raise ImproperlyConfigured(f'catalog_store_oscar needs OSCAR_DYNAMIC_CLASS_LOADER = "{LOADER}"')
         store()
         order_status_changed.connect(on_status_change)
+        post_init.connect(page_products.note, sender="catalogue.Product")
+        request_started.connect(page_products.forget)

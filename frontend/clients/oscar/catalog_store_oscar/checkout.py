@@ -9,9 +9,9 @@ from django.utils import timezone
 from django.utils.translation import gettext as _
 from oscar.apps.order.exceptions import UnableToPlaceOrder
 from oscar.apps.payment.exceptions import PaymentError, UnableToTakePayment
-from oscar.core.loading import get_class
+from oscar.core.loading import get_class, get_model
 
-from catalog_store import NoSuchHold, NotPermitted, Refused, StoreError, TokenNeeded
+from catalog_store import CustomerNeeded, LimitReached, NoSuchHold, NotPermitted, Refused, StoreError, TokenNeeded
 
 from . import sales
 from .conf import setting, store
@@ -38,6 +38,11 @@ def explain(refusal: Refused, basket: Any) -> str:
     """A sentence for the customer."""
     skus = {line.sku for line in refusal.problem.lines or []} or {refusal.problem.sku}
     titles = [line.product.get_title() for line in basket.all_lines() if line.stockrecord.partner_sku in skus]
+    facts = {"titles": ", ".join(titles) or _("A product"), "limit": refusal.problem.limit, "has": refusal.problem.has}
+    if isinstance(refusal, LimitReached):
+        return str(_("%(titles)s is limited to %(limit)s per customer, and you have %(has)s already.") % facts)
+    if isinstance(refusal, CustomerNeeded):
+        return str(_("%(titles)s is limited per customer. Please sign in to buy it.") % facts)
     if not titles:
         return str(_("Your basket is no longer available to buy."))
     return str(_("No longer available in this quantity: %s. Please adjust your basket.") % ", ".join(titles))
@@ -92,14 +97,18 @@ class OrderCreatorMixin(Base):
         except StoreError as error:
             log.error("order %s cannot be placed; refund any payment for it: %s", number, error)
             raise UnableToPlaceOrder(_not_placed()) from error
+        is_repeated = False
         try:
             with transaction.atomic():
-                if attempt and not sales.mark_placed(attempt):
+                if is_repeated := bool(attempt and not sales.mark_placed(attempt)):
                     log.error("order %s was submitted again meanwhile; refund any second payment for it", number)
                     raise UnableToPlaceOrder(_not_placed())
                 arguments = basket, total, shipping_method, shipping_charge, user
                 return super().place_order(*arguments, order_number=number, **kwargs)
-        except Exception:
+        except Exception as error:
+            # The transaction includes the receivers of `order_placed`.
+            if not is_repeated and not get_model("order", "Order").objects.filter(number=number).exists():
+                log.error("order %s was rolled back; refund any payment for it: %r", number, error)
             sales.abandon(number)
             raise
 

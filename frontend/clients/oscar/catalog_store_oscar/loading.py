@@ -8,6 +8,7 @@ from oscar.core.loading import default_class_loader
 
 MIXINS = {
     ("partner.strategy", "Selector"): "strategy.SelectorMixin",
+    ("search.views.base", "BaseSearchView"): "page_products.SearchViewMixin",
     ("checkout.views", "PaymentDetailsView"): "checkout.PaymentDetailsMixin",
     ("order.utils", "OrderCreator"): "checkout.OrderCreatorMixin",
     ("order.processing", "EventHandler"): "orders.EventHandlerMixin",

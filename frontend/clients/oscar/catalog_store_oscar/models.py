@@ -18,3 +18,12 @@ class Attempt(models.Model):
     """Whether Oscar has the order."""
     is_pending = models.BooleanField(default=False, db_index=True)
     """Whether Oscar's order has a change that the store lacks."""
+    former_keys = models.JSONField(default=list)
+    """The store's orders that were cancelled before this one reopened them. A restore can bring them back."""
+
+
+class FeedPosition(models.Model):
+    """One row: how far the changed items have been copied. The store refuses the cursor after a restore."""
+
+    id = models.PositiveSmallIntegerField(primary_key=True, default=1)
+    cursor = models.TextField()

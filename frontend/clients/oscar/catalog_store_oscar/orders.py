@@ -65,9 +65,10 @@ def _hold_again(order: Any, old: Attempt) -> Attempt:
         raise CannotReopen("some of this order was shipped: place a new order for the rest")
     if why := sales.sync(order.number):
         raise CannotReopen(f"the store does not have the cancellation yet: {why}")
-    lines = [sales.Line(line.partner_sku, line.quantity, line.line_price_excl_tax) for line in order.lines.all()]
     try:
-        return sales.hold(order.number, [line for line in lines if line.sku in old.units], order.currency, order.user)
+        new = sales.hold(order.number, sales.ordered_lines(order, old), order.currency, order.user)
     except StoreError as error:
         sales.abandon(order.number)
         raise CannotReopen(f"the store cannot supply this order again: {error}") from error
+    Attempt.objects.filter(key=new.key).update(former_keys=[*old.former_keys, str(old.key)])
+    return new

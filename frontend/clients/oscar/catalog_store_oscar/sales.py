@@ -7,6 +7,7 @@ crash or outage leaves an order in only one of the two systems for good.
 import hashlib
 import json
 import logging
+import uuid
 from collections import Counter
 from collections.abc import Iterable
 from decimal import ROUND_HALF_UP, Decimal
@@ -15,8 +16,9 @@ from typing import Any, NamedTuple
 from django.db import transaction
 from oscar.core.loading import get_model
 
-from catalog_store import StoreError, params
+from catalog_store import Cancelled, NoSuchHold, Refused, StoreError, params, types
 
+from . import feed
 from .conf import setting, store
 from .models import Attempt
 
@@ -39,9 +41,16 @@ def units_of(lines: Iterable[Line]) -> Counter[str]:
     return units
 
 
-def hold(order_number: object, lines: list[Line], currency: str, user: Any) -> Attempt:
-    """Begins a new attempt, in place of any earlier one."""
-    abandon(order_number)
+def ordered_lines(order: Any, attempt: Attempt) -> list[Line]:
+    lines = [Line(line.partner_sku, line.quantity, line.line_price_excl_tax) for line in order.lines.all()]
+    return [line for line in lines if line.sku in attempt.units]
+
+
+def _customer(user: Any) -> str | None:
+    return f"oscar-{user.pk}" if user and user.is_authenticated else None
+
+
+def _priced(lines: list[Line], currency: str) -> list[params.NewLine]:
     shop, units = store().shop.get(), units_of(lines)
     wanted: list[params.NewLine] = [{"sku": sku, "quantity": quantity} for sku, quantity in units.items()]
     # Amounts in another currency would be wrong in the store's sales, so those keep its own prices.
@@ -49,11 +58,18 @@ def hold(order_number: object, lines: list[Line], currency: str, user: Any) -> A
         for line in wanted:
             price = sum((one.price for one in lines if one.sku == line["sku"]), Decimal()).scaleb(shop.decimals)
             line["unit_cost"] = int((price / line["quantity"]).to_integral_value(ROUND_HALF_UP))
+    return wanted
+
+
+def hold(order_number: object, lines: list[Line], currency: str, user: Any) -> Attempt:
+    """Begins a new attempt, in place of any earlier one."""
+    abandon(order_number)
+    if feed.is_restored():
+        raise StoreError("it was restored, and may offer sold units until manage.py sync_store has run")
+    wanted, customer, seconds = _priced(lines, currency), _customer(user), setting("HOLD_SECONDS")
     attempt: Attempt = Attempt.objects.create(order_number=str(order_number))
-    customer = f"oscar-{user.pk}" if user and user.is_authenticated else None
-    seconds = setting("HOLD_SECONDS")
     store().holds.create(wanted, key=str(attempt.key), reference=str(order_number), customer=customer, seconds=seconds)
-    attempt.units = dict(units)
+    attempt.units = dict(units_of(lines))
     Attempt.objects.filter(key=attempt.key).update(units=attempt.units)
     return attempt
 
@@ -93,7 +109,7 @@ def sync(order_number: object) -> str | None:
             try:
                 if order is None:
                     raise LookupError(f"Oscar's order was deleted: cancel {attempt.key} if needed, and delete its row")
-                _send(str(attempt.key), Counter(attempt.units), order)
+                _send(attempt, order)
             except (StoreError, LookupError) as error:
                 log.error("order %s is not up to date in the store; sync_store tries again: %s", order_number, error)
                 return str(error)
@@ -111,13 +127,37 @@ def shipped_units(order: Any) -> Counter[str]:
     return +units
 
 
-def _send(key: str, units: Counter[str], order: Any) -> None:
+def _buy(attempt: Attempt, order: Any) -> types.Order:
+    """Buys the hold, or places the order again if a restore has lost it."""
+    try:
+        return store().holds.buy(attempt.key)
+    except NoSuchHold as absent:
+        if absent.released or absent.cancelled:
+            raise
+    prices = {line["sku"]: line for line in _priced(ordered_lines(order, attempt), order.currency)}
+    # The quantities are those of the hold: a shop that edits orders sends the edits itself.
+    wanted: list[params.NewLine] = [
+        {"sku": sku, "quantity": quantity, "unit_cost": prices[sku].get("unit_cost") if sku in prices else None}
+        for sku, quantity in sorted(attempt.units.items())
+    ]
+    options: params.OrderOptions = {"reference": attempt.order_number, "customer": _customer(order.user)}
+    try:
+        return store().orders.create(wanted, key=attempt.key, ahead=True, **options)
+    except Refused as refusal:
+        # A refused key stays refused, also after a delivery.
+        if refusal.problem.status in (404, 409) and not isinstance(refusal, Cancelled):
+            Attempt.objects.filter(key=attempt.key).update(key=uuid.uuid4())
+        raise
+
+
+def _send(attempt: Attempt, order: Any) -> None:
     """Compares states, and so can be repeated from any point."""
+    key, units = str(attempt.key), Counter[str](attempt.units)
     shipped, is_cancelled = shipped_units(order) & units, order.status in setting("CANCELLED_STATUSES")
     if is_cancelled and not shipped:
         store().orders.cancel(key)
         return
-    sold = store().holds.buy(key)
+    sold = _buy(attempt, order)
     if sold.to_ship:
         sku_of = {line.item_number: line.sku for line in sold.lines}
         known = Counter({str(sku_of[line.item_number]): line.quantity for line in sold.shipped or []})

@@ -9,6 +9,7 @@ from oscar.core.loading import get_class
 
 from catalog_store import NoSuchHold, StoreError, types
 
+from . import page_products
 from .conf import store
 from .loading import mixed
 
@@ -66,7 +67,8 @@ class AvailabilityMixin(Base):
     def availability_policy(self, product: Any, stockrecord: Any) -> Any:
         if not stockrecord or not product.get_product_class().track_stock:
             return super().availability_policy(product, stockrecord)
-        self.prefetch([stockrecord.partner_sku])
+        if stockrecord.partner_sku not in self._items:
+            self.prefetch([stockrecord.partner_sku, *page_products.take_skus()])
         item = self._items[stockrecord.partner_sku]
         if item is None:
             return get_class("partner.availability", "Unavailable")()

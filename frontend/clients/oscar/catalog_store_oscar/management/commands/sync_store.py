@@ -5,8 +5,12 @@ from typing import Any
 
 from django.core.management.base import BaseCommand, CommandError
 from django.utils import timezone
+from oscar.core.loading import get_model
 
-from ... import sales
+from catalog_store import StoreError
+
+from ... import feed, restore, sales
+from ...conf import setting, store
 from ...models import Attempt
 
 # No hold lasts longer than a day.
@@ -14,14 +18,34 @@ FORGET_AFTER = timedelta(days=2)
 
 
 class Command(BaseCommand):
-    help = "Sends the orders, shipments and cancellations that the store has missed. Run it every minute."
+    help = "Sends the orders, shipments and cancellations that the store has missed or lost. Run it every minute."
 
     def handle(self, *args: Any, **options: Any) -> None:
         Attempt.objects.filter(is_placed=False, created__lt=timezone.now() - FORGET_AFTER).delete()
-        pending, failures = Attempt.objects.filter(is_pending=True).order_by("created"), 0
-        for number in pending.values_list("order_number", flat=True):
+        try:
+            # Without a cursor, nothing shows that there was no restore.
+            is_in_doubt = feed.cursor() is None or feed.is_restored()
+            # Taken first, so that a second restore during the comparison is noticed.
+            first_page = [next(store().items.changes(limit=1))] if is_in_doubt else []
+            if is_in_doubt:
+                self.stdout.write("the store was restored, or this is the first run: comparing all orders")
+                restore.mark_lost(self.stdout.write)
+            failed = self._send_pending()
+            feed.copy(first_page)
+            feed.copy(store().items.changes(after=feed.cursor()))
+        except StoreError as error:
+            raise CommandError(f"the store cannot be read: {error}") from error
+        if failed:
+            names = ", ".join(failed)
+            raise CommandError(f"orders that are not up to date in the store: {len(failed)} ({names})")
+
+    def _send_pending(self) -> list[str]:
+        pending = Attempt.objects.filter(is_pending=True).order_by("created").values_list("order_number", flat=True)
+        orders = get_model("order", "Order").objects.filter(status__in=setting("CANCELLED_STATUSES"))
+        cancelled, failed = set(orders.filter(number__in=pending).values_list("number", flat=True)), []
+        # Other orders may need the units of the cancelled ones.
+        for number in sorted(pending, key=lambda number: number not in cancelled):
             why = sales.sync(number)
-            failures += why is not None
+            failed += [number] if why else []
             self.stdout.write(f"order {number}: {why or 'up to date'}")
-        if failures:
-            raise CommandError(f"orders that are not up to date in the store: {failures}")
+        return failed

@@ -1,0 +1,64 @@
+"""The store goes back to a backup, and Oscar does not."""
+
+from django.apps import apps
+from django.core.management import CommandError
+
+import cluster
+from oscar_checkout import Shop, setUpModule  # noqa: F401
+from oscar_shop.checkout.views import gateway
+
+
+class Restore(Shop):
+    def test_the_last_unit_is_not_sold_twice_even_if_sync_store_never_ran(self) -> None:
+        apps.get_model("catalog_store_oscar", "FeedPosition").objects.all().delete()
+        self.sell(1)
+        late, restore = self.at_preview(), cluster.back_up()
+        order = self.bought(self.at_preview())
+        [before] = self.in_store(order)
+        restore()
+        self.assertIn(f"order {order.number}: up to date", self.sync())
+        [after] = self.in_store(order)
+        for field in ("id", "lines", "customer"):
+            self.assertEqual(after[field], before[field])
+        self.place(late)
+        gateway.assert_called_once()
+        self.ship(order, 1)
+        self.assert_stock(0)
+
+    def test_all_lost_changes_are_sent_again(self) -> None:
+        self.sell(10)
+        shipped, cancelled, reopened, cut_short, by_staff = (self.bought(self.at_preview(2)) for _ in range(5))
+        cluster.send("POST", f"/v1/orders/{self.in_store(by_staff)[0]['id']}/cancel")
+        self.sync()
+        restore = cluster.back_up()
+        self.ship(shipped, 2)
+        self.ship(cut_short, 1)
+        for order in (cancelled, reopened, cut_short):
+            self.set_status(order, "Cancelled")
+        self.set_status(reopened, "Pending")
+        self.ship(self.bought(self.at_preview(4)), 1)
+        self.assert_stock(1, committed=5)
+        buyer = self.at_preview()
+        restore()
+        gateway.reset_mock()
+        with self.assertLogs(level="ERROR") as logs:
+            self.place(buyer)
+        self.assertIn("sync_store", logs.output[0])
+        gateway.assert_not_called()
+        self.sync()
+        self.assertEqual(self.sync(), "")
+        self.assert_stock(1, committed=5)
+        self.bought(buyer)
+
+    def test_an_order_that_no_longer_fits_is_named_until_its_units_arrive(self) -> None:
+        self.sell(1)
+        restore = cluster.back_up()
+        order = self.bought(self.at_preview())
+        restore()
+        cluster.send("POST", "/v1/orders", {"lines": [{"sku": self.item["sku"], "quantity": 1}], "shipped": True})
+        for _ in range(2):
+            with self.assertLogs(level="ERROR"):
+                self.assertRaisesRegex(CommandError, order.number, self.sync)
+        cluster.send("PATCH", f"/v1/items/{self.item['item_number']}", {"add_quantity": 3})
+        self.sync()
+        self.assert_stock(2, committed=1)
