@@ -2,6 +2,7 @@
 
 import json
 import os
+import shutil
 import ssl
 import subprocess
 import time
@@ -38,6 +39,22 @@ def operate(*arguments: str) -> str:
 
 def catalogctl(*arguments: str) -> str:
     return run(Path(os.environ["STORE_BIN"], "catalogctl"), "-c", LAYOUT, *arguments)
+
+
+def back_up() -> Callable[[], None]:
+    """Returns the function that restores this moment."""
+    folder = Path(os.environ["STORE_RUN_DIR"])
+    backup = str(folder / f"{uuid.uuid4()}.backup")
+    catalogctl("backup", backup)
+
+    def restore() -> None:
+        operate("kill", "all")
+        for replica in folder.glob("catalog-?"):
+            shutil.rmtree(replica)
+        operate("restore", "--from", os.environ["STORE_BIN"], backup)
+        operate("up")
+
+    return restore
 
 
 def kill_leader() -> str:

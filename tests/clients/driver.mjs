@@ -3,7 +3,7 @@
 import { createInterface } from "node:readline";
 import { inspect } from "node:util";
 
-import { Store, verifyWebhook } from "../../frontend/clients/javascript/index.js";
+import { signWebhook, Store, verifyWebhook } from "../../frontend/clients/javascript/index.js";
 
 /** @type {any} */
 let store;
@@ -19,8 +19,8 @@ function plain(_, value) {
   if (!(value instanceof Error)) return value ?? null;
   const classes = [];
   for (let kind = value.constructor; kind.name; kind = Object.getPrototypeOf(kind)) classes.push(kind.name);
-  const { message, key, code, problem, lines } = /** @type {any} */ (value);
-  return { classes, message, key, code, problem, lines };
+  const { message, key, code, problem, lines, requestId, headers } = /** @type {any} */ (value);
+  return { classes, message, key, code, problem, lines, headers, request_id: requestId };
 }
 
 /** @param {[string, any[], Record<string, any>]} call */
@@ -33,6 +33,7 @@ async function make([name, parameters, options]) {
     const { done, value } = await entries.next();
     return done ? [] : [value];
   }
+  if (name === "sign_webhook") return signWebhook(parameters[0], parameters[1], options);
   if (name === "verify_webhook") return verifyWebhook(parameters[0], parameters[1], parameters[2], options);
   const method = camelCase(name).split(".").reduce((owner, member) => owner[member], store);
   const result = await method(...parameters, ...(Object.keys(options).length > 0 ? [options] : []));

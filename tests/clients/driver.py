@@ -15,7 +15,8 @@ from catalog_store import AsyncStore, Store
 def plain(value: Any) -> Any:
     if not isinstance(value, Exception):
         return dataclasses.asdict(value)
-    members = {name: getattr(value, name, None) for name in ("key", "code", "problem", "lines")}
+    names = ("key", "code", "problem", "lines", "request_id", "headers")
+    members = {name: getattr(value, name, None) for name in names}
     return {"classes": [kind.__name__ for kind in type(value).__mro__], "message": str(value), **members}
 
 
@@ -38,9 +39,10 @@ class Driver:
             return repr(self.store) + repr(vars(self.store))
         if name == "next":
             return self.take()
-        if name == "verify_webhook":
-            return catalog_store.verify_webhook(*arguments, **options)
-        method: Any = reduce(getattr, name.split("."), self.store)
+        if name.endswith("_webhook"):
+            return getattr(catalog_store, name)(*arguments, **options)
+        store = self.store.with_timeout(options.pop("timeout")) if "timeout" in options else self.store
+        method: Any = reduce(getattr, name.split("."), store)
         options = {"from_" if option == "from" else option: value for option, value in options.items()}
         result = self.finish(method(*arguments, **options))
         if inspect.isgenerator(result) or inspect.isasyncgen(result):

@@ -10,7 +10,7 @@ use python::{file, has, python_path};
 use tests::{Options, TestCluster};
 use tokio::process::Command;
 
-const SCENARIOS: [&str; 2] = ["scenarios_faults", "scenarios_routes"];
+const SCENARIOS: [&str; 3] = ["scenarios_faults", "scenarios_routes", "scenarios_reads"];
 const NAMES: &str = "tests/released-api/names.py";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -32,9 +32,13 @@ async fn the_javascript_library_passes_the_scenarios() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_libraries_install_and_their_pages_run() {
-    let Some(path) = python_path(&["python-clients"]).filter(|_| has("node", "nodejs")) else { return };
+    let Some(path) = python_path(&["python-clients", "python-fastapi"]).filter(|_| has("node", "nodejs")) else {
+        return;
+    };
     let cluster = TestCluster::start("packages", Options::single()).await;
     passes(unittest(&cluster, &path).args(["packages", "pages"])).await;
+    passes(Command::new("node").arg(file("tests/clients/javascript_only.mjs")).env("STORE_URLS", cluster.front()))
+        .await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -42,6 +46,41 @@ async fn oscar_sells_through_the_store() {
     let Some(path) = python_path(&["python-clients", "python-oscar"]) else { return };
     let cluster = TestCluster::start("oscar", Options::new().frontends(2)).await;
     passes(unittest(&cluster, &path).arg("oscar_checkout")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn oscar_has_the_true_stock_after_a_restore() {
+    let Some(path) = python_path(&["python-clients", "python-oscar"]) else { return };
+    let cluster = TestCluster::start("oscar-restore", Options::single()).await;
+    passes(unittest(&cluster, &path).arg("oscar_restore")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn generated_requests_get_the_described_responses() {
+    let Some(path) = python_path(&["python-schemathesis"]) else { return };
+    let cluster = TestCluster::start("schemathesis", Options::single()).await;
+    let mut command = Command::new("python3");
+    command.args(["-m", "schemathesis.cli", "run", &format!("{}/openapi.json", cluster.front())]);
+    // Webhooks would call generated addresses, a watch never ends, and a generated revision is waited for.
+    let settings = "[parameters]\n\"header.X-Min-Revision\" = \"0\"\n";
+    std::fs::write(cluster.data("schemathesis.toml"), settings).expect("a file");
+    command.args([
+        "--exclude-path-regex",
+        "^/v1/(webhooks|watch)",
+        "--phases",
+        "examples,fuzzing",
+        "--mode",
+        "positive",
+    ]);
+    command.args(["--seed", "1", "--max-examples", "5", "--request-timeout", "60", "--suppress-health-check", "all"]);
+    command.args([
+        "--checks",
+        "not_a_server_error,status_code_conformance,content_type_conformance,response_schema_conformance",
+    ]);
+    passes(
+        command.current_dir(&cluster.cluster.run_dir).env("PYTHONPATH", path).env("NO_PROXY", "*").kill_on_drop(true),
+    )
+    .await;
 }
 
 #[tokio::test]

@@ -37,14 +37,17 @@ class Packages(unittest.TestCase):
         run(*pip, "wheel", *OFFLINE, "--wheel-dir", self.folder, CLIENTS / "python")
         wheel = self.folder / f"catalog_store-{VERSION}-py3-none-any.whl"
         dependencies = [path for path in os.environ["PYTHONPATH"].split(":") if not path.startswith(str(CLIENTS))]
-        program = "import catalog_store as c, sys; print(c.__file__, c.Store(sys.argv[1]).items.get(4).cost)"
+        program = "import catalog_store as c, sys;"
+        program += "print(c.__file__, c.__version__, c.Store(sys.argv[1]).items.get(4).cost)"
         for name, sources in [("clone", [CLIENTS / "python", CLIENTS / "oscar"]), ("wheel", [wheel])]:
             target = self.folder / name
             run(*pip, "install", *OFFLINE, "--target", target, *sources)
             environment = {**os.environ, "PYTHONPATH": ":".join([str(target), *dependencies])}
             printed = run(sys.executable, "-c", program, cluster.URLS[0], env=environment)
-            self.assertEqual(printed, f"{target}/catalog_store/__init__.py 2\n")
+            self.assertEqual(printed, f"{target}/catalog_store/__init__.py {VERSION} 2\n")
             self.assertTrue((target / "catalog_store/py.typed").exists())
+            licences = [file.read_text() for file in target.glob("*.dist-info/licenses/LICENSE")]
+            self.assertEqual(licences, [(ROOT / "LICENSE").read_text()] * len(sources))
         self.assertTrue((self.folder / f"clone/catalog_store_oscar-{VERSION}.dist-info").exists())
         self.assertTrue((self.folder / "clone/catalog_store_oscar/migrations/0001_initial.py").exists())
 
@@ -56,10 +59,10 @@ class Packages(unittest.TestCase):
             run("npm", "install", "--install-links", *offline, source, cwd=self.folder)
         else:  # Debian's Node.js comes without npm, and the manual says to copy the folder then.
             shutil.copytree(source, installed)
-        program = 'import { Store } from "catalog-store";'
-        program += "console.log((await new Store(process.argv[2]).items.get(4)).cost);"
+        program = 'import { Store, VERSION } from "catalog-store";'
+        program += "console.log(VERSION, (await new Store(process.argv[2]).items.get(4)).cost);"
         (self.folder / "main.js").write_text(program)
-        self.assertEqual(run("node", self.folder / "main.js", cluster.URLS[0]), "2\n")
+        self.assertEqual(run("node", self.folder / "main.js", cluster.URLS[0]), f"{VERSION} 2\n")
         manifest = json.loads((installed / "package.json").read_text())
         self.assertEqual(manifest["version"], VERSION)
         self.assertEqual({file.name for file in installed.iterdir()}, {file.name for file in source.iterdir()})

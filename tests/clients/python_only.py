@@ -5,13 +5,19 @@ import json
 import logging
 import multiprocessing
 import pickle
+import ssl
 import time
 import unittest
+import uuid
 from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime, timezone
+from decimal import Decimal
 from unittest import mock
 
+import httpx
+
 import cluster
-from catalog_store import AsyncStore, OutcomeUnknown, OutOfStock, Store, types
+from catalog_store import AsyncStore, OutcomeUnknown, OutOfStock, Store, sign_webhook, types, verify_webhook
 from catalog_store._retries import FrontEnds
 from scenario import new_key
 
@@ -37,11 +43,38 @@ class Python(unittest.TestCase):
         change = types.WatchChange({"revision": 1, "changes": [{"type": "withdrawn"}, {"type": "put"}]})
         self.assertEqual([type(one) for one in change.changes], [types.ItemWithdrawn, types.ItemPut])
 
+    def test_attribute_and_key_agree(self) -> None:
+        item = self.store.items.get(self.sku)
+        item.cost = 5
+        self.assertEqual(item["cost"], 5)
+
+    def test_everyday_types_are_accepted(self) -> None:
+        key, long_ago = uuid.uuid4(), datetime(2020, 1, 1, 1, 2, 3, 456789, timezone.utc)
+        self.store.orders.create([{"sku": self.sku, "quantity": 1}], key=key)
+        self.assertEqual(self.store.orders.get(key).id, str(key))
+        for since in (long_ago, long_ago.date()):
+            self.assertEqual(len(self.store.orders.page(item=self.sku, from_=since).data), 1)
+        opens_at = self.store.items.update(self.sku, opens_at=long_ago.replace(year=2090)).opens_at
+        self.assertIn("2090-01-01T01:02:03", opens_at or "")
+        self.assertRaisesRegex(ValueError, "time zone", self.store.orders.page, to=datetime.now())
+        self.assertRaisesRegex(TypeError, "minor units", self.store.items.update, self.sku, cost=Decimal("9.99"))
+        body, secret = bytearray(b'{"type":"item.changed","data":{"item_number":1,"withdrawn":true}}'), "whsec_AAAA"
+        self.assertIsInstance(verify_webhook(body, sign_webhook(body, secret), secret)[0].data, types.WithdrawnItem)
+
+    def test_the_callers_http_client_is_used_and_left_open(self) -> None:
+        hook = mock.Mock()
+        with httpx.Client(verify=ssl.create_default_context(cafile=cluster.CA), trust_env=False) as own:
+            own.event_hooks["request"].append(hook)
+            with Store(cluster.URLS, token=cluster.TOKEN, http_client=own, timeout=cluster.TIMEOUT) as store:
+                store.orders.page()
+            self.assertEqual((hook.called, own.is_closed, "Authorization" in own.headers), (True, False, False))
+
     def test_errors_survive_a_task_queue(self) -> None:
         with self.assertRaises(OutOfStock) as raised:
             self.store.orders.create([{"sku": self.sku, "quantity": 41}], key=new_key())
         error = pickle.loads(pickle.dumps(raised.exception))
         self.assertEqual((type(error), error.lines[0].left, error.wanted), (OutOfStock, 40, 41))
+        self.assertEqual(error.request_id, error.headers["x-request-id"])
         self.assertEqual(pickle.loads(pickle.dumps(OutcomeUnknown("why", "key"))).key, "key")
 
     def test_threads_and_forked_processes_share_a_client(self) -> None:
@@ -56,9 +89,9 @@ class Python(unittest.TestCase):
         self.assertEqual([child.exitcode for child in children], [0] * 3)
         self.assertEqual(self.store.stock.get(self.sku).available, 4)
         # Retries would hide a shared TLS connection, which only breaks.
-        inherited = self.store._http._client()
+        inherited = self.store._http.connections.client()
         with mock.patch("os.getpid", return_value=-1):
-            self.assertIsNot(self.store._http._client(), inherited)
+            self.assertIsNot(self.store._http.connections.client(), inherited)
         inherited.close()
 
     def test_one_client_serves_tasks_and_one_event_loop_after_another(self) -> None:
@@ -78,10 +111,10 @@ class Python(unittest.TestCase):
         self.assertNotIn(cluster.TOKEN, "".join(logs.output))
 
     def test_the_newest_own_write_counts_for_a_few_seconds(self) -> None:
-        front_ends = FrontEnds(cluster.URLS, 1, 1)
+        front_ends = FrontEnds(cluster.URLS)
         with mock.patch.object(time, "monotonic", return_value=0) as clock:
             for clock.return_value, revision, wanted in [(0, 9, 9), (1, 7, 9), (6, 2, 2)]:
-                front_ends.wrote(revision)
+                front_ends.saw(revision)
                 self.assertEqual(front_ends.min_revision(), wanted)
             clock.return_value = 12
             self.assertIsNone(front_ends.min_revision())

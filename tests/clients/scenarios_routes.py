@@ -14,6 +14,7 @@ from standardwebhooks.webhooks import Webhook
 
 import cluster
 from cluster import Json
+from proxy import lose_response
 from scenario import Scenario, lines, new_key
 
 
@@ -217,3 +218,29 @@ class Webhooks(Scenario):
             [event] = self.call("verify_webhook", body, headers, subscription["secret"])
             self.assertEqual((event["type"], event["data"]["order"]), ("order.placed", order["id"]))
             self.assertTrue(event["id"])
+            self.assertEqual(event["revision"], order["revision"])
+
+        key, item = new_key(), cluster.new_item()
+        self.call("shop.update", shipments=True)
+        self.addCleanup(cluster.send, "PATCH", "/v1/shop", {"shipments": False})
+        self.call("webhooks.create", key=key, url=url, types=["order.shipped"], headers={"X-Gate": "open"})
+        secret = self.call("webhooks.rotate", key)["secret"]
+        self.assertEqual(self.call("webhooks.update", key, paused=True)["state"], "paused")
+        self.call("webhooks.seek", key, after="now")
+        self.proxies.script.append(lose_response)
+        self.assertEqual(self.call("webhooks.test", key)["status"], 204)
+        self.call("webhooks.update", key, paused=False)
+        order = self.call("orders.create", lines(item), key=new_key(), reference="SO-7")
+        self.call("orders.ship", order["id"], reference="1Z")
+        events: dict[str, Json] = {}
+        while event["type"] != "order.shipped":
+            body, headers = deliveries.get(timeout=cluster.TIMEOUT)
+            if headers.get("x-gate") == "open":
+                [event] = self.call("webhooks.verify", body, headers, secret)
+                events[event["id"]] = event
+        self.assertEqual([event["type"] for event in events.values()], ["webhook.test", "order.shipped"])
+        self.assertEqual((event["data"]["reference"], event["data"]["order_reference"]), ("1Z", "SO-7"))
+        self.assertEqual([one["id"] for one in self.iterate("webhooks.list")], [self.call("webhooks.get", key)["id"]])
+        self.call("webhooks.remove", key)
+        self.fails("NoSuchWebhook", "webhooks.test", key)
+        Webhook(secret).verify(body, self.call("sign_webhook", body, secret))

@@ -1,4 +1,4 @@
-"""Runs the example of "Go live", and keeps buying with its client. Only the library retries: any error ends the program."""
+"""Runs the example of "Go live", and keeps buying with its client. Only the library retries: any error ends it."""
 
 import itertools
 import runpy

@@ -55,6 +55,7 @@ async fn sell(example: &Example) {
     a_refund_includes_tax_and_shipping(&shop).await;
     a_free_payment_sells_and_a_disputed_one_is_reviewed(&shop).await;
     a_pause_refunds_nothing(&shop).await;
+    resent_payments_give_a_restored_store_its_true_stock(&shop).await;
     a_restore_refunds_no_sale(&shop).await;
     amounts_are_in_the_unit_of_the_provider(&shop).await;
 }
@@ -248,6 +249,20 @@ async fn a_new_checkout_replaces_the_old_one(shop: &ShopServer) {
     sold(shop, &fewer).await;
     shop.provider.advance(&old.payment, Paid);
     expect(shop, &old, ("refunded", None, 100)).await;
+}
+
+async fn resent_payments_give_a_restored_store_its_true_stock(shop: &ShopServer) {
+    let stock = async || shop.read(&format!("/items/{PLENTY}")).await["quantity"].as_u64().expect("a quantity");
+    let (kept, held) = (sold(shop, &wanted(PLENTY, 1)).await, shop.checkout(&wanted(PLENTY, 2)).await);
+    shop.back_up().await;
+    assert_eq!(shop.advance(&held, Paid).await, "sold");
+    let (lost, truth) = (sold(shop, &wanted(PLENTY, 4)).await, stock().await);
+    shop.restore().await;
+    assert_eq!(stock().await, truth + 4);
+    for checkout in [&kept, &held, &lost, &lost] {
+        expect(shop, checkout, ("sold", Some("placed"), 0)).await;
+    }
+    assert_eq!(stock().await, truth);
 }
 
 async fn a_restore_refunds_no_sale(shop: &ShopServer) {
