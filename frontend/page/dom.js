@@ -64,6 +64,11 @@ export const clock = new Intl.DateTimeFormat("en", { timeStyle: "medium", hour12
 /** Turns `Distributed_systems` into "Distributed systems". */
 export const topicName = (topic) => topic.replaceAll("_", " ");
 
+const RIGHT_TO_LEFT = /[\u0590-\u08ff\u200f\u202b\u202e\u2067\ufb1d-\ufdff\ufe70-\ufefc\u{10800}-\u{10fff}\u{1e800}-\u{1efff}]/u;
+
+/** What `<bdi>` does, for a user's text inside a string: it keeps its own direction, and leaves that of the sentence alone. */
+export const isolated = (text) => (RIGHT_TO_LEFT.test(text) ? `\u2068${text}\u2069` : text);
+
 /** Returns a function that runs `work` once in the next frame, however often it is called. */
 export function eachFrame(work) {
   let asked = false;

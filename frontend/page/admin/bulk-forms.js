@@ -1,99 +1,95 @@
-//! Changes or withdraws many items. Each has a write of its own, so one that is refused does not hold up the others.
+//! Asks how to change many items. Each has a write of its own, so one that is refused does not hold up the others.
 
-import { h, many } from "../dom.js";
+import { isolated, many } from "../dom.js";
 import { money } from "../settings.js";
+import { fullTitle } from "../variants.js";
+import { lastJob, newJob } from "./bulk-job.js";
+import { openPreview } from "./bulk-preview.js";
+import { run, showEarlier } from "./bulk-status.js";
 import { openForm } from "./dialogs.js";
 import { invalid, percentField, priceField, selectField } from "./fields.js";
-import { runJob } from "./job.js";
+import { signed } from "./format.js";
 import { topicField } from "./topics.js";
 
-/** @typedef {import("./types.js").Item} Item */
+/** @typedef {import("./types.js").Item & {revision?: number}} Item */
 /** @typedef {(items: Item[], onDone: () => void) => void} Form */
+/** @typedef {import("./bulk-job.js").Plan & {note?: string | false}} Plan */
 
-/** The most refusals that are listed. */
-const MAX_LISTED = 50;
+/** @type {(item: Item, from: unknown, to: unknown, guard?: object) => import("./bulk-job.js").Row} */
+const row = (item, from, to, guard) => ({ number: item.item_number, title: fullTitle(item), revision: item.revision, from, to, guard });
 
 /**
- * @param {string} title
- * @param {Item[]} items
- * @param {(item: Item) => object | string | null} changeOf the body of a change, `null` to withdraw, or why it is left alone
- * @param {() => void} onClose
- * @returns {null} for `openForm`, whose dialog this replaces
+ * Leads from a form through the preview to the job.
+ * @param {{title: string, intro?: string, fields: import("./fields.js").Field[]} | null} form `null` if there is nothing to ask
+ * @param {() => Plan} makePlan may throw `Invalid`
+ * @param {() => void} onDone
  */
-function changeAll(title, items, changeOf, onClose) {
-  /** @type {string[]} */
-  const skipped = [];
-  const skip = (/** @type {Item} */ item, /** @type {string} */ why) => {
-    skipped.push(`${item.title}: ${why}`);
-    return [];
+function begin(form, makePlan, onDone) {
+  const earlier = lastJob();
+  if (earlier?.count().left) return showEarlier(earlier);
+  const ask = form ? () => openForm({ ...form, submit: "Preview", write: preview }) : undefined;
+  const preview = () => {
+    const { name, field, rows, note = false } = makePlan();
+    const plan = { name, field, rows: rows.filter(({ from, to }) => from !== to) };
+    const same = rows.length - plan.rows.length;
+    const onConfirm = () => {
+      const other = lastJob();
+      if (other && (other !== earlier || other.count().left)) showEarlier(other);
+      else run(newJob(plan), onDone);
+    };
+    const notes = [
+      note,
+      same > 0 && `${many(same, "item needs", "items need")} no change.`,
+      plan.rows.length > 0 && Boolean(earlier?.undoRows().length) && `Your last change was “${earlier?.plan.name}”. After this one, it can no longer be undone.`,
+    ];
+    openPreview(plan, { notes, verb: field === "withdrawn" ? "Withdraw" : "Change", onConfirm, onBack: ask });
+    return null;
   };
-  const steps = items.flatMap((item) => {
-    const body = changeOf(item);
-    if (typeof body === "string") return skip(item, body);
-    const write = { method: body ? "PATCH" : "DELETE", path: `/v1/items/${item.item_number}`, body: body ?? undefined };
-    const onRefusal = (/** @type {import("./requests.js").Problem} */ { code, message }) =>
-      skip(item, code === "edit-conflict" ? "Somebody has changed it since it was shown." : message);
-    return [{ write, size: 1, onRefusal }];
-  });
-  const remarks = () => (skipped.length === 0 ? [] : [
-    h("p", {}, h("b", {}, `${many(skipped.length, "item")} left unchanged${skipped.length > MAX_LISTED ? ", among them" : ""}:`)),
-    h("ul", {}, skipped.slice(0, MAX_LISTED).map((text) => h("li", {}, text))),
-  ]);
-  runJob({ title, noun: "items", steps, remarks, success: () => `Done: ${many(items.length - skipped.length, "item")}.`, onClose });
-  return null;
+  (ask ?? preview)();
 }
 
 /** @type {(cost: number, change: number) => number} `change` is in hundredths of a percent. Halves are rounded up. */
 const changedBy = (cost, change) => Number((BigInt(cost) * BigInt(10_000 + change) + 5000n) / 10_000n);
 
-/** @type {Form} Each price is changed only if it is still the one that was shown. */
+/** @type {Form} */
 export function changePrices(items, onDone) {
   const how = selectField("how", "Change", [["percent", "By a percentage"], ["fixed", "To one price"]]);
   const [percent, price] = [percentField("percent", "Percent", "Such as +5 or -20. Prices are rounded to the smallest unit."), priceField(undefined)];
+  const isFixed = () => how.read() === "fixed";
   price.element.hidden = true;
-  how.element.addEventListener("change", () => ([percent.element.hidden, price.element.hidden] = [how.read() === "fixed", how.read() !== "fixed"]));
-  let confirmed = "";
-  openForm({
-    title: `Change the price of ${many(items.length, "item")}`,
-    fields: [how, percent, price],
-    submit: "Change prices",
-    write: () => {
-      const value = (how.read() === "fixed" ? price : percent).read();
-      const costOf = (/** @type {Item} */ { cost }) => (how.read() === "fixed" ? value : changedBy(cost, value));
-      if (confirmed !== `${how.read()} ${value}`) {
-        confirmed = `${how.read()} ${value}`;
-        invalid(`Not changed yet. “${items[0].title}” would go from ${money(items[0].cost)} to ${money(costOf(items[0]))}. Press the button again to change all.`);
-      }
-      return changeAll("Changing prices", items, (item) => ({ cost: costOf(item), if_unchanged: { cost: item.cost } }), onDone);
-    },
-  });
+  how.element.addEventListener("change", () => ([percent.element.hidden, price.element.hidden] = [isFixed(), !isFixed()]));
+  begin({ title: `Change the price of ${many(items.length, "item")}`, fields: [how, percent, price] }, () => {
+    const value = (isFixed() ? price : percent).read();
+    const rows = items.map((item) => row(item, item.cost, isFixed() ? value : changedBy(item.cost, value), { on_sale: item.on_sale ?? true }));
+    if (!rows.every(({ to }) => Number.isSafeInteger(to))) invalid("A price would become too large. Enter a smaller percentage.");
+    return { name: isFixed() ? `Set prices to ${money(value)}` : `Change prices by ${signed(value / 100)}%`, field: "cost", rows };
+  }, onDone);
 }
 
 /** @type {Form} */
 export function changeTopic(items, onDone) {
   const field = topicField("");
-  const write = () => {
+  begin({ title: `Change the category of ${many(items.length, "item")}`, fields: [field] }, () => {
     const topic = field.read();
-    return changeAll("Changing topics", items, () => ({ topic }), onDone);
-  };
-  openForm({ title: `Change the topic of ${many(items.length, "item")}`, fields: [field], submit: "Change topics", write });
+    return { name: `Set the category to ${isolated(topic)}`, field: "topic", rows: items.map((item) => row(item, item.topic, topic)) };
+  }, onDone);
 }
 
 /** @type {Form} */
 export function setListing(items, onDone) {
-  const field = selectField("on_sale", "Listing", [["no", "Not on sale"], ["yes", "On sale"]]);
-  const changeOf = (/** @type {Item} */ { cost, on_sale }) => {
-    if (field.read() === "no") return { on_sale: false };
-    if (cost === 0 && on_sale === false) return "It has no price, so anybody could buy it for nothing. Edit it by itself.";
-    return { on_sale: true, if_unchanged: { cost } };
-  };
-  openForm({
-    title: `Change the listing of ${many(items.length, "item")}`,
-    intro: "An item that is not on sale leaves the shop and cannot be bought, until you put it back. Its stock and waiting list stay.",
-    fields: [field],
-    submit: "Change listing",
-    write: () => changeAll("Changing the listing", items, changeOf, onDone),
-  });
+  const field = selectField("on_sale", "Status", [["no", "Hidden"], ["yes", "Active"]], items.every((item) => item.on_sale === false) ? "yes" : "no");
+  const intro = "A hidden item leaves the shop and cannot be bought, until you make it active. Its stock and waiting list stay.";
+  begin({ title: `Change the status of ${many(items.length, "item")}`, intro, fields: [field] }, () => {
+    const isActive = field.read() === "yes";
+    const isUnpriced = (/** @type {Item} */ { cost, on_sale }) => isActive && cost === 0 && on_sale === false;
+    const unpriced = items.filter(isUnpriced);
+    return {
+      name: isActive ? "Make items active" : "Hide items",
+      field: "on_sale",
+      rows: items.filter((item) => !isUnpriced(item)).map((item) => row(item, item.on_sale ?? true, isActive, { cost: item.cost })),
+      note: unpriced.length > 0 && `${many(unpriced.length, "item")} without a price will stay hidden, such as “${isolated(fullTitle(unpriced[0]))}”. Set a price first.`,
+    };
+  }, onDone);
 }
 
 /** @type {Form} */
@@ -101,11 +97,6 @@ export function withdrawAll(items, onDone) {
   const units = (/** @type {"held" | "committed"} */ name) => items.reduce((sum, item) => sum + (item[name] ?? 0), 0);
   const held = units("held") ? ` ${many(units("held"), "held unit")} can still be bought.` : "";
   const toShip = units("committed") ? ` You still have ${many(units("committed"), "unit")} to ship.` : "";
-  openForm({
-    title: `Withdraw ${many(items.length, "item")}?`,
-    intro: `They leave the shop for good, and their waiting lists end. Their orders and history stay.${held}${toShip} To hide them for a while, change their listing instead.`,
-    submit: "Withdraw",
-    isDestructive: true,
-    write: () => changeAll("Withdrawing", items, () => null, onDone),
-  });
+  const note = `This cannot be undone. The items leave the shop for good, and their waiting lists end. Their orders and history stay.${held}${toShip} To hide them for a while, change their status instead.`;
+  begin(null, () => ({ name: "Withdraw items", field: "withdrawn", rows: items.map((item) => row(item, false, true)), note }), onDone);
 }

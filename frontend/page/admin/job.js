@@ -16,39 +16,32 @@ import { RETRY_WITHIN_MS, attempt, isUncertain } from "./writes.js";
  * @property {string} [key]
  */
 
-const RETRIES = 5;
+export const RETRIES = 5;
 
 /**
- * Opens a dialog that stays until the user has seen the result.
- * @param {object} job
- * @param {string} job.title
- * @param {string} job.noun what the sizes of the steps count, in the plural
- * @param {Step[]} job.steps
- * @param {() => import("./types.js").Child[]} job.remarks what else there is to say at the end
- * @param {() => string} job.success
- * @param {() => void} job.onClose
+ * @typedef {object} Report
+ * @property {string} title
+ * @property {string} noun what the work counts, in the plural
+ * @property {() => import("./types.js").Child[]} remarks what else there is to say at the end
+ * @property {() => string} success
+ * @property {() => void} [onClose]
  */
-export function runJob({ title, noun, steps, remarks, success, onClose }) {
+
+/**
+ * @typedef {object} Work
+ * @property {() => {total: number, left: number, isDone?: boolean}} measure `isDone`: by default, when nothing is left
+ * @property {() => Promise<void>} sendNext throws a `Problem` to stop
+ * @property {string} [warning]
+ * @property {() => import("./types.js").Child} [otherAction] offered when the work has stopped or ended
+ * @property {() => void} [onRest] called then
+ */
+
+/** @param {Report & {steps: Step[]}} job It lasts as long as its dialog. */
+export function runJob({ steps, ...report }) {
   const sizeOf = () => steps.reduce((sum, { size }) => sum + size, 0);
   const [total, begun] = [sizeOf(), Date.now()];
-  const status = h("p", { role: "status" });
-  const progress = h("progress", { "aria-label": title, max: total || 1, value: 0 });
-  const details = h("div", { class: "remarks" });
-  const foot = h("div", { class: "dialog-foot" });
-  const dialog = openDialog(title, status, progress, details, foot);
-  let isStopping = false;
-  const soFar = () => `${count(total - sizeOf())} of ${count(total)} ${noun}`;
-  const offer = (/** @type {import("./types.js").Child[]} */ ...buttons) => {
-    foot.replaceChildren(actions(...buttons));
-    foot.querySelector("button")?.focus();
-  };
-  const warn = (/** @type {Event} */ event) => event.preventDefault();
-  const stop = (/** @type {Event} */ event) => {
-    event.preventDefault();
-    isStopping = true;
-  };
-
   const sendNext = async () => {
+    if (Date.now() - begun > RETRY_WITHIN_MS) throw new Problem({ status: 422, data: { detail: "this was begun too long ago to continue safely" } });
     const [step] = steps;
     const key = (step.key ??= newKey());
     try {
@@ -59,6 +52,35 @@ export function runJob({ title, noun, steps, remarks, success, onClose }) {
       steps.splice(0, 1, ...step.onRefusal(error));
     }
   };
+  showProgress({ ...report, sendNext, measure: () => ({ total, left: sizeOf(), isDone: steps.length === 0 }) });
+}
+
+/** @param {Report & Work} job It runs in a dialog that stays until the user has seen the result. */
+export function showProgress({ title, noun, measure, sendNext, warning, remarks, success, otherAction, onRest, onClose }) {
+  const status = h("p", { role: "status" });
+  const progress = h("progress", { "aria-label": title, value: 0 });
+  const details = h("div", { class: "remarks" });
+  const foot = h("div", { class: "dialog-foot" });
+  const dialog = openDialog(title, h("p", { class: "notice" }, warning), status, progress, details, foot);
+  let isStopping = false;
+  let soFar = "";
+  /** Returns whether there is more to send. */
+  const update = () => {
+    const { total, left, isDone = left === 0 } = measure();
+    soFar = `${count(total - left)} of ${count(total)} ${noun}`;
+    progress.value = isDone ? 1 : (total - left) / (total || 1);
+    return !isDone;
+  };
+  const offer = (/** @type {import("./types.js").Child[]} */ ...buttons) => {
+    foot.replaceChildren(actions(...buttons));
+    foot.querySelector("button")?.focus();
+  };
+  const warn = (/** @type {Event} */ event) => event.preventDefault();
+  const stop = (/** @type {Event} */ event) => {
+    event.preventDefault();
+    isStopping = true;
+  };
+
   const run = async () => {
     let [message, mayContinue] = ["Stopped.", true];
     isStopping = false;
@@ -66,11 +88,9 @@ export function runJob({ title, noun, steps, remarks, success, onClose }) {
     dialog.addEventListener("cancel", stop);
     offer(button("Stop", () => (isStopping = true)));
     try {
-      while (steps.length > 0 && !isStopping && dialog.open) {
-        if (Date.now() - begun > RETRY_WITHIN_MS) throw new Problem({ status: 422, data: { detail: "this was begun too long ago to continue safely" } });
-        setText(status, `${soFar()}…`);
+      while (update() && !isStopping && dialog.open) {
+        setText(status, `${soFar}…`);
         await sendNext();
-        progress.value = total - sizeOf();
       }
     } catch (error) {
       if (!(error instanceof Problem)) throw error;
@@ -81,12 +101,13 @@ export function runJob({ title, noun, steps, remarks, success, onClose }) {
       dialog.removeEventListener("cancel", stop);
       refreshPanels();
     }
-    if (steps.length === 0) progress.value = progress.max;
-    setText(status, steps.length ? `${message} ${soFar()} are done, and stay so.` : success());
+    const hasMore = update();
+    setText(status, hasMore ? `${message} ${soFar} are done${otherAction ? "" : ", and stay so"}.` : success());
     if (!dialog.open) toast(`${title}: ${status.textContent}`);
     details.replaceChildren(h("div", {}, remarks()));
-    offer(steps.length > 0 && mayContinue && button("Continue", () => run().catch(reportError), "primary"), button("Close", () => dialog.close()));
+    offer(hasMore && mayContinue && button("Continue", () => run().catch(reportError), "primary"), button("Close", () => dialog.close()), otherAction?.());
+    onRest?.();
   };
-  dialog.addEventListener("close", onClose);
+  dialog.addEventListener("close", () => onClose?.());
   run().catch(reportError);
 }

@@ -95,7 +95,7 @@ export class Selection {
     ]);
     patch(this.bar, [
       h("p", { role: "status" }, size ? `${many(size, "item")} selected` : ""),
-      size > 0 && actions(act("Change price", changePrices), act("Change topic", changeTopic), act("Change listing", setListing),
+      size > 0 && actions(act("Change price", changePrices), act("Change category", changeTopic), act("Change status", setListing),
         act("Withdraw", withdrawAll, "danger"), button("Clear", () => this.#clear())),
     ]);
     if (hadFocus && size === 0) this.buttons.querySelector("button")?.focus({ preventScroll: true });

@@ -1,11 +1,15 @@
 //! Lists that sort, filter and count; changes of many items; and the settings.
 
+use cluster_config::Right;
 use serde_json::{Value, json};
-use tests::Options;
+use server_kit::security::token_file;
+use tests::{Options, TestCluster};
 
-use super::{Admin, DIALOG, VIEW, basket};
+use super::{Admin, DIALOG, ENTER, VIEW, basket};
+use crate::browser::browser;
 
 const FIRST_ROW: &str = ".panel:not([aria-busy]) tbody tr";
+const NOTICE: &str = ".bulk-status";
 
 /// Rings with odd numbers and necklaces with even ones, each a unique piece.
 fn jewellery() -> Options {
@@ -43,9 +47,11 @@ async fn many_items_are_selected_and_changed() {
     admin.fill("percent", "10").await;
     admin.is_refused("with its sign").await;
     admin.fill("percent", "-10").await;
-    admin.is_refused("Not changed yet").await;
-    admin.patch("/v1/items/5", json!({"cost": 7})).await;
     admin.submit().await;
+    admin.sees(DIALOG, "Ring 1 €10.05 €9.05").await;
+    admin.looks_right("bulk-preview").await;
+    admin.patch("/v1/items/5", json!({"cost": 7})).await;
+    admin.choose("Change 64 items").await;
     admin.sees(DIALOG, "Done: 63 items. 1 item left unchanged: Ring 5: Somebody has changed it").await;
     admin.looks_right("bulk-done").await;
     admin.choose("Close").await;
@@ -55,19 +61,166 @@ async fn many_items_are_selected_and_changed() {
 
     admin.visit("items?q=necklaces+12", "6 items").await;
     for (action, query, expected) in
-        [("Change topic", "topic=Sale", 6), ("Change listing", "on_sale=false", 6), ("Withdraw", "on_sale=any", 124)]
+        [("Change category", "topic=Sale", 6), ("Change status", "on_sale=false", 6), ("Withdraw", "on_sale=any", 124)]
     {
         admin.choose("Select this page").await;
         admin.choose(action).await;
-        if action == "Change topic" {
+        if action == "Change category" {
             admin.until("document.querySelector('#field-topics option[value=Rings]')").await;
             admin.type_into("#field-topic", "Sale").await;
         }
-        admin.submit().await;
+        if action == "Withdraw" {
+            admin.choose("Withdraw 6 items").await;
+        } else {
+            admin.submit().await;
+            admin.choose("Change 6 items").await;
+        }
         admin.sees(DIALOG, "Done: 6 items.").await;
         admin.choose("Close").await;
         assert_eq!(total(&admin, query).await, expected, "{action}");
     }
+    admin.has_no_errors().await;
+}
+
+/// Starts a store with five items at 10.00.
+async fn five_mugs(name: &str) -> Option<Admin> {
+    let rows: String = (1..=5).map(|n| format!("{n},Mug {n},Mugs,1000,9\n")).collect();
+    Admin::start(name, Options::single().items_csv(format!("item_number,title,topic,cost,quantity\n{rows}"))).await
+}
+
+async fn prices(admin: &Admin) -> Value {
+    let page = admin.get("/v1/items?read=linearizable").await;
+    page["items"].as_array().unwrap().iter().map(|item| item["cost"].clone()).collect()
+}
+
+/// Presses a button, and waits until the write of `item` hangs, before or after the store. `resume()` lets it go on.
+async fn run_until(admin: &Admin, label: &str, item: u64, is_delivered: bool) {
+    let script = format!(
+        "const ask = fetch;
+         addEventListener('beforeunload', (event) => event.stopImmediatePropagation(), true);
+         window.fetch = async (url, options) => {{
+           if (url !== '/v1/items/{item}' || options.method !== 'PATCH' || window.resume) return ask(url, options);
+           if ({is_delivered}) await ask(url, options);
+           await new Promise((resolve) => (window.resume = resolve));
+           return ask(url, options);
+         }};"
+    );
+    admin.script(&script).await;
+    admin.choose(label).await;
+    admin.until("window.resume !== undefined").await;
+}
+
+async fn preview_a_rise(admin: &Admin) {
+    admin.visit("items", "Mug 5").await;
+    admin.choose("Select this page").await;
+    admin.choose("Change price").await;
+    admin.fill("percent", "+10").await;
+    admin.submit().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_interrupted_change_is_continued_and_undone() {
+    let Some(admin) = five_mugs("admin-bulk-reload").await else { return };
+    preview_a_rise(&admin).await;
+    run_until(&admin, "Change 5 items", 2, true).await;
+    admin.reload().await;
+    admin.sees(NOTICE, "Not finished: Change prices by +10%").await;
+    admin.looks_right("bulk-unfinished").await;
+    admin.choose("Select this page").await;
+    admin.choose("Change price").await;
+    admin.sees(DIALOG, "Finish the last change first").await;
+    admin.choose("Close").await;
+    run_until(&admin, "Continue", 4, true).await;
+    admin.reload().await;
+    admin.sees(NOTICE, "3 of 5 items done.").await;
+
+    // Two days later the store has forgotten the keys, and somebody has put a price back.
+    admin.patch("/v1/items/4", json!({"cost": 1000})).await;
+    admin
+        .script(
+            "const [now, ask] = [Date.now, fetch];
+             Date.now = () => now() + 48 * 3600_000;
+             window.fetch = (url, options) => {
+               if (options.method === 'PATCH') options.headers['idempotency-key'] += '.forgotten';
+               return ask(url, options);
+             };",
+        )
+        .await;
+    admin.choose("Continue").await;
+    admin.sees(DIALOG, "Done: 4 items. 1 item left unchanged: Mug 4: Its change was never confirmed").await;
+    assert_eq!(prices(&admin).await, json!([1100, 1100, 1100, 1000, 1100]));
+
+    // A sale is no edit, and the price of item 4 is not this job's.
+    admin.create("/v1/orders", basket("ada", 1, 1)).await;
+    admin.patch("/v1/items/3", json!({"cost": 7})).await;
+    admin.patch("/v1/items/4", json!({"cost": 1100})).await;
+    admin.reload().await;
+    admin.choose("Undo").await;
+    run_until(&admin, "Change back 4 items", 2, true).await;
+    admin.reload().await;
+    admin.choose("Continue").await;
+    admin.sees(DIALOG, "Undone: 3 items. 1 item left unchanged: Mug 3: Somebody has changed it").await;
+    assert_eq!(prices(&admin).await, json!([1000, 1000, 7, 1100, 1000]));
+    admin.has_no_errors().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn another_tab_cannot_repeat_a_change_but_can_undo_it() {
+    let Some(admin) = five_mugs("admin-bulk-tabs").await else { return };
+    let first = admin.tab().await;
+    preview_a_rise(&admin).await;
+    let second = admin.open_tab().await;
+    preview_a_rise(&admin).await;
+    run_until(&admin, "Change 5 items", 3, false).await;
+
+    admin.turn_to(&first).await;
+    admin.sees(NOTICE, "2 of 5 items done.").await;
+    admin.choose("Change 5 items").await;
+    admin.sees(DIALOG, "Finish the last change first").await;
+    admin.choose("Close").await;
+    admin.choose("Undo").await;
+    admin.choose("Change back 3 items").await;
+    admin.sees(DIALOG, "Undone: 3 items.").await;
+
+    admin.turn_to(&second).await;
+    admin.sees(NOTICE, "Finished: Undo").await;
+    admin.script("resume()").await;
+    admin.sees(DIALOG, "Another tab has begun to undo this change").await;
+    assert_eq!(prices(&admin).await, json!([1000, 1000, 1000, 1000, 1000]));
+    admin.has_no_errors().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_undo_needs_the_right_and_gives_nothing_away() {
+    let Some(browser) = browser("admin-bulk-token").await else { return };
+    let (cluster, token) = TestCluster::start_after("admin-bulk-token", Options::single().secure(), |cluster| {
+        let file = &cluster.cluster.layout.roles.as_ref().unwrap().tokens;
+        token_file::add(file, "manager", &[Right::Read, Right::Edit], None, None).unwrap()
+    })
+    .await;
+    let admin = Admin::new(browser, cluster);
+    let sign_in = async || {
+        admin.choose("Sign in").await;
+        admin.type_into("#token input", &format!("{token}{ENTER}")).await;
+        admin.sees(VIEW, "Select this page").await;
+    };
+    admin.visit("items", "RPCs for Dummies").await;
+    sign_in().await;
+    admin.choose("Select this page").await;
+    admin.choose("Change status").await;
+    admin.submit().await;
+    admin.choose("Change 7 items").await;
+    admin.choose("Close").await;
+    admin.sees(NOTICE, "Finished: Hide items").await;
+    admin.choose("Sign out").await;
+    admin.until(&format!("!document.querySelector({NOTICE:?})")).await;
+
+    admin.patch("/v1/items/2", json!({"cost": 0})).await;
+    sign_in().await;
+    admin.choose("Undo").await;
+    admin.choose("Change back 7 items").await;
+    admin.sees(DIALOG, "Undone: 6 items. 1 item left unchanged: RPCs for Dummies").await;
+    assert_eq!(total(&admin, "on_sale=false").await, 1);
     admin.has_no_errors().await;
 }
 

@@ -1,0 +1,58 @@
+//! Shows what a change of many items will do, and asks whether to do it.
+
+import { count, h, many } from "../dom.js";
+import { money } from "../settings.js";
+import { closeDialog, openDialog } from "./dialogs.js";
+import { actions, button, muted, table } from "./widgets.js";
+
+/** @typedef {import("./bulk-job.js").Row} Row */
+
+const MAX_LISTED = 200;
+
+/** @type {Record<import("./bulk-job.js").Field, (value: any) => string>} */
+const FORMATS = {
+  cost: money,
+  topic: String,
+  on_sale: (isActive) => (isActive ? "Active" : "Hidden"),
+  withdrawn: (isGone) => (isGone ? "Withdrawn" : "In the shop"),
+};
+
+/** @type {(costs: number[]) => string} */
+const range = (costs) => [...new Set([Math.min(...costs), Math.max(...costs)])].map((cost) => money(cost)).join(" – ");
+
+/** @type {(rows: Row[]) => import("./types.js").Child[]} Covers the rows that are not listed too. */
+function priceSummary(rows) {
+  const free = rows.filter(({ to }) => to === 0).length;
+  return [
+    h("p", {}, `Now ${range(rows.map(({ from }) => from))}, afterwards `, h("b", {}, range(rows.map(({ to }) => to))), "."),
+    free > 0 && h("p", { class: "notice" }, `${many(free, "item")} will cost nothing.`),
+  ];
+}
+
+/**
+ * @param {import("./bulk-job.js").Plan} plan
+ * @param {object} options
+ * @param {(string | false)[]} options.notes
+ * @param {string} options.verb of the main button
+ * @param {() => void} options.onConfirm
+ * @param {() => void} [options.onBack]
+ */
+export function openPreview({ name, field, rows }, { notes, verb, onConfirm, onBack }) {
+  const style = field === "cost" ? "number" : "text";
+  /** @type {import("./widgets.js").Column<Row>[]} */
+  const columns = [
+    ["Item", ({ title }) => h("bdi", {}, title), "text"],
+    ["Old", ({ from }) => h("bdi", { class: "muted" }, FORMATS[field](from)), style],
+    ["New", ({ to }) => h("b", { dir: "auto" }, FORMATS[field](to)), style],
+  ];
+  const hasRows = rows.length > 0;
+  const summary = h("div", { id: "bulk-summary" }, hasRows && field === "cost" && priceSummary(rows), notes.map((note) => note && h("p", {}, note)));
+  const list = hasRows && table("Changes", columns, rows.slice(0, MAX_LISTED), ({ number }) => number);
+  const cancel = button("Cancel", closeDialog);
+  openDialog(name,
+    h("div", { class: "bulk-preview" }, summary, list, rows.length > MAX_LISTED && muted(`These are the first ${MAX_LISTED} of ${count(rows.length)}.`)),
+    h("div", { class: "dialog-foot" }, actions(onBack && button("Back", onBack), cancel,
+      hasRows && button(`${verb} ${many(rows.length, "item")}`, onConfirm, field === "withdrawn" ? "primary danger" : "primary"))),
+  ).setAttribute("aria-describedby", summary.id);
+  cancel.focus();
+}

@@ -1,0 +1,115 @@
+//! Shows how far the last change of many items has come, and offers to continue or undo it.
+
+import { count, h, many } from "../dom.js";
+import { onToken } from "../token.js";
+import { STORAGE_KEY, lastJob } from "./bulk-job.js";
+import { openPreview } from "./bulk-preview.js";
+import { closeDialog, openDialog, openForm } from "./dialogs.js";
+import { dateTime } from "./format.js";
+import { showProgress } from "./job.js";
+import { patch } from "./live.js";
+import { get } from "./requests.js";
+import { actions, button, itemLink } from "./widgets.js";
+import { unconfirmedNotices } from "./writes.js";
+
+/** @typedef {import("./bulk-job.js").BulkJob} BulkJob */
+
+const RETRY_MS = 2000;
+
+/** It stands above every page of the admin. */
+const notice = h("section", { class: "bulk-status", "aria-label": "Last change of many items" });
+let mayEdit = false;
+
+/** @type {(job: BulkJob) => string} */
+const nameOf = ({ direction, plan }) => (direction === "undo" ? `Undo “${plan.name}”` : plan.name);
+
+/** @type {(job: BulkJob, onClose?: () => void) => void} Sends what is left of it, and shows the result. */
+export function run(job, onClose = undefined) {
+  const { direction } = job;
+  const remarks = () => {
+    const refusals = job.refusals(direction);
+    return refusals.length === 0 ? [] : [
+      h("p", {}, h("b", {}, `${many(refusals.length, "item")} left unchanged:`)),
+      h("ul", {}, refusals.map(({ row, why }) => h("li", {}, h("bdi", {}, itemLink({ item_number: row.number, title: row.title })), `: ${why}`))),
+    ];
+  };
+  mayEdit = true;
+  notice.remove();
+  showProgress({
+    title: nameOf(job),
+    noun: "items",
+    warning: job.isSaved ? "" : "This browser cannot store the change. After a reload, you can neither continue nor undo it.",
+    measure: () => job.count(direction),
+    sendNext: () => job.sendNext(direction),
+    remarks,
+    success: () => `${direction === "undo" ? "Undone" : "Done"}: ${many(job.count(direction).total - job.refusals(direction).length, "item")}.`,
+    otherAction: () => undoButton(job),
+    onRest: drawNotice,
+    onClose,
+  });
+}
+
+/** @type {(job: BulkJob) => HTMLElement | false} */
+const undoButton = (job) => job.isCurrent && job.undoRows().length > 0 && button("Undo", () =>
+  openPreview({ ...job.plan, name: `Undo “${job.plan.name}”?`, rows: job.undoRows() }, {
+    notes: ["An item that has been given another value since then keeps it."],
+    verb: "Change back",
+    onConfirm: () => {
+      job.beginUndo();
+      run(job);
+    },
+  }));
+
+/** @param {BulkJob} job */
+function dismiss(job) {
+  const write = () => {
+    job.forget();
+    drawNotice();
+    return null;
+  };
+  const intro = "All items stay as they are now. You can no longer continue or undo this change.";
+  if (job.count().left > 0) return openForm({ title: "Leave this change unfinished?", intro, submit: "Leave unfinished", isDestructive: true, write });
+  write();
+  document.getElementById("admin-title")?.focus();
+}
+
+/** @type {(job: BulkJob) => HTMLElement} */
+function describe(job) {
+  const [{ total, left }, refused] = [job.count(), job.refusals().length];
+  return h("p", {}, h("b", {}, `${left ? "Not finished" : "Finished"}: `), `${nameOf(job)}, from ${dateTime(job.plan.time)}. `,
+    `${count(total - left - refused)} of ${many(total, "item")} done${refused ? `, ${count(refused)} left unchanged` : ""}.`);
+}
+
+/** @type {(job: BulkJob) => import("./types.js").Child[]} */
+const choices = (job) => [
+  job.count().left > 0 ? button("Continue", () => run(job), "primary") : job.refusals().length > 0 && button("Details", () => run(job)),
+  undoButton(job),
+  button("Dismiss", () => dismiss(job)),
+];
+
+/** @param {BulkJob} job that stands in the way of a new one, which could change its items a second time */
+export function showEarlier(job) {
+  const isOpen = job.count().left > 0;
+  openDialog(isOpen ? "Finish the last change first" : "Another tab has just changed items", describe(job),
+    h("p", {}, "Your new change has not been made."),
+    h("div", { class: "dialog-foot" }, actions(button("Close", closeDialog), ...(isOpen ? choices(job) : []))));
+}
+
+function drawNotice() {
+  const job = mayEdit && lastJob();
+  if (!job) return notice.remove();
+  patch(notice, [h("div", { class: "notice", "data-key": job.plan.id, "data-finished": job.count().left === 0 }, describe(job), actions(...choices(job)))]);
+  if (!notice.isConnected) unconfirmedNotices.after(notice);
+}
+
+/** The job outlasts a sign-out, and is shown to those who may change items. */
+function checkRights() {
+  get("/v1/access").then(({ rights }) => {
+    mayEdit = rights.includes("edit");
+    drawNotice();
+  }, ({ isTransient }) => isTransient && setTimeout(checkRights, RETRY_MS));
+}
+
+addEventListener("storage", ({ key }) => (key ?? STORAGE_KEY).startsWith(STORAGE_KEY) && drawNotice());
+onToken(checkRights);
+checkRights();
