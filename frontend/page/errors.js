@@ -26,6 +26,8 @@
 
   // In the capture phase, because the error event of a script that cannot be loaded does not bubble.
   addEventListener("error", (event) => {
+    // A missing picture leaves its placeholder, and the page works without it.
+    if (event.target instanceof HTMLImageElement) return;
     const source = event.target?.src ?? event.target?.href;
     show(source ? `${source} could not be loaded` : (event.message || "an unknown error"));
   }, true);
