@@ -2,11 +2,13 @@
 
 mod access;
 mod bulk;
+mod counting;
 mod import;
 mod items;
 mod large;
 mod looks;
 mod orders;
+mod products;
 mod warehouse;
 mod webhooks;
 
@@ -118,6 +120,13 @@ impl Admin {
         // WebDriver does not scroll to what is under the sticky header.
         self.script(&format!("document.querySelector({css:?}).scrollIntoView({{block: 'nearest'}})")).await;
         self.click(&css).await;
+    }
+
+    /// Chooses an entry of "More actions".
+    async fn choose_more(&self, label: &str) {
+        self.until(&format!("document.querySelector({:?})", button(label))).await;
+        self.type_into(".menu summary", &ENTER.to_string()).await;
+        self.choose(label).await;
     }
 
     /// Replaces the text of a field.

@@ -19,7 +19,7 @@ const DESCRIPTION: &str = r#"<style>p {color: red}</style><p title="a > b">Fine 
 <ul><li>Gold</li> <li><p>Diamond</p></li></ul><img src=x onerror="window.ran = true"><script>window.ran = true</script>"#;
 
 /// Serves a picture at every path, and notes the requests. Returns its origin.
-async fn picture_server(requests: Arc<Mutex<Vec<String>>>) -> String {
+pub async fn picture_server(requests: Arc<Mutex<Vec<String>>>) -> String {
     const PICTURE: &str = "<svg xmlns='http://www.w3.org/2000/svg' width='90' height='90'><circle cx='45' cy='45' r='30' \
                            fill='none' stroke='goldenrod' stroke-width='9'/></svg>";
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -2,6 +2,7 @@
 
 import { byId, h, setAttr, setText } from "../dom.js";
 import { Invalid } from "./fields.js";
+import { isolateQuoted } from "./format.js";
 import { Problem } from "./requests.js";
 import { actions, button, toast } from "./widgets.js";
 import { Unconfirmed, send } from "./writes.js";
@@ -41,6 +42,7 @@ export function openDialog(title, ...content) {
  * @param {object} form
  * @param {string} form.title
  * @param {string} [form.intro]
+ * @param {HTMLElement} [form.preview] what will be saved
  * @param {import("./fields.js").Field[]} [form.fields]
  * @param {string} form.submit the label of its main button
  * @param {string} [form.dismiss] the label of the other one
@@ -49,7 +51,7 @@ export function openDialog(title, ...content) {
  * @param {(problem: Problem) => string | undefined | Promise<string | undefined>} [form.explain] a better message for a refusal
  * @param {(answer: any) => void} [form.onDone]
  */
-export function openForm({ title, intro, fields = [], submit, dismiss = "Cancel", isDestructive, write, explain, onDone }) {
+export function openForm({ title, intro, preview, fields = [], submit, dismiss = "Cancel", isDestructive, write, explain, onDone }) {
   const inputs = h("fieldset", { class: "fields", hidden: fields.length === 0 }, fields.map(({ element }) => element));
   const alert = h("p", { class: "refusal", role: "alert" });
   const main = h("button", { type: "submit", class: isDestructive ? "primary danger" : "primary" }, submit);
@@ -80,7 +82,7 @@ export function openForm({ title, intro, fields = [], submit, dismiss = "Cancel"
     } catch (error) {
       if (!(error instanceof Invalid || error instanceof Problem || error instanceof Unconfirmed)) throw error;
       if (error instanceof Problem) open = null;
-      setText(alert, (error instanceof Problem && (await explain?.(error))) || error.message);
+      setText(alert, isolateQuoted((error instanceof Problem && (await explain?.(error))) || error.message));
       if (!dialog.open) toast(`${title}: ${error.message}`);
     } finally {
       isSending = false;
@@ -88,7 +90,7 @@ export function openForm({ title, intro, fields = [], submit, dismiss = "Cancel"
     }
   };
   const dialog = openDialog(title, h("form", { novalidate: true, onsubmit },
-    intro && h("p", { id: "admin-dialog-intro" }, intro), inputs, h("div", { class: "dialog-foot" }, alert, actions(other, main))));
+    intro && h("p", { id: "admin-dialog-intro" }, isolateQuoted(intro)), preview, inputs, h("div", { class: "dialog-foot" }, alert, actions(other, main))));
   setAttr(dialog, "aria-describedby", intro && "admin-dialog-intro");
   if (isDestructive) other.focus();
   else inputs.querySelector("[inputmode=numeric]:focus")?.select();

@@ -47,7 +47,7 @@ function field(name, label, { hint = "", ...attributes }, parse, describe = (val
     setText(note, error || hint);
     setAttr(input, "aria-invalid", error ? "true" : false);
   };
-  const input = h("input", { id, name, autocomplete: "off", "aria-describedby": note.id, oninput: () => mark(""), ...attributes });
+  const input = h("input", { id, name, dir: "auto", autocomplete: "off", "aria-describedby": note.id, oninput: () => mark(""), ...attributes });
   const initial = input.value;
   const read = () => {
     try {
@@ -60,7 +60,7 @@ function field(name, label, { hint = "", ...attributes }, parse, describe = (val
     }
   };
   const isChanged = () => input.value !== initial || input.checked !== input.defaultChecked || input.validity.badInput;
-  const element = h("div", { class: "field", "data-field": name }, h("label", { for: id }, label), input, note);
+  const element = h("div", { class: "field", "data-field": name }, h("label", { for: id }, h("bdi", {}, label)), input, note);
   return { name, label, element, read, isChanged, describe };
 }
 
@@ -98,7 +98,7 @@ export const unitsField = (name, label, { min = 0, max = Infinity, ...attributes
 /** @type {(name: string, label: string, choices: string[][], value?: string) => Field} `choices`: values and their labels */
 export function selectField(name, label, choices, value = choices[0][0]) {
   const id = `field-${name}`;
-  const select = h("select", { id, name }, choices.map(([one, text]) => h("option", { value: one, selected: one === value }, text)));
+  const select = h("select", { id, name }, choices.map(([one, text]) => h("option", { value: one, dir: "auto", selected: one === value }, text)));
   const element = h("div", { class: "field", "data-field": name }, h("label", { for: id }, label), select);
   return { name, label, element, read: () => select.value || null, isChanged: () => select.value !== value, describe: (one) => `“${one}”` };
 }
@@ -134,13 +134,21 @@ export function futureTimeField(name, label, time, hint) {
   }, dateTime);
 }
 
-/** @type {(name: "options" | "attributes", label: string, addLabel: string, pairs?: Record<string, string>) => Field} Rows of names and values. */
-export function pairsField(name, label, addLabel, pairs = {}) {
+/**
+ * Rows of names and values.
+ * @param {"options" | "attributes"} name
+ * @param {string} label
+ * @param {string} addLabel
+ * @param {Record<string, string>} [pairs]
+ * @param {Record<string, string>} [known] the labels of the names that have a field of their own
+ * @returns {Field}
+ */
+export function pairsField(name, label, addLabel, pairs = {}, known = {}) {
   /** @type {Set<() => string[]>} */
   const rows = new Set();
   const addRow = (key = "", value = "") => {
-    const keyInput = h("input", { value: key, placeholder: "Name", "aria-label": "Name" });
-    const valueInput = h("textarea", { rows: 1, placeholder: "Value", "aria-label": "Value" }, value);
+    const keyInput = h("input", { value: key, dir: "auto", placeholder: "Name", "aria-label": "Name" });
+    const valueInput = h("textarea", { rows: 1, dir: "auto", placeholder: "Value", "aria-label": "Value" }, value);
     // Controls normalise line breaks, which must not count as an edit.
     const shown = [keyInput.value, valueInput.value];
     const readRow = () => [keyInput.value === shown[0] ? key : keyInput.value.trim(), valueInput.value === shown[1] ? value : valueInput.value];
@@ -154,8 +162,17 @@ export function pairsField(name, label, addLabel, pairs = {}) {
     return keyInput;
   };
   const add = button(addLabel, () => addRow().focus());
-  const element = h("fieldset", { class: "pairs", "data-field": name }, h("legend", {}, label), add);
-  Object.entries(pairs).forEach(([key, value]) => addRow(key, value));
+  const knownField = (/** @type {string} */ key) => {
+    const input = h("textarea", { id: `field-${key}`, name: key, rows: 1, dir: "auto" }, pairs[key]);
+    const shown = input.value;
+    rows.add(() => {
+      if (input.value === shown) return key in pairs ? [key, pairs[key]] : [];
+      return input.value.trim() ? [key, input.value.trim()] : [];
+    });
+    return h("div", { class: "field" }, h("label", { for: input.id }, known[key]), input);
+  };
+  const element = h("div", { class: "stack", "data-field": name }, Object.keys(known).map(knownField), h("fieldset", {}, h("legend", {}, label), add));
+  Object.entries(pairs).filter(([key]) => !Object.hasOwn(known, key)).forEach(([key, value]) => addRow(key, value));
   const entries = () => [...rows].map((readRow) => readRow()).filter(([key, value]) => key || value);
   const read = () => {
     const keys = entries().map(([key]) => key);
@@ -165,7 +182,8 @@ export function pairsField(name, label, addLabel, pairs = {}) {
     if (excess > 0) invalid(`${tooLong(`The text of all ${name}`, excess)} The longest is “${keys[sizes.indexOf(Math.max(...sizes))].slice(0, 40)}”.`);
     return keys.length ? Object.fromEntries(entries()) : null;
   };
-  const isChanged = () => JSON.stringify(entries()) !== JSON.stringify(Object.entries(pairs));
+  const initial = JSON.stringify(entries());
+  const isChanged = () => JSON.stringify(entries()) !== initial;
   return { name, label, element, read, isChanged, describe: (value) => `“${Object.entries(value).map((pair) => pair.join(": ")).join(", ")}”` };
 }
 

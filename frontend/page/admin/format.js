@@ -1,6 +1,6 @@
 //! Prices, numbers and times, as people read and type them.
 
-import { count } from "../dom.js";
+import { count, isolated } from "../dom.js";
 import { money } from "../settings.js";
 
 export const ZONE = Intl.DateTimeFormat().resolvedOptions().timeZone;
@@ -42,6 +42,9 @@ export function decimal(minor, decimals) {
   const digits = String(BigInt(minor)).padStart(decimals + 1, "0");
   return decimals ? `${digits.slice(0, -decimals)}.${digits.slice(-decimals)}` : digits;
 }
+
+/** @type {(message: string) => string} Messages have users' text in quotation marks. */
+export const isolateQuoted = (message) => message.replace(/“([^”]*)”/g, (_, text) => `“${isolated(text)}”`);
 
 /** Each captures the whole part and the fraction. */
 const NOTATIONS = [

@@ -1,6 +1,6 @@
 //! An item's entries in the journal, newest first.
 
-import { count, h } from "../dom.js";
+import { count, h, isolated } from "../dom.js";
 import { hasShipments, money } from "../settings.js";
 import { dateTime, signed } from "./format.js";
 import { Filters, pagedList } from "./lists.js";
@@ -30,7 +30,7 @@ const EVENTS = {
   "shipment-cancel": ({ quantity }) => `Shipment of ${count(quantity)} cancelled`,
   reallocation: ({ quantity }) => `${count(quantity)} to ship from another location`,
   "set-aside": ({ quantity }) => `Set aside ${count(quantity)}`,
-  "put-on-sale": ({ quantity }) => `Put ${count(quantity)} on sale`,
+  "put-on-sale": ({ quantity }) => `Made ${count(quantity)} available`,
   "item-shipping": ({ requires_shipping }) => (requires_shipping ? "Needs shipping" : "Needs no shipping"),
 };
 
@@ -50,7 +50,7 @@ export function historyCard(page, number) {
   const event = (/** @type {Entry} */ entry) => {
     const line = { ...movementOf(entry, number), currency: entry.currency };
     const text = `${EVENTS[entry.kind]?.(line) ?? entry.kind}${places(line)}`;
-    const details = [dateTime(entry.time), entry.by, entry.reason ?? entry.reference].filter(Boolean).join(" · ");
+    const details = [dateTime(entry.time), entry.by, entry.reason ?? entry.reference].flatMap((part) => (part ? [isolated(part)] : [])).join(" · ");
     return [entry.order ? link(text, `orders/${entry.order}`) : text, h("div", { class: "on-phone muted" }, details)];
   };
   /** @type {import("./widgets.js").Column<Entry>[]} */

@@ -9,7 +9,7 @@ import { itemFilter } from "./item-search.js";
 import { Filters, PAGE_SIZE, pagedList } from "./lists.js";
 import { contents, customerOf } from "./purchases.js";
 import { getRows } from "./requests.js";
-import { button, itemLink, muted, table, titleBar } from "./widgets.js";
+import { button, muted, table, titleBar, variantLink } from "./widgets.js";
 
 /** @typedef {import("./types.js").Hold} Hold */
 /** @typedef {import("./widgets.js").Column<Hold>} Column */
@@ -29,7 +29,7 @@ function columns(areWaiting) {
   /** @type {Column[]} */
   const shown = [
     ["Customer", (hold) => [customerOf(hold), h("div", { class: "on-phone muted" }, contents(hold))], "clip"],
-    ["Items", ({ lines }) => lines.map((line) => h("div", {}, `${count(line.quantity)} × `, itemLink(line))), "text extra"],
+    ["Items", ({ lines }) => lines.map((line) => h("div", {}, `${count(line.quantity)} × `, variantLink(line))), "text extra"],
     ["Total", ({ total, currency }) => money(total, currency), "number extra"],
     areWaiting
       ? ["Position", ({ position }) => (position ? count(position) : muted("Not drawn")), "number"]

@@ -2,6 +2,7 @@
 
 import { many } from "../dom.js";
 import { hasShipments } from "../settings.js";
+import { productTitle } from "../variants.js";
 import { openForm } from "./dialogs.js";
 import { MAX_BYTES, checkField, futureTimeField, invalid, pairsField, priceField, textField, unitsField, valuesOf } from "./fields.js";
 import { get } from "./requests.js";
@@ -26,23 +27,28 @@ const itemFields = (item, ...more) => [
   textField("sku", "SKU", item.sku, { "data-scanned": true, maxBytes: MAX_BYTES.identifier }),
   textField("barcode", "Barcode", item.barcode, { "data-scanned": true, maxBytes: MAX_BYTES.identifier }),
   ...more,
-  checkField("on_sale", "On sale", item.on_sale !== false, "Listed in the shop."),
+  checkField("on_sale", "Active", item.on_sale !== false, "If off, it is hidden from the shop."),
   checkField("tracked", "Track stock", item.tracked !== false, "If off, it never runs out."),
   ...(hasShipments() ? [checkField("requires_shipping", "Needs shipping", item.requires_shipping !== false, "Turn this off for gift cards and downloads.")] : []),
-  textField("product", "Product", item.product, { hint: "A handle that the variants of one product share.", maxBytes: MAX_BYTES.identifier }),
+  textField("product", "Variant group", item.product, { hint: "Items with the same group, such as “linen-shirt”, are variants of one product.", maxBytes: MAX_BYTES.identifier }),
   pairsField("options", "Options", "Add option", item.options),
-  pairsField("attributes", "Attributes", "Add attribute", item.attributes),
+  pairsField("attributes", "More details", "Add attribute", item.attributes, { description: "Description", image: "Picture address" }),
 ];
 
-export function addItem() {
-  const fields = itemFields({}, unitsField("quantity", "Units on hand", { value: 0, required: true }));
+/** @param {Item} [sibling] a variant to start from */
+export function addItem(sibling) {
+  const action = sibling ? "Add variant" : "Add product";
+  const options = Object.fromEntries(Object.keys(sibling?.options ?? {}).map((name) => [name, ""]));
+  const start = sibling ? { ...sibling, title: productTitle(sibling), sku: undefined, barcode: undefined, options } : {};
+  const fields = itemFields(start, unitsField("quantity", "Units on hand", { value: 0, required: true }));
   openForm({
-    title: "Add item",
+    title: action,
     fields,
-    submit: "Add item",
+    submit: action,
     write: () => {
       // Until an upgrade is finished, the store refuses even the default.
-      const body = valuesOf(fields.filter((field) => field.name !== "requires_shipping" || field.isChanged()));
+      const body = valuesOf(fields.filter((field) => field.name !== "requires_shipping" || !field.read()));
+      for (const [name, value] of Object.entries(body.options ?? {})) if (!value) invalid(`Enter a value for the option “${name}”.`);
       return { method: "POST", path: "/v1/items", body, done: `Added “${body.title}”.` };
     },
     onDone: (item) => location.assign(address(`items/${item.item_number}`)),
@@ -108,7 +114,7 @@ export const editSale = (item, waiting) => openEditor(item, {
   fields: [
     futureTimeField("opens_at", "Opening time", item.opens_at, item.opens_at ? "Clearing it opens the sale now." : "Leave it empty to keep selling."),
     unitsField("per_customer", "Limit per customer", { value: item.per_customer, min: 1, hint: "Leave it empty for no limit." }),
-    ...(item.on_sale ? [] : [checkField("on_sale", "On sale", false, "Customers can join only while the item is on sale.")]),
+    ...(item.on_sale ? [] : [checkField("on_sale", "Active", false, "Customers can join only while the item is active.")]),
   ],
 });
 
@@ -119,7 +125,7 @@ export async function withdrawItem(item) {
   const endHolds = checkField("end_holds", `Release its holds (${many(item.held, "unit")})`, false, "Otherwise they can still be bought.");
   openForm({
     title: "Withdraw this item?",
-    intro: `“${item.title}” leaves the shop for good, and its waiting list ends${waiting ? ` (${many(waiting, "place")})` : ""}. Its orders and history stay.${toShip} To hide it for a while, edit it and turn off “On sale”.`,
+    intro: `“${item.title}” leaves the shop for good, and its waiting list ends${waiting ? ` (${many(waiting, "place")})` : ""}. Its orders and history stay.${toShip} To hide it for a while, edit it and turn off “Active”.`,
     fields: item.held ? [endHolds] : [],
     submit: "Withdraw",
     isDestructive: true,

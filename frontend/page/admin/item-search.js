@@ -7,9 +7,10 @@ import { address } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
 /** @typedef {import("./types.js").Query} Query */
+/** @typedef {{rows: Item[], next: string | null, revision?: number, total?: number}} Items */
 
-/** @type {(query: Query, signal?: AbortSignal) => Promise<{rows: Item[], next: string | null}>} */
-const getItems = (query, signal) => getRows("items", { stock: true, on_sale: may("read") && "any", ...query, limit: PAGE_SIZE }, signal);
+/** @type {(query: Query, signal?: AbortSignal) => Promise<Items>} */
+export const getItems = (query, signal) => getRows("items", { stock: true, on_sale: may("read") && "any", limit: PAGE_SIZE, ...query }, signal);
 
 /** @type {(items: Item[]) => Item[]} */
 const distinct = (items) => [...new Map(items.map((item) => [item.item_number, item])).values()];
@@ -18,7 +19,7 @@ const distinct = (items) => [...new Map(items.map((item) => [item.item_number, i
 const numberIn = (text) => /^#([1-9]\d{0,15})$/.exec(text)?.[1];
 
 /** @type {(code: string, filter?: Query, signal?: AbortSignal) => Promise<Item[]>} Exact matches of a SKU, a barcode or "#12". */
-async function byCode(code, filter = {}, signal = undefined) {
+export async function byCode(code, filter = {}, signal = undefined) {
   const numbers = numberIn(code);
   const queries = [{ sku: code }, { barcode: code }, ...(numbers ? [{ numbers }] : [])];
   const found = await Promise.all(queries.map((query) => getItems({ ...filter, ...query }, signal)));
@@ -31,18 +32,20 @@ function unlessTooOld(error) {
   throw error;
 }
 
-/** @type {(text: string | undefined, filter: Query, signal: AbortSignal) => Promise<{rows: Item[], next: string | null, total?: number}>} Exact matches come first. */
-export async function findItems(text, { after, sort, ...filter }, signal) {
+/** @type {(query: Query, signal: AbortSignal) => Promise<Items>} Exact matches of `q` come first. */
+export async function findItems({ q, after, sort, attributes, limit = PAGE_SIZE, ...filter }, signal) {
+  const text = String(q ?? "");
+  const query = { ...filter, q, after, sort, attributes, limit };
   const [exact, summary, fuzzy] = await Promise.all([
     text ? byCode(text, filter, signal) : [],
-    get("/v1/items:summary", { on_sale: may("read") && "any", ...filter, q: text, match: "fuzzy" }, signal).catch(unlessTooOld),
-    text ? getItems({ ...filter, q: text, match: "fuzzy", after, sort }, signal).catch(unlessTooOld) : null,
+    get("/v1/items:summary", { on_sale: may("read") && "any", ...filter, q, match: "fuzzy" }, signal).catch(unlessTooOld),
+    text ? getItems({ ...query, match: "fuzzy" }, signal).catch(unlessTooOld) : null,
   ]);
-  const { rows, next } = fuzzy ?? (await getItems({ ...filter, q: text, after, sort }, signal));
+  const { rows, next, revision } = fuzzy ?? (await getItems(query, signal));
   // "#12" is no search, so the count would lack it.
-  if (text && numberIn(text) && exact.length) return { rows: exact, next: null, total: exact.length };
+  if (text && numberIn(text) && exact.length) return { rows: exact, next: null, revision, total: exact.length };
   const others = rows.filter((row) => exact.every((item) => item.item_number !== row.item_number));
-  return { rows: after ? others : [...exact, ...others], next, total: summary?.total };
+  return { rows: after ? others : [...exact, ...others], next, revision, total: summary?.total };
 }
 
 /**

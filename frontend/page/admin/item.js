@@ -1,39 +1,72 @@
 //! The page of one item.
 
-import { h, topicName } from "../dom.js";
+import { count, h, topicName } from "../dom.js";
+import { pictureOf } from "../pictures.js";
+import { plainText } from "../plain-text.js";
 import { money } from "../settings.js";
+import { fullTitle, variantName } from "../variants.js";
 import { may } from "./access.js";
 import { historyCard } from "./history.js";
-import { editItem, getItem, withdrawItem } from "./item-forms.js";
-import { itemSearch } from "./item-search.js";
-import { itemStatus } from "./items.js";
+import { statusOf, stockOf, thumbnail } from "./item-cells.js";
+import { addItem, editItem, editSale, getItem, withdrawItem } from "./item-forms.js";
+import { getItems, itemSearch } from "./item-search.js";
 import { Filters } from "./lists.js";
-import { Panel } from "./live.js";
+import { Panel, patch } from "./live.js";
 import { loadLocations } from "./locations.js";
 import { get, unlessMissing } from "./requests.js";
 import { saleCard } from "./sale.js";
 import { stockCard } from "./stock.js";
-import { actions, blank, button, card, facts, link, titleBar } from "./widgets.js";
+import { actions, blank, button, card, facts, itemLink, link, menu, muted, table, titleBar } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
 
 const INTERVAL_MS = 1000;
+const MAX_SIBLINGS = 100;
 
-/** @type {(latest: () => Item) => HTMLElement} */
-function detailsCard(latest) {
-  const item = latest();
-  const buttons = may("edit") && actions(button("Edit", () => editItem(latest())), button("Withdraw", () => withdrawItem(latest()), "danger"));
-  return card("Details", buttons, facts(
-    ["Status", itemStatus(item)],
-    ["Price", money(item.cost)],
-    ["Topic", topicName(item.topic)],
-    ["Shipping", item.requires_shipping === false && "Not needed"],
-    ["SKU", item.sku],
-    ["Barcode", item.barcode],
-    ["Number", `#${item.item_number}`],
-    ["Product", item.product],
-    ...Object.entries(item.options ?? {}),
-    ...Object.entries(item.attributes ?? {})));
+/** @type {(pairs?: Record<string, string>) => string[][]} With "Care label" for "care_label". */
+const labelled = (pairs = {}) => Object.entries(pairs).map(([name, value]) => [name.replace(/_/g, " ").replace(/^./u, (first) => first.toUpperCase()), value]);
+
+/** @type {(item: Item) => HTMLElement | null} */
+function aboutCard(item) {
+  const { image, description = "" } = item.attributes ?? {};
+  const text = plainText(description);
+  if (!image && !text) return null;
+  return card(text ? "Description" : "Picture", null,
+    h("div", { class: "about-item" }, image && thumbnail(item), text && h("p", { dir: "auto", tabindex: 0 }, text)),
+    image && !pictureOf(item) && h("p", { class: "hint" }, "The picture cannot be shown. Check its address under Edit, and that ", link("Settings", "settings"), " lists its site."));
+}
+
+/** @type {(item: Item) => import("./types.js").Child[]} */
+function detailCards(item) {
+  const others = Object.entries(item.attributes ?? {}).filter(([name, value]) => value && name !== "image" && name !== "description");
+  return [
+    card("Details", statusOf([item]), facts(
+      ["Price", h("b", {}, money(item.cost))],
+      ...labelled(item.options),
+      ["Category", link(topicName(item.topic), "items", { topic: item.topic })],
+      ["Shipping", item.requires_shipping === false && "Not needed"],
+      ["SKU", item.sku],
+      ["Barcode", item.barcode],
+      ["Number", `#${item.item_number}`])),
+    others.length > 0 && card("More details", null, facts(...labelled(Object.fromEntries(others)))),
+  ];
+}
+
+/** @type {(item: Item, signal: AbortSignal) => Promise<HTMLElement | null>} */
+async function variantsCard({ product, item_number }, signal) {
+  if (!product) return null;
+  const { rows, next } = await getItems({ product, attributes: "false", limit: MAX_SIBLINGS }, signal);
+  if (rows.every((row) => row.item_number === item_number)) return null;
+  const name = (/** @type {Item} */ row) =>
+    (row.item_number === item_number ? h("b", { dir: "auto", "aria-current": "true" }, variantName(row)) : itemLink({ ...row, title: variantName(row) }));
+  return card("Variants", actions(may("stock") && link("Count all", "count", { product }), link("Show in the list", "items", { product })),
+    table("Variants", [
+      ["Variant", name, "text"],
+      ["Status", (row) => statusOf([row]), "extra"],
+      ["Price", (row) => money(row.cost), "number"],
+      ["Available", (row) => stockOf([row]), "number"],
+    ], rows, (row) => row.item_number),
+    next && muted(`These are the first ${count(rows.length)}. The list has more.`));
 }
 
 /**
@@ -45,20 +78,31 @@ export function itemPage(page, number) {
   if (!/^[1-9]\d*$/.test(number)) return [search, page.title("Item not found"), blank("The address of an item ends with its number.")];
   /** @type {Item} */
   let item;
+  /** @type {import("./types.js").WaitingList} */
+  let list;
   const latest = () => item;
+  const controls = actions();
+  const drawControls = (/** @type {boolean} */ mayEdit) => patch(controls, [
+    menu("More actions",
+      ...["orders", "holds"].map((path) => may("read") && link(`View ${path}`, path, { item: `#${number}` })),
+      mayEdit && item.product && button("Add variant", () => addItem(item)),
+      mayEdit && button("Limited sale", () => editSale(item, list.waiting)),
+      mayEdit && button("Withdraw", () => withdrawItem(item), "danger")),
+    mayEdit && button("Edit", () => editItem(item), "primary"),
+  ]);
   const panel = new Panel(page, async (signal) => {
     const found = await Promise.all([getItem(number, signal), get(`/v1/items/${number}/waiting-list`, {}, signal)]).catch(unlessMissing);
-    if (!found) return [h("p", { class: "card blank" }, item ? "This item was withdrawn." : "This item was withdrawn, or never existed.")];
-    const locations = await loadLocations(found[0].locations, signal);
-    [item] = found;
-    page.title(item.title);
-    return [h("div", { class: "columns" }, h("div", { class: "stack" }, stockCard(latest, locations), saleCard(latest, found[1])), detailsCard(latest))];
+    if (!found) {
+      drawControls(false);
+      return [h("p", { class: "card blank" }, item ? "This item was withdrawn." : "This item was withdrawn, or never existed.")];
+    }
+    const [locations, variants] = await Promise.all([loadLocations(found[0].locations, signal), variantsCard(found[0], signal)]);
+    [item, list] = found;
+    page.title(fullTitle(item));
+    drawControls(may("edit"));
+    return [h("div", { class: "columns item-page" },
+      h("div", { class: "stack" }, aboutCard(item), stockCard(latest, locations), saleCard(latest, list), variants),
+      h("div", { class: "stack" }, detailCards(item)))];
   }, INTERVAL_MS);
-  const filter = { item: `#${number}` };
-  return [
-    search,
-    titleBar(page.title(`Item #${number}`), may("read") && actions(link("View orders", "orders", filter), link("View holds", "holds", filter))),
-    panel.element,
-    may("read") && historyCard(page, Number(number)),
-  ];
+  return [search, titleBar(page.title(`Item #${number}`), controls), panel.element, may("read") && historyCard(page, Number(number))];
 }

@@ -68,7 +68,7 @@ export class Filters {
 
   /** @type {(name: string, label: string, choices: string[][]) => HTMLElement} `choices`: values and their labels */
   select(name, label, choices) {
-    return h("label", {}, label, this.#bind(name, h("select", {}, choices.map(([value, text]) => h("option", { value }, text)))));
+    return h("label", {}, label, this.#bind(name, h("select", {}, choices.map(([value, text]) => h("option", { value, dir: "auto" }, text)))));
   }
 
   /**
@@ -79,7 +79,7 @@ export class Filters {
    */
   search(label, locate) {
     const input = h("input", {
-      id: "admin-search", type: "search", placeholder: label, "aria-label": label, "aria-keyshortcuts": "/",
+      id: "admin-search", type: "search", dir: "auto", placeholder: label, "aria-label": label, "aria-keyshortcuts": "/",
       autocomplete: "off", autocapitalize: "off", spellcheck: "false", maxlength: 255,
     });
     if (this.panels.length) this.#bind("q", input);
@@ -106,13 +106,14 @@ export class Filters {
  * @template T
  * @param {Page} page
  * @param {object} list
- * @param {(signal: AbortSignal) => Promise<{rows: T[], next: string | null, total?: number}>} list.load reads from `page.query.after`
+ * @param {(signal: AbortSignal) => Promise<{rows: T[], next: string | null, total?: number, summary?: string}>} list.load reads from `page.query.after`
  * @param {(rows: T[]) => HTMLElement} list.draw
  * @param {() => string} list.empty
  * @param {string} list.noun
+ * @param {number} [list.intervalMs]
  * @returns {Panel}
  */
-export function pagedList(page, { load, draw, empty, noun }) {
+export function pagedList(page, { load, draw, empty, noun, intervalMs }) {
   let next = "";
   const turn = (/** @type {boolean} */ isForward) => {
     if (panel.element.hasAttribute("aria-busy")) return;
@@ -131,11 +132,11 @@ export function pagedList(page, { load, draw, empty, noun }) {
     let summary = many(rows.length, noun);
     if (after || next) summary = total === undefined ? `${summary} on this page` : `${count(rows.length)} of ${many(total, noun)}`;
     return [
-      found.rows.length ? draw(found.rows) : blank(after ? "There are no more." : empty()),
+      found.rows.length ? draw(found.rows) : blank(next ? "There is nothing new on this page." : after ? "There are no more." : empty()),
       h("div", { class: found.rows.length || after ? "pager" : "unseen", "data-key": "pager" },
-        h("p", { class: "muted", role: "status" }, summary),
+        h("p", { class: "muted", role: "status" }, found.summary ?? summary),
         actions(after && button(history.state?.trail?.length ? "Previous" : "First page", () => turn(false)), next && button("Next", () => turn(true)))),
     ];
-  });
+  }, intervalMs);
   return panel;
 }

@@ -38,6 +38,7 @@ export function patch(parent, children) {
     const [node] = unused.splice(index, 1);
     if (node.isEqualNode(next)) return [node];
     if (node instanceof Element && next instanceof Element) {
+      if (node instanceof HTMLDetailsElement) setAttr(next, "open", node.open);
       for (const name of [...node.getAttributeNames(), ...next.getAttributeNames()]) setAttr(node, name, next.getAttribute(name));
       patch(node, [...next.childNodes]);
     } else node.nodeValue = next.nodeValue;
@@ -81,11 +82,11 @@ export class Panel {
   }
 
   /** Reads the same query again. */
-  refresh() {
+  async refresh() {
     this.#stop();
     if (this.page.signal.aborted) return;
     this.#reading = new AbortController();
-    this.#read(this.#reading.signal).catch(reportError);
+    await this.#read(this.#reading.signal).catch(reportError);
   }
 
   #stop() {

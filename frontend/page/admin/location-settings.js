@@ -37,6 +37,15 @@ function editLocation(all, location) {
   });
 }
 
+/** @param {Location} location */
+const removeLocation = ({ code, name }) => openForm({
+  title: "Remove this location?",
+  intro: `“${name}” must have no stock and nothing to ship. Its code can never be used again.`,
+  submit: "Remove",
+  isDestructive: true,
+  write: () => ({ method: "DELETE", path: `/v1/locations/${code}`, done: `Removed “${name}”.` }),
+});
+
 /** @type {(page: import("./types.js").Page) => HTMLElement} */
 export function locationsCard(page) {
   /** @type {Location[]} */
@@ -48,7 +57,8 @@ export function locationsCard(page) {
     ["Actions", ({ code }) => actions(
       link("Low stock", "items", { show: "low", location: all.length > 1 && code }),
       may("read") && button("Count sheet", () => downloadItems(code)),
-      may("edit") && button("Change", () => editLocation(all, all.find((one) => one.code === code)))), "number"],
+      may("edit") && button("Change", () => editLocation(all, all.find((one) => one.code === code))),
+      may("edit") && code !== "main" && button("Remove", () => all.filter((one) => one.code === code).forEach(removeLocation), "danger")), "number"],
   ];
   return new Panel(page, async (signal) => {
     all = (await get("/v1/locations", {}, signal)).locations;

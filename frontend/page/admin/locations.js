@@ -1,6 +1,6 @@
 //! The shop's locations, and an item's stock at each.
 
-import { count, h } from "../dom.js";
+import { count, h, isolated } from "../dom.js";
 import { get } from "./requests.js";
 import { muted, table } from "./widgets.js";
 
@@ -22,17 +22,17 @@ export const locationName = (locations, code) => locations.find((one) => one.cod
 /** @type {(locations: Location[]) => string[][]} For a `selectField`. */
 export const locationChoices = (locations) => locations.map(({ code, name }) => [code, name]);
 
-/** @type {(filters: import("./lists.js").Filters) => HTMLElement} It appears once the shop is known to have several. */
-export function locationFilter(filters) {
+/** @type {(filters: import("./lists.js").Filters, none?: string) => HTMLElement} It appears once the shop is known to have several. */
+export function locationFilter(filters, none = "All locations") {
   const placeholder = h("span", { hidden: true });
-  const show = (/** @type {Location[]} */ all) => placeholder.replaceWith(filters.select("location", "Location", [["", "All locations"], ...locationChoices(all)]));
+  const show = (/** @type {Location[]} */ all) => placeholder.replaceWith(filters.select("location", "Location", [["", none], ...locationChoices(all)]));
   // The list beside it reports a store that does not answer.
   loadLocations(true, filters.page.signal).then((all) => all.length && show(all), () => {});
   return placeholder;
 }
 
 /** @type {(locations: Location[], units: import("./types.js").UnitsAt[]) => string} "2 from main, 1 from Berlin" */
-export const origins = (locations, units) => units.map(({ location, quantity }) => `${count(quantity)} from ${locationName(locations, location)}`).join(", ");
+export const origins = (locations, units) => units.map(({ location, quantity }) => `${count(quantity)} from ${isolated(locationName(locations, location))}`).join(", ");
 
 /** @type {(item: import("./types.js").Item, locations: Location[]) => HTMLElement} */
 export function stockTable(item, locations) {
@@ -44,10 +44,10 @@ export function stockTable(item, locations) {
   const first = item.on_shelf === undefined
     ? [["On hand", (row) => count(row.on_hand), "number"]]
     : [["On shelf", (row) => count(row.on_shelf ?? 0), "number"], ["To ship", (row) => count(row.committed ?? 0), "number extra"]];
+  if (item.held > 0) first.push(["Held", (row) => count(row.held), "number extra"]);
   return table("Stock by location", [
     ["Location", name, "text"],
     ...first,
-    ["Held", (row) => count(row.held), "number extra"],
     ["Free", (row) => count(row.available), "number"],
   ], item.locations ?? [], (row) => row.location);
 }

@@ -4,8 +4,10 @@ import { byId, h, setAttr, setText } from "../dom.js";
 import { loadSettings, onSettings, refreshSettings } from "../settings.js";
 import { onToken } from "../token.js";
 import { account, loadAccess, locked, may } from "./access.js";
+import { countingPage } from "./counting.js";
 import { closeDialog } from "./dialogs.js";
 import { holdsPage } from "./holds.js";
+import { icon } from "./icons.js";
 import { importPage } from "./import.js";
 import { itemPage } from "./item.js";
 import { itemsPage } from "./items.js";
@@ -22,15 +24,16 @@ import { unconfirmedNotices } from "./writes.js";
 /** @typedef {import("./types.js").Page} Page */
 /** @typedef {(page: Page, id: string) => import("./types.js").Child[]} Render */
 
-/** @type {{path: string, name: string, rights: string[], list: Render, detail?: Render}[]} One of the rights is enough. */
+/** @type {{path: string, name: string, symbol: import("./icons.js").Icon, rights: string[], list: Render, detail?: Render}[]} One of the rights is enough. */
 const SECTIONS = [
-  { path: "", name: "Overview", rights: ["browse"], list: overviewPage },
-  { path: "items", name: "Items", rights: ["browse"], list: itemsPage, detail: itemPage },
-  { path: "orders", name: "Orders", rights: ["read", "buy"], list: ordersPage, detail: orderPage },
-  { path: "holds", name: "Holds", rights: ["read"], list: holdsPage },
-  { path: "import", name: "Import", rights: ["edit", "stock"], list: importPage },
-  { path: "webhooks", name: "Webhooks", rights: ["operate"], list: webhooksPage },
-  { path: "settings", name: "Settings", rights: ["browse"], list: settingsPage },
+  { path: "", name: "Overview", symbol: "home", rights: ["browse"], list: overviewPage },
+  { path: "items", name: "Products", symbol: "tag", rights: ["browse"], list: itemsPage, detail: itemPage },
+  { path: "count", name: "Count stock", symbol: "checklist", rights: ["stock"], list: countingPage },
+  { path: "orders", name: "Orders", symbol: "tray", rights: ["read", "buy"], list: ordersPage, detail: orderPage },
+  { path: "holds", name: "Holds", symbol: "clock", rights: ["read"], list: holdsPage },
+  { path: "import", name: "Import", symbol: "upload", rights: ["edit", "stock"], list: importPage },
+  { path: "webhooks", name: "Webhooks", symbol: "bolt", rights: ["operate"], list: webhooksPage },
+  { path: "settings", name: "Settings", symbol: "sliders", rights: ["browse"], list: settingsPage },
 ];
 const RETRY_MS = 2000;
 
@@ -134,7 +137,7 @@ export class Admin {
     const [first, id] = path.split("/");
     const section = SECTIONS.find((one) => one.path === first);
     const render = id ? section?.detail : section?.list;
-    const heading = h("h1", { id: "admin-title", tabindex: -1 });
+    const heading = h("h1", { id: "admin-title", dir: "auto", tabindex: -1 });
     /** @type {Page} */
     const page = {
       path,
@@ -162,8 +165,9 @@ export class Admin {
 
   /** @param {string} current */
   #drawSidebar(current) {
-    const links = SECTIONS.filter(({ rights }) => rights.some(may)).map(({ path, name }) => {
+    const links = SECTIONS.filter(({ rights }) => rights.some(may)).map(({ path, name, symbol }) => {
       const element = link(name, path);
+      element.prepend(icon(symbol));
       setAttr(element, "aria-current", path === current && "page");
       return element;
     });

@@ -6,10 +6,11 @@ import { lineTitle } from "../variants.js";
 import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
 import { checkField, choiceField, invalid, reasonField, selectField, unitsField, valuesOf } from "./fields.js";
-import { balance, dateTime } from "./format.js";
+import { balance } from "./format.js";
 import { Filters } from "./lists.js";
 import { Panel } from "./live.js";
 import { loadLocations, locationChoices, origins } from "./locations.js";
+import { orderTimeline } from "./order-timeline.js";
 import { orderSearch } from "./orders.js";
 import { customerOf, linesOf, orderStatus, shortId, unitsIn } from "./purchases.js";
 import { get, unlessMissing } from "./requests.js";
@@ -100,12 +101,14 @@ const columnsOf = (order, locations) => [
 export function orderPage(page, id) {
   /** @type {Order} */
   let order;
+  const timeline = orderTimeline();
   const panel = new Panel(page, async (signal) => {
     // Browsers read a backslash as a slash, which would let a link choose another route.
     order = await get(`/v1/orders/${id.replace(/[\\#]/g, encodeURIComponent)}`, {}, signal).catch(unlessMissing);
     if (!order) return [h("p", { class: "card blank" }, "There is no order with this id.")];
     page.title(`Order ${shortId(order.id)}`);
     const locations = await loadLocations(may("browse") && (order.fulfilment || order.lines[0].from), signal);
+    const events = await timeline(order, signal);
     const left = remaining(order);
     const ship = may("stock") && unitsIn(order.to_ship) > 0 && button("Ship", () => shipOrder(order, locations), "primary");
     const move = ship && locations.length > 0 && button("Change location", () => reallocate(order, locations));
@@ -118,14 +121,13 @@ export function orderPage(page, id) {
       h("div", { class: "stack" },
         card("Items", buttons, table("Items", columnsOf(order, locations), linesOf(order), (line) => line.item_number), facts(["Total", money(order.total, order.currency)], ...returns)),
         shipmentCards(() => order, locations)),
-      card("Details", null, facts(
+      h("div", { class: "stack" }, card("Details", null, facts(
         ["Status", orderStatus(order)],
-        ["Placed", dateTime(order.time)],
         ["Customer", order.customer && may("read") ? link(order.customer, "orders", { q: order.customer }) : customerOf(order)],
         ["Your number", order.reference],
         ["Note", order.note],
         ["References", order.references?.join(", ")],
-        ["Id", h("code", {}, order.id)])))];
+        ["Id", h("code", {}, order.id)])), events))];
   });
   return [orderSearch(new Filters(page)), titleBar(page.title("Order")), panel.element];
 }

@@ -4,6 +4,7 @@ import { count, h, many } from "../dom.js";
 import { hasShipments, lowStock, money } from "../settings.js";
 import { locked, may } from "./access.js";
 import { salesChart } from "./chart.js";
+import { firstStepsOr } from "./first-steps.js";
 import { ZONE, balance, dayName, daysAgo } from "./format.js";
 import { itemSearch } from "./item-search.js";
 import { Filters } from "./lists.js";
@@ -19,7 +20,7 @@ const ROWS = 8;
 const INTERVAL_MS = 5000;
 
 /** @param {{item_number: number, title?: string, sku?: string, options?: Record<string, string>}} item variants often share their title */
-const withSku = (item) => [variantLink(item), item.sku && muted(` ${item.sku}`)];
+const withSku = (item) => [variantLink(item), item.sku && h("div", { class: "hint" }, muted(item.sku))];
 
 /** @param {Page} page */
 function period({ query }) {
@@ -47,9 +48,9 @@ const salesByDay = (page) => new Panel(page, async (signal) => {
   const { rows, total, currency, other_currencies } = await get("/v1/sales", { ...period(page), by: "day" }, signal);
   const totals = stats(["Net sales", balance(total.net.amount, currency)], ["Sold", money(total.sold.amount, currency)],
     ["Returned", money(total.returned.amount, currency)], ["Net units", count(total.net.units)]);
-  const top = [totals, ...otherCurrencies(page, currency, other_currencies)];
-  if (!total.sold.units && !total.returned.units) return [...top, blank("No sales in this period.")];
-  return [...top, page.query.as === "table" ? table("Sales by day", dayColumns(currency), rows.reverse(), ({ day }) => day) : salesChart(rows, currency)];
+  const others = otherCurrencies(page, currency, other_currencies);
+  if (!total.sold.units && !total.returned.units) return [...others, blank("No sales in this period.")];
+  return [totals, ...others, page.query.as === "table" ? table("Sales by day", dayColumns(currency), rows.reverse(), ({ day }) => day) : salesChart(rows, currency)];
 }, INTERVAL_MS);
 
 /** @type {(page: Page) => Panel} */
@@ -73,7 +74,7 @@ const lowItems = (page) => new Panel(page, async (signal) => {
   const lists = await Promise.all([0, lowStock()].map((most) => getRows("items", { max_quantity: most, stock: true, limit: ROWS }, signal)));
   /** @type {import("./types.js").Item[]} */
   const items = [...lists[0].rows, ...lists[1].rows.filter((item) => item.quantity > 0)].sort((a, b) => a.quantity - b.quantity);
-  if (!items.length) return [blank(lowStock() ? `No item on sale is down to ${many(lowStock(), "unit")}.` : "No item on sale is sold out.")];
+  if (!items.length) return [blank(lowStock() ? `No active item is down to ${many(lowStock(), "unit")}.` : "No active item is sold out.")];
   return [table("Low or sold out", [
     ["Item", withSku, "text"],
     ["Available", ({ quantity, held }) => (quantity ? badge(`${quantity} left`, "warn") : held ? badge("All held", "warn") : badge("Sold out", "bad")), "number"],
@@ -84,10 +85,10 @@ const lowItems = (page) => new Panel(page, async (signal) => {
 export function overviewPage(page) {
   const top = [itemSearch(new Filters(page)), titleBar(page.title("Overview"), hasShipments() && may("read") && link("Orders to ship", "orders", { fulfilment: "unshipped" })), webhookNotice(page)];
   const low = card("Low or sold out", link("View all", "items", { show: "low" }), lowItems(page).element);
-  if (!may("read")) return [...top, locked("read", "sales"), low];
+  if (!may("read")) return [...top, ...firstStepsOr(page, locked("read", "sales"), low)];
   const [days, best] = [salesByDay(page), bestSellers(page)];
   const filters = new Filters(page, days, best);
   const controls = h("div", { class: "filters inline" },
     filters.select("days", "Period", PERIODS), filters.select("as", "View", [["", "Chart"], ["table", "Table"]]));
-  return [...top, card("Sales by day", controls, days.element), h("div", { class: "columns" }, card("Best sellers", null, best.element), low)];
+  return [...top, ...firstStepsOr(page, card("Sales by day", controls, days.element), h("div", { class: "columns" }, card("Best sellers", null, best.element), low))];
 }

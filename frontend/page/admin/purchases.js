@@ -1,6 +1,6 @@
 //! What the pages of orders and holds have in common.
 
-import { count, h } from "../dom.js";
+import { count, h, isolated } from "../dom.js";
 import { fullTitle } from "../variants.js";
 import { badge, muted } from "./widgets.js";
 
@@ -37,7 +37,7 @@ export const customerOf = ({ customer, erased }) => customer ?? muted(erased ? "
 
 /** @type {(purchase: Purchase) => string} "2 × Shirt and 3 more" */
 export const contents = ({ lines: [first, ...others] }) =>
-  `${count(first.quantity)} × ${fullTitle(first)}${others.length ? ` and ${others.length} more` : ""}`;
+  `${count(first.quantity)} × ${isolated(fullTitle(first))}${others.length ? ` and ${others.length} more` : ""}`;
 
 /** @type {(order: import("./types.js").Order) => OrderLine[]} One line for each item, because returns count by item. */
 export function linesOf(order) {

@@ -6,6 +6,7 @@ import { ask } from "../api.js";
 
 /** Behind a load balancer, another front end may lack a write for a moment. */
 const READ_OWN_WRITE_MS = 5000;
+const MAX_PAGE = 1000;
 let lastWrite = { revision: 0, at: 0 };
 
 /** @type {Record<string, (facts: any) => string>} */
@@ -71,16 +72,16 @@ export function unlessMissing(error) {
  * @param {"items" | "orders" | "holds" | "journal"} list
  * @param {Query & {limit: number}} query
  * @param {AbortSignal} [signal]
- * @returns {Promise<{rows: any[], next: string | null}>}
+ * @returns {Promise<{rows: any[], next: string | null, revision: number}>}
  */
 export async function getRows(list, query, signal) {
   const rows = [];
   for (let { after } = query; ;) {
     /** @type {any} */
-    const page = await get(`/v1/${list}`, { ...query, after, limit: query.limit - rows.length }, signal);
+    const page = await get(`/v1/${list}`, { ...query, after, limit: Math.min(query.limit - rows.length, MAX_PAGE) }, signal);
     rows.push(...page[list === "journal" ? "entries" : list]);
     const next = page.more === false ? null : page.next;
-    if (!next || rows.length >= query.limit) return { rows, next };
+    if (!next || rows.length >= query.limit) return { rows, next, revision: page.revision };
     after = next;
   }
 }

@@ -1,6 +1,6 @@
 //! An item's limited sale: its opening, its limit, and how far its waiting list has come.
 
-import { count, h } from "../dom.js";
+import { count } from "../dom.js";
 import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
 import { dateTime, duration } from "./format.js";
@@ -20,24 +20,22 @@ const openNow = (item) => openForm({
 
 /** @type {(item: Item, list: WaitingList) => HTMLElement} */
 function status(item, { state, opens_at, waiting }) {
-  if (!item.on_sale) return badge(waiting || opens_at ? "Paused: the list is kept, and nobody can join" : "Not on sale: nobody can join", "warn");
+  if (!item.on_sale) return badge(waiting || opens_at ? "Paused: the list is kept, and nobody can join" : "Hidden: nobody can join", "warn");
   if (state === "drawing") return badge("Drawing places", "info");
   if (state === "open") return item.tracked && item.on_hand === (item.set_aside ?? 0) ? badge("Sold out", "bad") : badge("Open", "good");
   const seconds = Math.ceil((Date.parse(opens_at ?? "") - Date.now()) / 1000);
   return badge(seconds > 0 ? `Opens in ${duration(seconds)}` : "About to open", "info");
 }
 
-/** @type {(latest: () => Item, list: WaitingList) => HTMLElement} */
+/** @type {(latest: () => Item, list: WaitingList) => HTMLElement | null} */
 export function saleCard(latest, list) {
   const item = latest();
+  if (!list.opens_at && !list.opened_at && !list.joined && !item.per_customer) return null;
   const buttons = may("edit") && actions(
-    button("Set up", () => editSale(latest(), list.waiting)),
+    button("Change", () => editSale(latest(), list.waiting)),
     list.state === "scheduled" && button("Open now", () => openNow(latest()), "primary"));
-  if (!list.opens_at && !list.opened_at && !list.joined && !item.per_customer) {
-    return card("Limited sale", buttons, h("p", { class: "muted" }, "For a rush: an opening time with a fair draw, and a limit per customer."));
-  }
   return card("Limited sale", buttons,
-    stats(["Joined", count(list.joined)], ["Waiting", count(list.waiting)], ["Got a turn", count(list.served)], ["Missed out", count(list.sold_out)]),
+    list.joined > 0 && stats(["Joined", count(list.joined)], ["Waiting", count(list.waiting)], ["Got a turn", count(list.served)], ["Missed out", count(list.sold_out)]),
     facts(
       ["Status", status(item, list)],
       list.opens_at ? ["Opens", dateTime(list.opens_at)] : ["Opened", list.opened_at && dateTime(list.opened_at)],

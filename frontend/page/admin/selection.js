@@ -50,6 +50,26 @@ export class Selection {
     return page;
   }
 
+  /** @type {(title: string, items: Item[]) => HTMLElement} One box for several of the shown items. */
+  groupBox(title, items) {
+    const onchange = () => {
+      const numbers = new Set(box.value.split(",").map(Number));
+      numbers.forEach((number) => this.#items.delete(number));
+      this.#add(box.checked ? this.#shown.rows.filter((item) => numbers.has(item.item_number)) : []);
+    };
+    /** @type {HTMLInputElement} */
+    const box = h("input", { type: "checkbox", value: items.map((item) => item.item_number).join(), "aria-label": `Select ${title}`, onchange });
+    this.#tick(box);
+    return box;
+  }
+
+  /** @param {HTMLInputElement} box */
+  #tick(box) {
+    const states = box.value.split(",").map((number) => this.#items.has(Number(number)));
+    box.checked = !states.includes(false);
+    box.indeterminate = !box.checked && states.includes(true);
+  }
+
   /** @param {Item[]} items */
   #add(items) {
     items.forEach((item) => this.#items.set(item.item_number, item));
@@ -100,6 +120,6 @@ export class Selection {
     ]);
     if (hadFocus && size === 0) this.buttons.querySelector("button")?.focus({ preventScroll: true });
     // A box that was clicked no longer follows its attribute.
-    for (const box of this.bar.parentElement?.querySelectorAll("input") ?? []) box.checked = this.#items.has(Number(box.value));
+    for (const box of this.bar.parentElement?.querySelectorAll("input") ?? []) this.#tick(box);
   }
 }

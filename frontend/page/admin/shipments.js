@@ -1,6 +1,6 @@
 //! The shipments of an order, and the forms that correct them.
 
-import { count, h, many } from "../dom.js";
+import { count, h, isolated, many } from "../dom.js";
 import { lineTitle } from "../variants.js";
 import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
@@ -44,7 +44,7 @@ export function shipmentCards(latest, locations) {
   const order = latest();
   const describe = (/** @type {Shipment["lines"][number]} */ { item_number, quantity, location }) => {
     const [title] = order.lines.filter((line) => line.item_number === item_number).map((line) => lineTitle(line));
-    return h("div", {}, `${count(quantity)} × ${title}`, locations.length > 0 && muted(` from ${locationName(locations, location)}`));
+    return h("div", {}, `${count(quantity)} × `, h("bdi", {}, title), locations.length > 0 && muted(` from ${isolated(locationName(locations, location))}`));
   };
   return (order.shipments ?? []).map((shipment) => {
     const buttons = may("stock") && actions(

@@ -13,7 +13,7 @@ import { send } from "./writes.js";
 /** @typedef {import("./types.js").Location} Location */
 
 /** Keeps a barcode that is scanned into the wrong field from becoming a quantity. */
-const MAX_UNITS = 9_999_999;
+export const MAX_UNITS = 9_999_999;
 
 /** @type {(locations: Location[]) => import("./fields.js").Field[]} */
 const locationFields = (locations) => (locations.length ? [choiceField("location", "Location", locationChoices(locations), "Choose a location.")] : []);
@@ -119,6 +119,6 @@ export function stockCard(latest, locations) {
   const isSpread = item.tracked && locations.length > 0;
   const buttons = may("stock") && actions(item.tracked && form("Receive", receive), form("Count", recount), isSpread && form("Transfer", transfer));
   return card("Stock", buttons,
-    item.tracked ? totals(item) : h("p", { class: "muted" }, `Not tracked: this item never runs out. Customers hold ${many(item.held, "unit")}.`),
+    item.tracked ? totals(item) : h("p", { class: "muted" }, `Not tracked: this item never runs out.${item.held ? ` Customers hold ${many(item.held, "unit")}.` : ""}`),
     isSpread && stockTable(item, locations));
 }

@@ -1,6 +1,6 @@
 //! The topics of the catalogue, for filters and suggestions.
 
-import { count, h } from "../dom.js";
+import { count, h, isolated, topicName } from "../dom.js";
 import { may } from "./access.js";
 import { MAX_BYTES, textField } from "./fields.js";
 import { get, retrying } from "./requests.js";
@@ -12,7 +12,7 @@ const loadTopics = () => retrying(RETRIES, () => get("/v1/items:summary", { on_s
 
 /** @type {(value?: string) => import("./fields.js").Field} Suggests the existing topics, and takes any other. */
 export function topicField(value) {
-  const field = textField("topic", "Topic", value, { required: true, list: "field-topics", maxBytes: MAX_BYTES.topic });
+  const field = textField("topic", "Category", value, { required: true, list: "field-topics", maxBytes: MAX_BYTES.topic });
   const list = h("datalist", { id: "field-topics" });
   field.element.append(list);
   loadTopics().then((topics) => list.append(...topics.map(({ topic }) => h("option", { value: topic }))), reportError);
@@ -22,9 +22,9 @@ export function topicField(value) {
 /** @type {(filters: import("./lists.js").Filters) => HTMLElement} */
 export function topicFilter(filters) {
   const chosen = filters.page.query.topic;
-  const element = filters.select("topic", "Topic", [["", "All topics"], ...(chosen ? [[chosen, chosen]] : [])]);
+  const element = filters.select("topic", "Category", [["", "All categories"], ...(chosen ? [[chosen, topicName(chosen)]] : [])]);
   const others = (/** @type {Awaited<ReturnType<typeof loadTopics>>} */ topics) =>
-    topics.filter(({ topic }) => topic !== chosen).map(({ topic, total }) => h("option", { value: topic }, `${topic} (${count(total)})`));
+    topics.filter(({ topic }) => topic !== chosen).map(({ topic, total }) => h("option", { value: topic }, `${isolated(topicName(topic))} (${count(total)})`));
   loadTopics().then((topics) => element.querySelector("select")?.append(...others(topics)), reportError);
   return element;
 }

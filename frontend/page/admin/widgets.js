@@ -2,6 +2,8 @@
 
 import { h, setText, singleClick } from "../dom.js";
 import { fullTitle } from "../variants.js";
+import { isolateQuoted } from "./format.js";
+import { icon } from "./icons.js";
 import { withQuery } from "./requests.js";
 
 /** @typedef {import("./types.js").Child} Child */
@@ -12,7 +14,7 @@ const TOAST_MS = 6000;
 export const address = (path, query = {}) => withQuery(path ? `#admin/${path}` : "#admin", query);
 
 /** @type {(text: Child, path: string, query?: import("./types.js").Query) => HTMLElement} */
-export const link = (text, path, query) => h("a", { href: address(path, query) }, text);
+export const link = (text, path, query) => h("a", { href: address(path, query), dir: "auto" }, text);
 
 /** @type {(item: {item_number: number, title?: string}) => HTMLElement} */
 export const itemLink = ({ item_number, title }) => link(title?.trim() || `Item #${item_number}`, `items/${item_number}`);
@@ -27,14 +29,29 @@ export const button = (label, onClick, style) =>
 /** @type {(...buttons: Child[]) => HTMLElement} */
 export const actions = (...buttons) => h("div", { class: "actions" }, buttons);
 
+/** @type {(label: string, ...entries: Child[]) => HTMLElement | null} Buttons and links that are seldom needed. */
+export function menu(label, ...entries) {
+  if (!entries.some(Boolean)) return null;
+  const summary = h("summary", {}, label, icon("chevron"));
+  const list = h("div", {}, entries);
+  const close = () => {
+    element.open = false;
+    summary.focus();
+  };
+  const element = h("details", { class: "menu", onkeydown: (/** @type {KeyboardEvent} */ { key }) => key === "Escape" && close() }, summary, list);
+  // Before the entry acts, so that its dialog gives the focus back to something visible.
+  list.addEventListener("click", close, true);
+  return element;
+}
+
 /** @type {(text: string, tone?: string) => HTMLElement} `tone`: good, warn, bad or info */
 export const badge = (text, tone) => h("span", { class: "badge", "data-tone": tone }, text);
 
 /** @type {(text: string) => HTMLElement} */
-export const muted = (text) => h("span", { class: "muted" }, text);
+export const muted = (text) => h("span", { class: "muted", dir: "auto" }, text);
 
 /** @type {(text: string) => HTMLElement} An empty state. */
-export const blank = (text) => h("p", { class: "blank" }, text);
+export const blank = (text) => h("p", { class: "blank" }, isolateQuoted(text));
 
 /** @type {(...children: Child[]) => HTMLElement} A heading with its actions. */
 export const titleBar = (...children) => h("div", { class: "title-bar" }, children);
@@ -43,9 +60,12 @@ export const titleBar = (...children) => h("div", { class: "title-bar" }, childr
 export const card = (title, action, ...content) =>
   h("section", { class: "card", "data-key": title }, titleBar(h("h2", {}, title), action), content);
 
+/** @type {(child: Child) => Child} Text keeps its own direction. */
+const directed = (child) => (child && typeof child === "string" ? h("bdi", {}, child) : child);
+
 /** @type {(style: string, pairs: Child[][]) => HTMLElement} */
 const definitions = (style, pairs) => h("dl", { class: style },
-  pairs.filter(([, value]) => value).map(([name, value]) => h("div", { "data-key": name }, h("dt", {}, name), h("dd", {}, value))));
+  pairs.filter(([, value]) => value).map(([name, value]) => h("div", { "data-key": name }, h("dt", {}, directed(name)), h("dd", {}, directed(value)))));
 
 /** @type {(...pairs: Child[][]) => HTMLElement} Names and values, one a line. Empty values are left out. */
 export const facts = (...pairs) => definitions("facts", pairs);
@@ -71,7 +91,7 @@ export function table(label, columns, rows, key) {
   return h("div", { class: "table", role: "group", "aria-label": label, tabindex: 0 }, h("table", {},
     h("thead", {}, h("tr", {}, columns.map(([heading, , style]) => h("th", { scope: "col", class: style }, heading)))),
     h("tbody", {}, rows.map((row, index) =>
-      h("tr", { "data-key": key(row, index) }, columns.map(([, cell, style]) => h("td", { class: style }, cell(row))))))));
+      h("tr", { "data-key": key(row, index) }, columns.map(([, cell, style]) => h("td", { class: style }, [cell(row)].flat().map(directed))))))));
 }
 
 export const toasts = h("p", { class: "toast", role: "status" });
@@ -80,6 +100,6 @@ let toastTimer = 0;
 /** @param {string} text a short confirmation */
 export function toast(text) {
   clearTimeout(toastTimer);
-  setText(toasts, text);
+  setText(toasts, isolateQuoted(text));
   toastTimer = window.setTimeout(() => setText(toasts, ""), TOAST_MS);
 }

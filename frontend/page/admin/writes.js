@@ -4,6 +4,7 @@
 import { TokenNeeded, newKey, tryOnce } from "../api.js";
 import { h } from "../dom.js";
 import { tokenForClick } from "../token.js";
+import { isolateQuoted } from "./format.js";
 import { patch, refreshPanels } from "./live.js";
 import { Problem, readFrom, retrying } from "./requests.js";
 import { button, toast } from "./widgets.js";
@@ -51,7 +52,7 @@ export function forgetUnconfirmed(key) {
 
 function draw() {
   patch(unconfirmedNotices, pending.map(({ write, key }) => h("div", { class: "notice", "data-key": key },
-    h("p", {}, h("b", {}, "Not confirmed: "), write.done),
+    h("p", {}, h("b", {}, "Not confirmed: "), isolateQuoted(write.done)),
     button("Try again", () => send(write).catch((error) => toast(error.message))),
     button("Dismiss", () => forgetUnconfirmed(key)))));
 }

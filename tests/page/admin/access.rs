@@ -21,7 +21,7 @@ async fn it_offers_what_the_token_permits_and_signs_out() {
     let admin = Admin::new(browser, cluster);
     let enter = async |token: &str| admin.type_into("#token input", &format!("{token}{ENTER}")).await;
     let offers = async || {
-        admin.value("[...document.querySelectorAll('.sidebar a, .panel button')].map((one) => one.textContent)").await
+        admin.value("[...document.querySelectorAll('.sidebar a, .stack button')].map((one) => one.textContent)").await
     };
     let order = admin.create("/v1/orders", basket("lovelace", 1, 1)).await;
 
@@ -30,7 +30,7 @@ async fn it_offers_what_the_token_permits_and_signs_out() {
     rules::are_kept(&admin, "the admin without a token").await;
     admin.picture("admin-signed-out.png", false).await;
     admin.visit("items/1", "Available 99").await;
-    assert_eq!(offers().await, json!(["Overview", "Items", "Settings"]));
+    assert_eq!(offers().await, json!(["Overview", "Products", "Settings"]));
     admin.choose("Sign in").await;
     enter("wrong").await;
     admin.sees("#token[open]", "does not know that token").await;
@@ -40,7 +40,18 @@ async fn it_offers_what_the_token_permits_and_signs_out() {
     admin.save().await;
     assert_eq!(
         offers().await,
-        json!(["Overview", "Items", "Import", "Settings", "Receive", "Count", "Set up", "Edit", "Withdraw"])
+        json!([
+            "Overview",
+            "Products",
+            "Count stock",
+            "Import",
+            "Settings",
+            "Limited sale",
+            "Withdraw",
+            "Edit",
+            "Receive",
+            "Count"
+        ])
     );
 
     admin.choose("Sign out").await;
@@ -50,7 +61,7 @@ async fn it_offers_what_the_token_permits_and_signs_out() {
     admin.visit(&format!("orders/{order}"), "lovelace").await;
     admin.sees(VIEW, "Signed in as auditor").await;
     admin.picture("admin-signed-in.png", false).await;
-    assert_eq!(offers().await, json!(["Overview", "Items", "Orders", "Holds", "Settings"]));
+    assert_eq!(offers().await, json!(["Overview", "Products", "Orders", "Holds", "Settings"]));
     admin.choose("Sign out").await;
     admin.sees(VIEW, "you need a token").await;
     let left =

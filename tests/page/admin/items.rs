@@ -12,7 +12,7 @@ async fn an_item_is_added_found_stocked_and_withdrawn() {
     let Some(admin) = Admin::start("admin-items", Options::single()).await else { return };
     admin.visit("items", "7 items").await;
     prices_are_parsed_exactly(&admin).await;
-    admin.choose("Add item").await;
+    admin.choose("Add product").await;
     admin.is_refused("Enter a title.").await;
     admin.fill("title", TITLE).await;
     admin.fill("cost", "19.999").await;
@@ -55,7 +55,7 @@ async fn an_item_is_added_found_stocked_and_withdrawn() {
 
     admin.visit("items?show=low", "1 item").await;
     admin.click(".admin tbody a").await;
-    admin.choose("Withdraw").await;
+    admin.choose_more("Withdraw").await;
     admin.sees(DIALOG, "Withdraw this item?").await;
     admin.save().await;
     admin.sees(VIEW, "This item was withdrawn.").await;
@@ -139,7 +139,8 @@ async fn a_sale_is_set_up_opened_and_followed() {
     admin.set_zone("Asia/Kolkata").await;
     admin.patch("/v1/items/4", json!({"cost": 2450, "sku": "COOK-SIGNED", "barcode": "9780000000040"})).await;
     admin.visit("items/4", "Available 10").await;
-    admin.choose("Set up").await;
+    assert!(!admin.text(".item-page").await.contains("Limited sale"));
+    admin.choose_more("Limited sale").await;
     admin.sees(DIALOG, "Time zone: Asia/").await;
     set_time("2020-01-01T10:00").await;
     admin.is_refused("Choose a time in the future.").await;
@@ -149,7 +150,7 @@ async fn a_sale_is_set_up_opened_and_followed() {
     admin.sees(VIEW, "Opens Jan 1, 2099, 10:00 Limit per customer 5").await;
     let opens_at = admin.get("/v1/items/4").await["opens_at"].to_string();
     assert!(opens_at.contains("2099-01-01T04:30"), "{opens_at}");
-    admin.choose("Set up").await;
+    admin.choose("Change").await;
     let soon = admin.value("new Date(Date.now() + 2 * 86_400_000).toISOString().slice(0, 11) + '10:00'").await;
     set_time(soon.as_str().unwrap()).await;
     admin.save().await;

@@ -15,7 +15,9 @@ const COUNT: u64 = 100_000;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_hundred_thousand_items_and_orders() {
     let Some(admin) = Admin::start("admin-large", Options::single().set("deadline_ms", 30_000)).await else { return };
-    let item = |n| json!({"item_number": n, "title": format!("Volume {n}"), "cost": 100, "quantity": 50});
+    // The variants of a product lie far apart.
+    let product = |n: u64| format!("series-{}", n % 20_000);
+    let item = |n| json!({"item_number": n, "title": format!("Volume {n}"), "cost": 100, "quantity": 50, "product": product(n)});
     for first in (1..=COUNT).step_by(1000) {
         let items: Vec<_> = (first..first + 1000).map(item).collect();
         admin.post("/v1/items:batch", json!({"existing": "update", "items": items})).await;
@@ -39,7 +41,7 @@ async fn a_hundred_thousand_items_and_orders() {
     indexed.await.unwrap();
 
     for (address, text) in [
-        ("items", "50 of 100,000 items"),
+        ("items", "50 products · 250 of 100,000 items"),
         ("items?q=volume+99999", "1 item"),
         ("items?show=low", "Volume 100000"),
         ("orders?q=c77", "20 orders"),

@@ -59,6 +59,7 @@ async fn orders_are_found_returned_cancelled_and_downloaded() {
     admin.choose("Cancel order").await;
     admin.save().await;
     admin.sees(VIEW, "Status Cancelled").await;
+    admin.sees(".milestones li:nth-child(4)", "Cancelled").await;
     assert_eq!(available().await, 99);
     admin.visit("orders?state=cancelled&from=2020-01-01", "1 order").await;
     admin.visit("orders?to=2020-01-01", "No orders match").await;

@@ -30,7 +30,7 @@ async fn orders_are_shipped_and_locations_are_counted() {
     admin.fill("quantity", "7").await;
     admin.save().await;
     admin.sees(STOCK, "Set aside 7 Available 90").await;
-    admin.sees(STOCK, "<b>Berlin</b> only when named 7 0 0 7").await;
+    admin.sees(STOCK, "<b>Berlin</b> only when named 7 0 7").await;
     admin.sees(HISTORY, "Moved 7 (main −7, berlin +7)").await;
 
     admin.choose("Count").await;
@@ -42,7 +42,7 @@ async fn orders_are_shipped_and_locations_are_counted() {
     admin.fill("on_shelf", "10").await;
     admin.is_refused("from 93 to 94").await;
     admin.save().await;
-    admin.sees(STOCK, "main 10 3 0 7").await;
+    admin.sees(STOCK, "main 10 3 7").await;
     admin.choose("Receive").await;
     admin.pick("location", "berlin").await;
     admin.fill("add_quantity", "1").await;
@@ -75,6 +75,11 @@ async fn orders_are_shipped_and_locations_are_counted() {
     admin.choose("Ship").await;
     admin.save().await;
     admin.sees(VIEW, "Status Partly returned Shipped").await;
+    let events =
+        "[...document.querySelectorAll('.milestones li:has(time)')].map((one) => one.innerText.match(/\\w+/)[0])";
+    assert_eq!(admin.value(events).await, json!(["Placed", "Shipped", "Returned", "Shipped"]));
+    let returned = admin.get("/v1/journal?kind=return").await["entries"][0]["time"].take();
+    assert_eq!(admin.value("document.querySelectorAll('.milestones time')[2].dateTime").await, returned);
     admin.visit("orders?fulfilment=unshipped", "No orders match").await;
     admin.visit("items/1", "On shelf 16 To ship 0 Held 0 Set aside 7 Available 9").await;
     admin.has_no_errors().await;

@@ -1,0 +1,50 @@
+//! The picture, status, price and stock of an item, or of all variants of a product.
+
+import { count, h } from "../dom.js";
+import { pictureFrame, pictureOf, showPicture } from "../pictures.js";
+import { lowStock, money } from "../settings.js";
+import { icon } from "./icons.js";
+import { badge, muted } from "./widgets.js";
+
+/** @typedef {import("./types.js").Item} Item */
+
+/** @type {(item?: Partial<Item>) => HTMLElement} The placeholder lies under the picture, and shows if there is none. */
+export function thumbnail(item = {}) {
+  const frame = pictureFrame();
+  showPicture(frame, item);
+  return h("span", { class: "thumbnail", "data-key": pictureOf(item) }, icon("picture"), frame);
+}
+
+/** @type {(picture: HTMLElement, ...text: import("./types.js").Child[]) => HTMLElement} */
+export const pictured = (picture, ...text) => h("div", { class: "pictured" }, picture, h("div", {}, text));
+
+/** @type {(items: Item[]) => HTMLElement} That of the variant which is easiest to buy. */
+export function statusOf(items) {
+  const active = items.filter((item) => item.on_sale !== false);
+  const open = active.filter((item) => !item.opens_at);
+  if (open.some((item) => item.tracked === false || item.quantity > lowStock())) return badge("Active", "good");
+  if (open.some((item) => item.quantity > 0)) return badge("Low stock", "warn");
+  if (open.length < active.length) return badge("Scheduled", "info");
+  if (open.some((item) => item.held > 0)) return badge("All held", "warn");
+  return active.length ? badge("Sold out", "bad") : badge("Hidden");
+}
+
+/** @type {(items: Item[]) => HTMLElement} "€5.00 – €7.50" */
+export function priceOf(items) {
+  const costs = items.map((item) => item.cost);
+  const [low, high] = [Math.min(...costs), Math.max(...costs)];
+  return h("span", { class: "price-range" }, low < high ? [h("span", {}, `${money(low)} –`), " "] : [], h("span", {}, money(high)));
+}
+
+/** @type {(items: Item[]) => HTMLElement[]} The available units, and what their sum does not tell. */
+export function stockOf(items) {
+  const tracked = items.filter((item) => item.tracked !== false);
+  if (tracked.length === 0) return [muted("Not tracked")];
+  const sum = (/** @type {(item: Item) => number} */ units) => tracked.reduce((total, item) => total + units(item), 0);
+  const held = sum((item) => item.held);
+  return [
+    h("span", {}, count(sum((item) => item.quantity))),
+    held > 0 && h("div", { class: "hint" }, `+ ${count(held)} held`),
+    tracked.length < items.length && h("div", { class: "hint" }, "Partly tracked"),
+  ];
+}

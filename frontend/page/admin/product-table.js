@@ -1,0 +1,89 @@
+//! A table of products, each of which opens to show its variants.
+
+import { count, h, many, topicName } from "../dom.js";
+import { fullTitle, productTitle, variantName } from "../variants.js";
+import { icon } from "./icons.js";
+import { pictured, priceOf, statusOf, stockOf, thumbnail } from "./item-cells.js";
+import { patch } from "./live.js";
+import { productKey } from "./products.js";
+import { itemLink, muted, table } from "./widgets.js";
+
+/** @typedef {import("./types.js").Item} Item */
+/** @typedef {import("./products.js").Product} Product */
+/** @typedef {Product & {isVariant?: boolean}} Row */
+
+/** A product is open at first if a filter picks out up to this many of its variants. */
+const FEW_MATCHES = 3;
+
+/** @type {(product: Product) => string} */
+function variantCount({ variants, matches, isWhole }) {
+  const all = `${isWhole ? "" : "over "}${many(variants.length, "variant")}`;
+  return matches.length < variants.length ? `${count(matches.length)} of ${all}` : all;
+}
+
+/** @type {(product: Product) => HTMLElement | string} What the status of the whole product does not tell. */
+function exceptions({ variants }) {
+  const hidden = variants.filter((item) => item.on_sale === false);
+  const soldOut = variants.filter((item) => item.on_sale !== false && item.tracked !== false && item.quantity + item.held === 0);
+  const parts = Object.entries({ "sold out": soldOut.length, hidden: hidden.length }).filter(([, size]) => size > 0 && size < variants.length);
+  return parts.length ? h("div", { class: "hint" }, parts.map(([state, size]) => `${count(size)} ${state}`).join(", ")) : "";
+}
+
+/** @type {(row: Row) => HTMLElement} */
+function categoryOf({ variants }) {
+  const { size } = new Set(variants.map((item) => item.topic));
+  return muted(size > 1 ? `${count(size)} categories` : topicName(variants[0].topic));
+}
+
+/**
+ * @param {import("./selection.js").Selection | false} selection
+ * @param {string} [handle] of a product that is open at first
+ * @returns {(products: Product[]) => HTMLElement}
+ */
+export function productTable(selection, handle) {
+  /** @type {Map<string, boolean>} */
+  const opened = new Map(handle ? [[productKey({ product: handle }), true]] : []);
+  /** @type {Product[]} */
+  let latest = [];
+  const isOpen = (/** @type {Product} */ { variants, matches }) =>
+    variants.length > 1 && (opened.get(productKey(matches[0])) ?? (matches.length < variants.length && matches.length <= FEW_MATCHES));
+
+  /** @type {(row: Row) => HTMLElement} */
+  const name = (row) => {
+    const [item] = row.matches;
+    const title = item.product ? productTitle(item) : fullTitle(item);
+    const status = row.isWhole && h("div", { class: "on-phone" }, statusOf(row.variants));
+    const sku = item.sku && h("div", { class: "hint extra" }, muted(item.sku));
+    if (row.isVariant) return h("div", { class: "indented" }, itemLink({ ...item, title: item.options ? variantName(item) : item.title }), sku, status);
+    if (row.variants.length === 1) return pictured(thumbnail(row.cover), itemLink({ ...item, title }), sku, status);
+    const onclick = (/** @type {{currentTarget: Element}} */ { currentTarget }) => {
+      opened.set(productKey(item), currentTarget.getAttribute("aria-expanded") === "false");
+      const shown = currentTarget.closest(".table");
+      if (shown) patch(shown, [...draw(latest).childNodes]);
+    };
+    const toggle = { type: "button", class: "disclosure", "aria-expanded": String(isOpen(row)), "aria-label": `${variantCount(row)} of ${title}`, onclick };
+    return pictured(thumbnail(row.cover), itemLink({ ...item, title }), h("button", toggle, variantCount(row), icon("chevron")), status);
+  };
+
+  /** @type {(products: Product[]) => HTMLElement} */
+  const draw = (products) => {
+    latest = products;
+    /** @type {import("./widgets.js").Column<Row>[]} */
+    const columns = [
+      ["Product", name, "text lead"],
+      ["Status", (row) => (row.isWhole ? [statusOf(row.variants), exceptions(row)] : muted("–")), "extra"],
+      ["Category", (row) => !row.isVariant && categoryOf(row), "text wide"],
+      ["Price", (row) => (row.isWhole ? priceOf(row.variants) : muted("–")), "number"],
+      ["Available", (row) => (row.isWhole ? stockOf(row.variants) : muted("–")), "number units"],
+    ];
+    if (selection) {
+      const [heading, box, style] = selection.column;
+      columns.unshift([heading, ({ variants, matches }) => (variants.length > 1 ? selection.groupBox(productTitle(matches[0]), matches) : box(matches[0])), style]);
+    }
+    /** @type {Row[]} */
+    const rows = products.flatMap((product) =>
+      [product, ...(isOpen(product) ? product.matches : []).map((item) => ({ variants: [item], matches: [item], isWhole: true, isVariant: true }))]);
+    return table("Products", columns, rows, ({ variants, matches: [item] }) => (variants.length > 1 ? productKey(item) : item.item_number));
+  };
+  return draw;
+}
