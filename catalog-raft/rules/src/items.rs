@@ -14,5 +14,6 @@ pub(crate) mod range;
 pub(crate) mod rules;
 mod sorted;
 pub(crate) mod stock;
+mod title_order;
 pub(crate) mod view;
 pub(crate) mod writeback;

@@ -4,9 +4,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Item, words};
 
-/// Titles are compared by this many bytes of their words, so that a cursor fits into any address.
-const TITLE_KEY_BYTES: usize = 128;
-
 /// An order of items. Those with the same value follow their numbers, in the same direction.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Sort {
@@ -29,13 +26,17 @@ pub enum SortField {
 }
 
 impl SortField {
+    /// Titles are compared by this many bytes of their words, so that a cursor fits into any address.
+    #[doc(hidden)]
+    pub const MAX_KEY_BYTES: usize = 128;
+
     /// Replaces `key` with bytes that compare as the item's value does.
     pub fn write_key(self, item: &Item, key: &mut Vec<u8>) {
         key.clear();
         match self {
             Self::Cost => key.extend(item.cost.to_be_bytes()),
             Self::Quantity => key.extend(item.quantity.to_be_bytes()),
-            // Sorting reads every title, and `words` would copy each word that has a capital.
+            // `words` would copy each word that has a capital.
             Self::Title if item.title.is_ascii() => {
                 let runs = item.title.as_bytes().split(|byte| !byte.is_ascii_alphanumeric());
                 runs.filter(|run| !run.is_empty()).for_each(|run| push_word(key, run));
@@ -43,7 +44,7 @@ impl SortField {
             }
             Self::Title => words(&item.title).for_each(|word| push_word(key, word.as_bytes())),
         }
-        key.truncate(TITLE_KEY_BYTES);
+        key.truncate(Self::MAX_KEY_BYTES);
     }
 
     /// See [`SortField::write_key`].

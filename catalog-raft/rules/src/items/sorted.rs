@@ -1,8 +1,15 @@
 //! Picks a page of a sorted list in one pass over the items. A sorted index would cost memory, and time at every sale.
 
-use std::cmp::Ordering;
+use catalog_model::{
+    Item, ItemNumber,
+    v2::{Sort, SortField},
+};
 
-use catalog_model::{Item, ItemNumber, v2::Sort};
+use super::title_order::TitleOrder;
+
+/// Items are taken in batches, and each batch backwards. Values often rise or fall with the numbers, and in a single direction
+/// every item could then displace one of the best so far.
+const BATCH: usize = if cfg!(test) { 7 } else { 1 << 14 };
 
 /// A place in a sorted list: the key of an item, and its number.
 type Position<'a> = (&'a [u8], ItemNumber);
@@ -20,16 +27,28 @@ pub(super) fn first_sorted<'a>(
         best.sort_by(|(one, a), (other, b)| compare((one, a.item_number), (other, b.item_number)));
         best.truncate(count);
     };
-    let (mut best, mut key, mut is_full) = (Vec::<(Vec<u8>, &Item)>::new(), Vec::new(), false);
-    for item in items {
-        sort.field.write_key(item, &mut key);
-        let position = (&key[..], item.item_number);
+    let (mut items, mut titles, mut own_key) = (items.fuse(), TitleOrder::default(), Vec::new());
+    let mut place = |item: &'a Item, (key, number): Position<'_>| {
+        let by_key = if sort.field == SortField::Title {
+            titles.compare(&item.title, key)
+        } else {
+            sort.field.write_key(item, &mut own_key);
+            own_key[..].cmp(key)
+        };
+        let order = by_key.then(item.item_number.cmp(&number));
+        if sort.is_descending { order.reverse() } else { order }
+    };
+    let (mut best, mut batch, mut is_full) = (Vec::<(Vec<u8>, &Item)>::new(), Vec::new(), false);
+    while let Some(item) = batch.pop().or_else(|| {
+        batch.extend(items.by_ref().take(BATCH));
+        batch.pop()
+    }) {
         let last = is_full.then(|| (&best[count - 1].0[..], best[count - 1].1.item_number));
-        if last.is_none_or(|last| compare(position, last) == Ordering::Less)
-            && after.is_none_or(|after| compare(position, after) == Ordering::Greater)
+        if last.is_none_or(|last| place(item, last).is_lt())
+            && after.is_none_or(|after| place(item, after).is_gt())
             && passes(item)
         {
-            best.push((key.clone(), item));
+            best.push((sort.field.key(item), item));
             if best.len() / 2 >= count {
                 shorten(&mut best);
                 is_full = true;
