@@ -40,6 +40,40 @@ async fn a_cached_fuzzy_search_follows_a_change_of_a_vendor() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cached_ranking_follows_tags_and_titles() {
+    let items = "item_number,title,topic,cost,quantity\n1,Rose,Gifts,1,1\n2,Valentine card,Gifts,1,1\n";
+    let cluster = TestCluster::start("ranked", Options::single().items_csv(items.to_owned())).await;
+    let client = Client::new();
+    let search = format!("{}/v1/items?q=valentine&match=fuzzy&sort=relevance", cluster.front());
+    let searches = [search.clone(), format!("{search}&topic=Gifts")];
+    for (change, expected) in [
+        (json!({"attributes": {"tags": "love, valentine"}}), &[2, 1][..]),
+        (json!({"attributes": {"tags": null}}), &[2]),
+        (json!({"title": "Valentine"}), &[1, 2]),
+    ] {
+        for url in &searches {
+            eventually("a cache hit", || async {
+                client.get(url.clone()).await.is_hit().then_some(()).ok_or("a miss")
+            })
+            .await;
+        }
+        client.send(Request::patch(cluster.front() + "/v1/items/1", change.to_string())).await.expect(200);
+        for url in &searches {
+            let page = client.get(url.clone()).await.expect(200).json();
+            assert_eq!(numbers(page["items"].as_array().unwrap()), expected, "{url} after {change}");
+        }
+    }
+    let first = format!("{search}&limit=1&stock=true&location=main");
+    let page = client.get(first.clone()).await.expect(200).json();
+    let page = client.get(format!("{first}&after={}", page["next"].as_str().unwrap())).await.expect(200).json();
+    assert_eq!((&page["items"][0]["item_number"], &page["next"]), (&json!(2), &Value::Null));
+    for wrong in [search.replace("fuzzy", "prefix"), search.replace("sort=", "sort=-"), search + "&after=1"] {
+        client.get(wrong).await.expect(400);
+    }
+    ctl(&cluster, &["list", "--sort", "relevance"]).await.expect(2);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_sorted_list_goes_through_all_pages() {
     let rows: String = (1..=2500).map(|n| format!("{n},Item {},t,{},{}\n", n * 7 % 2500, n % 3, n % 2)).collect();
     let options = Options::single().items_csv(format!("item_number,title,topic,cost,quantity\n{rows}"));
@@ -49,6 +83,10 @@ async fn a_sorted_list_goes_through_all_pages() {
     assert_eq!(numbers(&ctl(&cluster, &["list", "--sort", "-cost", "-o", "json"]).await.expect(0).json()), expected);
     expected.sort_by_key(|n| (n * 7 % 2500).to_string());
     assert_eq!(numbers(&ctl(&cluster, &["list", "--sort", "title", "-o", "json"]).await.expect(0).json()), expected);
+    expected.retain(|n| (n * 7 % 2500).to_string().starts_with('1'));
+    expected.sort_by_key(|n| (n * 7 % 2500 != 1, *n));
+    let best_first = ctl(&cluster, &["search", "items", "1", "--sort", "relevance", "-o", "json"]).await;
+    assert_eq!(numbers(&best_first.expect(0).json()), expected);
     let in_stock = Client::new().get(cluster.front() + "/v1/items:summary?in_stock=true").await.expect(200).json();
     assert_eq!(in_stock["total"], 1250);
 }

@@ -51,7 +51,7 @@ pub fn page_json(items: &[ItemDetails], sort: Option<Sort>, more: bool, revision
 }
 
 pub(crate) fn page(items: &[ItemDetails], sort: Option<Sort>, more: bool, revision: Revision) -> json::ItemPage {
-    let next = items.last().filter(|_| more).map(|last| sorting::cursor(sort, &last.item));
+    let next = items.last().filter(|_| more).map(|last| sorting::cursor(sort, last));
     json::ItemPage { items: items.iter().map(Into::into).collect(), next, revision }
 }
 

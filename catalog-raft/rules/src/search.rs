@@ -2,7 +2,7 @@
 //!
 //! The index is part of the state: `apply` updates it with the items, and a view has both. So a search is answered at
 //! an exact revision, and a front end caches it like any list. A separate search engine could do neither. Plurals,
-//! divided words and typos are tried at search time (`fuzzy`), so they take no memory.
+//! divided words and typos are tried at search time (`finder`), so they take no memory.
 //!
 //! # Invariants
 //!
@@ -13,15 +13,20 @@
 //!
 //! The sets of all words and of the topic are read together, page by page of 64 numbers. Each skips to where the others
 //! are, until enough items are found. The worst search finds nothing: it takes as many steps as its smallest set has
-//! pages.
+//! pages. A ranked search may have to take them all, too.
 
 mod dictionary;
+mod finder;
 mod fuzzy;
 #[cfg(test)]
 mod fuzzy_tests;
 mod intersection;
 mod matches;
+mod phrase;
 mod postings;
+mod ranking;
+#[cfg(test)]
+mod ranking_tests;
 mod spellings;
 mod terms;
 #[cfg(test)]
@@ -38,6 +43,8 @@ use dictionary::{Dictionary, Sets};
 pub(crate) use fuzzy::{Fuzzy, Lookup};
 use intersection::{Union, intersection};
 use postings::{Postings, WIDTH, page_of};
+pub(crate) use ranking::Ranked;
+use terms::ByField;
 pub(crate) use terms::Described;
 use word_lists::{Entry, WordLists};
 
@@ -49,7 +56,7 @@ pub(super) struct Index {
     topics: Sets,
     titles: Dictionary,
     /// What only a fuzzy search finds: see [`Described::each_term`].
-    terms: Dictionary,
+    terms: ByField<Dictionary>,
 }
 
 impl Index {
@@ -98,10 +105,10 @@ impl Index {
     }
 
     fn add_lists(&mut self, lists: WordLists) {
-        let [topics, titles, terms] = lists.into_entries();
+        let (topics, titles, terms) = lists.into_entries();
         dictionary::add(&mut self.topics, &topics);
         self.titles.add(&titles);
-        self.terms.add(&terms);
+        self.terms.iter_mut().zip(terms).for_each(|(dictionary, terms)| dictionary.add(&terms));
     }
 
     /// Removes an item that is withdrawn.
@@ -109,7 +116,7 @@ impl Index {
         let Item { item_number, title, topic, .. } = described.item;
         dictionary::remove(&mut self.topics, topic, *item_number);
         self.titles.change(*item_number, &set_of(title), &BTreeSet::new());
-        self.terms.change(*item_number, &described.terms(), &BTreeSet::new());
+        self.change_terms(*item_number, &described.terms(), &ByField::default());
     }
 
     /// Updates the sets of a changed item. Most changes leave its texts as they are, and cost nothing here.
@@ -123,14 +130,20 @@ impl Index {
             self.titles.change(number, &set_of(&old.title), &set_of(&new.title));
         }
         if before.texts().ne(now.texts()) {
-            self.terms.change(number, &before.terms(), &now.terms());
+            self.change_terms(number, &before.terms(), &now.terms());
+        }
+    }
+
+    fn change_terms(&mut self, number: ItemNumber, old: &ByField<BTreeSet<String>>, new: &ByField<BTreeSet<String>>) {
+        for ((dictionary, old), new) in self.terms.iter_mut().zip(old).zip(new).filter(|((_, old), new)| old != new) {
+            dictionary.change(number, old, new);
         }
     }
 
     /// A fuzzy search among the items of `topic`, or all.
     pub fn fuzzy<'a>(&'a self, topic: Option<&str>, items: &'a dyn Lookup) -> Fuzzy<'a> {
         let topic = topic.map(|topic| self.topics.get(topic).into_iter().collect());
-        Fuzzy { dictionaries: [&self.titles, &self.terms], topic, items }
+        Fuzzy { index: self, topic, items }
     }
 }
 

@@ -92,7 +92,7 @@ export interface ItemFilter {
   location?: string;
   attributes?: boolean;
   match?: "prefix" | "fuzzy";
-  sort?: "title" | "-title" | "cost" | "-cost" | "quantity" | "-quantity";
+  sort?: "title" | "-title" | "cost" | "-cost" | "quantity" | "-quantity" | "relevance";
   in_stock?: boolean;
   min_revision?: number | null;
 }

@@ -95,7 +95,7 @@ pub enum Command {
         /// Words, or beginnings of words. The title must contain all of them
         #[arg(required = true)]
         words: Vec<String>,
-        /// Also find plurals, typos, other spacing, and words of SKUs, barcodes, topics and vendors
+        /// Also find plurals, typos, other spacing, and words of SKUs, barcodes, topics, tags and vendors
         #[arg(long)]
         fuzzy: bool,
         /// Only items of this topic

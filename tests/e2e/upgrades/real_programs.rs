@@ -29,6 +29,8 @@ use super::{level, wait_for_level};
 const COUNTS_SINCE: u64 = 6;
 /// The level from which a store has shipments, locations and webhooks.
 const WAREHOUSE_SINCE: u64 = 7;
+/// The level that brought ranked searches.
+const RELEVANCE_SINCE: u64 = 8;
 /// How many log entries each combination of programs must commit.
 const ENTRIES_PER_STEP: u64 = 60;
 
@@ -224,6 +226,7 @@ async fn new_features_wait_for_the_end_of_an_upgrade() {
             .header("content-type", "application/json");
         send(&request.header("idempotency-key", format!("write-{at}")).body(writes[at].1.to_string())).await
     };
+    let ranked = "items?q=a&match=fuzzy&sort=relevance";
     let reads = [
         "items?q=a&match=fuzzy&stock=true",
         "items?sort=cost&stock=true",
@@ -234,6 +237,9 @@ async fn new_features_wait_for_the_end_of_an_upgrade() {
     for node in ["frontend-1", "order-1", "catalog-1"] {
         cluster.stop(node).await;
         start_from(&cluster, node, &new).await;
+        if old_level < RELEVANCE_SINCE && node != "catalog-1" {
+            assert_eq!(read(ranked).await.expect(409).json()["type"], "/problems/upgrade-required", "{node}");
+        }
         if old_level >= WAREHOUSE_SINCE {
             continue;
         }
@@ -259,7 +265,7 @@ async fn new_features_wait_for_the_end_of_an_upgrade() {
         let answer = write(at).await;
         assert!(answer.status < 300, "{route}: {answer:?}");
     }
-    for path in reads {
+    for path in reads.into_iter().chain([ranked]) {
         read(path).await.expect(200);
     }
 }

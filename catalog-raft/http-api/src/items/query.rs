@@ -7,7 +7,7 @@ use catalog_model::{
 
 use super::{
     parse_number,
-    sorting::{parse_cursor, parse_sort},
+    sorting::{RELEVANCE, parse_cursor, parse_ranked_cursor, parse_sort},
 };
 use crate::{
     body::check_identifier,
@@ -41,7 +41,7 @@ pub struct ItemPage<'a> {
     pub on_sale: Option<&'a str>,
     /// `prefix` or `fuzzy`.
     pub matching: Option<&'a str>,
-    /// `title`, `cost` or `quantity`, with `-` before it to reverse the order.
+    /// `title`, `cost` or `quantity`, with `-` before it to reverse the order, or `relevance`.
     pub sort: Option<&'a str>,
 }
 
@@ -65,12 +65,13 @@ pub fn parse_page(page: ItemPage<'_>) -> Result<ItemQuery, Problem> {
         (Some(numbers), None) => DEFAULT_PAGE.max(numbers.len() as u32),
         (_, limit) => parse_limit(limit)?,
     };
-    let sort = page.sort.map(parse_sort).transpose()?;
+    let by_relevance = page.sort == Some(RELEVANCE);
+    let sort = page.sort.filter(|_| !by_relevance).map(parse_sort).transpose()?;
     let cursor = |text: &str| match sort {
         Some(sort) => parse_cursor(sort, text),
         None => digits(text).filter(|number| *number <= MAX_NUMBER).map(|number| (number, Vec::new())),
     };
-    let (after, after_key) = parse_after(page.after, cursor)?.unzip();
+    let (after, after_key) = parse_after(page.after.filter(|_| !by_relevance), cursor)?.unzip();
     if page.topic.is_some_and(|topic| topic.len() > MAX_TOPIC) {
         return Err(bad_request(format!("topic is longer than {MAX_TOPIC} bytes")));
     }
@@ -86,6 +87,13 @@ pub fn parse_page(page: ItemPage<'_>) -> Result<ItemQuery, Problem> {
         Some("fuzzy") => page.q.is_some(),
         Some(_) => return Err(bad_request("match must be prefix or fuzzy")),
     };
+    if by_relevance {
+        if !query.fuzzy {
+            return Err(bad_request("sort=relevance ranks a fuzzy search: add q and match=fuzzy"));
+        }
+        query.by_relevance = true;
+        (query.after, query.after_rank) = parse_after(page.after, parse_ranked_cursor)?.unzip();
+    }
     query.on_sale = match page.on_sale {
         None | Some("true") => SaleFilter::OnSale,
         Some("false") => SaleFilter::OffSale,

@@ -59,10 +59,10 @@ parameters! {
     /// 32 words.
     Search = Query("q", string().max_length(Some(256)));
     /// `fuzzy` also finds plurals, words that are joined or divided, words inside text without spaces, parts of SKUs, barcodes,
-    /// topics, vendors and options. In a word that matches nothing it corrects one typo.
+    /// topics, vendors, tags and options. It ignores filler words, and corrects one typo in an unknown word.
     Matching = Query("match", one_of(&["prefix", "fuzzy"]));
-    /// What to sort by; `-` reverses it. Each page reads all items that match.
-    SortItems = Query("sort", one_of(&["title", "-title", "cost", "-cost", "quantity", "-quantity"]));
+    /// What to sort by; `-` reverses it. `relevance` puts the best match first, and needs `q` and `match=fuzzy`.
+    SortItems = Query("sort", one_of(&["title", "-title", "cost", "-cost", "quantity", "-quantity", "relevance"]));
     /// Only items that have units available, or are not tracked.
     InStock = Query("in_stock", flag());
     /// Only orders whose id ends in these eight hexadecimal digits. There is no index for that, so pages may be empty.

@@ -104,7 +104,7 @@ record! {
         skus: Option<Vec<Arc<str>>> = (tag 9, level 7),
         /// Leaves the attributes of the profiles out.
         without_attributes: bool = (tag 10, level 7),
-        /// Finds `words` in other spellings too, and in the topic, SKU, barcode, vendor and options.
+        /// Finds `words` in other spellings too, and in the topic, SKU, barcode, vendor, tags and options.
         fuzzy: bool = (tag 11, level 7),
         /// The order of the list. With it, `after` is the last item of the previous page.
         sort: Option<Sort> = (tag 12, level 7),
@@ -114,11 +114,15 @@ record! {
         in_stock: bool = (tag 14, level 7),
         /// Makes `max_quantity` and `in_stock` about the free units at this location.
         location: Option<LocationCode> = (tag 15, level 8),
+        /// Lists the best matches first. It needs `words` and `fuzzy`, and no `sort`.
+        by_relevance: bool = (tag 16, level 8),
+        /// With `by_relevance` and `after`: the [rank](super::ItemDetails::rank) that this item had.
+        after_rank: Option<u32> = (tag 17, level 8),
     }
 }
 
 impl ItemQuery {
-    /// Makes this the query of the page that follows `last`.
+    /// Makes this the query of the page that follows `last`. With `by_relevance`, set `after_rank` too.
     pub fn continue_after(&mut self, last: &Item) {
         self.after = Some(last.item_number);
         self.after_key = self.sort.map(|sort| sort.field.key(last)).unwrap_or_default();

@@ -174,6 +174,8 @@ record! {
         profile: Option<Arc<Profile>> = (tag 2, level 6),
         /// With `stock`, in a shop that uses shipments or locations.
         warehouse: Option<Box<WarehouseStock>> = (tag 3, level 7),
+        /// In a list [by relevance](super::ItemQuery::by_relevance): lower for a better match. Its scale may change between releases.
+        rank: Option<u32> = (tag 4, level 8),
     }
 }
 

@@ -14,7 +14,7 @@ use catalog_model::{
 use foldhash::fast::RandomState;
 
 use super::{profiles::Identifier, sorted::first_sorted, view::View};
-use crate::search::set_of;
+use crate::search::{Ranked, set_of};
 
 type Items<'a> = Box<dyn Iterator<Item = &'a Item> + 'a>;
 
@@ -28,22 +28,48 @@ impl View {
     pub fn query(&self, query: &ItemQuery, limit: usize) -> Option<(Vec<ItemDetails>, bool)> {
         let (prefixes, count) = (set_of(query.words.as_deref().unwrap_or_default()), limit.saturating_add(1));
         let passes = |item: &Item| self.passes(query, item);
-        let found = match query.sort {
+        let unranked = |item| (None, item);
+        let found: Vec<_> = match query.sort {
+            _ if query.by_relevance => {
+                let ranked = self.first_ranked(query, count)?.into_iter();
+                ranked.filter_map(|(rank, number)| Some((Some(rank), self.item(number)?))).collect()
+            }
             Some(sort) => {
                 let after = query.after.map(|number| (&query.after_key[..], number));
-                first_sorted(self.candidates(query, &prefixes, 0)?, passes, (sort, after), count)
+                let sorted = first_sorted(self.candidates(query, &prefixes, 0)?, passes, (sort, after), count);
+                sorted.into_iter().map(unranked).collect()
             }
             None => {
                 let candidates = self.candidates(query, &prefixes, query.after.unwrap_or(0))?;
-                candidates.filter(|item| passes(item)).take(count).collect()
+                candidates.filter(|item| passes(item)).take(count).map(unranked).collect()
             }
         };
-        let details = |item: &&Item| match query {
-            ItemQuery { without_profiles: true, .. } => ItemDetails::new((*item).clone()),
-            ItemQuery { without_attributes: true, .. } => strip_attributes(self.with_profile(item)),
-            _ => self.with_profile(item),
+        let details = |&(rank, item): &(Option<u32>, &Item)| {
+            let mut details = match query {
+                ItemQuery { without_profiles: true, .. } => ItemDetails::new(item.clone()),
+                ItemQuery { without_attributes: true, .. } => strip_attributes(self.with_profile(item)),
+                _ => self.with_profile(item),
+            };
+            details.rank = rank;
+            details
         };
         Some((found.iter().take(limit).map(details).collect(), found.len() > limit))
+    }
+
+    fn first_ranked(&self, query: &ItemQuery, count: usize) -> Option<Vec<Ranked>> {
+        let search = self.index.ready()?.fuzzy(query.topic.as_deref(), self);
+        let Some(mut ranking) = search.rank(query.words.as_deref().unwrap_or_default()) else {
+            // Without a word, all items match equally well.
+            let no_words = BTreeSet::new();
+            let all = self.candidates(query, &no_words, query.after.unwrap_or(0))?;
+            let first = all.filter(|item| self.passes(query, item)).take(count);
+            return Some(first.map(|item| (0, item.item_number)).collect());
+        };
+        if let Some(numbers) = self.named(query, 0) {
+            ranking = ranking.among(numbers);
+        }
+        let passes = |number| self.item(number).is_some_and(|item| self.passes(query, item));
+        Some(ranking.first(passes, query.after_rank.zip(query.after), count))
     }
 
     /// Counts the items that [`View::query`] would list on all pages.

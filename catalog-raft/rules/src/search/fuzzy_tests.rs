@@ -10,7 +10,7 @@ use proptest::{collection::vec, option, prelude::*};
 
 use crate::{IndexBuilder, Row, View, items::index_state::IndexState};
 
-fn item(item_number: ItemNumber, title: &str, topic: &str) -> Item {
+pub(super) fn item(item_number: ItemNumber, title: &str, topic: &str) -> Item {
     Item {
         item_number,
         title: title.into(),
@@ -28,13 +28,13 @@ fn profile(sku: &str, vendor: &str, barcode: &str) -> Option<Arc<Profile>> {
     Some(Arc::new(profile))
 }
 
-fn search(q: &str) -> ItemQuery {
+pub(super) fn search(q: &str) -> ItemQuery {
     let mut query = ItemQuery::new(None, Some(q.into()), None, None);
     query.fuzzy = true;
     query
 }
 
-fn numbers(view: &View, query: &ItemQuery) -> Vec<ItemNumber> {
+pub(super) fn numbers(view: &View, query: &ItemQuery) -> Vec<ItemNumber> {
     view.query(query, usize::MAX).unwrap().0.iter().map(|details| details.item.item_number).collect()
 }
 
@@ -126,7 +126,7 @@ fn a_word_is_corrected_if_it_matches_nothing_in_the_topic() {
 }
 
 #[derive(Debug, Clone)]
-enum Step {
+pub(super) enum Step {
     Put(ItemNumber, String, String, u64),
     Describe(ItemNumber, Option<(String, String)>),
     Withdraw(ItemNumber),
@@ -136,7 +136,7 @@ fn text() -> impl Strategy<Value = String> {
     "[abAs1ł茶本 -]{1,12}"
 }
 
-fn steps() -> impl Strategy<Value = Vec<Step>> {
+pub(super) fn steps() -> impl Strategy<Value = Vec<Step>> {
     let number = || (1..40_u64).prop_map(|n| n * 7);
     let step = prop_oneof![
         6 => (number(), text(), "[xy]", 0..4_u64).prop_map(|(n, title, topic, cost)| Step::Put(n, title, topic, cost)),
@@ -164,7 +164,7 @@ fn take(view: &mut View, step: &Step) {
     }
 }
 
-fn view_after(steps: &[Step]) -> View {
+pub(super) fn view_after(steps: &[Step]) -> View {
     let mut view = View::default();
     steps.iter().for_each(|step| take(&mut view, step));
     view
@@ -183,7 +183,7 @@ proptest! {
             take(&mut restarted, step);
         }
         builder.install(&mut restarted);
-        let terms = |view: &View| Vec::from_iter(view.index.ready().unwrap().terms.words.iter().map(|(term, set)| (term.clone(), set.pages())));
+        let terms = |view: &View| Vec::from_iter(view.index.ready().unwrap().terms.iter().flat_map(|field| &field.words).map(|(term, set)| (term.clone(), set.pages())));
         prop_assert_eq!(terms(&followed), terms(&restarted));
         for q in &queries {
             let found = numbers(&followed, &search(q));

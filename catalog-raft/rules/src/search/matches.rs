@@ -1,4 +1,7 @@
 //! Sets of item numbers that are combined from others with "and", "or" and a check, and read forwards.
+//!
+//! A check reads an item's texts, which costs far more than the index does. So a set first gives its candidates, as if all
+//! checks passed, and checks only those that it is asked about.
 
 use catalog_model::ItemNumber;
 
@@ -9,77 +12,107 @@ use super::{
 
 /// A set that is computed while it is read.
 pub(crate) struct Matches<'a> {
-    /// `None` once the set is known to have no more.
-    source: Option<Box<dyn FnMut(u64) -> Option<Page> + 'a>>,
-    /// What `source` gave last. It may have skipped far, and cannot go back.
+    source: Source<'a>,
+    /// The candidates that `source` gave last, or `None` at its end. It may have skipped far, and cannot go back.
     current: Option<Page>,
+    has_checks: bool,
+}
+
+enum Source<'a> {
+    Union(Union<'a>),
+    Listed(Vec<Page>),
+    All(Vec<Matches<'a>>),
+    Any(Vec<Matches<'a>>),
+    Checked(Box<Matches<'a>>, Box<dyn Fn(ItemNumber) -> bool + 'a>),
 }
 
 impl<'a> Matches<'a> {
-    const NONE: Self = Self { source: None, current: None };
-
-    fn new(source: impl FnMut(u64) -> Option<Page> + 'a) -> Self {
-        Self { source: Some(Box::new(source)), current: None }
+    fn new(source: Source<'a>, has_checks: bool) -> Self {
+        let mut matches = Self { source, current: None, has_checks };
+        matches.advance(0);
+        matches
     }
 
     pub(super) fn union(sets: &[&'a Postings]) -> Self {
-        let mut union = Union::of(sets, 0);
-        if sets.is_empty() { Self::NONE } else { Self::new(move |page| union.seek(page)) }
+        Self::new(Source::Union(Union::of(sets, 0)), false)
     }
 
     pub(super) fn listed(numbers: impl Iterator<Item = ItemNumber>) -> Self {
-        let pages = merged(numbers.map(page_of).collect());
-        Self::new(move |page| pages.get(pages.partition_point(|(at, _)| *at < page)).copied())
+        Self::new(Source::Listed(merged(numbers.map(page_of).collect())), false)
     }
 
     /// There must be at least one part.
     pub(super) fn all(parts: impl IntoIterator<Item = Self>) -> Self {
-        let mut parts: Vec<_> = parts.into_iter().collect();
-        Self::new(move |page| next_page(&mut parts, page))
+        Self::combined(parts.into_iter().collect(), Source::All)
     }
 
     pub(super) fn any(parts: impl IntoIterator<Item = Self>) -> Self {
-        let mut parts: Vec<_> = parts.into_iter().collect();
-        Self::new(move |page| {
-            parts.retain(|part| part.source.is_some());
-            let pages = parts.iter_mut().filter_map(|part| part.seek(page));
-            pages.reduce(|one, other| if one.0 == other.0 { (one.0, one.1 | other.1) } else { one.min(other) })
-        })
+        Self::combined(parts.into_iter().filter(Self::has_candidates).collect(), Source::Any)
     }
 
-    pub(super) fn filter(mut self, passes: impl Fn(ItemNumber) -> bool + 'a) -> Self {
-        Self::new(move |mut page| {
-            loop {
-                let found = self.seek(page)?;
-                match numbers(found).filter(|number| passes(*number)).fold(0, |bits, number| bits | page_of(number).1) {
-                    0 => page = found.0 + 1,
-                    bits => return Some((found.0, bits)),
-                }
-            }
-        })
+    fn combined(mut parts: Vec<Self>, source: fn(Vec<Self>) -> Source<'a>) -> Self {
+        let has_checks = parts.iter().any(|part| part.has_checks);
+        if parts.len() == 1 { parts.remove(0) } else { Self::new(source(parts), has_checks) }
     }
 
-    /// Only before anything else is read.
-    pub(super) fn is_empty(&mut self) -> bool {
-        self.seek(0).is_none()
+    pub(super) fn filter(self, passes: impl Fn(ItemNumber) -> bool + 'a) -> Self {
+        Self::new(Source::Checked(Box::new(self), Box::new(passes)), true)
+    }
+
+    pub(super) fn has_candidates(&self) -> bool {
+        self.current.is_some()
+    }
+
+    /// The bits of the candidates in `page`, which must not decrease from one call to the next.
+    pub(super) fn candidates_in(&mut self, page: u64) -> u64 {
+        self.seek(page).filter(|(at, _)| *at == page).map_or(0, |(_, bits)| bits)
     }
 
     /// `number` must not decrease from one call to the next.
     pub fn contains(&mut self, number: ItemNumber) -> bool {
-        self.seek(number / WIDTH).is_some_and(|(page, bits)| page == number / WIDTH && bits & page_of(number).1 != 0)
+        let (page, bit) = page_of(number);
+        self.candidates_in(page) & bit != 0
+            && match &mut self.source {
+                Source::All(parts) if self.has_checks => parts.iter_mut().all(|part| part.contains(number)),
+                Source::Any(parts) if self.has_checks => parts.iter_mut().any(|part| part.contains(number)),
+                Source::Checked(candidates, passes) => candidates.contains(number) && passes(number),
+                _ => true,
+            }
     }
 
     /// The numbers above `after`, in order.
-    pub fn above(self, after: ItemNumber) -> impl Iterator<Item = ItemNumber> {
-        super::intersection::intersection(vec![self], after)
+    pub fn above(mut self, after: ItemNumber) -> impl Iterator<Item = ItemNumber> {
+        let (mut from, mut rest) = (after / WIDTH, numbers((0, 0)));
+        std::iter::from_fn(move || {
+            loop {
+                if let Some(number) = rest.find(|number| *number > after && self.contains(*number)) {
+                    return Some(number);
+                }
+                let page = self.seek(from)?;
+                (from, rest) = (page.0 + 1, numbers(page));
+            }
+        })
+    }
+
+    fn advance(&mut self, page: u64) {
+        self.current = match &mut self.source {
+            Source::Union(union) => union.seek(page),
+            Source::Listed(pages) => pages.get(pages.partition_point(|(at, _)| *at < page)).copied(),
+            Source::All(parts) => next_page(parts, page),
+            Source::Any(parts) => {
+                let pages = parts.iter_mut().filter_map(|part| part.seek(page));
+                pages.reduce(|one, other| if one.0 == other.0 { (one.0, one.1 | other.1) } else { one.min(other) })
+            }
+            Source::Checked(candidates, _) => candidates.seek(page),
+        };
     }
 }
 
+/// The pages of the candidates.
 impl Pages for Matches<'_> {
     fn seek(&mut self, page: u64) -> Option<Page> {
-        if self.current.is_none_or(|(at, _)| at < page) {
-            self.current = self.source.as_mut()?(page);
-            self.source.take_if(|_| self.current.is_none());
+        if self.current?.0 < page {
+            self.advance(page);
         }
         self.current
     }

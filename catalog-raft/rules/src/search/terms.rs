@@ -7,7 +7,24 @@ use catalog_model::{Item, v2::Profile, words};
 use crate::items::profiles::Profiles;
 
 /// The attributes that are searched.
-const VENDOR_NAMES: [&str; 2] = ["vendor", "brand"];
+const ATTRIBUTES: [(&str, Field); 3] = [("vendor", Field::Detail), ("brand", Field::Detail), ("tags", Field::Label)];
+
+/// The terms of [`Field::Length`]. Longer titles have none.
+pub(super) const LENGTHS: [&str; 12] = ["1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12"];
+
+/// Where a term comes from. Each field has a dictionary of its own.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Field {
+    Title,
+    /// The topic, the vendor and the options.
+    Detail,
+    /// The SKU and the tags.
+    Label,
+    /// The number of words in the title. It is never searched, but lets a search rank items without reading them.
+    Length,
+}
+
+pub(super) type ByField<T> = [T; Field::Length as usize + 1];
 
 /// An item with its profile.
 #[derive(Debug, Clone, Copy)]
@@ -22,41 +39,53 @@ impl<'a> Described<'a> {
     }
 
     /// The title, and then the other texts. Barcodes have an index of their own.
-    pub(super) fn texts(self) -> impl Iterator<Item = &'a str> {
+    pub(super) fn texts(self) -> impl Iterator<Item = (Field, &'a str)> {
         let of_profile = self.profile.into_iter().flat_map(|profile| {
-            let is_vendor = |name: &str| VENDOR_NAMES.iter().any(|known| name.eq_ignore_ascii_case(known));
-            let vendors = profile.attributes.iter().filter(move |(name, _)| is_vendor(name));
-            profile.sku.iter().chain(vendors.chain(&profile.options).map(|(_, value)| value))
+            let attributes = profile.attributes.iter().filter_map(|(name, value)| {
+                Some((ATTRIBUTES.iter().find(|(known, _)| name.eq_ignore_ascii_case(known))?.1, value))
+            });
+            let options = profile.options.iter().map(|(_, value)| (Field::Detail, value));
+            profile.sku.iter().map(|sku| (Field::Label, sku)).chain(attributes).chain(options)
         });
-        [&self.item.title, &self.item.topic].into_iter().chain(of_profile).map(|text| &**text)
+        let of_item = [(Field::Title, &self.item.title), (Field::Detail, &self.item.topic)];
+        of_item.into_iter().chain(of_profile).map(|(field, text)| (field, &**text))
     }
 
     /// Calls `take` with the [`pieces`] of all words, and for unspaced text with their [`pairs`] instead. It leaves out the
     /// plain words of the title, which are indexed anyway, and may repeat a term.
-    pub(super) fn each_term(self, mut take: impl FnMut(&str)) {
-        for (at, text) in self.texts().enumerate() {
+    pub(super) fn each_term(self, mut take: impl FnMut(Field, &str)) {
+        let mut length = 0;
+        for (field, text) in self.texts() {
             for word in words(text) {
+                length += usize::from(field == Field::Title);
                 for (script, piece) in pieces(&transliterated(&word)) {
                     match script {
-                        Script::Unspaced => pairs(piece).for_each(&mut take),
-                        _ if at == 0 && piece == word => {}
-                        _ => take(piece),
+                        Script::Unspaced => pairs(piece).for_each(|pair| take(field, pair)),
+                        _ if field == Field::Title && piece == word => {}
+                        _ => take(field, piece),
                     }
                 }
             }
+            if text.match_indices(['"', '”', '″']).any(|(at, _)| text[..at].ends_with(|c: char| c.is_ascii_digit()))
+            {
+                take(field, "inch");
+            }
+        }
+        if let Some(term) = LENGTHS.get(length.saturating_sub(1)) {
+            take(Field::Length, term);
         }
     }
 
-    pub(super) fn terms(self) -> BTreeSet<String> {
-        let mut terms = BTreeSet::new();
-        self.each_term(|term| _ = terms.insert(term.to_owned()));
+    pub(super) fn terms(self) -> ByField<BTreeSet<String>> {
+        let mut terms = ByField::<BTreeSet<_>>::default();
+        self.each_term(|field, term| _ = terms[field as usize].insert(term.to_owned()));
         terms
     }
 
-    /// Whether one of the texts has `joined`, if what stands between its words is left out.
-    pub(super) fn contains(self, joined: &str) -> bool {
+    /// Whether a text of the fields up to `last` has `joined`, if what stands between its words is left out.
+    pub(super) fn contains(self, joined: &str, last: Field) -> bool {
         let mut all = String::new();
-        self.texts().any(|text| {
+        self.texts().filter(|(field, _)| *field <= last).any(|(_, text)| {
             all.clear();
             words(text).for_each(|word| all.push_str(&transliterated(&word)));
             all.contains(joined)

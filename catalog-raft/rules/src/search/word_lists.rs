@@ -8,7 +8,7 @@ use foldhash::fast::RandomState;
 
 use super::{
     postings::{Page, merged, page_of},
-    terms::Described,
+    terms::{ByField, Described},
 };
 
 type Lists = HashMap<Arc<str>, Vec<Page>, RandomState>;
@@ -18,7 +18,7 @@ type Lists = HashMap<Arc<str>, Vec<Page>, RandomState>;
 pub(super) struct WordLists {
     words: Lists,
     topics: Lists,
-    terms: Lists,
+    terms: ByField<Lists>,
 }
 
 /// A word or a topic, and the distinct pages of its items in ascending order.
@@ -36,7 +36,7 @@ impl WordLists {
         for word in words(&item.title) {
             add(&mut self.words, &word, || Arc::from(&*word), page);
         }
-        described.each_term(|term| add(&mut self.terms, term, || term.into(), page));
+        described.each_term(|field, term| add(&mut self.terms[field as usize], term, || term.into(), page));
     }
 
     /// The shared text of a topic, if an earlier item has it.
@@ -45,14 +45,15 @@ impl WordLists {
     }
 
     /// The topics, the words and the terms, each sorted by text.
-    pub fn into_entries(self) -> [Vec<Entry>; 3] {
-        [self.topics, self.words, self.terms].map(|lists| {
+    pub fn into_entries(self) -> (Vec<Entry>, Vec<Entry>, ByField<Vec<Entry>>) {
+        let sorted = |lists: Lists| {
             let entries =
                 lists.into_iter().map(|(text, pages)| (sort_key(&text), Entry { text, pages: merged(pages) }));
             let mut entries: Vec<_> = entries.collect();
             entries.sort_unstable_by(|(a, one), (b, other)| a.cmp(b).then_with(|| one.text.cmp(&other.text)));
             entries.into_iter().map(|(_, entry)| entry).collect()
-        })
+        };
+        (sorted(self.topics), sorted(self.words), self.terms.map(sorted))
     }
 }
 

@@ -29,6 +29,11 @@ struct ItemList {
 impl ItemList {
     fn open(state: &State, query: &ItemQuery, replica: &str) -> Result<Box<Self>, Refusal> {
         query.words.as_deref().map_or(Ok(()), check_query).map_err(Refusal::Invalid)?;
+        let can_rank = query.fuzzy && query.words.is_some() && query.sort.is_none();
+        if query.by_relevance && !(can_rank && query.after.is_some() == query.after_rank.is_some()) {
+            let why = "by_relevance needs words, fuzzy and no sort, and after_rank together with after";
+            return Err(Refusal::Invalid(why.into()));
+        }
         let view = state.view().map_err(unavailable)?;
         if (query.topic.is_some() || query.words.is_some()) && !view.has_index() {
             // The client then asks another replica.
@@ -44,6 +49,7 @@ impl ItemList {
         let (items, more) = view.query(query, count).unwrap_or_default();
         if let Some(last) = items.last() {
             query.continue_after(&last.item);
+            query.after_rank = last.rank;
         }
         query.limit = query.limit.map(|limit| limit - items.len() as u32);
         let first = Some(Data::Items { items, more });

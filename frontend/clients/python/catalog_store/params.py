@@ -102,7 +102,7 @@ class ItemFilter(TypedDict, total=False):
     location: str
     attributes: bool
     match: Literal["prefix", "fuzzy"]
-    sort: Literal["title", "-title", "cost", "-cost", "quantity", "-quantity"]
+    sort: Literal["title", "-title", "cost", "-cost", "quantity", "-quantity", "relevance"]
     in_stock: bool
     min_revision: int | None
 

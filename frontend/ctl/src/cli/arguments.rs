@@ -32,9 +32,9 @@ pub struct ListOptions {
     /// Linearizable read: the answer includes every write that was acknowledged before
     #[arg(long)]
     pub linearizable: bool,
-    /// Sort by this instead of the number. - reverses the order
+    /// Sort by this instead of the number. - reverses the order. relevance is for search, and implies --fuzzy
     #[arg(long, value_name = "FIELD", conflicts_with = "after", allow_hyphen_values = true)]
-    #[arg(value_parser = ["title", "-title", "cost", "-cost", "quantity", "-quantity"])]
+    #[arg(value_parser = ["title", "-title", "cost", "-cost", "quantity", "-quantity", "relevance"])]
     pub sort: Option<String>,
 }
 

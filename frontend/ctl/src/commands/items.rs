@@ -56,7 +56,11 @@ pub async fn list(
     options: &ListOptions,
 ) -> Result<(), Failure> {
     let (words, is_fuzzy) = search.unzip();
-    let matching = (is_fuzzy == Some(true)).then(|| "fuzzy".to_owned());
+    let by_relevance = options.sort.as_deref() == Some("relevance");
+    if by_relevance && words.is_none() {
+        return Err(Failure::usage("--sort relevance needs words: use `catalogctl search WORDS --sort relevance`"));
+    }
+    let matching = (by_relevance || is_fuzzy == Some(true)).then(|| "fuzzy".to_owned());
     let (mut columns, mut sku_columns, mut has_skus) = (Columns::new(COLUMNS), Columns::new(SKU_COLUMNS), false);
     let (mut after, mut left, mut revision, mut count) = (options.after.map(|n| n.to_string()), options.limit, None, 0);
     loop {

@@ -61,6 +61,8 @@ impl ReadScope {
                 after_key: _,
                 in_stock: _,
                 location: _,
+                by_relevance: _,
+                after_rank: _,
             }) => {
                 let (after, limit) = if sku.or(barcode).or(product).is_some()
                     || on_sale == SaleFilter::OffSale
@@ -102,7 +104,9 @@ impl ReadScope {
                 Data::UpgradeRequired
             }
             (Self::Changes(_) | Self::Webhooks | Self::ItemSummary(_), _) => Data::UpgradeRequired,
-            (Self::Items(query), _) if query.fuzzy || query.sort.is_some() || query.in_stock => Data::UpgradeRequired,
+            (Self::Items(query), _) if query.fuzzy || query.by_relevance || query.sort.is_some() || query.in_stock => {
+                Data::UpgradeRequired
+            }
             (Self::Orders(query), _) if query.min_level() > 0 => Data::UpgradeRequired,
             (Self::Holds(query), _) if query.min_level() > 0 => Data::UpgradeRequired,
             (Self::WaitingList(number), Data::Item(item)) => {
