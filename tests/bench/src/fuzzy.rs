@@ -33,7 +33,9 @@ const CLIENTS: u32 = 16;
 /// Makes a query from the words of an item.
 type Query = fn(u64) -> String;
 
-const SEARCHES: [(&str, Query); 6] = [
+const SEARCHES: [(&str, Query); 8] = [
+    ("one common word", |_| "silver".into()),
+    ("a tag and a filler word", |item| format!("bottle+for+{}", word(item, 11))),
     ("a plural", |item| format!("{}+necklaces", word(item, 1))),
     ("a typo", |item| format!("dimond+{}x", word(item, 1))),
     ("joined words", |item| format!("tshirts+{}ml", size(item))),
@@ -41,6 +43,8 @@ const SEARCHES: [(&str, Query); 6] = [
     ("a part of a SKU", |item| format!("{item:07}")),
     ("nothing that exists", |item| format!("qqq{}+carpet", word(item, 1))),
 ];
+
+const SORTS: [&str; 4] = ["cost", "-quantity", "title", "-title"];
 
 /// A deterministic, uniformly distributed hash.
 fn random(item: u64, salt: u64) -> u64 {
@@ -68,7 +72,7 @@ async fn start(name: &str, items: u64, programs: Option<std::path::PathBuf>) -> 
         json!({
             "item_number": item, "title": format!("{material} {kind} {} {}, {} ml", word(item, 1), word(item, 2), size(item)),
             "topic": format!("Topic {}", random(item, 6) % 100), "cost": random(item, 7) % 100_000, "quantity": random(item, 8) % 50,
-            "sku": format!("ART-{item:07}"), "barcode": format!("4{item:012}"), "attributes": {"vendor": word(item % 2000, 9)},
+            "sku": format!("ART-{item:07}"), "barcode": format!("4{item:012}"), "attributes": {"vendor": word(item % 2000, 9), "tags": format!("{}, {}", word(item, 11), word(item, 12))},
         })
     };
     for first in (2..=items).step_by(MAX_IMPORT) {
@@ -90,9 +94,9 @@ pub async fn run(settings: &Settings, driver: &Driver, report: &mut Report) -> a
     let store = start("fuzzy", settings.items, None).await?;
     let memory = bytes_after_restart(&store).await? / 1e6;
     let figure =
-        Figure::new("fuzzy", "a replica with SKUs, barcodes and vendors, after a restart", &at, "MB", [memory]);
+        Figure::new("fuzzy", "a replica with SKUs, barcodes, vendors and tags, after a restart", &at, "MB", [memory]);
     report.add(match baseline {
-        Some(baseline) => figure.beside("the baseline", [baseline], Some(Bound::AtMost(1.25))),
+        Some(baseline) => figure.beside("the baseline", [baseline], Some(Bound::AtMost(1.1))),
         None => figure,
     })?;
     store.until_idle().await?;
@@ -102,45 +106,57 @@ pub async fn run(settings: &Settings, driver: &Driver, report: &mut Report) -> a
     let search = |kind: usize| {
         let sample = count.replace(count.get() + 1);
         let (item, limit) = (random(sample, 10) % settings.items + 1, 100 - sample % SAMPLES);
-        format!("/v1/items?match=fuzzy&limit={limit}&q={}", SEARCHES[kind % SEARCHES.len()].1(item))
+        format!("/v1/items?match=fuzzy&sort=relevance&limit={limit}&q={}", SEARCHES[kind % SEARCHES.len()].1(item))
     };
     let mut connection = Connection::open(&address).await?;
     for (kind, (what, _)) in SEARCHES.iter().enumerate() {
         let times = miss_latencies(&mut connection, &address, (0..SAMPLES).map(|_| search(kind))).await?;
         report.add(
-            Figure::new("fuzzy", format!("uncached search for {what}"), &at, "ms", times).bound(Bound::AtMost(20.0)),
+            Figure::new("fuzzy", format!("uncached ranked search for {what}"), &at, "ms", times)
+                .bound(Bound::AtMost(20.0)),
         )?;
     }
 
-    let searcher = async |first: usize| -> anyhow::Result<Infallible> {
-        let mut connection = Connection::open(&address).await?;
-        loop {
-            miss_latencies(&mut connection, &address, (first..).take(SEARCHES.len()).map(search)).await?;
-        }
-    };
-    let buy = RequestSpec::get("/buy/1");
-    let [beside, alone] = alternate(settings, async |side| {
-        tokio::select! {
-            sample = driver.run(&address, &buy, CLIENTS, 2) => sample,
-            Err(error) = try_join_all((0..CLIENTS as usize).map(searcher)), if side == 0 => bail!("a search failed: {error:#}"),
-        }
-    })
-    .await?;
-    let figure = Figure::new(
-        "fuzzy",
-        format!("buys beside {CLIENTS} searchers"),
-        format!("{CLIENTS} buyers, {at}"),
-        "/s",
-        beside,
-    );
-    report.add(figure.beside("without them", alone, Some(Bound::AtLeast(0.5))))?;
+    for sort in SORTS {
+        let path = format!("/v1/items?sort={sort}&limit=");
+        let times = miss_latencies(&mut connection, &address, (91..100).map(|limit| format!("{path}{limit}"))).await?;
+        report.add(Figure::new("fuzzy", format!("uncached {path}N"), &at, "ms", times).bound(Bound::AtMost(200.0)))?;
+    }
+    let path = "/v1/items:summary?max_quantity=";
+    let times = miss_latencies(&mut connection, &address, (91..100).map(|most| format!("{path}{most}"))).await?;
+    report.add(Figure::new("fuzzy", format!("uncached {path}N"), &at, "ms", times))?;
 
-    // Last, because a sort can miss its deadline, which ends the row.
-    let mut connection = Connection::open(&address).await?;
-    for path in ["/v1/items?sort=cost&limit=", "/v1/items?sort=-title&limit=", "/v1/items:summary?max_quantity="] {
-        let times =
-            miss_latencies(&mut connection, &address, (91..100).map(|number| format!("{path}{number}"))).await?;
-        report.add(Figure::new("fuzzy", format!("uncached {path}N"), &at, "ms", times))?;
+    let sorted = |turn: usize| format!("/v1/items?sort={}&limit={}", SORTS[turn % SORTS.len()], 100 - turn % 60);
+    let readers: [(&str, &dyn Fn(usize) -> String); 2] = [("searchers", &search), ("readers of sorted pages", &sorted)];
+    for (who, path) in readers {
+        // The store sheds expensive reads to protect orders, so a 503 is counted, and is no failure.
+        let (answered, shed) = (Cell::new(0_u32), Cell::new(0_u32));
+        let reader = async |mut turn: usize| -> anyhow::Result<Infallible> {
+            let mut connection = Connection::open(&address).await?;
+            loop {
+                let request = format!("GET {} HTTP/1.1\r\nhost: {address}\r\n\r\n", path(turn));
+                let response = connection.ask(request.as_bytes()).await?;
+                ensure!(matches!(response.status, 200 | 503), "{}", String::from_utf8_lossy(response.body));
+                answered.set(answered.get() + 1);
+                shed.set(shed.get() + u32::from(response.status == 503));
+                turn += 1;
+            }
+        };
+        let buy = RequestSpec::get("/buy/1");
+        let [beside, alone] = alternate(settings, async |side| {
+            let sample = tokio::select! {
+                sample = driver.run(&address, &buy, CLIENTS, 2) => sample,
+                Err(error) = try_join_all((0..CLIENTS as usize).map(reader)), if side == 0 => bail!("a read failed: {error:#}"),
+            };
+            // Reads that still wait in the store must not slow the next sample.
+            store.until_idle().await?;
+            sample
+        })
+        .await?;
+        let setting = format!("{CLIENTS} buyers, {at}");
+        let figure = Figure::new("fuzzy", format!("buys beside {CLIENTS} {who}"), &setting, "/s", beside);
+        report.add(figure.beside("without them", alone, Some(Bound::AtLeast(0.5))))?;
+        report.step(&format!("{} of {} responses to the {who} were 503", shed.get(), answered.get()));
     }
     Ok(())
 }
