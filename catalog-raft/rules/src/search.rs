@@ -42,6 +42,7 @@ use catalog_model::{Item, ItemNumber, words};
 use dictionary::{Dictionary, Sets};
 pub(crate) use fuzzy::{Fuzzy, Lookup};
 use intersection::{Union, intersection};
+pub(crate) use matches::Matches;
 use postings::{Postings, WIDTH, page_of};
 pub(crate) use ranking::Ranked;
 use terms::ByField;

@@ -14,7 +14,7 @@ use catalog_model::{
 use foldhash::fast::RandomState;
 
 use super::{profiles::Identifier, sorted::first_sorted, view::View};
-use crate::search::{Ranked, set_of};
+use crate::search::{Matches, Ranked, set_of};
 
 type Items<'a> = Box<dyn Iterator<Item = &'a Item> + 'a>;
 
@@ -36,11 +36,18 @@ impl View {
             }
             Some(sort) => {
                 let after = query.after.map(|number| (&query.after_key[..], number));
-                let sorted = first_sorted(self.candidates(query, &prefixes, 0)?, passes, (sort, after), count);
+                // The checks of a fuzzy search cost more than a comparison, so they come after it.
+                let fuzzy = self.fuzzy_matches(query)?;
+                let mut checked =
+                    if fuzzy.as_ref().is_some_and(Matches::has_checks) { self.fuzzy_matches(query)? } else { None };
+                let matches = |item: &Item| checked.as_mut().is_none_or(|set| set.contains(item.item_number));
+                let candidates = self.candidates(query, fuzzy.map(Matches::unchecked), &prefixes, 0)?;
+                let sorted = first_sorted(candidates, matches, passes, (sort, after), count);
                 sorted.into_iter().map(unranked).collect()
             }
             None => {
-                let candidates = self.candidates(query, &prefixes, query.after.unwrap_or(0))?;
+                let candidates =
+                    self.candidates(query, self.fuzzy_matches(query)?, &prefixes, query.after.unwrap_or(0))?;
                 candidates.filter(|item| passes(item)).take(count).map(unranked).collect()
             }
         };
@@ -61,7 +68,7 @@ impl View {
         let Some(mut ranking) = search.rank(query.words.as_deref().unwrap_or_default()) else {
             // Without a word, all items match equally well.
             let no_words = BTreeSet::new();
-            let all = self.candidates(query, &no_words, query.after.unwrap_or(0))?;
+            let all = self.candidates(query, None, &no_words, query.after.unwrap_or(0))?;
             let first = all.filter(|item| self.passes(query, item)).take(count);
             return Some(first.map(|item| (0, item.item_number)).collect());
         };
@@ -76,7 +83,9 @@ impl View {
     pub fn summary(&self, query: &ItemQuery) -> Option<ItemSummary> {
         let prefixes = set_of(query.words.as_deref().unwrap_or_default());
         let mut counts = HashMap::<&Arc<str>, u64, RandomState>::default();
-        for item in self.candidates(query, &prefixes, 0)?.filter(|item| self.passes(query, item)) {
+        for item in
+            self.candidates(query, self.fuzzy_matches(query)?, &prefixes, 0)?.filter(|item| self.passes(query, item))
+        {
             *counts.entry(&item.topic).or_default() += 1;
         }
         let (total, mut topics) = (counts.values().sum(), Vec::from_iter(counts));
@@ -86,18 +95,23 @@ impl View {
         Some(ItemSummary::new(total, topics.into_iter().map(|(topic, count)| (topic.clone(), count)).collect()))
     }
 
+    /// `None` while the index is missing, and `Some(None)` unless this is a fuzzy search for some word.
+    fn fuzzy_matches(&self, query: &ItemQuery) -> Option<Option<Matches<'_>>> {
+        Some(match &query.words {
+            Some(words) if query.fuzzy => self.index.ready()?.fuzzy(query.topic.as_deref(), self).find(words),
+            _ => None,
+        })
+    }
+
     /// The items above `after` that pass the filters for which there is an index, in order of their numbers.
     fn candidates<'a>(
         &'a self,
         query: &'a ItemQuery,
+        fuzzy: Option<Matches<'a>>,
         prefixes: &'a BTreeSet<String>,
         after: ItemNumber,
     ) -> Option<Items<'a>> {
         let topic = query.topic.as_deref();
-        let fuzzy = match &query.words {
-            Some(words) if query.fuzzy => self.index.ready()?.fuzzy(topic, self).find(words),
-            _ => None,
-        };
         let item = |number| self.item(number);
         Some(match (self.named(query, after), fuzzy) {
             (Some(numbers), Some(mut matches)) => {

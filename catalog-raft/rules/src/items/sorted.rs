@@ -7,16 +7,22 @@ use catalog_model::{
 
 use super::title_order::TitleOrder;
 
-/// Items are taken in batches, and each batch backwards. Values often rise or fall with the numbers, and in a single direction
-/// every item could then displace one of the best so far.
-const BATCH: usize = if cfg!(test) { 7 } else { 1 << 14 };
+/// Promising items are collected in growing batches, and each batch is taken backwards. Values often rise or fall with the
+/// numbers, and in a single direction every item could then displace one of the best so far.
+const MAX_BATCH: usize = if cfg!(test) { 7 } else { 1 << 14 };
 
 /// A place in a sorted list: the key of an item, and its number.
 type Position<'a> = (&'a [u8], ItemNumber);
 
-/// The first `count` items behind `after` that pass, in order. `passes` is asked only about those that could be among them.
+fn position<'a>((key, item): &'a (Vec<u8>, &Item)) -> Position<'a> {
+    (key, item.item_number)
+}
+
+/// The first `count` items behind `after` that match and pass, in order. Both are asked only about those that could be among
+/// them, `matches` in the order of `items`.
 pub(super) fn first_sorted<'a>(
     items: impl Iterator<Item = &'a Item>,
+    mut matches: impl FnMut(&Item) -> bool,
     passes: impl Fn(&Item) -> bool,
     (sort, after): (Sort, Option<Position<'_>>),
     count: usize,
@@ -24,7 +30,7 @@ pub(super) fn first_sorted<'a>(
     let compare =
         |one: Position<'_>, other: Position<'_>| if sort.is_descending { other.cmp(&one) } else { one.cmp(&other) };
     let shorten = |best: &mut Vec<(Vec<u8>, &Item)>| {
-        best.sort_by(|(one, a), (other, b)| compare((one, a.item_number), (other, b.item_number)));
+        best.sort_by(|one, other| compare(position(one), position(other)));
         best.truncate(count);
     };
     let (mut items, mut titles, mut own_key) = (items.fuse(), TitleOrder::default(), Vec::new());
@@ -39,19 +45,26 @@ pub(super) fn first_sorted<'a>(
         if sort.is_descending { order.reverse() } else { order }
     };
     let (mut best, mut batch, mut is_full) = (Vec::<(Vec<u8>, &Item)>::new(), Vec::new(), false);
-    while let Some(item) = batch.pop().or_else(|| {
-        batch.extend(items.by_ref().take(BATCH));
-        batch.pop()
-    }) {
-        let last = is_full.then(|| (&best[count - 1].0[..], best[count - 1].1.item_number));
-        if last.is_none_or(|last| place(item, last).is_lt())
-            && after.is_none_or(|after| place(item, after).is_gt())
-            && passes(item)
-        {
-            best.push((sort.field.key(item), item));
-            if best.len() / 2 >= count {
-                shorten(&mut best);
-                is_full = true;
+    let mut size = count.min(MAX_BATCH);
+    loop {
+        size = MAX_BATCH.min(2 * size);
+        let last = is_full.then(|| position(&best[count - 1]));
+        let promising = items.by_ref().filter(|item| {
+            last.is_none_or(|last| place(item, last).is_lt())
+                && after.is_none_or(|after| place(item, after).is_gt())
+                && matches(item)
+        });
+        batch.extend(promising.take(size));
+        if batch.is_empty() {
+            break;
+        }
+        for item in batch.drain(..).rev() {
+            if (!is_full || place(item, position(&best[count - 1])).is_lt()) && passes(item) {
+                best.push((sort.field.key(item), item));
+                if best.len() / 2 >= count {
+                    shorten(&mut best);
+                    is_full = true;
+                }
             }
         }
     }

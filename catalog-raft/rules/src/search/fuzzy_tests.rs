@@ -106,6 +106,9 @@ fn a_fuzzy_search_finds_what_was_meant_and_nothing_else() {
     for (queries, expected) in cases {
         for q in *queries {
             assert_eq!(numbers(&view, &search(q)), *expected, "{q}");
+            let mut sorted = search(q);
+            sorted.sort = Some(Sort { field: SortField::Cost, is_descending: false });
+            assert_eq!(numbers(&view, &sorted), *expected, "{q}, sorted");
         }
     }
     for q in ["necklaces", "tshirt", "lodz", "yamada", "緑茶"] {

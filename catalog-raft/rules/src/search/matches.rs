@@ -59,6 +59,15 @@ impl<'a> Matches<'a> {
         Self::new(Source::Checked(Box::new(self), Box::new(passes)), true)
     }
 
+    pub fn has_checks(&self) -> bool {
+        self.has_checks
+    }
+
+    /// The set of all its candidates.
+    pub fn unchecked(self) -> Self {
+        Self { has_checks: false, ..self }
+    }
+
     pub(super) fn has_candidates(&self) -> bool {
         self.current.is_some()
     }
@@ -73,10 +82,11 @@ impl<'a> Matches<'a> {
         let (page, bit) = page_of(number);
         self.candidates_in(page) & bit != 0
             && match &mut self.source {
-                Source::All(parts) if self.has_checks => parts.iter_mut().all(|part| part.contains(number)),
-                Source::Any(parts) if self.has_checks => parts.iter_mut().any(|part| part.contains(number)),
+                _ if !self.has_checks => true,
+                Source::All(parts) => parts.iter_mut().all(|part| part.contains(number)),
+                Source::Any(parts) => parts.iter_mut().any(|part| part.contains(number)),
                 Source::Checked(candidates, passes) => candidates.contains(number) && passes(number),
-                _ => true,
+                Source::Union(_) | Source::Listed(_) => true,
             }
     }
 
@@ -85,7 +95,9 @@ impl<'a> Matches<'a> {
         let (mut from, mut rest) = (after / WIDTH, numbers((0, 0)));
         std::iter::from_fn(move || {
             loop {
-                if let Some(number) = rest.find(|number| *number > after && self.contains(*number)) {
+                if let Some(number) =
+                    rest.find(|number| *number > after && (!self.has_checks || self.contains(*number)))
+                {
                     return Some(number);
                 }
                 let page = self.seek(from)?;
