@@ -87,7 +87,7 @@ async fn both_imports_give_the_same_store() {
 
     ctl(&by_page, &["hold", "sku:005"]).await.expect(0);
     ctl(&by_page, &["change", "1", "--on-sale", "no"]).await.expect(0);
-    for reader in ["programs", "spreadsheets"] {
+    for reader in ["programs", "spreadsheets", "spreadsheets&prices=comma"] {
         let again = preview(&by_page, "existing=update&stock=set&locations=all", &export(&by_page, reader).await).await;
         assert_eq!((&again["kept"], &again["requests"]), (&json!(1202), &json!([])), "{reader}: {}", again["errors"]);
     }

@@ -18,7 +18,7 @@ use money::Currency;
 
 use self::{locations::RowJoiner, numbers::Separators};
 use crate::{
-    AllLocations, Faults, Sheet, Unreadable,
+    AllLocations, BadRows, Faults, Sheet, Unreadable,
     field::Field,
     mapping::Mapping,
     notes::Notes,
@@ -57,6 +57,8 @@ pub struct Entry {
     pub(crate) default_sku: Option<Arc<str>>,
     /// Whether its source id is made of names, which can change: its handle or title, and its options.
     pub(crate) has_derived_id: bool,
+    /// The source id that its item has if an earlier file had no ids.
+    pub former_id: Option<Arc<str>>,
 }
 
 impl Entry {
@@ -90,6 +92,8 @@ pub struct Entries {
     pub entries: Vec<Entry>,
     /// What the reader decided, each a sentence.
     pub notes: Vec<String>,
+    /// The rows that were skipped.
+    pub bad_rows: BadRows,
     pub(crate) is_partial: bool,
     pub(crate) is_shelf: bool,
     pub(crate) is_without_committed: bool,
@@ -121,6 +125,7 @@ struct Reader<'a> {
     mapping: &'a Mapping,
     pricing: Pricing,
     separators: Separators,
+    rounds_down: bool,
     notes: Notes,
     remarks: Remarks,
     /// If titles are the keys: those of several rows.
@@ -129,22 +134,18 @@ struct Reader<'a> {
 
 impl Sheet {
     pub fn entries(self, pricing: Pricing) -> Result<Entries, Faults> {
-        use Field::*;
         let (mapping, header) = (&self.mapping, self.header.0);
         let mut notes = Notes::default();
-        let variants = self.variants(&mut notes)?;
+        let mut bad_rows = BadRows::new(self.options.skips_bad_rows);
+        let variants = self.variants(&mut notes, &mut bad_rows)?;
         mapping.check_doubts(header, &self.lines)?;
-        if !mapping.has_any(&[Title, Cost, Price, SalePrice, LocalPrice]) && !mapping.has_stock() {
-            let why = format!(
-                "there is no title, price or stock: add --column title=COLUMN, price=COLUMN or quantity=COLUMN; the columns are: {}",
-                mapping.found()
-            );
-            return Err(Unreadable { line: header, why }.into());
-        }
-        let warning = prices::check_currency(&self, &variants, pricing)?;
+        let warning = match prices::check_currency(&self, &variants, pricing) {
+            Err(other) if matches!(pricing, Pricing::Store(Some(_))) => return Err(other.into()),
+            // A missing currency is reported last, so that it hides no question.
+            checked => checked,
+        };
         let mut reader = self.reader(pricing, Separators::of(&self, &variants)?, notes, &variants);
-        let (mut entries, mut keys, mut faults) =
-            (Vec::with_capacity(variants.len()), HashMap::new(), Faults::default());
+        let (mut entries, mut keys) = (Vec::with_capacity(variants.len()), HashMap::new());
         let mut joiner =
             mapping.all_locations.filter(|_| mapping.location_columns.is_empty()).map(|_| RowJoiner::default());
         for variant in variants {
@@ -155,8 +156,12 @@ impl Sheet {
                 entries.extend(first);
                 Ok(())
             };
-            reader.entry(variant).and_then(&mut add).unwrap_or_else(|why| faults.add(variant.line.number, why));
+            reader
+                .entry(variant)
+                .and_then(&mut add)
+                .unwrap_or_else(|why| bad_rows.add(variant.line.number, mapping.label(variant.line), why));
         }
+        bad_rows.check(!entries.is_empty())?;
         for entry in &mut entries {
             entry.locations.retain(|(_, units)| units.is_some() && mapping.all_locations == Some(AllLocations::Each));
             if let (Ok(Some(code)), Some(_)) = (&mapping.destination, entry.on_hand) {
@@ -164,26 +169,25 @@ impl Sheet {
             }
         }
         let settings = self.location_settings()?;
-        let notes = warning.into_iter().chain(reader.notes.sentences()).chain(reader.remarks.sentences()).collect();
-        if faults.count > 0 {
-            Err(faults)
-        } else {
-            Ok(Entries {
-                entries,
-                notes,
-                is_partial: self.is_partial(),
-                is_shelf: mapping.is_shelf,
-                is_without_committed: mapping.is_without_committed,
-                is_own_format: self.is_own_format(),
-                no_destination: mapping.destination.clone().err(),
-                settings,
-            })
-        }
+        let notes = warning?.into_iter().chain(reader.notes.sentences()).chain(reader.remarks.sentences()).collect();
+        Ok(Entries {
+            bad_rows,
+            entries,
+            notes,
+            is_partial: self.is_partial(),
+            is_shelf: mapping.is_shelf,
+            is_without_committed: mapping.is_without_committed,
+            is_own_format: self.is_own_format(),
+            no_destination: mapping.destination.clone().err(),
+            settings,
+        })
     }
 
     /// Reads only what identifies each item, for [`find_items`](crate::find_items).
     pub fn keys(self) -> Result<Vec<Entry>, Faults> {
-        let variants = self.variants(&mut Notes::default())?;
+        let mut bad_rows = BadRows::default();
+        let variants = self.variants(&mut Notes::default(), &mut bad_rows)?;
+        bad_rows.check(false)?;
         let mut reader = self.reader(Pricing::FormOnly, Separators::default(), Notes::default(), &variants);
         let (mut entries, mut faults) = (Vec::with_capacity(variants.len()), Faults::default());
         for variant in variants {
@@ -196,13 +200,23 @@ impl Sheet {
         if faults.count > 0 { Err(faults) } else { Ok(entries) }
     }
 
-    /// The rows that are items, if all of them are intact.
-    fn variants(&self, notes: &mut Notes) -> Result<Vec<Variant<'_>>, Faults> {
-        let (variants, mut faults) = (variants::find(&self.mapping, &self.lines, notes)?, Faults::default());
+    /// The rows that are items, and intact.
+    fn variants(&self, notes: &mut Notes, bad_rows: &mut BadRows) -> Result<Vec<Variant<'_>>, Faults> {
+        let mut variants = variants::find(&self.mapping, &self.lines, notes)?;
         for Variant { line, .. } in &variants {
-            self.check_shape(line).unwrap_or_else(|why| faults.add(line.number, why));
+            self.check_shape(line).unwrap_or_else(|why| bad_rows.add(line.number, self.mapping.label(line), why));
         }
-        if faults.count > 0 { Err(faults) } else { self.check_formulas(&variants).map(|()| variants) }
+        for Variant { line, parent, .. } in &variants {
+            if bad_rows.has(parent.number) && !bad_rows.has(line.number) {
+                let why = format!("its product in line {} cannot be read", parent.number);
+                bad_rows.add(line.number, self.mapping.label(line), why);
+            }
+        }
+        variants.retain(|variant| !bad_rows.has(variant.line.number));
+        if variants.is_empty() {
+            bad_rows.check(false)?;
+        }
+        self.check_formulas(&variants).map(|()| variants)
     }
 
     fn reader<'a>(
@@ -215,7 +229,8 @@ impl Sheet {
         let (mapping, mut seen) = (&self.mapping, HashSet::new());
         let titles = variants.iter().filter(|_| mapping.is_title_key).map(|one| mapping.text(one.line, Field::Title));
         let repeated_titles = titles.filter(|title| !seen.insert(*title)).collect();
-        Reader { mapping, pricing, separators, notes, remarks: Remarks::default(), repeated_titles }
+        let rounds_down = self.options.rounds_down;
+        Reader { mapping, pricing, rounds_down, separators, notes, remarks: Remarks::default(), repeated_titles }
     }
 
     /// Refuses a formula without a value in a column that is read. It would pass for an empty cell or for 0.

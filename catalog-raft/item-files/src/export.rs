@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use catalog_model::v2::{Location, LocationStock, MAIN, NamedTexts, Profile, Sells};
 use jiff::Timestamp;
-use money::Currency;
+use money::{Currency, Decimal};
 
 use crate::{
     COLUMNS, For,
     columns::PROFILE_COLUMNS,
     values,
-    write::{write_cells, write_names, write_text},
+    write::{use_semicolons, write_cells, write_names, write_text},
 };
 
 /// An item as a store has it.
@@ -54,6 +54,7 @@ pub struct ExportColumns {
     requires_shipping: bool,
     currency: Option<Currency>,
     locations: Vec<Location>,
+    prices: Option<Decimal>,
 }
 
 impl ExportColumns {
@@ -70,6 +71,7 @@ impl ExportColumns {
             requires_shipping: true,
             currency,
             locations: Vec::new(),
+            prices: None,
         }
     }
 
@@ -77,6 +79,23 @@ impl ExportColumns {
     #[must_use]
     pub fn with_locations(self, locations: Vec<Location>) -> Self {
         Self { locations: if locations.len() > 1 { locations } else { Vec::new() }, ..self }
+    }
+
+    /// Writes prices as people do, if there is a currency. Spreadsheets that use a decimal comma expect semicolons.
+    #[must_use]
+    pub fn with_prices(self, prices: Option<Decimal>) -> Self {
+        // The reader knows such a file by having all columns.
+        if self.currency.and(prices).is_some() {
+            Self { prices, locations: self.locations, ..Self::all(self.currency) }
+        } else {
+            self
+        }
+    }
+
+    fn separate(&self, to: &mut Vec<u8>, start: usize) {
+        if self.prices == Some(Decimal::Comma) {
+            use_semicolons(to, start);
+        }
     }
 
     /// Adds the columns that this item needs.
@@ -108,14 +127,25 @@ impl ExportColumns {
         let mut locations: Vec<_> = self.locations.iter().map(name).chain(priorities).collect();
         // It comes last, so that the columns of release 1.1.0 keep their positions.
         locations.extend(self.requires_shipping.then(|| "requires_shipping".to_owned()));
-        let names = COLUMNS.into_iter().chain(stock).chain(self.in_use(PROFILE_COLUMNS)).chain(currency);
+        let first = COLUMNS.map(|name| if name == "cost" && self.prices.is_some() { "price" } else { name });
+        let names = first.into_iter().chain(stock).chain(self.in_use(PROFILE_COLUMNS)).chain(currency);
         let names: Vec<_> = names.chain(locations.iter().map(String::as_str)).collect();
+        let start = to.len();
         write_names(to, reader, &names);
+        self.separate(to, start);
     }
 
     /// Writes an item that was included.
     pub fn write_row(&self, to: &mut Vec<u8>, reader: For, item: &StoredItem) {
-        let mut rest = format!("{},{}", item.cost, item.quantity).into_bytes();
+        let price = match self.currency.zip(self.prices) {
+            Some((currency, Decimal::Point)) => currency.major_sum(item.cost.into()),
+            Some((currency, Decimal::Comma)) => {
+                format!("\"{}\"", currency.major_sum(item.cost.into()).replace('.', ","))
+            }
+            None => item.cost.to_string(),
+        };
+        let start = to.len();
+        let mut rest = format!("{price},{}", item.quantity).into_bytes();
         if self.stock {
             let limit = item.per_customer.map(|units| units.to_string()).unwrap_or_default();
             rest.extend(format!(",{},{limit}", item.held).bytes());
@@ -139,6 +169,7 @@ impl ExportColumns {
             rest.extend(format!(",{}", !item.profile.no_shipping).bytes());
         }
         write_cells(to, reader, item.item_number, [&item.title, &item.topic], &String::from_utf8_lossy(&rest));
+        self.separate(to, start);
     }
 
     fn with_own_priority(&self) -> impl Iterator<Item = &Location> {

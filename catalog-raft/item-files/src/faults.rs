@@ -34,8 +34,10 @@ pub struct Faults {
     pub count: u64,
     /// Whether reading stopped before the end of the file.
     pub cut_short: bool,
-    /// If the file may be right, and only the user can say how to read it: the choices.
+    /// If the file may be right, and only the user can say how to read it: the choices, the likeliest first.
     pub remedies: Vec<Remedy>,
+    /// Other questions that are open whatever the answer is.
+    pub further: Vec<Faults>,
 }
 
 impl From<Unreadable> for Faults {
@@ -46,8 +48,14 @@ impl From<Unreadable> for Faults {
 
 impl Faults {
     /// A question to the user, with its possible answers.
-    pub(crate) fn question(line: u64, why: String, remedies: Vec<Remedy>) -> Self {
+    pub fn question(line: u64, why: String, remedies: Vec<Remedy>) -> Self {
         Self { remedies, ..Unreadable { line, why }.into() }
+    }
+
+    /// Fails with all of these that have an error.
+    pub(crate) fn ask_all(questions: impl IntoIterator<Item = Self>) -> Result<(), Self> {
+        let mut open = questions.into_iter().filter(|question| question.count > 0);
+        open.next().map_or(Ok(()), |first| Err(Self { further: open.collect(), ..first }))
     }
 
     pub fn add(&mut self, line: u64, why: String) {
@@ -75,6 +83,7 @@ impl Faults {
         if self.cut_short {
             lines.push("the rest of the file was not checked".to_owned());
         }
+        lines.extend(self.further.iter().map(|other| other.lines(file)));
         lines.join("\n")
     }
 }

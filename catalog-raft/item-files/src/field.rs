@@ -76,6 +76,12 @@ pub enum Field {
     RequiresShipping,
     /// What the store had when a count sheet was made.
     Expected,
+    /// Whether the other system sells the item at its till.
+    AtTill,
+    /// Whether the price is entered at the till.
+    OpenPrice,
+    /// Whether the shop stocks the item, only sells it, or only buys it.
+    Purpose,
 }
 
 /// The fields that `--column` can name.

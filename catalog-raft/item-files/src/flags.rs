@@ -4,7 +4,7 @@ use crate::header::plain;
 
 const YES: &str = "true yes y x wahr vrai verdadero vero waar ja oui si sí sì sim tak да active enabled published publish unlisted \
                    visible live instock available limitedavailability lowstock preorder backorder onbackorder availablefororder \
-                   buildtoorder";
+                   buildtoorder verdadeiro";
 const NO: &str = "false no n falsch faux falso onwaar nein nee non não nie нет inactive disabled draft archived private pending \
                   unpublished hidden outofstock soldout unavailable discontinued";
 

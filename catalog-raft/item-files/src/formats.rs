@@ -2,17 +2,20 @@
 
 mod declaration;
 mod systems;
+mod tills;
 pub mod woocommerce;
 
 use self::declaration::BASE;
 pub use self::declaration::{Concern, Format, Locations, Rule, Variants};
-use crate::field::Field::*;
+use crate::field::Field::{self, *};
 
 /// The first that fits is taken, and the last fits always.
-pub const FORMATS: [&Format; 17] = {
+pub const FORMATS: [&Format; 21] = {
     use systems::*;
     [
         &OWN,
+        &OWN_WITH_PRICES,
+        &tills::LOYVERSE,
         &SHOPIFY,
         &SHOPIFY_INVENTORY,
         &WOOCOMMERCE,
@@ -28,6 +31,8 @@ pub const FORMATS: [&Format; 17] = {
         &LIGHTSPEED_R,
         &ETSY,
         &EBAY,
+        &tills::SUMUP,
+        &tills::ZOHO,
         &TABLE,
     ]
 };
@@ -50,32 +55,43 @@ pub const UNREADABLE: [(&[&str], &str); 5] = [
     ),
 ];
 
+/// A file has either the first or the last.
+const OWN_FIELDS: &[(Field, &str)] = &[
+    (Cost, "cost"),
+    (ItemNumber, "item_number"),
+    (Title, "title"),
+    (Topic, "topic"),
+    (Quantity, "quantity"),
+    (Held, "held"),
+    (OnHand, "on_hand|on_shelf"),
+    (PerCustomer, "per_customer"),
+    (Sku, "sku"),
+    (Barcode, "barcode"),
+    (Product, "product"),
+    (Options, "options"),
+    (SourceId, "source_id"),
+    (Attributes, "attributes"),
+    (Tracked, "tracked"),
+    (OnSale, "on_sale"),
+    (OpensAt, "opens_at"),
+    (RequiresShipping, "requires_shipping"),
+    (Currency, "currency"),
+    (Price, "price"),
+];
+
 const OWN: Format = Format {
     name: "an item file of this store",
     signature: &["item_number", "title", "topic", "cost", "quantity|on_hand|on_shelf"],
-    fields: &[
-        (ItemNumber, "item_number"),
-        (Title, "title"),
-        (Topic, "topic"),
-        (Cost, "cost"),
-        (Quantity, "quantity"),
-        (Held, "held"),
-        (OnHand, "on_hand|on_shelf"),
-        (PerCustomer, "per_customer"),
-        (Sku, "sku"),
-        (Barcode, "barcode"),
-        (Product, "product"),
-        (Options, "options"),
-        (SourceId, "source_id"),
-        (Attributes, "attributes"),
-        (Tracked, "tracked"),
-        (OnSale, "on_sale"),
-        (OpensAt, "opens_at"),
-        (RequiresShipping, "requires_shipping"),
-        (Currency, "currency"),
-    ],
+    fields: OWN_FIELDS.split_at(OWN_FIELDS.len() - 1).0,
     rules: &[Rule::Exact],
     ..BASE
+};
+
+/// Its signature is longer, because people's own tables have the first five columns too.
+const OWN_WITH_PRICES: Format = Format {
+    signature: &["item_number", "title", "topic", "price", "quantity|on_hand|on_shelf", "options", "requires_shipping"],
+    fields: OWN_FIELDS.split_at(1).1,
+    ..OWN
 };
 
 const TABLE: Format = Format {

@@ -10,9 +10,11 @@
 //!
 //! Rows are split here because CSV libraries accept unmatched quotes.
 
+mod bad_rows;
 mod columns;
 mod count_sheet;
 mod entries;
+mod exponents;
 mod export;
 mod faults;
 mod field;
@@ -36,6 +38,7 @@ mod text;
 mod values;
 mod write;
 
+pub use bad_rows::BadRows;
 pub use columns::COLUMNS;
 pub use count_sheet::CountSheet;
 pub use encoding_rs::Encoding;
@@ -47,7 +50,7 @@ pub use money::Currency;
 pub use notes::WARNING;
 pub use options::{AllLocations, CountKind, Options};
 pub use outline::Outline;
-pub use plan::{Count, Plan, Step, find_items, loose_key};
+pub use plan::{Count, Plan, Step, find_items, is_large_change, loose_key};
 pub use remarks::escaped;
 pub use rows::{Found, Row, Rows};
 pub use sheet::{RawSheet, Sheet};

@@ -3,6 +3,8 @@
 mod destination;
 mod doubts;
 mod generic;
+mod identity;
+pub mod languages;
 mod locations;
 mod looks;
 
@@ -43,6 +45,7 @@ pub struct Mapping {
     chosen: Vec<Field>,
     /// Whether titles identify the items, because nothing else does.
     pub is_title_key: bool,
+    is_translated: bool,
     /// Whether item numbers have leading zeros, which only a SKU can keep.
     pub are_numbers_codes: bool,
     /// What becomes of all locations, unless one was picked.
@@ -89,7 +92,9 @@ impl Mapping {
         let refuse = |why| Faults::from(Unreadable { line: header, why });
         let mut normalized: Vec<_> = names.iter().map(|name| normalize(name)).collect();
         let recognise = |normalized: &[String]| {
-            let fitting = FORMATS.into_iter().find(|format| Format::fits(format.signature, normalized));
+            let fitting = FORMATS
+                .into_iter()
+                .find(|format| Format::fits(format.signature, normalized) && !format.is_contradicted(normalized));
             fitting.expect("the last one fits always")
         };
         let mut format = recognise(&normalized);
@@ -116,6 +121,7 @@ impl Mapping {
             attributes: BTreeMap::new(),
             chosen: options.columns.iter().filter_map(field_of).collect(),
             is_title_key: false,
+            is_translated: false,
             are_numbers_codes: false,
             all_locations: None,
             location_columns: Vec::new(),
@@ -127,17 +133,26 @@ impl Mapping {
         };
         mapping.declare().map_err(refuse)?;
         if format.is_generic() {
-            mapping.disambiguate(lines, options, store.len() > 1).map_err(refuse)?;
+            if options.translates {
+                mapping.translate();
+            }
+            mapping.disambiguate(lines, options).map_err(refuse)?;
+        }
+        if options.location.is_none() && options.locations.is_none() && !(store.len() > 1 && mapping.has_stock()) {
+            mapping.settle_location(lines);
         }
         options.columns.iter().try_for_each(|choice| mapping.choose(choice)).map_err(refuse)?;
         // A question about locations or keys is easier to answer with what is known so far.
         mapping.fill_in(outline);
         let ask = |(why, remedies)| Faults::question(header, why, remedies);
         let options = &mapping.with_store_locations(lines, options, store);
+        outline.locations = mapping.location_names(lines);
         mapping.locate(lines, options).map_err(ask)?;
         mapping.destination = mapping.find_destination(options, store).map_err(ask);
         mapping.settle_count(options).map_err(refuse)?;
-        mapping.find_key(lines).map_err(|why| refuse(format!("{why}; the columns are: {}", mapping.found())))?;
+        mapping.find_key(lines).map_err(|why| {
+            mapping.ask_for_key(header, format!("{why}; the columns are: {}", mapping.found()), lines)
+        })?;
         mapping.limit_if_partial();
         mapping.fill_in(outline);
         Ok(mapping)
@@ -146,6 +161,7 @@ impl Mapping {
     fn fill_in(&self, outline: &mut Outline) {
         let fields = self.fields.iter().filter_map(|(field, column)| Some((field.name()?.to_owned(), *column)));
         let attributes = self.attributes.iter().map(|(name, columns)| (format!("attribute:{name}"), columns[0]));
+        outline.is_translated = self.is_translated;
         (outline.format, outline.meanings) = (Some(self.format.name), fields.chain(attributes).collect());
     }
 
@@ -182,6 +198,12 @@ impl Mapping {
 
     pub fn text<'a>(&self, line: &'a Line, field: Field) -> &'a str {
         self.cell(line, field).map_or("", Cell::text)
+    }
+
+    /// What a person would call the item of a row.
+    pub fn label<'a>(&self, line: &'a Line) -> &'a str {
+        let fields = [Field::Title, Field::Sku, Field::Product, Field::Variation, Field::ItemNumber];
+        fields.into_iter().find_map(|field| self.cell(line, field)).map_or("", Cell::text)
     }
 
     /// The start of a message about a cell.
@@ -392,6 +414,10 @@ impl Mapping {
         let skipped = self.list(self.unused(), if is_guessed { 40 } else { 5 });
         if !skipped.is_empty() {
             sentences.push(format!("columns that were skipped: {skipped}"));
+        }
+        let foreign = self.list(self.unused().filter(|column| languages::knows(&self.names[*column])), 40);
+        if is_guessed && !self.is_translated && !foreign.is_empty() {
+            sentences.push(format!("to read {foreign} too, add --headers translated"));
         }
         if self.follows(Rule::Exact) && self.has(Field::Cost) && !self.find("price").is_empty() {
             sentences.push(COST_AND_PRICE.to_owned());

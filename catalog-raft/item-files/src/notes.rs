@@ -1,11 +1,22 @@
 //! Counts the rows for which the reader made a decision that the user should know of.
 
+use crate::TOLD;
+
 /// What a note begins with if it can cost money: it is about prices, stock, or what is on sale.
 pub const WARNING: &str = "warning: ";
 
-/// Each kind of note, with its prefix, its number of rows and their first line.
 #[derive(Debug, Default)]
-pub struct Notes(Vec<(&'static str, &'static str, u64, u64)>);
+pub struct Notes(Vec<Note>);
+
+#[derive(Debug)]
+struct Note {
+    prefix: &'static str,
+    what: &'static str,
+    count: usize,
+    first_line: u64,
+    /// A line for each of the first rows.
+    names: String,
+}
 
 impl Notes {
     pub fn add(&mut self, what: &'static str, line: u64) {
@@ -16,17 +27,29 @@ impl Notes {
         self.count(WARNING, what, line);
     }
 
-    fn count(&mut self, prefix: &'static str, what: &'static str, line: u64) {
-        match self.0.iter_mut().find(|(_, known, ..)| *known == what) {
-            Some((.., count, _)) => *count += 1,
-            None => self.0.push((prefix, what, 1, line)),
+    /// A warning that lists its first rows.
+    pub fn warn_of(&mut self, what: &'static str, line: u64, name: &str) {
+        let note = self.count(WARNING, what, line);
+        if note.count <= TOLD {
+            note.names += &format!("\n  line {line}: {name:?}");
         }
     }
 
+    fn count(&mut self, prefix: &'static str, what: &'static str, first_line: u64) -> &mut Note {
+        let at = self.0.iter().position(|note| note.what == what).unwrap_or_else(|| {
+            self.0.push(Note { prefix, what, count: 0, first_line, names: String::new() });
+            self.0.len() - 1
+        });
+        self.0[at].count += 1;
+        &mut self.0[at]
+    }
+
     pub fn sentences(&self) -> impl Iterator<Item = String> {
-        self.0.iter().map(|(prefix, what, count, line)| match count {
-            1 => format!("{prefix}{what}: 1 (line {line})"),
-            _ => format!("{prefix}{what}: {count} (first in line {line})"),
+        self.0.iter().map(|Note { prefix, what, count, first_line, names }| match (*count, names.is_empty()) {
+            (1, true) => format!("{prefix}{what}: 1 (line {first_line})"),
+            (_, true) => format!("{prefix}{what}: {count} (first in line {first_line})"),
+            (..=TOLD, false) => format!("{prefix}{what}: {count}{names}"),
+            (_, false) => format!("{prefix}{what}: {count}{names}\n  ... and {} more", count - TOLD),
         })
     }
 }

@@ -21,6 +21,11 @@ pub struct Options {
     /// The store's location that gets the stock, whatever the file calls it.
     pub into: Option<String>,
     pub count: Option<CountKind>,
+    /// Whether headers in other languages are read even if the file can be imported without them.
+    pub translates: bool,
+    /// Whether a quantity of 9.4 is 9.
+    pub rounds_down: bool,
+    pub skips_bad_rows: bool,
 }
 
 /// Whether a file's quantities include the units that are sold and not shipped.

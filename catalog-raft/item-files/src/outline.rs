@@ -16,6 +16,10 @@ pub struct Outline {
     pub format: Option<&'static str>,
     /// What a [`ColumnChoice`](crate::ColumnChoice) can name and has a column, with the index of that.
     pub meanings: Vec<(String, usize)>,
+    pub is_translated: bool,
+    pub sheets: Vec<String>,
+    /// The locations that the file names.
+    pub locations: Vec<String>,
 }
 
 impl Outline {

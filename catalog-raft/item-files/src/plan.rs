@@ -14,7 +14,7 @@ pub use self::{
     counts::Count,
     keys::{find_items, loose_key},
 };
-use crate::{Entries, Entry, Faults, StoredItem, notes::Notes};
+use crate::{BadRows, Entries, Entry, Faults, StoredItem, notes::Notes};
 
 const DEFAULT_TOPIC: &str = "Other";
 
@@ -45,6 +45,8 @@ pub struct Plan<'a> {
     pub unknown: Vec<(u64, String)>,
     /// The line and SKU of each row that comes in without it, because another has it.
     pub repeated_skus: Vec<(u64, String)>,
+    /// The rows that were skipped.
+    pub bad_rows: BadRows,
     /// What was decided, each a sentence.
     pub notes: Vec<String>,
     /// The question to ask first, if the counts presume that the file leaves out units that are sold and not shipped.
@@ -57,7 +59,8 @@ impl<'a> Plan<'a> {
         let index = keys::Index::of(store);
         let (mut plan, mut notes) = (Self::default(), Notes::default());
         let mut counter = Counter::new(&file, sets_stock);
-        let mut rows = index.match_all(file.entries, file.is_partial, existing, &mut notes)?;
+        plan.bad_rows = file.bad_rows;
+        let mut rows = index.match_all(file.entries, file.is_partial, existing, &mut notes, &mut plan.bad_rows)?;
         if existing != Existing::Update {
             plan.kept = rows.extract_if(.., |(_, item)| item.is_some()).count() as u64;
         }
@@ -103,6 +106,11 @@ impl<'a> Plan<'a> {
     pub fn changed_prices(&self) -> u64 {
         self.steps.iter().filter(|step| step.before.is_some() && !step.row.keep_cost).count() as u64
     }
+}
+
+/// Whether a new price looks like a slip, such as cents for euros or a lost separator.
+pub fn is_large_change(before: u64, after: u64) -> bool {
+    before > 0 && before.max(after) / 5 >= before.min(after)
 }
 
 /// Drops the longest attributes until the rest fit beside those that the item keeps. Returns whether it dropped any.
@@ -182,6 +190,9 @@ fn update(entry: Entry, item: &StoredItem, notes: &mut Notes) -> Option<NewItem>
     }
     if let Some(cost) = entry.cost.filter(|cost| *cost != same.cost) {
         (row.cost, row.keep_cost) = (cost, false);
+        if is_large_change(item.cost, cost) {
+            notes.warn_of("prices that change by a factor of 5 or more", entry.line, &item.title);
+        }
     }
     row.per_customer = entry.per_customer.filter(|limit| *limit != item.per_customer);
     row.profile = difference(&item.profile, &profile);

@@ -3,14 +3,13 @@
 use std::{borrow::Cow, cmp::Reverse, collections::HashSet, io::Read, sync::LazyLock};
 
 use catalog_model::v2::Location;
-use money::Decimal;
 
 use crate::{
-    COLUMNS, ColumnChoice, Faults, Options, Outline, Unreadable,
+    COLUMNS, ColumnChoice, Faults, Options, Outline, Remedy, Unreadable, exponents,
     field::{Field, Target},
     formats::{FORMATS, Rule},
     header::{MAX_ABOVE, plain},
-    mapping::{Mapping, normalize},
+    mapping::{Mapping, languages, normalize},
     table::{Line, MAX_BYTES, Table, delimited, product_feed, workbook},
 };
 
@@ -25,13 +24,14 @@ pub struct Sheet {
     pub(crate) mapping: Mapping,
     /// The line of the header, and its number of fields.
     pub(crate) header: (u64, Option<usize>),
-    pub(crate) decimal: Option<Decimal>,
+    pub(crate) options: Options,
     notes: Vec<String>,
 }
 
 /// The header and the rows of a file, before its columns have meanings.
 pub struct RawSheet {
     names: Vec<String>,
+    sheets: Vec<String>,
     lines: Vec<Line>,
     header: (u64, Option<usize>),
     notes: Vec<String>,
@@ -42,15 +42,20 @@ impl RawSheet {
         let chosen: Vec<_> = options.columns.iter().filter(|choice| !choice.column.is_empty()).collect();
         let named: Vec<_> =
             chosen.iter().filter(|one| one.position().is_none()).map(|one| normalize(&one.column)).collect();
-        let score = |line: &Line| {
+        let score_with = |line: &Line, translates: bool| {
             let names: HashSet<_> =
                 line.cells.iter().filter(|cell| cell.raw.len() < 1024).map(|cell| normalize(cell.text())).collect();
-            let known = names.iter().filter(|name| KNOWN_NAMES.contains(*name) || named.contains(name)).count();
+            let is_known = |name: &&String| {
+                KNOWN_NAMES.contains(*name) || named.contains(name) || translates && languages::knows(name)
+            };
+            let known = names.iter().filter(is_known).count();
             // Values such as "visible" and "parent" are names of columns too, but a header has hardly any numbers.
             let numbers = line.cells.iter().filter(|cell| cell.text().parse::<f64>().is_ok()).count();
             if known > numbers { known } else { known.min(1) }
         };
-        let (Table { mut lines, .. }, sheet_note) = table(source, options, score)?;
+        let score = |line: &Line| score_with(line, true);
+        let (Table { mut lines, sheets, .. }, sheet_note) =
+            table(source, options, score_with).map_err(offer_encoding)?;
         // A single known word may as well be a title above the header, or a value.
         let rank = |at: &usize| (score(&lines[*at]).max(1), lines[*at].width().min(2), Reverse(*at));
         let Some(above) = (0..lines.len().min(MAX_ABOVE + 1)).max_by_key(rank) else {
@@ -72,16 +77,25 @@ impl RawSheet {
             let width = first.fields.or_else(|| lines.iter().map(Line::width).max());
             (1..=width.unwrap_or(0)).map(|position| position.to_string()).collect()
         };
-        Ok(Self { names, lines, header, notes })
+        Ok(Self { names, sheets, lines, header, notes })
     }
 
     /// Finds the meanings for a store with these locations, and fills in `outline` as far as it gets.
     pub fn recognise(self, options: &Options, store: &[Location], outline: &mut Outline) -> Result<Sheet, Faults> {
-        let Self { names, mut lines, header, mut notes } = self;
-        *outline = Outline::of(&names, &lines);
-        let mapping = Mapping::new(names, header.0, &mut lines, options, store, outline)?;
+        let Self { names, sheets, mut lines, header, mut notes } = self;
+        *outline = Outline { sheets, ..Outline::of(&names, &lines) };
+        // A file that needs no translation gets none: another key would add its items again, and titles would stop its count.
+        let is_stuck = || {
+            let mut lines = lines.clone();
+            let mapping = Mapping::new(names.clone(), header.0, &mut lines, options, store, &mut Outline::default());
+            mapping.and_then(|mapping| mapping.check_doubts(header.0, &lines)).is_err()
+        };
+        let translates = options.translates || names.iter().any(|name| languages::knows(name)) && is_stuck();
+        let options = Options { translates, ..options.clone() };
+        let mapping = Mapping::new(names, header.0, &mut lines, &options, store, outline)?;
         notes.splice(..0, mapping.describe());
-        Ok(Sheet { lines, mapping, header, decimal: options.decimal, notes })
+        notes.extend(exponents::expand(&mapping, &mut lines).sentences());
+        Ok(Sheet { lines, mapping, header, options, notes })
     }
 }
 
@@ -129,6 +143,11 @@ impl Sheet {
         self.mapping.follows(Rule::Exact)
     }
 
+    /// The columns that may have its titles, if none was recognised.
+    pub fn title_choices(&self) -> Vec<Remedy> {
+        self.mapping.title_choices(&self.lines)
+    }
+
     /// The names of its columns, for a message.
     pub fn columns(&self) -> String {
         self.mapping.found()
@@ -145,10 +164,17 @@ fn is_header(first: &Line, chosen: &[&ColumnChoice], score: usize) -> bool {
     score > 1 || !cells.is_empty() && cells.iter().all(is_word)
 }
 
+fn offer_encoding(Unreadable { line, why }: Unreadable) -> Faults {
+    let remedy = Remedy::new("--encoding", "windows-1252", "if that text is right");
+    let remedies = Vec::from_iter(why.ends_with(&remedy.arguments.join(" ")).then_some(remedy));
+    Faults::question(line, why, remedies)
+}
+
+/// `score` counts the known headers in a row, with or without those in other languages.
 fn table(
     source: impl Read,
     options: &Options,
-    score: impl Fn(&Line) -> usize,
+    score: impl Fn(&Line, bool) -> usize,
 ) -> Result<(Table, Option<String>), Unreadable> {
     let refuse = |why| Unreadable { line: 1, why };
     let mut bytes = Vec::new();
@@ -156,8 +182,16 @@ fn table(
     if read.map_err(|error| refuse(format!("the file cannot be read: {error}")))? > MAX_BYTES {
         return Err(refuse(format!("the file has more than {} GiB: split it", MAX_BYTES >> 30)));
     }
-    let has_items = |table: &Table| table.lines.iter().take(MAX_ABOVE + 1).any(|line| score(line) > 1);
-    if let Some(found) = workbook::read(&bytes, options.sheet.as_deref(), has_items).map_err(refuse)? {
+    let has_items =
+        |table: &Table, translates| table.lines.iter().take(MAX_ABOVE + 1).any(|line| score(line, translates) > 1);
+    if let Some(found) = workbook::read(
+        &bytes,
+        options.sheet.as_deref(),
+        |table| has_items(table, false),
+        |table| has_items(table, true),
+    )
+    .map_err(refuse)?
+    {
         return Ok(found);
     }
     let encoding = options.encoding.or_else(|| product_feed::encoding_of(&bytes));
@@ -168,6 +202,10 @@ fn table(
         other => other.map(|(text, ..)| text),
     };
     let text = decoded.as_deref().map_or(&bytes[..], str::as_bytes);
-    let table = if product_feed::is_feed(text) { product_feed::read(text) } else { delimited::read(text, score) };
+    let table = if product_feed::is_feed(text) {
+        product_feed::read(text)
+    } else {
+        delimited::read(text, |line| score(line, true))
+    };
     Ok((table?, options.sheet.as_ref().map(|_| "--sheet was ignored: this is not a workbook".to_owned())))
 }

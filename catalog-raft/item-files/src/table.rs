@@ -24,7 +24,7 @@ pub enum Kind {
 }
 
 /// A cell that is not empty.
-#[derive(Debug)]
+#[derive(Debug, Clone)]
 pub struct Cell {
     pub column: usize,
     pub raw: Box<str>,
@@ -38,7 +38,7 @@ impl Cell {
 }
 
 /// A row that is not empty.
-#[derive(Debug, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct Line {
     pub number: u64,
     /// Sorted by column.
@@ -68,6 +68,8 @@ impl Line {
 #[derive(Debug, Default)]
 pub struct Table {
     pub lines: Vec<Line>,
+    /// All sheets of its workbook.
+    pub sheets: Vec<String>,
     bytes: usize,
 }
 

@@ -145,7 +145,7 @@ fn without_exponent(text: &str) -> Option<String> {
     (is_whole && is_digits(whole)).then(|| format!("{whole}{decimals}"))
 }
 
-fn is_digits(text: &str) -> bool {
+pub fn is_digits(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 

@@ -73,3 +73,17 @@ pub(crate) fn write_text(to: &mut Vec<u8>, text: &str, before: &str) {
 fn write_quoted(to: &mut Vec<u8>, text: &str, before: &str) {
     to.extend(format!("\"{before}{}\"", text.replace('"', "\"\"")).bytes());
 }
+
+/// Puts semicolons between the cells of the row that begins at `start`.
+pub(crate) fn use_semicolons(to: &mut Vec<u8>, start: usize) {
+    let (row, mut is_quoted) = (to.split_off(start), false);
+    let ends_cell = |byte: &u8| {
+        is_quoted ^= *byte == b'"';
+        !is_quoted && matches!(byte, b',' | b'\r' | b'\n')
+    };
+    for (last, cell) in row.split_inclusive(ends_cell).filter_map(<[u8]>::split_last) {
+        let quote = (cell.contains(&b';') && !cell.starts_with(b"\"")).then_some(b'"');
+        to.extend(quote.iter().chain(cell).chain(&quote));
+        to.push(if *last == b',' { b';' } else { *last });
+    }
+}

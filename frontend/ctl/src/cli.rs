@@ -328,6 +328,9 @@ pub enum Command {
         /// be taken for formulas. import reads it as the same items
         #[arg(long)]
         for_spreadsheet: bool,
+        /// Write prices as people do, in place of cost in minor units: 12.50, or 12,50 with semicolons between the cells
+        #[arg(long, value_name = "point|comma", value_parser = import_plan::parse_decimal, conflicts_with = "location")]
+        prices: Option<money::Decimal>,
         /// Write the count sheet of this location instead. Correct its last column, and import it
         #[arg(long, value_name = "CODE", value_parser = values::location_code)]
         location: Option<String>,

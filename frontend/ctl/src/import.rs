@@ -4,12 +4,14 @@
 pub mod batches;
 pub mod check;
 pub mod counts;
+pub mod inquiry;
 pub mod listing;
 pub mod plan;
 pub mod planned;
 pub mod preview;
 pub mod prices;
 pub mod progress;
+pub mod questions;
 pub mod restock;
 pub mod rows;
 pub mod send;

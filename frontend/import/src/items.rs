@@ -30,7 +30,10 @@ impl<'a> Keys<'a> {
     pub fn of(entries: &'a [Entry]) -> Self {
         Self {
             numbers: entries.iter().filter_map(|entry| entry.item_number).collect(),
-            source_ids: entries.iter().filter_map(Entry::source_id).collect(),
+            source_ids: entries
+                .iter()
+                .flat_map(|entry| entry.source_id().into_iter().chain(entry.former_id.as_deref()))
+                .collect(),
             skus: entries.iter().filter_map(Entry::sku).map(loose_key).collect(),
         }
     }

@@ -1,6 +1,7 @@
 //! What an import of an item file does to a store, without I/O. item-files reads the file and compares it with the items. This
 //! package turns that plan into the documents of the API and into words, so that catalogctl and the page do and say the same.
 
+mod inquiry;
 mod items;
 mod options;
 mod preview;
@@ -8,6 +9,7 @@ mod requests;
 mod shape;
 pub mod words;
 
+pub use inquiry::Inquiry;
 pub use items::{Keys, stored};
 pub use options::{Choices, parse_all_locations, parse_count_kind, parse_decimal, parse_encoding};
 pub use preview::{StoreFacts, preview};

@@ -4,12 +4,12 @@ use catalog_model::Existing;
 use item_files::{AllLocations, CountKind, Encoding, Options};
 use money::Decimal;
 
-/// The parameters of a preview.
-#[derive(Debug, Clone, Default)]
+/// How a file is read, and what becomes of existing items.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Choices {
-    pub(crate) reading: Options,
-    pub(crate) existing: Option<Existing>,
-    pub(crate) sets_stock: Option<bool>,
+    pub reading: Options,
+    pub existing: Option<Existing>,
+    pub sets_stock: Option<bool>,
 }
 
 impl Choices {
@@ -28,7 +28,7 @@ impl Choices {
         Ok(choices)
     }
 
-    fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
+    pub(crate) fn set(&mut self, name: &str, value: &str) -> Result<(), String> {
         let reading = &mut self.reading;
         match (name, value) {
             ("column", _) => reading.columns.push(value.parse()?),
@@ -39,6 +39,12 @@ impl Choices {
             ("into", _) => reading.into = Some(value.to_owned()),
             ("count", _) => reading.count = Some(parse_count_kind(value)?),
             ("sheet", _) => reading.sheet = Some(value.to_owned()),
+            ("headers", "translated") => reading.translates = true,
+            ("headers", _) => return Err("write translated".to_owned()),
+            ("fractions", "down") => reading.rounds_down = true,
+            ("fractions", _) => return Err("write down".to_owned()),
+            ("bad_rows", "skip") => reading.skips_bad_rows = true,
+            ("bad_rows", _) => return Err("write skip".to_owned()),
             ("existing", "refuse") => self.existing = Some(Existing::Refuse),
             ("existing", "keep") => self.existing = Some(Existing::Keep),
             ("existing", "update") => self.existing = Some(Existing::Update),

@@ -1,14 +1,14 @@
 //! The whole way from a file to the response of `/v1/items:preview`.
 
-use std::io::Read;
-
 use catalog_model::v2;
-use http_api::json::{ImportPreview, Item, Location, PreviewChoice, PreviewColumn, PreviewError, PreviewRow};
-use item_files::{Count, Faults, Outline, Plan, Pricing, RawSheet, Remedy, Sheet, Step, Unreadable, WARNING};
+use http_api::json::{
+    ImportPreview, Item, Location, PreviewChoice, PreviewColumn, PreviewError, PreviewQuestion, PreviewRow,
+};
+use item_files::{Count, Faults, Outline, Plan, Pricing, RawSheet, Remedy, Sheet, Step, StoredItem, TOLD, WARNING};
 use money::Currency;
 use serde::{Deserialize, Serialize};
 
-use crate::{Choices, Keys, Shape, requests::requests, words};
+use crate::{Choices, Inquiry, Keys, Shape, inquiry::parameter, requests::requests, words};
 
 /// The most rows of one kind that are shown.
 const MAX_SHOWN: usize = 200;
@@ -30,21 +30,35 @@ impl StoreFacts {
     }
 }
 
-/// Reads a file, and compares it with the `pages` of all items of a store. It takes no page if the file has errors.
+/// Reads a file, and compares it with the `pages` of all items of a store. It takes no page if the file cannot be read.
 pub fn preview(
-    file: impl Read,
+    file: &[u8],
     choices: &Choices,
     store: &StoreFacts,
     pages: impl Iterator<Item = Vec<Item>>,
 ) -> ImportPreview {
-    let (mut outline, mut preview) = (Outline::default(), ImportPreview::default());
-    let sheet = RawSheet::read(file, &choices.reading)
-        .and_then(|raw| raw.recognise(&choices.reading, &store.known_locations(), &mut outline));
-    if let Err(faults) = sheet.and_then(|sheet| plan(sheet, choices, store, pages, &mut preview)) {
-        preview.error_count = faults.count;
-        preview.errors = faults.first.into_iter().map(|(line, detail)| PreviewError { line, detail }).collect();
-        preview.choices = faults.remedies.into_iter().filter_map(choice).collect();
+    let (mut inquiry, mut items, mut pages) = (Inquiry::new(choices.clone()), Vec::new(), pages.fuse());
+    let mut read = || {
+        let (mut outline, mut preview, choices) = (Outline::default(), ImportPreview::default(), &inquiry.choices);
+        let planned = RawSheet::read(file, &choices.reading)
+            .and_then(|raw| raw.recognise(&choices.reading, &store.known_locations(), &mut outline))
+            .and_then(|sheet| plan(sheet, choices, store, &mut pages, &mut items, &mut preview));
+        (planned.is_err_and(|faults| inquiry.presume(faults, outline.is_translated)), outline, preview)
+    };
+    // Only the first reading is the user's. The others find further questions.
+    let (mut goes_on, outline, mut preview) = read();
+    while goes_on {
+        (goes_on, ..) = read();
     }
+    preview.translated = outline.is_translated || inquiry.choices.reading.translates;
+    preview.questions = inquiry.questions.into_iter().map(question).collect();
+    preview.choices = preview.questions.first().map(|first| first.choices.clone()).unwrap_or_default();
+    // A plan with requests has at most the question about its count, which is no error.
+    if preview.added + preview.updated + preview.kept == 0 {
+        preview.error_count = preview.questions.iter().map(|one| one.error_count).sum();
+        preview.errors = preview.questions.iter().flat_map(|one| one.errors.clone()).take(TOLD).collect();
+    }
+    (preview.sheets, preview.locations) = (outline.sheets, outline.locations);
     let warnings = preview.notes.extract_if(.., |note| note.starts_with(WARNING));
     preview.warnings = warnings.map(|warning| warning[WARNING.len()..].to_owned()).collect();
     preview.format = outline.format.map(Into::into);
@@ -53,14 +67,16 @@ pub fn preview(
     preview
 }
 
+/// `items` keeps what the `pages` gave, for later readings.
 fn plan(
     sheet: Sheet,
     choices: &Choices,
     store: &StoreFacts,
     pages: impl Iterator<Item = Vec<Item>>,
+    items: &mut Vec<StoredItem>,
     preview: &mut ImportPreview,
 ) -> Result<(), Faults> {
-    let (shape, columns) = (Shape::of(&sheet, store.strict_stock), sheet.columns());
+    let (shape, columns, titles) = (Shape::of(&sheet, store.strict_stock), sheet.columns(), sheet.title_choices());
     let currency = store.currency.as_deref().and_then(Currency::from_code);
     preview.notes.extend_from_slice(sheet.notes());
     let mut file = sheet.entries(Pricing::Store(currency))?;
@@ -70,27 +86,31 @@ fn plan(
     preview.notes.extend(new_locations.iter().map(words::note_of_location));
 
     let keys = Keys::of(&file.entries);
-    let items: Vec<_> = pages.flat_map(|page| keys.related(page)).collect();
+    items.extend(pages.flat_map(|page| keys.related(page)));
     let ((existing, sets_stock), rows) = (shape.modes(choices.existing, choices.sets_stock), file.entries.len());
-    let plan = Plan::new(file, &items, existing, sets_stock)?;
-    if let Some(why) = words::why_useless(&plan, rows, &columns) {
-        return Err(Unreadable { line: 1, why: format!("the file {why}") }.into());
+    let plan = Plan::new(file, items, existing, sets_stock)?;
+    words::check_useful(&plan, rows, &columns, titles)?;
+    if let Some(question) = plan.unclear.clone().filter(|_| store.strict_stock) {
+        return Err(question);
     }
-    match plan.unclear.clone() {
-        Some(question) if store.strict_stock => return Err(question),
-        Some(question) => preview.choices = question.remedies.into_iter().filter_map(choice).collect(),
-        None => {}
-    }
+    preview.skipped_rows = plan.bad_rows.csv();
     preview.notes.extend(words::notes_of(&plan, MAX_NAMED, ""));
     [preview.added, preview.updated, preview.kept] = words::sums(&plan);
     preview.rows = shown_rows(&plan, currency);
     preview.requests = requests(&plan, shape, existing, &new_locations.iter().map(Into::into).collect::<Vec<_>>());
-    Ok(())
+    plan.unclear.map_or(Ok(()), Err)
 }
 
-fn choice(Remedy { arguments, condition }: Remedy) -> Option<PreviewChoice> {
-    let [option, value] = arguments.try_into().ok()?;
-    Some(PreviewChoice { condition, parameter: option.trim_start_matches('-').to_owned(), value })
+fn question(faults: Faults) -> PreviewQuestion {
+    let choice = |remedy: &Remedy| {
+        let (parameter, value) = parameter(remedy);
+        PreviewChoice { condition: remedy.condition.clone(), parameter, value: value.to_owned() }
+    };
+    PreviewQuestion {
+        errors: faults.first.into_iter().map(|(line, detail)| PreviewError { line, detail }).collect(),
+        error_count: faults.count,
+        choices: faults.remedies.iter().map(choice).collect(),
+    }
 }
 
 /// What overwrites something comes first, and of that the prices.

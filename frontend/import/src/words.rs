@@ -2,7 +2,7 @@
 
 use catalog_model::v2::{Location, NewItem, Profile};
 use http_api::time::rfc3339;
-use item_files::{Plan, StoredItem, WARNING, escaped};
+use item_files::{Faults, Plan, Remedy, StoredItem, WARNING, escaped};
 
 /// How many items are added, updated, and kept as they are.
 pub fn sums(plan: &Plan<'_>) -> [u64; 3] {
@@ -13,7 +13,8 @@ pub fn sums(plan: &Plan<'_>) -> [u64; 3] {
 /// What a plan has decided. It names at most `most` rows for one reason, and `rest` says where the others are.
 pub fn notes_of(plan: &Plan<'_>, most: usize, rest: &str) -> Vec<String> {
     let mut notes = plan.notes.clone();
-    notes.push(note_of_price_changes(plan.changed_prices()));
+    notes.extend(note_of_price_changes(plan.changed_prices()));
+    notes.extend(plan.bad_rows.warning(most));
     for (rows, what) in [
         (&plan.repeated_skus, "rows that come in without their SKU, because another item has it"),
         (&plan.unknown, "rows that were skipped, because no item has their key"),
@@ -28,9 +29,8 @@ pub fn notes_of(plan: &Plan<'_>, most: usize, rest: &str) -> Vec<String> {
     notes
 }
 
-/// The note that every import has.
-pub fn note_of_price_changes(count: u64) -> String {
-    format!("{}prices of existing items that change: {count}", if count > 0 { WARNING } else { "" })
+pub fn note_of_price_changes(count: u64) -> Option<String> {
+    (count > 0).then(|| format!("{WARNING}prices of existing items that change: {count}"))
 }
 
 /// The note for a location that an import adds.
@@ -38,14 +38,16 @@ pub fn note_of_location(Location { code, name, sells, .. }: &Location) -> String
     format!("new location: {code} ({name:?}), which sells {}", sells.name())
 }
 
-/// What follows the name of a file with so many `rows` if none of them matches an item, and it cannot add any.
-pub fn why_useless(plan: &Plan<'_>, rows: usize, columns: &str) -> Option<String> {
-    (rows > 0 && plan.unknown.len() == rows).then(|| {
-        format!(
-            "can only update stock or prices, and no item has any of its {rows} keys: import the products first, or add \
-             --column title=COLUMN to add them; the columns are: {columns}"
-        )
-    })
+/// Refuses a file with so many `rows` if none of them matches an item, and it cannot add any without one of the `titles`.
+pub fn check_useful(plan: &Plan<'_>, rows: usize, columns: &str, titles: Vec<Remedy>) -> Result<(), Faults> {
+    if rows == 0 || plan.unknown.len() < rows {
+        return Ok(());
+    }
+    let why = format!(
+        "the file can only update stock or prices, and no item has any of its {rows} keys: import the products first, or add \
+         --column title=COLUMN to add them; the columns are: {columns}"
+    );
+    Err(Faults::question(1, why, titles))
 }
 
 /// A text of the user, in quotes and without control characters.

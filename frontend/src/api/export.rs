@@ -12,7 +12,7 @@ use http_api::{
     warehouse::no_such_location,
 };
 use hyper::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
-use import_plan::stored;
+use import_plan::{parse_decimal, stored};
 use item_files::{CountSheet, Currency, ExportColumns, For};
 
 use super::item_pages::{pages, read_shop, with_origin};
@@ -27,11 +27,14 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
         Some("spreadsheets") => For::Spreadsheets,
         Some(_) => return Err(Refused::new(400, "bad-request", "for must be programs or spreadsheets")),
     };
+    let prices = call.query("prices").map(parse_decimal).transpose();
+    let prices = prices.map_err(|why| Refused::new(400, "bad-request", format!("prices: {why}")))?;
     let (shop, origin) = read_shop(&front).await?;
     let currency = shop.currency.as_deref().and_then(Currency::from_code);
     let sheet = call.query("location").map(|code| count_sheet(&shop, code)).transpose()?;
     let name = sheet.as_ref().map_or_else(|| "items".to_owned(), |CountSheet(code)| format!("count-{code}"));
-    let (columns, mut header) = (ExportColumns::all(currency).with_locations(shop.locations), Vec::new());
+    let (columns, mut header) =
+        (ExportColumns::all(currency).with_prices(prices).with_locations(shop.locations), Vec::new());
     match &sheet {
         Some(sheet) => sheet.write_header(&mut header, reader),
         None => columns.write_header(&mut header, reader),

@@ -28,6 +28,22 @@ pub struct ImportPreview {
     pub error_count: u64,
     /// If the file can be read in several ways: these. Beside `requests`, they ask what a count includes.
     pub choices: Vec<PreviewChoice>,
+    /// All that is open, in order. Each presumes the first choice of those before it.
+    #[serde(default)]
+    pub questions: Vec<PreviewQuestion>,
+    /// Whether its headers were translated. If so, send `headers=translated` with any choice.
+    #[serde(default)]
+    pub translated: bool,
+    /// The sheets of a workbook.
+    #[serde(default)]
+    pub sheets: Vec<String>,
+    /// The locations that it names.
+    #[serde(default)]
+    pub locations: Vec<String>,
+    /// A CSV file that lists the rows which `bad_rows=skip` leaves out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub skipped_rows: Option<String>,
     /// What was decided about prices, stock and what is on sale.
     pub warnings: Vec<String>,
     /// What else was decided or skipped.
@@ -62,6 +78,17 @@ pub struct PreviewError {
     pub line: u64,
     /// The cause, and what to do.
     pub detail: String,
+}
+
+/// Something that keeps a file from being imported.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct PreviewQuestion {
+    /// Its first 20 errors.
+    pub errors: Vec<PreviewError>,
+    /// How many there are.
+    pub error_count: u64,
+    /// The answers. Without any, the file or the shop must be corrected.
+    pub choices: Vec<PreviewChoice>,
 }
 
 /// One way to read a file.

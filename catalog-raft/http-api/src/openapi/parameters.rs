@@ -148,6 +148,14 @@ parameters! {
     FileCount = Query("count", one_of(&["on-shelf", "without-committed"]));
     /// Returns the count sheet of this location instead.
     CountSheetOf = Query("location", named("LocationCode"));
+    /// Reads headers in other languages even if the file can be imported without them.
+    FileHeaders = Query("headers", one_of(&["translated"]));
+    /// Rounds quantities such as 9.4 down.
+    FileFractions = Query("fractions", one_of(&["down"]));
+    /// Leaves out the rows that have errors.
+    FileBadRows = Query("bad_rows", one_of(&["skip"]));
+    /// Writes `price` in place of `cost` if the shop has a currency: 12.50, or 12,50 with semicolons between the cells.
+    ExportPrices = Query("prices", one_of(&["point", "comma"]));
     /// The sheet of a workbook.
     FileSheet = Query("sheet", string());
     /// What to do with rows whose item exists. The default is `refuse`, and `update` for a file without titles.

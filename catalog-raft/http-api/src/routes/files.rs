@@ -20,7 +20,8 @@ pub(super) fn routes() -> Vec<Route> {
 /// The file is read as by `catalogctl import`, and the parameters are that command's options.
 #[utoipa::path(
     post, path = "/v1/items:preview", operation_id = "previewImport", tag = "items",
-    params(FileColumn, FileEncoding, FileDecimal, FileLocation, FileLocations, FileInto, FileCount, FileSheet, ExistingItems, ExistingStock),
+    params(FileColumn, FileEncoding, FileDecimal, FileLocation, FileLocations, FileInto, FileCount, FileSheet,
+        FileHeaders, FileFractions, FileBadRows, ExistingItems, ExistingStock),
     request_body(content = ItemFile, content_type = "application/octet-stream"),
     responses(
         (status = 200, description = "What was read. A file with `errors` has no `requests`.", body = ImportPreview),
@@ -37,7 +38,7 @@ async fn preview(call: Call) -> Handled {
 /// It has all columns, and each item once that exists during the whole download. If the store fails meanwhile, the connection is cut.
 #[utoipa::path(
     get, path = "/v1/items:export", operation_id = "exportItems", tag = "items",
-    params(ExportFor, CountSheetOf),
+    params(ExportFor, ExportPrices, CountSheetOf),
     responses(
         (status = 200, description = "The file.", body = String, content_type = "text/csv; charset=utf-8",
             headers(("Content-Disposition" = String, description = "Has a browser save it."))),

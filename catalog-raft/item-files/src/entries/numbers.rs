@@ -5,7 +5,8 @@ use money::{Decimal, PriceError, split_price};
 
 use super::{Reader, Variant};
 use crate::{
-    Faults, Remedy, Sheet, Unreadable,
+    Faults, Remedy, Sheet,
+    bad_rows::FRACTION,
     field::Field,
     flags::has_quantity,
     formats::Rule,
@@ -47,16 +48,34 @@ impl Separators {
                 columns.filter_map(|column| line.cell(*column)).chain(sheet.mapping.cell(line, Field::Expected));
             cells.map(|cell| (line.number, cell))
         });
-        Ok(Self {
-            prices: decide(sheet, cells(sheet, variants, &AMOUNTS))?,
-            quantities: decide(sheet, cells(sheet, variants, quantities).chain(at_locations))?,
-        })
+        let prices = decide(sheet, cells(sheet, variants, &AMOUNTS), |text| {
+            // Few prices have three decimals.
+            Err(if text.contains('.') { Decimal::Comma } else { Decimal::Point })
+        })?;
+        let likely = prices.unwrap_or(Decimal::Point);
+        let is_known = sheet.mapping.follows(Rule::DecimalQuantities) && likely == Decimal::Point;
+        let quantities = decide(sheet, cells(sheet, variants, quantities).chain(at_locations), |text| {
+            if is_known && text.contains('.') { Ok(likely) } else { Err(likely) }
+        })?;
+        Ok(Self { prices, quantities })
     }
 }
 
-fn decide<'a>(sheet: &Sheet, cells: impl Iterator<Item = (u64, &'a Cell)> + Clone) -> Result<Option<Decimal>, Faults> {
-    if sheet.decimal.is_some() {
-        return Ok(sheet.decimal);
+fn ask(line: u64, why: String, likely: Decimal) -> Faults {
+    let mut remedies = [("point", "1,234.50"), ("comma", "1.234,50")]
+        .map(|(name, example)| Remedy::new("--decimal", name, format!("if numbers are written as in {example}")));
+    remedies.rotate_left(usize::from(likely == Decimal::Comma));
+    Faults::question(line, why, remedies.into())
+}
+
+/// For a number such as `1.250`, `in_doubt` gives the separator, or fails with the one to suggest.
+fn decide<'a>(
+    sheet: &Sheet,
+    cells: impl Iterator<Item = (u64, &'a Cell)> + Clone,
+    in_doubt: impl Fn(&str) -> Result<Decimal, Decimal>,
+) -> Result<Option<Decimal>, Faults> {
+    if sheet.options.decimal.is_some() {
+        return Ok(sheet.options.decimal);
     }
     let mut texts = cells.filter(|(_, cell)| cell.kind != Kind::Number);
     let mut evidence = texts.clone().filter_map(|(line, cell)| Some((Decimal::shown_by(cell.text())?, line, cell)));
@@ -69,14 +88,16 @@ fn decide<'a>(sheet: &Sheet, cells: impl Iterator<Item = (u64, &'a Cell)> + Clon
             sheet.mapping.quote(cell),
             PriceError::Ambiguous
         );
-        let remedies = [("point", "1,234.50"), ("comma", "1.234,50")]
-            .map(|(name, example)| Remedy::new("--decimal", name, format!("if numbers are written as in {example}")));
-        return Err(Faults::question(line, why, remedies.into()));
+        return in_doubt(cell.text()).map(Some).map_err(|likely| ask(line, why, likely));
     };
     let Some((_, line, cell)) = evidence.find(|(other, ..)| *other != decimal) else { return Ok(Some(decimal)) };
+    if sheet.mapping.follows(Rule::Exact) {
+        // Somebody has typed into our export in their own way, so each price must show its separator.
+        return Ok(None);
+    }
     let (this, first) = (sheet.mapping.quote(cell), shown(first.text()));
     let advice = "use one decimal separator throughout; --decimal point or --decimal comma lists the rows to correct";
-    Err(Unreadable { line, why: format!("{this}, but line {first_line} has \"{first}\": {advice}") }.into())
+    Err(ask(line, format!("{this}, but line {first_line} has \"{first}\": {advice}"), decimal))
 }
 
 pub(super) fn separator(cell: &Cell, of_column: Option<Decimal>) -> Option<Decimal> {
@@ -123,12 +144,20 @@ impl Reader<'_> {
         };
         let text = cell.text().trim_start_matches('\'');
         let negative = text.strip_prefix(['-', '−']);
-        match money::scaled(negative.unwrap_or(text), separator(cell, self.separators.quantities), 0) {
+        let (digits, decimal) = (negative.unwrap_or(text), separator(cell, self.separators.quantities));
+        let mut units = money::scaled(digits, decimal, 0);
+        if self.rounds_down && units == Err(PriceError::TooPrecise(0)) {
+            self.notes.warn("quantities with a fraction, rounded down", line.number);
+            let (whole, _) = digits.rsplit_once(['.', ',']).unwrap_or_default();
+            units = if whole.is_empty() { Ok(0) } else { money::scaled(whole, decimal, 0) };
+        }
+        match units {
             Ok(_) if negative.is_some() => {
                 self.notes.warn("negative quantities, taken as 0", line.number);
                 Ok(Some(0))
             }
             Ok(units) => Ok(Some(units)),
+            Err(PriceError::TooPrecise(_)) => Err(format!("{}, {FRACTION}", self.mapping.quote(cell))),
             Err(_) => Err(format!("{}, not a whole number of units", self.mapping.quote(cell))),
         }
     }

@@ -10,7 +10,7 @@ use super::{
 use crate::{
     Sheet, Unreadable,
     field::Field,
-    formats::Rule,
+    formats::{Locations, Rule},
     header::plain,
     mapping::currency_in,
     remarks::shown,
@@ -36,7 +36,10 @@ pub(super) fn check_currency(
             values::check_cost_currency(code, currency).map_err(|why| Unreadable { line, why })
         });
     };
-    let names = PRICES.iter().filter_map(|field| currency_in(&sheet.mapping.names[*sheet.mapping.fields.get(field)?]));
+    let names = PRICES.iter().filter_map(|field| Some(&sheet.mapping.names[*sheet.mapping.fields.get(field)?]));
+    // `Price [Tea Cup]` names a location, not the Cuban peso.
+    let has_locations = matches!(sheet.mapping.format.locations, Locations::Prefixed(_));
+    let names = names.filter(|name| !(has_locations && name.ends_with(']'))).filter_map(|name| currency_in(name));
     let in_prices =
         cells(sheet, variants, &PRICES).flat_map(|(line, cell)| split_price(cell.text()).0.map(|sign| (line, sign)));
     let in_prices =
@@ -65,6 +68,9 @@ impl Reader<'_> {
         }
         if mapping.text(variant.parent, Field::Type).eq_ignore_ascii_case("auction") {
             self.notes.add("auctions, whose bids are no prices", line.number);
+            return Ok(None);
+        }
+        if self.flag(line, Field::OpenPrice)?.or(self.flag(variant.parent, Field::OpenPrice)?) == Some(true) {
             return Ok(None);
         }
         let inherits = mapping.follows(Rule::ProductRow) && mapping.cell(line, Field::Price).is_none();
@@ -150,7 +156,7 @@ impl Reader<'_> {
 
     /// The minor units of `text`, which is from `cell`.
     fn amount(&self, cell: &Cell, text: &str) -> Result<u64, String> {
-        let decimal = separator(cell, self.separators.prices);
+        let decimal = separator(cell, self.separators.prices).or_else(|| Decimal::shown_by(text));
         let amount = match (self.pricing, split_price(text)) {
             (Pricing::Store(Some(currency)), _) => currency.parse_with(text, decimal),
             (_, ([before, _], _)) if before.contains(['-', '−', '(']) => Err(PriceError::Malformed),

@@ -43,15 +43,22 @@ impl Reader<'_> {
         }
         if self.flag(line, Field::TrackedByDefault)? == Some(true) {
             Ok(Some(true))
+        } else if self.mapping.follows(Rule::InheritedTracking) {
+            Ok(self.flag(line, Field::Tracked)?.or(self.flag(parent, Field::Tracked)?))
         } else {
-            self.flag(line, Field::Tracked)
+            let purpose = match &*plain(self.mapping.text(line, Field::Purpose)) {
+                "inventory" => Some(true),
+                "sales" | "purchases" | "salesandpurchases" => Some(false),
+                _ => None,
+            };
+            Ok(self.flag(line, Field::Tracked)?.or(purpose))
         }
     }
 
     /// An item is on sale if it has a price, and neither its row nor its product's says otherwise.
     pub(super) fn read_visibility(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), String> {
         let (mapping, mut on_sale, mut is_hidden) = (self.mapping, None, false);
-        for line in [variant.line, variant.parent] {
+        for line in [variant.line, if mapping.follows(Rule::OwnStatus) { variant.line } else { variant.parent }] {
             for (field, wanted) in [(Field::OnSale, true), (Field::Status, true), (Field::Archived, false)] {
                 if let Some(flag) = self.flag(line, field)? {
                     on_sale = Some(on_sale != Some(false) && flag == wanted);
@@ -59,8 +66,12 @@ impl Reader<'_> {
             }
             match &*plain(mapping.text(line, Field::Hidden)) {
                 "unavailable" => on_sale = Some(false),
-                "hidden" => is_hidden = true,
+                "no" if self.flag(line, Field::AtTill)? == Some(false) => on_sale = Some(false),
+                "hidden" | "no" => is_hidden = true,
                 _ => {}
+            }
+            if mapping.text(line, Field::Purpose).eq_ignore_ascii_case("purchases") {
+                on_sale = Some(false);
             }
         }
         if on_sale == Some(false) {

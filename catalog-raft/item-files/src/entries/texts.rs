@@ -36,7 +36,10 @@ impl Reader<'_> {
         // The attributes of a simple product describe it, and are no choice.
         let mut options =
             if style == Variants::NamedParent && product.is_none() { Vec::new() } else { self.options(variant)? };
-        let is_product_row = mapping.follows(Rule::ProductRow) && !variant.is_child() && !variant.is_orphan;
+        let is_product_row = mapping.follows(Rule::ProductRow)
+            && !variant.is_child()
+            && !variant.is_orphan
+            && mapping.cell(line, Field::Variation).is_none();
         if is_product_row && !std::mem::take(&mut options).is_empty() || mapping.cell(line, Field::Choices).is_some() {
             self.notes.warn(
                 "products whose variations have no rows, each one item with one price and one stock",
@@ -45,6 +48,9 @@ impl Reader<'_> {
         }
         if mapping.follows(Rule::IdIsSku) && source_id.is_some() {
             entry.default_sku.clone_from(&source_id);
+        }
+        if mapping.follows(Rule::TitleWasKey) {
+            entry.former_id = product.as_deref().map(|title| variant_id(title, &options));
         }
         let prefers_handle = matches!(style, Variants::SameHandle | Variants::RowAbove) && mapping.has_options();
         if mapping.is_title_key {

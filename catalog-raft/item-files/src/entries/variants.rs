@@ -14,6 +14,7 @@ use crate::{
 };
 
 const PARENTS: &str = "parents of variants, which are not items";
+const LONE_PARENTS: &str = "products that are left out, because the file has no rows for their variations";
 const BUNDLES: &str = "bundles and groups, which are not items";
 const IMAGES: &str = "image rows, which are not items";
 const TOTALS: &str = "total totals grandtotal subtotal sum summe gesamt gesamtsumme zwischensumme totale totaal totaux somme suma \
@@ -45,6 +46,8 @@ pub(super) fn find<'a>(
         }
         bundles.extend(mapping.cell(line, Field::Component).map(|_| text(line, Field::Product)));
     }
+    let named = lines.iter().map(|line| text(line, Field::Product)).filter(|handle| !handle.is_empty());
+    let with_children: HashSet<_> = named.filter_map(|handle| Some(parents.get(handle)?.number)).collect();
     let (mut variants, mut above) = (Vec::new(), None);
     for line in lines {
         let (handle, kind) = (text(line, Field::Product), kind(line));
@@ -63,15 +66,26 @@ pub(super) fn find<'a>(
         };
         let is_whole_product =
             parent.is_some_and(|parent| std::ptr::eq(parent, line)) && !with_variants.contains(handle);
-        if let Some(what) = no_item(text(line, Field::Type)).or(bundles.contains(handle).then_some(BUNDLES)) {
-            notes.add(what, line.number);
+        let is_bundle =
+            if handle.is_empty() { mapping.cell(line, Field::Component).is_some() } else { bundles.contains(handle) };
+        // In the export of a system, a variant may have no other text than its handle or its option.
+        let may_be_total = mapping.format.is_generic()
+            || lines.last().is_some_and(|last| last.number == line.number)
+                && mapping.cell(line, Field::Variation).is_none()
+                && mapping.options.iter().all(|(_, column)| line.text(*column).is_empty());
+        if let Some(what) = no_item(text(line, Field::Type)).or(is_bundle.then_some(BUNDLES)) {
+            if what == PARENTS && style == Variants::NamedParent && !with_children.contains(&line.number) {
+                notes.warn_of(LONE_PARENTS, line.number, mapping.label(line));
+            } else {
+                notes.add(what, line.number);
+            }
         } else if !text(line, Field::StoreView).is_empty() {
             notes.add("rows for a store view, which are not items", line.number);
         } else if matches!(&*kind, "image" | "video" | "media")
             || style == Variants::SameHandle && !is_variant(line) && !is_whole_product
         {
             notes.add(IMAGES, line.number);
-        } else if mapping.format.is_generic() && !variants.is_empty() && is_total(mapping, line) {
+        } else if may_be_total && !variants.is_empty() && is_total(mapping, line) {
             notes.add("total rows, which are not items", line.number);
         } else {
             if parent.is_none() && mapping.has(Field::Title) {
@@ -83,7 +97,9 @@ pub(super) fn find<'a>(
     if mapping.follows(Rule::ProductRow) {
         let parents: HashSet<_> = variants.iter().filter(|one| one.is_child()).map(|one| one.parent.number).collect();
         variants
-            .extract_if(.., |one| parents.contains(&one.line.number))
+            .extract_if(.., |one| {
+                parents.contains(&one.line.number) && mapping.cell(one.line, Field::Variation).is_none()
+            })
             .for_each(|one| notes.add(PARENTS, one.line.number));
     }
     Ok(variants)

@@ -47,6 +47,14 @@ pub enum Rule {
     Swatches,
     /// SKUs are optional and may repeat, so without an id the title identifies an item.
     TitleIsKey,
+    /// Quantities have decimals after a point, so `4.000` is 4.
+    DecimalQuantities,
+    /// A variant that does not say whether it is tracked follows its product.
+    InheritedTracking,
+    /// The status in a product's first row is only that variant's.
+    OwnStatus,
+    /// A store may know the items by their titles, from reading such a file as a table.
+    TitleWasKey,
 }
 
 /// What the import never guesses about.
@@ -79,12 +87,26 @@ pub struct Format {
     pub topic_separator: Option<char>,
     /// What such a file usually has. If no column was recognised for one, any skipped column with such values may be it.
     pub essential: &'static [Concern],
+    /// Columns that only look like one of those.
+    pub ignored: &'static str,
 }
 
 impl Format {
     /// Whether it is the table of no known system.
     pub fn is_generic(&self) -> bool {
         self.signature.is_empty()
+    }
+
+    /// Whether a column that describes products would be taken for a location.
+    pub fn is_contradicted(&self, normalized: &[String]) -> bool {
+        let has = |names| Self::fits(&[names], normalized);
+        matches!(self.locations, Locations::AllBut(_))
+            && !self
+                .fields
+                .iter()
+                .any(|(field, names)| matches!(field, Field::Quantity | Field::Location) && has(names))
+            && (has("Name|Item name|Product name|Category|Description|Cost")
+                || normalized.iter().any(|name| name.ends_with("price")))
     }
 
     /// Whether a header has the signature, given its normalized names.
@@ -106,4 +128,5 @@ pub const BASE: Format = Format {
     rules: &[],
     topic_separator: None,
     essential: &[Concern::Price],
+    ignored: "",
 };

@@ -3,9 +3,11 @@
 //! * no column with values was found for one of them, while a skipped column looks like it, or
 //! * in a table of no known system, a skipped column competes with the one that was found.
 //!
+//! It also asks about a skipped column that may say whose stock is tracked.
+//!
 //! A `--column` for the field, with or without a column, settles the doubt.
 
-use super::{Mapping, looks};
+use super::{Mapping, languages, looks};
 use crate::{
     Faults, Remedy,
     field::Field,
@@ -17,7 +19,7 @@ use crate::{
 };
 
 /// The most columns that one doubt offers.
-const MAX_OFFERED: usize = 6;
+pub(super) const MAX_OFFERED: usize = 6;
 
 struct Doubt {
     why: String,
@@ -61,24 +63,57 @@ impl Concern {
 impl Mapping {
     /// Refuses a file that can be read in more than one way. `header` is the line of the names.
     pub fn check_doubts(&self, header: u64, lines: &[Line]) -> Result<(), Faults> {
-        if self.follows(Rule::Exact) || self.format.essential.is_empty() {
+        use Field::*;
+        if !self.follows(Rule::Exact) && !self.format.essential.is_empty() {
+            self.ask_about_columns(header, lines)?;
+        }
+        if self.has_any(&[Title, Cost, Price, SalePrice, LocalPrice]) || self.has_stock() {
             return Ok(());
         }
+        let why = format!(
+            "there is no title, price or stock: add --column title=COLUMN, price=COLUMN or quantity=COLUMN; the columns are: {}",
+            self.found()
+        );
+        Err(Faults::question(header, why, self.title_choices(lines)))
+    }
+
+    fn ask_about_columns(&self, header: u64, lines: &[Line]) -> Result<(), Faults> {
         if let Some(why) = self.renamed_column(lines) {
             return Err(Faults::question(header, why, Vec::new()));
         }
         let concerns = [Concern::Price, Concern::SalePrice, Concern::Stock, Concern::Visibility];
-        let mut doubts = concerns.into_iter().filter_map(|concern| self.doubt(concern, lines));
-        let Some(Doubt { mut why, mut remedies }) = doubts.next() else { return Ok(()) };
-        // Each further doubt multiplies the commands, so it is left to the next run once they would be too many.
-        for doubt in doubts {
-            if remedies.len() * doubt.remedies.len() > MAX_OFFERED {
-                break;
-            }
-            why = format!("{why}; and {}", doubt.why);
-            remedies = remedies.iter().flat_map(|first| doubt.remedies.iter().map(|next| both(first, next))).collect();
+        let doubts = concerns.into_iter().filter_map(|concern| self.doubt(concern, lines)).chain(self.tracking(lines));
+        let column = |remedy: &Remedy| remedy.arguments[1].split_once('=').unwrap_or_default().1.to_owned();
+        let mut taken = Vec::new();
+        Faults::ask_all(doubts.map(|Doubt { why, mut remedies }| {
+            // The first answers are suggested together, so they name different columns.
+            remedies.sort_by_key(|remedy| taken.contains(&column(remedy)));
+            taken.extend(remedies.first().map(column).filter(|name| !name.is_empty()));
+            Faults::question(header, format!("{why}: say so with --column"), remedies)
+        }))
+    }
+
+    fn tracking(&self, lines: &[Line]) -> Option<Doubt> {
+        if self.has(Field::Tracked) || self.is_chosen(Field::Tracked) || !self.has(Field::Title) {
+            return None;
         }
-        Err(Faults::question(header, format!("{why}: say so with --column"), remedies))
+        // A column that agrees with the quantities would change nothing.
+        let matters = |column: usize, line: &Line| {
+            let is_counted = self.cell(line, Field::Quantity).or(self.cell(line, Field::OnHand)).is_some();
+            !line.text(column).is_empty()
+                && flag(line.text(column)) != Some(is_counted != looks::is_negated(&self.names[column]))
+        };
+        let is_candidate = |column: &usize| {
+            looks::is_about_tracking(&self.names[*column]) && lines.iter().any(|line| matters(*column, line))
+        };
+        let columns: Vec<_> = self.unused().filter(is_candidate).take(MAX_OFFERED).collect();
+        let readable =
+            columns.iter().filter(|column| has_flags(lines, **column) && !looks::is_negated(&self.names[**column]));
+        let mut remedies: Vec<_> =
+            readable.map(|column| self.remedy("tracked", *column, "says whose stock is tracked")).collect();
+        remedies.push(Remedy::new("--column", "tracked=", "if every item with a quantity is tracked"));
+        let why = format!("{} may say whose stock is tracked", self.quoted(&columns, " or "));
+        (!columns.is_empty()).then_some(Doubt { why, remedies })
     }
 
     /// A column that modifies a price or a stock has no rival by which it would be missed, and neither has the second of two
@@ -87,7 +122,8 @@ impl Mapping {
         use Field::*;
         let modifiers = self.format.fields.iter().filter(|(field, names)| {
             let is_missed = match field {
-                Surcharge | Discount | DiscountMode | SaleActive | Tracked => !self.has(*field),
+                Surcharge | Discount | DiscountMode | SaleActive => !self.has(*field),
+                Tracked => !self.has(Tracked) && self.tracking(lines).is_none_or(|doubt| doubt.remedies.len() == 1),
                 Price => self.follows(Rule::ProductRow) && names.contains('|') && self.has(Price),
                 _ => false,
             };
@@ -145,13 +181,32 @@ impl Mapping {
                 && if is_named {
                     is_plausible || has_states
                 } else {
-                    by_values && is_plausible && looks::is_unknown(name)
+                    by_values
+                        && is_plausible
+                        && looks::is_unknown(name)
+                        && (concern != Concern::Price || values.iter().any(|text| looks::is_price(text)))
                 }
         };
-        let mut columns: Vec<_> = self.unused().filter(is_candidate).collect();
-        columns.sort_by_key(|column| looks::is_unknown(&self.names[*column]));
+        let ignored = self.find(self.format.ignored);
+        let is_open = |column: &usize| {
+            (self.format.ignored.is_empty() || !ignored.contains(column))
+                && !(looks::is_about_tracking(&self.names[*column]) && has_flags(lines, *column))
+        };
+        let mut columns: Vec<_> = self.unused().filter(is_open).filter(is_candidate).collect();
+        // Whole numbers are less likely to be prices.
+        let is_whole = |column| !values(lines, column).iter().any(|text| text.contains(['.', ',']));
+        columns.sort_by_cached_key(|column| {
+            (looks::is_unknown(&self.names[*column]), is_whole(*column) == (concern == Concern::Price))
+        });
         columns.truncate(MAX_OFFERED);
-        let mut remedies: Vec<_> = columns.iter().map(|column| self.offer(concern, *column, lines)).collect();
+        // Unknown words raise the doubt, but could not be read.
+        let is_readable = |column: &&usize| match concern {
+            Concern::Price | Concern::SalePrice => true,
+            Concern::Stock => has_flags(lines, **column) || values(lines, **column).into_iter().any(looks::is_count),
+            Concern::Visibility => has_flags(lines, **column),
+        };
+        let mut remedies: Vec<_> =
+            columns.iter().filter(is_readable).map(|column| self.offer(concern, *column, lines)).collect();
         let mut why = format!("{} may be {}", self.quoted(&columns, " or "), concern.noun());
         let has_stock = self.has_any(Concern::Stock.fields());
         if let Some(&cost) = self.find("cost").first()
@@ -164,7 +219,7 @@ impl Mapping {
             remedies.push(self.remedy("price", cost, "has selling prices such as 12.50"));
             remedies.push(self.remedy("cost", cost, "has selling prices such as 1250"));
         }
-        if remedies.is_empty() {
+        if remedies.is_empty() && columns.is_empty() {
             return None;
         }
         let mut without = Remedy::new("--column", format!("{}=", concern.field_name()), concern.without());
@@ -195,7 +250,9 @@ impl Mapping {
             }
         };
         let is_rival = |column: &usize| {
-            looks::is_named(&self.names[*column], concern) && lines.iter().any(|line| differs(line, *column))
+            let name = &self.names[*column];
+            (looks::is_named(name, concern) || self.is_translated && languages::means(name, concern.fields()[0]))
+                && lines.iter().any(|line| differs(line, *column))
         };
         let columns: Vec<_> = [found].into_iter().chain(self.unused().filter(is_rival)).take(MAX_OFFERED).collect();
         (columns.len() > 1).then(|| Doubt {
@@ -219,7 +276,7 @@ impl Mapping {
     }
 
     /// Names the column, or gives its position if the name would not find it.
-    fn remedy(&self, field: &str, column: usize, condition: &str) -> Remedy {
+    pub(super) fn remedy(&self, field: &str, column: usize, condition: &str) -> Remedy {
         let name = &self.names[column];
         let is_unique = self.names.iter().filter(|other| *other == name).count() == 1;
         let is_usable = is_unique && !name.is_empty() && name.parse::<usize>().is_err() && escaped(name) == *name;
@@ -236,12 +293,11 @@ impl Mapping {
     }
 }
 
-fn both(first: &Remedy, next: &Remedy) -> Remedy {
-    let condition = format!("{}, and {}", first.condition, next.condition);
-    Remedy { arguments: [&first.arguments[..], &next.arguments].concat(), condition }
+fn has_flags(lines: &[Line], column: usize) -> bool {
+    lines.iter().any(|line| flag(line.text(column)).is_some())
 }
 
-fn values(lines: &[Line], column: usize) -> Vec<&str> {
+pub(super) fn values(lines: &[Line], column: usize) -> Vec<&str> {
     lines.iter().map(|line| line.text(column)).filter(|text| !text.is_empty()).collect()
 }
 

@@ -9,28 +9,20 @@ use crate::{Options, field::Field, formats::woocommerce, table::Line};
 const MAX_NUMBER_DIGITS: usize = 9;
 
 impl Mapping {
-    pub(super) fn disambiguate(
-        &mut self,
-        lines: &[Line],
-        options: &Options,
-        store_has_locations: bool,
-    ) -> Result<(), String> {
+    pub(super) fn disambiguate(&mut self, lines: &[Line], options: &Options) -> Result<(), String> {
         if self.fields.get(&Field::Product) == self.fields.get(&Field::Title) {
             self.fields.remove(&Field::Product);
         }
         self.settle_in_stock(lines);
         self.settle_on_sale();
         self.settle_item_numbers(lines);
-        if options.location.is_none() && options.locations.is_none() && !(store_has_locations && self.has_stock()) {
-            self.settle_location(lines);
-        }
         let Some(types) = woocommerce::type_column(self.names.len(), lines).filter(|_| !self.is_chosen(Field::Type))
         else {
             return Ok(());
         };
         // Otherwise the parents of variants would be items.
         self.fields.insert(Field::Type, types);
-        if self.has_any(&[Field::Price, Field::Quantity]) || !options.columns.is_empty() {
+        if self.has_any(&[Field::Price, Field::Quantity]) && !self.is_translated || !options.columns.is_empty() {
             return Ok(());
         }
         Err("this is a WooCommerce product export whose columns are not recognised: export all columns, or export in English"
@@ -79,7 +71,7 @@ impl Mapping {
     }
 
     /// In a list of products that names each once, a location is a shelf.
-    fn settle_location(&mut self, lines: &[Line]) {
+    pub(super) fn settle_location(&mut self, lines: &[Line]) {
         let ids = [Field::ItemNumber, Field::SourceId, Field::Sku, Field::Barcode];
         let key_fields = if self.has_any(&ids) { &ids[..] } else { &[Field::Title] };
         let key = |line| key_fields.iter().map(|field| self.text(line, *field)).collect::<Vec<_>>();

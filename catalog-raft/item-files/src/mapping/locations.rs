@@ -1,6 +1,6 @@
 //! Finds the locations of a file that has rows or columns for several, and picks one or takes all.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog_model::v2::Sells;
 
@@ -42,6 +42,15 @@ impl Mapping {
             Some(how) => self.take_all(lines, how),
             None => self.pick_one(lines, options.location.as_deref()),
         }
+    }
+
+    /// The first locations that the file names.
+    pub(super) fn location_names(&self, lines: &[Line]) -> Vec<String> {
+        let columns = self.local_columns();
+        let mut names: BTreeSet<_> = lines.iter().map(|line| self.text(line, Field::Location)).collect();
+        names.extend(columns.iter().map(|(name, ..)| name.as_str()));
+        names.extend(self.names.iter().filter_map(|name| own_column(name)?.1.split(':').next()));
+        names.into_iter().filter(|name| !name.is_empty()).take(100).map(Into::into).collect()
     }
 
     /// Our own columns, such as `on_hand:berlin` and `on_hand:returns:never`.
@@ -91,20 +100,24 @@ impl Mapping {
         }
         let mut columns = self.local_columns();
         columns.sort_by_key(|(_, field, _)| *field != Field::NewQuantity);
+        let prices: Vec<_> =
+            columns.iter().filter(|(_, field, _)| *field == Field::LocalPrice).map(|(.., column)| *column).collect();
+        if let Some(first) = prices.first().filter(|_| !self.is_chosen(Field::Price) && !self.is_chosen(Field::Cost)) {
+            self.fields.entry(Field::Price).or_insert(*first);
+        }
         for (name, field, column) in columns {
             let differs = |line: &Line| {
                 amount(line.text(column)).is_some_and(|price| Some(price) != amount(self.text(line, Field::Price)))
             };
             if field == Field::LocalPrice && !self.is_chosen(Field::Price) && lines.iter().any(differs) {
-                let base = self.fields.get(&Field::Price).map(|column| &self.names[*column]);
-                let remedy = base.map(|base| {
-                    Remedy::new("--column", format!("price={base}"), "for the prices of no single location")
-                });
+                let base = self.fields.get(&Field::Price).filter(|base| !prices.contains(base));
+                let remedies =
+                    base.into_iter().chain(&prices).map(|column| self.remedy("price", *column, "is what a buyer pays"));
                 let why = format!(
                     "\"{}\" has prices of its own, and an item has one price: say which with --column",
                     shown(&name)
                 );
-                return Err((why, Vec::from_iter(remedy)));
+                return Err((why, remedies.collect()));
             }
             if matches!(field, Field::Quantity | Field::NewQuantity) {
                 match self.location_columns.iter_mut().find(|one| one.name == name) {
@@ -192,8 +205,9 @@ impl Mapping {
                 let local = |column: usize| {
                     prefixes.iter().find_map(|(field, prefix)| {
                         let (start, rest) = self.names[column].split_at_checked(prefix.len())?;
-                        (plain(start) == plain(prefix))
-                            .then(|| (rest.trim_matches([' ', '_']).to_owned(), *field, column))
+                        let rest = rest.trim_matches([' ', '_']);
+                        let name = rest.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(rest);
+                        (plain(start) == plain(prefix)).then(|| (name.to_owned(), *field, column))
                     })
                 };
                 let all: Vec<_> = self.unused().filter_map(local).collect();

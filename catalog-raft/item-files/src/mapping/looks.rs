@@ -27,9 +27,10 @@ const INVISIBILITY: &str =
 /// These make a column something else, whatever else its name has: `Cost price`, `Minimum stock`, `Tax status`.
 const QUALIFIERS: &str = "id ids code sku no nr location warehouse date time updated created min minimum minimal mindest max maximum \
                           low reorder restock threshold alert safety shipping versand image video meta metafield metafields label url \
-                          note notes policy tracker tracking track tracked manage type class condition seo google";
+                          note notes policy tracker tracking track tracked manage type class condition seo google lagerort lagerplatz \
+                          meldebestand mínimo minimo minima";
 const NO_SELLING_PRICE: &str = "cost costs purchase buying supply supplier wholesale trade compare strikethrough msrp rrp mrp uvp list \
-                                old was original previous total value per einkauf ek achat compra costo coste inkoop";
+                                old was original previous total value per einkauf ek achat compra costo coste inkoop acquisto custo";
 const NO_COUNT: &str = "sold sales ordered order incoming committed reserved unavailable pack package case box per step increment value \
                         review reviews view views word page pages keeping country discount account measure";
 const NO_VISIBILITY: &str = "tax stock inventory order payment sync name price attribute option";
@@ -38,7 +39,11 @@ const OTHER: &str = "number num ref reference ean upc gtin isbn asin barcode mpn
                      kg lb lbs oz length width height depth size volume dimension cm mm year jahr month day days age edition version \
                      position sort rank rating score tax taxable vat mwst iva tva featured gift new virtual downloadable download \
                      digital fragile organic vegan margin markup profit category brand vendor manufacturer attribute option variant \
-                     limit parent zip phone aisle bin shelf individually backorders allow preorder adult bundle identifier watchers bids";
+                     limit parent zip phone aisle bin shelf individually backorders allow preorder adult bundle identifier watchers bids \
+                     btw ust steuer taxe impuesto imposto aliquota alícuota icms igv gst";
+const TRACKING: &str = "track manage control verfolg führ führen führung verwalt suivi suivre gérer gestion gestisci gerenciar seguimiento \
+                        traccia rastre bijhouden beheer";
+const NO_TRACKING: &str = "batch serial lot bin number url shipping shipment delivery manager";
 
 /// Whether a name has one of these stems.
 fn has(name: &str, stems: &str) -> bool {
@@ -72,6 +77,31 @@ pub fn hides(name: &str) -> bool {
     has(name, INVISIBILITY)
 }
 
+/// Whether a column's name speaks of counting an item's stock or not.
+pub fn is_about_tracking(name: &str) -> bool {
+    let is_alone =
+        matches!(&*plain(name), "track" | "tracking" | "istracked" | "untracked" | "trackitem" | "nottracked");
+    is_alone || has(name, TRACKING) && (has(name, STOCK) || has(name, "scorte magazzino")) && !has(name, NO_TRACKING)
+}
+
+pub fn is_negated(name: &str) -> bool {
+    has(name, "not don dont untrack unmanage disable nicht kein keine pas sin non não niet")
+}
+
+/// A number, which may have a unit after it. `A1` and `19%` are none.
+pub fn is_count(text: &str) -> bool {
+    is_price(text) && text.trim_start_matches(['\'', '-', '−']).starts_with(|c: char| c.is_ascii_digit())
+}
+
+/// A number, which may have a currency.
+pub fn is_price(text: &str) -> bool {
+    let ([before, after], number) = split_price(text);
+    let is_sign =
+        money::Currency::from_code(before).is_some() || matches!(&*plain(before), "rs" | "rp" | "rm" | "kr" | "fr");
+    let is_code = before.ends_with(char::is_alphabetic) && !is_sign && !number.contains(['.', ',']);
+    amount(text).is_some() && after != "%" && !is_code
+}
+
 /// Whether a name tells nothing about its column.
 pub fn is_unknown(name: &str) -> bool {
     let known = [PRICE, SALE_PRICE, STOCK, VISIBILITY, INVISIBILITY, QUALIFIERS, NO_SELLING_PRICE, NO_COUNT, OTHER];
@@ -90,9 +120,10 @@ pub fn has_values_of(values: &[&str], concern: Concern) -> bool {
     /// No shop has ten million of an item, but ids and barcodes are that large.
     const MAX_COUNT: u64 = 10_000_000 * 10_000;
     let fits = |text: &&&str| match concern {
-        Concern::Price | Concern::SalePrice => amount(text).is_some(),
+        Concern::Price | Concern::SalePrice => amount(text).is_some() && !text.ends_with('%'),
         Concern::Stock => {
-            !has_quantity(text) || amount(text).is_some_and(|units| units % 10_000 == 0 && units < MAX_COUNT)
+            !has_quantity(text)
+                || is_count(text) && amount(text).is_some_and(|units| units % 10_000 == 0 && units < MAX_COUNT)
         }
         Concern::Visibility => flag(text).is_some(),
     };

@@ -69,7 +69,7 @@ impl Counter {
         let differs = |count: &Count<'_>| count.on_hand != count.stored;
         if !self.sets_stock {
             if counts.iter().any(differs) {
-                notes.add("existing items that keep their stock (--stock set takes the file's)", line);
+                notes.warn_of("existing items that keep their stock, although the file has another quantity (--stock set takes the file's)", line, &before.title);
             }
             return Vec::new();
         }

@@ -8,7 +8,7 @@ use std::{
 use catalog_model::{Existing, v2::ProfilePatch};
 
 use super::{Plan, Step, unchanged};
-use crate::{Entry, Faults, StoredItem, notes::Notes, remarks::shown, values::is_blank};
+use crate::{BadRows, Entry, Faults, Remedy, StoredItem, notes::Notes, remarks::shown, values::is_blank};
 
 /// An entry, and its item if it has one.
 type Matched<'a> = (Entry, Option<&'a StoredItem>);
@@ -78,6 +78,7 @@ impl<'a> Index<'a> {
         is_partial: bool,
         existing: Existing,
         notes: &mut Notes,
+        bad_rows: &mut BadRows,
     ) -> Result<Vec<Matched<'a>>, Faults> {
         let (mut faults, mut lines, mut rows) = (Faults::default(), HashMap::new(), Vec::with_capacity(entries.len()));
         let claims = Claims::of(&entries);
@@ -98,7 +99,11 @@ impl<'a> Index<'a> {
             let fault = match item.as_ref().map(|item| item.map(|item| item.item_number)) {
                 Err(why) => Some(why.clone()),
                 Ok(Some(n)) if existing == Existing::Refuse => {
-                    Some(format!("item {n} is there already: add --existing update or --existing keep"))
+                    faults.add(
+                        entry.line,
+                        format!("item {n} is there already: add --existing update or --existing keep"),
+                    );
+                    None
                 }
                 Ok(Some(n)) => {
                     lines.insert(n, entry.line).map(|first| format!("duplicate item {n}, first on line {first}"))
@@ -107,10 +112,15 @@ impl<'a> Index<'a> {
                     .then(|| "the row has no title, and no item has its key".to_owned()),
             };
             match fault {
-                Some(why) => faults.add(entry.line, why),
+                Some(why) => bad_rows.add(entry.line, entry.title.as_deref().or(entry.sku()).unwrap_or_default(), why),
                 None => rows.push((entry, item.unwrap_or_default())),
             }
         }
+        bad_rows.check(!rows.is_empty())?;
+        faults.remedies = vec![
+            Remedy::new("--existing", "keep", "to add only the new items"),
+            Remedy::new("--existing", "update", "to give existing items the file's titles and prices"),
+        ];
         if faults.count > 0 { Err(faults) } else { Ok(rows) }
     }
 
@@ -140,7 +150,9 @@ impl<'a> Index<'a> {
         };
         let item = match (entry.item_number, entry.source_id()) {
             (Some(number), _) => self.numbers.get(&number).copied(),
-            (None, Some(_)) => by_id.or(by_sku.filter(is_same)),
+            (None, Some(_)) => {
+                by_id.or(by_sku.filter(is_same)).or_else(|| self.source_ids.get(entry.former_id.as_deref()?).copied())
+            }
             (None, None) => by_sku,
         };
         let is_other = |other: &&StoredItem| item.is_none_or(|item| item.item_number != other.item_number);

@@ -21,11 +21,12 @@ type Fallible<T> = Result<T, Box<dyn Error>>;
 type Workbook<'a> = Sheets<Cursor<&'a [u8]>>;
 
 /// The wanted sheet, or the first visible one that `has_items`, with a note if there are others. `None` if the file is
-/// no workbook.
+/// no workbook. Failing that, the first that `may_have_items` is read.
 pub fn read(
     bytes: &[u8],
     wanted: Option<&str>,
     has_items: impl Fn(&Table) -> bool,
+    may_have_items: impl Fn(&Table) -> bool,
 ) -> Result<Option<(Table, Option<String>)>, String> {
     let damaged = |error: Box<dyn Error>| {
         format!("the workbook cannot be read ({}): save it again, or as CSV", escaped(&error.to_string()))
@@ -38,7 +39,8 @@ pub fn read(
         if wanted.map_or(sheet.visible == SheetVisible::Visible, |name| name == sheet.name) {
             let table = cells(&mut workbook, &sheet.name, is_stale, &mut room).map_err(damaged)?;
             let is_found = has_items(&table);
-            if is_found || chosen.as_ref().is_none_or(|(first, _)| first.lines.is_empty()) {
+            let is_better = |first: &Table| first.lines.is_empty() || !may_have_items(first) && may_have_items(&table);
+            if is_found || chosen.as_ref().is_none_or(|(first, _)| is_better(first)) {
                 chosen = Some((table, &sheet.name));
             }
             if is_found {
@@ -46,7 +48,9 @@ pub fn read(
             }
         }
     }
-    let (table, name) = chosen.ok_or_else(|| format!("choose a sheet with --sheet; there are: {names}"))?;
+    let (mut table, name) = chosen.ok_or_else(|| format!("choose a sheet with --sheet; there are: {names}"))?;
+    table.sheets =
+        sheets.iter().filter(|sheet| sheet.typ == SheetType::WorkSheet).map(|sheet| sheet.name.clone()).collect();
     let note = format!("only the sheet {} was read; --sheet chooses among: {names}", shown(name));
     Ok(Some((table, (sheets.len() > 1 && wanted.is_none()).then_some(note))))
 }

@@ -105,6 +105,7 @@ fn a_refusal_offers_each_candidate() {
         ("ID;Name;Price tax excluded;Unit price\n1;Pan;12;\n", &["price=Price tax excluded"]),
         ("SKU,Name,Price,Qty,Stock\nP,Pan,9,1,2\n", &["quantity=Qty", "quantity=Stock"]),
         ("SKU,Name,Price,Sale Price,On Sale\nP,Pan,9,5,No\n", &["on_sale=On Sale"]),
+        ("SKU,Name,Price,Qty,Track stock?\nP,Pan,9,0,No\n", &["tracked=Track stock?"]),
     ] {
         let refusal = Shop::default().import(file).expect_err(file);
         offers.iter().for_each(|offer| says(&refusal, &format!("--column {offer}")));
@@ -116,5 +117,20 @@ fn a_price_list_imports_without_a_question() {
     assert_eq!(
         Shop::with("SKU,Name,Price,Weight,EAN\nP,Pan,9,300,4000000000006\n").rows(),
         ["Pan|Other|P|900|untracked"]
+    );
+}
+
+#[test]
+fn only_fitting_columns_are_offered() {
+    let refusal =
+        Shop::default().import("SKU,Name,Price,BTW,Satz,Fach,Lager,Left\nP,Pan,9,21,19%,B2,Nord,4\n").unwrap_err();
+    assert_eq!(refusal.lines().skip(1).collect::<Vec<_>>(), ["--column quantity=Left", "--column quantity="]);
+}
+
+#[test]
+fn a_table_of_products_is_no_shopify_inventory() {
+    assert_eq!(
+        Shop::with("Handle,SKU,Name,Option1 Value,Retail price,Qty\npan,P,Pan,,9,4\n").rows(),
+        ["Pan|Other|P|900|4"]
     );
 }

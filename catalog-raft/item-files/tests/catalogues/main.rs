@@ -2,9 +2,11 @@
 
 mod doubts;
 mod formats;
+mod languages;
 mod properties;
 mod systems;
 mod tables;
+mod tills;
 mod updates;
 mod workbooks;
 

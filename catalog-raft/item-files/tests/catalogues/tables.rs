@@ -84,3 +84,22 @@ fn costs_in_another_currency_are_refused() {
     says(&Shop::default().import(file).unwrap_err(), "JPY");
     gives(file.replace("JPY", "EUR"), "", &["a|t||50|1"]);
 }
+
+#[test]
+fn the_export_of_a_system_may_have_a_total_and_exponents() {
+    for file in [
+        "Handle,Title,Variant Price,Variant Inventory Qty\npan,Pan,4.999E+01,2\nTotal,,49.99,2\n",
+        "handleId,fieldType,name,price,inventory\npan,Product,Pan,4.999E+01,2\n,,Total,49.99,2\n",
+    ] {
+        gives(file, "total rows", &["Pan|Other||4999|2"]);
+        says(&Shop::default().import(file.replace("4.999E+01", "1.2E+05")).unwrap_err(), "1.2E+05");
+    }
+}
+
+#[test]
+fn a_product_without_its_variations_is_named() {
+    let file = "ID,Type,SKU,Name,Stock,Regular price,Parent\n1,variable,A,Cap,,,\n2,variation,B,Cap,1,9,id:1\n3,variable,C,Feed,41,,\n";
+    let warning =
+        "warning: products that are left out, because the file has no rows for their variations: 1\n  line 4: \"Feed\"";
+    gives(file, warning, &["Cap|Other|B|900|1"]);
+}

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum, value_parser};
-use import_plan::{Shape, parse_all_locations, parse_count_kind, parse_decimal, parse_encoding};
+use import_plan::{Choices, Shape, parse_all_locations, parse_count_kind, parse_decimal, parse_encoding};
 use item_files::{AllLocations, ColumnChoice, CountKind, Encoding, Options};
 use money::Decimal;
 use serde::{Deserialize, Serialize};
@@ -13,16 +13,18 @@ use super::values::CountOptions;
 pub(super) const IMPORT: &str = "\
 Add the items of a file. An interrupted import continues when you run it again.
 
-Exports of Shopify, WooCommerce, Square, Wix, Squarespace, BigCommerce, Lightspeed, Etsy, eBay and this store, and Google Merchant \
-feeds, need no option. Other tables are read by the usual column names (name, SKU, price, qty, category, EAN), or by --column. The \
-import never guesses about prices, stock or what is on sale: in doubt it sends nothing, and prints the commands to choose from. \
+Exports of Shopify, WooCommerce, Square, Wix, Squarespace, BigCommerce, Lightspeed, Etsy, eBay, SumUp, Loyverse, Zoho \
+and this store, and Google Merchant feeds, need no option. \
+Other tables are read by the usual column names (name, SKU, price, qty, category, EAN), or by --column. The \
+import never guesses about prices, stock or what is on sale: in doubt it sends nothing, and prints all questions and a command. \
 Prices such as 12.50 need catalogctl currency first. A row is matched by its item_number, else its id or handle and options, else \
 its SKU, else its title. A file without titles updates only the stock or prices of existing items.
 
 Our own header is item_number,title,topic,cost,quantity, in any order and case, with cost in minor units. The optional column held \
 is added to quantity, on_hand can replace both, and per_customer is the limit for each customer.
 
-The whole file is checked first. If a line is wrong, nothing is sent. Then the rows are sent in parts of 1,000, and each part is \
+The whole file is checked first. If a line is wrong, nothing is sent without --bad-rows skip. \
+Then the rows are sent in parts of 1,000, and each part is \
 added as a whole or not at all. If a part fails, the finished ones stay. Progress is noted in FILE.import-progress and \
 FILE.import-plan: after an interruption, run the same command again. It continues where it was, and no row takes effect twice. \
 Both are removed when the import is complete.";
@@ -43,6 +45,12 @@ pub struct Import {
     /// How to read it.
     #[command(flatten)]
     pub reading: ReadingOptions,
+    /// Round quantities such as 9.4 down
+    #[arg(long, value_name = "HOW", value_parser = ["down"])]
+    pub fractions: Option<String>,
+    /// Skip the rows that have errors, and list them in FILE.skipped.csv
+    #[arg(long, value_name = "HOW", value_parser = ["skip"])]
+    pub bad_rows: Option<String>,
     /// Show what would be added and changed, and change nothing
     #[arg(long, conflicts_with = "dry_run")]
     pub preview: bool,
@@ -66,6 +74,9 @@ pub struct ReadingOptions {
     /// Say what a column means: title=Bezeichnung, by position title=2, or title= for none. May be repeated
     #[arg(long, value_name = "FIELD=COLUMN")]
     pub column: Vec<ColumnChoice>,
+    /// Read headers in other languages even if the file can be imported without them
+    #[arg(long, value_name = "HOW", value_parser = ["translated"])]
+    pub headers: Option<String>,
     /// The encoding of a file that is not Unicode, such as windows-1252
     #[arg(long, value_name = "NAME", value_parser = parse_encoding)]
     pub encoding: Option<&'static Encoding>,
@@ -122,6 +133,8 @@ impl ReadingOptions {
             sheet: self.sheet.clone(),
             into: self.into.clone(),
             count: self.count,
+            translates: self.headers.is_some(),
+            ..Options::default()
         }
     }
 }
@@ -129,7 +142,20 @@ impl ReadingOptions {
 impl Import {
     /// What the user says about the file.
     pub fn options(&self) -> Options {
-        self.reading.options()
+        Options {
+            rounds_down: self.fractions.is_some(),
+            skips_bad_rows: self.bad_rows.is_some(),
+            ..self.reading.options()
+        }
+    }
+
+    /// The same, with what becomes of existing items.
+    pub fn choices(&self) -> Choices {
+        Choices {
+            reading: self.options(),
+            existing: self.existing.map(Into::into),
+            sets_stock: self.stock.map(|stock| stock == Stock::Set),
+        }
     }
 
     /// What happens to existing items and their stock, with a file of this shape.

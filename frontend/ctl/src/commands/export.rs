@@ -12,7 +12,8 @@ use std::{
 use cluster_config::file::Replacement;
 use http_api::json::Item;
 use import_plan::stored;
-use item_files::{CountSheet, ExportColumns, For, Rows};
+use item_files::{CountSheet, ExportColumns, For, Options, Rows, Sheet};
+use money::Decimal;
 use serde::Serialize;
 use tempfile::SpooledTempFile;
 
@@ -41,6 +42,7 @@ pub async fn export(
     tools: &mut Tools,
     file: Option<&Path>,
     for_spreadsheet: bool,
+    prices: Option<Decimal>,
     location: Option<String>,
 ) -> Result<(), Failure> {
     let reader = if for_spreadsheet { For::Spreadsheets } else { For::Programs };
@@ -51,7 +53,7 @@ pub async fn export(
     }
     let sheet = location.map(CountSheet);
     let Some(path) = file.filter(|path| !["-", "/dev/stdout"].map(Path::new).contains(path)) else {
-        let (csv, summary) = collect(tools, reader, sheet).await?;
+        let (csv, summary) = collect(tools, reader, prices, sheet).await?;
         let mut csv = BufReader::new(csv);
         let mut chunk = Vec::new();
         while !csv.fill_buf().map_err(not_collected)?.is_empty() {
@@ -74,12 +76,15 @@ pub async fn export(
     if replaces && sheet.is_some() {
         return Err(Failure::refused(format_args!("{name} exists: remove it, or write elsewhere")));
     }
-    if replaces && Rows::new(File::open(path).map_err(failed)?).is_err() {
+    if replaces
+        && Rows::new(File::open(path).map_err(failed)?).is_err()
+        && !Sheet::open(File::open(path).map_err(failed)?, &Options::default()).is_ok_and(|sheet| sheet.is_own_format())
+    {
         return Err(Failure::refused(format_args!(
             "{name} exists and is not an item file: remove it, or write elsewhere"
         )));
     }
-    let (mut csv, summary) = collect(tools, reader, sheet).await?;
+    let (mut csv, summary) = collect(tools, reader, prices, sheet).await?;
     let mut draft = Replacement::begin(path, 0o666).map_err(failed)?;
     io::copy(&mut csv, &mut draft).map_err(failed)?;
     draft.commit().map_err(failed)?;
@@ -100,12 +105,18 @@ fn not_collected(error: io::Error) -> Failure {
 }
 
 /// Reads all items. The last one may decide which columns there are, so the pages wait in a spool, one on each line.
-async fn collect(tools: &Tools, reader: For, sheet: Option<CountSheet>) -> Result<(SpooledTempFile, Summary), Failure> {
+async fn collect(
+    tools: &Tools,
+    reader: For,
+    prices: Option<Decimal>,
+    sheet: Option<CountSheet>,
+) -> Result<(SpooledTempFile, Summary), Failure> {
     if let Some(sheet) = sheet {
         return collect_sheet(tools, reader, &sheet).await;
     }
     let Prices(currency) = Prices::of(&tools.shop(false).await?);
-    let (mut pages, mut columns, mut rows) = (SpooledTempFile::new(IN_MEMORY), ExportColumns::new(currency), 0);
+    let (mut pages, mut columns, mut rows) =
+        (SpooledTempFile::new(IN_MEMORY), ExportColumns::new(currency).with_prices(prices), 0);
     let (mut scheduled, mut has_locations) = (Vec::new(), false);
     let keep = |items: Vec<Item>| {
         let line = serde_json::to_string(&items).expect("a struct of text and numbers is always JSON");

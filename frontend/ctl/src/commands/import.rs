@@ -85,9 +85,12 @@ async fn carry_out(
             planned.save(source)?;
         } else {
             prices::check_currency(&tools.store, source, &checked).await?;
-            changed_prices =
-                if existing == Existing::Update { prices::count_changes(&tools.store, source).await? } else { Some(0) };
-            source.tell(changed_prices.map(words::note_of_price_changes).as_slice());
+            changed_prices = if existing == Existing::Update {
+                prices::count_changes(&tools.store, source, stock).await?
+            } else {
+                Some(0)
+            };
+            source.tell(changed_prices.and_then(words::note_of_price_changes).as_slice());
         }
     }
     source.print_notes();

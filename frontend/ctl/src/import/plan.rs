@@ -2,14 +2,22 @@
 
 use std::time::Duration;
 
-use catalog_model::v2;
+use futures::FutureExt;
 use http_api::json::{ItemPage, Location, LocationList, Shop};
-use import_plan::{Keys, Shape, words};
-use item_files::{Entries, Entry, Options, Outline, Plan, Pricing, RawSheet, Rows, Sheet, StoredItem, WARNING};
+use import_plan::{Choices, Inquiry, Keys, Shape, words};
+use item_files::{
+    Entries, Entry, Faults, Options, Outline, Plan, Pricing, RawSheet, Remedy, Rows, Sheet, StoredItem, WARNING,
+};
 use money::Currency;
 use serde::de::DeserializeOwned;
 
-use super::{listing, planned::Planned, preview, source::Source};
+use super::{
+    inquiry::{Stop, inquire},
+    listing,
+    planned::Planned,
+    preview,
+    source::Source,
+};
 use crate::{
     cli::{Import, Stock},
     failure::Failure,
@@ -44,7 +52,11 @@ pub fn check_only(source: &Source, args: &Import) -> Result<u64, Failure> {
     if streamable(source, args)? == Streamable::All {
         return Ok(source.check()?.rows);
     }
-    let file = entries(source, recognise(source, open(source, args)?, args, &[])?, Pricing::FormOnly)?;
+    let read = inquire(source, args, async |Inquiry { choices, .. }, outline| {
+        entries(source, open(source, choices)?.recognise(&choices.reading, &[], outline)?, Pricing::FormOnly)
+    });
+    let file = read.now_or_never().expect("it waits for nothing")?;
+    source.tell(file.bad_rows.warning(usize::MAX).as_slice());
     source.print_notes();
     note("keys and currency were not compared with the store: --preview does that");
     Ok(file.entries.len() as u64)
@@ -59,29 +71,37 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
     if streamable == Streamable::All && !must_compare(store, source, args).await? {
         return Ok(None);
     }
-    let file = File::read(store, source, args).await?;
-    let shape = file.shape;
-    if source.progress.is_none() && args.modes(shape).1 == Stock::Set {
-        return Err(Failure::usage(
-            "stock is set only from a file, so that an interrupted import can continue: give one",
-        ));
-    }
-    let revision = match newest_revision(store).await {
-        Err(RequestError::Refused { problem, .. })
-            if matches!(problem.status, 401 | 403)
-                && streamable == Streamable::FiveColumns
-                && !shape.is_shelf
-                && !file.entries.has_locations()
-                && !file.entries.entries.iter().any(Entry::has_switch_off) =>
-        {
-            note("columns such as sku are imported only with the right read besides edit");
-            return Ok(None);
+    inquire(source, args, async |inquiry, outline| {
+        let file = File::read(store, source, args, &inquiry.choices, outline).await?;
+        let shape = file.shape;
+        if source.progress.is_none() && args.modes(shape).1 == Stock::Set {
+            return Err(Failure::usage(
+                "stock is set only from a file, so that an interrupted import can continue: give one",
+            )
+            .into());
         }
-        other => other.map_err(|error| store.failed(error, None))?,
-    };
-    let items = related_items(store, &file.entries.entries, revision).await?;
-    let new_locations = file.new_locations.clone();
-    Ok(Some(Planned::new(file.plan(source, args, &items)?, shape, new_locations, args, revision)))
+        let revision = match newest_revision(store).await {
+            Err(RequestError::Refused { problem, .. })
+                if matches!(problem.status, 401 | 403)
+                    && streamable == Streamable::FiveColumns
+                    && !shape.is_shelf
+                    && !file.entries.has_locations()
+                    && !file.entries.entries.iter().any(Entry::has_switch_off) =>
+            {
+                note("columns such as sku are imported only with the right read besides edit");
+                return Ok(None);
+            }
+            other => other.map_err(|error| store.failed(error, None))?,
+        };
+        let items = related_items(store, &file.entries.entries, revision).await?;
+        let new_locations = file.new_locations.clone();
+        let plan = file.plan(source, args, &inquiry.choices, &items)?;
+        if inquiry.questions.is_empty() {
+            source.list_skipped(&plan.bad_rows)?;
+        }
+        Ok(Some(Planned::new(plan, shape, new_locations, args, revision)))
+    })
+    .await
 }
 
 /// Whether a file that could be streamed needs a plan, to ask about committed units. A script is only warned.
@@ -111,12 +131,18 @@ async fn read_setting<T: DeserializeOwned>(store: &Store, path: &str) -> Result<
 }
 
 pub async fn preview(store: &Store, out: &mut Output, source: &Source, args: &Import) -> Result<(), Failure> {
-    let file = File::read(store, source, args).await?;
-    let revision = newest_revision(store).await.map_err(|error| store.failed(error, None))?;
-    let (items, currency) = (related_items(store, &file.entries.entries, revision).await?, file.currency);
-    let plan = file.plan(source, args, &items)?;
-    source.print_notes();
-    preview::print(out, &source.name, &plan, currency)
+    inquire(source, args, async |inquiry, outline| {
+        let file = File::read(store, source, args, &inquiry.choices, outline).await?;
+        let revision = newest_revision(store).await.map_err(|error| store.failed(error, None))?;
+        let (items, currency) = (related_items(store, &file.entries.entries, revision).await?, file.currency);
+        let plan = file.plan(source, args, &inquiry.choices, &items)?;
+        if inquiry.questions.is_empty() {
+            source.print_notes();
+            preview::print(out, &source.name, &plan, currency)?;
+        }
+        Ok(())
+    })
+    .await
 }
 
 /// A file that was read whole.
@@ -124,17 +150,25 @@ struct File {
     entries: Entries,
     shape: Shape,
     columns: String,
+    titles: Vec<Remedy>,
     currency: Option<Currency>,
     new_locations: Vec<Location>,
     is_strict: bool,
 }
 
 impl File {
-    async fn read(store: &Store, source: &Source, args: &Import) -> Result<Self, Failure> {
-        let raw = open(source, args)?;
+    async fn read(
+        store: &Store,
+        source: &Source,
+        args: &Import,
+        choices: &Choices,
+        outline: &mut Outline,
+    ) -> Result<Self, Stop> {
+        let raw = open(source, choices)?;
         let list: Option<LocationList> = read_setting(store, "/v1/locations?read=linearizable").await?;
         let known: Vec<_> = list.iter().flat_map(|list| &list.locations).map(Into::into).collect();
-        let sheet = recognise(source, raw, args, &known)?;
+        let sheet = reading(|| raw.recognise(&choices.reading, &known, outline))?;
+        let titles = sheet.title_choices();
         let is_strict = read_setting::<Shop>(store, SHOP).await?.is_some_and(|shop| shop.strict_stock.is_some());
         let shape = Shape::of(&sheet, is_strict);
         let currency =
@@ -143,30 +177,34 @@ impl File {
         let mut new_locations = Vec::new();
         if entries.has_locations() {
             entries.notes.clear();
-            for location in entries.place(&known).map_err(|faults| source.wrong(&faults))? {
+            for location in entries.place(&known)? {
                 source.tell(&[words::note_of_location(&location)]);
                 new_locations.push((&location).into());
             }
             source.tell(&entries.notes);
         }
-        Ok(Self { shape, currency, columns, entries, new_locations, is_strict })
+        Ok(Self { shape, currency, columns, titles, entries, new_locations, is_strict })
     }
 
-    fn plan<'a>(self, source: &Source, args: &Import, items: &'a [StoredItem]) -> Result<Plan<'a>, Failure> {
-        let ((existing, stock), name, rows) = (args.modes(self.shape), &source.name, self.entries.entries.len());
-        let plan = Plan::new(self.entries, items, existing.into(), stock == Stock::Set)
-            .map_err(|faults| source.wrong(&faults))?;
+    fn plan<'a>(
+        self,
+        source: &Source,
+        args: &Import,
+        choices: &Choices,
+        items: &'a [StoredItem],
+    ) -> Result<Plan<'a>, Faults> {
+        let ((existing, sets_stock), rows) =
+            (self.shape.modes(choices.existing, choices.sets_stock), self.entries.entries.len());
+        let plan = Plan::new(self.entries, items, existing, sets_stock)?;
+        words::check_useful(&plan, rows, &self.columns, self.titles)?;
         if let Some(question) = plan.unclear.as_ref().filter(|_| self.is_strict || prompt::can_ask()) {
-            return Err(source.wrong(question));
+            return Err(question.clone());
         }
         source.tell(&words::notes_of(
             &plan,
-            if args.preview { usize::MAX } else { MAX_NAMED },
+            if args.preview || source.progress.is_none() && args.bad_rows.is_some() { usize::MAX } else { MAX_NAMED },
             ", which --preview lists",
         ));
-        if let Some(why) = words::why_useless(&plan, rows, &self.columns) {
-            return Err(Failure::refused(format_args!("{name} {why}")));
-        }
         Ok(plan)
     }
 }
@@ -179,20 +217,14 @@ fn reading<T>(work: impl FnOnce() -> T) -> T {
     result
 }
 
-fn open(source: &Source, args: &Import) -> Result<RawSheet, Failure> {
+fn open(source: &Source, choices: &Choices) -> Result<RawSheet, Stop> {
     let file = source.again()?;
-    reading(|| RawSheet::read(file, &args.options())).map_err(|faults| source.wrong(&faults))
+    Ok(reading(|| RawSheet::read(file, &choices.reading))?)
 }
 
-fn recognise(source: &Source, raw: RawSheet, args: &Import, locations: &[v2::Location]) -> Result<Sheet, Failure> {
-    let sheet = reading(|| raw.recognise(&args.options(), locations, &mut Outline::default()))
-        .map_err(|faults| source.wrong(&faults))?;
+fn entries(source: &Source, sheet: Sheet, pricing: Pricing) -> Result<Entries, Stop> {
     source.tell(sheet.notes());
-    Ok(sheet)
-}
-
-fn entries(source: &Source, sheet: Sheet, pricing: Pricing) -> Result<Entries, Failure> {
-    let entries = reading(|| sheet.entries(pricing)).map_err(|faults| source.wrong(&faults))?;
+    let entries = reading(|| sheet.entries(pricing))?;
     source.tell(&entries.notes);
     let origins = entries.image_origins();
     if !origins.is_empty() {

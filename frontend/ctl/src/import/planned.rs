@@ -156,7 +156,10 @@ impl Planned {
 
 /// Without the options that they lacked, it is the text in the plans of earlier releases.
 fn options_text(args: &Import) -> String {
-    format!("{:?}", args.options()).replace(" locations: None,", "").replace(", into: None, count: None", "")
+    format!("{:?}", args.options())
+        .replace(", translates: false, rounds_down: false, skips_bad_rows: false", "")
+        .replace(" locations: None,", "")
+        .replace(", into: None, count: None", "")
 }
 
 fn path_of(source: &Source) -> Option<PathBuf> {

@@ -2,10 +2,11 @@
 
 use std::collections::HashMap;
 
-use item_files::{Unreadable, WARNING, check_cost_currency};
+use item_files::{Unreadable, WARNING, check_cost_currency, is_large_change};
 
 use super::{check::Checked, listing, plan, rows::Rows, source::Source};
 use crate::{
+    cli::Stock,
     failure::Failure,
     http::{RequestError, Store, StoreRequest},
 };
@@ -24,22 +25,40 @@ pub async fn check_currency(store: &Store, source: &Source, checked: &Checked) -
 }
 
 /// The number of items whose cost differs from the file's. `None` without the right to list them.
-pub async fn count_changes(store: &Store, source: &Source) -> Result<Option<u64>, Failure> {
+/// Warns of very large changes, and of quantities that are not used.
+pub async fn count_changes(store: &Store, source: &Source, stock: Stock) -> Result<Option<u64>, Failure> {
     if !may_read(store, "/v1/items?limit=1&on_sale=any").await? {
         source.tell(&[format!("{WARNING}prices may change; they are counted only with the right read besides edit")]);
         return Ok(None);
     }
     let mut rows = Rows::new(source.again()?).map_err(|at| source.changed(&at))?;
     let rows = std::iter::from_fn(|| rows.read()?.ok()?.row.ok());
-    let costs: HashMap<_, _> = rows.map(|row| (row.item_number, row.cost)).collect();
+    let rows: HashMap<_, _> = rows.map(|row| (row.item_number, (row.cost, row.quantity))).collect();
     let (revision, mut count) = (plan::newest_revision(store).await.map_err(|error| store.failed(error, None))?, 0);
+    let (mut large, mut ignored) = (Vec::new(), Vec::new());
     listing::each_page(store, revision, |items| {
-        count +=
-            items.iter().filter(|item| costs.get(&item.item_number).is_some_and(|cost| *cost != item.cost)).count();
+        for item in items {
+            let Some(&(cost, on_hand)) = rows.get(&item.item_number) else { continue };
+            count += u64::from(cost != item.cost);
+            large.extend(is_large_change(item.cost, cost).then_some(item.item_number));
+            let differs = on_hand != item.quantity + item.held.unwrap_or(0);
+            ignored.extend((differs && stock == Stock::Keep).then_some(item.item_number));
+        }
         Ok(())
     })
     .await?;
-    Ok(Some(count as u64))
+    for (numbers, what) in [
+        (large, "prices that change by a factor of 5 or more (cost is in minor units)"),
+        (ignored, "existing items that keep their stock, although the file has another quantity"),
+    ] {
+        source.tell(
+            numbers
+                .first()
+                .map(|first| format!("{WARNING}{what}: {} (first is item {first})", numbers.len()))
+                .as_slice(),
+        );
+    }
+    Ok(Some(count))
 }
 
 async fn may_read(store: &Store, path: &str) -> Result<bool, Failure> {

@@ -7,18 +7,20 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use item_files::WARNING;
+use cluster_config::layout::edit;
+use import_plan::{Choices, Inquiry};
+use item_files::{BadRows, WARNING};
 use rustix::fs::{FlockOperation, flock};
 
 use super::{
     check::{self, Checked, Faults},
     progress::{self, Tracker, Unusable},
+    questions,
     rows::Unreadable,
 };
 use crate::{
     cli::{Existing, Stock},
     failure::Failure,
-    key,
     output::{self, note, warn},
 };
 
@@ -95,7 +97,13 @@ impl Source {
         let bar = output::bar(self.file.metadata().map_or(0, |data| data.len()), "checking (bytes)");
         let checked = check::check(self.again()?, |bytes| bar.set_position(bytes));
         bar.finish_and_clear();
-        let checked = checked.map_err(|faults| self.wrong(&faults))?;
+        let checked = checked.map_err(|faults| {
+            self.wrong(&faults).and(if faults.cut_short {
+                ""
+            } else {
+                "\nto import only the other rows, add --bad-rows skip"
+            })
+        })?;
         self.tell(&checked.remarks);
         Ok(checked)
     }
@@ -118,22 +126,23 @@ impl Source {
 
     /// The file has errors, or can be read in several ways.
     pub fn wrong(&self, faults: &Faults) -> Failure {
-        let lines = faults.lines(&self.name);
-        if !faults.remedies.is_empty() {
-            let mut text = format!("nothing was sent, because the file can be read in several ways:\n{lines}");
-            for remedy in &faults.remedies {
-                let words = std::env::args_os().map(|word| word.to_string_lossy().into_owned());
-                text +=
-                    &format!("\n{}:\n  {}", remedy.condition, key::command_line(words.chain(remedy.arguments.clone())));
-            }
-            return Failure::refused(text);
-        }
-        match faults.count {
-            1 => Failure::refused(format_args!("nothing was sent; correct this:\n{lines}")),
-            count => Failure::refused(format_args!(
-                "{count} of the rows are wrong, and nothing was sent; correct them:\n{lines}"
-            )),
-        }
+        let mut inquiry = Inquiry::new(Choices::default());
+        inquiry.presume(faults.clone(), false);
+        questions::refusal(&self.name, &inquiry)
+    }
+
+    /// Drops the notes of a reading that has led to a question.
+    pub fn forget_notes(&self) {
+        self.notes.take();
+    }
+
+    /// Lists skipped rows beside the file. Those of standard input are all in the warning.
+    pub fn list_skipped(&self, rows: &BadRows) -> Result<(), Failure> {
+        let (Some(progress), Some(csv)) = (&self.progress, rows.csv()) else { return Ok(()) };
+        let path = progress.with_extension("skipped.csv");
+        edit::save(&path, &csv).map_err(|error| self.not_saved(&error))?;
+        self.tell(&[format!("the skipped rows are listed in {}", path.display())]);
+        Ok(())
     }
 
     /// The progress of its import.

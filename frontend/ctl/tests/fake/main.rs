@@ -9,6 +9,7 @@ mod fake_store;
 mod imports;
 mod order_states;
 mod prices;
+mod questions;
 mod reports;
 mod requests;
 mod selling;

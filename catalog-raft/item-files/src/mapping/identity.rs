@@ -1,0 +1,67 @@
+//! Offers the columns that may be titles or SKUs, in a table where none was recognised.
+
+use std::collections::HashSet;
+
+use super::{
+    Mapping,
+    doubts::{MAX_OFFERED, values},
+    looks,
+};
+use crate::{Faults, Remedy, field::Field, flags::flag, formats::Concern, table::Line};
+
+impl Mapping {
+    /// `why` says that nothing identifies the items.
+    pub(super) fn ask_for_key(&self, header: u64, why: String, lines: &[Line]) -> Faults {
+        let codes = self.candidates(Field::Sku).into_iter().filter(|column| self.has_codes(*column, lines));
+        let mut skus: Vec<_> =
+            codes.take(MAX_OFFERED).map(|column| self.remedy("sku", column, "has the SKUs")).collect();
+        let mut titles = self.title_choices(lines);
+        if skus.is_empty() || titles.is_empty() {
+            return Faults::question(header, why, [skus, titles].concat());
+        }
+        skus.push(Remedy::new("--column", "sku=", "if the items have no SKUs"));
+        titles.push(Remedy::new("--column", "title=", "if the file only updates stock or prices"));
+        let further = vec![Faults::question(header, "no column is known to have the titles".to_owned(), titles)];
+        Faults { further, ..Faults::question(header, "no column identifies the items".to_owned(), skus) }
+    }
+
+    pub fn title_choices(&self, lines: &[Line]) -> Vec<Remedy> {
+        let is_name = |text: &&str| {
+            text.contains(char::is_alphabetic)
+                && !looks::is_price(text)
+                && flag(text).is_none()
+                && !text.contains("://")
+        };
+        let has_names = |column: &usize| {
+            values(lines, *column).into_iter().filter(is_name).count() * 2 > lines.len()
+                && !self.has_codes(*column, lines)
+        };
+        let mut columns: Vec<_> = self.candidates(Field::Title).into_iter().filter(has_names).collect();
+        // Categories and brands repeat.
+        columns.sort_by_cached_key(|column| distinct(lines, *column) * 2 <= lines.len());
+        columns.into_iter().take(MAX_OFFERED).map(|column| self.remedy("title", column, "has the titles")).collect()
+    }
+
+    fn candidates(&self, field: Field) -> Vec<usize> {
+        // A first row with a number may be an item, which would be lost as a header.
+        let has_header = !self.names.iter().any(|name| looks::is_count(name));
+        let is_open = has_header && self.format.is_generic() && !self.has(field) && !self.is_chosen(field);
+        let descriptions = self.attributes.get("description").into_iter().flatten().copied();
+        self.unused().chain(descriptions).filter(|_| is_open).collect()
+    }
+
+    fn has_codes(&self, column: usize, lines: &[Line]) -> bool {
+        let is_code = |text: &&str| {
+            text.contains(|c: char| c.is_ascii_digit())
+                && !text.contains([' ', ',', ':', '%'])
+                && (column == 0 || !looks::is_price(text))
+        };
+        ![Concern::Price, Concern::Stock].into_iter().any(|concern| looks::is_named(&self.names[column], concern))
+            && values(lines, column).iter().all(is_code)
+            && distinct(lines, column) * 2 > lines.len()
+    }
+}
+
+fn distinct(lines: &[Line], column: usize) -> usize {
+    values(lines, column).into_iter().collect::<HashSet<_>>().len()
+}
