@@ -25,7 +25,9 @@ export async function downloadItems(location) {
     return parts;
   };
   try {
-    const path = withQuery("/v1/items:export", { for: "spreadsheets", location });
+    // The spreadsheet on this computer most likely writes numbers as the browser does.
+    const prices = (0.5).toLocaleString(navigator.language).includes(",") ? "comma" : "point";
+    const path = withQuery("/v1/items:export", { for: "spreadsheets", prices, location });
     saveCsv(`${location ? `count-${location}` : "items"}-${daysAgo(0)}.csv`, await transfer(path, { signal: download.signal }, collect));
     dialog.close();
     toast(location ? "Downloaded the count sheet. Correct its last column, then import it." : "Downloaded all items.");

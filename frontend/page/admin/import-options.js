@@ -6,8 +6,8 @@ import { h } from "../dom.js";
 
 /** @type {Record<string, string>} The meanings that are always offered. */
 const COMMON = {
-  title: "Title", sku: "SKU", price: "Price", sale_price: "Sale price", quantity: "Quantity", topic: "Topic", barcode: "Barcode",
-  on_sale: "On sale", "attribute:description": "Description", "attribute:vendor": "Vendor", "attribute:image": "Picture",
+  title: "Title", sku: "SKU", price: "Price", sale_price: "Sale price", quantity: "Quantity", topic: "Category", barcode: "Barcode",
+  on_sale: "Active", "attribute:description": "Description", "attribute:vendor": "Vendor", "attribute:image": "Picture",
 };
 /** @type {Record<string, string>} Those that are offered on request, or if the file has them. */
 const RARE = {
@@ -19,17 +19,20 @@ const RARE = {
   "option:Size": "Size", "option:Color": "Colour", "attribute:tags": "Tags",
 };
 const LABELS = { ...COMMON, ...RARE };
-/** @type {Record<string, [label: string, choices?: string[][]]>} By parameter. One without choices is typed. */
+/** @type {Record<string, [label: string, choices: string[][]]>} By parameter. The file and the store add choices. */
 const OPTIONS = {
   existing: ["Existing items", [["update", "Update them"], ["keep", "Leave them as they are"], ["refuse", "Refuse the file"]]],
-  stock: ["Their stock", [["", "Keep, unless the file has no titles"], ["keep", "Keep it"], ["set", "Set it to the file’s"]]],
+  stock: ["Their stock", [["keep", "Keep the store’s"], ["set", "Take the file’s"]]],
   decimal: ["Decimals", [["", "As the file shows"], ["point", "1,234.50"], ["comma", "1.234,50"]]],
   encoding: ["Encoding", [["", "Unicode"], ...["windows-1252", "windows-1250", "windows-1251", "macintosh", "shift_jis", "gb18030", "big5", "euc-kr"].map((name) => [name, name])]],
-  locations: ["Locations", [["", "Only one"], ["all", "Keep each"], ["sum", "Add them up"]]],
-  location: ["Only the location"],
-  into: ["Into the location"],
+  locations: ["Locations", [["", "As the file shows"], ["all", "Keep each"], ["sum", "Add them up"]]],
+  location: ["Only the location", [["", "Not chosen"]]],
+  into: ["Into the location", [["", "As the file shows"]]],
   count: ["Sold, unshipped units", [["", "As the file shows"], ["on-shelf", "Counted too"], ["without-committed", "Left out"]]],
-  sheet: ["Sheet"],
+  sheet: ["Sheet", [["", "The first with items"]]],
+  headers: ["Headings", [["", "Translate if needed"], ["translated", "Translate"]]],
+  fractions: ["Quantities like 9.4", [["", "Ask"], ["down", "Round down"]]],
+  bad_rows: ["Rows with errors", [["", "Ask"], ["skip", "Skip them"]]],
 };
 
 /** @type {(text: string) => string} The reader's messages name the options of catalogctl. This names the controls instead. */
@@ -43,7 +46,9 @@ export function inPageTerms(text) {
     const choice = choices?.find(([one]) => one && one === value.trim());
     return label ? `“${label}${choice ? `: ${choice[1]}` : ""}”${choice ? "" : value}` : whole;
   };
-  const reworded = text.replace(/\badd --/g, "choose --").replace(/(?:run )?catalogctl currency /g, "set the shop’s currency to ")
+  const reworded = text.replace(/: say so with --column$/, "").replace(/(?<=^|without a )topic(s?)\b/, (_, plural) => (plural ? "categories" : "category"))
+    .replace(/, not on sale\b/, ", not active").replace(/may be what is on sale|says what is on sale/, (words) => words.replace("on sale", "active"))
+    .replace(/\badd --/g, "choose --").replace(/(?:run )?catalogctl currency /g, "set the shop’s currency to ")
     .replace(/(?:--column |(?<=(?:,|or) )(?=\w+=COLUMN))(\w+)=(\w*)/g, column).replace(/(?<=^|[ (])--([a-z]+)( [a-z\d-]+)?/g, option);
   return `${reworded[0].toUpperCase()}${reworded.slice(1)}`;
 }
@@ -55,10 +60,22 @@ export class ImportOptions {
   values = { existing: "update" };
   #hasNoHeader = false;
   #showsAll = false;
+  /** @type {Record<string, string[][]>} The sheets and locations to choose from. */
+  #found = {};
+  #hasTitles = true;
 
   /** @param {() => void} onChange */
   constructor(onChange) {
     this.onChange = onChange;
+  }
+
+  /** @type {(preview: Preview, locations: string[][]) => void} Takes in what a reading has shown, and the store's locations. */
+  learn({ sheets, locations: named, translated, meanings }, locations) {
+    const pairs = (/** @type {string[]} */ names) => (names.length > 1 ? names.map((name) => [name, name]) : []);
+    // An empty sheet gives no names, and must leave a way back.
+    this.#found = { sheet: sheets.length ? pairs(sheets) : this.#found.sheet ?? [], location: pairs(named), into: locations };
+    this.#hasTitles = "title" in meanings;
+    if (translated) this.values.headers = "translated";
   }
 
   /** @returns {string} */
@@ -71,17 +88,22 @@ export class ImportOptions {
   set(parameter, value) {
     if (parameter === "column") this.columns.set(value.slice(0, value.indexOf("=")), value.slice(value.indexOf("=") + 1));
     else this.values[parameter] = value;
+    if (parameter === "sheet") this.columns.clear();
     if (value && parameter.startsWith("location")) this.values[parameter === "location" ? "locations" : "location"] = "";
     this.onChange();
   }
 
   /** @type {(names: string[]) => HTMLElement} */
   optionControls(names) {
-    return h("div", { class: "filters" }, names.map((name) => {
-      const [label, choices] = OPTIONS[name];
-      const value = this.values[name] ?? "";
-      const attributes = { name, disabled: name === "stock" && this.values.existing !== "update", onchange: () => this.set(name, control.value.trim()) };
-      const control = choices ? select(attributes, choices, value) : h("input", { ...attributes, value, autocomplete: "off" });
+    const hasChoice = (/** @type {string} */ name) => this.values[name] || OPTIONS[name][1].length > 1 || this.#found[name]?.length;
+    return h("div", { class: "filters" }, names.filter(hasChoice).map((name) => {
+      const [label, fixed] = OPTIONS[name];
+      const disabled = name === "stock" && this.values.existing !== "update";
+      // A file without titles is a count, so its stock is taken by default.
+      const value = disabled ? "keep" : this.values[name] ?? (name === "stock" && !this.#hasTitles ? "set" : fixed[0][0]);
+      const choices = [...fixed, ...(this.#found[name] ?? [])];
+      if (!choices.some(([known]) => known === value)) choices.push([value, value]);
+      const control = select({ name, disabled, onchange: () => this.set(name, control.value) }, choices, value);
       return h("label", {}, label, control);
     }));
   }

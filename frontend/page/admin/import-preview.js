@@ -3,6 +3,7 @@
 import { count, h, many } from "../dom.js";
 import { imageOrigins } from "../settings.js";
 import { may } from "./access.js";
+import { saveCsv } from "./files.js";
 import { inPageTerms } from "./import-options.js";
 import { editSettings } from "./settings.js";
 import { actions, badge, button, card, muted, stats, table } from "./widgets.js";
@@ -14,6 +15,7 @@ import { actions, badge, button, card, muted, stats, table } from "./widgets.js"
 const ACTIONS = { add: ["New", "good"], update: ["Changed", "warn"], count: ["Stock", "info"] };
 /** The rows that are shown before the user asks for more. */
 const FIRST_ROWS = 10;
+const FIRST_ERRORS = 3;
 
 /** @type {(text: string) => HTMLElement} The lines after the first are folded. */
 function message(text) {
@@ -25,17 +27,32 @@ function message(text) {
 const list = (style, texts) => texts.length > 0 && h("ul", { class: `messages ${style}` }, texts.map(message));
 
 /** @type {(preview: Preview, options: import("./import-options.js").ImportOptions) => HTMLElement} */
-export function errorsCard({ errors, error_count, choices }, options) {
-  const wanted = errors.map(({ detail }) => /catalogctl currency (\w+)/.exec(detail)?.[1]).find(Boolean);
-  const texts = errors.map(({ line, detail }) => (choices.length || wanted ? detail : `line ${line}: ${detail}`));
-  if (errors.length === 0) texts.push("some of these items have units that are sold and not shipped. Does the file’s count include them?");
-  if (error_count > errors.length) texts.push(`and ${count(error_count - errors.length)} more`);
-  const buttons = choices.map(({ condition, parameter, value }) => button(inPageTerms(condition), () => options.set(parameter, value)));
-  return card(choices.length ? "Say how to read this file" : "This file cannot be imported yet", null,
-    list("bad", texts),
-    h("div", { class: "actions choices" }, buttons, wanted && button("Set the currency", () => editSettings(options.onChange, wanted), "primary")),
-    h("p", { class: "muted" }, "Nothing was changed. Change the columns and options below, or correct the file and choose it again."));
+export function questionsCard({ questions }, options) {
+  const blocks = questions.map(({ errors, error_count, choices }, index) => {
+    const wanted = errors.map(({ detail }) => /catalogctl currency (\w+)/.exec(detail)?.[1]).find(Boolean);
+    const isAboutRows = !wanted && choices.every(({ parameter }) => ["fractions", "bad_rows"].includes(parameter));
+    const texts = choices[0]?.parameter === "count"
+      ? ["some of these items have units that are sold and not shipped. Does the file’s count include them?"]
+      : errors.map(({ line, detail }) => (isAboutRows ? `line ${line}: ${detail}` : detail));
+    const folded = texts.splice(FIRST_ERRORS).map(inPageTerms);
+    if (folded.length) texts.push([`and ${count(error_count - FIRST_ERRORS)} more`, ...folded].join("\n"));
+    const buttons = choices.map(({ condition, parameter, value }) => button(inPageTerms(condition), () => options.set(parameter, value)));
+    return h("div", { class: "question", role: "group", "aria-label": `Question ${index + 1}` },
+      list(choices.length || wanted ? "warn" : "bad", texts),
+      h("div", { class: "actions choices" }, buttons, wanted && button("Set the currency", () => editSettings(options.onChange, wanted), "primary")));
+  });
+  return card(questions[0].choices.length ? "Say how to read this file" : "This file cannot be imported yet", null, ...blocks,
+    h("p", { class: "muted" }, "Nothing was changed. You can also change the columns and options below, or correct the file and choose it again."));
 }
+
+/** @type {(csv: string | undefined) => Child} */
+export const skippedRowsButton = (csv) => csv && actions(button("Download the list of skipped rows", () => saveCsv("skipped-rows.csv", [csv])));
+
+/** @type {Record<string, string>} */
+const TERMS = { "topic": "category", "on sale": "active", "->": "→" };
+
+/** @type {(detail: string) => string} What is in quotes is the user's. */
+const changeText = (detail) => detail.replace(/"[^"]*"|topic|on sale|->/g, (term) => TERMS[term] ?? term);
 
 /** @type {(origins: string[]) => string[]} */
 function pictureNotes(origins) {
@@ -50,17 +67,18 @@ function pictureNotes(origins) {
 const rowTable = (label, rows) => table(label, [
   ["Line", ({ line }) => muted(count(line)), "number extra"],
   ["Action", ({ action }) => badge(...ACTIONS[action])],
-  ["Item", ({ title, detail }) => [title, h("div", { class: "muted" }, detail.replaceAll(" -> ", " → "))], "text stretch"],
+  ["Item", ({ title, detail }) => [h("bdi", {}, title), h("div", { class: "muted" }, changeText(detail))], "text stretch"],
 ], rows, (_, index) => index);
 
 /** @type {(preview: Preview, onConfirm: () => void) => HTMLElement} */
-export function previewCard({ added, updated, kept, warnings, notes, image_origins, rows, requests }, onConfirm) {
+export function previewCard({ added, updated, kept, warnings, notes, image_origins, rows, requests, skipped_rows }, onConfirm) {
   const needsEdit = !may("edit") && requests.some(({ path }) => path !== "/v1/stock:batch");
   const more = rows.slice(FIRST_ROWS);
   const others = notes.filter((note) => !note.startsWith("read as "));
   return card("Preview", null,
     stats(["New", count(added)], ["Changed", count(updated)], ["Unchanged", count(kept)]),
     list("warn", warnings),
+    skippedRowsButton(skipped_rows),
     list("", pictureNotes(image_origins)),
     others.length > 0 && h("details", {}, h("summary", {}, many(others.length, "note")), list("", others)),
     rows.length > 0 && rowTable("The first changes", rows.slice(0, FIRST_ROWS)),

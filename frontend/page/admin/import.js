@@ -1,10 +1,12 @@
 //! The import: choose a file, say how to read it, see the preview, and carry it out.
 
 import { count, h, many, setAttr, setText } from "../dom.js";
+import { may } from "./access.js";
 import { transfer } from "./files.js";
 import { ImportOptions } from "./import-options.js";
-import { errorsCard, previewCard } from "./import-preview.js";
+import { previewCard, questionsCard, skippedRowsButton } from "./import-preview.js";
 import { runJob } from "./job.js";
+import { loadLocations, locationChoices } from "./locations.js";
 import { Problem, retrying } from "./requests.js";
 import { button, card, link } from "./widgets.js";
 
@@ -39,7 +41,7 @@ function stepOf({ lines, ...write }, remarks, skipped) {
 }
 
 /** @type {(preview: Preview, onClose: () => void) => void} */
-function carryOut({ requests, added, updated, kept }, onClose) {
+function carryOut({ requests, added, updated, kept, skipped_rows }, onClose) {
   /** @type {[string[], number[]]} */
   const [remarks, skipped] = [[], []];
   const skippedText = () => `Skipped, because their items were withdrawn: ${many(skipped.length, "row")} (line ${skipped.slice(0, 50).join(", ")}).`;
@@ -48,7 +50,8 @@ function carryOut({ requests, added, updated, kept }, onClose) {
     noun: "rows",
     steps: requests.map((request) => stepOf(request, remarks, skipped)),
     success: () => `Imported: ${count(Math.max(added - skipped.length, 0))} new, ${count(updated)} changed, ${count(kept)} unchanged.`,
-    remarks: () => [...[...remarks, ...(skipped.length ? [skippedText()] : [])].map((text) => h("p", {}, text)), link("Go to the items", "items")],
+    remarks: () => [...[...remarks, ...(skipped.length ? [skippedText()] : [])].map((text) => h("p", {}, text)),
+      skippedRowsButton(skipped_rows), link("Go to the items", "items")],
     onClose,
   });
 }
@@ -76,6 +79,7 @@ export function importPage(page) {
   let reading = new AbortController();
   /** @type {File | undefined} */
   let file;
+  let showsOptions = false;
   let options = new ImportOptions(refresh);
   page.signal.addEventListener("abort", () => reading.abort());
 
@@ -112,7 +116,9 @@ export function importPage(page) {
         throw new Problem({ status: 400, data: { detail: `${name} was changed or moved: choose it again` } });
       });
       const preview = await retrying(RETRIES, () => transfer(`/v1/items:preview?${options.query}`, { method: "POST", body, signal }, (response) => response.json()));
+      const locations = await retrying(RETRIES, () => loadLocations(may("browse"), signal));
       if (signal.aborted) return;
+      options.learn(preview, locationChoices(locations));
       setText(status, preview.format ? `${name} is read as ${preview.format}.` : `${name} is not understood yet.`);
       if (confirmed && stillHolds(confirmed, preview)) carryOut(confirmed, () => choose());
       else show(preview, Boolean(confirmed));
@@ -120,30 +126,36 @@ export function importPage(page) {
       if (signal.aborted) return;
       if (!(error instanceof Problem)) throw error;
       setText(status, error.message);
-      result.replaceChildren(h("div", { class: "actions" }, button("Try again", refresh)), optionsCard());
+      result.replaceChildren(h("div", { class: "actions" }, button("Try again", refresh)), card("Options", null, moreOptions()));
     }
     setAttr(result, "aria-busy", false);
   }
 
-  const optionsCard = () => card("Options", null, options.optionControls(["decimal", "encoding", "sheet", "locations", "location", "into", "count"]));
+  function moreOptions() {
+    const details = h("details", { "data-key": "Options", open: showsOptions, ontoggle: () => (showsOptions = details.open) },
+      h("summary", {}, "More options"), options.optionControls(["decimal", "encoding", "headers", "fractions", "bad_rows", "locations", "count"]));
+    return details;
+  }
 
   /** @type {(preview: Preview, hasChanged: boolean) => void} */
   function show(preview, hasChanged) {
     const focused = document.activeElement;
     const confirm = () => result.hasAttribute("aria-busy") || start(preview);
     const hadFocus = result.contains(focused);
+    const isOpen = preview.questions.length > 0;
+    const hasExisting = preview.updated + preview.kept > 0 || options.values.existing !== "update" || options.values.stock;
     result.replaceChildren(...[
-      card("Items that exist already", null, options.optionControls(["existing", "stock"])),
-      ...(hasChanged ? [h("p", { class: "notice", role: "alert" }, "Not imported yet: the store has changed since the preview. Check this new one.")] : []),
-      preview.errors.length || preview.choices.length ? errorsCard(preview, options) : previewCard(preview, confirm),
-      ...(preview.columns.length ? [card("Columns", null, ...options.columnControls(preview))] : []),
-      optionsCard(),
-    ]);
-    const controls = [...result.querySelectorAll("[name]")];
-    if (hadFocus) (controls.find(({ name }) => name === focused?.getAttribute("name")) ?? controls[0]).focus({ preventScroll: true });
+      isOpen && questionsCard(preview, options),
+      card("Columns", null, options.optionControls(["sheet", "location", "into"]), ...(preview.columns.length ? options.columnControls(preview) : []), moreOptions()),
+      hasExisting && card("Items that exist already", null, options.optionControls(["existing", "stock"])),
+      hasChanged && h("p", { class: "notice", role: "alert" }, "Not imported yet: the store has changed since the preview. Check this new one."),
+      !isOpen && previewCard(preview, confirm),
+    ].filter(Boolean));
+    const same = [...result.querySelectorAll("[name]")].find(({ name }) => name === focused?.getAttribute("name"));
+    if (hadFocus) (same ?? result.querySelector("button, select, summary")).focus({ preventScroll: true });
   }
 
-  const intro = "CSV, Excel, OpenDocument or an XML feed: an export of Shopify, WooCommerce, Square, Wix and others, or a table of your own. You see a preview first.";
+  const intro = "CSV, Excel, OpenDocument or an XML feed: an export of Shopify, WooCommerce, Square, Wix, SumUp, Loyverse, Zoho and others, or a table of your own. You see a preview first.";
   return [
     page.title("Import"),
     card("File", null, h("p", { class: "muted" }, intro), h("label", { class: "file" }, input, "Choose a file"), status),

@@ -33,6 +33,11 @@
  * @property {{line: number, detail: string}[]} errors
  * @property {number} error_count
  * @property {{condition: string, parameter: string, value: string}[]} choices
+ * @property {Pick<Preview, "errors" | "error_count" | "choices">[]} questions
+ * @property {boolean} translated
+ * @property {string[]} sheets
+ * @property {string[]} locations
+ * @property {string} [skipped_rows]
  * @property {string[]} warnings
  * @property {string[]} notes
  * @property {string[]} image_origins

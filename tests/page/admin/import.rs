@@ -8,7 +8,7 @@ use tests::{Options, Request, TestCluster};
 use super::{Admin, DIALOG, ENTER, VIEW, button};
 use crate::{browser::browser, shop::lose_first_answers};
 
-const GERMAN: &str = "Nummer;Bezeichnung;Betrag;Vorrat;Bild\nA-1;<b>Tasse</b>;12,50;3;https://bilder.example/1.png\nA-2;Kanne;30,00;1;\n";
+const GERMAN: &str = "Nummer;Ware;Betrag;Vorrat;Bild\nA-1;<b>Tasse</b>;12,50;3;https://bilder.example/1.png\nA-2;Kanne;30,00;1;\nA-3;Reis;2,00;9,4;\n";
 
 impl Admin {
     pub(super) async fn upload(&self, text: &str, shown: &str) {
@@ -38,20 +38,18 @@ async fn a_table_of_unknown_columns_gets_in_and_out() {
     let options = Options::single().items_csv("item_number,title,topic,cost,quantity\n");
     let admin = Admin::new(browser, TestCluster::start("admin-import", options).await);
     admin.visit("import", "Choose a file").await;
-    admin.upload(GERMAN, "cannot be imported yet").await;
+    admin.upload(GERMAN, "Say how to read this file").await;
     assert!(!admin.text(VIEW).await.contains("--"), "the page has no command line");
-    for (meaning, column) in [
-        ("sku", "Nummer"),
-        ("title", "Bezeichnung"),
-        ("quantity", "Vorrat"),
-        ("attribute:image", "Bild"),
-        ("price", "Betrag"),
-    ] {
+    // Title, SKU, price, stock, the fraction and the currency.
+    assert_eq!(admin.value("document.querySelectorAll('.question').length").await, 6);
+    admin.sees(VIEW, "the store has no currency yet").await;
+    admin.looks_right("import-errors").await;
+    for (meaning, column) in [("sku", "Nummer"), ("title", "Ware"), ("quantity", "Vorrat"), ("price", "Betrag")] {
         admin.select(&format!("column-{meaning}"), column).await;
         admin.is_read("Columns").await;
     }
-    admin.sees(VIEW, "the store has no currency yet").await;
-    admin.looks_right("import-errors").await;
+    admin.choose("To skip the rows with errors").await;
+    admin.is_read("cannot be imported yet").await;
     admin.choose("Set the currency").await;
     admin.sees(DIALOG, "Currency").await;
     admin.fill("currency", "eur").await;
@@ -59,6 +57,12 @@ async fn a_table_of_unknown_columns_gets_in_and_out() {
     admin.sees(VIEW, "<b>Tasse</b> €12.50, 3 in stock").await;
     admin.sees(VIEW, "The pictures from https://bilder.example stay hidden").await;
     admin.looks_right("import-preview").await;
+    let text = admin.text(VIEW).await;
+    assert!(
+        !text.contains("exist already") && text.find("Category").unwrap() < text.find("Import 2 items").unwrap(),
+        "{text}"
+    );
+    assert_eq!(admin.download("Download the list of skipped rows").await[0]["label"], "Reis");
     assert_eq!(admin.get("/v1/items").await["items"], json!([]));
 
     lose_first_answers(&admin).await;
@@ -77,6 +81,7 @@ async fn a_table_of_unknown_columns_gets_in_and_out() {
         )
         .await;
     assert!(!admin.text(VIEW).await.contains("3 → 9"));
+    admin.sees(VIEW, "although the file has another quantity").await;
     admin.select("stock", "set").await;
     admin.is_read("stock 3 → 9").await;
     // What a colleague changes meanwhile is not overwritten unseen.
@@ -89,8 +94,8 @@ async fn a_table_of_unknown_columns_gets_in_and_out() {
     admin.click("#admin-dialog a").await;
     admin.sees(VIEW, "2 items").await;
     let rows = admin.download("Export").await;
-    let cells: Vec<_> = rows.iter().map(|row| ["title", "cost", "quantity"].map(|name| row[name].as_str())).collect();
-    assert_eq!(cells, [["Mug", "1300", "9"], ["Pan", "5", "5"]]);
+    let cells: Vec<_> = rows.iter().map(|row| ["title", "price", "quantity"].map(|name| row[name].as_str())).collect();
+    assert_eq!(cells, [["Mug", "13.00", "9"], ["Pan", "0.05", "5"]]);
     admin.has_no_errors().await;
 }
 
@@ -115,6 +120,10 @@ async fn an_import_needs_edit_and_asks_about_doubts() {
     admin.upload(square, "Say how to read this file").await;
     admin.sees(VIEW, "is read as a Square").await;
     admin.looks_right("import-question").await;
+    admin.select("location", "York").await;
+    admin.is_read("4 in stock").await;
+    admin.select("location", "").await;
+    admin.is_read("Say how to read this file").await;
     admin.choose("To keep the stock of each location").await;
     admin.is_read("3 at leeds, 4 at york").await;
     admin.imports("Import 1 item", "Imported: 1 new").await;
