@@ -193,11 +193,11 @@ impl Mapping {
                 && !(looks::is_about_tracking(&self.names[*column]) && has_flags(lines, *column))
         };
         let mut columns: Vec<_> = self.unused().filter(is_open).filter(is_candidate).collect();
-        // Whole numbers are less likely to be prices.
-        let is_whole = |column| !values(lines, column).iter().any(|text| text.contains(['.', ',']));
-        columns.sort_by_cached_key(|column| {
-            (looks::is_unknown(&self.names[*column]), is_whole(*column) == (concern == Concern::Price))
-        });
+        // Prices tend to have two decimals, and quantities do not.
+        let has_cents =
+            |text: &str| money::split_price(text).1.rsplit_once(['.', ',']).is_some_and(|(_, cents)| cents.len() == 2);
+        let is_unlikely = |column| values(lines, column).into_iter().any(has_cents) != (concern == Concern::Price);
+        columns.sort_by_cached_key(|column| (looks::is_unknown(&self.names[*column]), is_unlikely(*column)));
         columns.truncate(MAX_OFFERED);
         // Unknown words raise the doubt, but could not be read.
         let is_readable = |column: &&usize| match concern {
