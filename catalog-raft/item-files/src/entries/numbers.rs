@@ -53,9 +53,9 @@ impl Separators {
             Err(if text.contains('.') { Decimal::Comma } else { Decimal::Point })
         })?;
         let likely = prices.unwrap_or(Decimal::Point);
-        let is_known = sheet.mapping.follows(Rule::DecimalQuantities) && likely == Decimal::Point;
+        let is_known = sheet.mapping.follows(Rule::DecimalQuantities);
         let quantities = decide(sheet, cells(sheet, variants, quantities).chain(at_locations), |text| {
-            if is_known && text.contains('.') { Ok(likely) } else { Err(likely) }
+            if is_known && text.contains('.') == (likely == Decimal::Point) { Ok(likely) } else { Err(likely) }
         })?;
         Ok(Self { prices, quantities })
     }

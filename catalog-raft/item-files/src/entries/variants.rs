@@ -11,6 +11,7 @@ use crate::{
     mapping::Mapping,
     notes::Notes,
     table::Line,
+    values::is_digits,
 };
 
 const PARENTS: &str = "parents of variants, which are not items";
@@ -117,8 +118,10 @@ fn no_item(types: &str) -> Option<&'static str> {
 /// Whether the only text in a row is a word such as "Total". An item of that name has a SKU or a topic besides.
 fn is_total(mapping: &Mapping, line: &Line) -> bool {
     let names = [Field::ItemNumber, Field::SourceId, Field::Sku, Field::Barcode, Field::Title, Field::Topic];
+    // A spreadsheet adds up SKUs that are numbers too.
+    let lacks_title = mapping.has(Field::Title) && mapping.cell(line, Field::Title).is_none();
     let is_text = |column: usize, text: &str| {
-        names.iter().any(|field| mapping.fields.get(field) == Some(&column))
+        !(lacks_title && is_digits(text)) && names.iter().any(|field| mapping.fields.get(field) == Some(&column))
             || !text.contains(|c: char| c.is_ascii_digit())
     };
     let mut texts = line.cells.iter().filter(|cell| !cell.text().is_empty() && is_text(cell.column, cell.text()));

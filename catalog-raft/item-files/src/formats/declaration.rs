@@ -47,7 +47,7 @@ pub enum Rule {
     Swatches,
     /// SKUs are optional and may repeat, so without an id the title identifies an item.
     TitleIsKey,
-    /// Quantities have decimals after a point, so `4.000` is 4.
+    /// Quantities have decimals, written like those of the prices, so `4.000` is 4.
     DecimalQuantities,
     /// A variant that does not say whether it is tracked follows its product.
     InheritedTracking,

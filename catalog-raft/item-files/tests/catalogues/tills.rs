@@ -29,6 +29,8 @@ fn loyverse_has_columns_for_each_store() {
                 tea,1,Tea,Size,S,1.00,,Y,N,2.50,4.000\ntea,2,,,L,1.00,,,Y,3.50,1.000\n\
                 set,3,Set,,,1.40,1,N,Y,3.00,\n,,,,,,4,,,,\nbun,4,Bun,,,0.40,,N,Y,1.20,\n";
     gives(file, "Loyverse", &["Tea - S|Other|1|250|4|off", "Tea - L|Other|2|350|1", "Bun|Other|4|120|untracked"]);
+    let resaved = format!("{file}Total,10,,,,3.80,,,,10.20,5.000\n").replace(',', ";").replace('.', ",");
+    assert_eq!(Shop::with(resaved).rows(), Shop::with(file).rows());
 
     let file = "Handle,SKU,Name,Sold by weight,Track stock,Price [A],In stock [A],Price [B],In stock [B]\ntea,1,Tea,N,Y,2.50,4,2.5,1\n";
     let (mut shop, sum) = (Shop::default(), Options { locations: Some(AllLocations::Sum), ..Options::default() });
