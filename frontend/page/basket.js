@@ -1,6 +1,6 @@
 //! The basket. Its books are bought in one order, or put on hold together: all of them or none.
 
-import { byId, clock, count, eachFrame, h, setAttr, setText, singleClick } from "./dom.js";
+import { byId, clock, count, eachFrame, h, isolated, setAttr, setText, singleClick } from "./dom.js";
 import { HoldBox } from "./hold-box.js";
 import { Lines } from "./lines.js";
 import { Notices } from "./notices.js";
@@ -154,7 +154,7 @@ export class Basket {
     const { order } = this.#saved;
     const { wish, isDelayed } = this.#purchase;
     const price = (cost) => (cost === undefined ? "" : ` at\u00a0${money(cost)}`);
-    const lines = order?.lines.map((line) => `${count(line.quantity)} × ${this.#lines.titleOf(line.item_number)}${price(line.max_unit_cost)}`);
+    const lines = order?.lines.map((line) => `${count(line.quantity)} × ${isolated(this.#lines.titleOf(line.item_number))}${price(line.max_unit_cost)}`);
     const state = wish && `${wish} ${isDelayed} ${order.at} ${lines}`;
     if (!state && this.#drawnState) {
       // The order was withdrawn for lack of a token.

@@ -1,7 +1,7 @@
 //! The dialog of one product, with its picture, description and stock. On request it shows how it was read, and reads it again.
 
 import { ask } from "./api.js";
-import { byId, count, eachFrame, h, setText, topicName } from "./dom.js";
+import { byId, count, eachFrame, h, isolated, setText, topicName } from "./dom.js";
 import { pictureFrame, showPicture } from "./pictures.js";
 import { plainText } from "./plain-text.js";
 import { money, noun } from "./settings.js";
@@ -23,7 +23,7 @@ export class Book {
     this.catalogue = catalogue;
     this.basket = basket;
     this.dialog = byId("book");
-    this.title = h("h2", { id: "book-title" });
+    this.title = h("h2", { id: "book-title", dir: "auto" });
     this.picture = pictureFrame();
     this.notice = h("p", { class: "notice", role: "status" });
     this.choice = h("select", { id: "book-variant", onchange: () => location.replace(`#shop/items/${this.choice.value}`) });
@@ -31,13 +31,13 @@ export class Book {
     this.facts = h("dl", { class: "facts" });
     this.description = h("p", {});
     this.attributes = h("dl", {});
-    this.folded = h("details", { class: "description" }, h("summary", {}, "Description"), this.description);
+    this.about = h("div", { class: "description" }, h("h3", {}, "Description"), this.description);
     this.details = h("details", { class: "attributes" }, h("summary", {}, "Details"), this.attributes);
     this.source = h("p", { class: "source", role: "status" });
     this.revision = h("p", { class: "muted" });
     const ask = (text, path, note) => h("button", { type: "button", class: "quiet", title: note, onclick: () => this.#ask(path) }, text);
     this.add = h("button", { type: "button", class: "primary", onclick: () => this.#add() }, "Add to basket");
-    this.content = h("div", {}, this.picture, this.variants, this.facts, h("div", { class: "actions" }, this.add), this.folded, this.details);
+    this.content = h("div", {}, this.picture, this.variants, this.facts, h("div", { class: "actions" }, this.add), this.about, this.details);
     this.dialog.append(
       h("button", { type: "button", class: "close", "aria-label": "Close", onclick: () => this.dialog.close() }, "×"),
       this.title,
@@ -113,7 +113,7 @@ export class Book {
     this.choice.length = variants.length;
     variants.sort((a, b) => a.item_number - b.item_number).forEach((variant, index) => {
       this.choice.options[index].value = variant.item_number;
-      setText(this.choice.options[index], variantName(variant));
+      setText(this.choice.options[index], isolated(variantName(variant)));
     });
     this.choice.value = item.item_number;
   }
@@ -127,7 +127,7 @@ export class Book {
     if (!item) return;
     showPicture(this.picture, item);
     this.#drawVariants(item);
-    const fact = (name, value) => h("div", {}, h("dt", {}, name), h("dd", {}, value));
+    const fact = (name, value) => h("div", {}, h("dt", {}, h("bdi", {}, name)), h("dd", {}, h("bdi", {}, value)));
     const { description = "", image, ...others } = item.attributes ?? {};
     this.facts.replaceChildren(
       fact("Price", money(item.cost)),
@@ -135,11 +135,11 @@ export class Book {
       fact("Available", item.tracked === false ? "Yes" : count(this.#stock?.available ?? item.quantity)),
       this.#stock?.held ? fact("On hold for customers", count(this.#stock.held)) : "",
       this.#stock?.per_customer ? fact("Most for each customer", count(this.#stock.per_customer)) : "",
-      fact("Topic", topicName(item.topic)),
+      fact("Category", topicName(item.topic)),
       item.sku ? fact("SKU", item.sku) : "",
       item.barcode ? fact("Barcode", item.barcode) : "");
     setText(this.description, plainText(description));
-    this.folded.hidden = !this.description.textContent;
+    this.about.hidden = !this.description.textContent;
     this.details.hidden = Object.keys(others).length === 0;
     this.attributes.replaceChildren(...Object.entries(others).map(([name, value]) => fact(name, value)));
     const wait = this.basket.waiting.actionFor(item);

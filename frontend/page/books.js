@@ -1,7 +1,7 @@
 //! The list of products, with its search. Only rows near the screen exist in the page.
 
 import { FRESH_MS } from "./catalogue.js";
-import { byId, count, eachFrame, h, many, setAttr, setText, topicName } from "./dom.js";
+import { byId, count, eachFrame, h, isolated, many, setAttr, setText } from "./dom.js";
 import { pictureFrame, pictureOf, showPicture } from "./pictures.js";
 import { Search } from "./search.js";
 import { goods, lowStock, money } from "./settings.js";
@@ -41,6 +41,12 @@ export class Books {
     this.finder = new Search(catalogue, this.#select);
     this.inStock = byId("in-stock");
     this.inStock.addEventListener("change", this.#select);
+    this.sort = byId("sort");
+    this.sort.addEventListener("change", () => {
+      this.#chosen.clear();
+      if (catalogue.isPartial) return this.#filterChanged();
+      this.#select();
+    });
     this.topics = new Topics(catalogue, () => this.#filterChanged());
     this.search.addEventListener("input", () => this.#filterChanged());
     byId("finder").addEventListener("submit", (event) => event.preventDefault());
@@ -71,7 +77,8 @@ export class Books {
 
   #filterChanged() {
     scrollTo({ top: 0 });
-    this.finder.start(this.search.value.trim(), this.topics.chosen);
+    this.finder.start(this.search.value.trim(), this.topics.chosen, this.sort.value);
+    setText(this.sort.options[0], this.search.value.trim() ? "Best match" : "Default order");
     this.#select();
   }
 
@@ -81,14 +88,33 @@ export class Books {
     return this.inStock.checked && item && !this.#listed.has(number) && available(item) > 0;
   }
 
+  /** The variant that the row of a product shows. */
+  #shown(key) {
+    const variants = this.#variants(key);
+    return variants.find((one) => one.item_number === this.#chosen.get(key)) ?? variants.find(available) ?? variants[0];
+  }
+
+  #variants(key) {
+    return this.#products.get(key).flatMap((number) => this.catalogue.items.get(number) ?? []);
+  }
+
+  /** Groups and sorts the rows. A new price alone moves no row, so that a click never hits another. */
+  #arrange(items) {
+    const sign = { cost: 1, "-cost": -1 }[this.sort.value];
+    const byPrice = (a, b) => sign * (a.cost - b.cost);
+    this.#products = byProduct(sign ? items.sort(byPrice) : items);
+    const keys = [...this.#products.keys()];
+    // The cheapest variant may be sold out, and what counts is the price in the row.
+    this.#found = sign ? keys.map((key) => ({ key, cost: this.#shown(key).cost })).sort(byPrice).map(({ key }) => key) : keys;
+  }
+
   #selectNow() {
     const { catalogue, finder } = this;
     const matching = catalogue.select(this.search.value, this.topics.chosen, finder.found).map((number) => catalogue.items.get(number));
     const items = this.inStock.checked ? matching.filter(available) : matching;
     this.#listed = new Set(items.map((item) => item.item_number));
     setAttr(this.list, "data-pictures", items.some(pictureOf));
-    this.#products = byProduct(items);
-    this.#found = [...this.#products.keys()];
+    this.#arrange(items);
     const what = this.search.value.trim() ? "match" : "";
     const found = items.length;
     let text = what ? `${goods(found)} ${found === 1 ? "matches" : "match"}` : goods(found);
@@ -126,8 +152,8 @@ export class Books {
     let before = null;
     for (let index = last - 1; index >= first; index -= 1) {
       const key = this.#found[index];
-      const variants = this.#products.get(key).flatMap((number) => this.catalogue.items.get(number) ?? []);
-      const item = variants.find((one) => one.item_number === this.#chosen.get(key)) ?? variants.find(available) ?? variants[0];
+      const variants = this.#variants(key).sort((a, b) => a.item_number - b.item_number);
+      const item = this.#shown(key);
       // The book was withdrawn. The next selection will not contain it.
       if (!item) continue;
       if (item.product) this.#chosen.set(key, item.item_number);
@@ -152,9 +178,9 @@ export class Books {
       this.#drawNow();
     };
     const choice = h("select", { onchange: choose });
-    const title = h("a", { class: "title" });
+    const title = h("a", { class: "title", dir: "auto" });
     const picture = pictureFrame();
-    const topic = h("span", { class: "topic" });
+    const topic = h("span", { class: "topic", dir: "auto" });
     const cost = h("b", {});
     const stock = h("span", {});
     const add = h("button", { type: "button", class: "add", onclick: (event) => this.#add(event.currentTarget, number()) });
@@ -181,7 +207,7 @@ export class Books {
     variants.forEach((variant, index) => {
       setAttr(choice.options[index], "value", variant.item_number);
       const [why] = UNAVAILABLE[this.basket.waiting.availabilityOf(variant)] ?? [];
-      setText(choice.options[index], variantName(variant) + (why ? ` (${why.toLowerCase()})` : ""));
+      setText(choice.options[index], isolated(variantName(variant)) + (why ? ` (${why.toLowerCase()})` : ""));
     });
     if (Number(choice.value) !== item.item_number) choice.value = item.item_number;
     setAttr(choice, "aria-label", `${Object.keys(item.options ?? {}).join(" / ") || "Variant"} of ${productTitle(item)}`);
@@ -195,7 +221,7 @@ export class Books {
     showPicture(row.picture, item);
     setAttr(row.title, "href", `#shop/items/${item.item_number}`);
     setText(row.title, variants.length > 1 ? productTitle(item) : fullTitle(item));
-    setText(row.topic, topicName(item.topic));
+    setText(row.topic, this.topics.nameOf(item.topic));
     setText(row.cost, money(item.cost));
     const [why, level] = UNAVAILABLE[this.basket.waiting.availabilityOf(item)] ?? [];
     const stock = left <= lowStock() ? `Only ${left} left` : left === Infinity ? "Available" : `${count(left)} in stock`;

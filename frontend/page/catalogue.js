@@ -212,14 +212,15 @@ export class Catalogue {
     if (numbers.length > 0) this.#notify({ structure, numbers });
   }
 
-  /** The numbers of the books that match `text` or are among `others`, in `topic` or in all. */
+  /** The numbers of the books among `others`, in that order, and then of those that match `text`; in `topic` or in all. */
   select(text, topic, others) {
     const query = words(text);
+    const isInTopic = (item) => item && (!topic || item.topic === topic);
     const found = [];
     for (const [number, item] of this.items) {
-      if ((!topic || item.topic === topic) && (others.has(number) || matches(item, query))) found.push(number);
+      if (isInTopic(item) && !others.has(number) && matches(item, query)) found.push(number);
     }
-    return found.sort((a, b) => a - b);
+    return [...others].filter((number) => isInTopic(this.items.get(number))).concat(found.sort((a, b) => a - b));
   }
 
   async #page(query) {

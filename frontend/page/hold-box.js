@@ -1,6 +1,6 @@
 //! Shows the units on hold with the time that is left, and buttons to buy them, extend the hold or let it go.
 
-import { count, h, setAttr, setText, singleClick } from "./dom.js";
+import { count, h, isolated, setAttr, setText, singleClick } from "./dom.js";
 import { Hold, isPlace } from "./hold.js";
 import { money, noun, onSettings } from "./settings.js";
 import { lineTitle } from "./variants.js";
@@ -83,7 +83,7 @@ export class HoldBox {
       this.onKeep(lines.filter(({ quantity }) => quantity > 0));
     });
     return h("li", {},
-      h("div", {}, `${count(line.quantity)} × ${lineTitle(line)}`, h("span", {}, ` at\u00a0${money(line.unit_cost, this.saved.hold?.currency)}`)),
+      h("div", {}, `${count(line.quantity)} × ${isolated(lineTitle(line))}`, h("span", {}, ` at\u00a0${money(line.unit_cost, this.saved.hold?.currency)}`)),
       canShrink && h("button", { type: "button", "aria-label": `Hold one less of ${lineTitle(line)}`, onclick }, "−"));
   }
 

@@ -1,6 +1,6 @@
 //! The dialog that explains a waiting list, and asks for the name and the quantity that a place needs.
 
-import { h, setText } from "./dom.js";
+import { h, isolated, setText } from "./dom.js";
 import { CLAIM_SECONDS } from "./hold.js";
 import { customerId } from "./saved.js";
 import { money } from "./settings.js";
@@ -32,7 +32,7 @@ export function askToJoin(item, preset, onJoin) {
     ? `The sale opens on ${when.format(Date.parse(opens_at))}. A draw then orders everybody who has joined, so there is no need to hurry.`
     : "What other customers do not pay for goes to the waiting list, in order.";
   const dialog = h("dialog", { id: "join", class: "book-dialog join", "aria-labelledby": "join-title", "aria-describedby": "join-rule", onclose: () => dialog.remove() },
-    h("h2", { id: "join-title" }, `Wait for “${fullTitle(item)}”`),
+    h("h2", { id: "join-title" }, `Wait for “${isolated(fullTitle(item))}”`),
     h("form", { onsubmit: submit },
       h("p", { id: "join-rule" }, `${rule} When it is your turn, you have ${CLAIM_SECONDS / 60} minutes to respond on this page. The price stays ${money(cost)} each.`),
       h("label", { class: "name" }, h("span", {}, "Your name"), name),

@@ -66,7 +66,7 @@ export class Lines {
 
   #row(number) {
     const add = (by) => () => this.set(number, this.saved.quantityOf(number) + by);
-    const title = h("span", { class: "title" });
+    const title = h("span", { class: "title", dir: "auto" });
     const less = h("button", { type: "button", onclick: add(-1) }, "−");
     const more = h("button", { type: "button", onclick: add(1) }, "+");
     const change = (event) => this.set(number, Math.max(0, Math.floor(Number(event.target.value) || 0)));

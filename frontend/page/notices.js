@@ -1,6 +1,6 @@
 //! Tells how an order or a hold ended, and offers what can be done about a refusal.
 
-import { byId, count, h } from "./dom.js";
+import { byId, count, h, isolated } from "./dom.js";
 import { orderId, stateOf } from "./order-row.js";
 import { goods, money, noun } from "./settings.js";
 
@@ -38,7 +38,7 @@ export class Notices {
     const say = (why) => h("p", {}, `${nothing}${why && `: ${why}`}.${isReleased && !isPlace ? back() : ""}`);
     if (!problem) return [say(isTakenBack ? "the order had been placed already, and all of it was taken back" : "")];
     const { item_number, left, wanted, limit, has, held, waiting } = problem;
-    const title = `“${this.titleOf(item_number)}”`;
+    const title = `“${isolated(this.titleOf(item_number))}”`;
     // These buttons change the basket, which does not have the held units.
     const act = (text, work) => isChange || isPlace ? "" : h("button", { type: "button", class: "quiet", onclick: work }, text);
     const wait = (text) => h("button", { type: "button", class: "quiet wait", onclick: () => this.basket.wait(item_number) }, text);
@@ -65,7 +65,7 @@ export class Notices {
       case "/problems/price-changed": {
         if (isPlace) return [say(`${title} costs ${money(problem.cost)} now`), wait("Join at the new price")];
         const { prices } = problem;
-        const line = ({ item_number, cost, known }) => h("li", {}, `“${this.titleOf(item_number)}” costs ${money(cost)} now, not ${money(known)}`);
+        const line = ({ item_number, cost, known }) => h("li", {}, `“${isolated(this.titleOf(item_number))}” costs ${money(cost)} now, not ${money(known)}`);
         return [
           say(`${prices.length === 1 ? "a price has" : "prices have"} risen`),
           h("ul", { class: "order-lines" }, prices.map(line)),

@@ -1,7 +1,7 @@
 //! One order in the list: what was bought, what was returned, and buttons to return single books or all of them.
 
 import { ask, tryOnce } from "./api.js";
-import { clock, count, h, setAttr, setText, singleClick } from "./dom.js";
+import { clock, count, h, isolated, setAttr, setText, singleClick } from "./dom.js";
 import { insist, settled } from "./sending.js";
 import { goods, money, noun } from "./settings.js";
 import { lineTitle } from "./variants.js";
@@ -99,7 +99,7 @@ export class OrderRow {
     const returned = returnedOf(this.order, item_number);
     const isLeft = this.#isOpen && returned < quantity;
     return h("li", {},
-      h("div", {}, `${count(quantity)} × ${title}`, h("span", {}, ` at\u00a0${money(unit_cost, this.order.currency)}`), returned > 0 && h("b", {}, ` ${count(returned)}\u00a0returned`)),
+      h("div", {}, `${count(quantity)} × ${isolated(title)}`, h("span", {}, ` at\u00a0${money(unit_cost, this.order.currency)}`), returned > 0 && h("b", {}, ` ${count(returned)}\u00a0returned`)),
       isLeft && h("button", { type: "button", "aria-label": `Return one of ${title}`, "aria-disabled": this.#isSending && "true", onclick: singleClick(() => this.#returnOne(item_number)) }, "Return one"));
   }
 

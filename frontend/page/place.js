@@ -4,7 +4,7 @@
 //! hold, so it survives reloads, lost responses and other tabs in the same way.
 
 import { ask } from "./api.js";
-import { count, h, many, setAttr, setText, singleClick } from "./dom.js";
+import { count, h, isolated, many, setAttr, setText, singleClick } from "./dom.js";
 import { HoldBox } from "./hold-box.js";
 import { isPlace } from "./hold.js";
 import { Purchase } from "./purchase.js";
@@ -150,7 +150,7 @@ export class Place {
     const [title, note, position = ""] = this.#describe();
     const isLeaving = this.#purchase.wish === "drop" || this.#holdBox.hold.wish === "release";
     setText(this.#title, title);
-    setText(this.#line, line ? `${count(line.quantity)} × ${lineTitle(line)} at\u00a0${money(line.unit_cost, held?.currency)}` : "");
+    setText(this.#line, line ? `${count(line.quantity)} × ${isolated(lineTitle(line))} at\u00a0${money(line.unit_cost, held?.currency)}` : "");
     setText(this.#position, position);
     setText(this.#note, this.#purchase.isDelayed || this.#holdBox.hold.isDelayed ? NO_RESPONSE : note);
     setText(this.#leave, this.state === "over" ? "Dismiss" : isLeaving ? "Leaving" : "Leave");

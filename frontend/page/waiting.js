@@ -1,7 +1,7 @@
 //! All places of this browser in waiting lists, what an item offers in place of "Add", and the call when a turn has come.
 
 import { Availability } from "./availability.js";
-import { byId, h, setText } from "./dom.js";
+import { byId, h, isolated, setText } from "./dom.js";
 import { askToJoin } from "./join-dialog.js";
 import { Place, STORAGE_PREFIX } from "./place.js";
 import { lineTitle } from "./variants.js";
@@ -139,7 +139,7 @@ export class Waiting {
     if (offers.length === 0) {
       this.#link.remove();
     } else {
-      setText(this.#link, `It is your turn to buy ${offers.map((line) => `“${lineTitle(line)}”`).join(" and ")}`);
+      setText(this.#link, `It is your turn to buy ${offers.map((line) => `“${isolated(lineTitle(line))}”`).join(" and ")}`);
       if (!this.#link.isConnected) this.#call.append(this.#link);
     }
     if (this.#isTimed || this.size > 0) this.#onChange();

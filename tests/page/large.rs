@@ -70,6 +70,11 @@ async fn the_page_searches_large_catalogs_at_the_servers() {
     open(&browser, &cluster).await;
     browser.until_text("#list-notice", "20,000 items are here").await;
     browser.until_text("#found", "20,000 items").await;
+    let dearest = tests::Request::patch(cluster.front() + "/v1/items/20500", r#"{"cost": 999}"#.to_owned());
+    tests::Client::new().send(dearest).await.expect(200);
+    browser.click("#sort [value='-cost']").await;
+    browser.until_text(".row", "Volume 20500").await;
+    browser.click("#sort [value='']").await;
     // The servers also find words by their first letters.
     browser.type_into("#search", "2095 vol").await;
     browser.until_text("#found", "11 items match").await;

@@ -60,7 +60,7 @@ async fn many_topics_do_not_hide_the_books() {
 
     browser.click("#topics .more").await;
     browser.type_into("#all-topics input", "field 777").await;
-    browser.until_text("#all-topics .source", "11 topics").await;
+    browser.until_text("#all-topics .source", "11 categories").await;
     rules::are_kept(&browser, "the search for a topic").await;
     browser.click("#all-topics [data-topic='Field_7771']").await;
     browser.until_text("#found", "2 items").await;

@@ -18,7 +18,7 @@ use crate::{
 const DESCRIPTION: &str = r#"<style>p {color: red}</style><p title="a > b">Fine &amp; <b>light</b>, &lt;5&nbsp;g, caf&eacute; &#8364;</p>
 <ul><li>Gold</li> <li><p>Diamond</p></li></ul><img src=x onerror="window.ran = true"><script>window.ran = true</script>"#;
 
-/// Serves a picture at every path, and notes the requests. Returns its origin.
+/// Serves a picture at every path but `/gone`, and notes the requests. Returns its origin.
 pub async fn picture_server(requests: Arc<Mutex<Vec<String>>>) -> String {
     const PICTURE: &str = "<svg xmlns='http://www.w3.org/2000/svg' width='90' height='90'><circle cx='45' cy='45' r='30' \
                            fill='none' stroke='goldenrod' stroke-width='9'/></svg>";
@@ -31,8 +31,10 @@ pub async fn picture_server(requests: Arc<Mutex<Vec<String>>>) -> String {
                 let mut head = [0; 8192];
                 let Ok(length @ 1..) = visitor.read(&mut head).await else { return };
                 requests.lock().unwrap().push(String::from_utf8_lossy(&head[..length]).to_lowercase());
+                let (status, body) =
+                    if head.starts_with(b"GET /gone ") { ("404 Not Found", "") } else { ("200 OK", PICTURE) };
                 let response =
-                    format!("HTTP/1.1 200 OK\r\ncontent-type: image/svg+xml\r\nconnection: close\r\n\r\n{PICTURE}");
+                    format!("HTTP/1.1 {status}\r\ncontent-type: image/svg+xml\r\nconnection: close\r\n\r\n{body}");
                 let _ = visitor.write_all(response.as_bytes()).await;
             });
         }
@@ -71,8 +73,7 @@ async fn a_product_has_an_address_a_picture_and_a_plain_description() {
     browser.go(&(cluster.front() + "/#shop/items/1")).await;
     browser.until_text("#book[open]", "Price95").await;
     browser.until("document.querySelector('#book img')?.naturalWidth > 0").await;
-    assert_eq!(browser.value("document.querySelector('.description').open").await, false);
-    browser.type_into(".description summary", "\u{E007}").await;
+    assert_eq!(browser.value("document.querySelector('.description p').checkVisibility()").await, true);
     assert_eq!(browser.text(".description p").await, "Fine & light, <5 g, café €\n• Gold\n• Diamond");
     assert_eq!(
         browser.value("window.ran === undefined && document.querySelectorAll('.description p *').length === 0").await,
@@ -117,4 +118,48 @@ async fn a_product_has_an_address_a_picture_and_a_plain_description() {
     open(&browser, &cluster).await;
     browser.go(&(cluster.front() + "/#shop/items/99")).await;
     browser.until_text("#book[open]", "no longer on sale").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_list_sorts_and_copes_with_dead_pictures_paths_and_hebrew() {
+    let Some(browser) = browser("the_list_sorts").await else { return };
+    let origin = picture_server(Arc::default()).await;
+    let options = Options::single()
+        .items_csv("item_number,title,topic,cost,quantity\n")
+        .set("image_origins", format!("[{origin:?}]"));
+    let cluster = TestCluster::start("page-sorted", options).await;
+    let items = json!({"items": [
+        {"item_number": 1, "title": "ספל קפה 2+1!", "topic": "Home > Kitchen > Mugs", "cost": 20, "quantity": 5,
+         "attributes": {"image": format!("{origin}/gone")}},
+        {"item_number": 2, "title": "Shirt", "topic": "Shop/Men/Tops", "cost": 5, "quantity": 0, "product": "shirt"},
+        {"item_number": 3, "title": "Shirt", "topic": "Shop/Men/Tops", "cost": 30, "quantity": 5, "product": "shirt"},
+        {"item_number": 4, "title": "Blouse", "topic": "Shop/Women/Tops", "cost": 10, "quantity": 5},
+        {"item_number": 5, "title": "Mug", "topic": "Tea/Coffee", "cost": 25, "quantity": 5},
+    ]});
+    Client::new().post(cluster.front() + "/v1/items:batch", items.to_string()).await.expect(200);
+    open(&browser, &cluster).await;
+    browser.until("document.querySelector('.row .photo[data-src]:empty')").await;
+    assert_eq!(browser.text("#errors").await, "");
+    let chips = browser.value("[...document.querySelectorAll('#topics bdi')].map((chip) => chip.textContent)").await;
+    assert_eq!(chips, json!(["All", "Men › Tops", "Mugs", "Tea/Coffee", "Women › Tops"]));
+
+    assert_eq!(browser.value("getComputedStyle(document.querySelector('.row .title')).direction").await, "rtl");
+    buy(&browser, &[1]).await;
+    assert!(browser.text(".order").await.contains("1 × \u{2068}ספל קפה 2+1!\u{2069} at"));
+
+    for (sort, numbers) in [("cost", "4,1,5,3"), ("-cost", "3,5,1,4"), ("", "1,3,4,5")] {
+        browser.click(&format!("#sort [value='{sort}']")).await;
+        lists(&browser, numbers).await;
+    }
+    browser.type_into("#search", "mug").await;
+    lists(&browser, "5,1").await;
+    // To an older server, `relevance` is an unknown order.
+    browser
+        .script(
+            "const ask = fetch; window.fetch = (url, options) => ask(url.replace('=relevance', '=unknown'), options)",
+        )
+        .await;
+    browser.type_into("#search", "s").await;
+    lists(&browser, "1,5").await;
+    assert_eq!(browser.text("#found").await, "2 items match");
 }

@@ -52,7 +52,7 @@ async fn a_real_shop_sells_variants_for_money() {
     assert_eq!(browser.value("document.title").await, NAME);
     browser.until_text(".row option", "sold out").await;
     let choices =
-        browser.value("[...document.querySelectorAll('option')].map((one) => [one.text, one.selected])").await;
+        browser.value("[...document.querySelectorAll('.row option')].map((one) => [one.text, one.selected])").await;
     assert_eq!(choices, json!([["Blue / S (sold out)", false], ["Blue / M", true], ["Blue / L", false]]));
     browser.type_into(".row select", "\u{E015}").await;
     browser.until_text(".row[data-number='5']", "€13.99").await;
