@@ -46,8 +46,8 @@ export function inPageTerms(text) {
     const choice = choices?.find(([one]) => one && one === value.trim());
     return label ? `“${label}${choice ? `: ${choice[1]}` : ""}”${choice ? "" : value}` : whole;
   };
-  const reworded = text.replace(/: say so with --column$/, "").replace(/(?<=^|without a )topic(s?)\b/, (_, plural) => (plural ? "categories" : "category"))
-    .replace(/, not on sale\b/, ", not active").replace(/may be what is on sale|says what is on sale/, (words) => words.replace("on sale", "active"))
+  const reworded = text.replace(/: (say so with --column|run catalogctl currency CODE, such as .*)$/, "").replace(/(?<=^|without a )topic(s?)\b/, (_, plural) => (plural ? "categories" : "category"))
+    .replace(/(,| are) not on sale\b/, "$1 not active").replace(/may be what is on sale|says what is on sale/, (words) => words.replace("on sale", "active"))
     .replace(/\badd --/g, "choose --").replace(/(?:run )?catalogctl currency /g, "set the shop’s currency to ")
     .replace(/(?:--column |(?<=(?:,|or) )(?=\w+=COLUMN))(\w+)=(\w*)/g, column).replace(/(?<=^|[ (])--([a-z]+)( [a-z\d-]+)?/g, option);
   return `${reworded[0].toUpperCase()}${reworded.slice(1)}`;
@@ -63,6 +63,8 @@ export class ImportOptions {
   /** @type {Record<string, string[][]>} The sheets and locations to choose from. */
   #found = {};
   #hasTitles = true;
+  /** @type {Preview["questions"]} */
+  #asked = [];
 
   /** @param {() => void} onChange */
   constructor(onChange) {
@@ -76,6 +78,20 @@ export class ImportOptions {
     this.#found = { sheet: sheets.length ? pairs(sheets) : this.#found.sheet ?? [], location: pairs(named), into: locations };
     this.#hasTitles = "title" in meanings;
     if (translated) this.values.headers = "translated";
+  }
+
+  /**
+   * A title or a SKU alone satisfies the reader, but the question about the other must not vanish unanswered.
+   * @type {(preview: Preview) => Preview["questions"]}
+   */
+  openQuestions({ questions, meanings, columns }) {
+    const answer = (/** @type {Preview["questions"][number]} */ { choices }) => choices[0]?.value.split("=") ?? [];
+    const kept = this.#asked.filter((question) => {
+      const [meaning, column] = answer(question);
+      return ["sku", "title"].includes(meaning) && !this.columns.has(meaning) && !(meaning in meanings) && columns.some(({ name }) => name === column);
+    });
+    this.#asked = [...kept, ...questions.filter((question) => kept.every((old) => answer(old)[0] !== answer(question)[0]))];
+    return this.#asked;
   }
 
   /** @returns {string} */

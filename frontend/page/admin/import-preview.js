@@ -26,8 +26,8 @@ function message(text) {
 /** @type {(style: string, texts: string[]) => Child} */
 const list = (style, texts) => texts.length > 0 && h("ul", { class: `messages ${style}` }, texts.map(message));
 
-/** @type {(preview: Preview, options: import("./import-options.js").ImportOptions) => HTMLElement} */
-export function questionsCard({ questions }, options) {
+/** @type {(questions: Preview["questions"], options: import("./import-options.js").ImportOptions) => HTMLElement} */
+export function questionsCard(questions, options) {
   const blocks = questions.map(({ errors, error_count, choices }, index) => {
     const wanted = errors.map(({ detail }) => /catalogctl currency (\w+)/.exec(detail)?.[1]).find(Boolean);
     const isAboutRows = !wanted && choices.every(({ parameter }) => ["fractions", "bad_rows"].includes(parameter));
@@ -36,7 +36,7 @@ export function questionsCard({ questions }, options) {
       : errors.map(({ line, detail }) => (isAboutRows ? `line ${line}: ${detail}` : detail));
     const folded = texts.splice(FIRST_ERRORS).map(inPageTerms);
     if (folded.length) texts.push([`and ${count(error_count - FIRST_ERRORS)} more`, ...folded].join("\n"));
-    const buttons = choices.map(({ condition, parameter, value }) => button(inPageTerms(condition), () => options.set(parameter, value)));
+    const buttons = choices.map(({ condition, parameter, value }) => button(inPageTerms(condition.replace(/^(if|to) /, "")), () => options.set(parameter, value)));
     return h("div", { class: "question", role: "group", "aria-label": `Question ${index + 1}` },
       list(choices.length || wanted ? "warn" : "bad", texts),
       h("div", { class: "actions choices" }, buttons, wanted && button("Set the currency", () => editSettings(options.onChange, wanted), "primary")));

@@ -51,7 +51,7 @@ function carryOut({ requests, added, updated, kept, skipped_rows }, onClose) {
     steps: requests.map((request) => stepOf(request, remarks, skipped)),
     success: () => `Imported: ${count(Math.max(added - skipped.length, 0))} new, ${count(updated)} changed, ${count(kept)} unchanged.`,
     remarks: () => [...[...remarks, ...(skipped.length ? [skippedText()] : [])].map((text) => h("p", {}, text)),
-      skippedRowsButton(skipped_rows), link("Go to the items", "items")],
+      skippedRowsButton(skipped_rows), link("Go to the products", "items")],
     onClose,
   });
 }
@@ -142,10 +142,11 @@ export function importPage(page) {
     const focused = document.activeElement;
     const confirm = () => result.hasAttribute("aria-busy") || start(preview);
     const hadFocus = result.contains(focused);
-    const isOpen = preview.questions.length > 0;
+    const questions = options.openQuestions(preview);
+    const isOpen = questions.length > 0;
     const hasExisting = preview.updated + preview.kept > 0 || options.values.existing !== "update" || options.values.stock;
     result.replaceChildren(...[
-      isOpen && questionsCard(preview, options),
+      isOpen && questionsCard(questions, options),
       card("Columns", null, options.optionControls(["sheet", "location", "into"]), ...(preview.columns.length ? options.columnControls(preview) : []), moreOptions()),
       hasExisting && card("Items that exist already", null, options.optionControls(["existing", "stock"])),
       hasChanged && h("p", { class: "notice", role: "alert" }, "Not imported yet: the store has changed since the preview. Check this new one."),

@@ -44,11 +44,12 @@ async fn a_table_of_unknown_columns_gets_in_and_out() {
     assert_eq!(admin.value("document.querySelectorAll('.question').length").await, 6);
     admin.sees(VIEW, "the store has no currency yet").await;
     admin.looks_right("import-errors").await;
-    for (meaning, column) in [("sku", "Nummer"), ("title", "Ware"), ("quantity", "Vorrat"), ("price", "Betrag")] {
+    for (meaning, column) in [("title", "Ware"), ("quantity", "Vorrat"), ("price", "Betrag"), ("sku", "Nummer")] {
+        admin.sees(VIEW, "has the SKUs").await;
         admin.select(&format!("column-{meaning}"), column).await;
         admin.is_read("Columns").await;
     }
-    admin.choose("To skip the rows with errors").await;
+    admin.choose("Skip the rows with errors").await;
     admin.is_read("cannot be imported yet").await;
     admin.choose("Set the currency").await;
     admin.sees(DIALOG, "Currency").await;
@@ -124,7 +125,7 @@ async fn an_import_needs_edit_and_asks_about_doubts() {
     admin.is_read("4 in stock").await;
     admin.select("location", "").await;
     admin.is_read("Say how to read this file").await;
-    admin.choose("To keep the stock of each location").await;
+    admin.choose("Keep the stock of each location").await;
     admin.is_read("3 at leeds, 4 at york").await;
     admin.imports("Import 1 item", "Imported: 1 new").await;
     assert_eq!(admin.get("/v1/items/sku:MUG").await["quantity"], 7);

@@ -130,7 +130,7 @@ async fn mistakes_are_corrected() {
     admin.patch("/v1/shop", json!({"strict_stock": false})).await;
     admin.visit("import", "Choose a file").await;
     admin.upload("item_number,Location,Qty\n1,north,9\n", "count include them?").await;
-    admin.choose("If everything on the shelf was counted").await;
+    admin.choose("Everything on the shelf was counted").await;
     admin.is_read("stock at north 5 → 9").await;
     admin.imports("Import 1 item", "1 changed").await;
     admin.visit("items?show=low&location=north", "6 items").await;
