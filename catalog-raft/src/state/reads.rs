@@ -29,8 +29,10 @@ impl State {
     pub fn with_stock(&self, items: Vec<ItemDetails>) -> Result<(Revision, Vec<ItemDetails>), Installing> {
         let catalog = self.readable()?;
         let current = |listed: ItemDetails| {
+            let rank = listed.rank;
             let mut details = catalog.with_stock(catalog.items().details(listed.item.item_number).unwrap_or(listed));
             details.stock.get_or_insert(Stock { available: details.item.quantity, held: 0, per_customer: None });
+            details.rank = rank;
             details
         };
         Ok((catalog.applied(), items.into_iter().map(current).collect()))
