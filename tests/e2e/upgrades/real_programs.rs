@@ -226,7 +226,7 @@ async fn new_features_wait_for_the_end_of_an_upgrade() {
             .header("content-type", "application/json");
         send(&request.header("idempotency-key", format!("write-{at}")).body(writes[at].1.to_string())).await
     };
-    let ranked = "items?q=a&match=fuzzy&sort=relevance";
+    let ranked = "items?q=a&match=fuzzy&sort=relevance&stock=true";
     let reads = [
         "items?q=a&match=fuzzy&stock=true",
         "items?sort=cost&stock=true",
