@@ -77,7 +77,7 @@ async fn a_book_shows_what_is_on_hold_and_its_limit() {
     open(&browser, &cluster).await;
     browser.click(".row[data-number='1'] .title").await;
     let facts = "[...document.querySelectorAll('#book .facts div')].map((fact) => fact.textContent).join()";
-    browser.until(&format!("{facts}.includes('Available100,Topic')")).await;
+    browser.until(&format!("{facts}.includes('Available100,Category')")).await;
     let hold = json!({"lines": [{"item_number": 1, "quantity": 3}], "seconds": 600});
     client.post(front.clone() + "/v1/holds", hold.to_string()).await.expect(201);
     client.send(Request::patch(front + "/v1/items/1", json!({"per_customer": 1}).to_string())).await.expect(200);
