@@ -29,5 +29,7 @@ async fn the_largest_batch_is_replicated_read_in_one_page_and_sold_by_sku() {
             "{last}"
         );
     }
+    let brief = shop.get("/v1/items?numbers=8&stock=true&attributes=false").await.expect(200).json();
+    assert!(brief["items"][0]["on_hand"] == 2 && brief["items"][0]["attributes"].is_null(), "{brief}");
     shop.get(&format!("{path},1")).await.expect(400);
 }

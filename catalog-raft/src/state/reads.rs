@@ -26,13 +26,20 @@ impl State {
     }
 
     /// Reads items of a view again, each together with its stock. One that was withdrawn meanwhile stays as the view had it.
-    pub fn with_stock(&self, items: Vec<ItemDetails>) -> Result<(Revision, Vec<ItemDetails>), Installing> {
+    pub fn with_stock(
+        &self,
+        items: Vec<ItemDetails>,
+        without_attributes: bool,
+    ) -> Result<(Revision, Vec<ItemDetails>), Installing> {
         let catalog = self.readable()?;
         let current = |listed: ItemDetails| {
             let rank = listed.rank;
             let mut details = catalog.with_stock(catalog.items().details(listed.item.item_number).unwrap_or(listed));
             details.stock.get_or_insert(Stock { available: details.item.quantity, held: 0, per_customer: None });
             details.rank = rank;
+            if let Some(profile) = details.profile.as_mut().filter(|_| without_attributes) {
+                std::sync::Arc::make_mut(profile).attributes = Default::default();
+            }
             details
         };
         Ok((catalog.applied(), items.into_iter().map(current).collect()))

@@ -95,7 +95,7 @@ impl Parts {
     fn with_stock(self, state: &State, query: &ItemQuery) -> Result<Self, Refusal> {
         match self.first {
             Some(Data::Items { items, more }) if query.with_stock => {
-                let (revision, items) = state.with_stock(items).map_err(unavailable)?;
+                let (revision, items) = state.with_stock(items, query.without_attributes).map_err(unavailable)?;
                 Ok(Self { revision, first: Some(Data::Items { items, more }), rest: None })
             }
             _ => Ok(self),
