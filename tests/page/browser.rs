@@ -238,7 +238,9 @@ impl Browser {
         text.as_str().unwrap_or_else(|| panic!("nothing is at {css}")).to_owned()
     }
 
+    /// Waits for it as a person would: some dialogs open only after a request.
     async fn element(&self, css: &str) -> Element {
+        self.until(&format!("document.querySelector({css:?})")).await;
         must(css, self.client.find(Locator::Css(css))).await
     }
 
