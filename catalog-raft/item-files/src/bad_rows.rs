@@ -27,6 +27,13 @@ impl BadRows {
         self.rows.insert(line, (item.to_owned(), why));
     }
 
+    /// An item is skipped whole if it has a `bad_line`. Its other rows may have only a part of its stock, or the wrong one of two prices.
+    pub(crate) fn skips_too(&mut self, line: u64, item: &str, bad_line: Option<&u64>) -> bool {
+        let Some(bad) = bad_line.filter(|_| self.are_skipped) else { return false };
+        self.add(line, item, format!("all rows of this item are left out, because line {bad} has an error"));
+        true
+    }
+
     pub(crate) fn has(&self, line: u64) -> bool {
         self.rows.contains_key(&line)
     }

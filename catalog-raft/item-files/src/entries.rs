@@ -78,6 +78,11 @@ impl Entry {
             || self.profile.opens_at_ms.is_some()
     }
 
+    /// What a person would call it.
+    pub(crate) fn label(&self) -> &str {
+        self.title.as_deref().or(self.sku()).unwrap_or_default()
+    }
+
     /// The kind and value of its key.
     pub(crate) fn key(&self) -> Option<(&'static str, String)> {
         let text = self.source_id().map(|id| ("source_id", id)).or(self.sku().map(|sku| ("sku", sku)));
@@ -144,10 +149,15 @@ impl Sheet {
             // A missing currency is reported last, so that it hides no question.
             checked => checked,
         };
-        let mut reader = self.reader(pricing, Separators::of(&self, &variants)?, notes, &variants);
+        let mut reader = self.reader(pricing, Separators::of(&self, &variants, pricing)?, notes, &variants);
         let (mut entries, mut keys) = (Vec::with_capacity(variants.len()), HashMap::new());
         let mut joiner =
             mapping.all_locations.filter(|_| mapping.location_columns.is_empty()).map(|_| RowJoiner::default());
+        if joiner.is_some() {
+            // A row whose cells have slipped may have a part of any item's stock.
+            bad_rows.check(false)?;
+        }
+        let mut bad_keys = HashMap::new();
         for variant in variants {
             let mut add = |entry| {
                 let first =
@@ -156,11 +166,16 @@ impl Sheet {
                 entries.extend(first);
                 Ok(())
             };
-            reader
-                .entry(variant)
-                .and_then(&mut add)
-                .unwrap_or_else(|why| bad_rows.add(variant.line.number, mapping.label(variant.line), why));
+            let mut entry = Entry { line: variant.line.number, ..Entry::default() };
+            let (identified, key) = (reader.identify(variant, &mut entry), entry.key());
+            if let Err(why) = identified.and_then(|()| reader.complete(variant, entry)).and_then(&mut add) {
+                bad_rows.add(variant.line.number, mapping.label(variant.line), why);
+                bad_keys.extend(key.map(|key| (key, variant.line.number)));
+            }
         }
+        entries.retain(|entry| {
+            !bad_rows.skips_too(entry.line, entry.label(), entry.key().and_then(|key| bad_keys.get(&key)))
+        });
         bad_rows.check(!entries.is_empty())?;
         for entry in &mut entries {
             entry.locations.retain(|(_, units)| units.is_some() && mapping.all_locations == Some(AllLocations::Each));
@@ -293,10 +308,9 @@ fn claim_keys(
 }
 
 impl Reader<'_> {
-    fn entry(&mut self, variant: Variant<'_>) -> Result<Entry, String> {
+    /// Reads the rest of an entry that has its keys.
+    fn complete(&mut self, variant: Variant<'_>, mut entry: Entry) -> Result<Entry, String> {
         let (mapping, line) = (self.mapping, variant.line);
-        let mut entry = Entry { line: line.number, ..Entry::default() };
-        self.identify(variant, &mut entry)?;
         entry.cost = self.cost(variant)?;
         entry.on_hand = self.on_hand(line)?;
         entry.expected = self.units_in(line, mapping.cell(line, Field::Expected))?;

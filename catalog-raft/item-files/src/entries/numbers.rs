@@ -3,7 +3,7 @@
 use catalog_model::MAX_NUMBER;
 use money::{Decimal, PriceError, split_price};
 
-use super::{Reader, Variant};
+use super::{Pricing, Reader, Variant};
 use crate::{
     Faults, Remedy, Sheet,
     bad_rows::FRACTION,
@@ -39,7 +39,7 @@ pub(super) fn cells<'a>(
 }
 
 impl Separators {
-    pub fn of(sheet: &Sheet, variants: &[Variant<'_>]) -> Result<Self, Faults> {
+    pub fn of(sheet: &Sheet, variants: &[Variant<'_>], pricing: Pricing) -> Result<Self, Faults> {
         // Our own format has whole numbers, with errors of their own.
         let quantities = if sheet.mapping.follows(Rule::Exact) { &[] } else { &QUANTITIES[..] };
         let at_locations = variants.iter().flat_map(|Variant { line, .. }| {
@@ -49,8 +49,9 @@ impl Separators {
             cells.map(|cell| (line.number, cell))
         });
         let prices = decide(sheet, cells(sheet, variants, &AMOUNTS), |text| {
-            // Few prices have three decimals.
-            Err(if text.contains('.') { Decimal::Comma } else { Decimal::Point })
+            // Only in a currency such as the dinar do prices have three decimals.
+            let are_decimals = matches!(pricing, Pricing::Store(Some(currency)) if currency.decimals() >= 3);
+            Err(if text.contains('.') == are_decimals { Decimal::Point } else { Decimal::Comma })
         })?;
         let likely = prices.unwrap_or(Decimal::Point);
         let is_known = sheet.mapping.follows(Rule::DecimalQuantities);

@@ -112,10 +112,14 @@ impl<'a> Index<'a> {
                     .then(|| "the row has no title, and no item has its key".to_owned()),
             };
             match fault {
-                Some(why) => bad_rows.add(entry.line, entry.title.as_deref().or(entry.sku()).unwrap_or_default(), why),
+                Some(why) => bad_rows.add(entry.line, entry.label(), why),
                 None => rows.push((entry, item.unwrap_or_default())),
             }
         }
+        rows.retain(|(entry, item)| {
+            let last_line = item.and_then(|item| lines.get(&item.item_number));
+            !bad_rows.skips_too(entry.line, entry.label(), last_line.filter(|line| **line != entry.line))
+        });
         bad_rows.check(!rows.is_empty())?;
         faults.remedies = vec![
             Remedy::new("--existing", "keep", "to add only the new items"),

@@ -1,6 +1,6 @@
 //! The import never guesses about price, stock or visibility: the result is right, or it is a refusal.
 
-use item_files::Options;
+use item_files::{Currency, Options, Pricing, Sheet};
 use proptest::{
     collection::vec,
     prelude::*,
@@ -133,4 +133,13 @@ fn a_table_of_products_is_no_shopify_inventory() {
         Shop::with("Handle,SKU,Name,Option1 Value,Retail price,Qty\npan,P,Pan,,9,4\n").rows(),
         ["Pan|Other|P|900|4"]
     );
+}
+
+#[test]
+fn the_suggested_separator_suits_the_currency() {
+    for (code, price, likely) in [("EUR", "1.250", "comma"), ("KWD", "1.250", "point"), ("KWD", "1,250", "comma")] {
+        let sheet = Sheet::open(format!("Name;Price\nTea;{price}\n").as_bytes(), &Options::default()).unwrap();
+        let question = sheet.entries(Pricing::Store(Currency::from_code(code))).unwrap_err();
+        assert_eq!(question.remedies[0].arguments, ["--decimal", likely], "{price} {code}");
+    }
 }

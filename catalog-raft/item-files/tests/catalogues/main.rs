@@ -1,5 +1,6 @@
 //! The files of shop systems, imported into the real state machine.
 
+mod bad_rows;
 mod doubts;
 mod formats;
 mod languages;

@@ -39,13 +39,15 @@ fn all_skipped_rows_are_listed_in_a_file() {
     let fractions: String = (0..120).map(|n| format!("F{n},=Rice,2.00,9.4\n")).collect();
     fs::write(
         &file,
-        format!("SKU,Name,Price,Stock\nA,Salt,2.00,3\nB,Oil,5,50,1\nC,,1.00,1\nA,Again,1.00,1\n{fractions}"),
+        format!(
+            "SKU,Name,Price,Stock\nA,Salt,2.00,3\nB,Oil,5,50,1\nC,,1.00,1\nA,Again,1.00,1\n{fractions}D,Tea,1.00,1\n"
+        ),
     )
     .unwrap();
-    run(&store, &format!("import {} --bad-rows skip", file.display())).expect(0).says("skipped: 123").prints("1 added");
+    run(&store, &format!("import {} --bad-rows skip", file.display())).expect(0).says("skipped: 124").prints("1 added");
     let list = fs::read_to_string(folder.path().join("items.csv.skipped.csv")).unwrap();
-    assert_eq!(list.lines().count(), 124);
-    assert!(list.contains("\n3,Oil,") && list.contains("\n125,\"'=Rice\","), "{list}");
+    assert_eq!(list.lines().count(), 125);
+    assert!(list.contains("\n2,Salt,") && list.contains("\n3,Oil,") && list.contains("\n125,\"'=Rice\","), "{list}");
     ctl_with_input(&store, &["import", "-", "--bad-rows", "skip"], "SKU,Name,Price\nX,Pan,free\n").expect(1);
 }
 
