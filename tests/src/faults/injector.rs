@@ -11,8 +11,10 @@ use futures::future::try_join_all;
 use tokio::time::Instant;
 
 mod apply;
+mod pause_limit;
 
 use apply::{DiskAction, SNAPSHOTS};
+use pause_limit::PauseLimit;
 
 use super::{
     disks::Disks,
@@ -40,6 +42,7 @@ pub struct FaultInjector<'a> {
     strangers: BTreeMap<usize, Strangers>,
     down: BTreeSet<String>,
     paused: BTreeSet<String>,
+    pause_limits: BTreeMap<String, PauseLimit>,
     full: BTreeSet<String>,
     /// Clocks that are wrong, and by how many milliseconds.
     wrong_clocks: BTreeMap<String, i64>,
@@ -69,6 +72,7 @@ impl<'a> FaultInjector<'a> {
             strangers: BTreeMap::new(),
             down: BTreeSet::new(),
             paused: BTreeSet::new(),
+            pause_limits: BTreeMap::new(),
             full: BTreeSet::new(),
             wrong_clocks: BTreeMap::new(),
             clocks: Vec::new(),

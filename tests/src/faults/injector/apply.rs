@@ -9,8 +9,12 @@ use anyhow::Context;
 use tokio::time::Instant;
 
 use super::{
-    super::effect::{Effect, merged},
+    super::{
+        effect::{Effect, merged},
+        kind::Kind,
+    },
     FaultInjector,
+    pause_limit::PauseLimit,
 };
 use crate::{checks::Violation, cluster::STOP_TIMEOUT};
 
@@ -181,7 +185,7 @@ impl FaultInjector<'_> {
 
     /// Pauses the servers of `paused` that are up, and resumes the others.
     fn pause_servers(
-        &self,
+        &mut self,
         paused: &BTreeSet<String>,
         down: &BTreeSet<String>,
         fresh: &[String],
@@ -191,7 +195,12 @@ impl FaultInjector<'_> {
         for node in cluster.nodes() {
             let (is, should) = (self.paused.contains(&node), paused.contains(&node) && !down.contains(&node));
             let result = match (is && !fresh.contains(&node), should) {
-                (false, true) => cluster.pause(&node),
+                (false, true) => {
+                    if let Some(process) = cluster.process(&node).filter(|_| !self.servers.catalogs.contains(&node)) {
+                        self.pause_limits.insert(node.clone(), PauseLimit::start(process, Kind::PauseEdge.longest()));
+                    }
+                    cluster.pause(&node)
+                }
                 (true, false) if !down.contains(&node) => cluster.resume(&node),
                 _ => Ok(()),
             };
