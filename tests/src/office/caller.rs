@@ -61,6 +61,8 @@ pub(super) struct Reply {
     status: u16,
     pub revision: Revision,
     pub body: Value,
+    /// An earlier attempt may have taken effect.
+    pub is_retry: bool,
 }
 
 impl Reply {
@@ -143,6 +145,7 @@ impl Caller {
         body: &Value,
     ) -> anyhow::Result<Reply> {
         let (name, mut deadline) = (format!("{method} {path} {header:?} {body}"), None);
+        let mut is_retry = false;
         loop {
             let mut request = Request::new(method.clone(), self.url(path)).header(header.0, &header.1);
             if !body.is_null() {
@@ -154,13 +157,14 @@ impl Caller {
                     let revision = answer.header("x-revision").map_or(Ok(self.revision), str::parse)?;
                     self.revision = self.revision.max(revision);
                     let body = serde_json::from_slice(&answer.body).unwrap_or_else(|_| answer.text().into());
-                    return Ok(Reply { request: name, status: answer.status, revision, body });
+                    return Ok(Reply { request: name, status: answer.status, revision, body, is_retry });
                 }
                 Err(error) => format!("{error:#}"),
             };
             if self.is_stopped() && Instant::now() > *deadline.get_or_insert(Instant::now() + TIMEOUT) {
                 bail!("{name} was not decided within {TIMEOUT:?} after the faults: {failure}");
             }
+            is_retry = true;
             sleep(Duration::from_millis(self.rng.random_range(POLL_MS))).await;
         }
     }

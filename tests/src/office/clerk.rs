@@ -176,7 +176,9 @@ impl Clerk {
     async fn end_hold(&mut self) -> anyhow::Result<()> {
         let Some(id) = self.hold.take() else { return Ok(()) };
         if self.caller.rng.random() {
-            return self.send(Method::DELETE, &format!("/v1/holds/{id}"), &Value::Null).await?.success().map(drop);
+            let reply = self.send(Method::DELETE, &format!("/v1/holds/{id}"), &Value::Null).await?;
+            // A release has no idempotency key, so a retry finds the hold released.
+            return if reply.is_retry && reply.body["released"] == true { Ok(()) } else { reply.success().map(drop) };
         }
         let order = self.send(Method::POST, &format!("/v1/holds/{id}/order"), &Value::Null).await?.success()?.body;
         self.note(order.clone(), |item| [units(&order["lines"], item), 0, 0])
