@@ -114,13 +114,7 @@ pub async fn topics(client: &Client, url: &str) -> anyhow::Result<Vec<(String, V
 /// Waits until all replicas have applied the same entries, and reads everything. Nothing may write meanwhile.
 pub async fn observe(cluster: &TestCluster, before: &BTreeMap<Item, (i64, u64)>) -> anyhow::Result<Final> {
     let client = Client::new();
-    cluster.try_equal_hashes().await?;
-    let mut replicas = Vec::new();
-    for node in &cluster.cluster.layout.catalogs {
-        let status = cluster.try_status(&node.name).await?;
-        let items = items(&client, &cluster.url(&node.name)).await?;
-        replicas.push(replica(&cluster.cluster.layout, node, status.applied, status.state_hash, &items).await?);
-    }
+    let replicas = replicas_at_one_revision(cluster, &client).await?;
     let front = cluster.front();
     let mut ledgers = Ledgers::default();
     let mut page = Some(first_page());
@@ -135,6 +129,25 @@ pub async fn observe(cluster: &TestCluster, before: &BTreeMap<Item, (i64, u64)>)
         page = ledgers.add_page(&answer.body)?;
     }
     Ok(whole(before, ledgers, replicas))
+}
+
+/// They are read one after the other, and the leader can write an entry of its own in between. Revisions that still differ at the
+/// deadline are left to `replicas_agree`.
+async fn replicas_at_one_revision(cluster: &TestCluster, client: &Client) -> anyhow::Result<Vec<Replica>> {
+    let deadline = Instant::now() + TIMEOUT;
+    loop {
+        cluster.try_equal_hashes().await?;
+        let mut replicas = Vec::new();
+        for node in &cluster.cluster.layout.catalogs {
+            let status = cluster.try_status(&node.name).await?;
+            let items = items(client, &cluster.url(&node.name)).await?;
+            replicas.push(replica(&cluster.cluster.layout, node, status.applied, status.state_hash, &items).await?);
+        }
+
+        if replicas.iter().all(|one| one.applied == replicas[0].applied) || Instant::now() > deadline {
+            return Ok(replicas);
+        }
+    }
 }
 
 /// What the store held before and after a run.
