@@ -42,6 +42,17 @@ pub fn with(mut body: Value, name: &str, member: impl Into<Value>) -> Value {
 }
 
 #[tokio::test]
+async fn a_count_shows_the_units_of_a_main_that_does_not_sell() {
+    let shop = Described::open("").await;
+    shop.expect("POST /v1/holds h", units(3), 201, NONE).await;
+    shop.expect("PUT /v1/locations/north", json!({"sells": "always"}), 200, NONE).await;
+    shop.expect("PUT /v1/locations/main", json!({"sells": "never"}), 200, NONE).await;
+    let stock = json!({"available": 0, "held": 3, "set_aside": 7, "on_hand": 10});
+    shop.expect("PUT /v1/items/3/stock", json!({"on_hand": 10}), 200, stock.clone()).await;
+    shop.expect("GET /v1/items/3/stock", NONE, 200, stock).await;
+}
+
+#[tokio::test]
 async fn a_count_includes_held_units() {
     let (shop, count) = (Described::open("").await, "PUT /v1/items/3/stock");
     shop.expect("POST /v1/holds h", units(3), 201, NONE).await;

@@ -62,7 +62,7 @@ impl Stock {
             on_hand: Some(on_hand),
             committed: warehouse.committed,
             on_shelf: warehouse.committed.map(|committed| on_hand + committed),
-            set_aside: (!warehouse.locations.is_empty()).then_some(warehouse.set_aside),
+            set_aside: (warehouse.set_aside > 0 || !warehouse.locations.is_empty()).then_some(warehouse.set_aside),
             locations: LocationStock::all(warehouse),
             per_customer,
             ended_holds: None,

@@ -65,6 +65,10 @@ async fn submit(
     document: fn(WarehouseCount, Vec<StockWarning>, u64) -> Response,
 ) -> Handled {
     let key = call.key()?;
+    let on_hand = match &action {
+        Action::CountStock(count) => count.rows.first().map_or(0, |row| row.on_hand),
+        _ => 0,
+    };
     let decided = call.backend.write(action, &key, call.author(), call.deadline()).await;
     let orders = match decided.as_ref().map(|placed| (placed.answer.version, placed.answer.outcome.plain())) {
         Ok((version, Outcome::WarehouseRefused(why))) if why.fault == WarehouseFault::BelowCommitted => {
@@ -77,7 +81,10 @@ async fn submit(
         let count = match answer.outcome {
             Outcome::WarehouseCounted(ref count) => (**count).clone(),
             Outcome::Counted { counted, changed, ended_holds, stock } => {
-                WarehouseCount::new(counted, changed, ended_holds, stock, WarehouseStock::default())
+                // This outcome lacks the free units of a `main` that does not sell always. They are the rest of the count.
+                let mut warehouse = WarehouseStock::default();
+                warehouse.set_aside = on_hand.saturating_sub(stock.available + stock.held);
+                WarehouseCount::new(counted, changed, ended_holds, stock, warehouse)
             }
             ref other => {
                 return Err(orders.into_iter().fold(refusal(other), |problem, ids| problem.with("orders", ids)));
