@@ -30,7 +30,7 @@ pub mod response;
 pub mod routes;
 pub mod sales;
 pub mod selling;
-pub mod shipments;
+mod shipments;
 pub mod symptoms;
 pub mod time;
 pub mod warehouse;

@@ -4,11 +4,10 @@ use catalog_model::v2::{
     Location, LocationCode, MAIN, MAX_LOCATION_CODE, MAX_LOCATIONS, Shop, Sourcing, is_location_code,
 };
 
-use crate::{json, problem::Problem};
-
-pub(crate) fn invalid(detail: impl Into<String>) -> Problem {
-    Problem::new(422, "invalid", detail)
-}
+use crate::{
+    json,
+    problem::{Problem, invalid},
+};
 
 /// Checks the code of a location.
 pub fn parse_code(text: &str) -> Result<LocationCode, String> {

@@ -90,6 +90,11 @@ pub fn bad_request(detail: impl Into<String>) -> Problem {
     Problem::new(400, "bad-request", detail)
 }
 
+/// A 422 for a value out of range, where no more specific code applies.
+pub(crate) fn invalid(detail: impl Into<String>) -> Problem {
+    Problem::new(422, "invalid", detail)
+}
+
 /// The problem for a body longer than `most` bytes.
 pub fn too_large(most: usize) -> Problem {
     Problem::new(413, "content-too-large", format!("the body is longer than {most} bytes"))

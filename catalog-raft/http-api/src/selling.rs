@@ -5,7 +5,6 @@ mod lines;
 mod parse;
 mod waiting;
 
-pub(crate) use self::lines::unpriced_lines;
 pub use self::{
     documents::{
         batch_answer, cancellation_of, hold_of, hold_page, hold_refusal, order_of, order_page, refusal, return_of,
@@ -15,6 +14,7 @@ pub use self::{
     },
     waiting::waiting_list_json,
 };
+pub(crate) use self::{lines::unpriced_lines, parse::parse_optional};
 use crate::problem::Problem;
 
 fn invalid(detail: impl Into<String>) -> Problem {

@@ -8,15 +8,13 @@ use catalog_model::{
     OrderId,
     v2::{Action, MAX_REASON, Reallocation, Shipment, ShipmentChange},
 };
-use serde::de::DeserializeOwned;
 
 use crate::{
     body::{self, MAX_BODY, optional_text},
-    items::parse_content_type,
     json,
-    locations::{invalid, optional_code, parse_code},
-    problem::Problem,
-    selling::unpriced_lines,
+    locations::{optional_code, parse_code},
+    problem::{Problem, invalid},
+    selling::{parse_optional, unpriced_lines},
 };
 
 pub fn parse_shipment(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
@@ -59,16 +57,4 @@ pub fn parse_reallocation(order: OrderId, body: &[u8]) -> Result<Action, Problem
 
 fn text(name: &str, text: Option<String>) -> Result<Option<Arc<str>>, Problem> {
     optional_text(name, text, MAX_REASON).map_err(invalid)
-}
-
-fn parse_optional<T: DeserializeOwned + Default>(
-    what: &str,
-    content_type: Option<&str>,
-    body: &[u8],
-) -> Result<T, Problem> {
-    if body.is_empty() {
-        return Ok(T::default());
-    }
-    parse_content_type(content_type)?;
-    body::parse(what, MAX_BODY, body)
 }

@@ -8,8 +8,8 @@ use catalog_model::v2::{
 use crate::{
     body::{self, MAX_BODY, check_identifier, optional_text},
     json,
-    locations::{invalid, parse_code},
-    problem::Problem,
+    locations::parse_code,
+    problem::{Problem, invalid},
     selling::unpriced_lines,
 };
 

@@ -8,11 +8,10 @@ use catalog_model::v2::{
     SecretHeaders, WebhookChange, WebhookFault, WebhookRefusal, kinds_of_types,
 };
 
-use crate::{json, problem::Problem};
-
-fn invalid(detail: impl Into<String>) -> Problem {
-    Problem::new(422, "invalid", detail)
-}
+use crate::{
+    json,
+    problem::{Problem, invalid},
+};
 
 /// Checks settings, and puts them into a command.
 pub(crate) fn set(change: &mut WebhookChange, settings: json::WebhookChange) -> Result<(), Problem> {

@@ -15,7 +15,7 @@ use crate::{
     body::{MAX_BODY, check_identifier, parse},
     json::{Integer, Shop, ShopChange},
     openapi::{parameters::*, problems::*},
-    problem::{Problem, bad_request},
+    problem::{Problem, bad_request, invalid},
     refusals::refusal,
     response::{Handled, Refused},
 };
@@ -71,7 +71,6 @@ fn parse_change(body: &[u8]) -> Result<Action, Problem> {
     if change == ShopChange::default() {
         return Err(bad_request("nothing to change: give name, currency, shipments, strict_stock or low_stock"));
     }
-    let invalid = |detail: String| Problem::new(422, "invalid", detail);
     let name = |name: String| check_identifier("name", &name).map(|()| Arc::from(name)).map_err(invalid);
     let code = |code: String| match Currency::from_code(&code) {
         Some(currency) => Ok(Arc::from(currency.code())),

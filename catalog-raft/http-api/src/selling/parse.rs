@@ -124,7 +124,7 @@ pub fn parse_extension(hold: OrderId, content_type: Option<&str>, body: &[u8]) -
 
 pub fn parse_return(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
     let json::NewReturn { lines, restock, reason, location, unshipped } =
-        if body.is_empty() { json::NewReturn::default() } else { parse("a return", content_type, body)? };
+        parse_optional("a return", content_type, body)?;
     let (lines, sku_lines) = lines.map(returned_lines).transpose()?.unwrap_or_default();
     let mut units = Return::new(order, lines, restock.unwrap_or(true));
     (units.sku_lines, units.unshipped) = (sku_lines, unshipped == Some(true));
@@ -159,6 +159,14 @@ pub fn parse_cancellation(order: OrderId, body: &[u8]) -> Result<Action, Problem
 fn parse<T: DeserializeOwned>(what: &str, content_type: Option<&str>, body: &[u8]) -> Result<T, Problem> {
     parse_content_type(content_type)?;
     body::parse(what, MAX_BODY, body)
+}
+
+pub(crate) fn parse_optional<T: DeserializeOwned + Default>(
+    what: &str,
+    content_type: Option<&str>,
+    body: &[u8],
+) -> Result<T, Problem> {
+    if body.is_empty() { Ok(T::default()) } else { parse(what, content_type, body) }
 }
 
 fn within(name: &str, number: &Integer, range: RangeInclusive<u32>) -> Result<u32, Problem> {
