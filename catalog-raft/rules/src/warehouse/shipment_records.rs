@@ -2,9 +2,10 @@
 
 use std::sync::Arc;
 
-use catalog_model::v2::{Allocation, MAIN, MAX_REFERENCES, MAX_SHIPMENT_LINES, MAX_SHIPMENTS, ShipmentRecord};
+use catalog_model::v2::{MAIN, MAX_REFERENCES, MAX_SHIPMENT_LINES, MAX_SHIPMENTS, ShipmentRecord};
 
-use crate::rows::{OrderExtras, Source};
+use super::sources::allocations;
+use crate::rows::OrderExtras;
 
 impl OrderExtras {
     /// Below level 8 an order kept only sums and references, so all that left then is one record.
@@ -12,12 +13,7 @@ impl OrderExtras {
         if let Some(records) = &self.shipments {
             return records.clone();
         }
-        let units = |one: &Source| Allocation {
-            item_number: one.item_number,
-            location: one.location.clone(),
-            quantity: one.shipped,
-        };
-        let mut record = ShipmentRecord::new(1, self.sources.iter().filter(|one| one.shipped > 0).map(units).collect());
+        let mut record = ShipmentRecord::new(1, allocations(&self.sources, |source| source.shipped));
         record.reference = self.references.last().cloned();
         Vec::from_iter((!record.lines.is_empty()).then_some(record))
     }

@@ -34,6 +34,13 @@ pub(crate) fn source_at<'a>(
     &mut sources[at]
 }
 
+/// One kind of units, for each source that has any.
+pub(super) fn allocations(sources: &[Source], units: fn(&Source) -> u64) -> Vec<Allocation> {
+    let some = sources.iter().filter(|source| units(source) > 0);
+    some.map(|one| Allocation { item_number: one.item_number, location: one.location.clone(), quantity: units(one) })
+        .collect()
+}
+
 /// The units of an item that were shipped and not taken back.
 pub(crate) fn with_customer(sources: &[Source], item_number: ItemNumber) -> u64 {
     sources.iter().filter(|one| one.item_number == item_number).map(|one| one.shipped - one.returned).sum()
@@ -61,22 +68,16 @@ impl OrderExtras {
             return (Vec::new(), None);
         }
         let sources = self.sources_of(order);
-        let allocations = |units: fn(&Source) -> u64| -> Vec<_> {
-            let some = sources.iter().filter(|source| units(source) > 0);
-            some.map(|one| Allocation {
-                item_number: one.item_number,
-                location: one.location.clone(),
-                quantity: units(one),
-            })
-            .collect()
-        };
         let has_origins = shop.had_locations_at(order.version) || sources.iter().any(|one| one.location != *main());
-        let from =
-            if has_origins { allocations(|one| one.committed + one.shipped + one.cancelled) } else { Vec::new() };
+        let from = if has_origins {
+            allocations(&sources, |one| one.committed + one.shipped + one.cancelled)
+        } else {
+            Vec::new()
+        };
         let shipping = has_shipping.then(|| {
             let shipped = sources.iter().filter(|source| source.shipped > 0);
             let shipped = shipped.map(|source| Line { item_number: source.item_number, quantity: source.shipped });
-            let mut shipping = Shipping::new(merged(shipped.collect()), allocations(|one| one.committed));
+            let mut shipping = Shipping::new(merged(shipped.collect()), allocations(&sources, |one| one.committed));
             shipping.references.clone_from(&self.references);
             (shipping.shipments, shipping.presumed_back) = (self.shipment_records(), self.presumed_back);
             Box::new(shipping)
