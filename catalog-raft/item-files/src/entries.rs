@@ -167,15 +167,21 @@ impl Sheet {
                 Ok(())
             };
             let mut entry = Entry { line: variant.line.number, ..Entry::default() };
-            let (identified, key) = (reader.identify(variant, &mut entry), entry.key());
-            if let Err(why) = identified.and_then(|()| reader.complete(variant, entry)).and_then(&mut add) {
-                bad_rows.add(variant.line.number, mapping.label(variant.line), why);
-                bad_keys.extend(key.map(|key| (key, variant.line.number)));
+            let read = reader.identify(variant, &mut entry).and_then(|()| reader.complete(variant, entry.clone()));
+            if let Err(why) = read.and_then(&mut add) {
+                bad_rows.add(entry.line, mapping.label(variant.line), why);
+                bad_keys.insert(entry.key(), entry.line);
+                bad_rows.entries.push(entry);
             }
         }
-        entries.retain(|entry| {
-            !bad_rows.skips_too(entry.line, entry.label(), entry.key().and_then(|key| bad_keys.get(&key)))
-        });
+        if joiner.is_some() && mapping.all_locations == Some(AllLocations::Sum) && bad_keys.contains_key(&None) {
+            // A row without a key may be a part of any item's sum.
+            bad_rows.check(false)?;
+        }
+        let skipped: Vec<_> = entries
+            .extract_if(.., |entry| bad_rows.skips_too(entry.line, entry.label(), bad_keys.get(&entry.key())))
+            .collect();
+        bad_rows.entries.extend(skipped);
         bad_rows.check(!entries.is_empty())?;
         for entry in &mut entries {
             entry.locations.retain(|(_, units)| units.is_some() && mapping.all_locations == Some(AllLocations::Each));

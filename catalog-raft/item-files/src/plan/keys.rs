@@ -29,10 +29,10 @@ struct Claims {
 }
 
 impl Claims {
-    fn of(entries: &[Entry]) -> Self {
+    fn of<'a>(entries: impl Iterator<Item = &'a Entry> + Clone) -> Self {
         let mut skus = HashMap::<_, usize>::new();
-        entries.iter().filter_map(Entry::sku).for_each(|sku| *skus.entry(sku.to_owned()).or_default() += 1);
-        Self { source_ids: entries.iter().filter_map(|entry| entry.profile.source_id.clone()?).collect(), skus }
+        entries.clone().filter_map(Entry::sku).for_each(|sku| *skus.entry(sku.to_owned()).or_default() += 1);
+        Self { source_ids: entries.filter_map(|entry| entry.profile.source_id.clone()?).collect(), skus }
     }
 }
 
@@ -46,7 +46,7 @@ type Unmatched = Vec<(u64, String)>;
 
 /// The items of some entries, and the entries that have none.
 pub fn find_items<'a>(entries: &[Entry], store: &'a [StoredItem]) -> Result<(Vec<&'a StoredItem>, Unmatched), Faults> {
-    let (index, claims) = (Index::of(store), Claims::of(entries));
+    let (index, claims) = (Index::of(store), Claims::of(entries.iter()));
     let (mut found, mut unknown, mut faults) = (Vec::new(), Vec::new(), Faults::default());
     for entry in entries {
         match index.find(entry, &claims, true) {
@@ -81,7 +81,7 @@ impl<'a> Index<'a> {
         bad_rows: &mut BadRows,
     ) -> Result<Vec<Matched<'a>>, Faults> {
         let (mut faults, mut lines, mut rows) = (Faults::default(), HashMap::new(), Vec::with_capacity(entries.len()));
-        let claims = Claims::of(&entries);
+        let claims = Claims::of(entries.iter().chain(&bad_rows.entries));
         for mut entry in entries {
             let item = self.find(&entry, &claims, is_partial);
             match (&item, entry.sku()) {

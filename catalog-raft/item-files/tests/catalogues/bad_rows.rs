@@ -17,6 +17,17 @@ fn no_sum_lacks_a_location() {
         assert_eq!(shop.rows(), ONLY_SALT_HAS_CHANGED, "{rows}");
     }
     says(&Shop::with(ITEMS).import_with(file("A,North,3\nA,South,40,5"), &options).unwrap_err(), "4 fields");
+    says(&Shop::with(ITEMS).import_with(file("A,North,3\n,South,40"), &options).unwrap_err(), "file:3");
+}
+
+#[test]
+fn no_other_row_takes_over_the_item_of_a_skipped_one() {
+    let header = "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price,Variant Inventory Qty\n";
+    let mut shop = Shop::with(format!("{header}tee,Tee,Size,S,T,2.00,50\n"));
+    let small = shop.items().remove(0);
+    let file = format!("{header}tee,Tee,Size,S,T,2.00,49.5\ntee,,,M,T,3.00,7\n");
+    shop.import_with(file, &Options { skips_bad_rows: true, ..Options::default() }).unwrap();
+    assert_eq!((shop.items().len(), &shop.items()[0]), (2, &small));
 }
 
 #[test]
