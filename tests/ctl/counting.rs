@@ -39,6 +39,7 @@ async fn a_file_counts_the_location_that_it_names() {
         ("source_code,sku,status,quantity\n@,MUG,1,#\n", ""),
         ("SKU,Name,Warehouse,Qty\nMUG,=Mug,@,#\n", ""),
         ("item_number,title,topic,cost,quantity,location\n1,=Mug,Home,900,#,@\n", ""),
+        ("item_number,title,topic,cost,quantity,branch\n1,=Mug,Home,900,#,@\n", ""),
         ("sku,on_shelf:@\nMUG,#\n", ""),
         ("SKU,Qty\nMUG,#\n", " --location @"),
         ("SKU,Location,Quantity\nMUG,main,1\nMUG,@,#\n", " --location @"),

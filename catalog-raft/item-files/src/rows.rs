@@ -87,6 +87,10 @@ impl<R: Read> Rows<R> {
         })
     }
 
+    pub fn skips_columns(&self) -> bool {
+        !self.header.others.is_empty()
+    }
+
     /// Whether the file has the column `per_customer`.
     pub fn has_limits(&self) -> bool {
         self.header.has(Column::PerCustomer)

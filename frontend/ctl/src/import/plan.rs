@@ -104,8 +104,15 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
     .await
 }
 
-/// Whether a file that could be streamed needs a plan, to ask about committed units. A script is only warned.
+/// Whether a file that could be streamed needs a plan: because a further column may name locations, or to ask about committed units.
+/// A script is only warned of those.
 async fn must_compare(store: &Store, source: &Source, args: &Import) -> Result<bool, Failure> {
+    if Rows::new(source.again()?).is_ok_and(|rows| rows.skips_columns())
+        && locations(store).await?.len() > 1
+        && may_list(store).await?
+    {
+        return Ok(true);
+    }
     let shop: Option<Shop> = if args.stock == Some(Stock::Set) { read_setting(store, SHOP).await? } else { None };
     let Some(shop) = shop.filter(|shop| shop.shipments.is_some()) else { return Ok(false) };
     let asks = shop.strict_stock.is_some() || prompt::can_ask();
@@ -115,6 +122,11 @@ async fn must_compare(store: &Store, source: &Source, args: &Import) -> Result<b
         )]);
     }
     Ok(asks)
+}
+
+async fn locations(store: &Store) -> Result<Vec<Location>, Failure> {
+    let list: Option<LocationList> = read_setting(store, "/v1/locations?read=linearizable").await?;
+    Ok(list.map(|list| list.locations).unwrap_or_default())
 }
 
 /// `None` if the servers are too old for it, or the token may not read. Without that right, no plan is made.
@@ -165,8 +177,7 @@ impl File {
         outline: &mut Outline,
     ) -> Result<Self, Stop> {
         let raw = open(source, choices)?;
-        let list: Option<LocationList> = read_setting(store, "/v1/locations?read=linearizable").await?;
-        let known: Vec<_> = list.iter().flat_map(|list| &list.locations).map(Into::into).collect();
+        let known: Vec<_> = locations(store).await?.iter().map(Into::into).collect();
         let sheet = reading(|| raw.recognise(&choices.reading, &known, outline))?;
         let titles = sheet.title_choices();
         let is_strict = read_setting::<Shop>(store, SHOP).await?.is_some_and(|shop| shop.strict_stock.is_some());
@@ -257,4 +268,16 @@ pub(crate) async fn related_items(store: &Store, entries: &[Entry], revision: u6
     };
     listing::each_page(store, revision, keep).await?;
     Ok(related)
+}
+
+pub(super) async fn may_list(store: &Store) -> Result<bool, Failure> {
+    may_read(store, "/v1/items?limit=1&on_sale=any").await
+}
+
+pub(super) async fn may_read(store: &Store, path: &str) -> Result<bool, Failure> {
+    match store.send(&StoreRequest::get(path)).await {
+        Ok(_) => Ok(true),
+        Err(RequestError::Refused { problem, .. }) => Ok(!matches!(problem.status, 401 | 403)),
+        Err(error) => Err(store.failed(error, None)),
+    }
 }

@@ -5,16 +5,12 @@ use std::collections::HashMap;
 use item_files::{Unreadable, WARNING, check_cost_currency, is_large_change};
 
 use super::{check::Checked, listing, plan, rows::Rows, source::Source};
-use crate::{
-    cli::Stock,
-    failure::Failure,
-    http::{RequestError, Store, StoreRequest},
-};
+use crate::{cli::Stock, failure::Failure, http::Store};
 
 /// Refuses costs in another currency than the store's.
 pub async fn check_currency(store: &Store, source: &Source, checked: &Checked) -> Result<(), Failure> {
     let Some(code) = &checked.currency else { return Ok(()) };
-    let warning = if may_read(store, "/v1/shop").await? {
+    let warning = if plan::may_read(store, "/v1/shop").await? {
         let checked = check_cost_currency(code, plan::currency(store).await?);
         checked.map_err(|why| source.wrong(&Unreadable { line: 1, why }.into()))?
     } else {
@@ -27,7 +23,7 @@ pub async fn check_currency(store: &Store, source: &Source, checked: &Checked) -
 /// The number of items whose cost differs from the file's. `None` without the right to list them.
 /// Warns of very large changes, and of quantities that are not used.
 pub async fn count_changes(store: &Store, source: &Source, stock: Stock) -> Result<Option<u64>, Failure> {
-    if !may_read(store, "/v1/items?limit=1&on_sale=any").await? {
+    if !plan::may_list(store).await? {
         source.tell(&[format!("{WARNING}prices may change; they are counted only with the right read besides edit")]);
         return Ok(None);
     }
@@ -59,12 +55,4 @@ pub async fn count_changes(store: &Store, source: &Source, stock: Stock) -> Resu
         );
     }
     Ok(Some(count))
-}
-
-async fn may_read(store: &Store, path: &str) -> Result<bool, Failure> {
-    match store.send(&StoreRequest::get(path)).await {
-        Ok(_) => Ok(true),
-        Err(RequestError::Refused { problem, .. }) => Ok(!matches!(problem.status, 401 | 403)),
-        Err(error) => Err(store.failed(error, None)),
-    }
 }
