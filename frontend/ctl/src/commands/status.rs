@@ -378,14 +378,7 @@ fn print(tools: &mut Tools, servers: &[Server]) -> Result<(), Failure> {
         let why = server.why.as_deref().unwrap_or("not ready");
         tools.out.line(format_args!("{} does not serve: {why}", server.node))?;
     }
-    let states = servers.iter().filter_map(|server| match &server.replica {
-        // A replica that has found the difference itself reports it as its role.
-        Some(Replica::Reported(said)) if said.role != DIFFERS => {
-            Some(ReplicaState { name: &server.node, applied: said.applied, state_hash: &said.state_hash })
-        }
-        _ => None,
-    });
-    if let Some(why) = agreement::find_disagreement(states) {
+    if let Some(why) = disagreement(servers) {
         tools.out.line(why)?;
     }
     if let Some(level) = reported(servers).filter_map(|said| said.level).max() {
@@ -394,6 +387,17 @@ fn print(tools: &mut Tools, servers: &[Server]) -> Result<(), Failure> {
     }
     ArchiveStatus::of_group(reported(servers).filter_map(|said| said.archive.as_ref()))
         .map_or(Ok(()), |line| tools.out.line(line))
+}
+
+fn disagreement(servers: &[Server]) -> Option<String> {
+    let states = servers.iter().filter_map(|server| match &server.replica {
+        // A replica that has found the difference itself reports it as its role.
+        Some(Replica::Reported(said)) if said.role != DIFFERS => {
+            Some(ReplicaState { name: &server.node, applied: said.applied, state_hash: &said.state_hash })
+        }
+        _ => None,
+    });
+    agreement::find_disagreement(states)
 }
 
 fn backup_line(last: Option<LastBackup>) -> String {

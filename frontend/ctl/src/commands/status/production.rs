@@ -6,7 +6,7 @@ use cluster_config::{Layout, Right, layout::is_loopback};
 use serde::Serialize;
 use server_kit::archive_status::ArchiveStatus;
 
-use super::{Server, reported};
+use super::{Server, disagreement, reported};
 
 /// The limits of the alerts `CatalogArchiveDrillOverdue` and `CatalogArchiveBehind`.
 const MAX_DRILL_AGE_SECONDS: u64 = 34 * 86_400;
@@ -45,6 +45,9 @@ impl Verdict {
                 format!("no service from {}", unwell.join(", ")),
                 "see \"When something is lost\" in the operating guide",
             );
+        }
+        if disagreement(servers).is_some() {
+            verdict.gap("the replicas' states differ", "compare their hashes in catalogctl status");
         }
         if servers.iter().any(|server| !server.warnings.is_empty()) {
             verdict.gap("servers have warnings", "follow each, as catalogctl status prints them");
@@ -196,6 +199,16 @@ mod tests {
         ] {
             assert_eq!(Vec::from_iter(verdict.gaps.iter().map(|gap| &gap.what)), [gap]);
         }
+    }
+
+    #[test]
+    fn different_states_are_a_gap() {
+        let servers = ["1", "2"].map(|id| {
+            let replica = Some(Replica::Reported(Status { state_hash: id.into(), ..Status::default() }));
+            let (node, address) = (format!("catalog-{id}"), String::new());
+            Server { node, address, replica, state: "up", why: None, lag: None, warnings: Vec::new() }
+        });
+        assert!(Verdict::of(None, true, &servers).to_string().contains("states differ"));
     }
 
     #[test]
