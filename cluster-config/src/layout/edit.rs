@@ -51,8 +51,10 @@ pub fn move_host(text: &str, old: &str, new: &str) -> Result<String, Error> {
             let port = |key| Some(address(key)?.rsplit_once(':')?.1.to_owned());
             let is_moved = address(key).is_some_and(|address| check::host(address) == Ok(old));
             let (Some(port), listen_port) = (port(key).filter(|_| is_moved), port(listen_key)) else { continue };
+            // A server behind a local proxy or tunnel must not be opened to the network.
+            let is_private = address(listen_key).is_some_and(|address| check::host(address).is_ok_and(is_loopback));
             set(table, key, value(format!("{shown}:{port}")));
-            if let Some(any) = listen_host(new, listen_port.is_some()) {
+            if let Some(any) = listen_host(new, listen_port.is_some()).filter(|_| !is_private) {
                 set(table, listen_key, value(format!("{any}:{}", listen_port.unwrap_or(port))));
             }
         }
@@ -241,6 +243,8 @@ mod tests {
         };
         assert_eq!(moved("fd00::2"), "[fd00::2]:1 [fd00::2]:2 10.0.0.11:3 [fd00::2]:4 [::]:5");
         assert_eq!(moved("b"), "b:1 b:2 10.0.0.11:3 b:4 0.0.0.0:1 0.0.0.0:2 0.0.0.0:5");
+        let private = move_host(&text.replace("0.0.0.0", "127.0.0.1"), "10.0.0.1", "b").unwrap();
+        assert!(private.contains("127.0.0.1:5"), "{private}");
     }
 
     #[test]
