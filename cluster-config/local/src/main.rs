@@ -220,109 +220,77 @@ async fn main() -> ExitCode {
 }
 
 async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
-    let config = cli.config.as_deref();
+    let (config, run_dir) = (cli.config.as_deref(), cli.run_dir.as_path());
+    let local = || run_folder::open(config, run_dir);
+    let named = || run_folder::open_or_named(config, run_dir);
     match &cli.command {
-        Command::Init(init) => return init.run().map(|()| ExitCode::SUCCESS),
-        Command::Install(install) => return install.run().await.map(|()| ExitCode::SUCCESS),
+        Command::Init(init) => init.run()?,
+        Command::Install(install) => install.run().await?,
         Command::Bundle => {
             let layout = Layout::load(config.context("name the operator's layout: -c shop/layout.toml")?)?;
             say!("{}", bundle::directions(&bundle::write_all(&layout, &Authority::open(&layout)?)?));
-            return Ok(ExitCode::SUCCESS);
         }
-        _ => {}
-    }
-    if let Command::Demo { from, compose, tag, victim } = &cli.command {
-        let target = match (from, compose) {
-            (_, Some(file)) => demo::Target::Containers { file, tag },
-            (from, None) => demo::Target::Processes { config, from: &programs::folder(from.as_deref(), &cli.run_dir)? },
-        };
-        return demo::run(target, &cli.run_dir, demo::Story::Crash { victim: victim.as_deref() }).await;
-    }
-    if let Command::Drop { from, customers, units } = cli.command {
-        let from = programs::folder(from.as_deref(), &cli.run_dir)?;
-        let drop = demo::Drop { customers, units };
-        return demo::run(demo::Target::Processes { config, from: &from }, &cli.run_dir, demo::Story::Drop(drop)).await;
-    }
-    if let Command::Compose { project, command } = &cli.command {
-        let secrets = cli.run_dir.join(SECRETS).join(&project.project);
-        let mut compose = Compose::new(&project.file, &project.project, &project.tag, &project.publish);
-        match command {
-            ComposeCommand::Up { secure } if *secure || secrets.exists() => {
-                commands::compose::up_secure(&mut compose, &secrets).await?
-            }
-            ComposeCommand::Up { .. } => commands::compose::up(&compose).await?,
-            ComposeCommand::Down { volumes } => {
-                commands::compose::down(&compose, *volumes)?;
-                if *volumes && secrets.exists() {
-                    std::fs::remove_dir_all(&secrets)?;
-                    say!("removed the certificates and tokens in {}", secrets.display());
+        Command::Demo { from, compose, tag, victim } => {
+            let target = match (from, compose) {
+                (_, Some(file)) => demo::Target::Containers { file, tag },
+                (from, None) => demo::Target::Processes { config, from: &programs::folder(from.as_deref(), run_dir)? },
+            };
+            return demo::run(target, run_dir, demo::Story::Crash { victim: victim.as_deref() }).await;
+        }
+        Command::Drop { from, customers, units } => {
+            let from = programs::folder(from.as_deref(), run_dir)?;
+            let drop = demo::Drop { customers: *customers, units: *units };
+            return demo::run(demo::Target::Processes { config, from: &from }, run_dir, demo::Story::Drop(drop)).await;
+        }
+        Command::Compose { project, command } => {
+            let secrets = run_dir.join(SECRETS).join(&project.project);
+            let mut compose = Compose::new(&project.file, &project.project, &project.tag, &project.publish);
+            match command {
+                ComposeCommand::Up { secure } if *secure || secrets.exists() => {
+                    commands::compose::up_secure(&mut compose, &secrets).await?
+                }
+                ComposeCommand::Up { .. } => commands::compose::up(&compose).await?,
+                ComposeCommand::Down { volumes } => {
+                    commands::compose::down(&compose, *volumes)?;
+                    if *volumes && secrets.exists() {
+                        std::fs::remove_dir_all(&secrets)?;
+                        say!("removed the certificates and tokens in {}", secrets.display());
+                    }
                 }
             }
         }
-        return Ok(ExitCode::SUCCESS);
-    }
-    if let Command::Up { from, check, secure, no_examples } = &cli.command {
-        let from = if *check { None } else { programs::to_install(from.as_deref(), &cli.run_dir)? };
-        let mut cluster = run_folder::create(config, &cli.run_dir)?;
-        if *no_examples {
-            examples::leave_out(&mut cluster)?;
-        }
-        if *secure {
-            return commands::up::up_secure(cluster, from.as_deref()).await;
-        }
-        return commands::up::up(&cluster, from.as_deref(), *check).await;
-    }
-    if let Command::Restore { backup, from } = &cli.command {
-        let cluster = run_folder::create(config, &cli.run_dir)?;
-        let from = programs::folder(from.as_deref(), &cli.run_dir)?;
-        return commands::restore::restore(&cluster, &from, backup).map(|()| ExitCode::SUCCESS);
-    }
-    if let Command::Keep = &cli.command {
-        return commands::supervisor::run(config, &cli.run_dir).map(|()| ExitCode::SUCCESS);
-    }
-    if let Command::Clean = &cli.command {
-        return commands::clean::clean(&cli.run_dir).map(|()| ExitCode::SUCCESS);
-    }
-    if let Command::Replace { .. } | Command::Add { .. } | Command::Remove { .. } = &cli.command {
-        let cluster = run_folder::open_or_named(config, &cli.run_dir)?;
-        match &cli.command {
-            Command::Replace { node, host, at } => {
-                commands::replicas::replace(cluster, node, at, host.as_deref()).await?
+        Command::Up { from, check, secure, no_examples } => {
+            let from = if *check { None } else { programs::to_install(from.as_deref(), run_dir)? };
+            let mut cluster = run_folder::create(config, run_dir)?;
+            if *no_examples {
+                examples::leave_out(&mut cluster)?;
             }
-            Command::Add { node, at } => commands::replicas::add(cluster, node.as_deref(), at).await?,
-            Command::Remove { node } => commands::replicas::remove(cluster, node).await?,
-            _ => {}
+            if *secure {
+                return commands::up::up_secure(cluster, from.as_deref()).await;
+            }
+            return commands::up::up(&cluster, from.as_deref(), *check).await;
         }
-        return Ok(ExitCode::SUCCESS);
-    }
-    // If there is no cluster, `down` has nothing to do.
-    let is_empty = || commands::down::running_in(&cli.run_dir).is_none();
-    if matches!(cli.command, Command::Down) && run_folder::selector(&cli.run_dir)?.is_none() && is_empty() {
-        say!("nothing is running");
-        return Ok(ExitCode::SUCCESS);
-    }
-    let open = if matches!(cli.command, Command::Status { .. }) { run_folder::open_or_named } else { run_folder::open };
-    let cluster = open(config, &cli.run_dir)?;
-    match &cli.command {
-        Command::Up { .. }
-        | Command::Init(_)
-        | Command::Install(_)
-        | Command::Bundle
-        | Command::Clean
-        | Command::Demo { .. }
-        | Command::Drop { .. }
-        | Command::Compose { .. }
-        | Command::Restore { .. }
-        | Command::Keep => {}
-        Command::Replace { .. } | Command::Add { .. } | Command::Remove { .. } => {}
-        Command::Down => commands::down::down(&cluster).await?,
-        Command::Status { json } => commands::status::status(&cluster, *json).await?,
-        Command::Kill { node } => commands::signals::kill(&cluster, node).await?,
-        Command::Stop { node } => commands::signals::stop(&cluster, node).await?,
-        Command::Restart { node, from } => commands::restart::restart(&cluster, node, from.as_deref()).await?,
-        Command::Pause { node } => commands::signals::pause(&cluster, node).await?,
-        Command::Resume { node } => commands::signals::resume(&cluster, node).await?,
-        Command::Logs { node } => commands::logs::logs(&cluster, node).await?,
+        Command::Restore { backup, from } => {
+            let cluster = run_folder::create(config, run_dir)?;
+            let from = programs::folder(from.as_deref(), run_dir)?;
+            commands::restore::restore(&cluster, &from, backup)?;
+        }
+        Command::Keep => commands::supervisor::run(config, run_dir)?,
+        Command::Clean => commands::clean::clean(run_dir)?,
+        Command::Replace { node, host, at } => commands::replicas::replace(named()?, node, at, host.as_deref()).await?,
+        Command::Add { node, at } => commands::replicas::add(named()?, node.as_deref(), at).await?,
+        Command::Remove { node } => commands::replicas::remove(named()?, node).await?,
+        Command::Down if run_folder::selector(run_dir)?.is_none() && commands::down::running_in(run_dir).is_none() => {
+            say!("nothing is running");
+        }
+        Command::Down => commands::down::down(&local()?).await?,
+        Command::Status { json } => commands::status::status(&named()?, *json).await?,
+        Command::Kill { node } => commands::signals::kill(&local()?, node).await?,
+        Command::Stop { node } => commands::signals::stop(&local()?, node).await?,
+        Command::Restart { node, from } => commands::restart::restart(&local()?, node, from.as_deref()).await?,
+        Command::Pause { node } => commands::signals::pause(&local()?, node).await?,
+        Command::Resume { node } => commands::signals::resume(&local()?, node).await?,
+        Command::Logs { node } => commands::logs::logs(&local()?, node).await?,
     }
     Ok(ExitCode::SUCCESS)
 }
