@@ -14,7 +14,7 @@ use std::{
 };
 
 use anyhow::{Context, anyhow, ensure};
-use archive::{History, Identities, Store, format_time};
+use archive::{History, Identities, Listed, Store, format_time};
 use catalog_model::Revision;
 use cluster_config::ArchiveUrl;
 use openraft::{RaftSnapshotBuilder, storage::RaftStateMachine};
@@ -91,20 +91,20 @@ async fn begin(
     folder: &Path,
     is_drill: bool,
 ) -> anyhow::Result<Replay> {
-    let mut bases = Vec::from_iter(history.bases.iter().map(|base| base.name).filter(|base| base.revision <= target));
-    let newest = bases.last().ok_or_else(|| anyhow!(target::before_first_base(history, target)))?.revision;
-    bases.retain(|base| !is_drill || base.revision == newest);
+    let mut bases = Vec::from_iter(history.bases.iter().filter(|base| base.name.revision <= target).cloned());
+    let newest = bases.last().ok_or_else(|| anyhow!(target::before_first_base(history, target)))?.name.revision;
+    bases.retain(|base| !is_drill || base.name.revision == newest);
     loop {
-        let base = bases.pop().context("no base is left")?;
+        let Listed { name: base, checksum, .. } = bases.pop().context("no base is left")?;
         note(format_args!("reading the base at revision {} of {}", base.revision, format_time(base.time_ms)));
-        match source.base(&base, folder).await {
+        match source.base(&base, checksum, folder).await {
             Ok(file) => {
                 history.list_segments(&source.store, base.revision, Some(newest)).await?;
                 return Replay::begin(folder, &file, base.revision);
             }
             Err(error) => {
                 // Each would be downloaded in vain.
-                bases.retain(|other| !source::is_locked(&error) || other.keys != base.keys);
+                bases.retain(|other| !source::is_locked(&error) || other.name.keys != base.keys);
                 if bases.is_empty() || !source::is_unusable(&error) {
                     return Err(error);
                 }

@@ -116,3 +116,20 @@ async fn a_truncated_segment_is_replaced_by_the_longer_one_of_another_archiver()
     assert!(said.contains("looking for another copy"), "{said}");
     assert_eq!(support::state_of(&backup), cluster.wait_equal_hashes().await);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_base_with_a_damaged_header_does_not_hide_the_one_before() {
+    let archive = TestArchive::new();
+    let cluster = support::start("archive-header", &archive, Options::single()).await;
+    buy_archived(&cluster, 1).await;
+    cluster.stop(ARCHIVER).await;
+    support::assert_ctl(&archive, &cluster, &["base"], 0, "has a base").await;
+    let newest = files(&archive.objects(), "base").pop().unwrap();
+    let mut bytes = fs::read(&newest).unwrap();
+    // The header stays well-formed, but names another type of key.
+    bytes["age-encryption.org/v1\n-> ".len()] ^= 1;
+    fs::write(newest, bytes).unwrap();
+    let (backup, said) = archive.recover(&[]).await.unwrap();
+    assert!(said.contains("it is damaged") && said.contains("using the base before it"), "{said}");
+    assert_eq!(support::state_of(&backup), cluster.wait_equal_hashes().await);
+}

@@ -8,7 +8,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use archive::{BaseName, HistoryId, Identities, Segment, SegmentName, Store, Unreadable};
+use archive::{BaseName, Checksum, Hasher, HistoryId, Identities, Segment, SegmentName, Store, Unreadable};
 
 use crate::{disk::codec::decode_entry, raft::Entry};
 
@@ -27,7 +27,7 @@ pub(super) struct Entries {
 
 impl Source {
     /// Puts a base into `folder` as a backup.
-    pub async fn base(&self, name: &BaseName, folder: &Path) -> anyhow::Result<PathBuf> {
+    pub async fn base(&self, name: &BaseName, checksum: Option<Checksum>, folder: &Path) -> anyhow::Result<PathBuf> {
         let mut object = BufWriter::new(tempfile::tempfile_in(folder)?);
         self.store.read(&name.key(), &mut object).await?;
         let mut object = object.into_inner()?;
@@ -35,7 +35,15 @@ impl Source {
         let path = folder.join("base");
         let unpacked = (|| {
             let mut backup = BufWriter::new(File::create(&path)?);
-            io::copy(&mut self.identities.decrypt(BufReader::new(object), name.keys)?, &mut backup)?;
+            let mut input = match self.identities.decrypt(BufReader::new(&object), name.keys) {
+                // A damaged header can look like another key, which would rule out the older bases too.
+                Err(error) if error.kind() == ErrorKind::PermissionDenied && differs(&object, checksum)? => {
+                    let why = format!("it is damaged: its checksum differs. Its header says that {error}");
+                    return Err(io::Error::new(ErrorKind::InvalidData, why));
+                }
+                input => input?,
+            };
+            io::copy(&mut input, &mut backup)?;
             backup.flush()?;
             snapshot_file::check(File::open(&path)?)?;
             let (revision, state) = snapshot_file::peek_state(File::open(&path)?)?;
@@ -70,6 +78,13 @@ impl Source {
     fn unusable(&self, key: &str) -> Unusable {
         Unusable(format!("{}/{key}", self.store))
     }
+}
+
+fn differs(mut object: &File, checksum: Option<Checksum>) -> io::Result<bool> {
+    let mut hasher = Hasher::default();
+    object.rewind()?;
+    io::copy(&mut object, &mut hasher)?;
+    Ok(checksum.is_some_and(|checksum| checksum != hasher.finish()))
 }
 
 /// Whether the object is damaged or needs another key, rather than that the network or this machine's disk has failed.
