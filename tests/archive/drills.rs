@@ -1,5 +1,7 @@
 //! `archive verify`, and the metrics of its result.
 
+use std::fs;
+
 use local_cluster::launch::ARCHIVER;
 use serde_json::Value;
 use tests::{Options, archive::TestArchive, eventually, shop::Shop};
@@ -51,4 +53,26 @@ async fn a_drill_recovers_the_stores_state_and_fails_on_any_problem() {
     assert_ctl(&archive, &cluster, &["verify", "--all"], 1, "is damaged").await;
     shop.buy(1).await.expect(200);
     assert_ctl(&archive, &cluster, &drill, 1, "can be recovered only up to revision").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_drill_passes_once_the_segment_around_its_base_is_mended() {
+    let archive = TestArchive::unencrypted();
+    let cluster = support::start("archive-around", &archive, Options::single()).await;
+    cluster.stop(ARCHIVER).await;
+    Shop::new(&cluster).buy(1).await.expect(200);
+    assert_ctl(&archive, &cluster, &["base"], 0, "has a base").await;
+    Shop::new(&cluster).buy(1).await.expect(200);
+    // While the archiver does not see that base, it puts both orders into one segment.
+    let (base, away) = (files(&archive.objects(), "base").pop().unwrap(), archive.objects().with_extension("away"));
+    fs::rename(&base, &away).unwrap();
+    archive.start(&cluster).unwrap();
+    cluster.wait_archived().await.unwrap();
+    fs::rename(away, base).unwrap();
+    cluster.wait_archive_checked().await.unwrap();
+
+    flip_bit(&files(&archive.objects(), "log").pop().unwrap());
+    cluster.wait_archive_checked().await.unwrap();
+    assert_ctl(&archive, &cluster, &["verify"], 0, "has a sound copy").await;
+    assert_ctl(&archive, &cluster, &["verify", "--all"], 1, "is damaged").await;
 }

@@ -212,7 +212,7 @@ impl History {
         self.bases.last().map_or(0, |base| self.reach(base.name.revision))
     }
 
-    /// What can be recovered, in ascending order. Between two spans is a gap.
+    /// What can be recovered, in ascending order. No segment leads from one span to the next.
     pub fn spans(&self) -> Vec<Span> {
         let mut spans: Vec<Span> = Vec::new();
         for base in self.bases.iter().map(|base| base.name) {
@@ -225,6 +225,13 @@ impl History {
             spans.push(Span { first: base.revision, last, first_ms: base.time_ms, last_ms });
         }
         spans
+    }
+
+    /// The ranges of revisions between the first base and `end` that cannot be recovered. No base may be after `end`.
+    pub fn gaps(&self, end: Revision) -> Vec<(Revision, Revision)> {
+        let spans = self.spans();
+        let lasts = spans.iter().skip(1).map(|next| next.first - 1).chain([end]);
+        spans.iter().map(|span| span.last + 1).zip(lasts).filter(|(first, last)| first <= last).collect()
     }
 
     /// The ranges of revisions after `after` that no segment has, although the history goes on.
@@ -283,6 +290,13 @@ pub(crate) mod tests {
         assert_eq!(spans, [(5, 10, 10), (30, 33, 33), (50, 50, 50)]);
         assert_eq!(history.missing_after(7), [(11, 12), (21, 28), (34, 50)]);
         assert_eq!((history.reach(5), history.end()), (10, 50));
+    }
+
+    #[test]
+    fn a_base_right_after_a_span_leaves_no_gap() {
+        let history = history(&[5, 11, 20], &[(6, 10), (21, 22)]);
+        assert_eq!(history.gaps(20), [(12, 19)]);
+        assert_eq!(history.gaps(25), [(12, 19), (23, 25)]);
     }
 
     #[test]

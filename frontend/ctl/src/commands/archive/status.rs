@@ -101,9 +101,7 @@ pub(super) async fn status(mut out: Output, subject: &Subject) -> Result<(), Fai
 }
 
 fn of_history(history: &History) -> HistoryStatus {
-    let spans = history.usable(None).spans();
-    let next_firsts = spans.iter().skip(1).map(|span| span.first).chain([history.end() + 1]);
-    let gaps = spans.iter().zip(next_firsts).map(|(span, next)| Gap { first: span.last + 1, last: next - 1 });
+    let usable = history.usable(None);
     let parent = history.parent().map(|parent| parent.to_string());
     let objects = history.bases.iter().map(|it| &it.object).chain(history.segments.iter().map(|it| &it.object));
     let span = |span: &archive::Span| SpanStatus {
@@ -123,8 +121,8 @@ fn of_history(history: &History) -> HistoryStatus {
         bases: history.bases.len(),
         segments: history.segments.len(),
         bytes: objects.map(|object| object.bytes).sum(),
-        gaps: gaps.filter(|gap| gap.first <= gap.last).collect(),
-        spans: spans.iter().map(span).collect(),
+        gaps: usable.gaps(history.end()).into_iter().map(|(first, last)| Gap { first, last }).collect(),
+        spans: usable.spans().iter().map(span).collect(),
     }
 }
 

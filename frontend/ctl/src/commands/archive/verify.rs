@@ -98,10 +98,9 @@ async fn run(subject: &Subject, options: &Verify, has_key: bool, scratch: &Path)
 /// A damaged object is a problem unless another copy has taken its place.
 async fn check_objects(subject: &Subject, history: &History, all: bool, report: &mut Report) -> anyhow::Result<()> {
     let (mut checked, mut contents, progress) = (history.clone(), Contents::reading_all(), spinner("objects"));
-    if !all {
-        checked.bases.retain(|base| base.name.revision == history.newest_base());
-        checked.segments.retain(|segment| segment.name.last > history.newest_base());
-    }
+    let from = if all { 0 } else { history.newest_base() };
+    checked.bases.retain(|base| base.name.revision >= from);
+    checked.segments.retain(|segment| segment.name.last > from);
     contents.read(&subject.store, &checked.bases, || progress.inc(1)).await?;
     contents.read(&subject.store, &checked.segments, || progress.inc(1)).await?;
     progress.finish_and_clear();
@@ -119,7 +118,8 @@ async fn check_objects(subject: &Subject, history: &History, all: bool, report: 
         .filter(|base| !contents.is_sound(base))
         .map(|base| (&base.object.key, sound.bases.iter().any(|other| other.name.revision == base.name.revision)));
     let segments = checked.segments.iter().filter(|segment| !contents.is_sound(segment));
-    let segments = segments.map(|it| (&it.object.key, sound.reach(it.name.first - 1) >= it.name.last));
+    // Of a segment that begins before the newest base, the archiver copies only the rest again.
+    let segments = segments.map(|it| (&it.object.key, sound.reach(from.max(it.name.first - 1)) >= it.name.last));
     for (key, has_copy) in bases.chain(segments) {
         if has_copy {
             note(format_args!(
@@ -133,8 +133,8 @@ async fn check_objects(subject: &Subject, history: &History, all: bool, report: 
     if report.problems.is_empty() {
         report.problems.extend(survey::shortfall(&sound.usable(subject.keys), history.end()));
     }
-    for pair in sound.spans().windows(2) {
-        report.problems.push(format!("revisions {} to {} cannot be recovered", pair[0].last + 1, pair[1].first - 1));
+    for (first, last) in sound.gaps(sound.newest_base()) {
+        report.problems.push(format!("revisions {first} to {last} cannot be recovered"));
     }
     Ok(())
 }
