@@ -132,9 +132,7 @@ impl Checker<'_> {
         if !self.is_first {
             contents.read(store, &history.segments, || ()).await?;
         }
-        let sound_bases = std::mem::replace(&mut history.bases, all_bases);
-        contents.retain(history);
-        history.bases = sound_bases;
+        contents.retain(all_bases.iter().map(|it| &it.object).chain(history.segments.iter().map(|it| &it.object)));
         history.segments.retain(|segment| contents.is_sound(segment));
         Ok(())
     }

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use archive::{Forbidden, History, Listed, Store, Unreadable};
+use archive::{Forbidden, Listed, Object, Store, Unreadable};
 use futures::{StreamExt, TryStreamExt, stream};
 
 /// Segments that are read at the same time.
@@ -59,11 +59,9 @@ impl Contents {
         }
     }
 
-    /// Forgets the objects that `history` does not list.
-    pub fn retain(&mut self, history: &History) {
-        let keys =
-            history.bases.iter().map(|it| &it.object.key).chain(history.segments.iter().map(|it| &it.object.key));
-        self.known = keys.filter_map(|key| self.known.remove_entry(key)).collect();
+    /// Forgets all other objects.
+    pub fn retain<'a>(&mut self, objects: impl Iterator<Item = &'a Object>) {
+        self.known = objects.filter_map(|object| self.known.remove_entry(&object.key)).collect();
     }
 
     fn result<Name>(&self, listed: &Listed<Name>) -> Option<bool> {
