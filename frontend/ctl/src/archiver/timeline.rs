@@ -168,12 +168,12 @@ pub(crate) fn replaced(history: &History, all: &[History]) -> Option<String> {
 
 pub(crate) fn rolled_back(old: HistoryId) -> String {
     format!(
-        "the store's disks were rolled back, so it lacks orders and erasures of history {old}: see \"After a rollback\" in the \
-         operating guide"
+        "the store's disks were rolled back, so it lacks orders and erasures of history {old}: see \"After a rollback\" in \
+         docs/operations/archive.md"
     )
 }
 
-pub(crate) fn missing(store: &Store) -> String {
+fn missing(store: &Store) -> String {
     format!(
         "{store} no longer has this store's archive: mount it, or begin again with catalogctl archive base --create"
     )
