@@ -7,8 +7,7 @@ use std::{
     process::{Command, Stdio},
 };
 
-use serde_json::json;
-use tests::{Options, TestCluster, cluster::binaries};
+use tests::{Options, TestCluster, cluster::binaries, release::NEWEST};
 
 use crate::{
     reports::full_scan::{assert_reports_agree, sell_beyond_the_tail},
@@ -22,9 +21,6 @@ mod webhooks;
 
 /// The folders of three replicas, as 45ca76a left them.
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../catalog-raft/src/state/released/45ca76a.tar.xz");
-/// SHA-256 of what it answered to `/list`, and of the ids of its 657 orders, one a line.
-const LIST: &str = "3561ed8d5b1bd2fc4648a39868894d549c741b914bb24c38fc6ea73735c116ff";
-const ORDERS: &str = "d94fa24d8af56df7d5cd56510c37c7796370d5f1b290640b1f0c3ff123df2d4c";
 
 /// `examples/client_program.rs` uses the Rust clients of the catalog and of the order servers.
 #[tokio::test]
@@ -60,18 +56,7 @@ async fn the_orders_items_and_keys_of_45ca76a_are_sold_from_again() {
     cluster.start_all().await.expect("it serves");
 
     let shop = Shop::new(&cluster);
-    assert_eq!(sha256(&shop.get("/list").await.expect(200).body), LIST);
-    let ledger = shop.ledger("frontend-1").await;
-    let ids: Vec<_> = ledger.iter().map(|order| order["id"].as_str().expect("an id")).collect();
-    assert_eq!(sha256(ids.join("\n").as_bytes()), ORDERS);
-    let line = |item_number: u64, quantity: u64| json!({"item_number": item_number, "quantity": quantity});
-    for (key, lines, order) in [
-        ("till-0", vec![line(252, 2), line(586, 3)], "4045a6c1-7dfd-5619-9eee-f59daf1da05f"),
-        ("till-40", vec![line(284, 2)], "1f048bed-2fcf-5dc2-96b4-5a9c506625b8"),
-    ] {
-        let answer = shop.post_under(key, "frontend-1", "/v1/orders", json!({"lines": lines})).await;
-        assert_eq!(answer.json()["id"], order, "{answer:?}");
-    }
+    previous::assert_recorded_responses(&cluster, previous::PREVIEW_1, NEWEST).await;
     assert_eq!(shop.ledger("frontend-1").await.len(), 657, "no key has made a second order");
     assert_eq!(shop.buy(1).await.text(), BOUGHT);
     let made = cluster.backup(&folder.join("next.backup"), "catalog-2").await;

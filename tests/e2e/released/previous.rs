@@ -11,11 +11,12 @@ use crate::reports::full_scan::{assert_reports_agree, sell_beyond_the_tail};
 
 /// A release whose files lie beside this one.
 #[derive(Clone, Copy)]
-struct Release {
+pub(super) struct Release {
     commit: &'static str,
     level: u8,
 }
 
+pub(super) const PREVIEW_1: Release = Release { commit: "45ca76a", level: 1 };
 const BEFORE_1_0: Release = Release { commit: "8f07379", level: 5 };
 const V1_0_0: Release = Release { commit: "819eff5", level: 6 };
 const V1_1_0: Release = Release { commit: "4d57d33", level: 7 };
@@ -57,6 +58,7 @@ struct Expected {
     list_sha256: String,
     order_ids_sha256: String,
     keys: BTreeMap<String, Value>,
+    #[serde(default)]
     answers: Vec<Exchange>,
 }
 
@@ -192,7 +194,7 @@ fn released_members(now: &Value, recorded: &Value) -> Value {
     }
 }
 
-async fn assert_recorded_responses(cluster: &TestCluster, release: Release, level: u8) {
+pub(super) async fn assert_recorded_responses(cluster: &TestCluster, release: Release, level: u8) {
     let expected = release.expected();
     let shop = Shop::new(cluster);
     for Exchange { method, path, body, key, status, has } in expected.answers {
