@@ -9,10 +9,12 @@ use std::{
 };
 
 use anyhow::ensure;
+use local_cluster::launch::ARCHIVER;
 use reqwest::Method;
 use serde_json::json;
 use tests::{
     Answer, Client, Options, Request, TestCluster,
+    archive::TestArchive,
     cluster::binaries,
     eventually,
     release::{FORMAT, NEWEST, binaries_of_1_1_0, released_binaries},
@@ -36,39 +38,60 @@ const ENTRIES_PER_STEP: u64 = 60;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn servers_with_tls_are_upgraded_under_load_and_can_go_back_until_the_level_rises() {
-    upgrade_under_load(released_binaries()).await;
+    upgrade_under_load(released_binaries(), None).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn servers_with_tls_are_upgraded_from_1_1_0_under_load_and_can_go_back() {
-    upgrade_under_load(binaries_of_1_1_0()).await;
+async fn servers_with_tls_and_an_archive_are_upgraded_from_1_1_0_under_load_and_can_go_back() {
+    let mut archive = TestArchive::new();
+    // 1.1.0 ignores this, whereas it would refuse the option.
+    archive.environment.push(("CATALOG_STORE_TAKE_TURNS", "true".to_owned()));
+    upgrade_under_load(binaries_of_1_1_0(), Some(&archive)).await;
 }
 
-async fn upgrade_under_load(old: Option<PathBuf>) {
+async fn upgrade_under_load(old: Option<PathBuf>, archive: Option<&TestArchive>) {
     // A new layout would name the right `browse`, which Preview 2 cannot parse.
     let options = Options::new().frontends(2).set("roles", r#"{ anyone = ["read"] }"#).secure();
+    let options = archive.iter().fold(options, |options, archive| archive.add_to(options));
     let Some((cluster, old, new, old_level)) = start_old(old, "upgrade-real", options).await else { return };
     let counts = old_level >= COUNTS_SINCE;
     let selling = Selling { customers: 4, rate: 100, seconds: 2, new_commands: counts, sku_clients: 0 };
     let mut trial = Trial::begin_with(cluster, 1, 2, true, Some(selling)).await.expect("a cluster that serves");
     let cluster = &trial.cluster;
     let steps = [
+        (ARCHIVER, &old),
         ("frontend-1", &new),
         ("order-1", &new),
         ("catalog-1", &new),
         ("catalog-2", &new),
         ("catalog-3", &new),
-        // Back, with a log and snapshots that new programs wrote.
+        (ARCHIVER, &new),
+        // Back, with a log, snapshots and an archive that new programs wrote.
         ("frontend-1", &old),
+        (ARCHIVER, &old),
         ("order-1", &old),
         ("catalog-1", &old),
+        (ARCHIVER, &new),
         ("catalog-1", &new),
         ("order-1", &new),
         ("frontend-1", &new),
     ];
     // An old front end has no routes for the new commands.
     let mut front_is_new = false;
+    let mut states = Vec::new();
     for (node, programs) in steps {
+        if node == ARCHIVER {
+            let Some(archive) = archive else { continue };
+            if cluster.cluster.process(ARCHIVER).is_some() {
+                states.push(archived_state(cluster).await);
+                cluster.stop(ARCHIVER).await;
+            }
+            start_archiver_from(cluster, archive, programs).await;
+            if programs == &new {
+                wait_for_drill(cluster, archive).await;
+            }
+            continue;
+        }
         if node == "frontend-1" {
             front_is_new = programs == &new;
         }
@@ -118,6 +141,35 @@ async fn upgrade_under_load(old: Option<PathBuf>) {
     let hold = shop.get_at("frontend-2", "/v1/holds/new-hold?read=linearizable").await.expect(200).json();
     let order = shop.post_at("frontend-2", "/v1/holds/new-hold/order", json!({})).await.expect(201).json();
     assert_eq!(order["lines"], hold["lines"]);
+
+    // What each archiver has written is recovered, the last one's across the change of level.
+    let Some(archive) = archive else { return };
+    states.push(archived_state(&cluster).await);
+    for (revision, state_hash) in states {
+        let (_, printed) = archive.recover(&["--until", &revision.to_string()]).await.expect("a recovery");
+        assert!(printed.contains(&format!("state hash {state_hash}")), "{state_hash} at {revision}: {printed}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_token_with_the_right_stock_stops_no_running_server_from_1_1_0() {
+    let options = Options::single().frontends(2).secure();
+    let Some((cluster, old, new, _)) = start_old(binaries_of_1_1_0(), "upgrade-stock", options).await else { return };
+    cluster.stop("frontend-1").await;
+    start_from(&cluster, "frontend-1", &new).await;
+    let printed = cluster.ctl(&["token", "add", "packer", "--can", "stock"]).await;
+    let (shop, token) = (Shop::new(&cluster), printed.lines().next().expect("a token"));
+    for (node, words, status) in [("frontend-1", "packer is new", 200), ("frontend-2", "stays in use", 401)] {
+        cluster.wait_for_log(node, words).await;
+        let delivery = shop.client.http().get(cluster.url(node) + "/update_q/1/1").bearer_auth(token);
+        assert_eq!(delivery.send().await.expect("a response").status().as_u16(), status, "{node}");
+        shop.get_at(node, "/buy/1").await.expect(200);
+    }
+    // Without that token, the old program starts again.
+    cluster.ctl(&["token", "remove", "packer"]).await;
+    cluster.stop("frontend-1").await;
+    start_from(&cluster, "frontend-1", &old).await;
+    shop.order_with_retries("rolled-back", 1).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -353,6 +405,32 @@ async fn start_from(cluster: &TestCluster, node: &str, programs: &Path) {
     cluster.say(&format!("{node} gets the program in {}", programs.display()));
     cluster.cluster.install(&programs.join(program)).expect("a copy");
     cluster.restart(node).await;
+}
+
+/// Returns when it has archived writes that came after its start.
+async fn start_archiver_from(cluster: &TestCluster, archive: &TestArchive, programs: &Path) {
+    cluster.cluster.install(&programs.join("catalogctl")).expect("a copy");
+    archive.start(cluster).expect("it starts");
+    wait_for_progress(cluster).await;
+    cluster.wait_archived().await.expect("it catches up");
+}
+
+/// The leader's revision and state hash, once the archive has them.
+async fn archived_state(cluster: &TestCluster) -> (u64, String) {
+    let status = cluster.status(&cluster.leader().await).await;
+    cluster.wait_archived().await.expect("it keeps up");
+    (status.applied, status.state_hash)
+}
+
+/// The drill fails while the newest base is one of 1.1.0, which does not name its recipients.
+async fn wait_for_drill(cluster: &TestCluster, archive: &TestArchive) {
+    let key = archive.key().display().to_string();
+    eventually("the drill succeeds", || async {
+        let (status, out, error) = archive.ctl(cluster, &["verify", "--identity", &key]).await?;
+        ensure!(status == 0 && out.contains("recovered revision"), "{out}{error}");
+        Ok(())
+    })
+    .await;
 }
 
 async fn run(program: &Path, cluster: &TestCluster, arguments: &[&str]) {
