@@ -11,11 +11,13 @@ use crate::stranger::{client, edit_layout, logs, status, token};
 const PORTS: [&str; 3] = ["frontend-1", "order-1", "catalog-1"];
 const RIGHTS: [&str; 6] = ["browse", "read", "buy", "stock", "edit", "operate"];
 /// Rights, and methods and paths that need one of them.
-const NEEDS: [(&str, &str, &str); 18] = [
+const NEEDS: [(&str, &str, &str); 20] = [
     ("", "GET HEAD", "/ /page/app.js /livez /readyz /openapi.json /problems/invalid"),
     ("browse read", "GET HEAD POST", "/list /search/x /lookup/1 /lookup /get_quantity/1 /get_name/1"),
     ("browse read", "GET HEAD", "/v1/items /v1/items/1 /v1/items/1/stock /v1/items/1/waiting-list /v1/watch"),
     ("browse read", "GET HEAD", "/v1/items:summary /v1/locations"),
+    ("browse read", "GET", "/v1/items?q=a&match=fuzzy&sort=relevance"),
+    ("read", "GET", "/v1/items?q=a&match=fuzzy&sort=relevance&on_sale=any"),
     (
         "stock edit",
         "POST PUT DELETE",

@@ -34,7 +34,7 @@ async fn assert_it_sells(programs: &Path) {
     assert_eq!(run(&programs.join(PROGRAM), &cluster.cluster.layout).await.as_deref(), Ok(PRINTED));
 }
 
-/// Item 1 is in three locations, and an order of it was shipped.
+/// Item 1 is in three locations, and an order of it was shipped, corrected and shipped again.
 async fn assert_it_sells_in_a_warehouse(programs: &Path) {
     let cluster = TestCluster::start("client-1-0-warehouse", Options::new()).await;
     for command in [
@@ -45,13 +45,21 @@ async fn assert_it_sells_in_a_warehouse(programs: &Path) {
         "add-stock 1 8 --location till",
         "buy 1 --location till --key first",
         "ship first",
+        "shipment change first 1 --reference 1Z",
+        "shipment cancel first 1",
+        "reallocate first --to north",
+        "reallocate first --to till",
+        "ship first",
     ] {
         cluster.ctl(&command.split(' ').collect::<Vec<_>>()).await;
     }
     let printed = run(&programs.join(PROGRAM), &cluster.cluster.layout).await.expect("it works");
     // Programs of 1.0.0 get the kinds that they do not know as adjustments by nothing.
-    let known = printed.replace("transfer +0", "adjustment +0").replace("shipment +0", "adjustment +0");
-    assert_eq!(known, PRINTED.replace("+100,", "+100, adjustment +0, adjustment +8, order -1, adjustment +0,"));
+    let known = ["transfer", "shipment", "shipment-change", "shipment-cancel", "reallocation"]
+        .iter()
+        .fold(printed, |text, kind| text.replace(&format!("{kind} +0"), "adjustment +0"));
+    let journal = format!("+100, adjustment +0, adjustment +8, order -1,{}", " adjustment +0,".repeat(6));
+    assert_eq!(known, PRINTED.replace("+100,", &journal));
 
     let shop = Shop::new(&cluster);
     shop.buy(1).await.expect(200);
