@@ -10,7 +10,11 @@ import { address } from "./widgets.js";
 /** @typedef {{rows: Item[], next: string | null, revision?: number, total?: number}} Items */
 
 /** @type {(query: Query, signal?: AbortSignal) => Promise<Items>} */
-export const getItems = (query, signal) => getRows("items", { stock: true, on_sale: may("read") && "any", limit: PAGE_SIZE, ...query }, signal);
+export async function getItems({ attributes, ...filter }, signal = undefined) {
+  const query = { stock: true, on_sale: may("read") && "any", limit: PAGE_SIZE, ...filter };
+  const lean = attributes && (await getRows("items", { ...query, attributes }, signal).catch(unlessTooOld));
+  return lean || getRows("items", query, signal);
+}
 
 /** @type {(items: Item[]) => Item[]} */
 const distinct = (items) => [...new Map(items.map((item) => [item.item_number, item])).values()];
@@ -26,7 +30,7 @@ export async function byCode(code, filter = {}, signal = undefined) {
   return distinct(found.flatMap(({ rows }) => rows));
 }
 
-/** @type {(error: unknown) => null} For `catch`: replicas of 1.0.0 neither count nor search fuzzily. */
+/** @type {(error: unknown) => null} For `catch`: replicas of 1.0.0 cannot count, search fuzzily or leave out attributes. */
 function unlessTooOld(error) {
   if (error instanceof Problem && error.code === "upgrade-required") return null;
   throw error;
