@@ -2,6 +2,7 @@
 
 mod access;
 mod bulk;
+mod bulk_pairs;
 mod counting;
 mod import;
 mod items;
@@ -94,6 +95,12 @@ impl Admin {
         })
         .await;
         self.sees(VIEW, text).await;
+    }
+
+    async fn sign_in(&self, token: &str) {
+        self.choose("Sign in").await;
+        self.type_into("#token input", &format!("{token}{ENTER}")).await;
+        self.sees(VIEW, "Signed in as").await;
     }
 
     async fn reload(&self) {

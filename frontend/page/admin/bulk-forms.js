@@ -26,7 +26,7 @@ const row = (item, from, to, guard) => ({ number: item.item_number, title: fullT
  */
 function begin(form, makePlan, onDone) {
   const earlier = lastJob();
-  if (earlier?.count().left) return showEarlier(earlier);
+  if (earlier?.canContinue) return showEarlier(earlier);
   const ask = form ? () => openForm({ ...form, submit: "Preview", write: preview }) : undefined;
   const preview = () => {
     const { name, field, rows, note = false } = makePlan();
@@ -34,7 +34,7 @@ function begin(form, makePlan, onDone) {
     const same = rows.length - plan.rows.length;
     const onConfirm = () => {
       const other = lastJob();
-      if (other && (other !== earlier || other.count().left)) showEarlier(other);
+      if (other && (other !== earlier || other.canContinue)) showEarlier(other);
       else run(newJob(plan), onDone);
     };
     const notes = [

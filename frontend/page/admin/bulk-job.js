@@ -2,6 +2,9 @@
 //!
 //! Tabs need no lock. A row has one idempotency key in each direction, so all tabs get the same answer for it. A write names the
 //! value that it replaces, so it overwrites no other change, however late it comes.
+//!
+//! A job belongs to one history of one store. In any other, its finished rows may be lost, its numbers may name other items, and an
+//! activation may resume a sale that the restore has paused.
 
 import { newKey } from "../api.js";
 import { RETRIES } from "./job.js";
@@ -13,8 +16,12 @@ import { RETRY_WITHIN_MS, attempt, isUncertain } from "./writes.js";
 /** @typedef {{name: string, field: Field, rows: Row[]}} Plan */
 /** @typedef {"apply" | "undo"} Direction */
 /** @typedef {{next: number, sentAt?: number, refused: Record<number, string>}} Progress `sentAt`: since when the row `next` awaits its answer */
+/** @typedef {{revision: number, cursor?: string}} Position where the store's history stood */
 
 export const STORAGE_KEY = "admin-bulk";
+const CHECK_STORE_MS = 2000;
+/** Sales do not raise the revision this far during the life of a job. */
+const RESTORE_JUMP = 1e9;
 
 /** @type {Record<string, string>} */
 const REASONS = {
@@ -74,6 +81,9 @@ export function newJob(plan) {
 export class BulkJob {
   /** @type {Partial<Record<Direction, Progress>>} As last read, for the report if another tab dismisses the job. */
   #known = {};
+  #checkedAt = 0;
+  /** Whether the store was restored or replaced. It is not saved, since the job's own store may return to this address. */
+  isStale = false;
 
   /** @param {Plan & {id: string, time: string}} plan */
   constructor(plan) {
@@ -82,6 +92,10 @@ export class BulkJob {
 
   get isCurrent() {
     return load("id") === this.plan.id;
+  }
+
+  get canContinue() {
+    return !this.isStale && this.count().left > 0;
   }
 
   get isSaved() {
@@ -108,7 +122,7 @@ export class BulkJob {
 
   /** @returns {Row[]} what an undo would do. None if it is impossible or has begun */
   undoRows() {
-    return this.plan.field === "withdrawn" || this.direction === "undo" ? [] : this.#touched().map((index) => reversed(this.plan.rows[index]));
+    return this.isStale || this.plan.field === "withdrawn" || this.direction === "undo" ? [] : this.#touched().map((index) => reversed(this.plan.rows[index]));
   }
 
   beginUndo() {
@@ -116,7 +130,16 @@ export class BulkJob {
   }
 
   forget() {
-    if (this.isCurrent) ["id", "plan", `${this.plan.id}.apply`, `${this.plan.id}.undo`].forEach((part) => save(part, null));
+    if (this.isCurrent) ["id", "plan", ...["apply", "undo", "position"].map((part) => `${this.plan.id}.${part}`)].forEach((part) => save(part, null));
+  }
+
+  /** Updates `isStale`. Throws a `Problem` if the store does not tell. */
+  async checkStore() {
+    const part = `${this.plan.id}.position`;
+    const position = await positionAfter(load(part));
+    this.isStale = !position;
+    this.#checkedAt = Date.now();
+    if (position && this.isCurrent) save(part, position);
   }
 
   /** @param {Direction} direction Throws a `Problem` if the job cannot go on for now. */
@@ -137,7 +160,11 @@ export class BulkJob {
     this.#save(direction, { next: index, refused, sentAt });
     const row = direction === "apply" ? this.plan.rows[index] : reversed(this.plan.rows[index]);
     const key = `${this.plan.id}.${direction}.${index}`;
-    const why = await retrying(RETRIES, () => sendRow(this.plan.field, row, key, sentAt));
+    const why = await retrying(RETRIES, async () => {
+      if (Math.abs(Date.now() - this.#checkedAt) > CHECK_STORE_MS) await this.checkStore();
+      if (this.isStale) throw new Problem({ status: 410, data: {} });
+      return sendRow(this.plan.field, row, key, sentAt);
+    });
     // Another tab may be ahead by now.
     if (this.#progress(direction).next === index) this.#save(direction, { next: index + 1, refused: why ? { ...refused, [index]: why } : refused });
   }
@@ -163,6 +190,23 @@ export class BulkJob {
     this.#known[direction] = progress;
     if (this.isCurrent) save(`${this.plan.id}.${direction}`, progress);
   }
+}
+
+/** @type {(earlier: Position | null) => Promise<Position | null>} `null` if the store's history does not go on from `earlier`. */
+async function positionAfter(earlier) {
+  const query = { limit: 1, read: "linearizable" };
+  let page;
+  try {
+    page = await get("/v1/items:changes", { ...query, after: earlier?.cursor });
+  } catch (error) {
+    const code = error instanceof Problem ? error.code : "";
+    if (code === "cursor-gone") return null;
+    if (!["token-needed", "not-permitted", "upgrade-required"].includes(code)) throw error;
+    // Only the feed's cursor names the history. Without it, the revision has to tell.
+    page = { ...(await get("/v1/items", query)), next: earlier?.cursor };
+  }
+  const advance = earlier ? page.revision - earlier.revision : 0;
+  return advance < 0 || advance > RESTORE_JUMP ? null : { revision: page.revision, cursor: page.next };
 }
 
 /** @type {(field: Field, row: Row, key: string, sentAt: number) => Promise<string>} Returns why the item was left alone, if it was. */

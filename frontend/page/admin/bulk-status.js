@@ -8,13 +8,14 @@ import { closeDialog, openDialog, openForm } from "./dialogs.js";
 import { dateTime } from "./format.js";
 import { showProgress } from "./job.js";
 import { patch } from "./live.js";
-import { get } from "./requests.js";
+import { Problem, get } from "./requests.js";
 import { actions, button, itemLink } from "./widgets.js";
 import { unconfirmedNotices } from "./writes.js";
 
 /** @typedef {import("./bulk-job.js").BulkJob} BulkJob */
 
 const RETRY_MS = 2000;
+const STALE = "The store has been restored or replaced, so this change can be neither continued nor undone. Check its items.";
 
 /** It stands above every page of the admin. */
 const notice = h("section", { class: "bulk-status", "aria-label": "Last change of many items" });
@@ -43,6 +44,7 @@ export function run(job, onClose = undefined) {
     sendNext: () => job.sendNext(direction),
     remarks,
     success: () => `${direction === "undo" ? "Undone" : "Done"}: ${many(job.count(direction).total - job.refusals(direction).length, "item")}.`,
+    failure: () => job.isStale && STALE,
     otherAction: () => undoButton(job),
     onRest: drawNotice,
     onClose,
@@ -68,13 +70,14 @@ function dismiss(job) {
     return null;
   };
   const intro = "All items stay as they are now. You can no longer continue or undo this change.";
-  if (job.count().left > 0) return openForm({ title: "Leave this change unfinished?", intro, submit: "Leave unfinished", isDestructive: true, write });
+  if (job.canContinue) return openForm({ title: "Leave this change unfinished?", intro, submit: "Leave unfinished", isDestructive: true, write });
   write();
   document.getElementById("admin-title")?.focus();
 }
 
 /** @type {(job: BulkJob) => HTMLElement} */
 function describe(job) {
+  if (job.isStale) return h("p", {}, h("b", {}, "Out of date: "), `${job.plan.name}, from ${dateTime(job.plan.time)}. ${STALE}`);
   const [{ total, left }, refused] = [job.count(), job.refusals().length];
   return h("p", {}, h("b", {}, `${left ? "Not finished" : "Finished"}: `), `${nameOf(job)}, from ${dateTime(job.plan.time)}. `,
     `${count(total - left - refused)} of ${many(total, "item")} done${refused ? `, ${count(refused)} left unchanged` : ""}.`);
@@ -82,14 +85,14 @@ function describe(job) {
 
 /** @type {(job: BulkJob) => import("./types.js").Child[]} */
 const choices = (job) => [
-  job.count().left > 0 ? button("Continue", () => run(job), "primary") : job.refusals().length > 0 && button("Details", () => run(job)),
+  job.canContinue ? button("Continue", () => run(job), "primary") : !job.isStale && job.refusals().length > 0 && button("Details", () => run(job)),
   undoButton(job),
   button("Dismiss", () => dismiss(job)),
 ];
 
 /** @param {BulkJob} job that stands in the way of a new one, which could change its items a second time */
 export function showEarlier(job) {
-  const isOpen = job.count().left > 0;
+  const isOpen = job.canContinue;
   openDialog(isOpen ? "Finish the last change first" : "Another tab has just changed items", describe(job),
     h("p", {}, "Your new change has not been made."),
     h("div", { class: "dialog-foot" }, actions(button("Close", closeDialog), ...(isOpen ? choices(job) : []))));
@@ -98,18 +101,22 @@ export function showEarlier(job) {
 function drawNotice() {
   const job = mayEdit && lastJob();
   if (!job) return notice.remove();
-  patch(notice, [h("div", { class: "notice", "data-key": job.plan.id, "data-finished": job.count().left === 0 }, describe(job), actions(...choices(job)))]);
+  patch(notice, [h("div", { class: "notice", "data-key": job.plan.id, "data-finished": !job.isStale && job.count().left === 0 }, describe(job), actions(...choices(job)))]);
   if (!notice.isConnected) unconfirmedNotices.after(notice);
 }
 
 /** The job outlasts a sign-out, and is shown to those who may change items. */
-function checkRights() {
-  get("/v1/access").then(({ rights }) => {
-    mayEdit = rights.includes("edit");
-    drawNotice();
-  }, ({ isTransient }) => isTransient && setTimeout(checkRights, RETRY_MS));
+async function refreshNotice() {
+  try {
+    mayEdit = (await get("/v1/access")).rights.includes("edit");
+    if (mayEdit) await lastJob()?.checkStore();
+  } catch (error) {
+    if (!(error instanceof Problem)) throw error;
+    if (error.isTransient) setTimeout(refreshNotice, RETRY_MS);
+  }
+  drawNotice();
 }
 
 addEventListener("storage", ({ key }) => (key ?? STORAGE_KEY).startsWith(STORAGE_KEY) && drawNotice());
-onToken(checkRights);
-checkRights();
+onToken(refreshNotice);
+refreshNotice();

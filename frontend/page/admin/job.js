@@ -32,6 +32,7 @@ export const RETRIES = 5;
  * @property {() => {total: number, left: number, isDone?: boolean}} measure `isDone`: by default, when nothing is left
  * @property {() => Promise<void>} sendNext throws a `Problem` to stop
  * @property {string} [warning]
+ * @property {() => string | false} [failure] replaces the result if what was done may no longer hold
  * @property {() => import("./types.js").Child} [otherAction] offered when the work has stopped or ended
  * @property {() => void} [onRest] called then
  */
@@ -56,7 +57,7 @@ export function runJob({ steps, ...report }) {
 }
 
 /** @param {Report & Work} job It runs in a dialog that stays until the user has seen the result. */
-export function showProgress({ title, noun, measure, sendNext, warning, remarks, success, otherAction, onRest, onClose }) {
+export function showProgress({ title, noun, measure, sendNext, warning, remarks, success, failure, otherAction, onRest, onClose }) {
   const status = h("p", { role: "status" });
   const progress = h("progress", { "aria-label": title, value: 0 });
   const details = h("div", { class: "remarks" });
@@ -102,7 +103,7 @@ export function showProgress({ title, noun, measure, sendNext, warning, remarks,
       refreshPanels();
     }
     const hasMore = update();
-    setText(status, hasMore ? `${message} ${soFar} are done${otherAction ? "" : ", and stay so"}.` : success());
+    setText(status, failure?.() || (hasMore ? `${message} ${soFar} are done${otherAction ? "" : ", and stay so"}.` : success()));
     if (!dialog.open) toast(`${title}: ${status.textContent}`);
     details.replaceChildren(h("div", {}, remarks()));
     offer(hasMore && mayContinue && button("Continue", () => run().catch(reportError), "primary"), button("Close", () => dialog.close()), otherAction?.());

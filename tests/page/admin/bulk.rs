@@ -5,11 +5,11 @@ use serde_json::{Value, json};
 use server_kit::security::token_file;
 use tests::{Options, TestCluster};
 
-use super::{Admin, DIALOG, ENTER, VIEW, basket};
+use super::{Admin, DIALOG, VIEW, basket};
 use crate::browser::browser;
 
 const FIRST_ROW: &str = ".panel:not([aria-busy]) tbody tr";
-const NOTICE: &str = ".bulk-status";
+pub(super) const NOTICE: &str = ".bulk-status";
 
 /// Rings with odd numbers and necklaces with even ones, each a unique piece.
 fn jewellery() -> Options {
@@ -82,19 +82,23 @@ async fn many_items_are_selected_and_changed() {
     admin.has_no_errors().await;
 }
 
-/// Starts a store with five items at 10.00.
-async fn five_mugs(name: &str) -> Option<Admin> {
+/// Five items at 10.00.
+pub(super) fn mugs() -> Options {
     let rows: String = (1..=5).map(|n| format!("{n},Mug {n},Mugs,1000,9\n")).collect();
-    Admin::start(name, Options::single().items_csv(format!("item_number,title,topic,cost,quantity\n{rows}"))).await
+    Options::single().items_csv(format!("item_number,title,topic,cost,quantity\n{rows}"))
 }
 
-async fn prices(admin: &Admin) -> Value {
+pub(super) async fn five_mugs(name: &str) -> Option<Admin> {
+    Admin::start(name, mugs()).await
+}
+
+pub(super) async fn prices(admin: &Admin) -> Value {
     let page = admin.get("/v1/items?read=linearizable").await;
     page["items"].as_array().unwrap().iter().map(|item| item["cost"].clone()).collect()
 }
 
 /// Presses a button, and waits until the write of `item` hangs, before or after the store. `resume()` lets it go on.
-async fn run_until(admin: &Admin, label: &str, item: u64, is_delivered: bool) {
+pub(super) async fn run_until(admin: &Admin, label: &str, item: u64, is_delivered: bool) {
     let script = format!(
         "const ask = fetch;
          addEventListener('beforeunload', (event) => event.stopImmediatePropagation(), true);
@@ -110,7 +114,7 @@ async fn run_until(admin: &Admin, label: &str, item: u64, is_delivered: bool) {
     admin.until("window.resume !== undefined").await;
 }
 
-async fn preview_a_rise(admin: &Admin) {
+pub(super) async fn preview_a_rise(admin: &Admin) {
     admin.visit("items", "Mug 5").await;
     admin.choose("Select this page").await;
     admin.choose("Change price").await;
@@ -200,8 +204,7 @@ async fn an_undo_needs_the_right_and_gives_nothing_away() {
     .await;
     let admin = Admin::new(browser, cluster);
     let sign_in = async || {
-        admin.choose("Sign in").await;
-        admin.type_into("#token input", &format!("{token}{ENTER}")).await;
+        admin.sign_in(&token).await;
         admin.sees(VIEW, "Select this page").await;
     };
     admin.visit("items", "RPCs for Dummies").await;
