@@ -3,6 +3,7 @@
 import { byId, count, h, many, setText } from "../dom.js";
 import { hasShipments } from "../settings.js";
 import { fullTitle, lineTitle } from "../variants.js";
+import { locked, may } from "./access.js";
 import { MAX_COUNTS, difference, draft, recorded, reviewCounts } from "./count-draft.js";
 import { openForm } from "./dialogs.js";
 import { pictured, thumbnail } from "./item-cells.js";
@@ -70,6 +71,7 @@ const confirmDiscard = (discard) => openForm({
 
 /** @param {import("./types.js").Page} page */
 export function countingPage(page) {
+  if (!may("browse")) return [page.title("Count stock"), locked("browse", "the items to count")];
   const { query } = page;
   /** @type {Map<string, Count>} A row keeps the stock with which it appeared, so that a sale during the count is noticed. */
   let shown = new Map();

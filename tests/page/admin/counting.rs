@@ -1,10 +1,13 @@
 //! Counts of many items at once.
 
+use cluster_config::Right;
 use reqwest::Method;
 use serde_json::json;
-use tests::Options;
+use server_kit::security::token_file;
+use tests::{Options, TestCluster};
 
 use super::{Admin, DIALOG, ENTER, VIEW, basket};
+use crate::browser::browser;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn many_counts_are_saved_together_and_undo_no_sale() {
@@ -58,5 +61,31 @@ async fn many_counts_are_saved_together_and_undo_no_sale() {
     admin.choose("Remove").await;
     admin.save().await;
     admin.sees_rows(1).await;
+    admin.has_no_errors().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_right_stock_is_enough_to_count_what_one_may_browse() {
+    let Some(browser) = browser("admin-counting-token").await else { return };
+    let options = Options::single().set("roles", "{ anyone = [] }").secure();
+    let (cluster, [scanner, packer]) = TestCluster::start_after("admin-counting-token", options, |cluster| {
+        let file = &cluster.cluster.layout.roles.as_ref().unwrap().tokens;
+        [("scanner", &[Right::Stock][..]), ("packer", &[Right::Stock, Right::Browse])]
+            .map(|(name, rights)| token_file::add(file, name, rights, None, None).unwrap())
+    })
+    .await;
+    let admin = Admin::new(browser, cluster);
+    admin.visit("count", "the right “stock”").await;
+    admin.sign_in(&scanner).await;
+    admin.sees(VIEW, "To see the items to count, you need a token with the right “browse”").await;
+    admin.choose("Sign out").await;
+    admin.sign_in(&packer).await;
+    admin.sees_rows(7).await;
+    admin.fill("count-1", "90").await;
+    admin.create("/v1/orders", basket("ada", 1, 1)).await;
+    admin.choose("Review and save").await;
+    admin.is_refused("went from 100 to 99").await;
+    admin.save().await;
+    assert_eq!(admin.get("/v1/items/1/stock").await["on_hand"], 90);
     admin.has_no_errors().await;
 }
