@@ -11,7 +11,7 @@ Back up continuously, to a folder or an S3 bucket.
 The layout's [archive] says where, and to which age keys the archive is encrypted. A bucket's credentials come from AWS_ACCESS_KEY_ID \
 and AWS_SECRET_ACCESS_KEY, or from the file AWS_SHARED_CREDENTIALS_FILE; AWS_REGION and AWS_ENDPOINT_URL locate it.
 
-Recover any revision with catalog-raft --recover. See \"Continuous backup\" in the operating guide.";
+Recover any revision with catalog-raft --recover. See \"Continuous backup\" in the manual.";
 
 /// What `archive` does.
 #[derive(Debug, Clone, Subcommand)]

@@ -14,7 +14,7 @@ replaced only if it is a backup or empty.
 If a new store was founded or a backup restored since the last backup, the command warns. It never removes or replaces the last backup from \
 before that.
 
-Restore it into a new cluster with catalog-raft --restore. See \"Back up and restore\" in the operating guide.";
+Restore it into a new cluster with catalog-raft --restore. See \"Backup and restore\" in the manual.";
 
 /// Arguments of `backup`.
 #[derive(Debug, Args)]

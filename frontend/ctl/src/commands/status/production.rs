@@ -28,10 +28,7 @@ impl Verdict {
     pub fn of(layout: Option<&Layout>, is_https: bool, servers: &[Server]) -> Self {
         let mut verdict = Self::default();
         if !is_https {
-            verdict.gap(
-                "no TLS",
-                "see \"Set up TLS and tokens\" in the operating guide, or begin with cluster-config init",
-            );
+            verdict.gap("no TLS", "see \"Set up TLS and tokens\" in the manual, or begin with cluster-config init");
         }
         verdict.check_archive(layout, servers);
         verdict.check_hosts(servers, layout.is_some());
@@ -41,10 +38,8 @@ impl Verdict {
         }
         let unwell = Vec::from_iter(servers.iter().filter(|it| it.state != "up").map(|it| it.node.as_str()));
         if !unwell.is_empty() {
-            verdict.gap(
-                format!("no service from {}", unwell.join(", ")),
-                "see \"When something is lost\" in the operating guide",
-            );
+            verdict
+                .gap(format!("no service from {}", unwell.join(", ")), "see \"When something is lost\" in the manual");
         }
         if disagreement(servers).is_some() {
             verdict.gap("the replicas' states differ", "compare their hashes in catalogctl status");
