@@ -12,7 +12,7 @@ import { signed } from "./format.js";
 import { topicField } from "./topics.js";
 
 /** @typedef {import("./types.js").Item & {revision?: number}} Item */
-/** @typedef {(items: Item[], onDone: () => void) => void} Form */
+/** @typedef {(items: Item[], onDone: () => void, isOneLocation: boolean) => void} Form `isOneLocation`: the items have only that location's stock */
 /** @typedef {import("./bulk-job.js").Plan & {note?: string | false}} Plan */
 
 /** @type {(item: Item, from: unknown, to: unknown, guard?: object) => import("./bulk-job.js").Row} */
@@ -93,10 +93,11 @@ export function setListing(items, onDone) {
 }
 
 /** @type {Form} */
-export function withdrawAll(items, onDone) {
+export function withdrawAll(items, onDone, isOneLocation) {
   const units = (/** @type {"held" | "committed"} */ name) => items.reduce((sum, item) => sum + (item[name] ?? 0), 0);
   const held = units("held") ? ` ${many(units("held"), "held unit")} can still be bought.` : "";
   const toShip = units("committed") ? ` You still have ${many(units("committed"), "unit")} to ship.` : "";
-  const note = `This cannot be undone. The items leave the shop for good, and their waiting lists end. Their orders and history stay.${held}${toShip} To hide them for a while, change their status instead.`;
+  const stock = isOneLocation ? " This applies to all locations. Held units can still be bought, and sold ones must still be shipped." : held + toShip;
+  const note = `This cannot be undone. The items leave the shop for good, and their waiting lists end. Their orders and history stay.${stock} To hide them for a while, change their status instead.`;
   begin(null, () => ({ name: "Withdraw items", field: "withdrawn", rows: items.map((item) => row(item, false, true)), note }), onDone);
 }

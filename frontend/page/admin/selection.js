@@ -106,8 +106,8 @@ export class Selection {
   #draw() {
     const { rows, total = 0 } = this.#shown;
     const { size } = this.#items;
-    const act = (/** @type {string} */ label, /** @type {(items: Item[], onDone: () => void) => void} */ open, style = "") =>
-      button(label, () => open([...this.#items.values()], () => this.#clear()), style);
+    const act = (/** @type {string} */ label, /** @type {import("./bulk-forms.js").Form} */ open, style = "") =>
+      button(label, () => open([...this.#items.values()], () => this.#clear(), Boolean(this.#filter().location)), style);
     const hadFocus = this.bar.contains(document.activeElement);
     patch(this.buttons, [
       rows.length > 0 && button("Select this page", () => this.#add(this.#shown.rows)),

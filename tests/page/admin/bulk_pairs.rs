@@ -59,6 +59,11 @@ async fn an_undo_keeps_holds_places_counts_and_imported_prices() {
     assert_eq!(admin.get("/v1/items/1/waiting-list").await["waiting"], 1);
     assert_eq!(admin.get("/v1/items/2/stock").await["available"], 13);
     assert_eq!(admin.post(&format!("/v1/holds/{hold}/order"), json!(null)).await["total"], 9 * 1100);
+
+    admin.visit("items?location=north&q=cup", "1 item").await;
+    admin.choose("Select this page").await;
+    admin.choose("Withdraw").await;
+    admin.sees(DIALOG, "This applies to all locations.").await;
     admin.has_no_errors().await;
 }
 
