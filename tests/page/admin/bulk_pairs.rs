@@ -6,7 +6,7 @@ use cluster_config::Right;
 use reqwest::Method;
 use serde_json::json;
 use server_kit::security::token_file;
-use tests::{Options, TestCluster};
+use tests::TestCluster;
 
 use super::{
     Admin, DIALOG, basket,
