@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    Entry, Faults, For, Remedy, WARNING,
+    Faults, For, Remedy, WARNING,
     write::{end, write_names, write_spreadsheet_text},
 };
 
@@ -16,8 +16,6 @@ pub struct BadRows {
     are_skipped: bool,
     /// The name of each one's item, and its error, by line.
     rows: BTreeMap<u64, (String, String)>,
-    /// What was read of them. Their keys still count, or another row with the same SKU would take over their item.
-    pub(crate) entries: Vec<Entry>,
 }
 
 impl BadRows {

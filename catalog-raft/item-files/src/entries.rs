@@ -99,6 +99,8 @@ pub struct Entries {
     pub notes: Vec<String>,
     /// The rows that were skipped.
     pub bad_rows: BadRows,
+    /// What was read of them. Their keys still count, or another row with the same SKU would take over their item.
+    pub(crate) skipped: Vec<Entry>,
     pub(crate) is_partial: bool,
     pub(crate) is_shelf: bool,
     pub(crate) is_without_committed: bool,
@@ -157,7 +159,7 @@ impl Sheet {
             // A row whose cells have slipped may have a part of any item's stock.
             bad_rows.check(false)?;
         }
-        let mut bad_keys = HashMap::new();
+        let (mut bad_keys, mut skipped) = (HashMap::new(), Vec::new());
         for variant in variants {
             let mut add = |entry| {
                 let first =
@@ -171,17 +173,16 @@ impl Sheet {
             if let Err(why) = read.and_then(&mut add) {
                 bad_rows.add(entry.line, mapping.label(variant.line), why);
                 bad_keys.insert(entry.key(), entry.line);
-                bad_rows.entries.push(entry);
+                skipped.push(entry);
             }
         }
         if joiner.is_some() && mapping.all_locations == Some(AllLocations::Sum) && bad_keys.contains_key(&None) {
             // A row without a key may be a part of any item's sum.
             bad_rows.check(false)?;
         }
-        let skipped: Vec<_> = entries
-            .extract_if(.., |entry| bad_rows.skips_too(entry.line, entry.label(), bad_keys.get(&entry.key())))
-            .collect();
-        bad_rows.entries.extend(skipped);
+        skipped.extend(
+            entries.extract_if(.., |entry| bad_rows.skips_too(entry.line, entry.label(), bad_keys.get(&entry.key()))),
+        );
         bad_rows.check(!entries.is_empty())?;
         for entry in &mut entries {
             entry.locations.retain(|(_, units)| units.is_some() && mapping.all_locations == Some(AllLocations::Each));
@@ -193,6 +194,7 @@ impl Sheet {
         let notes = warning?.into_iter().chain(reader.notes.sentences()).chain(reader.remarks.sentences()).collect();
         Ok(Entries {
             bad_rows,
+            skipped,
             entries,
             notes,
             is_partial: self.is_partial(),

@@ -60,7 +60,8 @@ impl<'a> Plan<'a> {
         let (mut plan, mut notes) = (Self::default(), Notes::default());
         let mut counter = Counter::new(&file, sets_stock);
         plan.bad_rows = file.bad_rows;
-        let mut rows = index.match_all(file.entries, file.is_partial, existing, &mut notes, &mut plan.bad_rows)?;
+        let mut rows =
+            index.match_all(file.entries, &file.skipped, file.is_partial, existing, &mut notes, &mut plan.bad_rows)?;
         if existing != Existing::Update {
             plan.kept = rows.extract_if(.., |(_, item)| item.is_some()).count() as u64;
         }

@@ -75,13 +75,14 @@ impl<'a> Index<'a> {
     pub fn match_all(
         &self,
         entries: Vec<Entry>,
+        skipped: &[Entry],
         is_partial: bool,
         existing: Existing,
         notes: &mut Notes,
         bad_rows: &mut BadRows,
     ) -> Result<Vec<Matched<'a>>, Faults> {
         let (mut faults, mut lines, mut rows) = (Faults::default(), HashMap::new(), Vec::with_capacity(entries.len()));
-        let claims = Claims::of(entries.iter().chain(&bad_rows.entries));
+        let claims = Claims::of(entries.iter().chain(skipped));
         for mut entry in entries {
             let item = self.find(&entry, &claims, is_partial);
             match (&item, entry.sku()) {
