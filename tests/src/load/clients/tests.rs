@@ -49,12 +49,13 @@ async fn retries_a_request_until_it_succeeds() {
     let address = flaky_server().await;
     let clients = Clients::start(Plan { retries: true, record_from: Some(Duration::ZERO), ..plan(&address) });
     wait_until(&clients, |stats| stats.ok() > 20).await;
+    // Before `finish`, which counts the time that stopping takes as a pause without an end.
+    assert!(clients.shared.with(|interval| interval.pause >= RETRY_DELAY && interval.resumed.is_some()));
     let seen = clients.finish().await.unwrap();
     let successes = seen.stats.ok();
     assert!(seen.stats.errors() == successes, "expected one 503 per success: {seen:?}");
     assert_eq!(seen.recorded.len() as u64, successes);
     assert!(seen.recorded.iter().all(|one| one.revision == 7 && one.request.starts_with(b"GET /buy/1 ")));
-    assert!(seen.pause >= RETRY_DELAY && seen.resumed.is_some());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
