@@ -12,6 +12,8 @@ pub enum Access {
     /// The right `read` or `buy`: one order or hold, for a client that knows its id.
     ReadById,
     Buy,
+    /// The rights `buy` and `edit`: an order that goes ahead of a waiting list.
+    BuyAhead,
     /// The right `buy`, with a line in the audit log: returns and cancellations.
     UndoSale,
     Edit,

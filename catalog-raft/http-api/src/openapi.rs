@@ -157,6 +157,7 @@ fn describe_access(access: Access) -> Option<&'static str> {
         Access::Read => "`read`",
         Access::ReadById => "`read` or `buy`",
         Access::Buy | Access::UndoSale => "`buy`",
+        Access::BuyAhead => "`buy` and `edit`",
         Access::Edit => "`edit`",
         Access::Stock => "`stock` or `edit`",
         Access::Operate => "`operate`",

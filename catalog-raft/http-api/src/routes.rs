@@ -183,7 +183,7 @@ pub fn access(method: &Method, path: &str) -> Access {
 }
 
 /// As [`access`], with regard to the query: a list with items that are not on sale needs `read`, and an order ahead of a
-/// waiting list needs `edit`.
+/// waiting list needs `edit` besides `buy`.
 pub fn access_with_query(method: &Method, uri: &Uri) -> Access {
     // Every value counts, because servers differ in which of several they use.
     let mut query = form_urlencoded::parse(uri.query().unwrap_or_default().as_bytes());
@@ -194,13 +194,13 @@ pub fn access_with_query(method: &Method, uri: &Uri) -> Access {
         {
             Access::Read
         }
-        // Order servers ignore a parameter that a route lacks, so there it must not open other routes to `edit`.
+        // Order servers ignore a parameter that a route lacks, so there it changes no right.
         Access::Buy
             if query.any(|(name, value)| name == "ahead" && value != "false")
                 && find(method, uri.path())
                     .is_some_and(|route| route.parameters(ParameterIn::Query).any(|name| name == "ahead")) =>
         {
-            Access::Edit
+            Access::BuyAhead
         }
         access => access,
     }

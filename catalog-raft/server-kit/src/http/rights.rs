@@ -117,6 +117,8 @@ impl Credential {
             Access::ReadById if has(Right::Buy) => Right::Buy,
             Access::Read | Access::ReadById => Right::Read,
             Access::Buy | Access::UndoSale => Right::Buy,
+            Access::BuyAhead if has(Right::Edit) => Right::Buy,
+            Access::BuyAhead => Right::Edit,
             Access::Stock if has(Right::Stock) => Right::Stock,
             // Released programs expect a refusal to name `edit`.
             Access::Stock | Access::Edit => Right::Edit,
