@@ -62,7 +62,7 @@ async fn no_route_shows_a_customer_or_a_note_to_a_token_that_may_not_read_the_or
             }
         }
         assert!(with_order.is_superset(&corrections.into()), "{rights}: {with_order:?}");
-        assert_eq!(with_order.contains("buyHold"), rights.contains("edit"));
+        assert!(!with_order.contains("buyHold"), "{rights} has bought a hold");
     }
 }
 

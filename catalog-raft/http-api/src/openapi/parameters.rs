@@ -128,7 +128,7 @@ parameters! {
     SortOrder = Query("order", one_of(&["oldest", "newest"]).default(Some("oldest".into())));
     /// Adds `held`, `on_hand` and `per_customer` to each item. Such pages are not cached.
     WithStock = Query("stock", flag());
-    /// Takes free units although others wait for them, or the item is paused or not open yet. Needs the right `edit`.
+    /// Takes free units although others wait for them, or the item is paused or not open yet. Needs the rights `buy` and `edit`.
     Ahead = Query("ahead", flag());
     /// The currency whose sales to sum. The default is the shop's, or, if that has none in the period, the latest that has.
     SalesCurrency = Query("currency", string().pattern(Some("^[A-Za-z]{3}$")));
