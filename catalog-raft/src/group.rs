@@ -22,5 +22,4 @@ pub mod reads;
 pub mod rest;
 pub mod scrubber;
 pub mod snapshots;
-pub mod timers;
 pub mod upgrade;

@@ -1,16 +1,11 @@
 //! The types that this store gives to openraft. openraft is not visible outside this package.
 //!
-//! openraft is pinned to an alpha of 0.10, because 0.9 waits for a sync after each entry, so one sync could not serve
-//! many. What is stored and sent has types of our own, so openraft can be updated without changing a format.
-//! `patches/base2histogram` replaces the crate behind its statistics.
+//! What is stored and sent has types of our own, so openraft can be updated without changing a format. Check these when you update it:
 //!
-//! These faults of this alpha are guarded against. Check each when you update it:
-//!
-//! - It can send a commit index of a later term (`network/wire.rs`). This guard must stay while a peer may run 1.0.0.
-//! - It can read a part of the log that is purged (`log/reader.rs`).
-//! - Its responses to heartbeats wait for a sync (`network/heartbeats.rs`).
-//! - A handover that fails never ends (`group/handover.rs`).
-//! - It can acknowledge a snapshot before a sync, and apply entries ahead of one (`network/installs.rs`).
+//! - `network/tests/guards.rs` provokes faults that earlier versions had. It must still pass.
+//! - A replica of 1.0.0 believes a commit index of a later term. The guard in `network/wire.rs` must stay while a peer may run it.
+//! - openraft cancels no request to a peer, so each needs a timeout of ours (`network/client.rs`).
+//! - No read may rely on a lease, because `network/failover.rs` elects before one ends: `enable_local_lease_read` stays off.
 
 mod known_level;
 

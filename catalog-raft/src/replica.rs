@@ -39,12 +39,11 @@ use crate::{
         rest,
         scrubber::Scrubber,
         snapshots::Snapshots,
-        timers,
         upgrade::Upgrades,
     },
     log::{LogStore, mark},
     metrics_page::MetricsPage,
-    network::{Failover, Identity, Installs, Network, start_pulses},
+    network::{Failover, Identity, Network, start_pulses},
     new_store,
     raft::newest_level,
     restore, seed,
@@ -162,7 +161,6 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         log: log.clone(),
         snapshots: snapshots.clone(),
         received: data.join(SNAPSHOTS),
-        installs: Installs::default(),
         proposals: proposals.clone(),
         reads: reads.clone(),
         membership: membership.clone(),
@@ -197,7 +195,6 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         let _ = is_shut_down.changed().await;
     }));
     tokio::spawn(exit_when_raft_ends(raft.clone()));
-    tokio::spawn(timers::run(raft.clone()));
     tokio::spawn(failover.run());
     tokio::spawn(scrubber.run());
     if let Some(archive) = archive {
@@ -308,9 +305,10 @@ fn config(layout: &Layout) -> anyhow::Result<Config> {
         election_timeout_min: ms(raft.election_min),
         election_timeout_max: ms(raft.election_max),
         enable_pre_vote: Some(true),
-        // A leader sends entries to followers before its own disk has them. If it lost power and then continued to lead in the
-        // same term, it would give the same log ids to other entries.
+        // A restarted leader would stand for election at once, without a pre-vote, and could depose its successor.
         enable_leader_restore: Some(false),
+        // `network::Failover` elects a successor before the old leader's lease has ended.
+        enable_local_lease_read: Some(false),
         // `group::snapshots` decides, because openraft does not know how many bytes were appended.
         snapshot_policy: SnapshotPolicy::Never,
         // With an archive this is only the bound: `ArchiveProgress` purges.
@@ -319,7 +317,7 @@ fn config(layout: &Layout) -> anyhow::Result<Config> {
         max_payload_entries: MAX_ENTRIES_PER_MESSAGE,
         // How soon a replica that is up again is noticed. openraft would double a single delay up to a second; it leaves three
         // equal ones as they are.
-        backoff: "100ms 100ms 100ms".to_owned(),
+        backoff: Some("100ms 100ms 100ms".to_owned()),
         ..Config::default()
     };
     config.validate().context("the layout's Raft timeouts are inconsistent")

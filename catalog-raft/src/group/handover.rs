@@ -6,15 +6,13 @@ use std::{collections::BTreeSet, time::Duration};
 use anyhow::bail;
 use catalog_model::NodeId;
 use catalog_net::next_tick;
-use openraft::{
-    Instant as _, ServerState, async_runtime::watch::WatchReceiver, network::RaftNetworkFactory, raft::VoteRequest,
-};
-use tokio::time::{sleep, timeout};
+use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver, network::RaftNetworkFactory};
+use tokio::time::timeout;
 
-use crate::{disk::Db, network::Network, raft::Vote, state::Raft};
+use crate::{disk::Db, network::Network, state::Raft};
 
 /// A voter that lacks at most this many entries can take the leadership. While a leader hands over, it takes no writes and sends
-/// no heartbeats, so a successor far behind would stop the group until `TRANSFER_TIMEOUT`.
+/// no heartbeats, so a successor far behind would stop the group until the next election.
 pub const MAX_LAG_TO_LEAD: u64 = 200;
 /// How long a leader waits for its successor.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
@@ -89,12 +87,11 @@ fn most_advanced(last: u64, matched: impl Iterator<Item = (NodeId, Option<u64>)>
     ready.into_iter().map(|(id, _)| id).collect()
 }
 
-/// Hands over to `successor` and returns the new leader; `None` when there is none in time.
+/// Hands over to `successor` and returns the new leader; `None` when there is none in time. If the successor does not
+/// take over within an election timeout, this replica stands for election again.
 pub async fn transfer(raft: &Raft, successor: NodeId) -> Option<NodeId> {
     tracing::info!("handing the leadership to replica {successor}");
-    let (own, term) = (*raft.node_id(), raft.metrics().borrow_watched().current_term);
-    // In a task, because the caller may be cancelled.
-    tokio::spawn(step_down_if_stuck(raft.clone(), term, successor));
+    let own = *raft.node_id();
     let transferred = async {
         raft.trigger().transfer_leader(successor).await.map_err(anyhow::Error::from)?;
         let mut server = raft.server_metrics();
@@ -114,19 +111,6 @@ pub async fn transfer(raft: &Raft, successor: NodeId) -> Option<NodeId> {
         Err(_) => tracing::warn!("no replica took the leadership within {TRANSFER_TIMEOUT:?}"),
     }
     None
-}
-
-/// openraft never ends a handover, so if no other replica can win, nobody leads. Voting for the successor, as if it had asked, makes
-/// this replica a follower, which can stand again. Raft refuses that vote if it has cast a later one.
-async fn step_down_if_stuck(raft: Raft, term: u64, successor: NodeId) {
-    sleep(TRANSFER_TIMEOUT).await;
-    if raft.is_leader() {
-        let last_log_id = raft.data_metrics().borrow_watched().last_log;
-        // It fails only when Raft has ended.
-        let _ = raft
-            .vote(VoteRequest { vote: Vote::new(term + 1, successor), last_log_id, leadership_transfer: true })
-            .await;
-    }
 }
 
 #[cfg(test)]

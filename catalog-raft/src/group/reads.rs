@@ -256,7 +256,7 @@ impl Reads {
             items,
             orders,
             voters: membership.voter_ids().collect(),
-            learners: membership.learner_ids().collect(),
+            learners: membership.non_write_voter_ids().collect(),
             durability: "fsync".to_owned(),
             version: server_kit::version::text().to_owned(),
         }

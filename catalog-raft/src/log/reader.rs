@@ -143,8 +143,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
         Ok(self.vote())
     }
 
-    /// Returns nothing for a purged range. The replication tasks of a former leader may still ask for one, and an error would end
-    /// the process.
+    /// Returns nothing for a purged range. openraft then sends no entries, whereas an error would end the process.
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> Result<Vec<Entry>, io::Error> {
         Ok(self.read_chunk(start..end).await?.unwrap_or_default())
     }

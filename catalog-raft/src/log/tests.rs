@@ -115,7 +115,7 @@ async fn memory_and_disk_read_the_same() {
         assert_eq!(store.limited_get_log_entries(3, 9).await.unwrap(), all[1..3]);
         let streamed: Vec<Entry> = store.entries_stream(2..10).await.try_collect().await.unwrap();
         assert_eq!(streamed, all);
-        // Replication and applying must not skip purged entries. A former leader's replication may ask for them.
+        // Replication and applying must not skip purged entries.
         assert_eq!(store.limited_get_log_entries(1, 5).await.unwrap(), []);
         assert_eq!(store.limited_get_log_entries(0, 2).await.unwrap(), []);
         assert!(store.entries_stream(0..5).await.try_collect::<Vec<_>>().await.is_err());

@@ -1,8 +1,7 @@
 //! A channel to one peer for one purpose. It connects when first needed and keeps the connection while it works.
 //!
-//! Raft cancels a request that is not answered in time; for a heartbeat that is 50 ms. The channel keeps both a connection that is
-//! still being made and one that owes an answer. Answers arrive in the order of the requests, so it can skip the late ones by
-//! counting them.
+//! If a call is cancelled, the channel keeps a connection that is still being made. It replaces one that owes a response, so a late
+//! response is never taken for that of another request.
 
 use std::{
     collections::HashMap,
@@ -25,11 +24,6 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(400);
 const NEXT_ATTEMPT_AFTER: Duration = Duration::from_millis(100);
 /// Attempts to connect to one peer at a time.
 const MAX_ATTEMPTS: usize = 8;
-/// Unanswered heartbeats with which a connection is still used. With more it may have been cut: TCP then repeats its packets
-/// at growing intervals, while a new connection gets through at once.
-const MAX_LATE_HEARTBEATS: usize = 3;
-/// After this many late answers in a row, the log says so.
-const LATE_ANSWERS_LOGGED: u32 = 100;
 
 /// A channel to one peer for one purpose.
 #[derive(Debug)]
@@ -53,10 +47,6 @@ pub(super) struct Destination {
 pub(super) struct OpenConnection {
     connected: Connected,
     unanswered: usize,
-    /// How many of them belong to cancelled calls. Their answers come first.
-    late: usize,
-    /// Late answers since the last one in time.
-    late_in_a_row: u32,
     /// Must not be used again: it has failed, or a request may have been written in part.
     is_broken: bool,
 }
@@ -68,17 +58,15 @@ impl Channel {
 
     /// Whether it has a connection that can be used.
     pub fn is_open(&self) -> bool {
-        self.open.as_ref().is_some_and(|open| open.is_usable(self.to.purpose))
+        self.open.as_ref().is_some_and(OpenConnection::is_usable)
     }
 
     /// The current connection, or a new one.
     pub async fn open(&mut self) -> io::Result<&mut OpenConnection> {
-        let purpose = self.to.purpose;
-        let mut open = match self.open.take().filter(|open| open.is_usable(purpose)) {
+        let open = match self.open.take().filter(OpenConnection::is_usable) {
             Some(open) => open,
             None => OpenConnection::new(self.connect().await?),
         };
-        open.late = open.unanswered;
         Ok(self.open.insert(open))
     }
 
@@ -142,17 +130,16 @@ impl Destination {
 
 impl OpenConnection {
     fn new(connected: Connected) -> Self {
-        Self { connected, unanswered: 0, late: 0, late_in_a_row: 0, is_broken: false }
+        Self { connected, unanswered: 0, is_broken: false }
     }
 
-    fn is_usable(&self, purpose: Purpose) -> bool {
-        let most = if purpose == Purpose::RaftHeartbeat { MAX_LATE_HEARTBEATS } else { 0 };
-        !self.is_broken && self.unanswered <= most
+    fn is_usable(&self) -> bool {
+        !self.is_broken && self.unanswered == 0
     }
 
     /// Unanswered requests of the present call.
     pub fn in_flight(&self) -> usize {
-        self.unanswered - self.late
+        self.unanswered
     }
 
     /// Makes the next call open a new connection.
@@ -171,22 +158,9 @@ impl OpenConnection {
 
     /// The next answer to a request of the present call. Safe to cancel.
     pub async fn answer(&mut self, kind: u8) -> io::Result<Frame> {
-        loop {
-            let frame = self.connected.reader.next().await?.ok_or_else(closed)?;
-            self.unanswered -= 1;
-            if self.late == 0 {
-                self.late_in_a_row = 0;
-                return expected(frame, kind);
-            }
-            self.late -= 1;
-            self.late_in_a_row = self.late_in_a_row.saturating_add(1);
-            if self.late_in_a_row == LATE_ANSWERS_LOGGED {
-                let id = self.connected.id;
-                tracing::warn!(
-                    "replica {id} answers each heartbeat after the next was due: `heartbeat_ms` must be greater than the round trip"
-                );
-            }
-        }
+        let frame = self.connected.reader.next().await?.ok_or_else(closed)?;
+        self.unanswered -= 1;
+        expected(frame, kind)
     }
 
     /// The next answer if it has already arrived.

@@ -16,8 +16,8 @@ use openraft::{
     error::{RPCError, ReplicationClosed, StreamingError, Unreachable},
     network::{RPCOption, RaftNetworkFactory, v2::RaftNetworkV2},
     raft::{
-        AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendResult, TransferLeaderError,
-        TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
+        AppendEntriesRequest, AppendResult, SnapshotResponse, TransferLeaderError, TransferLeaderRequest,
+        TransferLeaderResponse, VoteRequest, VoteResponse,
     },
 };
 use tokio::time::{Instant, sleep, timeout};
@@ -33,6 +33,14 @@ use crate::{
     state::{Snapshot, SnapshotFile},
 };
 
+/// How long a follower may take to store what it was sent. A disk may stall for long and recover. A follower that is down is
+/// noticed by the heartbeats, not here.
+const STORE_TIMEOUT: Duration = Duration::from_secs(5);
+/// For how many intervals a heartbeat's response is awaited. No other heartbeat goes to that follower meanwhile. After that the
+/// connection may have been cut: TCP then repeats its packets at growing intervals, while a new connection gets through at once.
+const HEARTBEAT_INTERVALS: u32 = 4;
+/// After this many late heartbeats in a row, the log says so.
+const LATE_HEARTBEATS_LOGGED: u32 = 10;
 /// How long a follower may take to install a snapshot that it has received.
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(600);
 /// After a snapshot that could not be sent, before the next attempt.
@@ -41,7 +49,7 @@ const SNAPSHOT_PAUSE: Duration = Duration::from_secs(2);
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
 
 type RpcResult<T> = Result<T, RPCError<TypeConfig>>;
-type Answers<'s> = BoxStream<'s, RpcResult<StreamAppendResult<TypeConfig>>>;
+type Answers<'s> = BoxStream<'s, RpcResult<AppendResult<TypeConfig>>>;
 
 /// Makes clients for the members of the group.
 #[derive(Debug, Clone)]
@@ -62,7 +70,7 @@ impl Network {
 
     fn client(&self, target: NodeId, peer: &Peer, purpose: Purpose) -> PeerClient {
         let to = Destination { own: self.own.clone(), target, peer: peer.clone(), purpose };
-        PeerClient { votes: self.votes.clone(), channel: Channel::new(to.clone()), to }
+        PeerClient { votes: self.votes.clone(), channel: Channel::new(to.clone()), to, late_heartbeats: 0 }
     }
 }
 
@@ -87,6 +95,8 @@ impl RaftNetworkFactory<TypeConfig> for Network {
 pub struct PeerClient {
     to: Destination,
     channel: Channel,
+    /// How many in a row have timed out, although the peer accepts connections.
+    late_heartbeats: u32,
     votes: Arc<VoteChannels>,
 }
 
@@ -157,18 +167,12 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         &mut self,
         request: AppendEntriesRequest<TypeConfig>,
         option: RPCOption,
-    ) -> RpcResult<AppendEntriesResponse<TypeConfig>> {
-        let sent_all = request.entries.last().map(|entry| entry.log_id).or(request.prev_log_id);
+    ) -> RpcResult<AppendResult<TypeConfig>> {
         let mut answers = self.stream_append(stream::iter([request]), option).await?;
-        match answers.next().await.unwrap_or_else(|| Err(unreachable(closed())))? {
-            Ok(matching) if matching == sent_all => Ok(AppendEntriesResponse::Success),
-            Ok(matching) => Ok(AppendEntriesResponse::PartialSuccess(matching)),
-            Err(openraft::raft::StreamAppendError::Conflict(_)) => Ok(AppendEntriesResponse::Conflict),
-            Err(openraft::raft::StreamAppendError::HigherVote(vote)) => Ok(AppendEntriesResponse::HigherVote(vote)),
-        }
+        answers.next().await.unwrap_or_else(|| Err(unreachable(closed())))
     }
 
-    fn stream_append<'s, S>(&'s mut self, mut input: S, _option: RPCOption) -> BoxFuture<'s, RpcResult<Answers<'s>>>
+    fn stream_append<'s, S>(&'s mut self, mut input: S, option: RPCOption) -> BoxFuture<'s, RpcResult<Answers<'s>>>
     where
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + Send + Unpin + 'static,
     {
@@ -179,8 +183,18 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
                 return Ok(stream::empty().boxed());
             };
             let connection = self.channel.open().await.map_err(unreachable)?;
-            let session = AppendSession::new(connection, self.to.purpose == Purpose::RaftData, first, input);
+            let carries_entries = self.to.purpose == Purpose::RaftData;
+            let timeout = if carries_entries { STORE_TIMEOUT } else { option.hard_ttl() * HEARTBEAT_INTERVALS };
+            let session = AppendSession::new(connection, carries_entries, timeout, first, input);
             let answers = stream::unfold(Some(session), |session| async move { session?.next().await });
+            let (late, peer) = (&mut self.late_heartbeats, &self.to.peer.name);
+            let answers = answers.inspect(move |answer| {
+                let is_late = answer.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::TimedOut);
+                *late = if is_late && !carries_entries { late.saturating_add(1) } else { 0 };
+                if *late == LATE_HEARTBEATS_LOGGED {
+                    tracing::warn!("{peer} responds to no heartbeat within {timeout:?}: `heartbeat_ms` must be greater than the round trip");
+                }
+            });
             Ok(answers.map(|answer| answer.map_err(unreachable)).boxed())
         }
         .boxed()

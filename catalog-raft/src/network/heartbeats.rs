@@ -1,10 +1,6 @@
-//! Answers the leader's heartbeats, without waiting for a sync.
-//!
-//! openraft answers a heartbeat only when every entry that it has accepted is synced, so a slow disk would end the leader's lease.
-//! But a heartbeat only names an entry that the follower has acknowledged before. If that entry is synced under this leader's vote,
-//! the answer is known.
+//! Answers the leader's heartbeats, unless this replica's disk is stalled.
 
-use std::{io, pin::pin, time::Duration};
+use std::{io, time::Duration};
 
 use catalog_model::encoding::encode;
 use catalog_net::{
@@ -20,8 +16,8 @@ use super::{
 };
 use crate::{disk::Db, state::Raft};
 
-/// How long Raft gets to answer for itself.
-const RAFT_FIRST: Duration = Duration::from_millis(5);
+/// How long a stalled replica waits for Raft to take a heartbeat.
+const PASS_ON_TIMEOUT: Duration = Duration::from_millis(5);
 /// For how long a stalled replica still passes heartbeats to Raft. They keep it from standing for election, but each takes some
 /// memory until the sync returns.
 const PASSED_ON_FOR: Duration = Duration::from_secs(60);
@@ -45,21 +41,9 @@ pub(super) async fn serve(
 pub(super) async fn answer(raft: &Raft, db: &Db, request: AppendRequest) -> io::Result<AppendAnswer> {
     if let Some(stall) = db.syncs().stall() {
         if stall.0 < PASSED_ON_FOR {
-            drop(timeout(RAFT_FIRST, raft.append_entries(request)).await);
+            drop(timeout(PASS_ON_TIMEOUT, raft.append_entries(request)).await);
         }
         return Err(io::Error::other(stall.to_string()));
     }
-    let (vote, prev) = (request.vote, request.prev_log_id);
-    let last = request.entries.last().map(|entry| entry.log_id).or(prev);
-    let mut call = pin!(in_time(raft.append_entries(request)));
-    let response = match timeout(RAFT_FIRST, &mut call).await {
-        Ok(response) => response?,
-        Err(_) => match raft.watch_log_progress().get() {
-            Some(synced) if synced.vote == vote && synced.last_log_id >= last => {
-                return Ok(AppendAnswer::Matching(last.map(Into::into)));
-            }
-            _ => call.await?,
-        },
-    };
-    Ok(response.into_stream_result(prev, last).into())
+    Ok(in_time(raft.append_entries(request)).await?.into())
 }

@@ -12,7 +12,7 @@ use catalog_net::{
     send,
 };
 use futures::{StreamExt, stream};
-use openraft::raft::TransferLeaderError;
+use openraft::raft::{TransferLeaderError, VoteResponse};
 use tokio::{
     sync::oneshot,
     time::{Instant, sleep_until, timeout},
@@ -26,11 +26,11 @@ use crate::{
     disk::{Db, Space, codec::StoredVote},
     log::LogStore,
     network::{
-        Failover, Installs, heartbeats,
+        Failover, heartbeats,
         pending_acks::PendingAcks,
         raft_timeout::{RAFT_TIMEOUT, in_time},
     },
-    raft::{SnapshotMeta, StoredMembership, Vote},
+    raft::{SnapshotMeta, StoredMembership, TypeConfig, Vote},
     state::{Raft, Snapshot, SnapshotReceiver},
 };
 
@@ -46,7 +46,7 @@ const MAX_ANSWERS_PER_WRITE: usize = 64;
 pub async fn serve_raft(
     failover: &Failover,
     log: &LogStore,
-    (snapshots, installs): (&Path, &Installs),
+    snapshots: &Path,
     purpose: Purpose,
     reader: FrameReader<OwnedReadHalf>,
     mut writer: OwnedWriteHalf,
@@ -58,7 +58,8 @@ pub async fn serve_raft(
         Purpose::RaftVote => serve_votes(failover, log, reader, writer).await,
         Purpose::RaftSnapshot => {
             let (vote, snapshot) = receive_snapshot(snapshots, db.space(), reader, &mut writer).await?;
-            let installed = SnapshotInstalled { vote: installs.install(raft, log, vote, snapshot).await?.into() };
+            let response = raft.install_full_snapshot(vote, snapshot).await.map_err(io::Error::other)?;
+            let installed = SnapshotInstalled { vote: response.vote.into() };
             write_frame(&mut writer, kind::SNAPSHOT_INSTALLED, &encode(&installed)).await
         }
         other => Err(invalid(format!("{other:?} is not a purpose of Raft"))),
@@ -132,13 +133,12 @@ async fn serve_votes(
     while let Some(frame) = reader.next().await? {
         match frame.kind {
             kind::VOTE => {
-                let request: VoteFrame = decode(&frame.payload)?;
-                let answer = VoteAnswer::from(in_time(raft.vote(request.into())).await?);
+                let answer = VoteAnswer::from(vote(raft, decode(&frame.payload)?).await?);
                 write_frame(&mut writer, kind::VOTE_ANSWER, &encode(&answer)).await?;
             }
             kind::PRE_VOTE => {
                 let request: VoteFrame = decode(&frame.payload)?;
-                let answer = VoteAnswer::from(in_time(raft.pre_vote(request.into())).await?);
+                let answer = VoteAnswer::from(in_time(raft.pre_vote(request.into_request(None))).await?);
                 write_frame(&mut writer, kind::VOTE_ANSWER, &encode(&answer)).await?;
             }
             kind::TERM => {
@@ -171,6 +171,11 @@ async fn serve_votes(
         }
     }
     Ok(())
+}
+
+pub(super) async fn vote(raft: &Raft, request: VoteFrame) -> io::Result<VoteResponse<TypeConfig>> {
+    let own = in_time(raft.with_raft_state(|state| *state.vote_ref())).await?;
+    in_time(raft.vote(request.into_request(Some(own.into())))).await
 }
 
 async fn receive_snapshot(

@@ -4,11 +4,11 @@ mod guards;
 
 use std::{sync::Arc, time::Duration};
 
-use catalog_model::encoding::encode;
+use catalog_model::encoding::{decode, encode};
 use openraft::{Config, EntryPayload, entry::RaftEntry};
 
 use super::{
-    Identity, Network, heartbeats,
+    Identity, Network, heartbeats, server,
     wire::{AppendAnswer, AppendFrame, AppendRequest},
 };
 use crate::{
@@ -23,10 +23,10 @@ use crate::{
 
 /// Replica 2, which never stands for election, and so connects to nobody.
 async fn follower(db: &Db) -> Raft {
-    follower_with_log(db).await.0
+    follower_with(db, Config::default()).await
 }
 
-async fn follower_with_log(db: &Db) -> (Raft, LogStore) {
+async fn follower_with(db: &Db, config: Config) -> Raft {
     let identity = Identity {
         cluster: "shop".into(),
         name: "catalog-2".into(),
@@ -36,9 +36,9 @@ async fn follower_with_log(db: &Db) -> (Raft, LogStore) {
         group: Default::default(),
         transport: Default::default(),
     };
-    let config = Arc::new(Config { enable_elect: false, ..Config::default() }.validate().unwrap());
+    let config = Arc::new(Config { enable_elect: false, ..config }.validate().unwrap());
     let (log, machine) = (LogStore::open(db.clone(), 1 << 20).unwrap(), StateMachine::open(db.clone()).unwrap());
-    (Raft::new(2, config, Network::new(Arc::new(identity)), log.clone(), machine).await.unwrap(), log)
+    Raft::new(2, config, Network::new(Arc::new(identity)), log, machine).await.unwrap()
 }
 
 fn append(term: u64, prev: Option<LogId>, entries: &[LogId], commit: Option<LogId>) -> AppendRequest {
@@ -56,7 +56,7 @@ fn unguarded(request: &AppendRequest) -> Vec<u8> {
 async fn committed_after(request: AppendRequest) -> Option<u64> {
     let dir = tempfile::tempdir().unwrap();
     let raft = follower(&Db::open(dir.path()).unwrap()).await;
-    assert!(raft.append_entries(request).await.unwrap().is_success());
+    assert!(raft.append_entries(request).await.unwrap().is_ok());
     let committed = raft.with_raft_state(|state| state.local_committed().map(|id| id.index)).await.unwrap();
     raft.shutdown().await.unwrap();
     committed
@@ -67,7 +67,6 @@ async fn committed_after(request: AppendRequest) -> Option<u64> {
 async fn a_later_terms_commit_index_commits_no_entry_of_an_earlier_leader() {
     let entries = [id(1, 0), id(1, 1), id(1, 2)];
     let raced = || append(1, None, &entries, Some(id(3, 5)));
-    assert_eq!(committed_after(raced()).await, Some(2), "openraft alone commits the replaced entries");
     assert_eq!(committed_after(AppendFrame::decode(&unguarded(&raced())).unwrap()).await, None);
     assert_eq!(AppendFrame::encode(&raced()), unguarded(&append(1, None, &entries, None)), "for a follower of 1.0.0");
     let regular = append(1, None, &entries, Some(id(1, 1)));
@@ -79,7 +78,7 @@ async fn heartbeats_report_a_lost_entry_a_later_vote_and_a_stalled_disk() {
     let dir = tempfile::tempdir().unwrap();
     let db = Db::open(dir.path()).unwrap();
     let raft = follower(&db).await;
-    raft.append_entries(append(2, None, &[id(2, 0), id(2, 1)], None)).await.unwrap();
+    raft.append_entries(append(2, None, &[id(2, 0), id(2, 1)], None)).await.unwrap().unwrap();
     let answer = async |term, prev| heartbeats::answer(&raft, &db, append(term, Some(prev), &[], None)).await;
     assert_eq!(answer(2, id(2, 1)).await.unwrap(), AppendAnswer::Matching(Some(id(2, 1).into())));
     assert_eq!(answer(2, id(2, 2)).await.unwrap(), AppendAnswer::Conflict(id(2, 2).into()));
@@ -90,4 +89,19 @@ async fn heartbeats_report_a_lost_entry_a_later_vote_and_a_stalled_disk() {
     assert!(answer(2, id(2, 1)).await.unwrap_err().to_string().contains("has not finished a sync"));
     drop(hung);
     raft.shutdown().await.unwrap();
+}
+
+/// The frames are those of 1.2.0, which do not say who has handed over.
+#[tokio::test]
+async fn only_a_handover_by_the_present_leader_overrides_its_lease() {
+    for (term, is_handover, is_granted) in [(6, true, true), (6, false, false), (7, true, false), (5, true, false)] {
+        let dir = tempfile::tempdir().unwrap();
+        let long_lease = Config { election_timeout_max: 3_600_000, ..Config::default() };
+        let raft = follower_with(&Db::open(dir.path()).unwrap(), long_lease).await;
+        raft.append_entries(append(5, None, &[id(5, 0)], None)).await.unwrap().unwrap();
+        let frame = encode(&(StoredVote::from(Vote::new(term, 3)), Some(StoredLogId::from(id(5, 0))), is_handover));
+        let response = server::vote(&raft, decode(&frame).unwrap()).await.unwrap();
+        assert_eq!(response.vote_granted, is_granted, "term {term}, handover: {is_handover}");
+        raft.shutdown().await.unwrap();
+    }
 }

@@ -5,7 +5,7 @@ use catalog_model::{
     frame::Frame,
 };
 use openraft::raft::{
-    AppendEntriesRequest, StreamAppendError, StreamAppendResult, TransferLeaderRequest, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, TransferLeaderRequest, VoteRequest, VoteResponse,
 };
 use serde::{Deserialize, Serialize};
 
@@ -90,7 +90,7 @@ impl AppendFrame {
         Ok(AppendEntriesRequest {
             vote: append.vote.into(),
             prev_log_id: append.prev.map(Into::into),
-            leader_commit: own_commit(append.vote, append.commit).map(Into::into),
+            leader_commit: append.commit.map(Into::into),
             entries: append.entries.into_iter().map(Into::into).collect(),
         })
     }
@@ -112,9 +112,8 @@ pub fn decode_append(frame: Frame) -> std::io::Result<AppendRequest> {
 
 /// Drops a commit index of a later term than the leader's own.
 ///
-/// A replication task of openraft checks that its leader is current, and only then reads the commit index. If the replica is elected
-/// again in between, the task sends the new term's index with the old term's entries, and a follower would commit entries that
-/// were replaced. Both ends drop it, because either may run a release that does not.
+/// With such an index, a follower of 1.0.0 would commit entries that were replaced. openraft ignores one that it receives. It should
+/// send none either, but that depends on a race which no test of ours can provoke.
 fn own_commit(vote: StoredVote, commit: Option<StoredLogId>) -> Option<StoredLogId> {
     commit.filter(|commit| commit.term <= vote.term)
 }
@@ -130,22 +129,23 @@ pub enum AppendAnswer {
     HigherVote(StoredVote),
 }
 
-impl From<StreamAppendResult<TypeConfig>> for AppendAnswer {
-    fn from(result: StreamAppendResult<TypeConfig>) -> Self {
+impl From<AppendResult<TypeConfig>> for AppendAnswer {
+    fn from(result: AppendResult<TypeConfig>) -> Self {
         match result {
             Ok(matching) => Self::Matching(matching.map(Into::into)),
-            Err(StreamAppendError::Conflict(id)) => Self::Conflict(id.into()),
-            Err(StreamAppendError::HigherVote(vote)) => Self::HigherVote(vote.into()),
+            // Released peers cannot read a hint. Without one, the leader finds the last common entry by bisection.
+            Err(AppendError::Conflict { log_id: id, hint: _ }) => Self::Conflict(id.into()),
+            Err(AppendError::HigherVote(vote)) => Self::HigherVote(vote.into()),
         }
     }
 }
 
-impl From<AppendAnswer> for StreamAppendResult<TypeConfig> {
+impl From<AppendAnswer> for AppendResult<TypeConfig> {
     fn from(appended: AppendAnswer) -> Self {
         match appended {
             AppendAnswer::Matching(matching) => Ok(matching.map(Into::into)),
-            AppendAnswer::Conflict(id) => Err(StreamAppendError::Conflict(id.into())),
-            AppendAnswer::HigherVote(vote) => Err(StreamAppendError::HigherVote(vote.into())),
+            AppendAnswer::Conflict(id) => Err(AppendError::Conflict { log_id: id.into(), hint: None }),
+            AppendAnswer::HigherVote(vote) => Err(AppendError::HigherVote(vote.into())),
         }
     }
 }
@@ -163,16 +163,23 @@ impl From<VoteRequest<TypeConfig>> for VoteFrame {
         Self {
             vote: request.vote.into(),
             last_log_id: request.last_log_id.map(Into::into),
-            leadership_transfer: request.leadership_transfer,
+            leadership_transfer: request.leadership_transfer_from.is_some(),
         }
     }
 }
 
-impl From<VoteFrame> for VoteRequest<TypeConfig> {
-    fn from(ballot: VoteFrame) -> Self {
-        let mut request = Self::new(ballot.vote.into(), ballot.last_log_id.map(Into::into));
-        request.leadership_transfer = ballot.leadership_transfer;
-        request
+impl VoteFrame {
+    /// The request for a voter whose present vote is `own`.
+    ///
+    /// openraft wants to know which leader has handed over, and the frame only says that one has. But a successor stands in the term
+    /// after that leader's, and a term has one leader. So it is the voter's leader exactly if the terms are consecutive.
+    pub fn into_request(self, own: Option<StoredVote>) -> VoteRequest<TypeConfig> {
+        let is_predecessor = |own: &StoredVote| own.committed && own.term.checked_add(1) == Some(self.vote.term);
+        VoteRequest {
+            vote: self.vote.into(),
+            last_log_id: self.last_log_id.map(Into::into),
+            leadership_transfer_from: own.filter(|own| self.leadership_transfer && is_predecessor(own)).map(Into::into),
+        }
     }
 }
 

@@ -37,7 +37,7 @@ use crate::{
         upgrade::Upgrades,
     },
     log::LogStore,
-    network::{Failover, Identity, Installs, serve_raft},
+    network::{Failover, Identity, serve_raft},
     raft::newest_level,
     state::Raft,
 };
@@ -58,7 +58,6 @@ pub struct Peers {
     pub snapshots: Snapshots,
     /// The folder for received snapshots.
     pub received: PathBuf,
-    pub installs: Installs,
     pub proposals: Proposals,
     pub reads: Reads,
     /// Reads and changes the members of the group.
@@ -166,9 +165,7 @@ impl Peers {
                     why = self.reads.fault().wait() => Err(io::Error::other(why.clone())),
                 }
             }
-            purpose => {
-                serve_raft(&self.failover, &self.log, (&self.received, &self.installs), purpose, reader, writer).await
-            }
+            purpose => serve_raft(&self.failover, &self.log, &self.received, purpose, reader, writer).await,
         }
     }
 

@@ -4,8 +4,6 @@ mod archiver;
 pub mod clean;
 pub mod compose;
 pub mod down;
-pub mod init;
-pub mod install;
 pub mod logs;
 mod majority;
 mod membership;

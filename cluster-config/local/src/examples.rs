@@ -5,13 +5,10 @@ use std::path::Path;
 use anyhow::{Context, ensure};
 use cluster_config::layout::edit;
 use http_api::hint::{NO_EXAMPLES, TOOL};
+use installer::init::{EMPTY_FILE, HEADER};
 use server_kit::say;
 
 use crate::{launch::Cluster, run_folder};
-
-/// An item file without rows, beside the layout.
-pub const EMPTY_FILE: &str = "no-items.csv";
-pub const HEADER: &str = "item_number,title,topic,cost,quantity\n";
 
 /// Gives the layout an empty file of first items, unless it names a file already. It must be in the layout, because a
 /// leader loads the first items at any start at which the store is still empty.

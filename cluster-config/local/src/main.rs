@@ -7,18 +7,16 @@ use anyhow::Context;
 use clap::{Parser, Subcommand};
 use cluster_authority::Authority;
 use cluster_config::Layout;
+use installer::{bundle, host};
 use local_cluster::{
-    bundle,
     containers::{Compose, PROJECT, SECRETS},
     examples, run_folder,
 };
 use server_kit::{arguments, output, say};
 
-mod bucket;
 mod commands;
 mod deadline;
 mod demo;
-mod host;
 mod probe;
 mod programs;
 
@@ -40,9 +38,9 @@ struct Cli {
 #[derive(Debug, Subcommand)]
 enum Command {
     /// Prepares a store for production: writes a bundle for each machine, with TLS, tokens and an archive key.
-    Init(commands::init::Init),
+    Init(installer::init::Init),
     /// Installs this machine's bundle, and starts its servers under systemd. Running it again is harmless.
-    Install(commands::install::Install),
+    Install(installer::install::Install),
     /// Writes the machines' bundles again, after an edit of the layout that -c names.
     Bundle,
     /// Starts the nodes that do not run, and waits until the cluster serves.

@@ -5,12 +5,10 @@ use std::path::Path;
 use anyhow::Context;
 use cluster_config::{Layout, layout::edit};
 use http_api::hint::{LAYOUT, TOOL};
+use installer::bundle::{self, INSTALLED_LAYOUT};
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    bundle,
-    launch::{BINARIES, Cluster},
-};
+use crate::launch::{BINARIES, Cluster};
 
 /// The file that remembers the layout.
 const FILE: &str = "cluster.json";
@@ -18,10 +16,6 @@ const FILE: &str = "cluster.json";
 const COPY: &str = "layout.toml";
 /// The layout if none is given.
 const DEFAULT_LAYOUT: &str = "4";
-/// The layout of the systemd units.
-pub const INSTALLED_LAYOUT: &str = "/etc/catalog-store/layout.toml";
-/// Beside it, on a machine that was installed from a bundle.
-pub const INSTALLED_BUNDLE: &str = "installed.json";
 
 #[derive(Serialize, Deserialize)]
 struct Remembered {

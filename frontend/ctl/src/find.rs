@@ -36,7 +36,7 @@ pub struct ClusterOptions {
     #[arg(long, global = true, value_name = "FOLDER", default_value = "run")]
     pub run_dir: PathBuf,
     /// Where a package puts the layout.
-    #[arg(skip = run_folder::INSTALLED_LAYOUT)]
+    #[arg(skip = installer::bundle::INSTALLED_LAYOUT)]
     pub installed: PathBuf,
     /// Token and authority.
     #[command(flatten)]
@@ -62,7 +62,7 @@ impl Cluster {
     /// Whether it has the layout of the systemd units.
     pub fn is_installed(&self) -> bool {
         let file = self.layout.as_ref().and_then(|layout| layout.file.as_deref());
-        file.is_some_and(|file| file.as_os_str() == run_folder::INSTALLED_LAYOUT)
+        file.is_some_and(|file| file.as_os_str() == installer::bundle::INSTALLED_LAYOUT)
     }
 
     /// `https` if a front end is asked so, else `http`.

@@ -4,7 +4,6 @@
 
 pub mod access;
 pub mod advice;
-pub mod archiver;
 pub mod cli;
 pub mod commands;
 pub mod csv;

@@ -3,21 +3,20 @@
 use std::time::Duration;
 
 use anyhow::{Context, bail};
-use catalog_net::{Transport, send};
+use catalog_net::Transport;
 use cluster_config::Layout;
 use cluster_tls::{Certificate, CertificateKind};
 use futures::future::join_all;
-use tokio::{io::AsyncReadExt, time::timeout};
+use tokio::time::timeout;
 
 use super::{
     report::{self, Report},
     transport,
 };
+use crate::http_client;
 
 /// How long a server may take.
 const TIMEOUT: Duration = Duration::from_secs(2);
-/// The most bytes of its metrics.
-const MAX_ANSWER: u64 = 4 << 20;
 
 #[derive(Debug, Clone)]
 pub struct Presented {
@@ -81,15 +80,13 @@ async fn ask_all<'a>(
 }
 
 async fn ask(transport: &Transport, node: &str, address: &str, token: Option<&str>) -> anyhow::Result<Answer> {
-    let (mut stream, peer) = transport.connect(node, address).await?;
+    let (stream, peer) = transport.connect(node, address).await?;
     let token = token.and_then(|token| token.split_whitespace().next());
-    let authorization = token.map(|token| format!("Authorization: Bearer {token}\r\n")).unwrap_or_default();
-    send(&mut stream, format!("GET /metrics HTTP/1.0\r\nHost: {address}\r\n{authorization}\r\n").as_bytes()).await?;
-    let mut response = String::new();
-    stream.take(MAX_ANSWER).read_to_string(&mut response).await?;
-    match response.split(' ').nth(1).context("it has refused the connection: see its log")? {
-        "200" => Ok((peer.map(|peer| peer.certificate), Report::parse(&response))),
-        "401" | "403" => bail!("it needs the operator's certificate, or a token that may operate"),
-        status => bail!("it answers {status:.3}"),
+    let response = http_client::get(stream, address, "/metrics", token).await;
+    let response = response.context("it has refused the connection: see its log")?;
+    match response.status.as_u16() {
+        200 => Ok((peer.map(|peer| peer.certificate), Report::parse(&response.text))),
+        401 | 403 => bail!("it needs the operator's certificate, or a token that may operate"),
+        status => bail!("it answers {status}"),
     }
 }

@@ -7,16 +7,18 @@ use std::{
 };
 
 use anyhow::{Context, bail};
-use catalog_net::{Transport, send};
+use catalog_net::Transport;
 use cluster_config::Layout;
-use tokio::{io::AsyncReadExt, runtime::Builder, time::timeout};
+use tokio::{runtime::Builder, time::timeout};
 
-use crate::{say, security::transport};
+use crate::{
+    http_client::{self, Answer},
+    say,
+    security::transport,
+};
 
 /// How long a server may take to say whether it is ready: more than it takes to look for a quorum.
 const TIMEOUT: Duration = Duration::from_secs(3);
-/// An answer is a line or two.
-const MAX_ANSWER: u64 = 64 << 10;
 
 /// Asks `node`, which listens at `listen`, for `/readyz`, and prints what it says.
 pub fn check(layout: &Layout, node: &str, listen: &str) -> anyhow::Result<()> {
@@ -27,24 +29,19 @@ pub fn check(layout: &Layout, node: &str, listen: &str) -> anyhow::Result<()> {
         .build()?
         .block_on(asking)
         .with_context(|| format!("no answer from {listen}"))?;
-    let (head, body) = answer.split_once("\r\n\r\n").unwrap_or((&answer, ""));
-    let status = head.split(' ').nth(1).unwrap_or("no status");
-    if status != "200" {
+    let (status, body) = (answer.status.as_u16(), answer.text);
+    if status != 200 {
         bail!("not ready ({status}): {}", body.trim());
     }
     say!("{}", body.trim());
     Ok(())
 }
 
-async fn ask(transport: &Transport, node: &str, listen: &str) -> anyhow::Result<String> {
+async fn ask(transport: &Transport, node: &str, listen: &str) -> anyhow::Result<Answer> {
     let mut at = listen.to_socket_addrs()?.next().context("it resolves to nothing")?;
     own(&mut at);
-    let (mut stream, _) = transport.connect(node, &at.to_string()).await?;
-    send(&mut stream, format!("GET /readyz HTTP/1.1\r\nHost: {listen}\r\nConnection: close\r\n\r\n").as_bytes())
-        .await?;
-    let mut answer = Vec::new();
-    stream.take(MAX_ANSWER).read_to_end(&mut answer).await?;
-    Ok(String::from_utf8_lossy(&answer).into_owned())
+    let (stream, _) = transport.connect(node, &at.to_string()).await?;
+    http_client::get(stream, listen, "/readyz", None).await
 }
 
 /// Who listens on all interfaces is asked on loopback.

@@ -8,9 +8,15 @@ use std::sync::{
 use bytes::BytesMut;
 use catalog_model::frame::put_frame;
 use catalog_net::frame::{Welcome, accept, answer_hello, write_frame};
+use futures::{StreamExt, stream};
+use openraft::network::{RPCOption, RaftNetworkFactory, v2::RaftNetworkV2};
 use tokio::{net::TcpListener, sync::Semaphore, time::sleep};
 
 use super::*;
+use crate::{
+    network::{Network, wire::AppendRequest},
+    raft::Vote,
+};
 
 const ASKS: u8 = 1;
 const ANSWERS: u8 = 2;
@@ -114,19 +120,34 @@ async fn a_late_answer_is_not_taken_for_another() {
     echo.answers.add_permits(4);
     assert_eq!(answer_to(&mut echo.channel, "third").await, "third");
     assert_eq!(answer_to(&mut echo.channel, "fourth").await, "fourth");
-    assert_eq!(echo.used.load(Ordering::SeqCst), 1, "over one connection");
+    assert_eq!(echo.used.load(Ordering::SeqCst), 3, "each late answer costs its connection");
 }
 
 #[tokio::test]
-async fn a_connection_with_too_many_unanswered_heartbeats_is_replaced() {
-    let mut echo = echo(Purpose::RaftHeartbeat, Duration::ZERO, usize::MAX).await;
-    for late in 0..=MAX_LATE_HEARTBEATS {
-        cancel(&mut echo.channel, &late.to_string()).await;
+async fn a_heartbeat_without_a_response_ends_and_its_connection_is_replaced() {
+    let echo = echo(Purpose::RaftHeartbeat, Duration::ZERO, usize::MAX).await;
+    let Destination { own, target, peer, .. } = echo.channel.to;
+    let mut client = Network::new(own).new_heartbeat_client(target, &peer).await;
+    let heartbeat =
+        || AppendRequest { vote: Vote::new_committed(1, 1), prev_log_id: None, entries: vec![], leader_commit: None };
+    for used in 1..=2 {
+        let mut responses = loop {
+            // Connecting can time out on a busy machine.
+            if let Ok(responses) = client.stream_append(stream::iter([heartbeat()]), RPCOption::new(CALL)).await {
+                break responses;
+            }
+        };
+        tokio::time::pause();
+        let response = timeout(CALL * 5, responses.next()).await.expect("it ends after four intervals");
+        assert!(response.unwrap().is_err());
+        tokio::time::resume();
+        let arrived = async {
+            while echo.used.load(Ordering::SeqCst) < used {
+                sleep(CALL).await;
+            }
+        };
+        timeout(Duration::from_secs(30), arrived).await.expect("each heartbeat has a connection of its own");
     }
-    assert!(!echo.channel.is_open());
-    echo.answers.add_permits(MAX_LATE_HEARTBEATS + 2);
-    assert_eq!(answer_to(&mut echo.channel, "next").await, "next");
-    assert_eq!(echo.used.load(Ordering::SeqCst), 2);
 }
 
 #[tokio::test]

@@ -8,7 +8,7 @@ use catalog_model::{
     frame::{Frame, put_frame},
 };
 use futures::{Stream, StreamExt};
-use openraft::raft::{AppendEntriesRequest, StreamAppendResult};
+use openraft::raft::AppendEntriesRequest;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::{
@@ -19,14 +19,12 @@ use crate::{
     raft::TypeConfig,
 };
 
-/// How long a follower may take to store what it was sent. A disk may stall for long and recover. A follower that is down is
-/// noticed by the heartbeats, not here.
-const STORE_TIMEOUT: Duration = Duration::from_secs(5);
-
-type AppendResult = StreamAppendResult<TypeConfig>;
+type AppendResult = openraft::raft::AppendResult<TypeConfig>;
 
 pub(super) struct AppendSession<'s, S> {
     carries_entries: bool,
+    /// For each response.
+    timeout: Duration,
     connection: &'s mut OpenConnection,
     /// `None` once it has ended.
     requests: Option<S>,
@@ -43,11 +41,12 @@ where
     pub fn new(
         connection: &'s mut OpenConnection,
         carries_entries: bool,
+        timeout: Duration,
         first: AppendEntriesRequest<TypeConfig>,
         requests: S,
     ) -> Self {
         let (first, requests) = (Some(first), Some(requests));
-        Self { carries_entries, connection, requests, first, answer_by: Instant::now() }
+        Self { carries_entries, timeout, connection, requests, first, answer_by: Instant::now() }
     }
 
     /// The next answer, and the session if it goes on.
@@ -95,7 +94,7 @@ where
 
     /// The last of the answers that have already arrived. It includes what those before it say, and each costs Raft some time.
     fn last_buffered(&mut self, mut frame: Frame) -> io::Result<AppendResult> {
-        self.answer_by = Instant::now() + STORE_TIMEOUT;
+        self.answer_by = Instant::now() + self.timeout;
         loop {
             let answer = decode::<AppendAnswer>(&frame.payload)?;
             if self.connection.in_flight() > 0
@@ -118,9 +117,9 @@ where
         let mut bytes = BytesMut::new();
         put_frame(&mut bytes, kind::APPEND, &AppendFrame::encode(request));
         if self.connection.in_flight() == 0 {
-            self.answer_by = Instant::now() + STORE_TIMEOUT;
+            self.answer_by = Instant::now() + self.timeout;
         }
-        timeout(STORE_TIMEOUT, self.connection.send(&bytes))
+        timeout(self.timeout, self.connection.send(&bytes))
             .await
             .unwrap_or_else(|_| Err(timed_out("the sending of entries")))
     }
@@ -129,5 +128,5 @@ where
 async fn answer_in_time(connection: &mut OpenConnection, answer_by: Instant) -> io::Result<Frame> {
     timeout_at(answer_by, connection.answer(kind::APPEND_ANSWER))
         .await
-        .unwrap_or_else(|_| Err(timed_out("the storing of entries")))
+        .unwrap_or_else(|_| Err(timed_out("the response to an append")))
 }

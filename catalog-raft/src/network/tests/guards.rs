@@ -1,17 +1,16 @@
-//! Provokes faults of openraft, first without our guard and then with it. If a first half fails after an update, its guard can go.
+//! Provokes faults that earlier versions of openraft had, so that an update cannot bring one back.
 
 use std::{collections::BTreeMap, path::Path, pin::pin, time::Duration};
 
 use futures::{poll, stream};
 use openraft::{RaftSnapshotBuilder, ServerState, storage::RaftStateMachine};
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
-use super::{append, follower_with_log};
+use super::{append, follower};
 use crate::{
     disk::Db,
     group::handover,
     log::testing::id,
-    network::Installs,
     raft::{LogId, Peer, Vote},
     state::{Snapshot, StateMachine},
 };
@@ -34,16 +33,12 @@ async fn snapshot_up_to(last: u64, dir: &Path) -> Snapshot {
 #[tokio::test]
 async fn a_leader_whose_successor_is_gone_leads_again() {
     let dir = tempfile::tempdir().unwrap();
-    let (raft, _) = follower_with_log(&Db::open(dir.path()).unwrap()).await;
+    let raft = follower(&Db::open(dir.path()).unwrap()).await;
     raft.runtime_config().elect(true);
     raft.initialize(BTreeMap::from([(2, Peer::default())])).await.unwrap();
     let term = raft.wait(TIMEOUT).state(ServerState::Leader, "the only voter").await.unwrap().current_term;
     let serves = async || raft.ensure_linearizable(openraft::ReadPolicy::ReadIndex).await.is_ok();
     assert!(serves().await);
-
-    raft.trigger().transfer_leader(3).await.unwrap();
-    sleep(Duration::from_millis(raft.config().election_timeout_max * 3)).await;
-    assert!(!serves().await, "openraft alone stays in the handover");
 
     assert_eq!(handover::transfer(&raft, 3).await, None);
     raft.wait(TIMEOUT)
@@ -58,34 +53,27 @@ async fn a_leader_whose_successor_is_gone_leads_again() {
 async fn a_snapshot_of_committed_entries_is_acknowledged_only_after_their_sync() {
     let dir = tempfile::tempdir().unwrap();
     let (db, vote) = (Db::open(dir.path()).unwrap(), Vote::new_committed(1, 1));
-    let ((raft, log), snapshot) = (follower_with_log(&db).await, snapshot_up_to(3, dir.path()).await);
-    raft.append_entries(append(1, None, &[], None)).await.unwrap();
+    let (raft, snapshot) = (follower(&db).await, snapshot_up_to(3, dir.path()).await);
+    raft.append_entries(append(1, None, &[], None)).await.unwrap().unwrap();
     let hung = db.syncs().hang();
     let mut appended = pin!(raft.append_entries(append(1, None, &entries_up_to(3), Some(id(1, 3)))));
     assert!(poll!(&mut appended).is_pending());
     raft.wait(TIMEOUT).applied_index(Some(3), "committed by the others").await.unwrap();
 
-    let unguarded = timeout(TIMEOUT.unwrap(), raft.install_full_snapshot(vote, snapshot.clone())).await;
-    assert!(unguarded.is_ok() && poll!(&mut appended).is_pending(), "openraft alone does not wait for the disk");
-
-    let installs = Installs::default();
-    let mut guarded = pin!(installs.install(&raft, &log, vote, snapshot));
-    assert!(timeout(A_WHILE, &mut guarded).await.is_err());
+    let mut installed = pin!(raft.install_full_snapshot(vote, snapshot));
+    assert!(timeout(A_WHILE, &mut installed).await.is_err());
     drop(hung);
-    assert_eq!(guarded.await.unwrap(), vote);
+    assert_eq!(installed.await.unwrap().vote, vote);
     raft.shutdown().await.unwrap();
 }
 
 /// While a snapshot waits for the disk, a leader finds entries that the follower has, and then sends a newer snapshot.
-async fn survives_two_snapshots(installs: Option<Installs>) -> bool {
+async fn survives_two_snapshots() -> bool {
     let dir = tempfile::tempdir().unwrap();
-    let ((raft, log), vote) = (follower_with_log(&Db::open(dir.path()).unwrap()).await, Vote::new_committed(2, 1));
+    let (raft, vote) = (follower(&Db::open(dir.path()).unwrap()).await, Vote::new_committed(2, 1));
     let (older, newer) = (snapshot_up_to(3, dir.path()).await, snapshot_up_to(8, dir.path()).await);
-    raft.append_entries(append(1, None, &entries_up_to(9), None)).await.unwrap();
-    let install = async |snapshot| match &installs {
-        Some(installs) => installs.install(&raft, &log, vote, snapshot).await.is_ok(),
-        None => raft.install_full_snapshot(vote, snapshot).await.is_ok(),
-    };
+    raft.append_entries(append(1, None, &entries_up_to(9), None)).await.unwrap().unwrap();
+    let install = async |snapshot| raft.install_full_snapshot(vote, snapshot).await.is_ok();
     // The installation needs the runtime's only thread for blocking work.
     let (resume, stalled) = std::sync::mpsc::channel::<()>();
     tokio::task::spawn_blocking(move || stalled.recv());
@@ -106,6 +94,21 @@ async fn survives_two_snapshots(installs: Option<Installs>) -> bool {
 #[test]
 fn no_entry_is_applied_ahead_of_a_queued_snapshot() {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().max_blocking_threads(1).build().unwrap();
-    assert!(!runtime.block_on(survives_two_snapshots(None)), "openraft alone panics");
-    assert!(runtime.block_on(survives_two_snapshots(Some(Installs::default()))));
+    assert!(runtime.block_on(survives_two_snapshots()));
+}
+
+#[tokio::test]
+async fn a_heartbeat_does_not_wait_for_the_sync_of_later_entries() {
+    let dir = tempfile::tempdir().unwrap();
+    let db = Db::open(dir.path()).unwrap();
+    let raft = follower(&db).await;
+    raft.append_entries(append(1, None, &entries_up_to(1), None)).await.unwrap().unwrap();
+    let hung = db.syncs().hang();
+    let mut appended = pin!(raft.append_entries(append(1, Some(id(1, 1)), &[id(1, 2)], None)));
+    assert!(poll!(&mut appended).is_pending());
+    let heartbeat = raft.append_entries(append(1, Some(id(1, 1)), &[], None));
+    assert_eq!(timeout(TIMEOUT.unwrap(), heartbeat).await.unwrap().unwrap(), Ok(Some(id(1, 1))));
+    assert!(poll!(&mut appended).is_pending());
+    drop(hung);
+    raft.shutdown().await.unwrap();
 }

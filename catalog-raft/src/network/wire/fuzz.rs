@@ -27,7 +27,12 @@ fn fuzz_appends() {
 fn fuzz_vote_requests() {
     fuzz_values("vote requests", made(), encode::<VoteFrame>, |bytes| {
         let request: VoteFrame = decode(bytes).ok()?;
-        Some(VoteFrame::from(VoteRequest::from(request)))
+        let predecessor = request.vote.term.checked_sub(1).map(|term| StoredVote { term, node: 1, committed: true });
+        // No leader precedes term 0, so nobody can have handed over.
+        let is_dropped = request.leadership_transfer && predecessor.is_none();
+        let mut again = VoteFrame::from(request.into_request(predecessor));
+        again.leadership_transfer |= is_dropped;
+        Some(again)
     });
 }
 
@@ -43,7 +48,7 @@ fn fuzz_answers_to_votes() {
 fn fuzz_answers_to_appends() {
     fuzz_values("answers to appends", made(), encode::<AppendAnswer>, |bytes| {
         let answer: AppendAnswer = decode(bytes).ok()?;
-        Some(AppendAnswer::from(StreamAppendResult::from(answer)))
+        Some(AppendAnswer::from(AppendResult::from(answer)))
     });
 }
 

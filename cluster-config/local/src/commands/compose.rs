@@ -75,7 +75,7 @@ pub async fn wait(compose: &Compose, cluster: &mut Cluster) -> anyhow::Result<()
         cluster.layout = compose.reachable_layout(compose.layout()?)?;
         let current = &*cluster;
         let checks = current.nodes().into_iter().map(|node| async move {
-            let why = probe::ready(current, &node).await.err()?;
+            let why = probe::ready(&current.layout, &node).await.err()?;
             Some((node, why))
         });
         let missing: Vec<(String, String)> = join_all(checks).await.into_iter().flatten().collect();

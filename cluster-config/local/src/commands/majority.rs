@@ -17,7 +17,7 @@ const POLL: Duration = Duration::from_millis(100);
 pub async fn unready(cluster: &Cluster) -> BTreeMap<String, String> {
     let checks = cluster.layout.catalogs.iter().map(|node| async {
         let ready = match cluster.may_answer(&node.name) {
-            true => probe::ready(cluster, &node.name).await,
+            true => probe::ready(&cluster.layout, &node.name).await,
             false => Err("down or paused".to_owned()),
         };
         Some((node.name.clone(), ready.err()?))

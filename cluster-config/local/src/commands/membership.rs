@@ -17,7 +17,8 @@ use catalog_net::client::{CatalogClient, Error, incarnation_of};
 use cluster_authority::Authority;
 use cluster_config::{CatalogNode, layout};
 use http_api::hint::{NODE, TOOL};
-use local_cluster::{bundle, launch::Cluster, run_folder};
+use installer::bundle;
+use local_cluster::{launch::Cluster, run_folder};
 use rustix::fs::{FlockOperation, flock};
 use server_kit::{say, security::transport};
 use tokio::time::sleep;
@@ -55,7 +56,7 @@ pub(super) struct MembershipChange {
 impl MembershipChange {
     pub fn begin(cluster: Cluster) -> anyhow::Result<Self> {
         ensure!(
-            !Path::new(&cluster.selector).with_file_name(run_folder::INSTALLED_BUNDLE).exists(),
+            !Path::new(&cluster.selector).with_file_name(bundle::INSTALLED_BUNDLE).exists(),
             "this machine's layout comes from a bundle: run this where cluster-config init ran, with -c shop/layout.toml"
         );
         // Also finds a missing authority before anything is changed.
@@ -324,7 +325,7 @@ impl MembershipChange {
         let (mut know, mut silent) = (0, Vec::new());
         for front in &fronts {
             loop {
-                match probe::catalogs_seen_by(&self.cluster, &front.name).await {
+                match probe::catalogs_seen_by(&self.cluster.layout, &front.name).await {
                     Some(seen) if seen == voters => know += 1,
                     Some(seen) => {
                         ensure!(

@@ -10,10 +10,8 @@ use cluster_config::{
     layout::{edit, is_loopback},
 };
 use http_api::hint::{ADDRESSES, NODE, TOOL};
-use local_cluster::{
-    bundle,
-    launch::{Cluster, free_addresses},
-};
+use installer::bundle;
+use local_cluster::launch::{Cluster, free_addresses};
 use server_kit::say;
 
 use super::{membership::MembershipChange, services, signals::STOP_TIMEOUT, status};

@@ -108,12 +108,12 @@ pub async fn wait_until_caught_up(cluster: &Cluster, node: &str) -> anyhow::Resu
             let statuses = probe::statuses(cluster).await;
             target = probe::leader(&statuses).map(|(_, leads)| leads.committed);
         }
-        let why = match probe::ready(cluster, node).await {
+        let why = match probe::ready(&cluster.layout, node).await {
             Err(why) => why,
             Ok(()) if !is_catalog => return Ok(None),
-            Ok(()) => match (probe::status(cluster, node).await, target) {
+            Ok(()) => match (probe::status(&cluster.layout, node).await, target) {
                 (Some(status), Some(target)) if status.applied >= target => {
-                    match probe::search_ready(cluster, node).await {
+                    match probe::search_ready(&cluster.layout, node).await {
                         Ok(()) => return Ok(Some(status)),
                         Err(why) => why,
                     }

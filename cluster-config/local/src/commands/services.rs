@@ -2,7 +2,8 @@
 
 use cluster_config::CatalogNode;
 use http_api::hint::{NODE, TOOL, unit};
-use local_cluster::{bundle, launch::Cluster, run_folder::INSTALLED_LAYOUT};
+use installer::bundle::{self, INSTALLED_LAYOUT};
+use local_cluster::launch::Cluster;
 
 /// The command that does `verb`, `stop` or `restart`, to the replica `name`.
 pub(super) fn command(cluster: &Cluster, verb: &str, name: &str) -> String {

@@ -83,7 +83,7 @@ pub async fn missing(cluster: &Cluster, nodes: &[String]) -> BTreeMap<String, St
         let why = match cluster.process(node).and_then(|process| process.state()) {
             None if cluster.is_local(node) => "not running".into(),
             Some(State::Paused) => format!("paused; run {TOOL} resume {NODE}{node}"),
-            _ => probe::ready(cluster, node).await.err()?,
+            _ => probe::ready(&cluster.layout, node).await.err()?,
         };
         Some((node.clone(), why))
     });

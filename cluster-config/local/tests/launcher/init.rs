@@ -3,7 +3,7 @@
 use std::{fs, os::unix::fs::MetadataExt, path::Path, process::Command};
 
 use cluster_config::Layout;
-use local_cluster::bundle::Bundle;
+use installer::bundle::Bundle;
 use server_kit::security::token_file;
 
 const KEY: &[(&str, &str)] = &[("AWS_ACCESS_KEY_ID", "id"), ("AWS_SECRET_ACCESS_KEY", "a $ecret")];

@@ -5,16 +5,17 @@ mod survey;
 mod verify;
 
 use archive::{Recipients, Store};
+use archiver::Archiver;
 use cluster_config::{Archive, Layout};
 use serde_json::json;
 use server_kit::security::transport;
 
 use self::survey::Subject;
 use crate::{
-    archiver::Archiver,
     cli::{ArchiveAction, Verify},
     failure::Failure,
     output::{Output, busy},
+    signals::interrupted,
 };
 
 pub async fn archive(
@@ -44,7 +45,7 @@ pub async fn archive(
     }
     let archiver = Archiver::new(store, recipients, *keep_days, catalog("archiver").map_err(wrong)?, layout.log_format);
     let ArchiveAction::Base { create } = action else {
-        archiver.run(matches!(action, ArchiveAction::Run { take_turns: true, .. })).await;
+        archiver.run(matches!(action, ArchiveAction::Run { take_turns: true, .. }), interrupted()).await;
         return Ok(());
     };
     let progress = busy("uploading a base");

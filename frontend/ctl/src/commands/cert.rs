@@ -7,7 +7,7 @@ use std::{io, time::Duration};
 use catalog_net::Transport;
 use cluster_authority::{Authority, Exchange, Host};
 use cluster_config::Layout;
-use local_cluster::bundle;
+use installer::bundle;
 use serde_json::json;
 use server_kit::{security::inspect, text::shell_word};
 use tokio::time::{Instant, sleep};

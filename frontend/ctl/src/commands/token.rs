@@ -6,7 +6,7 @@ use std::{path::Path, time::Duration};
 
 use cluster_config::{Layout, layout::is_loopback};
 use http_api::hint::{SECURE, TOOL};
-use local_cluster::bundle;
+use installer::bundle;
 use serde_json::json;
 use server_kit::{
     security::token_file::{self, Token},

@@ -1,13 +1,13 @@
 //! `archive status`: what can be recovered, by the names in the store. It needs no key, and does not read the objects.
 
 use archive::{History, format_time};
+use archiver::timeline;
 use catalog_model::Revision;
 use serde::Serialize;
 use server_kit::{table::table, text::grouped};
 
 use super::survey::{Subject, Survey};
 use crate::{
-    archiver::timeline,
     failure::Failure,
     output::{Output, spinner},
 };

@@ -3,13 +3,12 @@
 use std::time::Duration;
 
 use archive::{History, HistoryId, Keys, Store, Tail};
+use archiver::{link::Link, timeline};
 use catalog_model::Revision;
 use catalog_net::client::{CatalogClient, ReplicaAddress};
 use cluster_config::ArchiveUrl;
 use futures::future::join_all;
 use tokio::time::{Instant, sleep, timeout};
-
-use crate::archiver::{link::Link, timeline};
 
 /// How long a replica may take to respond.
 const TIMEOUT: Duration = Duration::from_secs(3);

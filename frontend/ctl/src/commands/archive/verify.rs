@@ -8,6 +8,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use archive::{History, Identities, Keys, Listed, Note};
+use archiver::{contents::Contents, own_clock_ms};
 use catalog_model::Revision;
 use serde::Serialize;
 use server_kit::text::grouped;
@@ -15,7 +16,6 @@ use tokio::process::Command;
 
 use super::survey::{self, Subject};
 use crate::{
-    archiver::{contents::Contents, own_clock_ms},
     cli::Verify,
     failure::{Exit, Failure},
     output::{Output, note, spinner, warn},

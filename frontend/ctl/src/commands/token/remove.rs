@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, path::Path, time::Duration};
 
 use cluster_config::{Layout, layout::is_loopback};
-use local_cluster::bundle;
+use installer::bundle;
 use serde_json::json;
 use server_kit::security::{inspect, token_file, transport};
 use tokio::time::{Instant, sleep};

@@ -1,0 +1,230 @@
+//! Uploads a base: a backup that is checked, compressed and encrypted on its way, without touching this machine's disk.
+
+use std::{
+    io::{self, Read, Write},
+    time::Duration,
+};
+
+use anyhow::{Context, anyhow, bail, ensure};
+use archive::{BaseName, Checksum, Hasher, HistoryId, Note, Recipients, Upload};
+use bytes::Bytes;
+use catalog_model::Revision;
+use catalog_net::client::{BackupPart, BackupStream, ReplicaAddress};
+use server_kit::text::grouped;
+use tokio::{
+    sync::{mpsc, oneshot},
+    time::{sleep, timeout},
+};
+
+use super::{link::Link, shared::Session};
+
+/// How long a replica may take to write its snapshot.
+const SNAPSHOT_TIMEOUT: Duration = Duration::from_secs(30 * 60);
+/// Received chunks that may wait for the thread.
+const WAITING_CHUNKS: usize = 4;
+/// The greatest `nice` value.
+const LOWEST_PRIORITY: i32 = 19;
+/// The pause after a base or a failure. It doubles while more are wanted, because each attempt may cost a replica a snapshot.
+const FIRST_PAUSE: Duration = Duration::from_millis(500);
+const MAX_PAUSE: Duration = Duration::from_secs(10 * 60);
+
+/// Uploads a base whenever the checker wants one. Never returns.
+pub(crate) async fn run(session: &Session<'_>) {
+    let (log, mut pause) = (&session.archiver.log, FIRST_PAUSE);
+    loop {
+        session.needs_base.notified().await;
+        if !session.progress.get().wants_base {
+            pause = FIRST_PAUSE;
+            continue;
+        }
+        // An attempt without a majority fails at no cost, and must not lengthen the pause.
+        if !session.archiver.replicas.has_majority(session.group) {
+            sleep(FIRST_PAUSE).await;
+            session.needs_base.notify_one();
+            continue;
+        }
+        match upload(session).await {
+            Ok(_) => {
+                log.clear("base");
+                session.update(|progress| (progress.wants_base, progress.changes) = (false, progress.changes + 1));
+                session.needs_check.notify_one();
+                // Only the next check may end the pauses: the new base may be damaged too.
+                let _ = timeout(Duration::ZERO, session.needs_base.notified()).await;
+            }
+            Err(error) => {
+                log.warn("base", format_args!("no base was uploaded: {error:#}; retrying"));
+                session.needs_base.notify_one();
+            }
+        }
+        sleep(pause).await;
+        pause = (pause * 2).min(MAX_PAUSE);
+    }
+}
+
+/// Returns the revision of the new base. Followers are asked first, since the leader has more to do.
+pub(crate) async fn upload(session: &Session<'_>) -> anyhow::Result<Revision> {
+    let replicas = &session.archiver.replicas;
+    let mut candidates = replicas.of(session.group);
+    candidates.sort_by_key(|(replica, _)| replicas.catalog.leader() == Some(replica.id));
+    let mut failure = anyhow!("no replica responds");
+    for (replica, _) in candidates {
+        match timeout(SNAPSHOT_TIMEOUT, begin(session, &replica)).await {
+            Ok(Ok(backup)) => return transfer(session, backup).await,
+            Ok(Err(error)) => failure = error.context(replica.name),
+            Err(_) => failure = anyhow!("{} has not completed its snapshot", replica.name),
+        }
+    }
+    Err(failure)
+}
+
+/// A backup whose first chunk has arrived.
+struct Backup {
+    name: BaseName,
+    stream: BackupStream,
+    first: Bytes,
+    bytes: u64,
+}
+
+async fn begin(session: &Session<'_>, replica: &ReplicaAddress) -> anyhow::Result<Backup> {
+    let catalog = &session.archiver.replicas.catalog;
+    let mut stream = BackupStream::ask(catalog.options(), catalog.transport(), replica).await?;
+    let mut bytes = 0;
+    let first = loop {
+        match stream.next().await? {
+            BackupPart::Writes => {}
+            BackupPart::Begins { bytes: length, .. } => bytes = length,
+            BackupPart::Bytes(first) => break first,
+        }
+    };
+    let (revision, state) = snapshot_file::peek_state(&first[..])?;
+    ensure!(HistoryId::of(state.group) == Some(session.group), "it has another history by now");
+    session.confirm(&mut Link::default(), replica).await?;
+    let name = BaseName {
+        history: session.id,
+        revision,
+        time_ms: state.clock.time_ms,
+        parent: session.parent.or(HistoryId::of(state.parent_group)),
+        keys: session.archiver.recipients.keys(),
+        uploaded_ms: Some(session.archiver.replicas.clocks_ms(session.group).1),
+        erased_at: Some(state.erased_at),
+    };
+    Ok(Backup { name, stream, first, bytes })
+}
+
+async fn transfer(session: &Session<'_>, backup: Backup) -> anyhow::Result<Revision> {
+    let (archiver, Backup { name, mut stream, first, bytes }) = (session.archiver, backup);
+    let (chunk_sender, chunks) = mpsc::channel(WAITING_CHUNKS);
+    let (part_sender, mut parts) = mpsc::channel(1);
+    let (result_sender, packed) = oneshot::channel();
+    let recipients = archiver.recipients.clone();
+    std::thread::Builder::new().name("base".into()).spawn(move || {
+        // On Linux this affects only the thread: segments keep their priority.
+        let _ = rustix::process::nice(LOWEST_PRIORITY);
+        let _ = result_sender.send(pack(chunks, &recipients, part_sender));
+    })?;
+    let mut upload = archiver.store.upload(&name.key()).await?;
+    let send = async {
+        while let Some(part) = parts.recv().await {
+            upload.write(part).await?;
+        }
+        anyhow::Ok(())
+    };
+    let sent = async {
+        tokio::try_join!(receive(&mut stream, first, bytes, chunk_sender), send)?;
+        let checksum = packed.await.map_err(io::Error::other).flatten().context("the replica's backup")?;
+        let note = Note::BaseChecksum { revision: name.revision, uploaded_ms: name.uploaded_ms.unwrap_or(0), checksum };
+        archiver.store.note(session.id, note).await.map(|()| checksum.bytes)
+    };
+    let stored = match sent.await {
+        Ok(bytes) => bytes,
+        Err(error) => {
+            upload.abort().await;
+            return Err(error);
+        }
+    };
+    upload.finish().await?;
+    // A base is a backup too. If the group does not hear of it, it is still complete.
+    let _ = stream.note_kept().await;
+    let megabytes = grouped(stored.div_ceil(1_000_000));
+    archiver.log.info(format_args!("uploaded a base at revision {}, {megabytes} MB", name.revision));
+    Ok(name.revision)
+}
+
+/// Passes on `chunk` and those after it, `missing` bytes in all.
+async fn receive(
+    stream: &mut BackupStream,
+    mut chunk: Bytes,
+    mut missing: u64,
+    to: mpsc::Sender<Bytes>,
+) -> anyhow::Result<()> {
+    loop {
+        missing = missing.checked_sub(chunk.len() as u64).context("the replica sent too much")?;
+        // If the thread has ended, it says why.
+        if to.send(chunk).await.is_err() || missing == 0 {
+            return Ok(());
+        }
+        let BackupPart::Bytes(next) = stream.next().await.context("the connection to the replica broke")? else {
+            bail!("the replica sent something else than a backup");
+        };
+        chunk = next;
+    }
+}
+
+/// Checks the chunks, and turns them into the parts of an object.
+fn pack(chunks: mpsc::Receiver<Bytes>, recipients: &Recipients, to: mpsc::Sender<Bytes>) -> io::Result<Checksum> {
+    let mut parts = Parts { part: Vec::new(), to, hasher: Hasher::default() };
+    recipients.encrypt(&mut parts, |output| {
+        let mut tee = Tee { chunks, chunk: Bytes::new(), copy: snapshot_file::compressor(output)? };
+        snapshot_file::check(&mut tee)?;
+        tee.copy.finish().map(drop)
+    })?;
+    parts.send().map(|()| parts.hasher.finish())
+}
+
+/// Reads chunks, and copies them.
+struct Tee<W> {
+    chunks: mpsc::Receiver<Bytes>,
+    chunk: Bytes,
+    copy: W,
+}
+
+impl<W: Write> Read for Tee<W> {
+    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        if self.chunk.is_empty() {
+            self.chunk = self.chunks.blocking_recv().unwrap_or_default();
+            self.copy.write_all(&self.chunk)?;
+        }
+        let length = buffer.len().min(self.chunk.len());
+        buffer[..length].copy_from_slice(&self.chunk.split_to(length));
+        Ok(length)
+    }
+}
+
+/// Cuts what is written into parts of one size, which some S3 servers require.
+struct Parts {
+    part: Vec<u8>,
+    to: mpsc::Sender<Bytes>,
+    hasher: Hasher,
+}
+
+impl Parts {
+    fn send(&mut self) -> io::Result<()> {
+        self.hasher.add(&self.part);
+        self.to.blocking_send(std::mem::take(&mut self.part).into()).map_err(|_| io::ErrorKind::BrokenPipe.into())
+    }
+}
+
+impl Write for Parts {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.part.len() == Upload::PART_BYTES {
+            self.send()?;
+        }
+        let length = bytes.len().min(Upload::PART_BYTES - self.part.len());
+        self.part.extend_from_slice(&bytes[..length]);
+        Ok(length)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}

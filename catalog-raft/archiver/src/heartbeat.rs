@@ -1,0 +1,46 @@
+//! Notes in the archive up to which moment it is complete. Without that, a recovery could not tell a quiet store from a dead
+//! archiver, nor the last segment from the last one that is left.
+
+use std::time::Duration;
+
+use anyhow::{Context, ensure};
+use archive::{Heartbeat, Note};
+use tokio::time::{Instant, sleep};
+
+use super::{link::Link, replicas::POLL, shared::Session};
+
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+/// Never returns.
+pub(crate) async fn run(session: &Session<'_>) {
+    let (store, mut link, mut last) = (&session.archiver.store, Link::default(), None);
+    loop {
+        // The other tasks log why replicas or the archive fail.
+        let Ok(note) = next(session, &mut link).await.map(Note::Heartbeat) else {
+            sleep(RETRY_PAUSE).await;
+            continue;
+        };
+        if store.note(session.id, note).await.is_ok() {
+            session.archiver.has_uploaded.notify_waiters();
+            if let Some(before) = last.replace(note).filter(|before| *before != note) {
+                let _ = store.delete(&before.key(session.id)).await;
+            }
+        }
+        sleep(Heartbeat::INTERVAL).await;
+    }
+}
+
+async fn next(session: &Session<'_>, link: &mut Link) -> anyhow::Result<Heartbeat> {
+    let (replicas, began) = (&session.archiver.replicas, Instant::now());
+    let (replica, _) = replicas.of(session.group).into_iter().next().context("no replica responds")?;
+    let (position, details) = link.position(&replicas.catalog, &replica).await?;
+    ensure!(position.history == Some(session.group), "it has another history by now");
+    let time_ms = details.context("it runs version 1.1.0")?.now_ms.min(super::own_clock_ms());
+    let revision = link.read_index(&replicas.catalog, &replica).await?;
+    while session.progress.get().copied < revision {
+        ensure!(began.elapsed() < Heartbeat::INTERVAL, "the log is not being copied");
+        sleep(POLL).await;
+    }
+    ensure!(session.is_confirmed() && replicas.connected_at() < Some(began), "the store may have been rolled back");
+    Ok(Heartbeat { revision, time_ms })
+}

@@ -1,0 +1,154 @@
+//! The archiver: the daemon behind `catalogctl archive run`.
+//!
+//! The archiver pulls. Each second it asks a replica for the committed entries after the last one in the archive, and
+//! it tells all replicas how far it is, so that they keep the rest, within limits. If replicas pushed, each would need
+//! the bucket's credentials, and the work would have to follow the leader. A recovery runs the replica's own state
+//! machine over the archived entries (`recover.rs` of a replica).
+//!
+//! # Invariants
+//!
+//! - The archiver keeps no state. At its start it learns from the names in the archive where to continue.
+//! - Only committed entries are archived, and no write waits for the archiver.
+//! - Replicas are told what the `checker` has found in the archive, and the segments that have continued it since.
+//! - Nothing from a connection is archived, and nothing is reported on one, before `timeline` has confirmed that the store still
+//!   has the archived writes. Disks can only be rolled back between two connections.
+
+mod base;
+mod checker;
+pub mod contents;
+mod copier;
+mod expiry;
+mod heartbeat;
+pub mod link;
+mod log;
+mod replicas;
+mod shared;
+pub mod timeline;
+mod turns;
+
+use std::{cell::Cell, io, time::Duration};
+
+use anyhow::{Context, ensure};
+use archive::{Recipients, Store};
+use catalog_model::Revision;
+use catalog_net::client::CatalogClient;
+use cluster_config::LogFormat;
+use tokio::{
+    sync::SetOnce,
+    time::{Instant, sleep},
+};
+
+use self::{log::Log, replicas::Replicas, shared::Session, turns::Turns};
+pub use self::{replicas::own_clock_ms, shared::Archiver};
+
+/// The pause before another attempt to begin. It doubles while the archive is at fault, because attempts cost requests.
+const RETRY_PAUSE: Duration = Duration::from_millis(250);
+const MAX_RETRY_PAUSE: Duration = Duration::from_secs(10);
+/// How long the last upload may take after SIGTERM.
+const STOP_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long `archive base` waits for a majority of the replicas.
+const REPLICAS_TIMEOUT: Duration = Duration::from_secs(10);
+
+impl Archiver {
+    pub fn new(
+        store: Store,
+        recipients: Recipients,
+        keep_days: u32,
+        catalog: CatalogClient,
+        format: LogFormat,
+    ) -> Self {
+        let (started, written) = ((Instant::now(), own_clock_ms()), Cell::default());
+        Self {
+            store,
+            recipients,
+            keep_days,
+            replicas: Replicas::new(catalog),
+            log: Log::new(format),
+            started,
+            written,
+            has_uploaded: Default::default(),
+        }
+    }
+
+    /// Archives until `interrupted` succeeds. It outlasts all failures of replicas and of the store.
+    pub async fn run(&self, takes_turns: bool, interrupted: impl Future<Output = io::Result<()>>) {
+        let stop = SetOnce::new();
+        let stopped = async {
+            if interrupted.await.is_err() {
+                return std::future::pending().await;
+            }
+            let _ = stop.set(());
+            sleep(STOP_TIMEOUT).await;
+            self.log.warn("stop", "stopped before the last writes were archived");
+        };
+        let work = async {
+            if takes_turns {
+                Turns::new(self).run(&stop).await
+            } else {
+                self.archive(&stop).await
+            }
+            self.log.info("stopped");
+        };
+        tokio::select! {
+            () = stopped => {}
+            () = work => {}
+            () = self.replicas.poll(&self.log) => {}
+        }
+    }
+
+    async fn archive(&self, stop: &SetOnce<()>) {
+        let mut pause = RETRY_PAUSE;
+        while !stop.initialized() {
+            pause = match self.follow(stop).await {
+                Ok(()) => RETRY_PAUSE,
+                Err(error) => {
+                    self.log.warn("start", format_args!("{error:#}; retrying"));
+                    (pause * 2).min(MAX_RETRY_PAUSE)
+                }
+            };
+            let _ = tokio::time::timeout(pause, stop.wait()).await;
+        }
+    }
+
+    /// Archives the replicas' history until they have another one, until its folder is gone, or until `stop`.
+    async fn follow(&self, stop: &SetOnce<()>) -> anyhow::Result<()> {
+        let Some(group) = self.replicas.history() else { return Ok(()) };
+        let opened = Session::open(self, group, false).await;
+        let session = opened.inspect_err(|error| self.replicas.report_failure(group, &self.store, error))?;
+        self.log.clear("start");
+        let copied = session.progress.get().copied;
+        self.log.info(format_args!("archiving history {} to {}, after revision {copied}", session.id, self.store));
+        tokio::select! {
+            () = copier::run(&session, stop) => {}
+            () = checker::run(&session) => {}
+            () = base::run(&session) => {}
+            () = expiry::run(&session) => {}
+            () = heartbeat::run(&session) => {}
+            _ = session.is_over.wait() => {}
+        }
+        Ok(())
+    }
+
+    /// Uploads one base, and returns its revision. With `create`, a missing archive begins again.
+    pub async fn upload_base(&self, create: bool) -> anyhow::Result<Revision> {
+        let upload = async {
+            let began = Instant::now();
+            loop {
+                let Some(group) = self.replicas.history().filter(|group| self.replicas.has_majority(*group)) else {
+                    ensure!(began.elapsed() < REPLICAS_TIMEOUT, "most replicas do not respond: see catalogctl status");
+                    sleep(RETRY_PAUSE).await;
+                    continue;
+                };
+                let session = Session::open(self, group, create).await?;
+                let uploaded = base::upload(&session).await;
+                if !session.is_over.initialized() {
+                    return uploaded.context("no base was uploaded");
+                }
+            }
+        };
+        tokio::select! {
+            uploaded = upload => uploaded,
+            () = self.replicas.poll(&self.log) => unreachable!("polling never ends"),
+        }
+    }
+}

@@ -1,0 +1,192 @@
+//! The archiver's view of the replicas. It tells each one how far the archive has come, and learns what that one has. A replica that
+//! hangs delays no other.
+
+use std::{
+    cell::{Cell, RefCell},
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    time::{Duration, UNIX_EPOCH},
+};
+
+use archive::{
+    HistoryId, Store,
+    wire::{Details, Findings, Position, Ticket},
+};
+use catalog_model::{NodeId, Revision};
+use catalog_net::client::{CatalogClient, ReplicaAddress};
+use futures::{StreamExt, stream::FuturesUnordered};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::{link::Link, log::Log};
+
+/// Between two requests for a replica's position.
+pub(crate) const POLL: Duration = Duration::from_millis(200);
+/// A replica that has not told its position for so long is passed over.
+const FRESH: Duration = Duration::from_secs(1);
+/// A new store has no history until its first write.
+const FOUNDING_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// What a replica has said last, and when.
+type Heard = (Position, Option<Details>, Instant);
+
+/// All members of the group.
+pub(crate) struct Replicas {
+    /// Learns of replicas that replace those of the layout.
+    pub catalog: CatalogClient,
+    /// This archiver's, if it takes turns with others.
+    pub ticket: Cell<Option<Ticket>>,
+    positions: RefCell<BTreeMap<NodeId, Heard>>,
+    report: RefCell<Option<Report>>,
+    /// When a replica last responded on a new connection.
+    connected_at: Cell<Option<Instant>>,
+}
+
+/// What replicas are told.
+#[derive(Debug, Clone)]
+pub(crate) struct Report {
+    pub group: HistoryId,
+    pub recoverable: Revision,
+    pub findings: Findings,
+    /// When the last full check began.
+    pub checked_at: Option<Instant>,
+    /// When the last confirmation of the timeline began.
+    pub confirmed_at: Option<Instant>,
+}
+
+impl Replicas {
+    pub fn new(catalog: CatalogClient) -> Self {
+        Self {
+            catalog,
+            ticket: Cell::default(),
+            positions: RefCell::default(),
+            report: RefCell::default(),
+            connected_at: Cell::default(),
+        }
+    }
+
+    /// Sets what the replicas are told from now on.
+    pub fn report(&self, report: Report) {
+        self.report.replace(Some(report));
+    }
+
+    pub fn stop_reporting(&self) {
+        self.report.take();
+    }
+
+    /// Tells them that nothing is known to be recoverable.
+    pub fn report_failure(&self, group: HistoryId, store: &Store, error: &anyhow::Error) {
+        let before = self.report.take().filter(|report| report.group == group).map(|report| report.findings);
+        let findings =
+            Findings { url: store.to_string(), problem: Some(format!("{error:#}")), ..before.unwrap_or_default() };
+        self.report(Report { group, recoverable: 0, findings, checked_at: None, confirmed_at: None });
+    }
+
+    pub fn connected_at(&self) -> Option<Instant> {
+        self.connected_at.get()
+    }
+
+    /// The details of the replicas that respond and have this history.
+    pub fn details(&self, history: HistoryId) -> Vec<(Position, Details)> {
+        let known = self.of(history).into_iter();
+        known.filter_map(|(replica, at)| Some((at, self.positions.borrow().get(&replica.id)?.1.clone()?))).collect()
+    }
+
+    /// The earliest and the latest of this machine's clock and theirs. No single wrong clock makes the first too late, or the
+    /// second too early.
+    pub fn clocks_ms(&self, history: HistoryId) -> (u64, u64) {
+        let (own, theirs) = (own_clock_ms(), self.details(history));
+        theirs.iter().fold((own, own), |(min, max), (_, details)| (min.min(details.now_ms), max.max(details.now_ms)))
+    }
+
+    pub fn has_majority(&self, history: HistoryId) -> bool {
+        self.of(history).len() * 2 > self.catalog.replicas().count()
+    }
+
+    /// The replicas that respond and have this history, the most advanced first.
+    pub fn of(&self, history: HistoryId) -> Vec<(ReplicaAddress, Position)> {
+        let known = self.catalog.replicas().filter_map(|replica| Some((replica.clone(), self.position(replica.id)?)));
+        let mut found = Vec::from_iter(known.filter(|(_, position)| position.history == Some(history)));
+        found.sort_by_key(|(_, position)| Reverse(position.applied));
+        found
+    }
+
+    /// The history of most replicas that respond. After a restore, one may still have its old folder.
+    pub fn history(&self) -> Option<HistoryId> {
+        let histories = self.catalog.replicas().filter_map(|replica| self.position(replica.id)?.history);
+        histories.max_by_key(|history| (self.of(*history).len(), *history))
+    }
+
+    /// What a replica has, if it has just said so.
+    pub fn position(&self, id: NodeId) -> Option<Position> {
+        self.positions.borrow().get(&id).filter(|(.., at)| at.elapsed() < FRESH).map(|(position, ..)| *position)
+    }
+
+    /// Keeps the positions up to date. Never returns.
+    pub async fn poll(&self, log: &Log) {
+        let (mut polled, mut polls) = (BTreeSet::new(), FuturesUnordered::new());
+        loop {
+            let new = self.catalog.replicas().filter(|replica| polled.insert(replica.id));
+            polls.extend(new.map(|replica| self.poll_one(replica.id, log)));
+            if let Ok(Some(id)) = timeout(FRESH, polls.next()).await {
+                polled.remove(&id);
+            } else if polls.is_empty() {
+                sleep(FRESH).await;
+            }
+        }
+    }
+
+    /// A replica may have been rolled back before it was connected to. Until that is ruled out, it hears only of a problem.
+    fn report_for(&self, connected_at: Option<Instant>) -> Option<(HistoryId, Revision, Findings)> {
+        let Report { group, recoverable, mut findings, checked_at, confirmed_at } = self.report.borrow().clone()?;
+        findings.checked_ms_ago = checked_at.map(|at| at.elapsed().as_millis() as u64);
+        if connected_at.is_some() && confirmed_at >= connected_at {
+            return Some((group, recoverable, findings));
+        }
+        findings.problem.is_some().then_some((group, 0, findings))
+    }
+
+    /// Returns when the replica is no longer a member.
+    async fn poll_one(&self, id: NodeId, log: &Log) -> NodeId {
+        let (mut link, began, mut connected_at) = (Link::default(), Instant::now(), None);
+        while let Some(replica) = self.catalog.replicas().find(|replica| replica.id == id) {
+            let name = &replica.name;
+            let trouble =
+                match link.report(&self.catalog, replica, self.report_for(connected_at), self.ticket.get()).await {
+                    Ok((position, details)) => {
+                        if connected_at.is_none() {
+                            connected_at = Some(Instant::now());
+                            self.connected_at.set(connected_at);
+                        }
+                        self.positions.borrow_mut().insert(id, (position, details, Instant::now()));
+                        if !position.keeps_log {
+                            Some(
+                                "its layout has no [archive], so it purges log that is not archived: restart it"
+                                    .to_owned(),
+                            )
+                        } else if position.history.is_none() && began.elapsed() > FOUNDING_TIMEOUT {
+                            Some("its group is not founded, or below level 5: see catalogctl upgrade".to_owned())
+                        } else {
+                            None
+                        }
+                    }
+                    Err(error) => {
+                        connected_at = None;
+                        self.positions.borrow_mut().remove(&id);
+                        Some(format!("{error:#}"))
+                    }
+                };
+            match trouble {
+                Some(why) => log.warn(name, format_args!("{name}: {why}")),
+                None if log.clear(name) => log.info(format_args!("{name} responds")),
+                None => {}
+            }
+            sleep(POLL).await;
+        }
+        id
+    }
+}
+
+/// This machine's clock, in milliseconds since the Unix epoch.
+pub fn own_clock_ms() -> u64 {
+    UNIX_EPOCH.elapsed().map_or(0, |time| time.as_millis() as u64)
+}

@@ -1,0 +1,103 @@
+//! Of several archivers one works, and the others stand by.
+//!
+//! Each draws a number above those that it sees, and shows it to all replicas. The lowest works, so one that returns after a restart
+//! displaces nobody. This needs no leader: the last replica's writes are archived even if the majority is lost. During a partition two
+//! may work, which only stores some segments twice.
+
+use std::time::Duration;
+
+use archive::wire::Ticket;
+use tokio::{
+    sync::SetOnce,
+    time::{Instant, sleep, timeout},
+};
+
+use super::{Archiver, replicas::POLL};
+
+/// Time for the tickets of all archivers to reach the replicas, and to come back.
+const SETTLE: Duration = Duration::from_secs(2);
+/// An archiver that uploads nothing for so long lets the next one try. The limit doubles each time, or none would ever get past the
+/// listing of a large, slow archive.
+const STALL_TIMEOUT: Duration = Duration::from_secs(30);
+const MAX_STALL_TIMEOUT: Duration = Duration::from_secs(16 * 60);
+
+pub(crate) struct Turns<'a> {
+    archiver: &'a Archiver,
+    id: u128,
+    stall_timeout: Duration,
+}
+
+impl<'a> Turns<'a> {
+    pub fn new(archiver: &'a Archiver) -> Self {
+        Self { archiver, id: uuid::Uuid::new_v4().as_u128(), stall_timeout: STALL_TIMEOUT }
+    }
+
+    /// Archives whenever it is this archiver's turn, until `stop`.
+    pub async fn run(mut self, stop: &SetOnce<()>) {
+        let archiver = self.archiver;
+        loop {
+            archiver.log.info("standing by");
+            tokio::select! {
+                () = self.wait_for_turn() => archiver.log.info("taking over"),
+                _ = stop.wait() => return,
+            }
+            tokio::select! {
+                () = archiver.archive(stop) => return,
+                () = self.keep_turn() => archiver.replicas.stop_reporting(),
+            }
+        }
+    }
+
+    /// The tickets of the other archivers. `None` while no replica has a store.
+    fn others(&self) -> Option<Vec<Ticket>> {
+        let replicas = &self.archiver.replicas;
+        let all = replicas.details(replicas.history()?).into_iter().flat_map(|(_, details)| details.queue);
+        Some(all.filter(|ticket| ticket.archiver != self.id).collect())
+    }
+
+    fn draw(&self, others: &[Ticket]) {
+        let number = others.iter().map(|ticket| ticket.number.saturating_add(1)).max().unwrap_or(0);
+        self.archiver.replicas.ticket.set(Some(Ticket { number, archiver: self.id }));
+    }
+
+    fn is_first(&self, others: &[Ticket]) -> bool {
+        self.archiver.replicas.ticket.get().is_some_and(|own| others.iter().all(|other| own < *other))
+    }
+
+    async fn wait_for_turn(&self) {
+        let mut since = Instant::now();
+        loop {
+            sleep(POLL).await;
+            let has_ticket = self.archiver.replicas.ticket.get().is_some();
+            match self.others().filter(|others| !has_ticket || self.is_first(others)) {
+                Some(_) if since.elapsed() < SETTLE => continue,
+                Some(_) if has_ticket => return,
+                Some(others) => self.draw(&others),
+                None => {}
+            }
+            since = Instant::now();
+        }
+    }
+
+    /// Returns when it is another archiver's turn.
+    async fn keep_turn(&mut self) {
+        let mut since = Instant::now();
+        loop {
+            if timeout(POLL, self.archiver.has_uploaded.notified()).await.is_ok() {
+                (since, self.stall_timeout) = (Instant::now(), STALL_TIMEOUT);
+            }
+            let Some(others) = self.others() else {
+                since = Instant::now();
+                continue;
+            };
+            if since.elapsed() >= self.stall_timeout && !others.is_empty() {
+                self.archiver.log.warn("turn", "nothing could be uploaded; letting another archiver try");
+                self.stall_timeout = (self.stall_timeout * 2).min(MAX_STALL_TIMEOUT);
+                self.draw(&others);
+            }
+            if !self.is_first(&others) {
+                return;
+            }
+        }
+    }
+}

@@ -1,0 +1,186 @@
+//! `init`: writes the operator's folder of a new store, with a bundle for each machine.
+
+use std::{
+    fs::{self, DirBuilder},
+    io::ErrorKind,
+    os::unix::fs::DirBuilderExt,
+    path::{Path, PathBuf},
+};
+
+use age::secrecy::ExposeSecret;
+use anyhow::{Context, bail, ensure};
+use cluster_authority::Authority;
+use cluster_config::{
+    ArchiveUrl, Layout, Right,
+    file::replace,
+    layout::{edit, is_loopback},
+};
+use server_kit::{say, security::token_file, text::shell_word};
+use toml::Value;
+
+use crate::{bucket, bundle, host, install::check_archive_path};
+
+/// An item file without rows, beside the layout.
+pub const EMPTY_FILE: &str = "no-items.csv";
+pub const HEADER: &str = "item_number,title,topic,cost,quantity\n";
+const TOKENS: &str = "tokens.toml";
+const ARCHIVE_KEY: &str = "archive.key";
+const FRONT_PORT: u16 = 35303;
+
+#[derive(Debug, clap::Args)]
+pub struct Init {
+    /// One machine or three: the names or addresses at which they reach each other.
+    #[arg(required = true, value_name = "HOST", value_delimiter = ',', value_parser = host::parse)]
+    hosts: Vec<String>,
+    /// The public host name at which browsers and programs reach the shop, such as shop.example.
+    #[arg(long, value_name = "HOST", value_parser = host::parse)]
+    name: Option<String>,
+    /// The currency of all prices, such as EUR.
+    #[arg(long, value_name = "CODE")]
+    currency: Option<money::Currency>,
+    /// Where every write is backed up: s3://BUCKET/PREFIX, with the AWS_* variables of this shell, or file:///FOLDER, which all
+    /// machines have mounted.
+    #[arg(long, value_name = "URL")]
+    archive: Option<ArchiveUrl>,
+    /// The folder to create.
+    #[arg(long, value_name = "FOLDER", default_value = "shop")]
+    out: PathBuf,
+}
+
+impl Init {
+    pub fn run(&self) -> anyhow::Result<()> {
+        self.check()?;
+        let out = self.out.display();
+        match DirBuilder::new().mode(0o700).create(&self.out) {
+            Err(error) if error.kind() == ErrorKind::AlreadyExists => bail!(
+                "{out} exists, and nothing was overwritten: name a new folder with --out, or edit its layout and run \
+                 cluster-config -c {} bundle",
+                self.path(bundle::LAYOUT)
+            ),
+            made => made.with_context(|| format!("cannot create {out}: name another folder with --out"))?,
+        }
+        let tokens = self.write().inspect_err(|_| drop(fs::remove_dir_all(&self.out)))?;
+        self.print(&tokens);
+        Ok(())
+    }
+
+    fn check(&self) -> anyhow::Result<()> {
+        for (at, host) in self.hosts.iter().enumerate() {
+            ensure!(
+                !self.hosts[..at].contains(host),
+                "{host} is given twice: name three different machines, or only one"
+            );
+        }
+        match self.hosts.len() {
+            1 => {}
+            2 => bail!(
+                "two machines stop selling when either fails, because a majority is both: name three, or only one"
+            ),
+            3 => ensure!(
+                !self.hosts.iter().any(|host| is_loopback(host)),
+                "other machines cannot reach a loopback address: give each machine's address in their network"
+            ),
+            _ => bail!("name one machine or three; cluster-config add grows the cluster later"),
+        }
+        if let Some(ArchiveUrl::Folder(path)) = &self.archive { check_archive_path(path) } else { Ok(()) }
+    }
+
+    /// Returns the tokens of the shop's server and of staff.
+    fn write(&self) -> anyhow::Result<[String; 2]> {
+        if let Some(ArchiveUrl::S3 { .. }) = self.archive {
+            bucket::save(&self.out)?;
+        }
+        let (file, recipient) = (self.out.join(bundle::LAYOUT), write_key(&self.out.join(ARCHIVE_KEY))?);
+        edit::save(&file, &self.layout(&recipient)?)?;
+        edit::save(&self.out.join(EMPTY_FILE), HEADER)?;
+        let add = |name, can: &[Right]| token_file::add(&self.out.join(TOKENS), name, can, None, None);
+        let tokens = [add("shop", &[Right::Read, Right::Buy])?, add("staff", &[Right::Read, Right::Buy, Right::Edit])?];
+        let layout = Layout::load(&file.to_string_lossy())?;
+        let authority = Authority::open_or_make(&layout)?;
+        authority.add_names(self.name.as_slice())?;
+        bundle::write_all(&layout, &authority)?;
+        Ok(tokens)
+    }
+
+    fn layout(&self, recipient: &str) -> anyhow::Result<String> {
+        // The random name lets `install` tell this store's bundles from those of another run.
+        let mut text = format!(
+            "# Edit the operator's copy. Then run cluster-config -c layout.toml bundle, and install the new bundles.\n\n\
+             cluster = \"shop-{:08x}\"\nallow_new_store = false\nitems = \"{}\"\n",
+            rand::random::<u32>(),
+            EMPTY_FILE
+        );
+        text.extend(self.currency.map(|currency| format!("currency = \"{currency}\"\n")));
+        if let Some(name) = self.name.as_deref().map(host::bracketed) {
+            text += &format!("allowed_origins = [\"https://{name}\", \"https://{name}:{FRONT_PORT}\"]\n");
+        }
+        for (id, host) in (1..).zip(&self.hosts) {
+            let address = |key: &str, listen_key: &str, port: u16| {
+                let line = format!("{key} = \"{}:{port}\"\n", host::bracketed(host));
+                let is_public = port == FRONT_PORT && self.name.is_some();
+                let listen = edit::listen_host(host, is_public).map(|any| format!("{listen_key} = \"{any}:{port}\"\n"));
+                line + &listen.unwrap_or_default()
+            };
+            text += &format!("\n[[catalog]]\nid = {id}\n{}", address("client", "listen_client", 50001));
+            text += &address("peer", "listen_peer", 51001);
+            text += &format!("\n[[order]]\nid = {id}\n{}", address("address", "listen", 35301));
+            text += &format!("\n[[frontend]]\nid = {id}\n{}", address("address", "listen", FRONT_PORT));
+        }
+        let (off, url) = self.archive.as_ref().map_or(("# ", "s3://BUCKET/PREFIX".into()), |url| ("", url.to_string()));
+        let archive =
+            format!("\n{off}[archive]\n{off}url = {}\n{off}recipients = [\"{recipient}\"]\n", Value::from(url));
+        Ok(edit::secured(&text, TOKENS)? + &archive)
+    }
+
+    fn path(&self, name: &str) -> String {
+        shell_word(&self.out.join(name).to_string_lossy()).to_string()
+    }
+
+    fn print(&self, [shop, staff]: &[String; 2]) {
+        let (layout, key) = (self.path(bundle::LAYOUT), self.path(ARCHIVE_KEY));
+        say!("These tokens are shown only now:");
+        say!("    shop   {shop}    for your shop's server: read, buy");
+        say!("    staff  {staff}    for the Admin view: read, buy, edit");
+        say!(
+            "\nThe folder {} is the operator's bundle. Keep it away from the servers, in two places. It has:",
+            self.out.display()
+        );
+        say!("    {key}, without which the archive cannot be restored");
+        say!("    {} and {}, which give full access", self.path("tls-authority"), self.path("tls/operator.key"));
+        say!("\nCopy each machine's bundle to it:");
+        for host in &self.hosts {
+            say!(
+                "    scp {} {}:",
+                self.path(&format!("machines/{}", bundle::file_name(host))),
+                shell_word(&host::bracketed(host))
+            );
+        }
+        say!("\nOn each machine, install the package, and run its line:");
+        for host in &self.hosts {
+            say!("    sudo cluster-config install {} --new-store", bundle::file_name(host));
+        }
+        say!("\nThen, here:");
+        if self.archive.is_some() {
+            say!("    catalogctl -c {layout} archive verify --identity {key}");
+        }
+        say!("    catalogctl -c {layout} status");
+        let fronts =
+            Vec::from_iter(self.hosts.iter().map(|it| format!("https://{}:{FRONT_PORT}", host::bracketed(it))));
+        say!("\nPrograms connect to {}, and trust {}", fronts.join(","), self.path("tls/ca.crt"));
+        match &self.archive {
+            None => say!("Without --archive, each machine only makes hourly backups on its own disk."),
+            Some(ArchiveUrl::Folder(path)) => {
+                say!("Mount the same remote disk at {} on each machine first.", path.display())
+            }
+            Some(ArchiveUrl::S3 { .. }) => say!("The bundles have the bucket's key from AWS_ACCESS_KEY_ID."),
+        }
+    }
+}
+
+/// Writes a private key as age-keygen does, and returns the public one.
+#[expect(deprecated, reason = "the age of Debian 12 reads only X25519 keys")]
+fn write_key(path: &Path) -> anyhow::Result<String> {
+    let key = age::x25519::Identity::generate();
+    replace(path, format!("# public key: {}\n{}\n", key.to_public(), key.to_string().expose_secret()), 0o600)?;
+    Ok(key.to_public().to_string())
+}
