@@ -62,10 +62,11 @@ WATCHERS ?=
 PROFILE ?=
 # DRIVER=loadgen uses our load generator instead of wrk.
 DRIVER ?=
-# Another version for `make bench` and `make cost` to compare with: 1.0.0, 1.1.0, or a folder with its programs.
+# Another version for `make bench` and `make cost` to compare with: 1.0.0, 1.1.0, 1.2.0, or a folder with its programs.
 BASELINE ?=
 release-1.0.0 := 819eff5
 release-1.1.0 := 4d57d333
+release-1.2.0 := 04c470fa
 
 # The tag of the container images.
 TAG ?= local
@@ -221,6 +222,7 @@ check: tools ## checks formatting, lints, imports, documentation and licences; c
 	@.ci/check/chart
 	@python3 .ci/check/cycles.py
 	@python3 .ci/check/target_names.py
+	@python3 .ci/check/features.py
 	@.ci/build/mutants
 	@$(CARGO) clippy --locked --workspace --all-targets -- -D warnings
 	@$(CARGO) clippy --locked -p simulation --features simulation --all-targets -- -D warnings
@@ -263,10 +265,10 @@ define measure
 		$(if $(DOCS),--docs docs/benchmarks.md)
 endef
 
-bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=1.1.0|FOLDER DOCS=yes RESUME=yes]
+bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=1.2.0|FOLDER DOCS=yes RESUME=yes]
 	$(call measure,peers)
 
-cost: tools ## counts the instructions, allocations, system calls, context switches and rows of one order [BASELINE=1.1.0|FOLDER]
+cost: tools ## counts the instructions, allocations, system calls, context switches and rows of one order [BASELINE=1.2.0|FOLDER]
 	$(call measure,cost)
 
 bench-peers: tools ## installs the peers of make bench that are missing
