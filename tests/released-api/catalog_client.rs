@@ -524,6 +524,9 @@ const _: () = { fn f(v: &catalog_client::v2::Action) { match v {
     catalog_client::v2::Action::Ship { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Shipment,) = v; }
     catalog_client::v2::Action::Transfer { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Transfer,) = v; }
     catalog_client::v2::Action::ChangeLocation { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::LocationChange,) = v; }
+    catalog_client::v2::Action::BuyHoldWith { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::HoldPurchase,) = v; }
+    catalog_client::v2::Action::ChangeShipment { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ShipmentChange,) = v; }
+    catalog_client::v2::Action::Reallocate { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Reallocation,) = v; }
     _ => {} } } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> bool { catalog_client::v2::Action::is_order(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> u8 { catalog_client::v2::Action::min_level(a0) } };
@@ -544,7 +547,7 @@ const _: () = { fn f(v: &catalog_client::v2::Answer) { match v { catalog_client:
 const _: () = { fn f(a0: catalog_client::v2::Answer, a1: catalog_client::v2::legacy::OrderForm) -> catalog_client::Answer { catalog_client::v2::Answer::into_legacy(a0, a1) } };
 const _: () = { fn f(v: catalog_client::v2::Answer) -> impl Clone + Eq + From<catalog_client::Answer> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Answer) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Cancellation) { match v { catalog_client::v2::Cancellation { order: a0, unless_bought: a1, reason: a2, .. } => { let v = (a0, a1, a2); let _: (&catalog_client::OrderId, &bool, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Cancellation) { match v { catalog_client::v2::Cancellation { order: a0, unless_bought: a1, reason: a2, restock_shipped: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::OrderId, &bool, &Option<std::sync::Arc<str>>, &Option<bool>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::OrderId) -> catalog_client::v2::Cancellation { catalog_client::v2::Cancellation::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Cancellation) -> u8 { catalog_client::v2::Cancellation::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Cancellation) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -571,7 +574,7 @@ const _: () = { fn f(a0: &catalog_client::v2::Command) -> u8 { catalog_client::v
 const _: () = { fn f(a0: &catalog_client::v2::Command) -> Option<catalog_client::Command> { catalog_client::v2::Command::to_legacy(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Command) -> impl Clone + Eq + From<catalog_client::Command> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Command) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::CountRow) { match v { catalog_client::v2::CountRow { item_number: a0, on_hand: a1, if_on_hand: a2, sku: a3, location: a4, is_shelf: a5, if_on_shelf: a6, add_quantity: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&catalog_client::ItemNumber, &u64, &Option<u64>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u64>, &Option<i64>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::CountRow) { match v { catalog_client::v2::CountRow { item_number: a0, on_hand: a1, if_on_hand: a2, sku: a3, location: a4, is_shelf: a5, if_on_shelf: a6, add_quantity: a7, without_committed: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&catalog_client::ItemNumber, &u64, &Option<u64>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u64>, &Option<i64>, &bool) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64) -> catalog_client::v2::CountRow { catalog_client::v2::CountRow::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::CountRow) -> u8 { catalog_client::v2::CountRow::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::CountRow) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -615,6 +618,12 @@ const _: () = { fn f(v: &catalog_client::v2::EntryKind) { match v {
     catalog_client::v2::EntryKind::Unrecognized => {}
     catalog_client::v2::EntryKind::Shipment => {}
     catalog_client::v2::EntryKind::Transfer => {}
+    catalog_client::v2::EntryKind::ShipmentChange => {}
+    catalog_client::v2::EntryKind::ShipmentCancel => {}
+    catalog_client::v2::EntryKind::Reallocation => {}
+    catalog_client::v2::EntryKind::SetAside => {}
+    catalog_client::v2::EntryKind::PutOnSale => {}
+    catalog_client::v2::EntryKind::ItemShipping => {}
     _ => {} } } };
 const _: () = { const C: &[catalog_client::v2::EntryKind] = catalog_client::v2::EntryKind::ALL; };
 const _: () = { fn f(a0: catalog_client::v2::EntryKind) { let _: &'static str = catalog_client::v2::EntryKind::name(a0); } };
@@ -644,7 +653,7 @@ const _: () = { fn f(v: &catalog_client::v2::HoldFilter) { match v {
     catalog_client::v2::HoldFilter::Any => {} } } };
 const _: () = { fn f(v: catalog_client::v2::HoldFilter) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::HoldFilter) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::HoldPurchase) { match v { catalog_client::v2::HoldPurchase { hold: a0, .. } => { let v = (a0,); let _: (&catalog_client::OrderId,) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::HoldPurchase) { match v { catalog_client::v2::HoldPurchase { hold: a0, shipped: a1, .. } => { let v = (a0, a1); let _: (&catalog_client::OrderId, &bool) = v; } } } };
 const _: () = { fn f(a0: catalog_client::OrderId) -> catalog_client::v2::HoldPurchase { catalog_client::v2::HoldPurchase::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::HoldPurchase) -> u8 { catalog_client::v2::HoldPurchase::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::HoldPurchase) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -669,7 +678,7 @@ const _: () = { fn f(v: &catalog_client::v2::InvalidChangeCursor) { match v { ca
 const _: () = { fn f(v: catalog_client::v2::InvalidChangeCursor) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + std::error::Error + std::fmt::Debug + std::fmt::Display { v } };
 const _: () = { fn f(v: &catalog_client::v2::InvalidCursor) { match v { catalog_client::v2::InvalidCursor => {} } } };
 const _: () = { fn f(v: catalog_client::v2::InvalidCursor) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + std::error::Error + std::fmt::Debug + std::fmt::Display { v } };
-const _: () = { fn f(v: &catalog_client::v2::ItemDetails) { match v { catalog_client::v2::ItemDetails { item: a0, stock: a1, profile: a2, warehouse: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::Item, &Option<catalog_client::Stock>, &Option<std::sync::Arc<catalog_client::v2::Profile>>, &Option<Box<catalog_client::v2::WarehouseStock>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ItemDetails) { match v { catalog_client::v2::ItemDetails { item: a0, stock: a1, profile: a2, warehouse: a3, rank: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::Item, &Option<catalog_client::Stock>, &Option<std::sync::Arc<catalog_client::v2::Profile>>, &Option<Box<catalog_client::v2::WarehouseStock>>, &Option<u32>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::Item) -> catalog_client::v2::ItemDetails { catalog_client::v2::ItemDetails::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::ItemDetails) -> u8 { catalog_client::v2::ItemDetails::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ItemDetails) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -679,7 +688,7 @@ const _: () = { fn f(a0: catalog_client::ItemNumber) -> catalog_client::v2::Item
 const _: () = { fn f(a0: &catalog_client::v2::ItemPatch) -> u8 { catalog_client::v2::ItemPatch::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ItemPatch) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ItemPatch) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ItemQuery) { match v { catalog_client::v2::ItemQuery { topic: a0, words: a1, after: a2, limit: a3, with_stock: a4, sku: a5, barcode: a6, product: a7, numbers: a8, on_sale: a9, without_profiles: a10, max_quantity: a11, skus: a12, without_attributes: a13, fuzzy: a14, sort: a15, after_key: a16, in_stock: a17, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15, a16, a17); let _: (&Option<String>, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<u32>, &bool, &Option<String>, &Option<String>, &Option<String>, &Option<Vec<catalog_client::ItemNumber>>, &catalog_client::v2::SaleFilter, &bool, &Option<u64>, &Option<Vec<std::sync::Arc<str>>>, &bool, &bool, &Option<catalog_client::v2::Sort>, &Vec<u8>, &bool) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ItemQuery) { match v { catalog_client::v2::ItemQuery { topic: a0, words: a1, after: a2, limit: a3, with_stock: a4, sku: a5, barcode: a6, product: a7, numbers: a8, on_sale: a9, without_profiles: a10, max_quantity: a11, skus: a12, without_attributes: a13, fuzzy: a14, sort: a15, after_key: a16, in_stock: a17, location: a18, by_relevance: a19, after_rank: a20, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15, a16, a17, a18, a19, a20); let _: (&Option<String>, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<u32>, &bool, &Option<String>, &Option<String>, &Option<String>, &Option<Vec<catalog_client::ItemNumber>>, &catalog_client::v2::SaleFilter, &bool, &Option<u64>, &Option<Vec<std::sync::Arc<str>>>, &bool, &bool, &Option<catalog_client::v2::Sort>, &Vec<u8>, &bool, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u32>) = v; } } } };
 const _: () = { fn f(a0: Option<String>, a1: Option<String>, a2: Option<catalog_client::ItemNumber>, a3: Option<u32>) -> catalog_client::v2::ItemQuery { catalog_client::v2::ItemQuery::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::ItemQuery) -> u8 { catalog_client::v2::ItemQuery::min_level(a0) } };
 const _: () = { fn f(a0: &mut catalog_client::v2::ItemQuery, a1: &catalog_client::Item) -> () { catalog_client::v2::ItemQuery::continue_after(a0, a1) } };
@@ -700,12 +709,12 @@ const _: () = { fn f() -> catalog_client::v2::ItemValues { catalog_client::v2::I
 const _: () = { fn f(a0: &catalog_client::v2::ItemValues) -> u8 { catalog_client::v2::ItemValues::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ItemValues) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ItemValues) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::JournalEntry) { match v { catalog_client::v2::JournalEntry { cursor: a0, time_ms: a1, kind: a2, lines: a3, order: a4, by: a5, reason: a6, currency: a7, reference: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&catalog_client::v2::Cursor, &u64, &catalog_client::v2::EntryKind, &Vec<catalog_client::v2::JournalLine>, &Option<catalog_client::OrderId>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::JournalEntry) { match v { catalog_client::v2::JournalEntry { cursor: a0, time_ms: a1, kind: a2, lines: a3, order: a4, by: a5, reason: a6, currency: a7, reference: a8, shipment: a9, order_reference: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&catalog_client::v2::Cursor, &u64, &catalog_client::v2::EntryKind, &Vec<catalog_client::v2::JournalLine>, &Option<catalog_client::OrderId>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<u64>, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::v2::Cursor, a1: u64, a2: catalog_client::v2::EntryKind, a3: Vec<catalog_client::v2::JournalLine>) -> catalog_client::v2::JournalEntry { catalog_client::v2::JournalEntry::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::JournalEntry) -> u8 { catalog_client::v2::JournalEntry::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalEntry) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::JournalEntry) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::JournalLine) { match v { catalog_client::v2::JournalLine { item_number: a0, quantity: a1, on_hand_change: a2, unit_cost: a3, sku: a4, previous_unit_cost: a5, locations: a6, list_cost: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&catalog_client::ItemNumber, &u64, &i64, &u64, &Option<std::sync::Arc<str>>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, i64)>, &Option<u64>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::JournalLine) { match v { catalog_client::v2::JournalLine { item_number: a0, quantity: a1, on_hand_change: a2, unit_cost: a3, sku: a4, previous_unit_cost: a5, locations: a6, list_cost: a7, quantities: a8, requires_shipping: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&catalog_client::ItemNumber, &u64, &i64, &u64, &Option<std::sync::Arc<str>>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, i64)>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, u64)>, &Option<bool>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64, a2: i64, a3: u64) -> catalog_client::v2::JournalLine { catalog_client::v2::JournalLine::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::JournalLine) -> u8 { catalog_client::v2::JournalLine::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalLine) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -722,7 +731,7 @@ const _: () = { fn f(v: catalog_client::v2::JournalQuery) -> impl Clone + Eq + P
 const _: () = { fn f<'de>(v: catalog_client::v2::JournalQuery) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: catalog_client::v2::LineOptions) -> Vec<(catalog_client::ItemNumber, catalog_client::v2::NamedTexts)> { v } };
 const _: () = { fn f(v: catalog_client::v2::LineSkus) -> Vec<(catalog_client::ItemNumber, std::sync::Arc<str>)> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Location) { match v { catalog_client::v2::Location { code: a0, name: a1, priority: a2, sells: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::v2::LocationCode, &std::sync::Arc<str>, &u32, &catalog_client::v2::Sells) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Location) { match v { catalog_client::v2::Location { code: a0, name: a1, priority: a2, sells: a3, updating: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::v2::LocationCode, &std::sync::Arc<str>, &u32, &catalog_client::v2::Sells, &Option<catalog_client::v2::QuantityUpdate>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::v2::LocationCode, a1: std::sync::Arc<str>, a2: u32, a3: catalog_client::v2::Sells) -> catalog_client::v2::Location { catalog_client::v2::Location::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::Location) -> u8 { catalog_client::v2::Location::min_level(a0) } };
 const _: () = { fn f(a0: catalog_client::v2::LocationCode) -> catalog_client::v2::Location { catalog_client::v2::Location::with_code(a0) } };
@@ -753,6 +762,8 @@ const _: () = { const C: usize = catalog_client::v2::MAX_OPTION_BYTES; };
 const _: () = { const C: u64 = catalog_client::v2::MAX_PLACES; };
 const _: () = { const C: usize = catalog_client::v2::MAX_REASON; };
 const _: () = { const C: usize = catalog_client::v2::MAX_REFERENCES; };
+const _: () = { const C: usize = catalog_client::v2::MAX_SHIPMENTS; };
+const _: () = { const C: usize = catalog_client::v2::MAX_SHIPMENT_LINES; };
 const _: () = { const C: usize = catalog_client::v2::MAX_SUMMARY_TOPICS; };
 const _: () = { const C: u32 = catalog_client::v2::MAX_WAIT_SECONDS; };
 const _: () = { fn f(v: catalog_client::v2::NamedTexts) -> Vec<(std::sync::Arc<str>, std::sync::Arc<str>)> { v } };
@@ -778,7 +789,7 @@ const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> u8 { catalog_clie
 const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> catalog_client::v2::OrderState { catalog_client::v2::OrderDetails::state(a0) } };
 const _: () = { fn f(v: catalog_client::v2::OrderDetails) -> impl Clone + Eq + From<catalog_client::FullOrder> + From<std::sync::Arc<catalog_client::Order>> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::OrderDetails) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::OrderQuery) { match v { catalog_client::v2::OrderQuery { after: a0, limit: a1, newest_first: a2, customer: a3, item: a4, state: a5, from_ms: a6, to_ms: a7, fulfilment: a8, location: a9, reference: a10, id_suffix: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&Option<catalog_client::Version>, &u32, &bool, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<catalog_client::v2::OrderState>, &Option<u64>, &Option<u64>, &Option<catalog_client::v2::Fulfilment>, &Option<catalog_client::v2::LocationCode>, &Option<String>, &Option<u32>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::OrderQuery) { match v { catalog_client::v2::OrderQuery { after: a0, limit: a1, newest_first: a2, customer: a3, item: a4, state: a5, from_ms: a6, to_ms: a7, fulfilment: a8, location: a9, reference: a10, id_suffix: a11, shipment_reference: a12, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12); let _: (&Option<catalog_client::Version>, &u32, &bool, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<catalog_client::v2::OrderState>, &Option<u64>, &Option<u64>, &Option<catalog_client::v2::Fulfilment>, &Option<catalog_client::v2::LocationCode>, &Option<String>, &Option<u32>, &Option<String>) = v; } } } };
 const _: () = { fn f(a0: Option<catalog_client::Version>, a1: u32, a2: bool) -> catalog_client::v2::OrderQuery { catalog_client::v2::OrderQuery::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::OrderQuery) -> u8 { catalog_client::v2::OrderQuery::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::OrderQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
@@ -847,7 +858,7 @@ const _: () = { fn f(a0: catalog_client::v2::Outcome, a1: catalog_client::v2::le
 const _: () = { fn f(a0: &catalog_client::v2::Outcome) -> Option<catalog_client::Outcome> { catalog_client::v2::Outcome::to_legacy(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Outcome) -> impl Clone + Eq + From<catalog_client::Outcome> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Outcome) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Profile) { match v { catalog_client::v2::Profile { sku: a0, barcode: a1, product: a2, options: a3, source_id: a4, attributes: a5, untracked: a6, off_sale: a7, opens_at_ms: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &bool, &bool, &Option<u64>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Profile) { match v { catalog_client::v2::Profile { sku: a0, barcode: a1, product: a2, options: a3, source_id: a4, attributes: a5, untracked: a6, off_sale: a7, opens_at_ms: a8, no_shipping: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &Option<std::sync::Arc<str>>, &catalog_client::v2::NamedTexts, &bool, &bool, &Option<u64>, &bool) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::Profile { catalog_client::v2::Profile::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::Profile) -> u8 { catalog_client::v2::Profile::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Profile, a1: &catalog_client::v2::ProfilePatch) -> catalog_client::v2::Profile { catalog_client::v2::Profile::patched(a0, a1) } };
@@ -855,7 +866,7 @@ const _: () = { fn f(a0: &catalog_client::v2::Profile) -> bool { catalog_client:
 const _: () = { fn f(a0: &catalog_client::v2::Profile) -> bool { catalog_client::v2::Profile::attributes_fit(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Profile) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Profile) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ProfilePatch) { match v { catalog_client::v2::ProfilePatch { sku: a0, barcode: a1, product: a2, options: a3, source_id: a4, attributes: a5, tracked: a6, on_sale: a7, clear_attributes: a8, opens_at_ms: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<catalog_client::v2::NamedTexts>, &Option<Option<std::sync::Arc<str>>>, &Vec<(std::sync::Arc<str>, Option<std::sync::Arc<str>>)>, &Option<bool>, &Option<bool>, &bool, &Option<Option<u64>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ProfilePatch) { match v { catalog_client::v2::ProfilePatch { sku: a0, barcode: a1, product: a2, options: a3, source_id: a4, attributes: a5, tracked: a6, on_sale: a7, clear_attributes: a8, opens_at_ms: a9, requires_shipping: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<catalog_client::v2::NamedTexts>, &Option<Option<std::sync::Arc<str>>>, &Vec<(std::sync::Arc<str>, Option<std::sync::Arc<str>>)>, &Option<bool>, &Option<bool>, &bool, &Option<Option<u64>>, &Option<bool>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::ProfilePatch { catalog_client::v2::ProfilePatch::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::ProfilePatch) -> u8 { catalog_client::v2::ProfilePatch::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ProfilePatch) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -865,6 +876,11 @@ const _: () = { fn f(a0: Vec<catalog_client::GuardedLine>, a1: catalog_client::B
 const _: () = { fn f(a0: &catalog_client::v2::Purchase) -> u8 { catalog_client::v2::Purchase::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Purchase) -> impl Clone + Eq + From<catalog_client::Purchase> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Purchase) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::QuantityUpdate) { match v { catalog_client::v2::QuantityUpdate { done_to: a0, by: a1, .. } => { let v = (a0, a1); let _: (&catalog_client::ItemNumber, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::ItemNumber, a1: Option<std::sync::Arc<str>>) -> catalog_client::v2::QuantityUpdate { catalog_client::v2::QuantityUpdate::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::QuantityUpdate) -> u8 { catalog_client::v2::QuantityUpdate::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::QuantityUpdate) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::QuantityUpdate) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { const C: u8 = catalog_client::v2::REQUEST; };
 const _: () = { const C: u8 = catalog_client::v2::RESPONSE; };
 const _: () = { fn f(v: &catalog_client::v2::ReadAnswer) { match v { catalog_client::v2::ReadAnswer { revision: a0, replica: a1, data: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::Revision, &catalog_client::NodeId, &catalog_client::v2::Data) = v; } } } };
@@ -887,6 +903,11 @@ const _: () = { fn f(v: &catalog_client::v2::ReadScope) { match v {
 const _: () = { fn f(a0: &catalog_client::v2::ReadScope) -> u8 { catalog_client::v2::ReadScope::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ReadScope) -> impl Clone + Eq + From<catalog_client::protocol::ReadScope> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ReadScope) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Reallocation) { match v { catalog_client::v2::Reallocation { order: a0, to: a1, lines: a2, restock: a3, sku_lines: a4, from: a5, reason: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&catalog_client::OrderId, &catalog_client::v2::LocationCode, &Vec<catalog_client::Line>, &bool, &Vec<catalog_client::v2::SkuLine>, &Option<catalog_client::v2::LocationCode>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::OrderId, a1: catalog_client::v2::LocationCode, a2: Vec<catalog_client::Line>, a3: bool) -> catalog_client::v2::Reallocation { catalog_client::v2::Reallocation::new(a0, a1, a2, a3) } };
+const _: () = { fn f(a0: &catalog_client::v2::Reallocation) -> u8 { catalog_client::v2::Reallocation::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::Reallocation) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::Reallocation) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Request) { match v {
     catalog_client::v2::Request::Submit { commands: a0, wait_ms: a1 } => { let v = (a0, a1); let _: (&Vec<catalog_client::v2::Command>, &u32) = v; }
     catalog_client::v2::Request::Read { scope: a0, at: a1, wait_ms: a2 } => { let v = (a0, a1, a2); let _: (&catalog_client::v2::ReadScope, &catalog_client::protocol::ReadAt, &u32) = v; }
@@ -950,20 +971,30 @@ const _: () = { fn f(a0: catalog_client::OrderId, a1: Vec<catalog_client::Line>)
 const _: () = { fn f(a0: &catalog_client::v2::Shipment) -> u8 { catalog_client::v2::Shipment::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Shipment) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Shipment) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Shipping) { match v { catalog_client::v2::Shipping { shipped: a0, to_ship: a1, references: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<catalog_client::Line>, &Vec<catalog_client::v2::Allocation>, &Vec<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ShipmentChange) { match v { catalog_client::v2::ShipmentChange { order: a0, shipment: a1, reference: a2, cancel: a3, reason: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::OrderId, &u64, &Option<Option<std::sync::Arc<str>>>, &bool, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::OrderId, a1: u64) -> catalog_client::v2::ShipmentChange { catalog_client::v2::ShipmentChange::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::ShipmentChange) -> u8 { catalog_client::v2::ShipmentChange::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ShipmentChange) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ShipmentChange) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ShipmentRecord) { match v { catalog_client::v2::ShipmentRecord { id: a0, lines: a1, time_ms: a2, reference: a3, cancelled: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&u64, &Vec<catalog_client::v2::Allocation>, &Option<u64>, &Option<std::sync::Arc<str>>, &bool) = v; } } } };
+const _: () = { fn f(a0: u64, a1: Vec<catalog_client::v2::Allocation>) -> catalog_client::v2::ShipmentRecord { catalog_client::v2::ShipmentRecord::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::ShipmentRecord) -> u8 { catalog_client::v2::ShipmentRecord::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ShipmentRecord) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ShipmentRecord) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::Shipping) { match v { catalog_client::v2::Shipping { shipped: a0, to_ship: a1, references: a2, shipments: a3, presumed_back: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Vec<catalog_client::Line>, &Vec<catalog_client::v2::Allocation>, &Vec<std::sync::Arc<str>>, &Vec<catalog_client::v2::ShipmentRecord>, &u64) = v; } } } };
 const _: () = { fn f(a0: Vec<catalog_client::Line>, a1: Vec<catalog_client::v2::Allocation>) -> catalog_client::v2::Shipping { catalog_client::v2::Shipping::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Shipping) -> u8 { catalog_client::v2::Shipping::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Shipping) -> catalog_client::v2::Fulfilment { catalog_client::v2::Shipping::fulfilment(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Shipping) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Shipping) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Shop) { match v { catalog_client::v2::Shop { name: a0, currency: a1, former_currencies: a2, shipments: a3, locations: a4, locations_since: a5, former_locations: a6, low_stock: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Vec<(catalog_client::Version, std::sync::Arc<str>)>, &bool, &Vec<catalog_client::v2::Location>, &Option<catalog_client::Version>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Shop) { match v { catalog_client::v2::Shop { name: a0, currency: a1, former_currencies: a2, shipments: a3, locations: a4, locations_since: a5, former_locations: a6, low_stock: a7, strict_stock: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Vec<(catalog_client::Version, std::sync::Arc<str>)>, &bool, &Vec<catalog_client::v2::Location>, &Option<catalog_client::Version>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>, &bool) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::Shop { catalog_client::v2::Shop::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::Shop) -> u8 { catalog_client::v2::Shop::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Shop, a1: &str) { let _: Option<&catalog_client::v2::Location> = catalog_client::v2::Shop::location(a0, a1); } };
 const _: () = { fn f(a0: &catalog_client::v2::Shop, a1: catalog_client::Version) -> bool { catalog_client::v2::Shop::had_locations_at(a0, a1) } };
 const _: () = { fn f(v: catalog_client::v2::Shop) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Shop) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ShopPatch) { match v { catalog_client::v2::ShopPatch { name: a0, currency: a1, shipments: a2, low_stock: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<bool>, &Option<Option<u64>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ShopPatch) { match v { catalog_client::v2::ShopPatch { name: a0, currency: a1, shipments: a2, low_stock: a3, strict_stock: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Option<Option<std::sync::Arc<str>>>, &Option<Option<std::sync::Arc<str>>>, &Option<bool>, &Option<Option<u64>>, &Option<bool>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::ShopPatch { catalog_client::v2::ShopPatch::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::ShopPatch) -> u8 { catalog_client::v2::ShopPatch::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ShopPatch) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -1055,10 +1086,16 @@ const _: () = { fn f(v: &catalog_client::v2::WarehouseFault) { match v {
     catalog_client::v2::WarehouseFault::NotLeftToShip => {}
     catalog_client::v2::WarehouseFault::ShipmentsOff => {}
     catalog_client::v2::WarehouseFault::UnitsCommitted => {}
+    catalog_client::v2::WarehouseFault::NoSuchShipment => {}
+    catalog_client::v2::WarehouseFault::ShipmentReturned => {}
+    catalog_client::v2::WarehouseFault::CountUnclear => {}
+    catalog_client::v2::WarehouseFault::CancellationUnclear => {}
+    catalog_client::v2::WarehouseFault::LocationBusy => {}
+    catalog_client::v2::WarehouseFault::LastLocation => {}
     _ => {} } } };
-const _: () = { fn f(v: catalog_client::v2::WarehouseFault) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f(v: catalog_client::v2::WarehouseFault) -> impl Clone + Copy + Eq + Ord + PartialEq + PartialOrd + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::WarehouseFault) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::WarehouseRefusal) { match v { catalog_client::v2::WarehouseRefusal { fault: a0, location: a1, item_number: a2, units: a3, on_hand: a4, on_shelf: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&catalog_client::v2::WarehouseFault, &Option<catalog_client::v2::LocationCode>, &Option<catalog_client::ItemNumber>, &u64, &u64, &u64) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::WarehouseRefusal) { match v { catalog_client::v2::WarehouseRefusal { fault: a0, location: a1, item_number: a2, units: a3, on_hand: a4, on_shelf: a5, is_cancelled: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&catalog_client::v2::WarehouseFault, &Option<catalog_client::v2::LocationCode>, &Option<catalog_client::ItemNumber>, &u64, &u64, &u64, &bool) = v; } } } };
 const _: () = { fn f(a0: catalog_client::v2::WarehouseFault) -> catalog_client::v2::WarehouseRefusal { catalog_client::v2::WarehouseRefusal::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::WarehouseRefusal) -> u8 { catalog_client::v2::WarehouseRefusal::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::WarehouseRefusal) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };

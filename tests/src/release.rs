@@ -28,6 +28,10 @@ pub fn binaries_of_1_1_0() -> Option<PathBuf> {
     binaries_in("CATALOG_STORE_1_1_BIN")
 }
 
+pub fn binaries_of_1_2_0() -> Option<PathBuf> {
+    binaries_in("CATALOG_STORE_1_2_BIN")
+}
+
 /// Reports the test as skipped if the variable is not set.
 fn binaries_in(variable: &str) -> Option<PathBuf> {
     let folder = std::env::var_os(variable).filter(|folder| !folder.is_empty());

@@ -20,6 +20,7 @@ pub(super) const PREVIEW_1: Release = Release { commit: "45ca76a", level: 1 };
 const BEFORE_1_0: Release = Release { commit: "8f07379", level: 5 };
 const V1_0_0: Release = Release { commit: "819eff5", level: 6 };
 const V1_1_0: Release = Release { commit: "4d57d33", level: 7 };
+const V1_2_0: Release = Release { commit: "04c470f", level: 8 };
 
 impl Release {
     fn file(self, name: &str) -> String {
@@ -88,6 +89,11 @@ async fn the_folders_of_1_1_0_give_the_same_responses_before_and_after_an_upgrad
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_folders_of_1_2_0_give_the_same_responses_before_and_after_an_upgrade_is_finished() {
+    open_folders(V1_2_0).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_backup_of_8f07379_gives_the_same_responses() {
     restore_backup(BEFORE_1_0, &BEFORE_1_0.file("store.backup")).await;
 }
@@ -103,6 +109,11 @@ async fn the_backup_of_1_1_0_gives_the_same_responses() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_backup_of_1_2_0_gives_the_same_responses() {
+    restore_backup(V1_2_0, &V1_2_0.file("store.backup")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_recovery_from_the_archive_of_1_1_0_gives_the_same_responses() {
     let archive = V1_1_0.archive();
     let (backup, _) = archive.recover(&[]).await.expect("a recovery");
@@ -110,24 +121,44 @@ async fn a_recovery_from_the_archive_of_1_1_0_gives_the_same_responses() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_recovery_from_the_archive_of_1_2_0_gives_the_same_responses() {
+    let archive = V1_2_0.archive();
+    let (backup, _) = archive.recover(&[]).await.expect("a recovery");
+    restore_backup(V1_2_0, backup.to_str().expect("a UTF-8 path")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_archiver_continues_the_archive_of_1_1_0() {
-    let archive = V1_1_0.archive();
+    continue_archive(V1_1_0, 3, 778).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_archiver_continues_the_archive_of_1_2_0() {
+    continue_archive(V1_2_0, 3, 790).await;
+}
+
+/// `first` and `last` are the revisions that the released archive covers.
+async fn continue_archive(release: Release, first: u64, last: u64) {
+    let archive = release.archive();
     let table = format!("[archive]\nurl = '{}'\nunencrypted = true\n", archive.url);
-    let Some(cluster) = start_on_folders(V1_1_0, &table).await else { return };
+    let Some(cluster) = start_on_folders(release, &table).await else { return };
     let assert_covers = async |last: u64| {
         let status = archive.status(&cluster).await.expect("a status");
         let (history, span) = (&status["histories"][0], &status["histories"][0]["spans"][0]);
-        assert_eq!(json!([history["id"], history["bases"], span["first"]]), json!([status["store"]["history"], 1, 3]));
+        assert_eq!(
+            json!([history["id"], history["bases"], span["first"]]),
+            json!([status["store"]["history"], 1, first])
+        );
         assert!(span["last"].as_u64() >= Some(last), "{status}");
     };
-    assert_covers(778).await;
+    assert_covers(last).await;
 
     archive.start(&cluster).expect("it starts");
     cluster.raise_level().await.expect("all replicas run this release");
     Shop::new(&cluster).buy(660).await.expect(200);
     assert_covers(cluster.wait_archived().await.expect("it catches up")).await;
     let (backup, _) = archive.recover(&[]).await.expect("a recovery");
-    assert_eq!(archive.check(&backup).await.expect("a valid backup")["orders"], V1_1_0.expected().orders + 1);
+    assert_eq!(archive.check(&backup).await.expect("a valid backup")["orders"], release.expected().orders + 1);
 }
 
 /// `tables` are added to the layout. Returns `None` if the test has run in another process instead.

@@ -1,7 +1,10 @@
 //! A rolling upgrade from the real programs of an earlier release, under load and with all checks.
 //!
-//! `make test-full` runs these with 1.0.0, and those named `from_1_1_0` with that release. `make test-upgrade` runs the others with any
-//! release. A release may already have today's level: then there is nothing to finish, and a rollback is always possible.
+//! `make test-full` runs these with 1.0.0, and those named `from_1_1_0` or `from_1_2_0` with that release. `make test-upgrade` runs the
+//! others with any release. A release may already have today's level: then there is nothing to finish, and a rollback is always possible.
+
+mod mixed_group;
+mod operator_folder;
 
 use std::{
     path::{Path, PathBuf},
@@ -17,7 +20,7 @@ use tests::{
     archive::TestArchive,
     cluster::binaries,
     eventually,
-    release::{FORMAT, NEWEST, binaries_of_1_1_0, released_binaries},
+    release::{FORMAT, NEWEST, binaries_of_1_1_0, binaries_of_1_2_0, released_binaries},
     shop::Shop,
     trial::{HELD, ITEMS, Trial, items_csv},
     watcher::direct_client,
@@ -47,6 +50,11 @@ async fn servers_with_tls_and_an_archive_are_upgraded_from_1_1_0_under_load_and_
     // 1.1.0 ignores this, whereas it would refuse the option.
     archive.environment.push(("CATALOG_STORE_TAKE_TURNS", "true".to_owned()));
     upgrade_under_load(binaries_of_1_1_0(), Some(&archive)).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn servers_with_tls_and_an_archive_are_upgraded_from_1_2_0_under_load_and_can_go_back() {
+    upgrade_under_load(binaries_of_1_2_0(), Some(&TestArchive::new())).await;
 }
 
 async fn upgrade_under_load(old: Option<PathBuf>, archive: Option<&TestArchive>) {
@@ -182,6 +190,11 @@ async fn a_finished_upgrade_from_1_1_0_is_rolled_back() {
     roll_back_after_finish(binaries_of_1_1_0()).await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_finished_upgrade_from_1_2_0_is_rolled_back() {
+    roll_back_after_finish(binaries_of_1_2_0()).await;
+}
+
 async fn roll_back_after_finish(old: Option<PathBuf>) {
     let Some((cluster, old, new, old_level)) = start_old(old, "upgrade-too-late", Options::single()).await else {
         return;
@@ -219,32 +232,6 @@ async fn roll_back_after_finish(old: Option<PathBuf>) {
     cluster.cluster.install_binaries(&old).expect("copies");
     cluster.start_all().await.expect("the old programs serve");
     Shop::new(&cluster).get("/v1/orders/before").await.expect(200);
-}
-
-/// Leaders of both releases are killed and paused, so that a follower of each release must vote for the other.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_group_of_both_releases_elects_after_a_kill_and_after_a_pause() {
-    let Some((cluster, _, new, _)) = start_old(released_binaries(), "upgrade-elections", Options::new()).await else {
-        return;
-    };
-    let (shop, mut orders) = (Shop::new(&cluster), 0);
-    // Each round upgrades one replica, and then loses one whose two peers run different releases.
-    for (upgraded, lost) in [(1, 3), (3, 1)] {
-        let (upgraded, node) = (format!("catalog-{upgraded}"), format!("catalog-{lost}"));
-        cluster.stop(&upgraded).await;
-        start_from(&cluster, &upgraded, &new).await;
-        make_leader(&cluster, lost).await;
-        cluster.pause(&node).await;
-        shop.order_with_retries(&format!("paused-{lost}"), 1).await;
-        cluster.resume(&node);
-        make_leader(&cluster, lost).await;
-        cluster.kill(&node).await;
-        shop.order_with_retries(&format!("killed-{lost}"), 1).await;
-        cluster.restart(&node).await;
-        orders += 2;
-    }
-    cluster.wait_equal_hashes().await;
-    assert_eq!(shop.units_ordered(1).await, orders);
 }
 
 /// Each new feature either works, or is refused without effect and works under the same key once the upgrade is finished.

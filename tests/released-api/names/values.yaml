@@ -1,6 +1,7 @@
 cluster: shop
 newStore: false
 clusterDomain: cluster.local
+ipv6: false
 image:
   repository: ""
   tag: ""
@@ -32,6 +33,10 @@ frontend:
   nodeSelector: {}
   tolerations: []
 podAnnotations: {}
+podLabels: {}
+podSecurityContext: {}
+priorityClassName: ""
+serviceAccount: {name: ""}
 tls:
   generate: true
   days: 3650
@@ -46,10 +51,16 @@ archive:
   unencrypted: false
   keepDays: 30
   credentialsSecret: ""
+  credentialsFileSecret: ""
+  caSecret: ""
+  certificateSecret: ""
   existingClaim: ""
   resources: {requests: {cpu: 50m, memory: 64Mi}}
   nodeSelector: {}
   tolerations: []
+drill:
+  schedule: ""
+  identitySecret: ""
 recovery:
   enabled: false
   from: archive

@@ -1,0 +1,83 @@
+//! Raft between replicas of two releases, in both directions.
+
+use std::path::PathBuf;
+
+use tests::{
+    Options,
+    release::{binaries_of_1_2_0, released_binaries},
+    shop::Shop,
+    trial::Trial,
+};
+
+use super::{make_leader, outrun_stopped_replica, start_from, start_old, wait_for_progress};
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_group_of_both_releases_elects_after_a_kill_and_after_a_pause() {
+    lose_leaders(released_binaries()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_group_with_replicas_from_1_2_0_elects_after_a_kill_and_after_a_pause() {
+    lose_leaders(binaries_of_1_2_0()).await;
+}
+
+/// Leaders of both releases are killed and paused, so that a follower of each release must vote for the other.
+async fn lose_leaders(old: Option<PathBuf>) {
+    let Some((cluster, _, new, _)) = start_old(old, "upgrade-elections", Options::new()).await else {
+        return;
+    };
+    let (shop, mut orders) = (Shop::new(&cluster), 0);
+    // Each round upgrades one replica, and then loses one whose two peers run different releases.
+    for (upgraded, lost) in [(1, 3), (3, 1)] {
+        let (upgraded, node) = (format!("catalog-{upgraded}"), format!("catalog-{lost}"));
+        cluster.stop(&upgraded).await;
+        start_from(&cluster, &upgraded, &new).await;
+        make_leader(&cluster, lost).await;
+        cluster.pause(&node).await;
+        shop.order_with_retries(&format!("paused-{lost}"), 1).await;
+        cluster.resume(&node);
+        make_leader(&cluster, lost).await;
+        cluster.kill(&node).await;
+        shop.order_with_retries(&format!("killed-{lost}"), 1).await;
+        cluster.restart(&node).await;
+        orders += 2;
+    }
+    cluster.wait_equal_hashes().await;
+    assert_eq!(shop.units_ordered(1).await, orders);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn handovers_and_snapshots_go_to_and_from_1_2_0() {
+    // With long timeouts, only a handover changes the leader.
+    let Some((cluster, old, new, _)) = start_old(binaries_of_1_2_0(), "upgrade-raft", Options::new().steady()).await
+    else {
+        return;
+    };
+    let mut trial = Trial::begin(cluster, 1, 2).await.expect("a cluster that serves");
+    let cluster = &trial.cluster;
+    // catalog-1 is alone with its release, so each snapshot and each vote that it gets comes from the other release.
+    for (own, others) in [(&new, &old), (&old, &new)] {
+        for node in ["catalog-2", "catalog-3"] {
+            cluster.stop(node).await;
+            start_from(cluster, node, others).await;
+        }
+        let installed = || cluster.log("catalog-1").matches("installing the snapshot").count();
+        cluster.stop("catalog-1").await;
+        let before = installed();
+        outrun_stopped_replica(cluster).await;
+        start_from(cluster, "catalog-1", own).await;
+        wait_for_progress(cluster).await;
+        assert!(installed() > before, "catalog-1 must catch up from a snapshot");
+
+        make_leader(cluster, 2).await;
+        let term = cluster.status("catalog-2").await.term;
+        for leader in [1, 2] {
+            wait_for_progress(cluster).await;
+            make_leader(cluster, leader).await;
+        }
+        assert_eq!(cluster.status("catalog-2").await.term, term + 2, "each successor wins its first election");
+    }
+    trial.faults_ended().await;
+    let (_, _, report) = trial.judge().await.expect("a cluster at rest can be read");
+    assert_eq!(report.violations, []);
+}
