@@ -5,8 +5,8 @@
 //! idempotency fingerprints depend. [`record!`](crate::record!) declares one.
 
 use serde::{
-    Deserialize, Serialize,
-    de::{DeserializeOwned, Error, SeqAccess},
+    Deserialize, Deserializer, Serialize,
+    de::{DeserializeOwned, DeserializeSeed, Error, IgnoredAny, MapAccess, SeqAccess},
     ser::SerializeTuple,
 };
 
@@ -34,6 +34,17 @@ pub struct Fields(Vec<(u8, bytes::Bytes)>);
 struct FieldCount(u8);
 #[derive(Deserialize)]
 struct RowFieldCount(u8);
+
+/// Tells a generator of values the name of the next field.
+struct FieldName(&'static str);
+
+impl<'de> DeserializeSeed<'de> for FieldName {
+    type Value = IgnoredAny;
+
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<IgnoredAny, D::Error> {
+        deserializer.deserialize_unit_struct(self.0, IgnoredAny)
+    }
+}
 
 impl Fields {
     /// An upper bound on the elements of a record. bincode writes no length for a tuple.
@@ -75,6 +86,14 @@ impl Fields {
 
     pub fn required<'de, T: Deserialize<'de>, A: SeqAccess<'de>>(input: &mut A) -> Result<T, A::Error> {
         input.next_element()?.ok_or_else(|| Error::custom("a record ends early"))
+    }
+
+    pub fn named<'de, T: Deserialize<'de>, A: MapAccess<'de>>(
+        input: &mut A,
+        name: &'static str,
+    ) -> Result<T, A::Error> {
+        input.next_key_seed(FieldName(name))?.ok_or_else(|| Error::missing_field(name))?;
+        input.next_value()
     }
 
     /// Most records have none of their optional fields, and should not pay a call for each.
@@ -176,6 +195,14 @@ macro_rules! record {
                     $(let $optional = fields.take::<_, A::Error>($tag)?;)*
                     fields.finish::<A::Error>(Kind::$kind, stringify!($name))?;
                     Ok($name { $($field,)* $($optional,)* })
+                }
+
+                // No decoder calls this. It lists the fields for `tests/fuzzing`, so that tests cover a new field by themselves.
+                fn visit_map<A: serde::de::MapAccess<'de>>(self, mut input: A) -> Result<$name, A::Error> {
+                    Ok($name {
+                        $($field: Fields::named(&mut input, stringify!($field))?,)*
+                        $($optional: Fields::named(&mut input, stringify!($optional))?,)*
+                    })
                 }
             }
 

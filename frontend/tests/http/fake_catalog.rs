@@ -53,6 +53,8 @@ pub struct CatalogState {
     pub oldest: Revision,
     /// Number of reads of items and lists that have arrived.
     pub reads: usize,
+    /// The latest that a client has sent.
+    pub last_action: Option<Action>,
 }
 
 /// A handle to the fake catalog. Cheap to clone.
@@ -75,6 +77,7 @@ impl FakeCatalog {
             quorum: true,
             oldest: 0,
             reads: 0,
+            last_action: None,
         };
         state.reset(Level::NEWEST, items);
         let catalog = Self { state: Arc::new(Mutex::new(state)), moved: Arc::new(Notify::new()) };
@@ -250,6 +253,9 @@ impl CatalogState {
 
     /// Applies one log entry. At time 0, its commands are numbered from 0.
     fn apply(&mut self, commands: Vec<Command>) -> Vec<Answer> {
+        for command in commands.iter().filter(|command| !matches!(command.action, Action::ReportWebhook(_))) {
+            self.last_action = Some(command.action.clone());
+        }
         let applied = self.store.submit(self.time_ms, commands);
         self.revision = self.store.catalogue().applied();
         self.events.extend(applied.event.map(|event| decode::<Event>(&event.encoded).unwrap()));

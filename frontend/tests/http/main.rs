@@ -6,6 +6,7 @@ mod conditions;
 mod described;
 mod editing;
 mod fake_catalog;
+mod fields;
 mod form;
 mod integration;
 mod journal;

@@ -4,6 +4,8 @@
 //! input justifies, and must read what it has understood and written again as the same value. Readers that are private
 //! to `catalog-raft` have their targets beside them.
 
+mod fields;
+pub mod generator;
 mod made;
 mod spoiled;
 
@@ -21,6 +23,7 @@ use proptest::{
 };
 use serde::{Serialize, de::DeserializeOwned};
 
+pub use fields::{assert_exempt, assert_uses_all_fields, field_paths};
 pub use made::made;
 pub use spoiled::{Spoiling, spoil, spoilings};
 

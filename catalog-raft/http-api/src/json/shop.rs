@@ -87,3 +87,11 @@ impl From<&v2::Shop> for Shop {
         }
     }
 }
+
+impl From<&v2::ShopPatch> for ShopChange {
+    fn from(patch: &v2::ShopPatch) -> Self {
+        let [name, currency] = [&patch.name, &patch.currency].map(|to| Some(to.as_ref()?.as_deref().map(Into::into)));
+        let low_stock = patch.low_stock.map(|to| to.map(Into::into));
+        Self { name, currency, shipments: patch.shipments, low_stock, strict_stock: patch.strict_stock }
+    }
+}

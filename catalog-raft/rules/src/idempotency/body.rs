@@ -21,6 +21,8 @@ pub(crate) struct Body {
     // The merged lines of an order, hold, return or shipment; `None` for other commands.
     lines: Option<Vec<Line>>,
     fingerprint: u64,
+    /// Whether an optional field has gone into the fingerprint.
+    is_extended: bool,
 }
 
 impl Body {
@@ -28,7 +30,7 @@ impl Body {
         match action {
             Action::Buy(purchase) => {
                 let lines = merged(unguarded(&purchase.lines));
-                Self { fingerprint: fingerprint_of_order(&lines, &purchase.buyer), lines: Some(lines) }
+                Self::new(fingerprint_of_order(&lines, &purchase.buyer), Some(lines))
                     .with_skus(&purchase.sku_lines)
                     .with("sourcing", purchase.sourcing.as_ref())
                     .with("shipped", purchase.shipped.then_some(()))
@@ -41,7 +43,7 @@ impl Body {
                     (None, None) => fingerprint(&base),
                     optional => fingerprint(&(base, optional)),
                 };
-                Self { fingerprint, lines: Some(lines) }
+                Self::new(fingerprint, Some(lines))
                     .with_skus(&hold.purchase.sku_lines)
                     .with("wait", hold.wait)
                     .with("sourcing", hold.purchase.sourcing.as_ref())
@@ -49,7 +51,7 @@ impl Body {
             }
             Action::Return(units) => {
                 let lines = merged(units.lines.clone());
-                Self { fingerprint: fingerprint(&("return", units.order, &lines, units.restock)), lines: Some(lines) }
+                Self::new(fingerprint(&("return", units.order, &lines, units.restock)), Some(lines))
                     .with_skus(&units.sku_lines)
                     .with("reason", units.reason.as_ref())
                     .with("location", units.location.as_ref())
@@ -58,32 +60,34 @@ impl Body {
             Action::Ship(shipment) => {
                 let lines = merged(shipment.lines.clone());
                 let base = ("ship", shipment.order, &lines, &shipment.location, &shipment.reference);
-                Self { fingerprint: fingerprint(&base), lines: Some(lines) }.with_skus(&shipment.sku_lines)
+                Self::new(fingerprint(&base), Some(lines)).with_skus(&shipment.sku_lines)
             }
             // Each attempt has another seed.
-            Action::Open(opening) => {
-                Self { fingerprint: fingerprint(&("open", opening.item_number, opening.if_due)), lines: None }
-                    .with("sku", opening.sku.as_ref())
-            }
+            Action::Open(opening) => Self::new(fingerprint(&("open", opening.item_number, opening.if_due)), None)
+                .with("sku", opening.sku.as_ref()),
             // Each attempt has another secret, and may have found another end of the journal.
             Action::ChangeWebhook(change) => {
                 let mut change = change.clone();
                 change.secret = change.secret.map(|_| Default::default());
                 change.position.take_if(|_| change.is_from_now);
-                Self { fingerprint: fingerprint(&("webhook", change)), lines: None }
+                Self::new(fingerprint(&("webhook", change)), None)
             }
             // A retry across an upgrade must have the fingerprint that the earlier release stored.
             other => match other.to_legacy() {
-                Some(legacy) => Self { fingerprint: fingerprint(&(false, legacy)), lines: None },
-                None => Self { fingerprint: fingerprint(&("v2", other)), lines: None },
+                Some(legacy) => Self::new(fingerprint(&(false, legacy)), None),
+                None => Self::new(fingerprint(&("v2", other)), None),
             },
         }
     }
 
+    fn new(fingerprint: u64, lines: Option<Vec<Line>>) -> Self {
+        Self { lines, fingerprint, is_extended: false }
+    }
+
     /// Adds an optional field. A command without it keeps its fingerprint.
     fn with(self, name: &str, field: Option<impl Serialize>) -> Self {
-        let fingerprint = field.map_or(self.fingerprint, |field| fingerprint(&(name, self.fingerprint, field)));
-        Self { fingerprint, ..self }
+        let Some(field) = field else { return self };
+        Self { fingerprint: fingerprint(&(name, self.fingerprint, field)), is_extended: true, ..self }
     }
 
     fn with_terms(self, purchase: &Purchase) -> Self {
@@ -116,12 +120,17 @@ impl Body {
             let sum = units.entry(&line.sku).or_default();
             *sum = sum.saturating_add(line.quantity);
         }
-        Self { fingerprint: fingerprint(&("sku", self.fingerprint, units)), ..self }
+        self.with("sku", Some(units))
     }
 
     /// The fingerprint of the command that placed `order`.
     pub fn fingerprint_of_placed(order: &Order, extras: &OrderExtras) -> u64 {
         extras.fingerprint.unwrap_or_else(|| fingerprint_of_order(&unpriced(&order.lines), &extras.buyer))
+    }
+
+    /// The fingerprint to store with an order, unless it follows from the order's lines and buyer.
+    pub fn fingerprint_to_store(&self) -> Option<u64> {
+        self.is_extended.then_some(self.fingerprint)
     }
 
     /// A hash of the body. It is stored, so its input must never change.
@@ -165,4 +174,38 @@ fn fingerprint<T: Serialize>(body: &T) -> u64 {
     let mut bytes = Vec::with_capacity(128);
     encode_onto(&mut bytes, body);
     xxh3_64(&bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use fuzzing::assert_uses_all_fields;
+
+    use super::*;
+
+    /// Otherwise a different request under a used key would get the first one's response, and do nothing.
+    #[test]
+    fn every_field_of_a_command_is_in_its_fingerprint() {
+        let exempt = [
+            // A retry may differ in these: see `Body`.
+            "max_unit_cost",
+            "ahead",
+            "Open.seed",
+            "ChangeWebhook.secret",
+            // Only an order can have it.
+            "Hold.purchase.shipped",
+        ];
+        assert_uses_all_fields(|action: &Action| Body::of(action).fingerprint(), &exempt);
+    }
+
+    #[test]
+    fn the_ledger_has_or_can_derive_the_fingerprint_of_every_order() {
+        let of_ledger = |purchase: &Purchase| {
+            let body = Body::of(&Action::Buy(purchase.clone()));
+            let found =
+                body.fingerprint_to_store().unwrap_or_else(|| fingerprint_of_order(body.lines(), &purchase.buyer));
+            assert_eq!(found, body.fingerprint());
+            found
+        };
+        assert_uses_all_fields(of_ledger, &["max_unit_cost", "ahead"]);
+    }
 }

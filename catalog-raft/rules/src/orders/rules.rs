@@ -34,11 +34,7 @@ pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, purchase: &Purchase, b
         buyer: purchase.buyer.clone(),
         skus: context.skus_of(&lines),
         options: context.options_of(&lines),
-        fingerprint: (!purchase.sku_lines.is_empty()
-            || purchase.sourcing.is_some()
-            || purchase.shipped
-            || terms.is_some())
-        .then(|| body.fingerprint()),
+        fingerprint: body.fingerprint_to_store(),
         sources: context.commit(&lines, &from, purchase.shipped),
         terms,
         ..OrderExtras::default()

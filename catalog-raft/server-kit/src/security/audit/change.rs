@@ -5,7 +5,7 @@
 use std::cell::RefCell;
 
 use catalog_model::v2::{Action, Answer, Command, CountRow, NewItem, ProfilePatch, Sells, SkuLine};
-use http_api::json::ItemChange;
+use http_api::json::{ItemChange, ShopChange};
 use serde_json::{Value, json};
 
 use super::Line;
@@ -64,7 +64,7 @@ pub fn note_batch_answers<'a>(answer_at: impl Fn(usize) -> Option<&'a Answer>) {
 /// A command, with the names of the HTTP interface. `None` for sales and holds, which the ledger has.
 #[deny(clippy::wildcard_enum_match_arm)]
 pub fn describe(action: &Action) -> Option<Value> {
-    let (mut per_customer, mut profile) = (None, None);
+    let (mut per_customer, mut profile, mut reference) = (None, None, None);
     let mut change = match action {
         Action::AddItem(item) => {
             (per_customer, profile) = (item.per_customer, item.profile.as_deref());
@@ -84,9 +84,10 @@ pub fn describe(action: &Action) -> Option<Value> {
             json!({"item_number": item.item_number, "withdrawn": true, "end_holds": item.end_holds.then_some(true)})
         }
         Action::Open(opening) => json!({"item_number": opening.item_number, "opened": true}),
-        Action::LoadItems { items } | Action::ImportItems { items, .. } => {
-            json!({"imported": items.iter().map(key_of).collect::<Vec<_>>()})
-        }
+        Action::LoadItems { items } => json!({"imported": Value::from_iter(items.iter().map(key_of))}),
+        Action::ImportItems { items, existing } => json!({
+            "imported": Value::from_iter(items.iter().map(key_of)), "existing": (*existing != Default::default()).then_some(existing),
+        }),
         Action::CountStock(count) => {
             let counts: Value = count.rows.iter().map(describe_count).collect();
             json!({"counts": counts, "end_holds": count.end_holds.then_some(true), "reason": count.reason})
@@ -97,12 +98,15 @@ pub fn describe(action: &Action) -> Option<Value> {
         }),
         Action::Ship(shipment) => json!({
             "order": shipment.order.to_string(), "shipped": describe_lines(&shipment.lines, &shipment.sku_lines),
-            "location": shipment.location,
+            "location": shipment.location, "reference": shipment.reference,
         }),
-        Action::ChangeShipment(change) => json!({
-            "order": change.order.to_string(), "shipment": change.shipment, "cancelled": change.cancel.then_some(true),
-            "reason": change.reason,
-        }),
+        Action::ChangeShipment(change) => {
+            reference = change.reference.as_ref();
+            json!({
+                "order": change.order.to_string(), "shipment": change.shipment, "cancelled": change.cancel.then_some(true),
+                "reason": change.reason,
+            })
+        }
         Action::Reallocate(units) => json!({
             "order": units.order.to_string(), "reallocated": describe_lines(&units.lines, &units.sku_lines), "from": units.from,
             "to": units.to, "restock": units.restock, "reason": units.reason,
@@ -127,12 +131,7 @@ pub fn describe(action: &Action) -> Option<Value> {
             "order": cancel.order.to_string(), "cancelled": true, "unless_bought": cancel.unless_bought.then_some(true),
             "reason": cancel.reason, "restock_shipped": cancel.restock_shipped,
         }),
-        Action::ChangeShop(patch) => {
-            let settings = [("name", &patch.name), ("currency", &patch.currency)].into_iter();
-            let settings = settings.filter_map(|(name, to)| Some((name, json!(to.as_ref()?))));
-            let switches = [("shipments", patch.shipments), ("strict_stock", patch.strict_stock)].into_iter();
-            return Some(settings.chain(switches.filter_map(|(name, on)| Some((name, json!(on?))))).collect());
-        }
+        Action::ChangeShop(patch) => return Some(json!(ShopChange::from(patch))),
         Action::Buy(purchase) if purchase.ahead => {
             let by_number =
                 purchase.lines.iter().map(|line| json!({"item_number": line.item_number, "quantity": line.quantity}));
@@ -153,7 +152,10 @@ pub fn describe(action: &Action) -> Option<Value> {
     if let Some(sku) = action.item_sku() {
         change["item_number"] = format!("sku:{sku}").into();
     }
-    // Here null has a meaning: it removes the limit.
+    // Here null has a meaning: it removes the value.
+    if let Some(reference) = reference {
+        change["reference"] = json!(reference);
+    }
     if let Some(limit) = per_customer {
         change["per_customer"] = json!(limit);
     }
@@ -183,6 +185,9 @@ fn describe_count(row: &CountRow) -> Value {
     match row.add_quantity {
         Some(change) => count["add_quantity"] = change.into(),
         None => count[if row.is_shelf { "on_shelf" } else { "on_hand" }] = row.on_hand.into(),
+    }
+    if row.without_committed {
+        count["without_committed"] = true.into();
     }
     if let Some(code) = &row.location {
         count["location"] = json!(code);

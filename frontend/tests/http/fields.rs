@@ -1,0 +1,148 @@
+//! Follows each field of the model into JSON, the audit log, an export and an import. The types list their own fields, so a new one
+//! fails here until it is used or exempted. `idempotency/body.rs` of the rules does the same for fingerprints.
+
+mod requests;
+
+use catalog_model::v2::{
+    Action, HoldDetails, ItemDetails, JournalEntry, Location, NewItem, OrderDetails, Profile, ProfilePatch, Shop,
+};
+use fuzzing::assert_uses_all_fields;
+use http_api::json;
+use item_files::{ExportColumns, For, StoredItem};
+use reqwest::Method;
+use server_kit::security::audit;
+
+use crate::{
+    described::{Described, value},
+    test_frontend::{TestFrontend, book},
+};
+
+#[test]
+fn the_audit_log_has_every_field_of_a_change() {
+    let exempt = [
+        // The ledger has sales and holds.
+        "Buy",
+        "Hold",
+        "BuyHold",
+        "BuyHoldWith",
+        "BuyHoldAhead.shipped",
+        "ExtendHold",
+        "ReleaseHold",
+        // Conditions change nothing.
+        "if_match",
+        "if_unchanged",
+        "if_on_hand",
+        "if_on_shelf",
+        "max_unit_cost",
+        // An import only names its rows, and a change its attributes, because they can be long.
+        "items",
+        "attributes.1",
+        // Only rows of an import have these.
+        "keep_cost",
+        "keep_title",
+        "keep_topic",
+        // Secrets, and what would tell whom an erasure was about.
+        "secret",
+        "headers.1",
+        "Erase.ids",
+        // The store sets these.
+        "Open.seed",
+        "Open.if_due",
+        "is_from_now",
+        "ReportWebhook",
+    ];
+    assert_uses_all_fields::<Action, _>(audit::describe, &exempt);
+}
+
+#[test]
+fn the_json_of_an_item_has_every_field() {
+    // These go into the `ETag` and into cursors.
+    assert_uses_all_fields(|item: &ItemDetails| json::to_vec(&json::Item::from(item)), &["version.n", "rank"]);
+}
+
+#[test]
+fn the_json_of_an_order_has_every_field() {
+    // The first goes into cursors, and the second into a warning.
+    assert_uses_all_fields(
+        |order: &OrderDetails| json::to_vec(&json::Order::from(order)),
+        &["version.n", "presumed_back"],
+    );
+}
+
+#[test]
+fn the_json_of_a_hold_has_every_field() {
+    // Clients see only the revision of a version.
+    assert_uses_all_fields(|hold: &HoldDetails| json::to_vec(&json::Hold::from(hold)), &["version.n"]);
+}
+
+#[test]
+fn the_json_of_a_journal_entry_has_every_field() {
+    assert_uses_all_fields(|entry: &JournalEntry| json::to_vec(&json::JournalEntry::from(entry)), &[]);
+}
+
+#[test]
+fn the_json_of_the_shop_has_every_field() {
+    let documents =
+        |shop: &Shop| (json::Shop::from(shop), Vec::from_iter(shop.locations.iter().map(json::Location::from)));
+    // The rules' own bookkeeping.
+    assert_uses_all_fields(
+        |shop| json::to_vec(&documents(shop)),
+        &["former_currencies.0", "former_locations", "locations_since", "locations.updating"],
+    );
+}
+
+#[test]
+fn an_export_has_every_field_of_an_item() {
+    let export = |item: &ItemDetails| {
+        let item = import_plan::stored(item.into());
+        let locations = ["EUR", "JPY"].map(|code| Location::with_code(code.into()));
+        let (mut columns, mut row) = (ExportColumns::new(None).with_locations(locations.into()), Vec::new());
+        columns.include(&item);
+        columns.write_row(&mut row, For::Spreadsheets, &item);
+        row
+    };
+    // Another store has other versions and orders, and the locations' columns include what is set aside.
+    assert_uses_all_fields(export, &["version", "rank", "committed", "set_aside"]);
+}
+
+#[test]
+fn a_preview_names_every_change_of_a_profile() {
+    let preview = |patch: &ProfilePatch| {
+        let mut row = NewItem::new(None, "".into(), "".into(), 0, 0);
+        row.profile = Some(Box::new(patch.clone()));
+        import_plan::words::changes(&StoredItem::default(), &row, |cost| cost.to_string())
+    };
+    // Attributes are only named, and an import removes them one by one.
+    assert_uses_all_fields(preview, &["attributes.1", "clear_attributes"]);
+}
+
+#[tokio::test]
+async fn an_import_of_an_export_adds_and_updates_every_field_of_a_profile() {
+    let Described { frontend: source, document, .. } = Described::open("").await;
+    let mut item =
+        document.0["paths"]["/v1/items"]["post"]["requestBody"]["content"]["application/json"]["example"].clone();
+    let fields = item.as_object_mut().unwrap();
+    fields.remove("locations");
+    // The example shows each switch at its default.
+    fields.values_mut().filter(|value| value.is_boolean()).for_each(|value| *value = (*value == false).into());
+    assert_eq!(source.json(Method::POST, "/v1/items", &item.to_string()).await.status, 201);
+    let number = item["item_number"].as_u64().unwrap();
+    let profile = |store: &TestFrontend| {
+        store.catalog.with(|state| state.store.catalogue().items().details(number).unwrap().profile.unwrap())
+    };
+    let (full, empty) = (format!("{:#?}", profile(&source)), format!("{:#?}", Profile::default()));
+    let unset = Vec::from_iter(empty.lines().filter(|line| line.contains(':') && full.contains(line)));
+    assert!(unset.is_empty(), "set these in the example of addItem: {unset:?}");
+
+    let file = source.get("/v1/items:export").await.body;
+    for existing in [1, number] {
+        let store = TestFrontend::open_with("", vec![book(existing, "x", 1)]).await;
+        let preview =
+            store.send(store.request(Method::POST, "/v1/items:preview?existing=update").body(file.clone())).await;
+        for request in value(&preview.body)["requests"].as_array().unwrap_or_else(|| panic!("{preview:?}")) {
+            let [method, path] = ["method", "path"].map(|name| request[name].as_str().unwrap());
+            assert_eq!(store.json(method.parse().unwrap(), path, &request["body"].to_string()).await.status, 200);
+        }
+        assert_eq!(profile(&store), profile(&source));
+    }
+}
