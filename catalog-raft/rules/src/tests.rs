@@ -4,6 +4,7 @@ mod corrections;
 mod counts;
 mod dedup;
 mod erasure;
+mod extremes;
 mod fates;
 mod feed;
 mod fuzz;

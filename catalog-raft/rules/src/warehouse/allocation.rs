@@ -35,7 +35,7 @@ fn allocate(
             allocations.extend((quantity > 0).then(|| Allocation { item_number, location: code.clone(), quantity }));
             left -= quantity;
         }
-        debug_assert_eq!(left, 0, "the stock was checked");
+        assert_eq!(left, 0, "the stock was checked");
     }
     Ok(allocations)
 }
