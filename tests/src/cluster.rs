@@ -15,11 +15,12 @@ use std::{
     time::Duration,
 };
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, ensure};
 use cluster_config::Layout;
 use local_cluster::launch::{ARCHIVER, Cluster, Overrides, free_addresses};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
+pub use crate::binaries::binaries;
 use crate::{
     client::{Client, Request},
     eventually::try_eventually,
@@ -335,19 +336,4 @@ impl Drop for TestCluster {
             println!("[{}] cannot remove {}: {error}", self.name, self.cluster.run_dir.display());
         }
     }
-}
-
-/// The folder of the servers' programs: `CATALOG_STORE_BIN`, which `make test` sets, or cargo's folder of programs.
-pub fn binaries() -> anyhow::Result<PathBuf> {
-    let folder = match std::env::var_os("CATALOG_STORE_BIN") {
-        Some(folder) => folder.into(),
-        None => {
-            let this = std::env::current_exe()?;
-            this.parent().and_then(Path::parent).context("the test program lies nowhere")?.to_owned()
-        }
-    };
-    if let Some(missing) = local_cluster::launch::BINARIES.iter().find(|name| !folder.join(name).is_file()) {
-        bail!("{missing} is not in {}: build the servers first, or run make test", folder.display());
-    }
-    Ok(folder)
 }

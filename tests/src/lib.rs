@@ -5,6 +5,7 @@
 //! files and process ids.
 
 pub mod archive;
+mod binaries;
 pub mod checks;
 pub mod client;
 pub mod cluster;
