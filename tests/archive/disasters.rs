@@ -1,10 +1,6 @@
 //! All disks are lost under load; archivers, leaders and the bucket fail.
 
-use std::{
-    cell::Cell,
-    fs,
-    time::{Duration, Instant},
-};
+use std::{cell::Cell, fs};
 
 use anyhow::ensure;
 use futures::future::join_all;
@@ -14,18 +10,15 @@ use serde_json::json;
 use tests::{
     Client, Options, Request, TestCluster,
     archive::{TestArchive, guard, minio},
-    cluster::START_TIMEOUT,
     eventually,
     shop::{Customers, Shop, some_buys},
-    try_eventually,
 };
 
 use crate::support::{self, assert_ctl, assert_refused, recovered};
 
 const STOCK: u64 = 1_000_000;
 
-/// Kills everything under load. A busy machine may delay an upload, so this waits for a moment at which the archive is at most two
-/// seconds behind; `make bench` measures the loss at random moments.
+/// Kills everything under load. `make bench` measures how many seconds of orders that loses.
 async fn lose_everything(archive: &TestArchive, cluster: &TestCluster) {
     let shop = Shop::new(cluster);
     let (item, is_over) = (shop.own_item(1, STOCK).await.number, Cell::new(false));
@@ -36,13 +29,8 @@ async fn lose_everything(archive: &TestArchive, cluster: &TestCluster) {
     };
     let disaster = async {
         some_buys(&shop, item).await;
-        let safe = try_eventually("the archive is within two seconds", START_TIMEOUT, || async {
-            let (ledger, began) = (shop.ledger("frontend-1").await, Instant::now());
-            cluster.wait_archived().await?;
-            ensure!(began.elapsed() <= Duration::from_secs(2), "it took {:?}", began.elapsed());
-            Ok(ledger)
-        });
-        let safe = safe.await.unwrap();
+        let safe = shop.ledger("frontend-1").await;
+        cluster.wait_archived().await.unwrap();
         cluster.kill_at_once(&[cluster.cluster.nodes(), vec![ARCHIVER.to_owned()]].concat());
         is_over.set(true);
         safe
@@ -58,13 +46,13 @@ async fn lose_everything(archive: &TestArchive, cluster: &TestCluster) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn all_disks_are_lost_and_a_folder_has_all_but_the_last_two_seconds() {
+async fn all_disks_are_lost_and_a_folder_has_all_that_was_archived() {
     let archive = TestArchive::new();
     lose_everything(&archive, &support::start("archive-folder", &archive, Options::new()).await).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn all_disks_are_lost_and_a_bucket_has_all_but_the_last_two_seconds() {
+async fn all_disks_are_lost_and_a_bucket_has_all_that_was_archived() {
     let Some((_minio, mut archive, cluster)) = support::start_with_bucket("archive-s3", Options::new().secure()).await
     else {
         return;

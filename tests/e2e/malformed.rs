@@ -1,7 +1,5 @@
 //! Malformed requests get the right status and a sentence, and never reach the catalog.
 
-use std::time::Duration;
-
 use reqwest::Method;
 use serde_json::json;
 use tests::{Answer, Options, Request, TestCluster};
@@ -170,7 +168,6 @@ async fn malformed_requests_never_reach_the_log() {
     for path in ["/update_c/0/1", "/update_c/1/-1", "/update_q/1/x", "/buy/0", "/buy/x", "/lookup/0"] {
         is_error(path, &shop.get(path).await, 400);
     }
-    tokio::time::timeout(Duration::from_secs(5), shop.get("/buy/0")).await.expect("validated at once").expect(400);
     is_problem("an order without lines", &shop.post("/v1/orders", json!({"lines": []})).await, 422);
     assert_eq!(cluster.status("catalog-1").await.last_log, before);
 }

@@ -1,7 +1,7 @@
-//! More load than the servers can handle, and no replica that answers. Requests are refused quickly;
-//! nothing hangs, spins or crashes.
+//! More load than the servers can handle, and no replica that answers. Requests are refused, and nothing hangs,
+//! spins or crashes. `simulate --deadlines` checks how soon the refusals come.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use futures::future::join_all;
 use tests::{Answer, Client, Options, TIMEOUT, TestCluster, eventually};
@@ -29,7 +29,7 @@ fn is_refusal(answer: &Answer) {
     assert!(body["error"].is_string() || body["detail"].is_string(), "{answer:?}");
 }
 
-/// With a queue of 4 orders and paused catalogs, further orders are refused at once. Afterwards the stock lacks
+/// With a queue of 4 orders and paused catalogs, further orders are refused. Afterwards the stock lacks
 /// exactly the orders in the ledger, and no refused client has one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn overload_is_refused_cleanly() {
@@ -57,8 +57,6 @@ async fn overload_is_refused_cleanly() {
         refused.len()
     ));
     assert!(refused.len() >= 50, "a queue of 4 cannot hold them");
-    assert!(quickest.is_some_and(|took| took < Duration::from_secs(1)), "refused at once");
-    assert!(slowest < Duration::from_secs(6), "nothing hangs");
     answers.iter().filter(|(answer, _)| answer.status != 200).for_each(|(answer, _)| is_refusal(answer));
     eventually("the store sells again", || async {
         let answer = shop.buy(1).await;
@@ -93,7 +91,7 @@ async fn hundreds_of_customers_at_once() {
     assert_eq!(now, pids, "every server is still the same process");
 }
 
-/// Without a live replica, front ends and order servers answer 503 within the deadline and do not spin.
+/// Without a live replica, front ends and order servers answer 503 and do not spin.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn without_replicas_answers_are_503_and_nothing_spins() {
     let cluster = TestCluster::start("no-replicas", Options::new().set("deadline_ms", 2_000)).await;
@@ -103,11 +101,9 @@ async fn without_replicas_answers_are_503_and_nothing_spins() {
     let before = edges.map(|node| cpu_seconds(&cluster, node));
     let began = Instant::now();
     for path in ["/lookup/7", "/list", "/buy/1", "/update_c/1/1", "/v1/items/7", "/v1/items/7?read=linearizable"] {
-        let asked = Instant::now();
         let answer = shop.get(path).await;
         assert_eq!(answer.status, 503, "{path}: {answer:?}");
         is_refusal(&answer);
-        assert!(asked.elapsed() < Duration::from_millis(3_500), "{path} took {:?}", asked.elapsed());
     }
     let at_order_server = shop.get_at("order-1", "/buy/1").await;
     assert_eq!(at_order_server.status, 503);
@@ -132,10 +128,10 @@ async fn without_replicas_answers_are_503_and_nothing_spins() {
     .expect("the front end finds the replicas again by itself");
 }
 
-/// Without a majority, reads fail after the freshness bound and writes within the deadline, all with 503. Everything
+/// Without a majority, reads fail after the freshness bound and so do writes, all with 503. Everything
 /// continues when the majority returns.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_majority_everything_is_503_in_time() {
+async fn without_a_majority_everything_is_503() {
     let cluster = TestCluster::start("minority", Options::new().set("deadline_ms", 2_000)).await;
     let shop = Shop::new(&cluster);
     shop.warm("/lookup/1").await;
@@ -153,10 +149,8 @@ async fn without_a_majority_everything_is_503_in_time() {
         })
         .await;
     }
-    let asked = Instant::now();
     is_refusal(&shop.buy(1).await);
     is_refusal(&shop.get("/v1/items/1?read=linearizable").await);
-    assert!(asked.elapsed() < Duration::from_secs(7), "both took {:?}", asked.elapsed());
     for node in &gone {
         cluster.launch(node);
     }

@@ -1,6 +1,6 @@
 //! How old an answer may be: linearizable reads, minimum revisions, and the freshness bound.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use serde_json::json;
 use tests::{Answer, Client, Options, Request, TestCluster};
@@ -43,11 +43,9 @@ async fn a_minimum_revision_is_honoured() {
         }
     }
     for node in ["frontend-1", "catalog-1"] {
-        let began = Instant::now();
         let answer = shop.client.send(asked(node, "/lookup/1", 1_000_000)).await;
         assert_eq!(answer.status, 503, "{node}: {answer:?}");
         assert!(answer.header("retry-after").is_some(), "{node}: {answer:?}");
-        assert!(began.elapsed() < Duration::from_secs(3), "{node} took {:?}", began.elapsed());
     }
     let malformed = Request::get(cluster.front() + "/lookup/1").header("x-min-revision", "soon");
     assert_eq!(shop.client.send(malformed).await.status, 400);

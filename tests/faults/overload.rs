@@ -1,5 +1,5 @@
-//! More load than the servers can handle. Memory stays bounded, refusals are fast, accepted requests are answered in
-//! time, the leader stays, and normal work resumes soon after.
+//! More load than the servers can handle. Memory stays bounded, the leader stays, and normal work resumes.
+//! The latencies are only reported, for `make overload`; `simulate --deadlines` asserts their bounds.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -27,11 +27,6 @@ const SECONDS: u64 = 12;
 const QUEUE: u64 = 512;
 /// Most kilobytes of resident memory per server.
 const MEMORY: u64 = 1 << 20;
-/// Limits for a busy machine. The test prints the measured values.
-const REFUSED_WITHIN: Duration = Duration::from_secs(2);
-const ACCEPTED_WITHIN: Duration = Duration::from_secs(5);
-/// How soon after the overload buys must be as fast as before. Generous for a busy machine; the value is printed.
-const NORMAL_AGAIN: Duration = Duration::from_secs(10);
 
 struct Seen {
     accepted: Histogram<u64>,
@@ -125,14 +120,13 @@ fn shown(histogram: &Histogram<u64>) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn ten_times_the_normal_load_is_refused_quickly_and_has_no_lasting_effect() {
+async fn ten_times_the_normal_load_is_refused_and_has_no_lasting_effect() {
     let seconds = std::env::var("OVERLOAD_SECONDS").ok().and_then(|text| text.parse().ok()).unwrap_or(SECONDS);
     let items = "item_number,title,topic,cost,quantity\n1,Book,Shelf,1,1000000000\n";
     let cluster = TestCluster::start("overload", Options::new().set("queue", QUEUE).items_csv(items)).await;
     let front = cluster.front().trim_start_matches("http://").to_owned();
     let normal = buy(&front, NORMAL, None, MEASURED).await;
     let served = normal.accepted.len() as f64 / MEASURED.as_secs_f64();
-    let usual = Duration::from_micros(normal.accepted.value_at_quantile(0.99));
     cluster.say(&format!("normal, {NORMAL} connections: {served:.0} buys/s, {}", shown(&normal.accepted)));
     let leader = cluster.leader().await;
     let term = cluster.status(&leader).await.term;
@@ -160,13 +154,12 @@ async fn ten_times_the_normal_load_is_refused_quickly_and_has_no_lasting_effect(
     let seen = buy(&front, CONNECTIONS, Some(served * TIMES), Duration::from_secs(seconds)).await;
     watching.abort();
     let gone = Instant::now();
-    let again = try_eventually("a buy takes no longer than usual", NORMAL_AGAIN, || async {
+    let again = try_eventually("the normal load is accepted again", tests::TIMEOUT, || async {
         let seen = buy(&front, NORMAL, None, Duration::from_millis(200)).await;
-        let p99 = Duration::from_micros(seen.accepted.value_at_quantile(0.99));
-        let fine = seen.refused.is_empty() && seen.wrong.is_empty() && p99 <= usual * 3;
-        if fine { Ok(()) } else { Err(format!("p99 {p99:?}, usually {usual:?}; {} refused", seen.refused.len())) }
+        let fine = seen.refused.is_empty() && seen.wrong.is_empty() && !seen.accepted.is_empty();
+        if fine { Ok(shown(&seen.accepted)) } else { Err(format!("{} refused", seen.refused.len())) }
     });
-    let again = again.await.map(|()| gone.elapsed());
+    let again = again.await.map(|latencies| (gone.elapsed(), latencies));
 
     // Clients and servers share the machine, so clients may not reach the intended rate.
     let sent = (seen.accepted.len() + seen.refused.len()) as f64 / seconds as f64;
@@ -185,8 +178,6 @@ async fn ten_times_the_normal_load_is_refused_quickly_and_has_no_lasting_effect(
     assert!(seen.wrong.is_empty(), "{} answers that no client should see, first {}", seen.wrong.len(), seen.wrong[0]);
     assert!(seen.accepted.len() > 1000, "the store goes on selling");
     assert!(seen.refused.len() > 100, "there was nothing to refuse: no overload");
-    assert!(Duration::from_micros(seen.refused.value_at_quantile(0.99)) < REFUSED_WITHIN, "refusals are quick");
-    assert!(Duration::from_micros(seen.accepted.value_at_quantile(0.99)) < ACCEPTED_WITHIN, "answers are in time");
     assert!(most.values().all(|kilobytes| *kilobytes < MEMORY), "memory is bounded");
     assert_eq!((now.term, now.node), (term, leader), "no election");
     again.unwrap_or_else(|error| panic!("{error}"));

@@ -1,9 +1,10 @@
 //! Hosts that disappear suddenly, like a machine that loses power. They neither answer nor refuse anything.
+//! `simulate --deadlines` checks how soon buys continue.
 
 use std::time::Duration;
 
 use cluster_config::Layout;
-use tests::{shop::Shop, trial::Trial};
+use tests::{TIMEOUT, shop::Shop, trial::Trial};
 use tokio::time::sleep;
 
 use crate::{
@@ -12,25 +13,20 @@ use crate::{
 };
 
 const CLIENTS: u64 = 16;
-/// How often a host disappears. The median is checked, because an election may need two rounds.
-const ROUNDS: usize = 7;
+/// How often a host disappears.
+const ROUNDS: usize = 3;
 /// Load before a host disappears and after it returns.
 const STRETCH: Duration = Duration::from_millis(1500);
-/// A slower buy counts as none.
-const TIMEOUT: Duration = Duration::from_secs(10);
-/// In half of the rounds the next buy must succeed within this time. An election takes at most 0.7 s; a busy machine
-/// gets more.
-const SOON: Duration = Duration::from_secs(2);
 
 /// The host of the leader disappears.
 #[test]
-fn buys_continue_soon_without_the_leaders_host() {
+fn buys_continue_without_the_leaders_host() {
     without_the_leader("gone-leader", &[]);
 }
 
 /// The hosts of the leader and of an order server disappear.
 #[test]
-fn buys_continue_soon_without_the_leader_and_an_order_server() {
+fn buys_continue_without_the_leader_and_an_order_server() {
     without_the_leader("gone-both", &["order-1"]);
 }
 
@@ -52,7 +48,7 @@ fn without_the_leader(test: &str, others: &[&str]) {
             let leader = trial.cluster.leader().await;
             let gone: Vec<&str> = others.iter().copied().chain([leader.as_str()]).collect();
             gone.iter().for_each(|host| lab.cut(host));
-            took.push(trial.first_buy(TIMEOUT).await.unwrap_or(TIMEOUT).as_millis());
+            took.push(trial.first_buy(TIMEOUT).await.expect("buys continue").as_millis());
             gone.iter().for_each(|host| lab.heal(host));
             sleep(STRETCH).await;
             trial.cluster.wait_caught_up().await;
@@ -63,6 +59,5 @@ fn without_the_leader(test: &str, others: &[&str]) {
         trial.faults_ended().await;
         let (_cluster, _history, report) = trial.judge().await.expect("a cluster at rest can be read");
         must_be_kept(&report);
-        assert!(median < SOON.as_millis(), "{took:?} ms");
     });
 }

@@ -157,12 +157,10 @@ async fn beyond_the_freshness_bound_reads_need_a_quorum() {
     crate::fake_catalog::eventually("freshness is lost", stale).await;
     assert_eq!(cost_of(&frontend.get("/lookup/1").await.body), "7");
     frontend.catalog.with(|state| state.quorum = false);
-    let begun = std::time::Instant::now();
     for path in ["/lookup/1", "/list", "/v1/items", "/v1/items/1", "/v1/orders"] {
         let reply = frontend.get(path).await;
         assert_eq!((reply.status, reply.header("retry-after")), (503, "1"), "{path}");
     }
-    assert!(begun.elapsed() < std::time::Duration::from_secs(10));
     assert_eq!(frontend.get("/readyz").await.status, 503);
     assert_eq!(frontend.get("/livez").await.status, 200);
     let unknown = frontend.get("/update_c/1/9").await;

@@ -289,9 +289,8 @@ async fn overload_is_said_at_once_but_only_when_no_server_has_room() {
     let (two, server_2) = Fake::start("order-2", Mode::Overloaded).await;
     let orders = client(&[&server_1, &server_2]);
     until("both are live", || live(&orders) == [true, true]).await;
-    let begun = Instant::now();
-    assert_eq!(orders.place(order(1), within(60_000)).await, Err(NotPlaced::Overloaded));
-    assert!(begun.elapsed() < Duration::from_secs(30));
+    // A client that waited for this deadline would never finish the test.
+    assert_eq!(orders.place(order(1), within(3_600_000)).await, Err(NotPlaced::Overloaded));
     assert_eq!((one.batches().len(), two.batches().len()), (1, 1));
     two.set(Mode::Answer);
     for n in 1..=4 {

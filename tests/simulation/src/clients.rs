@@ -244,7 +244,7 @@ async fn ask(address: &str, path: &str) -> anyhow::Result<(u16, Option<Revision>
     timeout(LOOK_TIMEOUT, asked).await.with_context(|| format!("{address}{path}: no answer"))?
 }
 
-async fn serves(address: &str, path: &str, within: Duration) -> anyhow::Result<()> {
+pub async fn serves(address: &str, path: &str, within: Duration) -> anyhow::Result<()> {
     let until = Instant::now() + within;
     loop {
         match get(address, path).await {

@@ -163,7 +163,7 @@ async fn scenario(layout: &Layout, faults: &Faults) -> anyhow::Result<()> {
 }
 
 /// The leader that a majority confirms, and its term.
-async fn leadership(all: &CatalogClient) -> anyhow::Result<(NodeId, u64)> {
+pub async fn leadership(all: &CatalogClient) -> anyhow::Result<(NodeId, u64)> {
     let deadline = Instant::now() + Duration::from_secs(10);
     all.read_index(deadline).await?;
     let leader = all.leader().context("no leader")?;

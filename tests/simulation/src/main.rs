@@ -4,6 +4,7 @@
 //! numbers and the wall clock repeat.
 
 mod clients;
+mod deadlines;
 mod failover;
 mod old_answers;
 mod one;
@@ -52,6 +53,9 @@ struct Args {
     /// Draws only faults that the leader must outlast, and fails if there is an election.
     #[arg(long, conflicts_with_all = ["old_answers", "failover"])]
     steady: bool,
+    /// Runs another test instead of random faults: how soon servers respond while others are gone or overloaded.
+    #[arg(long, conflicts_with_all = ["old_answers", "failover", "steady"])]
+    deadlines: bool,
     /// Runs one seed in this process, with this folder.
     #[arg(long, hide = true)]
     one: Option<PathBuf>,
@@ -62,6 +66,7 @@ fn main() -> anyhow::Result<ExitCode> {
     match (&args.one, args.seed) {
         (Some(folder), Some(seed)) if args.old_answers => old_answers::run(folder, seed),
         (Some(folder), Some(seed)) if args.failover => failover::run(folder, seed),
+        (Some(folder), Some(seed)) if args.deadlines => deadlines::run(folder, seed),
         (Some(folder), Some(seed)) => one::run(folder, seed, args.seconds, args.steady),
         _ => runner::run(&args),
     }

@@ -78,7 +78,7 @@ pub fn run(folder: &Path, seed: u64, seconds: u64, is_steady: bool) -> anyhow::R
     let shared = Arc::new(Mutex::new(SharedState::default()));
     let mut report = Report::default();
     let (elapsed, verdict) = {
-        let mut world = World::new(&layer, &layout, &plan);
+        let mut world = World::new(&layer, &layout, plan.seed);
         clients::join(world.sim(), &layout, &plan, &shared);
         play(&mut world, &layer, &plan, &shared, &mut report);
         (world.sim().elapsed(), shared.lock().expect("nobody panics with it").verdict.take())

@@ -137,6 +137,7 @@ fn one(folder: &Path, object: &Path, seed: u64, args: &Args) -> anyhow::Result<R
         .arg(folder)
         .args(args.old_answers.then_some("--old-answers"))
         .args(args.failover.then_some("--failover"))
+        .args(args.deadlines.then_some("--deadlines"))
         .args(args.steady.then_some("--steady"))
         .envs(layer.environment(object))
         .env("RANDOM_SEED", seed.to_string())

@@ -14,7 +14,6 @@ use server_kit::server;
 use tests::{
     disk::Layer,
     faults::{
-        Plan,
         effect::{Effect, Servers, merged, worse},
         plan::Planned,
     },
@@ -63,9 +62,9 @@ pub struct World<'a> {
 
 impl<'a> World<'a> {
     /// Creates a host for each server of a layout.
-    pub fn new(layer: &'a Layer, layout: &Layout, plan: &Plan) -> Self {
+    pub fn new(layer: &'a Layer, layout: &Layout, seed: u64) -> Self {
         let mut sim = Builder::new()
-            .rng_seed(plan.seed)
+            .rng_seed(seed)
             .enable_random_order()
             .simulation_duration(Duration::from_secs(3600))
             .tick_duration(TICK)
@@ -126,7 +125,7 @@ impl<'a> World<'a> {
             starts_empty,
             connections: BTreeMap::new(),
             since: BTreeMap::new(),
-            seed: plan.seed,
+            seed,
             losses: (0, 0),
         }
     }

@@ -217,10 +217,8 @@ async fn a_silent_leader_is_left_for_the_next_one() {
         async move { catalog.submit(vec![order()], within(20.0)).await }
     });
     tokio::time::sleep(Duration::from_millis(100)).await;
-    let began = Instant::now();
     elected.store(true, Ordering::SeqCst);
     assert_eq!(under_way.await.unwrap().unwrap().leader, 2);
-    assert!(began.elapsed() < Duration::from_secs(3), "{:?}", began.elapsed());
     until(|| !catalog.is_live(1)).await;
 }
 

@@ -159,9 +159,8 @@ fn refusals_are_not_retried() {
 fn if_a_front_end_is_down_the_next_is_asked() {
     let (store, gone) = (FakeStore::open(3), FakeStore::open(0).address.clone());
     let both = format!("{gone},http://{}", store.address);
-    let began = std::time::Instant::now();
-    ctl_alone(&["--address", &both, "buy", "1"]).expect(0);
-    assert!(began.elapsed().as_secs() < 5, "{:?}", began.elapsed());
+    // A client that spent this timeout on the first address would never finish the test.
+    ctl_alone(&["--address", &both, "buy", "1", "--timeout", "3600"]).expect(0);
     ctl_alone(&["-a", &gone, "show", "1", "--timeout", "1"]).expect(3).says("catalogctl status");
 }
 
