@@ -7,7 +7,7 @@ from pathlib import Path
 
 
 def resolved(*selection: str) -> set[tuple[str, str, bool]]:
-    """Each package with its features, and whether it is built for a macro or a build script, which cargo keeps apart."""
+    """Each package with its features, and whether it is for a macro or a build script, which cargo keeps apart."""
     command = ["cargo", "tree", "--locked", "--charset", "ascii", "--color", "never", "--format", "{p};{f};"]
     found = set()
     # The indentation of the outermost macro or list of build dependencies above the present line.
