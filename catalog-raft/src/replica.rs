@@ -43,7 +43,7 @@ use crate::{
     },
     log::{LogStore, mark},
     metrics_page::MetricsPage,
-    network::{Failover, Identity, Network, start_pulses},
+    network::{Failover, Identity, Network, Roles, start_pulses, watch_roles},
     new_store,
     raft::newest_level,
     restore, seed,
@@ -153,7 +153,8 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         staged_backups: restore::staged_paths(&data),
     };
     let failover = Failover::new(identity.clone(), raft.clone(), db.clone());
-    start_pulses(identity.clone(), &raft)?;
+    let roles = watch_roles(&raft);
+    start_pulses(identity.clone(), &raft, roles.clone())?;
     let peers = Arc::new(Peers {
         failover: failover.clone(),
         identity: identity.clone(),
@@ -194,8 +195,8 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         let mut is_shut_down = is_shut_down;
         let _ = is_shut_down.changed().await;
     }));
-    tokio::spawn(exit_when_raft_ends(raft.clone()));
-    tokio::spawn(failover.run());
+    tokio::spawn(exit_when_raft_ends(raft.clone(), roles.clone()));
+    tokio::spawn(failover.run(roles));
     tokio::spawn(scrubber.run());
     if let Some(archive) = archive {
         let kept = layout.raft.log_kept_entries;
@@ -324,10 +325,8 @@ fn config(layout: &Layout) -> anyhow::Result<Config> {
 }
 
 /// Ends the process when Raft ends: a replica that cannot store anything must not continue to answer.
-async fn exit_when_raft_ends(raft: Raft) {
-    // These metrics end with Raft's task, and change only with the leader instead of with every entry.
-    let mut server = raft.server_metrics();
-    while server.changed().await.is_ok() {}
+async fn exit_when_raft_ends(raft: Raft, mut roles: Roles) {
+    while roles.changed().await.is_ok() {}
     // A regular end is published before the task ends. Without that, the task has panicked.
     let running = raft.metrics().borrow_watched().running_state.clone();
     match running {

@@ -33,7 +33,7 @@ use catalog_model::{
 };
 use catalog_net::frame::Purpose;
 use futures::future::join_all;
-use openraft::{async_runtime::watch::WatchReceiver, raft::TransferLeaderRequest};
+use openraft::raft::TransferLeaderRequest;
 use serde::{Serialize, de::DeserializeOwned};
 use tokio::time::{Instant, sleep, timeout};
 
@@ -41,6 +41,7 @@ use super::{
     channel::{Channel, Destination},
     identity::Identity,
     pulses,
+    roles::Roles,
     silence::Silence,
     wire::{LeaderReport, TransferAnswer, TransferFrame, kind},
 };
@@ -110,13 +111,12 @@ impl Failover {
     }
 
     /// Watches one leader after the other, until Raft ends.
-    pub async fn run(self: Arc<Self>) {
-        let mut server = self.raft.server_metrics();
+    pub async fn run(self: Arc<Self>, mut roles: Roles) {
         loop {
-            let seen = server.borrow_watched().clone();
+            let seen = roles.borrow().clone();
             let changed = async {
-                while server.changed().await.is_ok() {
-                    let now = server.borrow_watched();
+                while roles.changed().await.is_ok() {
+                    let now = roles.borrow();
                     if now.vote != seen.vote || now.membership_config != seen.membership_config {
                         return true;
                     }

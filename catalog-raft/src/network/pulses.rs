@@ -10,10 +10,10 @@ use catalog_net::{
     frame::{Purpose, write_frame},
     next_tick,
 };
-use openraft::{ServerState, async_runtime::watch::WatchReceiver};
+use openraft::ServerState;
 use tokio::{task::JoinSet, time::sleep};
 
-use super::{channel::Destination, identity::Identity, wire::kind};
+use super::{channel::Destination, identity::Identity, roles::Roles, wire::kind};
 use crate::{disk::codec::StoredVote, state::Raft, threads};
 
 /// Pulses within the shortest election timeout.
@@ -27,11 +27,11 @@ pub(super) fn interval(raft: &Raft) -> Duration {
 }
 
 /// Sends the pulses of the replica `own` until Raft ends.
-pub fn start_pulses(own: Arc<Identity>, raft: &Raft) -> io::Result<()> {
-    let (mut server, interval) = (raft.server_metrics(), interval(raft));
+pub fn start_pulses(own: Arc<Identity>, raft: &Raft, mut roles: Roles) -> io::Result<()> {
+    let interval = interval(raft);
     threads::spawn_apart("pulses", async move {
         loop {
-            let now = server.borrow_watched().clone();
+            let now = roles.borrow_and_update().clone();
             let membership = now.membership_config.membership();
             let mut senders = JoinSet::new();
             for target in membership.voter_ids().filter(|id| *id != own.id && now.state == ServerState::Leader) {
@@ -39,7 +39,7 @@ pub fn start_pulses(own: Arc<Identity>, raft: &Raft) -> io::Result<()> {
                 let to = Destination { own: own.clone(), target, peer, purpose: Purpose::RaftVote };
                 senders.spawn(send(to, now.vote.into(), interval));
             }
-            if server.changed().await.is_err() {
+            if roles.changed().await.is_err() {
                 return;
             }
         }

@@ -8,7 +8,7 @@ use catalog_model::encoding::{decode, encode};
 use openraft::{Config, EntryPayload, entry::RaftEntry};
 
 use super::{
-    Identity, Network, heartbeats, server,
+    Identity, Network, heartbeats, server, watch_roles,
     wire::{AppendAnswer, AppendFrame, AppendRequest},
 };
 use crate::{
@@ -104,4 +104,19 @@ async fn only_a_handover_by_the_present_leader_overrides_its_lease() {
         assert_eq!(response.vote_granted, is_granted, "term {term}, handover: {is_handover}");
         raft.shutdown().await.unwrap();
     }
+}
+
+#[tokio::test]
+async fn entries_wake_nobody_who_watches_roles() {
+    let dir = tempfile::tempdir().unwrap();
+    let raft = follower(&Db::open(dir.path()).unwrap()).await;
+    let mut roles = watch_roles(&raft);
+    raft.append_entries(append(1, None, &[id(1, 0)], None)).await.unwrap().unwrap();
+    roles.wait_for(|now| now.vote == Vote::new_committed(1, 1)).await.unwrap();
+    for index in 1..5 {
+        raft.append_entries(append(1, Some(id(1, index - 1)), &[id(1, index)], None)).await.unwrap().unwrap();
+    }
+    assert!(!roles.has_changed().unwrap());
+    raft.shutdown().await.unwrap();
+    while roles.changed().await.is_ok() {}
 }
