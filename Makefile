@@ -41,6 +41,8 @@ SECONDS ?=
 SEEDS ?= 100
 # STEADY=yes simulates only faults that must cause no election.
 STEADY ?=
+# SICK=yes gives `make faults` and `make simulate` only episodes in which a machine is unwell for 30 seconds.
+SICK ?=
 # Selects tests by name, one planted bug of `make faults-mutants`, or rows of `make bench` and `make microbench`.
 ONLY ?=
 # The commit of the release that `make test-upgrade` starts from.
@@ -84,6 +86,7 @@ $(if $(filter-out yes no,$(SECURE)),$(error SECURE is yes or no, not $(SECURE)))
 secure := $(if $(filter yes,$(SECURE)),--secure)
 $(if $(filter-out yes no,$(EXAMPLES)),$(error EXAMPLES is yes or no, not $(EXAMPLES)))
 $(if $(filter-out source,$(ROCKSDB)),$(error ROCKSDB is source or empty, not $(ROCKSDB)))
+sick := $(if $(filter yes,$(SICK)),--sick)
 examples := $(if $(filter no,$(EXAMPLES)),--no-examples)
 
 .DEFAULT_GOAL := help
@@ -283,19 +286,19 @@ questions: tools ## measures the gain and cost of caching, and the effect of a c
 microbench: tools ## runs microbenchmarks: apply, codecs, log store, cache [PROFILE=dev ONLY=apply]
 	@$(CARGO) bench --locked --profile '$(or $(PROFILE),dist)' -p microbench -- '$(ONLY)'
 
-faults: harness ## injects random faults under load, and checks the history [MINUTES=10 SEED=... EPISODES=... SECONDS=25 SECURE=yes THREADS=4]
+faults: harness ## injects random faults under load, and checks the history [MINUTES=10 SEED=... EPISODES=... SECONDS=25 SECURE=yes SICK=yes THREADS=4]
 	@command -v minio >/dev/null || .ci/setup/conda minio >/dev/null || echo 'the episodes with S3 are skipped' >&2
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' $(BUILT)/faults --archive --minutes '$(or $(MINUTES),10)' --seconds '$(or $(SECONDS),25)' \
-		$(if $(SEED),--seed '$(SEED)') $(if $(EPISODES),--episodes '$(EPISODES)') $(if $(THREADS),--threads '$(THREADS)') $(secure)
+		$(if $(SEED),--seed '$(SEED)') $(if $(EPISODES),--episodes '$(EPISODES)') $(if $(THREADS),--threads '$(THREADS)') $(secure) $(sick)
 
 # A separate build, because cargo unifies features: the real programs must not contain the simulated network and disk.
 simulation: tools
 	@.ci/build/with-target cargo build --locked -p simulation --features simulation
 	@mkdir -p $(BUILT)-simulation && cp "$$CARGO_TARGET_DIR/debug/simulate" $(BUILT)-simulation/.new && mv $(BUILT)-simulation/.new $(BUILT)-simulation/simulate
 
-simulate: simulation ## runs the store in one process, with simulated network, disks and time [SEEDS=100 MINUTES=... SEED=... SECONDS=12 STEADY=yes]
+simulate: simulation ## runs the store in one process, with simulated network, disks and time [SEEDS=100 MINUTES=... SEED=... SECONDS=12 STEADY=yes SICK=yes]
 	@$(BUILT)-simulation/simulate --seeds '$(SEEDS)' $(if $(MINUTES),--minutes '$(MINUTES)') \
-		$(if $(SEED),--seed '$(SEED)') $(if $(SECONDS),--seconds '$(SECONDS)') $(if $(filter yes,$(STEADY)),--steady)
+		$(if $(SEED),--seed '$(SEED)') $(if $(SECONDS),--seconds '$(SECONDS)') $(if $(filter yes,$(STEADY)),--steady) $(sick)
 
 # One build of a patched copy of the sources contains all planted bugs. Its programs get their own folder, which no other target uses.
 faults-mutants: harness ## plants each bug of tests/mutants, and reports which check finds it [ONLY=dedup-skipped]

@@ -20,6 +20,7 @@ pub mod replay;
 pub mod replicas_agree;
 pub mod reports;
 pub mod selling;
+pub mod serves_during;
 pub mod session;
 pub mod skus;
 #[cfg(test)]
@@ -50,8 +51,9 @@ pub(crate) fn finding(property: &'static str, result: anyhow::Result<usize>) -> 
 
 type Check = fn(&History, &Final) -> CheckResult;
 
-const ALL: [Check; 13] = [
+const ALL: [Check; 14] = [
     liveness::check,
+    serves_during::check,
     no_lost_ack::check,
     no_double::check,
     all_or_none::check,

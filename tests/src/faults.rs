@@ -2,7 +2,8 @@
 //!
 //! A seed gives a [`plan::Plan`]: a cluster and overlapping faults, each with a start and an end. An [`episode`] starts
 //! the cluster, puts it under load, follows the plan, and checks the result. The plan may cost the cluster its
-//! majority. The promises must hold all the time; all servers must serve again after the last fault.
+//! majority. The promises must hold all the time; all servers must serve again after the last fault. In the
+//! episodes of [`sickness`] the store must also serve meanwhile.
 
 pub mod backups;
 mod certificates;
@@ -12,6 +13,7 @@ pub mod episode;
 pub mod injector;
 pub mod kind;
 pub mod plan;
+pub mod sickness;
 pub mod strangers;
 pub mod summary;
 

@@ -57,6 +57,17 @@ pub struct Write {
     pub outcome: Outcome,
 }
 
+/// A request that was retried at one front end until it succeeded.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Visit {
+    pub what: &'static str,
+    pub front: usize,
+    pub start: Duration,
+    pub took: Duration,
+    /// How long it may take on a healthy machine.
+    pub within: Duration,
+}
+
 /// A write that was sent again after its outcome was known.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Repeat {
@@ -142,6 +153,7 @@ pub struct History {
     pub unexpected: Vec<String>,
     /// Servers that did not serve in time after the faults, each as a sentence.
     pub unserved: Vec<String>,
+    pub visits: Vec<Visit>,
     /// Correct answers with status 429 or 503 that promise that nothing was done.
     pub refused: u64,
     pub unknown: u64,
@@ -212,6 +224,7 @@ impl History {
         self.watched.extend(more.watched);
         self.samples.extend(more.samples);
         self.unserved.extend(more.unserved);
+        self.visits.extend(more.visits);
         self.unexpected.extend(more.unexpected);
         self.refused += more.refused;
         self.unknown += more.unknown;

@@ -7,46 +7,18 @@ use std::{
         Arc,
         atomic::{AtomicU64, Ordering::Relaxed},
     },
-    time::Duration,
 };
 
 use local_cluster::launch::Cluster;
 use tokio::{net::TcpListener, sync::watch};
 use tokio_util::task::AbortOnDropHandle;
 
+mod link;
 mod owner;
 mod proxy;
 mod pump;
 
-/// How bytes travel from one server to another.
-#[derive(Debug, Clone, Copy, PartialEq, Default)]
-pub struct Link {
-    pub cut: Cut,
-    pub latency: Duration,
-    /// Greatest additional random delay of each piece. The order is kept.
-    pub jitter: Duration,
-    /// Share of lost pieces, from 0 to 1. TCP hides a loss by sending again after 200 ms, then after twice that, and so on.
-    /// So a loss is a delay here too.
-    pub loss: f64,
-    /// Most bytes per second.
-    pub rate: Option<u64>,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
-pub enum Cut {
-    #[default]
-    Open,
-    /// They vanish without an error. Connections stall until the link is restored.
-    Silent,
-    /// Connections are closed, and new ones are refused.
-    Refused,
-}
-
-impl Link {
-    pub fn cut(how: Cut) -> Self {
-        Self { cut: how, ..Self::default() }
-    }
-}
+pub use link::{Cut, Link};
 
 /// Sender and receiver, by server name. `frontend-1/watch` as a sender means only the stream of changes of
 /// `frontend-1`. Clients that use HTTP do not name themselves and are [`ANYBODY`].

@@ -135,6 +135,11 @@ impl Trial {
         self.office = Some(Office::start(&self.cluster.cluster.layout, seed, erasures, self.load.began()));
     }
 
+    /// Checks `serves_during`. `exact` is the bound of the simulation; real processes get more time, since they share a machine.
+    pub fn demand_service(&mut self, exact: Duration) {
+        self.load.demand_service(exact + SERVES_WITHIN);
+    }
+
     /// Time since the start of the load.
     pub fn now(&self) -> Duration {
         self.load.now()

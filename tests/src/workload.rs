@@ -26,9 +26,11 @@ use crate::history::{History, Item, Operation, Outcome, Write};
 pub mod buyer;
 pub mod selling;
 mod skus;
+mod visitor;
 
 use buyer::Buyer;
 use selling::Selling;
+use visitor::Visitor;
 
 /// Pause between two tries of a write. `Retry-After` would be a second; the tests press harder.
 const RETRY_PAUSE: Duration = Duration::from_millis(30);
@@ -103,6 +105,15 @@ impl Workload {
             clients.extend(selling.start(plan.seed, items, began, &enough, |front| plan.buyer(front, began)));
         }
         Self { plan, began, enough, clients, extra: History::default() }
+    }
+
+    /// Adds the clients of `serves_during`, whose requests must succeed `within` this time.
+    pub fn demand_service(&mut self, within: Duration) {
+        let (began, item) = (self.began, self.plan.items[0]);
+        for front in 0..self.plan.fronts.len() {
+            let (buyer, enough) = (Buyer::new(self.plan.fronts.clone(), front, began), self.enough.clone());
+            self.clients.push(tokio::spawn(Visitor { buyer, front, item, within, began, enough }.run()));
+        }
     }
 
     /// Time since the start of the history.

@@ -71,10 +71,14 @@ pub struct CheckedHistory {
 
 impl CheckedHistory {
     /// Adds the result to a report. Keeps the history after a violation.
-    pub fn add_to(self, report: &mut Report, folder: &Path) {
+    pub fn add_to(self, report: &mut Report, plan: &faults::Plan, folder: &Path) {
         let Self { history, violations, selling_checked } = self;
         report.selling_checked = selling_checked.into_iter().map(|(name, count)| (name.to_owned(), count)).collect();
         report.operations = (history.writes.len() + history.reads.len()) as u64 + history.refused + history.unknown;
+        if let Some((demands, slowest)) = plan.demands.as_ref().zip(checks::serves_during::slowest(&history)) {
+            let faults: Vec<_> = plan.faults.iter().map(|planned| planned.fault.kind.name()).collect();
+            report.slowest.insert(format!("{} (at most {:?})", faults.join(", then "), demands.within), slowest.took);
+        }
         report.reads = checks::reads_judged(&history);
         if !violations.is_empty()
             && let Err(error) = fs::write(folder.join("history.txt"), format!("{history:#?}"))
@@ -123,8 +127,11 @@ async fn run(layout: &Layout, plan: &faults::Plan, shared: &Arc<Mutex<SharedStat
         clients: plan.clients.min(CLIENTS_AT_MOST),
         topics: trial::topics(items.iter().copied()),
         items,
-        selling: Some((held, Selling::SIMULATED)),
+        selling: (!plan.is_quiet()).then_some((held, Selling::SIMULATED)),
     });
+    if let Some(demands) = &plan.demands {
+        load.demand_service(demands.within);
+    }
     let fronts = layout.frontends.iter().map(|node| Front(node.address.clone())).collect();
     let (replicas, noted) = (catalogs(layout), shared.clone());
     let watchers = Watchers::start_with(fronts, watcher::each_replica(layout), plan.seed, |enough| {

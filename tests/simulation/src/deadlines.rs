@@ -38,7 +38,7 @@ struct Scenario {
 pub fn run(folder: &Path, seed: u64) -> anyhow::Result<ExitCode> {
     one::trace(folder)?;
     let layer = Layer::of_this_process()?;
-    let layout = Layout { deadline: DEADLINE, queue: 4, ..one::layout(3, false, folder)? };
+    let layout = Layout { deadline: DEADLINE, queue: 4, ..one::layout(3, 2, false, folder)? };
     let mut world = World::new(&layer, &layout, seed);
     let (sim, scenario) = (world.sim(), Rc::new(Scenario { layout, report: RefCell::default() }));
     let played = scenario.clone();

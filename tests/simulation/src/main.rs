@@ -6,6 +6,7 @@
 mod clients;
 mod deadlines;
 mod failover;
+mod links;
 mod old_answers;
 mod one;
 mod runner;
@@ -56,9 +57,26 @@ struct Args {
     /// Runs another test instead of random faults: how soon servers respond while others are gone or overloaded.
     #[arg(long, conflicts_with_all = ["old_answers", "failover", "steady"])]
     deadlines: bool,
+    /// Only episodes with a sick machine, whose fault lasts 30 seconds. By default one seed in seven is one.
+    #[arg(long, conflicts_with_all = ["old_answers", "failover", "steady", "deadlines"])]
+    sick: bool,
     /// Runs one seed in this process, with this folder.
     #[arg(long, hide = true)]
     one: Option<PathBuf>,
+}
+
+impl Args {
+    /// The option that selects another test than random faults.
+    fn scenario(&self) -> Option<&'static str> {
+        let options = [
+            (self.old_answers, "--old-answers"),
+            (self.failover, "--failover"),
+            (self.deadlines, "--deadlines"),
+            (self.steady, "--steady"),
+            (self.sick, "--sick"),
+        ];
+        options.into_iter().find_map(|(is_set, option)| is_set.then_some(option))
+    }
 }
 
 fn main() -> anyhow::Result<ExitCode> {
@@ -67,7 +85,7 @@ fn main() -> anyhow::Result<ExitCode> {
         (Some(folder), Some(seed)) if args.old_answers => old_answers::run(folder, seed),
         (Some(folder), Some(seed)) if args.failover => failover::run(folder, seed),
         (Some(folder), Some(seed)) if args.deadlines => deadlines::run(folder, seed),
-        (Some(folder), Some(seed)) => one::run(folder, seed, args.seconds, args.steady),
+        (Some(folder), Some(seed)) => one::run(folder, seed, &args),
         _ => runner::run(&args),
     }
 }

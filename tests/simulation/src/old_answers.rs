@@ -60,7 +60,7 @@ enum Step {
 pub fn run(folder: &Path, seed: u64) -> anyhow::Result<ExitCode> {
     one::trace(folder)?;
     let layer = Layer::of_this_process()?;
-    let layout = one::layout(3, false, folder)?;
+    let layout = one::layout(3, 2, false, folder)?;
     let mut sim = Builder::new()
         .rng_seed(seed)
         .enable_random_order()

@@ -19,12 +19,14 @@ use tests::{
     faults::{
         Kind, Plan,
         plan::{Step, Victim},
+        sickness,
     },
     trial,
 };
 use tracing_subscriber::fmt::{format::Writer, time::FormatTime};
 
 use crate::{
+    Args,
     clients::{self, SharedState},
     runner::{REPORT, Report, TRACE},
     world::World,
@@ -67,14 +69,20 @@ const LONGEST: Duration = Duration::from_secs(180);
 /// Simulated milliseconds since the start, for the trace.
 pub static NOW_MS: AtomicU64 = AtomicU64::new(0);
 
-/// Runs one seed and leaves its report in `folder`. With `is_steady`, an election is a violation.
-pub fn run(folder: &Path, seed: u64, seconds: u64, is_steady: bool) -> anyhow::Result<ExitCode> {
+/// Runs one seed and leaves its report in `folder`.
+pub fn run(folder: &Path, seed: u64, args: &Args) -> anyhow::Result<ExitCode> {
     trace(folder)?;
     die_of_panics();
     let layer = Layer::of_this_process()?;
-    let lasts = Duration::from_secs(seconds.max(3));
-    let plan = if is_steady { harmless_plan(seed, lasts) } else { Plan::draw_of(seed, lasts, false, &KINDS) };
-    let layout = layout(plan.catalogs, plan.snapshots, folder)?;
+    let lasts = Duration::from_secs(args.seconds.max(3));
+    let plan = if args.steady {
+        harmless_plan(seed, lasts)
+    } else if args.sick || seed.is_multiple_of(sickness::ONE_SEED_IN) {
+        Plan::draw_sick(seed)
+    } else {
+        Plan::draw_of(seed, lasts, false, &KINDS)
+    };
+    let layout = layout(plan.catalogs, plan.edges(), plan.snapshots, folder)?;
     let shared = Arc::new(Mutex::new(SharedState::default()));
     let mut report = Report::default();
     let (elapsed, verdict) = {
@@ -85,16 +93,17 @@ pub fn run(folder: &Path, seed: u64, seconds: u64, is_steady: bool) -> anyhow::R
     };
     report.simulated_ms = u64::try_from(elapsed.as_millis())?;
     match verdict {
-        Some(verdict) => verdict.add_to(&mut report, folder),
+        Some(verdict) => verdict.add_to(&mut report, &plan, folder),
         None if report.violations.is_empty() => {
             report.broken(Violation { property: "liveness", what: format!("nothing was decided in {elapsed:?}") });
         }
         None => {}
     }
     let terms = &shared.lock().expect("nobody panics with it").terms;
-    if is_steady && terms.len() != 1 {
-        report
-            .broken(Violation { property: "no_election", what: format!("there were leaders in the terms {terms:?}") });
+    let elections = if args.steady { Some(0..=0) } else { plan.demands.map(|demands| demands.elections) };
+    if let Some(elections) = elections.filter(|elections| !elections.contains(&terms.len().wrapping_sub(1))) {
+        let what = format!("{elections:?} were expected, but there were leaders in the terms {terms:?}");
+        report.broken(Violation { property: "elections", what });
     }
     fs::write(folder.join(REPORT), serde_json::to_vec(&report)?)?;
     Ok(ExitCode::SUCCESS)
@@ -161,8 +170,9 @@ fn play(world: &mut World<'_>, layer: &Layer, plan: &Plan, shared: &Mutex<Shared
     report.elections = shared.lock().expect("nobody panics with it").elections;
 }
 
-/// A layout with `catalogs` replicas, each server on its own host. `snapshots` makes snapshots frequent.
-pub fn layout(catalogs: u64, snapshots: bool, folder: &Path) -> anyhow::Result<Layout> {
+/// A layout with `catalogs` replicas, and `edges` order servers and front ends, each on its own host. `snapshots` makes snapshots
+/// frequent.
+pub fn layout(catalogs: u64, edges: u64, snapshots: bool, folder: &Path) -> anyhow::Result<Layout> {
     use std::fmt::Write;
     let items = folder.join("items.csv");
     fs::write(&items, trial::items_csv(&[&trial::ITEMS[..], &trial::HELD].concat()))?;
@@ -173,8 +183,8 @@ pub fn layout(catalogs: u64, snapshots: bool, folder: &Path) -> anyhow::Result<L
     for id in 1..=catalogs {
         write!(text, "[[catalog]]\nid = {id}\nclient = \"catalog-{id}:50000\"\npeer = \"catalog-{id}:51000\"\n")?;
     }
-    for (kind, count) in [("order", 2), ("frontend", 2)] {
-        for id in 1..=count {
+    for kind in ["order", "frontend"] {
+        for id in 1..=edges {
             write!(text, "[[{kind}]]\nid = {id}\naddress = \"{kind}-{id}:52000\"\n")?;
         }
     }

@@ -42,6 +42,8 @@ pub struct Report {
     /// How often the leader changed.
     pub elections: u64,
     pub simulated_ms: u64,
+    /// For each sickness and its bound, the slowest request on a healthy machine.
+    pub slowest: BTreeMap<String, Duration>,
     pub violations: Vec<(String, String)>,
 }
 
@@ -92,6 +94,9 @@ pub fn run(args: &Args) -> anyhow::Result<ExitCode> {
     });
     let Total { seeds, sum, failed } = total.into_inner().unwrap_or_else(PoisonError::into_inner);
     let took = began.elapsed();
+    for (sickness, slowest) in &sum.slowest {
+        say!("{sickness}: the slowest request took {slowest:.2?}");
+    }
     say!(
         "{:.1} min, {:.0} seeds an hour, {:.1} h simulated; {} losses of power ({} changes lost), {} changes of leader",
         took.as_secs_f64() / 60.0,
@@ -135,10 +140,7 @@ fn one(folder: &Path, object: &Path, seed: u64, args: &Args) -> anyhow::Result<R
     let mut child = Command::new(std::env::current_exe()?)
         .args(["--seed", &seed.to_string(), "--seconds", &args.seconds.to_string(), "--one"])
         .arg(folder)
-        .args(args.old_answers.then_some("--old-answers"))
-        .args(args.failover.then_some("--failover"))
-        .args(args.deadlines.then_some("--deadlines"))
-        .args(args.steady.then_some("--steady"))
+        .args(args.scenario())
         .envs(layer.environment(object))
         .env("RANDOM_SEED", seed.to_string())
         .stdin(Stdio::null())
@@ -176,8 +178,8 @@ fn tell(total: &mut Total, seed: u64, report: Report, folder: &Path, args: &Args
         for (property, what) in &report.violations {
             say!("      {property}: {what}");
         }
-        let steady = if args.steady { " STEADY=yes" } else { "" };
-        say!("      again: make simulate SEED={seed} SEEDS=1 SECONDS={}{steady}", args.seconds);
+        let (program, scenario) = (std::env::args().next().unwrap_or_default(), args.scenario().unwrap_or_default());
+        say!("      again: {program} --seed {seed} --seeds 1 --seconds {} {scenario}", args.seconds);
     }
     if args.keep || !report.violations.is_empty() {
         match keep(folder, &args.out.join(seed.to_string())) {
@@ -192,6 +194,10 @@ fn tell(total: &mut Total, seed: u64, report: Report, folder: &Path, args: &Args
     sum.reads += report.reads;
     for (name, count) in report.selling_checked {
         *sum.selling_checked.entry(name).or_default() += count;
+    }
+    for (sickness, took) in report.slowest {
+        let slowest = sum.slowest.entry(sickness).or_default();
+        *slowest = took.max(*slowest);
     }
     sum.faults += report.faults;
     sum.power_losses += report.power_losses;

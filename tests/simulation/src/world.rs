@@ -3,7 +3,6 @@
 use std::{
     cell::Cell,
     collections::{BTreeMap, BTreeSet},
-    net::IpAddr,
     rc::Rc,
     time::Duration,
 };
@@ -14,12 +13,14 @@ use server_kit::server;
 use tests::{
     disk::Layer,
     faults::{
-        effect::{Effect, Servers, merged, worse},
+        effect::{Effect, Servers, merged},
         plan::Planned,
     },
-    net::{ANYBODY, Cut, Link},
+    net::{ANYBODY, Link},
 };
 use turmoil::{Builder, Sim};
+
+use crate::links::{Hosts, Links};
 
 /// The host of all clients.
 pub const CLIENTS: &str = "clients";
@@ -28,22 +29,6 @@ const TICK: Duration = Duration::from_millis(1);
 const LATENCY: Duration = Duration::from_millis(5);
 /// Most segments in flight per connection.
 const SEGMENTS: usize = 4096;
-/// Time until TCP sends a lost segment again.
-const SENT_AGAIN: Duration = Duration::from_millis(200);
-
-/// How two hosts are connected.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Connection {
-    Open,
-    /// Messages are held in both directions.
-    Held,
-    /// Messages from the first host are held.
-    HeldFromFirst,
-    /// Messages from the second host are held.
-    HeldFromSecond,
-    /// Messages are lost for good, so connections break.
-    Lost,
-}
 
 pub struct World<'a> {
     sim: Sim<'static>,
@@ -53,7 +38,7 @@ pub struct World<'a> {
     down: BTreeSet<String>,
     /// Set while a replica's host is started without its program.
     starts_empty: Rc<Cell<bool>>,
-    connections: BTreeMap<(String, String), (Connection, Duration)>,
+    links: Links,
     /// Position in the disk layer's undo log at the last start of each replica.
     since: BTreeMap<String, u64>,
     seed: u64,
@@ -123,7 +108,7 @@ impl<'a> World<'a> {
             active: BTreeMap::new(),
             down: BTreeSet::new(),
             starts_empty,
-            connections: BTreeMap::new(),
+            links: Links::default(),
             since: BTreeMap::new(),
             seed,
             losses: (0, 0),
@@ -141,7 +126,7 @@ impl<'a> World<'a> {
 
     /// Advances the simulation by one step. Returns whether the clients have finished.
     pub fn step(&mut self) -> turmoil::Result<bool> {
-        self.let_through();
+        self.links.deliver(&self.sim);
         self.sim.step()
     }
 
@@ -155,7 +140,10 @@ impl<'a> World<'a> {
         let links: BTreeSet<String> =
             merged([&effect]).into_iter().map(|((from, to), link)| format!("{from}>{to} {:?}", link.cut)).collect();
         let links = links.into_iter().collect::<Vec<_>>().join(", ");
-        tracing::info!("FAULT {id} begins: {name} for {lasts} ms ({leader} leads) {down}{links}");
+        tracing::info!(
+            "FAULT {id} begins: {name} ({:.2}) for {lasts} ms ({leader} leads) {down}{links}",
+            planned.fault.severity
+        );
         let (powerless, successor) = (effect.powerless.clone(), effect.successor.clone());
         self.active.insert(id, effect);
         self.settle(&powerless).map(|()| successor)
@@ -227,86 +215,29 @@ impl<'a> World<'a> {
     fn silence(&mut self, node: &str) {
         for other in self.hosts() {
             if other != node {
-                self.sim.partition(node, other.as_str());
-                self.connections.insert(pair(node, &other), (Connection::Lost, Duration::ZERO));
+                self.links.lose(&self.sim, (self.sim.lookup(node), self.sim.lookup(other)));
             }
         }
     }
 
     /// Brings all links into the state that the current faults need.
     fn connect(&mut self) {
-        let mut wanted: BTreeMap<(String, String), (Cut, Cut, Duration)> = BTreeMap::new();
-        for ((from, to), link) in merged(self.active.values()) {
+        let starved: Vec<_> = self.active.values().flat_map(|effect| &effect.starved).collect();
+        let mut links = merged(self.active.values());
+        for (node, _) in &starved {
+            self.hosts().into_iter().for_each(|other| _ = links.entry((node.clone(), other)).or_default());
+        }
+        let mut faulty: BTreeMap<Hosts, Link> = BTreeMap::new();
+        for ((from, to), link) in links {
             for from in self.meant(&from) {
-                for to in self.meant(&to) {
-                    if from == to {
-                        continue;
-                    }
-                    let known = wanted.entry(pair(&from, &to)).or_default();
-                    let cut = if from < to { &mut known.0 } else { &mut known.1 };
-                    *cut = worse(*cut, link.cut);
-                    known.2 = known.2.max(later(&link));
+                for to in self.meant(&to).into_iter().filter(|to| *to != from) {
+                    let known = faulty.entry((self.sim.lookup(from.as_str()), self.sim.lookup(to))).or_default();
+                    *known = known.and(link);
                 }
             }
         }
-        let known: BTreeSet<_> = self.connections.keys().chain(wanted.keys()).cloned().collect();
-        for (one, other) in known {
-            let (there, back, late) = wanted.remove(&(one.clone(), other.clone())).unwrap_or_default();
-            let way = match (there, back) {
-                (Cut::Refused, _) | (_, Cut::Refused) => Connection::Lost,
-                (Cut::Silent, Cut::Silent) => Connection::Held,
-                (Cut::Silent, Cut::Open) => Connection::HeldFromFirst,
-                (Cut::Open, Cut::Silent) => Connection::HeldFromSecond,
-                (Cut::Open, Cut::Open) => Connection::Open,
-            };
-            let before = self.connections.insert((one.clone(), other.clone()), (way, late));
-            let (was, was_late) = before.unwrap_or((Connection::Open, Duration::ZERO));
-            if was != way {
-                match was {
-                    Connection::Open => {}
-                    Connection::Lost => self.sim.repair(one.as_str(), other.as_str()),
-                    Connection::Held | Connection::HeldFromFirst | Connection::HeldFromSecond => {
-                        self.sim.release(one.as_str(), other.as_str())
-                    }
-                }
-                match way {
-                    Connection::Open => {}
-                    Connection::Lost => self.sim.partition(one.as_str(), other.as_str()),
-                    Connection::Held | Connection::HeldFromFirst | Connection::HeldFromSecond => {
-                        self.sim.hold(one.as_str(), other.as_str())
-                    }
-                }
-            }
-            if was_late != late {
-                self.sim.set_link_latency(one.as_str(), other.as_str(), Duration::ZERO);
-                self.sim.set_link_max_message_latency(one.as_str(), other.as_str(), LATENCY + late);
-            }
-        }
-        self.connections.retain(|_, state| *state != (Connection::Open, Duration::ZERO));
-    }
-
-    /// Delivers messages in the open direction of links that are held in the other one.
-    fn let_through(&mut self) {
-        let mut open: BTreeSet<(IpAddr, IpAddr)> = BTreeSet::new();
-        for ((one, other), (way, _)) in &self.connections {
-            let (one, other) = (self.sim.lookup(one.as_str()), self.sim.lookup(other.as_str()));
-            match way {
-                Connection::HeldFromFirst => _ = open.insert((other, one)),
-                Connection::HeldFromSecond => _ = open.insert((one, other)),
-                Connection::Open | Connection::Held | Connection::Lost => {}
-            }
-        }
-        if open.is_empty() {
-            return;
-        }
-        self.sim.links(|links| {
-            for sent in links.flatten() {
-                let (from, to) = sent.pair();
-                if open.contains(&(from.ip(), to.ip())) {
-                    sent.deliver();
-                }
-            }
-        });
+        let starved = starved.into_iter().map(|(node, pause)| (self.sim.lookup(node.as_str()), *pause)).collect();
+        self.links.set(&self.sim, faulty, starved);
     }
 
     fn hosts(&self) -> Vec<String> {
@@ -321,14 +252,4 @@ impl<'a> World<'a> {
             name => vec![name.trim_end_matches("/watch").to_owned()],
         }
     }
-}
-
-fn pair(one: &str, other: &str) -> (String, String) {
-    let (first, second) = if one < other { (one, other) } else { (other, one) };
-    (first.to_owned(), second.to_owned())
-}
-
-/// Greatest additional delay of a message. A loss counts as a delay, because TCP sends again.
-fn later(link: &Link) -> Duration {
-    link.latency + link.jitter + if link.loss > 0.0 { SENT_AGAIN } else { Duration::ZERO }
 }

@@ -11,7 +11,7 @@ use clap::Parser;
 use server_kit::say;
 use tests::{
     archive,
-    faults::{Episode, Plan, Summary, disks},
+    faults::{Episode, Plan, Summary, disks, sickness},
 };
 
 /// One seed in so many has an episode of the archive too.
@@ -36,6 +36,9 @@ struct Args {
     /// With TLS and tokens; certificates and their authority are exchanged meanwhile.
     #[arg(long)]
     secure: bool,
+    /// Only episodes with a sick machine, whose fault lasts 30 seconds. By default one seed in seven is one.
+    #[arg(long)]
+    sick: bool,
     /// Runtime threads of each server. By default a third of the episodes have four, the others the servers' default.
     #[arg(long)]
     threads: Option<u64>,
@@ -61,7 +64,10 @@ async fn main() -> anyhow::Result<ExitCode> {
     let mut summary = Summary { seed, episodes: Vec::new() };
     let (mut recoveries, mut archive_violations) = (0, 0);
     while summary.episodes.len() < args.episodes && (summary.episodes.is_empty() || Instant::now() < until) {
-        let mut plan = Plan::draw(seed.wrapping_add(summary.episodes.len() as u64), lasts, disks::skipped().is_none());
+        let seed = seed.wrapping_add(summary.episodes.len() as u64);
+        let is_sick = args.sick || seed.is_multiple_of(sickness::ONE_SEED_IN);
+        let mut plan =
+            if is_sick { Plan::draw_sick(seed) } else { Plan::draw(seed, lasts, disks::skipped().is_none()) };
         plan.threads = args.threads.unwrap_or(plan.threads);
         let episode = Episode::run_plan(plan, args.secure).await;
         say!("{:>4}  {}", summary.episodes.len() + 1, episode.line());
@@ -120,8 +126,13 @@ fn tell_violations(episode: &Episode, lasts: Duration, args: &Args) {
     }
     if !episode.report.violations.is_empty() {
         let secure = if args.secure { " SECURE=yes" } else { "" };
+        let sick = if args.sick { " SICK=yes" } else { "" };
         let threads = args.threads.map(|threads| format!(" THREADS={threads}")).unwrap_or_default();
-        say!("      again: make faults SEED={} EPISODES=1 SECONDS={}{secure}{threads}", episode.seed, lasts.as_secs());
+        say!(
+            "      again: make faults SEED={} EPISODES=1 SECONDS={}{secure}{sick}{threads}",
+            episode.seed,
+            lasts.as_secs()
+        );
     }
 }
 

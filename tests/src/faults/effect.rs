@@ -58,6 +58,8 @@ pub struct Effect {
     /// Servers with a wrong wall clock, and the difference in milliseconds.
     pub clocks: Vec<(String, i64)>,
     pub paused: Vec<String>,
+    /// Servers that hardly get a processor, and how long each of their pauses is.
+    pub starved: Vec<(String, Duration)>,
     /// Links that are not normal.
     pub links: Vec<(Pair, Link)>,
     /// The replica that the leader is asked to hand over to.
@@ -89,6 +91,11 @@ impl Servers {
         [self.catalogs.clone(), self.orders.clone(), self.fronts.clone()].concat()
     }
 
+    /// The servers on the machine of `replica`, and all others.
+    pub(super) fn split_at_machine(&self, replica: &str) -> (Vec<String>, Vec<String>) {
+        self.all().into_iter().partition(|name| name.rsplit('-').next() == replica.rsplit('-').next())
+    }
+
     fn others(&self, than: &[String]) -> Vec<String> {
         self.catalogs.iter().filter(|name| !than.contains(name)).cloned().collect()
     }
@@ -113,6 +120,7 @@ impl Effect {
         let Fault { kind, victim, how, severity } = *fault;
         let victim_alone = || servers.catalogs_from(victim, 1);
         match kind {
+            Kind::Sick(sickness) => sickness.effect(servers.catalog(victim), severity, servers),
             Kind::KillOne => Self { down: victim_alone(), ..Self::default() },
             Kind::KillTwo => Self { down: servers.catalogs_from(victim, 2), ..Self::default() },
             Kind::KillAll => Self { down: servers.catalogs.clone(), ..Self::default() },
@@ -224,7 +232,7 @@ impl Effect {
         self.failing.iter().chain(&self.dying_in_snapshot).chain(&self.damaged).chain(&self.older)
     }
 
-    fn links(pairs: Vec<Pair>, link: Link) -> Self {
+    pub(super) fn links(pairs: Vec<Pair>, link: Link) -> Self {
         Self { links: pairs.into_iter().map(|pair| (pair, link)).collect(), ..Self::default() }
     }
 }
@@ -233,7 +241,7 @@ fn one_way(from: &[String], to: &[String]) -> Vec<Pair> {
     from.iter().flat_map(|from| to.iter().map(move |to| (from.clone(), to.clone()))).collect()
 }
 
-fn both_ways(here: &[String], there: &[String]) -> Vec<Pair> {
+pub(super) fn both_ways(here: &[String], there: &[String]) -> Vec<Pair> {
     [one_way(here, there), one_way(there, here)].concat()
 }
 
@@ -263,27 +271,9 @@ pub fn merged<'a>(effects: impl IntoIterator<Item = &'a Effect>) -> BTreeMap<Pai
     let mut links: BTreeMap<Pair, Link> = BTreeMap::new();
     for (pair, link) in effects.into_iter().flat_map(|effect| &effect.links) {
         let known = links.entry(pair.clone()).or_default();
-        *known = Link {
-            cut: worse(known.cut, link.cut),
-            latency: known.latency.max(link.latency),
-            jitter: known.jitter.max(link.jitter),
-            loss: known.loss.max(link.loss),
-            rate: match (known.rate, link.rate) {
-                (Some(one), Some(other)) => Some(one.min(other)),
-                (one, other) => one.or(other),
-            },
-        };
+        *known = known.and(*link);
     }
     links
-}
-
-/// What two cuts of one link come to.
-pub fn worse(one: Cut, other: Cut) -> Cut {
-    match (one, other) {
-        (Cut::Refused, _) | (_, Cut::Refused) => Cut::Refused,
-        (Cut::Silent, _) | (_, Cut::Silent) => Cut::Silent,
-        (Cut::Open, Cut::Open) => Cut::Open,
-    }
 }
 
 #[cfg(test)]

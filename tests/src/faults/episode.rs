@@ -2,7 +2,9 @@
 
 use std::{
     collections::BTreeMap,
-    path::PathBuf,
+    fs::File,
+    io::Write,
+    path::{Path, PathBuf},
     sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant},
 };
@@ -57,6 +59,9 @@ impl Episode {
         if !episode.report.violations.is_empty() {
             episode.kept = folder.lock().unwrap_or_else(PoisonError::into_inner).take();
         }
+        if let Some(kept) = &episode.kept {
+            episode.report.violations.iter().for_each(|violation| note(kept, violation));
+        }
         episode
     }
 
@@ -86,6 +91,7 @@ async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> E
         *folder.lock().unwrap_or_else(PoisonError::into_inner) = Some(cluster.cluster.run_dir.clone());
         // Keep the folder until it is known that there was no violation.
         cluster.set_keep_folder(true);
+        note(&cluster.cluster.run_dir, format_args!("{plan:#?}"));
         if plan.mixed {
             cluster.catalogs().iter().for_each(|node| cluster.set_earlier(node, true));
         }
@@ -99,12 +105,17 @@ async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> E
         Err(error) => return Episode::unjudged(format_args!("{error:#}")),
     };
     let run_dir = cluster.cluster.run_dir.clone();
-    let mut trial =
-        match Trial::begin_with(cluster, plan.seed, plan.clients, plan.fronts_may_end(), Some(plan.selling())).await {
-            Ok(trial) => trial,
-            Err(error) => return Episode::unjudged(format_args!("{error:#}")),
-        };
-    trial.start_office(plan.seed, plan.erasures);
+    let selling = (!plan.is_quiet()).then(|| plan.selling());
+    let mut trial = match Trial::begin_with(cluster, plan.seed, plan.clients, plan.fronts_may_end(), selling).await {
+        Ok(trial) => trial,
+        Err(error) => return Episode::unjudged(format_args!("{error:#}")),
+    };
+    if let Some(demands) = &plan.demands {
+        trial.demand_service(demands.within);
+    }
+    if !plan.is_quiet() {
+        trial.start_office(plan.seed, plan.erasures);
+    }
     if let Some(office) = trial.office.as_mut().filter(|_| plan.seed % PLAIN_SHOPS != 1) {
         office.open_warehouse();
     }
@@ -117,6 +128,7 @@ async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> E
         both = futures::future::join(inject(&trial, &disks, &plan), exchanging) => both,
         () = backups::keep_making(&trial, &mut made) => unreachable!("it goes on for ever"),
     };
+    note(&run_dir, log);
     clocks.into_iter().for_each(|(start, end, differs)| trial.clocks_were_set(start, end, differs));
     trial.faults_ended().await;
     if !exits.is_empty() && !has_majority(&trial.cluster) {
@@ -131,10 +143,10 @@ async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> E
     let mut episode = match trial.judge().await {
         Ok((cluster, history, mut report)) => {
             report.violations.extend(backups::missing(&history, &made));
-            if report.violations.is_empty() {
+            if report.violations.is_empty() && !plan.is_quiet() {
                 report.violations.extend(backups::restore(&cluster, &plan, history.office).await);
             }
-            cluster.set_keep_folder(!exits.is_empty() || !report.violations.is_empty());
+            cluster.set_keep_folder(!exits.is_empty() || upgraded.is_err() || !report.violations.is_empty());
             // A mounted disk in the folder would keep it from being removed.
             drop(disks);
             Episode { report, ..Episode::default() }
@@ -147,13 +159,15 @@ async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> E
     if let Err(error) = upgraded {
         episode.report.violations.push(Violation { property: "upgrade", what: format!("{error:#}") });
     }
-    if !episode.report.violations.is_empty() {
-        let violations: String = episode.report.violations.iter().map(|one| format!("{one}\n")).collect();
-        if let Err(error) = std::fs::write(run_dir.join("faults.log"), format!("{plan:#?}\n{log}\n{violations}")) {
-            println!("cannot keep the plan in {}: {error}", run_dir.display());
-        }
-    }
     episode
+}
+
+/// Appends to `faults.log` at once, so that it has the seed and the plan however the episode ends.
+fn note(folder: &Path, text: impl std::fmt::Display) {
+    let file = File::options().create(true).append(true).open(folder.join("faults.log"));
+    if let Err(error) = file.and_then(|mut file| file.write_all(format!("{text}\n").as_bytes())) {
+        println!("cannot write faults.log in {}: {error}", folder.display());
+    }
 }
 
 fn has_majority(cluster: &TestCluster) -> bool {

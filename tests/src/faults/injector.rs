@@ -12,9 +12,11 @@ use tokio::time::Instant;
 
 mod apply;
 mod pause_limit;
+mod starvation;
 
 use apply::{DiskAction, SNAPSHOTS};
 use pause_limit::PauseLimit;
+use starvation::Starvation;
 
 use super::{
     disks::Disks,
@@ -40,6 +42,7 @@ pub struct FaultInjector<'a> {
     servers: Servers,
     active: BTreeMap<usize, Effect>,
     strangers: BTreeMap<usize, Strangers>,
+    starved: BTreeMap<usize, Vec<Starvation>>,
     down: BTreeSet<String>,
     paused: BTreeSet<String>,
     pause_limits: BTreeMap<String, PauseLimit>,
@@ -70,6 +73,7 @@ impl<'a> FaultInjector<'a> {
             servers: Servers { catalogs, orders, fronts, leader: None },
             active: BTreeMap::new(),
             strangers: BTreeMap::new(),
+            starved: BTreeMap::new(),
             down: BTreeSet::new(),
             paused: BTreeSet::new(),
             pause_limits: BTreeMap::new(),
@@ -123,6 +127,8 @@ impl<'a> FaultInjector<'a> {
             true => (effect.damaged.clone(), DiskAction::Damage),
             false => (effect.copied.clone(), DiskAction::Copy),
         };
+        let starve = |(node, pause): &(String, _)| Some(Starvation::start(self.cluster.cluster.process(node)?, *pause));
+        self.starved.insert(id, effect.starved.iter().filter_map(starve).collect());
         let successor = effect.successor.clone();
         self.active.insert(id, effect);
         self.apply(now, &hit, action);
@@ -161,6 +167,7 @@ impl<'a> FaultInjector<'a> {
     pub fn end(&mut self, now: Duration, id: usize, planned: &Planned) {
         self.note(now, &format!("ends {id}"));
         let Some(effect) = self.active.remove(&id) else { return };
+        self.starved.remove(&id);
         if let Some(strangers) = self.strangers.remove(&id) {
             self.note(now, &format!("they sent garbage or got an answer {} times", strangers.served()));
         }
@@ -259,6 +266,7 @@ impl<'a> FaultInjector<'a> {
         let Effect { powerless, links, slow, clocks, garbage_targets, overloaded, .. } = effect;
         let nobody = powerless.is_empty() && garbage_targets.is_empty() && overloaded.is_empty();
         let stalls = !(effect.hung.is_empty() && effect.blocked_logs.is_empty() && effect.slow_dns.is_empty());
+        let stalls = stalls || !effect.starved.is_empty();
         ends || fills || stalls || !(nobody && links.is_empty() && slow.is_empty() && clocks.is_empty())
     }
 

@@ -4,6 +4,8 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+use super::sickness::Sickness;
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Kind {
@@ -80,6 +82,8 @@ pub enum Kind {
     SnapshotStall,
     /// The leader hands over to a follower, which is killed before it has asked for votes.
     LostSuccessor,
+    /// These have episodes of their own, so [`Kind::ALL`] lacks them.
+    Sick(Sickness),
 }
 
 /// What a kind of fault needs of the disks. An episode has only one sort.
@@ -173,6 +177,7 @@ impl Kind {
             Self::BlockedLog => "blocked log",
             Self::SnapshotStall => "stalled disk within a snapshot",
             Self::LostSuccessor => "handover whose target dies",
+            Self::Sick(sickness) => sickness.name(),
         }
     }
 
@@ -191,7 +196,7 @@ impl Kind {
             Self::PowerOne | Self::PowerAll | Self::SlowDisk | Self::SyncFails | Self::ClockJump => Needs::Layer,
             Self::SnapshotDeath | Self::Flip | Self::OldFolder => Needs::Layer,
             Self::SlowDns | Self::HungSync | Self::BlockedLog => Needs::Layer,
-            Self::SnapshotStall | Self::LostSuccessor => Needs::Layer,
+            Self::SnapshotStall | Self::LostSuccessor | Self::Sick(_) => Needs::Layer,
             Self::FullOne | Self::FullAll => Needs::SmallDisks,
             _ => Needs::Nothing,
         }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use rand::{Rng, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use serde::Serialize;
 
-use super::{Kind, kind::Needs};
+use super::{Kind, kind::Needs, sickness::Demands};
 use crate::{net::Cut, options::Options, trial, workload::selling::Selling};
 
 /// Time without faults at the start and at the end.
@@ -79,6 +79,8 @@ pub struct Plan {
     /// The faults, ordered by start.
     pub faults: Vec<Planned>,
     pub lasts: Duration,
+    /// Set if the store must serve during the faults.
+    pub demands: Option<Demands>,
 }
 
 impl Plan {
@@ -122,7 +124,7 @@ impl Plan {
         let mixed = rng.random_ratio(1, 3);
         let erasures = if rng.random() { 3 } else { 0 };
         let threads = if rng.random_ratio(1, 3) { 4 } else { 0 };
-        Self { seed, catalogs, clients, snapshots, small_disks, mixed, erasures, threads, faults, lasts }
+        Self { seed, catalogs, clients, snapshots, small_disks, mixed, erasures, threads, faults, lasts, demands: None }
     }
 
     /// Whether it has a fault of this kind.
@@ -130,8 +132,18 @@ impl Plan {
         self.faults.iter().any(|planned| planned.fault.kind == kind)
     }
 
+    /// Whether the only load is that of `serves_during`, three orders a second.
+    pub fn is_quiet(&self) -> bool {
+        self.clients == 0
+    }
+
+    /// The number of order servers, and of front ends.
+    pub fn edges(&self) -> u64 {
+        if self.demands.is_some() { self.catalogs } else { 2 }
+    }
+
     pub fn options(&self) -> Options {
-        let options = Options::new().catalogs(self.catalogs).frontends(2).proxied();
+        let options = Options::new().catalogs(self.catalogs).orders(self.edges()).frontends(self.edges()).proxied();
         let options = options.items_csv(trial::items_csv(&[&trial::ITEMS[..], &trial::HELD].concat()));
         let options = if self.has(Kind::SlowDns) { options.named() } else { options }.set("threads", self.threads);
         // A short queue, so that it fills up and requests are refused.

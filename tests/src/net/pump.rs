@@ -3,11 +3,9 @@
 use std::{
     io,
     sync::atomic::{AtomicU64, Ordering::Relaxed},
-    time::Duration,
 };
 
 use bytes::{Bytes, BytesMut};
-use rand::Rng;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::tcp::{OwnedReadHalf, OwnedWriteHalf},
@@ -15,16 +13,12 @@ use tokio::{
     time::{Instant, sleep_until},
 };
 
-use super::{Cut, Link, Rules};
+use super::{Link, Rules};
 
 /// Bytes per piece, about what a network card takes at once.
 const PIECE: usize = 16 << 10;
 /// Most pieces in flight. Beyond that the sender waits, as for a full TCP window.
 const IN_FLIGHT: usize = 64;
-/// Time until a lost piece is sent again (RFC 6298 with Linux's values). It doubles with each further loss.
-const RETRANSMISSION: Duration = Duration::from_millis(200);
-/// Most losses of one piece in a row.
-const MAX_LOSSES: u32 = 4;
 
 /// One direction of a connection.
 #[derive(Debug, Clone)]
@@ -41,8 +35,12 @@ impl Direction {
 
     /// Waits until bytes can arrive.
     pub async fn open(&mut self) {
+        self.open_for(0).await;
+    }
+
+    async fn open_for(&mut self, bytes: usize) {
         let (from, to) = (self.from.clone(), self.to.clone());
-        let _ = self.rules.wait_for(|rules| rules.link(&from, &to).cut == Cut::Open).await;
+        let _ = self.rules.wait_for(|rules| rules.link(&from, &to).carries(bytes)).await;
     }
 }
 
@@ -60,7 +58,7 @@ pub(super) async fn pump(
     let receiving = async move {
         while let Some((due, piece)) = arriving.recv().await {
             sleep_until(due).await;
-            gate.open().await;
+            gate.open_for(piece.len()).await;
             to.write_all(&piece).await?;
             carried.fetch_add(piece.len() as u64, Relaxed);
         }
@@ -81,7 +79,8 @@ async fn send(
     let mut next = first;
     loop {
         if !next.is_empty() {
-            last = due(direction.link(), next.len(), last);
+            let now = Instant::now();
+            last = now + direction.link().transit(next.len(), last - now);
             if pieces.send((last, next.split().freeze())).await.is_err() {
                 return Ok(());
             }
@@ -91,23 +90,4 @@ async fn send(
             return Ok(());
         }
     }
-}
-
-/// When a piece of `bytes` bytes arrives that is sent now. The piece before it arrives at `last`.
-fn due(link: Link, bytes: usize, last: Instant) -> Instant {
-    let mut rng = rand::rng();
-    let now = Instant::now();
-    let mut due = now + link.latency + link.jitter.mul_f64(rng.random());
-    let mut wait = RETRANSMISSION;
-    for _ in 0..MAX_LOSSES {
-        if !rng.random_bool(link.loss) {
-            break;
-        }
-        due += wait;
-        wait *= 2;
-    }
-    if let Some(rate) = link.rate {
-        due = due.max(last) + Duration::from_secs_f64(bytes as f64 / rate as f64);
-    }
-    due.max(last)
 }

@@ -152,19 +152,24 @@ impl Caller {
                 request = request.header("content-type", "application/json").body(body.to_string());
             }
             let failure = match self.shared.http.try_send(request).await {
-                Ok(answer) if matches!(answer.status, 408 | 429 | 503) => answer.text(),
+                Ok(answer) if matches!(answer.status, 408 | 429 | 503) => {
+                    is_retry |= answer.text().contains("outcome-unknown");
+                    answer.text()
+                }
                 Ok(answer) => {
                     let revision = answer.header("x-revision").map_or(Ok(self.revision), str::parse)?;
                     self.revision = self.revision.max(revision);
                     let body = serde_json::from_slice(&answer.body).unwrap_or_else(|_| answer.text().into());
                     return Ok(Reply { request: name, status: answer.status, revision, body, is_retry });
                 }
-                Err(error) => format!("{error:#}"),
+                Err(error) => {
+                    is_retry |= !error.downcast_ref().is_some_and(reqwest::Error::is_connect);
+                    format!("{error:#}")
+                }
             };
             if self.is_stopped() && Instant::now() > *deadline.get_or_insert(Instant::now() + TIMEOUT) {
                 bail!("{name} was not decided within {TIMEOUT:?} after the faults: {failure}");
             }
-            is_retry = true;
             sleep(Duration::from_millis(self.rng.random_range(POLL_MS))).await;
         }
     }

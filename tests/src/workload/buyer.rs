@@ -20,6 +20,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
 const MAX_IDLE: Duration = Duration::from_secs(20);
 /// Stands in the body of a 503 if the write may still have taken effect.
 const UNKNOWN: &[u8] = b"outcome-unknown";
+/// A change to this price or a higher one also sets a description of 2 kB.
+pub(super) const DESCRIBED_COST: u64 = 1_000_000;
 
 /// A client and its history.
 #[derive(Debug)]
@@ -297,6 +299,9 @@ fn request(front: &str, write: &Write) -> Vec<u8> {
             ("/update_q/".to_owned(), format!("{{\"item_number\": {item}, \"quantity\": {delta}}}"))
         }
         Operation::AddStock(item, delta) => (format!("/update_q/{item}/{delta}"), String::new()),
+        Operation::SetCost(item, cost @ DESCRIBED_COST..) => {
+            (format!("/v1/items/{item}"), format!("{{\"cost\": {cost}, \"description\": \"{cost:x<2000}\"}}"))
+        }
         Operation::SetCost(item, cost) if post => (format!("/v1/items/{item}"), format!("{{\"cost\": {cost}}}")),
         Operation::SetCost(item, cost) => (format!("/update_c/{item}/{cost}"), String::new()),
         Operation::Order(lines) => {
