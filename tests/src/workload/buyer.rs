@@ -300,7 +300,7 @@ fn request(front: &str, write: &Write) -> Vec<u8> {
         }
         Operation::AddStock(item, delta) => (format!("/update_q/{item}/{delta}"), String::new()),
         Operation::SetCost(item, cost @ DESCRIBED_COST..) => {
-            (format!("/v1/items/{item}"), format!("{{\"cost\": {cost}, \"description\": \"{cost:x<2000}\"}}"))
+            (format!("/v1/items/{item}"), format!("{{\"cost\": {cost}, \"attributes\": {{\"description\": \"{cost:x<2000}\"}}}}"))
         }
         Operation::SetCost(item, cost) if post => (format!("/v1/items/{item}"), format!("{{\"cost\": {cost}}}")),
         Operation::SetCost(item, cost) => (format!("/update_c/{item}/{cost}"), String::new()),
