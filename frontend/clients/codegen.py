@@ -67,6 +67,7 @@ BLOCKING = [
     (r"AsyncGenerator, Iterable", "Generator, Iterable"),
     (r"AsyncGenerator, Callable", "Callable, Generator"),
     (r"\bAsync", ""),
+    (r"asynccontextmanager", "contextmanager"),
     (r"\b(__)?a(enter__|exit__|close|closing|iter_bytes)\b", r"\1\2"),
 ]
 

@@ -24,7 +24,9 @@ from oscar.core.loading import get_class, get_model
 import cluster
 from catalog_store import Unavailable
 from catalog_store._blocking.transport import Transport
+from catalog_store_oscar.conf import store
 from cluster import Json
+from proxy import Exchange, Proxies, forward, hang, lose_response
 
 os.environ["DJANGO_SETTINGS_MODULE"] = "oscar_shop.settings"
 django.setup()
@@ -114,6 +116,26 @@ class Shop(unittest.TestCase):
 
 
 class Checkout(Shop):
+    def test_a_checkout_sells_once_if_each_write_is_hedged(self) -> None:
+        def commit_and_fall_silent(exchange: Exchange) -> None:
+            key = exchange.headers["Idempotency-Key"]
+            if key and exchange is next(sent for sent in proxies.seen if sent.headers["Idempotency-Key"] == key):
+                lose_response(exchange)
+                hang(exchange)
+            else:
+                forward(exchange)
+
+        proxies = Proxies()
+        proxies.otherwise = commit_and_fall_silent
+        self.addCleanup(proxies.close)
+        self.addCleanup(store.cache_clear)
+        store.cache_clear()
+        self.sell(2)
+        timeouts = {"TIMEOUT": cluster.TIMEOUT, "PAGE_TIMEOUT": cluster.TIMEOUT}
+        with override_settings(CATALOG_STORE={"URLS": proxies.urls, **timeouts}):
+            self.assertEqual(len(self.in_store(self.bought(self.at_preview()))), 1)
+        self.assert_stock(1, committed=1)
+
     def test_a_second_buyer_is_refused_while_the_first_pays_and_the_leader_dies(self) -> None:
         self.sell(1)
         first, second = self.at_preview(), self.at_preview()

@@ -1,11 +1,13 @@
-"""What only the Python library has to get right: attributes, threads, `fork` and event loops."""
+"""What only the Python library has to get right: attributes, threads, `fork`, event loops and its hedging."""
 
 import asyncio
 import json
 import logging
 import multiprocessing
 import pickle
+import socket
 import ssl
+import sys
 import time
 import unittest
 import uuid
@@ -18,7 +20,7 @@ import httpx
 
 import cluster
 from catalog_store import AsyncStore, OutcomeUnknown, OutOfStock, Store, sign_webhook, types, verify_webhook
-from catalog_store._retries import FrontEnds
+from catalog_store._retries import Attempts, FrontEnds
 from scenario import new_key
 
 
@@ -105,6 +107,22 @@ class Python(unittest.TestCase):
         asyncio.run(buy())
         self.assertEqual(self.store.stock.get(self.sku).available, 30)
 
+    def test_an_abandoned_attempt_delays_neither_close_nor_fork_nor_exit(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            urls = [f"http://127.0.0.1:{silent.getsockname()[1]}", *cluster.URLS]
+            program = f"""import os, catalog_store
+options = dict(token=os.environ.get("STORE_TOKEN"), ca={cluster.CA!r}, timeout=3600, attempt_timeout=3600)
+with catalog_store.Store({urls!r}, **options) as store:
+    store.shop.get()
+    child = os.fork()
+    store.shop.get()
+assert not child or os.wait()[1] == 0"""
+            cluster.run(sys.executable, "-c", program)
+
+    def test_a_call_works_when_no_thread_can_start(self) -> None:
+        with mock.patch("threading.Thread.start", side_effect=RuntimeError):
+            self.buy(1)
+
     def test_no_log_has_the_token(self) -> None:
         with self.assertLogs(level=logging.DEBUG) as logs:
             self.buy(1)
@@ -118,3 +136,60 @@ class Python(unittest.TestCase):
                 self.assertEqual(front_ends.min_revision(), wanted)
             clock.return_value = 12
             self.assertIsNone(front_ends.min_revision())
+
+
+class HedgingPolicy(unittest.TestCase):
+    """Nothing is sent, and the clock is the test's."""
+
+    def setUp(self) -> None:
+        self.now, self.front_ends = 0.0, FrontEnds(cluster.URLS)
+        clock = mock.patch("catalog_store._retries.time", monotonic=lambda: self.now)
+        clock.start()
+        self.addCleanup(clock.stop)
+
+    def call(self, timeout: float = 20, what: str = "GET /v1/shop") -> Attempts:
+        return Attempts(self.front_ends, (timeout, 6), what)
+
+    def waiting(self, count: int, timeout: float = 20) -> list[Attempts]:
+        calls = [self.call(timeout) for _ in range(count)]
+        for call in calls:
+            call.begin()
+        return calls
+
+    def due_after(self, seconds: float, calls: list[Attempts]) -> int:
+        self.now += seconds
+        return sum(call.is_due() for call in calls)
+
+    def serve(self, seconds: float, what: str = "GET /v1/shop", status: int = 200) -> int:
+        """A call whose response takes this long. Returns 1 if it was hedged."""
+        call = self.call(what=what)
+        attempt, hedges = call.begin(), self.due_after(seconds, [call])
+        call.judge(attempt, httpx.Response(status), b"{}")
+        return hedges
+
+    def test_a_slow_store_gets_a_tenth_more(self) -> None:
+        self.assertEqual(sum(self.serve(2) for _ in range(101)), 5 + 10)
+
+    def test_only_the_first_report_is_hedged(self) -> None:
+        self.assertEqual([self.serve(3, "GET /v1/sales") for _ in range(3)], [1, 0, 0])
+
+    def test_concurrent_calls_follow_the_first_winner(self) -> None:
+        calls = self.waiting(100)
+        self.assertEqual([self.due_after(0.125, calls) for _ in range(2)], [0, 5])
+        calls[0].judge(calls[0].begin(), httpx.Response(200), b"{}")
+        self.assertEqual(self.due_after(0, calls[5:]), 95)
+
+    def test_an_empty_budget_allows_one_probe_a_second(self) -> None:
+        calls = self.waiting(100)
+        self.assertEqual([self.due_after(0.25, calls) for _ in range(6)], [5, 1, 0, 0, 0, 1])
+
+    def test_a_silent_front_end_gets_half_of_the_time(self) -> None:
+        self.assertEqual(self.due_after(0.5, self.waiting(100, timeout=1)), 100)
+
+    def test_a_busy_front_end_is_not_taken_for_a_silent_one(self) -> None:
+        calls = self.waiting(100, timeout=1)
+        self.assertEqual(sum(self.serve(0.125) + self.due_after(0, calls) for _ in range(7)), 5)
+
+    def test_429_stops_hedges_for_a_while(self) -> None:
+        self.serve(0, status=429)
+        self.assertEqual([self.serve(2) for _ in range(3)], [0, 0, 1])

@@ -1,6 +1,7 @@
 """Decides where each attempt goes, how long it may take, and what its result means. No I/O."""
 
 import logging
+import math
 import random
 import re
 import time
@@ -11,6 +12,7 @@ from typing import Any
 import httpx
 
 from ._errors import OutcomeUnknown, Refused, StoreError, Unavailable
+from ._hedging import HEAVY, Attempt, Hedging
 from ._wire import Json, json_object
 
 log = logging.getLogger("catalog_store")
@@ -18,6 +20,8 @@ log = logging.getLogger("catalog_store")
 # Front ends show every write within a second. After a wipe, an older revision would fail all reads, so it is dropped.
 SESSION_SECONDS = 5
 FIRST_PAUSE, LONGEST_PAUSE = 0.05, 1.0
+# How often a call that was denied a hedge asks again.
+RECHECK = 0.05
 NEVER_SENT = (httpx.ConnectError, httpx.ConnectTimeout, httpx.PoolTimeout)
 
 
@@ -27,7 +31,7 @@ class FrontEnds:
     # When this process last verified a webhook. Its revision is of no use here: it may be another store's.
     delivered_at = float("-inf")
 
-    def __init__(self, urls: str | Sequence[str]) -> None:
+    def __init__(self, urls: str | Sequence[str], hedge_after: float = 0.25) -> None:
         self.urls = [url.strip().rstrip("/") for url in (urls.split(",") if isinstance(urls, str) else urls)]
         if not self.urls or not all(re.fullmatch(r"https?://[^/?#@\s]+(/[^?#\s]*)?", url) for url in self.urls):
             raise ValueError("give the URLs of the front ends, such as https://host:35303, without a user or a query")
@@ -37,6 +41,8 @@ class FrontEnds:
         except httpx.InvalidURL as error:
             raise ValueError(f"a front end's URL is malformed: {error}") from None
         self.current = 0
+        self.hedging = Hedging(hedge_after)
+        self.can_hedge = len(self.urls) > 1 and hedge_after < math.inf
         self.caught_up_at = float("-inf")
         self._seen: dict[int, float] = {}
 
@@ -65,90 +71,188 @@ class Timeouts(dict[str, Any]):
     def __init__(self, seconds: float) -> None:
         super().__init__(httpx.Timeout(seconds).as_dict())
         self._end = time.monotonic() + seconds
+        self._each_read: float | None = None
+        self._is_abandoned = False
 
     def get(self, _phase: str, _default: Any = None, /) -> float:
-        return max(self._end - time.monotonic(), 0.001)
+        if self._is_abandoned:
+            raise httpx.ReadTimeout("the call has ended")
+        return self._each_read or max(self._end - time.monotonic(), 0.001)
+
+    def follow(self, seconds: float) -> None:
+        """Lifts the deadline for a body without end, and limits each read of it."""
+        self._each_read = seconds
+
+    def abandon(self) -> None:
+        """Ends the attempt at its next phase, so that a connection that comes up late carries no request."""
+        self._is_abandoned = True
 
     def check(self) -> None:
-        if time.monotonic() > self._end:
+        if self._is_abandoned or time.monotonic() > self._end:
             raise httpx.ReadTimeout("the response is too slow")
 
 
 class Attempts:
-    """The attempts of one call. `key` is None for a read."""
+    """The attempts of one call, at most one at a time for each front end. `key` is None for a read."""
 
     def __init__(self, front_ends: FrontEnds, limits: tuple[float, float], what: str, key: str | None = None) -> None:
         self._timeout, self._attempt_timeout = limits
         self.request_id = str(uuid.uuid4())
         self._headers: dict[str, str] = {}
         self._front_ends, self._what, self._key = front_ends, what, key
-        self._index = front_ends.current
+        self._first = self._index = front_ends.current
+        # When the attempt at `_index` is to begin. None if there is none to make.
+        self._due: float | None = -math.inf
+        self._not_before = -math.inf
+        self._running: list[Attempt] = []
+        self._refusal: Refused | None = None
+        self._may_hedge = front_ends.can_hedge
         self._may_have_happened = False
         self.restart()
 
     def restart(self) -> None:
         """Starts the deadline, which a stream does again after each event."""
         self._end = time.monotonic() + self._timeout
-        self._failures = 0
+        self._failed: set[int] = set()
         self._pause = FIRST_PAUSE
 
-    @property
-    def url(self) -> str:
-        return self._front_ends.urls[self._index]
+    def is_due(self) -> bool:
+        """Whether to `begin` an attempt now: the first, a retry or a hedge."""
+        now, current = time.monotonic(), self._front_ends.current
+        if self._due is not None:
+            return now >= self._due
+        if not self._wants_hedge():
+            return False
+        last = self._running[-1]
+        has_left = current != self._first and current not in self._busy() | self._failed
+        if not self._front_ends.hedging.grants(last, now, is_heavy=bool(HEAVY.match(self._what)), has_left=has_left):
+            return False
+        log.info("%s: %s: no response yet, trying another front end too", self._what, self.url(last))
+        self._index = current if has_left else self._after(last)
+        return True
+
+    def pause(self) -> float:
+        """How long to wait for a response before asking `is_due` again."""
+        if self._due is not None:
+            return max(self._due - time.monotonic(), 0)
+        if not self._wants_hedge():
+            return LONGEST_PAUSE
+        left = self._front_ends.hedging.overdue_at(self._running[-1]) - time.monotonic()
+        return left if left > 0 else RECHECK
+
+    def begin(self) -> Attempt:
+        now, self._due = time.monotonic(), None
+        self._running.append(Attempt(self._index, now, (now + self._end) / 2))
+        return self._running[-1]
+
+    def url(self, attempt: Attempt) -> str:
+        return self._front_ends.urls[attempt.index]
 
     def seconds(self) -> float:
         """How long the next attempt may take."""
         return max(min(self._attempt_timeout, self._end - time.monotonic()), 0.001)
 
-    def broke(self, error: httpx.RequestError) -> float:
-        """Returns the pause before the next attempt, or raises if there is no time for one."""
-        return self.failed(f"{type(error).__name__}: {error}", did_nothing=isinstance(error, NEVER_SENT))
+    def seconds_to_open(self) -> float:
+        """A stream is not hedged. In the first round, it gives up early on each front end but the last."""
+        if self._may_hedge and self._pause == FIRST_PAUSE and len(self._failed) + 1 < len(self._front_ends.urls):
+            return min(2 * self._front_ends.hedging.delay, (self._end - time.monotonic()) / 2, self.seconds())
+        return self.seconds()
 
-    def judge(self, response: httpx.Response, content: bytes) -> Json | float:
-        """Returns the result or the pause before the next attempt, or raises."""
+    def broke(self, attempt: Attempt, error: httpx.RequestError) -> None:
+        self.failed(attempt, f"{type(error).__name__}: {error}", did_nothing=isinstance(error, NEVER_SENT))
+
+    def judge(self, attempt: Attempt, response: httpx.Response, content: bytes) -> Json | None:
+        """Returns the result, or None if the call goes on, or raises."""
         status, self._headers = response.status_code, dict(response.headers)
         if status == 200 and response.headers.get("Content-Type", "").startswith("text/csv"):
+            self._won(attempt)
             return {"csv": content.decode()}
         body = {} if status == 204 else json_object(content)
         revision = response.headers.get("X-Revision", "")
         if revision.isdecimal():
             self._front_ends.saw(int(revision))
         if body is not None and 200 <= status < 300:
+            self._won(attempt)
             return body
         retry_after = response.headers.get("Retry-After", "")
         wait = (float(retry_after) if retry_after.isdecimal() else 1.0) if status == 429 else None
         if body is None or not str(body.get("type")).startswith("/problems/"):
-            return self.failed(f"status {status} with a body that is not the store's", did_nothing=False, wait=wait)
+            self.failed(attempt, f"status {status} with a body that is not the store's", did_nothing=False, wait=wait)
+            return None
         refusal = Refused.of(body)
         refusal.request_id, refusal.headers = self.request_id, self._headers
         if status in (408, 429) or status >= 500:
-            return self.failed(str(refusal), did_nothing=status < 500 or refusal.code == "unavailable", wait=wait)
-        # Only these come from the replicas, which know what became of an earlier attempt.
-        is_decided = status in (404, 409, 412, 422) and refusal.code not in ("not-found", "upgrade-required", "expired")
-        if self._may_have_happened and not is_decided:
-            raise self._error(f"an attempt had no answer, and a later one got {refusal}") from refusal
-        raise refusal
+            self.failed(attempt, str(refusal), did_nothing=status < 500 or refusal.code == "unavailable", wait=wait)
+            return None
+        if self._key is None or self._binds_all_attempts(status, refusal.code):
+            self._won(attempt)
+            raise refusal
+        self._running.remove(attempt)
+        self._refusal = refusal
+        self._give_up(str(refusal))
+        return None
 
-    def failed(self, why: str, *, did_nothing: bool, wait: float | None = None) -> float:
-        """Moves on to the next front end, unless this one has asked to `wait`."""
-        why = f"{self.url}: {why}"
+    def failed(self, attempt: Attempt, why: str, *, did_nothing: bool, wait: float | None = None) -> None:
+        """Plans a retry at the next front end, unless this one has asked to `wait`. Raises if the call is over."""
+        why, now = f"{self.url(attempt)}: {why}", time.monotonic()
         log.info("%s: %s", self._what, why)
+        self._running.remove(attempt)
         self._may_have_happened |= self._key is not None and not did_nothing
+        pause = 0.0
         if wait is None:
-            self._failures += 1
             count = len(self._front_ends.urls)
-            failed, self._index = self._index, (self._index + 1) % count
-            if self._front_ends.current == failed:
-                self._front_ends.current = self._index
-            pause = 0.0
-            if self._failures % count == 0:
+            if self._front_ends.current == attempt.index:
+                self._front_ends.current = (attempt.index + 1) % count
+            self._failed.add(attempt.index)
+            if len(self._failed | self._busy()) == count:
+                self._failed.clear()
                 pause, self._pause = self._pause * random.uniform(0.5, 1), min(self._pause * 2, LONGEST_PAUSE)
+            self._index = self._after(attempt)
         else:
-            pause = wait + random.uniform(0, FIRST_PAUSE)
+            self._front_ends.hedging.throttled(now)
+            self._index, self._may_hedge = attempt.index, False
+            self._not_before = now + wait + random.uniform(0, FIRST_PAUSE)
+        self._due = max(now + pause, self._not_before)
         # An attempt without time to finish could only turn "nothing was done" into "unknown".
-        if time.monotonic() + pause + FIRST_PAUSE >= self._end:
+        if self._refusal or self._due + FIRST_PAUSE >= self._end:
+            self._give_up(why)
+
+    def _busy(self) -> set[int]:
+        return {attempt.index for attempt in self._running}
+
+    def _after(self, attempt: Attempt) -> int:
+        """The next idle front end, preferably one that has not failed in this round."""
+        count = len(self._front_ends.urls)
+        idle = set(range(count)) - self._busy()
+        return min(idle - self._failed or idle, key=lambda index: (index - attempt.index - 1) % count)
+
+    def _wants_hedge(self) -> bool:
+        has_time = time.monotonic() + FIRST_PAUSE < self._end
+        return self._may_hedge and has_time and len(self._running) < len(self._front_ends.urls)
+
+    def _won(self, attempt: Attempt) -> None:
+        self._front_ends.hedging.served(attempt, time.monotonic())
+        # A late response must not bring the client back to a front end that it has left.
+        if attempt.index != self._first:
+            self._front_ends.current = attempt.index
+
+    def _binds_all_attempts(self, status: int, code: str) -> bool:
+        # A hold that could not be bought can be bought later, and so by an attempt that is still on its way.
+        if status == 409 and re.match(r"POST /v1/holds/[^/]+/order", self._what):
+            return code == "cancelled"
+        # Only these come from the replicas, which know what became of an earlier attempt.
+        return status in (404, 409, 412, 422) and code not in ("not-found", "upgrade-required", "expired")
+
+    def _give_up(self, why: str) -> None:
+        """Begins no more attempts. Raises once none is running, because until then one can still succeed."""
+        self._due, self._may_hedge = None, False
+        if self._running:
+            return
+        if self._refusal is None:
             raise self._error(f"no final response within {self._timeout:g} s; the last attempt: {why}")
-        return pause
+        if self._may_have_happened:
+            raise self._error(f"an attempt had no answer, and another got {self._refusal}") from self._refusal
+        raise self._refusal
 
     def _error(self, why: str) -> StoreError:
         why = f"{self._what}: {why}"

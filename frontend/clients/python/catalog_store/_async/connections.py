@@ -4,6 +4,8 @@ import asyncio
 import os
 import re
 import ssl
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
 
 import httpx
 
@@ -20,6 +22,8 @@ class Connections:
             raise TypeError("http_client must be an httpx.AsyncClient, and its `verify` takes the place of `ca`")
         self._own, self._tls = own, ssl.create_default_context(cafile=ca)
         self._pool: tuple[object, httpx.AsyncClient] | None = None
+        self._in_use: list[httpx.AsyncClient] = []
+        self._to_close: dict[httpx.AsyncClient, bool] = {}
 
     def client(self) -> httpx.AsyncClient:
         if self._own is not None:
@@ -32,7 +36,22 @@ class Connections:
             pool = self._pool = (owner, httpx.AsyncClient(verify=self._tls, limits=limits, trust_env=False))
         return pool[1]
 
+    @asynccontextmanager
+    async def using(self, client: httpx.AsyncClient) -> AsyncIterator[None]:
+        """Defers `close`. An abandoned attempt could otherwise read from a file descriptor that has been reused."""
+        self._in_use.append(client)
+        try:
+            yield
+        finally:
+            self._in_use.remove(client)
+            await self._close_if_due(client)
+
     async def close(self) -> None:
         client, self._pool = self.client(), None
         if client is not self._own:
+            self._to_close[client] = True
+            await self._close_if_due(client)
+
+    async def _close_if_due(self, client: httpx.AsyncClient) -> None:
+        if client not in self._in_use and self._to_close.pop(client, False):
             await client.aclose()

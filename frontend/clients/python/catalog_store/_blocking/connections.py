@@ -4,6 +4,8 @@
 import os
 import re
 import ssl
+from collections.abc import Iterator
+from contextlib import contextmanager
 
 import httpx
 
@@ -20,6 +22,8 @@ class Connections:
             raise TypeError("http_client must be an httpx.Client, and its `verify` takes the place of `ca`")
         self._own, self._tls = own, ssl.create_default_context(cafile=ca)
         self._pool: tuple[object, httpx.Client] | None = None
+        self._in_use: list[httpx.Client] = []
+        self._to_close: dict[httpx.Client, bool] = {}
 
     def client(self) -> httpx.Client:
         if self._own is not None:
@@ -32,7 +36,22 @@ class Connections:
             pool = self._pool = (owner, httpx.Client(verify=self._tls, limits=limits, trust_env=False))
         return pool[1]
 
+    @contextmanager
+    def using(self, client: httpx.Client) -> Iterator[None]:
+        """Defers `close`. An abandoned attempt could otherwise read from a file descriptor that has been reused."""
+        self._in_use.append(client)
+        try:
+            yield
+        finally:
+            self._in_use.remove(client)
+            self._close_if_due(client)
+
     def close(self) -> None:
         client, self._pool = self.client(), None
         if client is not self._own:
+            self._to_close[client] = True
+            self._close_if_due(client)
+
+    def _close_if_due(self, client: httpx.Client) -> None:
+        if client not in self._in_use and self._to_close.pop(client, False):
             client.close()

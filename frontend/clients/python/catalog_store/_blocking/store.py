@@ -22,7 +22,8 @@ class Store:
     """A client of one store. Make one and share it.
 
     `urls` are the front ends. `ca` is the file of the store's authority, if the system does not trust it. `timeout`
-    limits a call with all its attempts, and `attempt_timeout` each of them, in seconds. An `http_client` is used as it
+    limits a call with all its attempts, and `attempt_timeout` each of them, in seconds. After `hedge_after` seconds
+    without a response, a call tries the next front end too; `math.inf` turns that off. An `http_client` is used as it
     is, and not closed.
     """
 
@@ -34,9 +35,11 @@ class Store:
         ca: str | os.PathLike[str] | None = None,
         timeout: float = 20,
         attempt_timeout: float = 6,
+        hedge_after: float = 0.25,
         http_client: httpx.Client | None = None,
     ) -> None:
-        self._use(Transport(FrontEnds(urls), Connections(token, ca, http_client), timeout, attempt_timeout))
+        front_ends = FrontEnds(urls, hedge_after)
+        self._use(Transport(front_ends, Connections(token, ca, http_client), timeout, attempt_timeout))
 
     def with_timeout(self, seconds: float) -> Self:
         """This client with another `timeout`, for one call or many. They share their connections."""

@@ -7,11 +7,14 @@ import uuid
 from collections.abc import Callable, Generator, Mapping
 from contextlib import closing
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 import httpx
 
 from .._errors import Refused
+from .._hedging import Attempt
+from .._races import Race
 from .._refusals import NoSuchItem
 from .._results import Entry, Page
 from .._retries import Attempts, FrontEnds, Timeouts
@@ -29,6 +32,8 @@ from .._wire import (
 )
 from .connections import Connections
 
+Outcome = tuple[Attempt, tuple[httpx.Response, bytes] | httpx.RequestError]
+
 
 @dataclass(frozen=True)
 class Transport:
@@ -44,10 +49,13 @@ class Transport:
     def _attempts(self, method: str, path: str, key: str | None = None) -> Attempts:
         return Attempts(self.front_ends, (self.timeout, self.attempt_timeout), f"{method} /v1{path}", key)
 
-    def _open(self, attempts: Attempts, method: str, path: str, headers: Json, **options: Any) -> Any:
-        url = f"{attempts.url}/v1{path}"
-        headers = {**self.connections.headers, "X-Request-Id": attempts.request_id, **headers}
-        return self.connections.client().stream(method, url, headers=headers, follow_redirects=False, **options)
+    def _options(self, attempts: Attempts, attempt: Attempt, path: str, headers: Json, timeouts: Timeouts) -> Json:
+        return {
+            "url": f"{attempts.url(attempt)}/v1{path}",
+            "headers": {**self.connections.headers, "X-Request-Id": attempts.request_id, **headers},
+            "follow_redirects": False,
+            "extensions": {"timeout": timeouts},
+        }
 
     def read(self, path: str, query: Mapping[str, Any] | None = None) -> Json:
         """Without `query`, the route may not know the parameter `read`."""
@@ -75,20 +83,38 @@ class Transport:
     def _send(
         self, attempts: Attempts, method: str, path: str, headers: Json, content: bytes | None, at_least: int = 0
     ) -> Json:
-        while True:
-            timeouts = Timeouts(attempts.seconds())
+        def exchange(client: httpx.Client, attempt: Attempt, timeouts: Timeouts) -> Outcome:
             revision = max(at_least, self.front_ends.min_revision() or 0) if method == "GET" else 0
             sent = {**headers, "X-Min-Revision": str(revision)} if revision else headers
+            options = self._options(attempts, attempt, path, sent, timeouts)
             try:
-                opened = self._open(attempts, method, path, sent, content=content, extensions={"timeout": timeouts})
-                with opened as response:
-                    body = self._body(response, timeouts)
-                result = attempts.judge(response, body)
+                with self.connections.using(client), client.stream(method, content=content, **options) as reply:
+                    return attempt, (reply, self._body(reply, timeouts))
             except httpx.RequestError as error:
-                result = attempts.broke(error)
-            if isinstance(result, dict):
-                return result
-            time.sleep(result)
+                return attempt, error
+
+        race: Race[Outcome] = Race()
+        begun: list[Timeouts] = []
+        try:
+            while True:
+                outcome = None
+                if attempts.is_due():
+                    begun.append(Timeouts(attempts.seconds()))
+                    work = partial(exchange, self.connections.client(), attempts.begin(), begun[-1])
+                    if self.front_ends.can_hedge:
+                        race.start(work)
+                    else:
+                        outcome = work()
+                if outcome := outcome or race.next(attempts.pause()):
+                    attempt, received = outcome
+                    if isinstance(received, httpx.RequestError):
+                        attempts.broke(attempt, received)
+                    elif (result := attempts.judge(attempt, *received)) is not None:
+                        return result
+        finally:
+            for timeouts in begun:
+                timeouts.abandon()
+            race.close()
 
     def _body(self, response: httpx.Response, timeouts: Timeouts) -> bytes:
         chunks = []
@@ -132,12 +158,15 @@ class Transport:
         attempts, path = self._attempts("GET", path), path + query_string({**filters, "min_revision": None})
         headers = {"Accept": "text/event-stream"}
         while True:
+            client, attempt = self.connections.client(), attempts.begin()
+            timeouts, is_judged = Timeouts(attempts.seconds_to_open()), False
+            options = self._options(attempts, attempt, path, headers, timeouts)
             try:
-                with self._open(attempts, "GET", path, headers, timeout=attempts.seconds()) as response:
-                    pause: Json | float = {}
+                with client.stream("GET", **options) as response:
                     if response.status_code != 200:
-                        pause = attempts.judge(response, self._body(response, Timeouts(attempts.seconds())))
+                        is_judged = attempts.judge(attempt, response, self._body(response, timeouts)) is None
                     else:
+                        timeouts.follow(attempts.seconds())
                         parser, heard = EventParser(), time.monotonic()
                         for chunk in response.iter_bytes():
                             for event in parser.feed(chunk):
@@ -153,11 +182,11 @@ class Transport:
                             # A front end without replicas sends comments in place of its bookmarks.
                             if time.monotonic() - heard > self.attempt_timeout:
                                 break
-                if isinstance(pause, dict):
-                    pause = attempts.failed("the stream has ended or stalled", did_nothing=True)
+                if not is_judged:
+                    attempts.failed(attempt, "the stream has ended or stalled", did_nothing=True)
             except httpx.RequestError as error:
-                pause = attempts.broke(error)
-            time.sleep(pause)
+                attempts.broke(attempt, error)
+            time.sleep(attempts.pause())
 
 
 def _has_more(page: Json) -> bool:
