@@ -1,5 +1,6 @@
 // What only the JavaScript library has to get right. STORE_URLS has no TLS.
 
+import { Hedging } from "../../frontend/clients/javascript/hedging.js";
 import { Store } from "../../frontend/clients/javascript/index.js";
 
 /** @param {unknown} found @param {unknown} expected */
@@ -35,3 +36,38 @@ equal(await errorOf(store.orders.get("aborted-early")), "NoSuchOrder");
 const once = new AbortController();
 const secure = new Store(url.replace("http:", "https:"), { fetch: (to, request) => fetch(to, request).finally(() => once.abort()) });
 equal(await errorOf(secure.orders.create(lines, { key: "never-sent", signal: once.signal })), "AbortError");
+
+// An abort ends both attempts of a hedged write, and either may have taken effect.
+const both = new AbortController();
+/** @type {RequestInit[]} */
+const sent = [];
+const silent = new Store([url, url], {
+  timeout: 60,
+  attemptTimeout: 600,
+  fetch: (_, request) => new Promise((_, reject) => {
+    request.signal?.addEventListener("abort", () => reject(request.signal?.reason));
+    if (sent.push(request) === 2) both.abort();
+  }),
+});
+equal(await errorOf(silent.orders.create(lines, { key: "hedged", signal: both.signal })), "OutcomeUnknown");
+equal(sent.map((request) => request.signal?.aborted).join(), "true,true");
+
+// The policy of hedges, on the test's clock.
+const waiting = { index: 0, began: 0, halfway: 10 };
+/** @type {(hedging: Hedging, times: number[], facts?: object) => string} How many of 100 waiting calls may hedge at each time. */
+const granted = (hedging, times, facts) => times.map((at) => Array(100).fill(waiting).filter((one) => hedging.grants(one, at, facts)).length).join();
+equal(granted(new Hedging(0.25), [0.2, 0.25, 0.5, 1, 1.5, 10]), "0,5,1,0,1,100");
+equal(granted(new Hedging(0.25), [0.2, 0.25], { hasLeft: true }), "0,100");
+const [busy, throttled, slow] = [new Hedging(0.25), new Hedging(0.25), new Hedging(0.25)];
+busy.served(waiting, 9.9);
+equal(granted(busy, [10], { isHeavy: true }), "0");
+equal(granted(busy, [10], { hasLeft: true }), "5");
+throttled.throttled(0);
+equal(granted(throttled, [4, 5]), "0,6");
+let hedges = 0;
+for (let began = 0; began <= 200; began += 2) {
+  const attempt = { index: 0, began, halfway: began + 10 };
+  hedges += Number(slow.grants(attempt, began + 2));
+  slow.served(attempt, began + 2);
+}
+equal(hedges, 5 + 10);

@@ -11,6 +11,8 @@ export interface StoreOptions {
   timeout?: number;
   /** Seconds for one attempt. 6 by default. */
   attemptTimeout?: number;
+  /** Seconds without a response until a call tries the next front end too. 0.25 by default; `Infinity` turns it off. */
+  hedgeAfter?: number;
   /** In place of the global one. It must honour the request's `signal`. */
   fetch?: (url: string, request: RequestInit) => Promise<Response>;
 }

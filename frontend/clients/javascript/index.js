@@ -13,9 +13,9 @@ export const VERSION = "1.2.0";
 export class Store {
   /** @param {string | string[]} urls @param {import("./index.js").StoreOptions} [options] */
   constructor(urls, options = {}) {
-    const { token, fetch, timeout = 20, attemptTimeout = 6, ...unknown } = options;
-    for (const name in unknown) throw new TypeError(`there is no option ${name}: known are token, fetch, timeout and attemptTimeout`);
-    const http = new Transport(new FrontEnds(urls), fetchWith(token, fetch), { timeout, attemptTimeout });
+    const { token, fetch, timeout = 20, attemptTimeout = 6, hedgeAfter = 0.25, ...unknown } = options;
+    for (const name in unknown) throw new TypeError(`there is no option ${name}: known are token, fetch, timeout, attemptTimeout and hedgeAfter`);
+    const http = new Transport(new FrontEnds(urls, hedgeAfter), fetchWith(token, fetch), { timeout, attemptTimeout });
     Object.assign(this, withCallOptions(http));
 
     /** @type {import("./index.js").Store["request"]} */

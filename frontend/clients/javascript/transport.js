@@ -70,17 +70,43 @@ export class Transport {
 
   /** @param {Attempts} attempts @param {string} path @param {RequestInit} request @returns {Promise<any>} */
   async send(attempts, path, request, atLeast = 0n) {
-    for (;;) {
-      attempts.throwIfAborted();
+    /** @type {Set<Alarm>} */
+    const running = new Set();
+    /** @type {(() => object | void)[]} Judged only in the loop, so that an attempt that has lost changes nothing. */
+    const ended = [];
+    let wake = () => {};
+    const begin = async () => {
       const revision = attempts.key ? 0n : this.frontEnds.minRevision(atLeast);
       const headers = { ...request.headers, "X-Request-Id": attempts.trace.requestId, ...(revision ? { "X-Min-Revision": String(revision) } : {}) };
       const alarm = new Alarm(attempts.seconds(), this.limits.signal);
-      const result = await this.fetch(`${attempts.url}/v1${path}`, { ...request, headers, signal: alarm.signal })
-        .then(async (response) => ({ response, text: await response.text() }))
-        .finally(() => alarm.release())
-        .then(({ response, text }) => attempts.judge(response, text), (error) => attempts.broke(error));
-      if (typeof result === "object") return result;
-      await sleep(result, this.limits.signal);
+      const attempt = attempts.begin();
+      running.add(alarm);
+      try {
+        const response = await this.fetch(`${attempts.url(attempt)}/v1${path}`, { ...request, headers, signal: alarm.signal });
+        const text = await response.text();
+        ended.push(() => attempts.judge(attempt, response, text));
+      } catch (error) {
+        ended.push(() => attempts.broke(attempt, error));
+      }
+      alarm.release();
+      running.delete(alarm);
+      wake();
+    };
+    try {
+      for (;;) {
+        attempts.throwIfAborted();
+        if (attempts.isDue()) begin();
+        // A running attempt reports an abort itself, and knows whether it was sent.
+        const pause = new Alarm(attempts.pause(), running.size > 0 ? undefined : this.limits.signal);
+        await new Promise((resolve) => pause.signal.addEventListener("abort", (wake = () => resolve(null))));
+        pause.release();
+        for (const judge of ended.splice(0)) {
+          const result = judge();
+          if (result) return result;
+        }
+      }
+    } finally {
+      for (const alarm of running) alarm.abort();
     }
   }
 
@@ -122,7 +148,7 @@ export class Transport {
     /** @type {Record<string, string>} */
     const headers = { Accept: "text/event-stream", "X-Request-Id": attempts.trace.requestId };
     while (!signal?.aborted) {
-      const [alarm, parse] = [new Alarm(attempts.seconds(), signal), eventParser()];
+      const [attempt, alarm, parse] = [attempts.begin(), new Alarm(attempts.secondsToOpen(), signal), eventParser()];
       /** @type {unknown} */
       let failure = new Error("the stream has ended");
       /**
@@ -130,11 +156,12 @@ export class Transport {
        * @param {unknown} error
        */
       const note = (error) => void (failure = error);
-      /** @type {object | number | undefined} */
-      let pause;
+      let isJudged = false;
       try {
-        const response = await this.fetch(`${attempts.url}/v1${path}${query}`, { headers, signal: alarm.signal }).catch(note);
+        const response = await this.fetch(`${attempts.url(attempt)}/v1${path}${query}`, { headers, signal: alarm.signal }).catch(note);
         if (response?.status === 200 && response.body) {
+          alarm.stop();
+          alarm.start(attempts.seconds());
           const reader = response.body.getReader();
           for (let chunk; (chunk = (await reader.read().catch(note))?.value); ) {
             // Comments do not count: a front end without replicas sends them in place of its bookmarks.
@@ -154,12 +181,14 @@ export class Transport {
           }
         } else if (response) {
           const text = await response.text().catch(note);
-          if (text !== undefined) pause = attempts.judge(response, text);
+          if (text !== undefined) isJudged = !attempts.judge(attempt, response, text);
         }
       } finally {
         alarm.abort();
       }
-      if (!signal?.aborted) await sleep(typeof pause === "number" ? pause : attempts.broke(failure), signal);
+      if (signal?.aborted) return;
+      if (!isJudged) attempts.broke(attempt, failure);
+      await sleep(attempts.pause(), signal);
     }
   }
 }

@@ -1,0 +1,62 @@
+// Decides whether a call may hedge: send another attempt while an earlier one still runs. No I/O, and no clock. Times are in seconds.
+
+const [TOKENS, CALLS_PER_TOKEN] = [5, 10];
+const [PROBE_INTERVAL, QUIET] = [1, 5];
+const LATENCY_DECAY = 0.9;
+/** These are slow on a healthy store too, and expensive to do twice. */
+export const HEAVY = /^[^?]*(\/v1\/sales|:(batch|erase|export|import)|\/webhooks\/[^/]+\/test)(\?|$)/;
+
+/**
+ * `index` is that of its front end. At `halfway`, it has used half of the time that its call had left.
+ * @typedef {{index: number, began: number, halfway: number}} Attempt
+ */
+
+/** The budget of a client. */
+export class Hedging {
+  /** @param {number} delay */
+  constructor(delay) {
+    if (!(typeof delay === "number" && delay > 0)) throw new TypeError("hedgeAfter must be a positive number of seconds");
+    this.delay = delay;
+    this.tokens = TOKENS;
+    /** @type {Map<number, number>} */
+    this.heard = new Map();
+    this.calls = this.peakLatency = 0;
+    this.nextProbe = this.quietUntil = -Infinity;
+  }
+
+  /** @param {Attempt} attempt @param {number} now */
+  served({ index, began }, now) {
+    this.heard.set(index, now);
+    this.peakLatency = Math.max(now - began, this.peakLatency * LATENCY_DECAY);
+    if (++this.calls % CALLS_PER_TOKEN === 0) this.tokens = Math.min(this.tokens + 1, TOKENS);
+  }
+
+  /** @param {number} now */
+  throttled(now) {
+    this.quietUntil = now + QUIET;
+  }
+
+  /** @param {Attempt} attempt */
+  overdueAt({ began, halfway }) {
+    return Math.min(began + this.delay, halfway);
+  }
+
+  /**
+   * Whether to hedge `attempt` now. With `hasLeft`, the client has since moved to another front end.
+   * @param {Attempt} attempt @param {number} now
+   */
+  grants(attempt, now, { isHeavy = false, hasLeft = false } = {}) {
+    if (now < Math.max(this.overdueAt(attempt), this.quietUntil)) return false;
+    // An overloaded front end still serves some calls, so only silence justifies a hedge without a token.
+    const silence = now - Math.max(attempt.began, this.heard.get(attempt.index) ?? -Infinity);
+    if (silence >= attempt.halfway - attempt.began || (hasLeft && silence >= this.delay)) return true;
+    if (isHeavy && this.heard.has(attempt.index)) return false;
+    if (this.tokens > 0) {
+      this.tokens--;
+      return true;
+    }
+    if (now < this.nextProbe || silence < 2 * Math.max(this.delay, this.peakLatency)) return false;
+    this.nextProbe = now + PROBE_INTERVAL;
+    return true;
+  }
+}
