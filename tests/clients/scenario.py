@@ -56,6 +56,7 @@ class Scenario(unittest.TestCase):
     def connect(self, urls: list[str] | None = None, **options: Any) -> str:
         """Makes a new client, and returns how it prints. Its timeouts are so long that they decide nothing."""
         options = {"token": cluster.TOKEN, "timeout": cluster.TIMEOUT, "attempt_timeout": 30, **options}
+        options.setdefault("hedge_after", 30)
         if os.environ["LIBRARY"] != "javascript":
             options["ca"] = cluster.CA
         return str(self.call("Store", urls or self.proxies.urls, **options))

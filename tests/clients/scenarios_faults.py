@@ -9,11 +9,11 @@ from itertools import islice
 
 import cluster
 from cluster import Json
-from proxy import Exchange, forward, hang, lose_response, page, problem
+from proxy import Exchange, Treatment, forward, hang, lose_response, page, problem
 from scenario import Scenario, lines, new_key
 
 
-class Writes(Scenario):
+class Ordering(Scenario):
     def setUp(self) -> None:
         super().setUp()
         self.item, self.key = cluster.new_item(), new_key()
@@ -29,6 +29,8 @@ class Writes(Scenario):
         self.assertEqual(cluster.stock(self.item)["available"], 9)
         self.assertEqual(len({(sent.headers["Idempotency-Key"], sent.body) for sent in self.proxies.seen}), 1)
 
+
+class Writes(Ordering):
     def closed_port(self) -> str:
         reserved = socket.socket()
         self.addCleanup(reserved.close)
@@ -197,6 +199,76 @@ class Writes(Scenario):
         self.proxies.script.append(partial(forward, edit=lambda body: body.replace(b'"placed"', b'"new","gift":[1]')))
         order = self.order()
         self.assertEqual((order["state"], order["gift"]), ("new", [1]))
+
+
+class Hedges(Ordering):
+    """With the default `hedge_after`. No attempt times out before its call, so only a hedge gets past a silent one."""
+
+    def treat(self, *treatments: Treatment, urls: list[str] | None = None) -> None:
+        """Makes a new client, and gives each front end its treatment."""
+        self.proxies.otherwise = lambda exchange: treatments[exchange.front_end](exchange)
+        self.call("Store", urls or self.proxies.urls, token=cluster.TOKEN, timeout=cluster.TIMEOUT, attempt_timeout=600)
+
+    def overlap(self, first: Treatment, second: Treatment) -> None:
+        """The first front end acts only once the second has responded."""
+        responded = threading.Event()
+
+        def early(exchange: Exchange) -> None:
+            second(exchange)
+            exchange.client.shutdown(socket.SHUT_WR)
+            responded.set()
+
+        self.treat(lambda exchange: responded.wait(cluster.TIMEOUT) and first(exchange), early)
+
+    def test_a_front_end_commits_and_falls_silent(self) -> None:
+        def stall(exchange: Exchange) -> None:
+            forward(exchange, cut_at=b'"lines"')
+            hang(exchange)
+
+        for treatment in (stall, hang):
+            self.treat(treatment, forward)
+            self.assert_one_order(self.order())
+
+    def test_a_handshake_hangs(self) -> None:
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            self.treat(hang, forward, urls=[f"https://127.0.0.1:{silent.getsockname()[1]}", self.proxies.urls[1]])
+            self.assert_one_order(self.order())
+
+    def test_the_client_stays_with_the_winner(self) -> None:
+        self.treat(hang, forward)
+        self.order()
+        # A report is not hedged from here on, however slow this machine is.
+        self.call("sales.get", timeout=600)
+        self.assertEqual([sent.front_end for sent in self.proxies.seen if "sales" in sent.path][0], 1)
+
+    def test_a_stream_and_a_report_leave_a_silent_front_end(self) -> None:
+        self.treat(hang, forward)
+        self.assertEqual(next(self.iterate("journal.follow", item=self.item["item_number"]))["kind"], "added")
+        self.treat(hang, forward)
+        self.call("sales.get")
+
+    def test_retry_after_of_a_503_is_not_waited_for(self) -> None:
+        self.treat(problem(503, "unavailable", {"retry-after": "3600"}), forward)
+        self.assert_one_order(self.order())
+
+    def test_an_election_is_waited_for_beside_a_silent_front_end(self) -> None:
+        responses = iter([problem(503, "unavailable")] * 3)
+        self.treat(hang, lambda exchange: next(responses, forward)(exchange))
+        self.assert_one_order(self.order())
+
+    def test_a_hedge_that_did_nothing_does_not_speak_for_the_first_attempt(self) -> None:
+        for refusal in (problem(401, "token-needed"), problem(429, "overloaded", {"retry-after": "3600"})):
+            self.overlap(forward, refusal)
+            self.assert_one_order(self.order())
+            self.overlap(lose_response, refusal)
+            self.order_fails("OutcomeUnknown")
+
+    def test_only_a_refusal_that_the_store_remembers_wins(self) -> None:
+        self.treat(hang, forward)
+        self.fails("OutOfStock", "orders.create", lines(self.item, 11), key=new_key())
+        self.call("holds.create", lines(self.item), key=self.key)
+        self.overlap(lose_response, problem(409, "out-of-stock"))
+        self.fails("OutcomeUnknown", "holds.buy", self.key)
 
 
 class Streams(Scenario):

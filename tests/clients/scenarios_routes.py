@@ -208,6 +208,7 @@ class Webhooks(Scenario):
         url = f"http://127.0.0.1:{server.socket.getsockname()[1]}/hook"
         for batch in (1, 10):
             wanted = {"url": url, "types": ["order.placed"], "after": "now", "batch": batch}
+            self.proxies.script.append(lose_response)
             subscription = self.call("request", "POST", "/v1/webhooks", wanted)
             order = self.call("orders.create", lines(cluster.new_item()), key=new_key(), note="private")
             body, headers = deliveries.get(timeout=cluster.TIMEOUT)
@@ -224,6 +225,8 @@ class Webhooks(Scenario):
         self.call("shop.update", shipments=True)
         self.addCleanup(cluster.send, "PATCH", "/v1/shop", {"shipments": False})
         self.call("webhooks.create", key=key, url=url, types=["order.shipped"], headers={"X-Gate": "open"})
+        # A replay must show the secret that is in force.
+        self.proxies.script.append(lose_response)
         secret = self.call("webhooks.rotate", key)["secret"]
         self.assertEqual(self.call("webhooks.update", key, paused=True)["state"], "paused")
         self.call("webhooks.seek", key, after="now")
