@@ -1,6 +1,7 @@
 //! This replica as a member of its group: it proposes commands, answers reads, changes the members, hands the leadership over, and
 //! checks its disk and state against the other replicas.
 
+mod agreed_time;
 pub mod archive_progress;
 pub mod archive_source;
 pub mod archiver_queue;
@@ -22,4 +23,5 @@ pub mod reads;
 pub mod rest;
 pub mod scrubber;
 pub mod snapshots;
+pub mod symptoms;
 pub mod upgrade;

@@ -17,18 +17,20 @@ use webhooks::Counters;
 use crate::{
     disk::scrub,
     group::{
-        archive_progress::ArchiveProgress,
-        integrity::IntegrityMonitor,
-        proposals::{Proposals, now_ms},
+        archive_progress::ArchiveProgress, clocks::now_ms, integrity::IntegrityMonitor, proposals::Proposals,
+        symptoms::Symptoms,
     },
     log::LogStore,
     metrics::Metrics,
+    network::Identity,
     state::{Raft, State},
 };
 
 /// Where the metrics come from.
 #[derive(Debug)]
 pub struct MetricsPage {
+    pub identity: Arc<Identity>,
+    pub symptoms: Arc<Symptoms>,
     pub raft: Raft,
     pub state: Arc<State>,
     pub log: LogStore,
@@ -91,6 +93,13 @@ impl MetricsPage {
         let quorum = if is_alone { Some(Duration::ZERO) } else { raft.last_quorum_acked.map(|at| at.elapsed()) };
         let help = "Time since a majority was last known to follow this leader.";
         page.seconds("catalog_quorum_age_seconds", help, quorum);
+        let help = "Round trip to the nearest other replica that responds.";
+        page.seconds("catalog_round_trip_seconds", help, self.identity.links.nearest());
+        let findings = self.symptoms.findings();
+        let sick = findings.iter().map(|one| (one.replica.as_str(), one.symptom.label()));
+        let healthy = findings.is_empty().then_some((self.identity.name.as_str(), "none"));
+        let labels = sick.chain(healthy).map(|(replica, symptom)| [("replica", replica), ("symptom", symptom)]);
+        page.info("catalog_symptom_info", "Each replica that this one finds sick, and the symptom; or none.", labels);
         let help = "How far this replica's clock is ahead of the median of all replicas.";
         page.number("catalog_clock_offset_seconds", help, self.integrity.clocks().offset_ms() as f64 / 1e3);
         let group = Some(self.state.group()).filter(|group| *group != 0).map(|group| format!("{group:032x}"));
@@ -120,6 +129,8 @@ impl MetricsPage {
         page.seconds("catalog_oldest_sync_seconds", help, db.syncs().oldest().unwrap_or_default());
         let help = "Snapshots that could not be written.";
         page.counter("catalog_snapshot_failures_total", help, self.state.snapshot_failures().count());
+        let help = "Snapshot files that were found damaged and set aside.";
+        page.counter("catalog_damaged_snapshots_total", help, self.state.current_snapshot().damaged());
         page.gauge("catalog_database_bytes", "Bytes of the database's table files.", db.table_bytes());
         let help = "Bytes free on the disk, the reserve apart.";
         page.gauge("catalog_disk_free_bytes", help, db.space().free());

@@ -13,23 +13,32 @@
 
 mod channel;
 mod client;
+mod elections;
 mod failover;
 mod heartbeats;
 mod identity;
+mod links;
 mod pending_acks;
+mod probes;
+mod progress;
 mod pulses;
 mod raft_timeout;
 mod roles;
 mod server;
 mod silence;
+mod slowness;
+mod succession;
 mod wire;
 
 #[cfg(test)]
 mod tests;
 
 pub use client::{Network, PeerClient};
+pub use elections::Elections;
 pub use failover::Failover;
 pub use identity::Identity;
+pub use probes::PROBE_TIMEOUT;
 pub use pulses::start_pulses;
 pub use roles::{Roles, watch_roles};
 pub use server::serve_raft;
+pub use slowness::tolerance;

@@ -30,20 +30,22 @@ use crate::{
         archive_source::ArchiveSource,
         backlog,
         backups::Backups,
+        clocks::now_ms,
         deliveries, disk_check, founding, handover, hold_clock,
         integrity::{IntegrityMonitor, RefusedByGroup},
         leadership::Leadership,
         members::{Membership, Removed},
-        proposals::{Proposals, now_ms},
+        proposals::Proposals,
         reads::Reads,
         rest,
         scrubber::Scrubber,
         snapshots::Snapshots,
+        symptoms::Symptoms,
         upgrade::Upgrades,
     },
     log::{LogStore, mark},
     metrics_page::MetricsPage,
-    network::{Failover, Identity, Network, Roles, start_pulses, watch_roles},
+    network::{Elections, Failover, Identity, Network, Roles, start_pulses, watch_roles},
     new_store,
     raft::newest_level,
     restore, seed,
@@ -99,6 +101,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         since_ms: disk::start::program_since(&db, newest_level() as u8, now_ms(), is_empty)?,
         group: OnceLock::new(),
         transport: security.transport.clone(),
+        links: Default::default(),
     });
     let (space, metrics) = (db.space().clone(), db.metrics().clone());
     let state = machine.state();
@@ -106,7 +109,9 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     let is_loaded = state.orders_placed() > 0;
     tracing::info!("{} at revision {}, incarnation {:032x}", node.name, state.applied(), identity.incarnation);
 
-    let network = Network::new(identity.clone());
+    let elections =
+        Elections { own: identity.clone(), db: db.clone(), log: log.clone(), election_min: layout.raft.election_min };
+    let network = Network::new(elections.clone());
     space.watch()?;
     if !threads::IS_SIMULATED {
         db.guard_folder()?;
@@ -121,9 +126,14 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     let leadership = Leadership::new(raft.clone(), network.clone(), log.clone());
     let peers = catalog_client(&layout, &node.name, &security.transport);
     let reads = Reads::new(&node.name, raft.clone(), leadership, state.clone(), peers, integrity.fault(), is_loaded);
-    let proposals = Proposals::new(&node.name, raft.clone(), state.clone(), space.clone(), metrics);
+    let proposals =
+        Proposals::new(&node.name, raft.clone(), state.clone(), space.clone(), metrics, integrity.clocks().clone());
+    let failover = Failover::new(raft.clone(), elections);
+    let symptoms = Symptoms::new(failover.clone(), reads.clone());
     let archive = layout.archive.as_ref().map(|_| Arc::<ArchiveProgress>::default());
     let metrics = MetricsPage {
+        identity: identity.clone(),
+        symptoms: symptoms.clone(),
         archive: archive.clone(),
         raft: raft.clone(),
         state,
@@ -152,11 +162,11 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         archive: archive.clone(),
         staged_backups: restore::staged_paths(&data),
     };
-    let failover = Failover::new(identity.clone(), raft.clone(), db.clone());
     let roles = watch_roles(&raft);
     start_pulses(identity.clone(), &raft, roles.clone())?;
     let peers = Arc::new(Peers {
         failover: failover.clone(),
+        symptoms: symptoms.clone(),
         identity: identity.clone(),
         raft: raft.clone(),
         log: log.clone(),
@@ -197,6 +207,7 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
     }));
     tokio::spawn(exit_when_raft_ends(raft.clone(), roles.clone()));
     tokio::spawn(failover.run(roles));
+    tokio::spawn(symptoms.run());
     tokio::spawn(scrubber.run());
     if let Some(archive) = archive {
         let kept = layout.raft.log_kept_entries;

@@ -31,8 +31,8 @@ use tokio::time::{Instant, sleep};
 use crate::{
     disk::{self, Db, sync_dir},
     group::{
+        clocks::now_ms,
         founding::{self, Others},
-        proposals::now_ms,
     },
     log::{
         LogStore,
@@ -220,6 +220,7 @@ pub async fn begin(
             since_ms: 0,
             group: OnceLock::new(),
             transport: transport.clone(),
+            links: Default::default(),
         });
         let (members, level) = wait_for_others(&identity, layout).await?;
         let (db, backup, founder) = (db.clone(), backup.clone(), node.id);

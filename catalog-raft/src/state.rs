@@ -5,6 +5,7 @@
 
 mod applied;
 mod build;
+mod current_snapshot;
 mod hash_samples;
 mod index;
 mod install;
@@ -14,6 +15,7 @@ mod machine;
 mod reads;
 mod reports;
 mod restored;
+mod row_check;
 mod snapshot;
 mod snapshot_failures;
 pub mod watch_buffer;
@@ -42,11 +44,13 @@ use catalog_rules::{
 use rocksdb::{Direction, IteratorMode, WriteBatch};
 
 pub use applied::{Applied, decode_applied, encode_applied, read_applied};
+pub use current_snapshot::CurrentSnapshot;
 pub use machine::{SNAPSHOTS, StateMachine};
 pub use reports::Indexer;
 pub use restored::{Restored, bootstrap_from_backup};
 pub use snapshot::{
-    SnapshotFile, SnapshotReceiver, UNFINISHED as UNFINISHED_SNAPSHOT, remove_older as remove_older_snapshots,
+    SET_ASIDE as DAMAGED_SNAPSHOT, SnapshotFile, SnapshotReceiver, UNFINISHED as UNFINISHED_SNAPSHOT,
+    remove_older as remove_older_snapshots,
 };
 pub use snapshot_failures::SnapshotFailures;
 
@@ -77,7 +81,7 @@ pub struct State {
     installing: AtomicBool,
     /// Rises when an installation begins or ends, so that a reader without the lock can tell.
     generation: AtomicU64,
-    snapshot_bytes: AtomicU64,
+    current_snapshot: CurrentSnapshot,
     snapshot_failures: SnapshotFailures,
     /// The level of `catalog`, for those who must not wait for its lock.
     level: AtomicU8,
@@ -99,7 +103,7 @@ pub struct Installing;
 
 impl State {
     /// Reads the state from disk.
-    pub fn open(db: Db) -> io::Result<(Self, Applied)> {
+    fn open(db: Db, current_snapshot: CurrentSnapshot) -> io::Result<(Self, Applied)> {
         let applied = read_applied(&db)?;
         let catalog = restore(&db, &applied, threads::parallelism())?;
         let watch_buffer = WatchBuffer::new(applied.revision());
@@ -112,7 +116,7 @@ impl State {
                 hash_samples: HashSamples::default(),
                 installing: AtomicBool::new(false),
                 generation: AtomicU64::new(0),
-                snapshot_bytes: AtomicU64::new(0),
+                current_snapshot,
                 snapshot_failures: SnapshotFailures::default(),
                 level: AtomicU8::new(applied.state.level as u8),
             },
@@ -215,7 +219,7 @@ impl State {
 
     /// The length of the last snapshot in bytes; 0 before the first.
     pub fn snapshot_bytes(&self) -> u64 {
-        self.snapshot_bytes.load(Ordering::Relaxed)
+        self.current_snapshot.bytes()
     }
 
     /// The snapshots that could not be written.
@@ -223,8 +227,8 @@ impl State {
         &self.snapshot_failures
     }
 
-    pub(super) fn set_snapshot_bytes(&self, bytes: u64) {
-        self.snapshot_bytes.store(bytes, Ordering::Relaxed);
+    pub fn current_snapshot(&self) -> &CurrentSnapshot {
+        &self.current_snapshot
     }
 
     pub(super) fn write_lock(&self) -> RwLockWriteGuard<'_, Catalogue> {

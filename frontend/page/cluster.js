@@ -121,8 +121,10 @@ export class Cluster {
     const term = status.find((one) => one.node === cluster.leader && one.role === "leader")?.term;
     const leads = cluster.leader ? `${cluster.leader} leads${term ? ` in term ${count(term)}` : ""}` : "Nobody leads";
     const from = this.#isOld ? `As it was at ${clock.format(this.#lastMessage)}: ` : "";
-    setText(this.headline, `${from}${leads}. ${down.length === 0 ? "All servers answer." : `Not answering: ${down.join(", ")}.`}`);
-    setAttr(this.headline, "data-bad", this.#isOld || !cluster.leader || down.length > 0);
+    const sick = cluster.catalogs.filter((view) => view.active && view.symptom).map((view) => view.node);
+    const troubles = [["Not answering", down], ["Sick", sick]].filter(([, nodes]) => nodes.length > 0).map(([what, nodes]) => `${what}: ${nodes.join(", ")}.`);
+    setText(this.headline, `${from}${leads}. ${troubles.join(" ") || "All servers answer."}`);
+    setAttr(this.headline, "data-bad", this.#isOld || !cluster.leader || troubles.length > 0);
   }
 
   #frontCard() {

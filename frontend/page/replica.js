@@ -54,8 +54,8 @@ export class Replica {
       bar.fill.style.width = `${(100 * at[bar.key]) / scale.most}%`;
       setText(bar.number, known ? count(at[bar.key]) : "–");
     }
-    setAttr(this.lag, "data-behind", isBehind || role === "alone");
-    setText(this.why, view.why ?? "");
+    setAttr(this.lag, "data-behind", isBehind || role === "alone" || Boolean(view.symptom));
+    setText(this.why, view.symptom ?? view.why ?? "");
     if (role === "down") {
       // The time of day instead of a duration, so that screen readers do not announce it every second.
       this.#silentSince ??= view.silent_ms === undefined ? null : Date.now() - view.silent_ms;
@@ -65,6 +65,7 @@ export class Replica {
     this.#silentSince = null;
     if (role === "differs") setText(this.lag, "Its data differs from the others, so it does not serve: replace it");
     else if (role === "alone") setText(this.lag, "Claims to lead, but no majority follows");
+    else if (view.symptom && !isBehind) setText(this.lag, "Its machine is sick");
     else setText(this.lag, isBehind ? `${many(behind, "entry", "entries")} behind` : role === "leader" ? "The others copy its log" : "In step");
   }
 }

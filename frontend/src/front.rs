@@ -6,7 +6,10 @@ use std::{
 };
 
 use catalog_model::NodeId;
-use catalog_net::client::{CatalogClient, ReplicaAddress};
+use catalog_net::{
+    client::{CatalogClient, ReplicaAddress},
+    symptoms::Symptoms,
+};
 use cluster_config::Layout;
 use order_link::{Orders, Server};
 use server_kit::{
@@ -24,6 +27,7 @@ use tokio_util::sync::CancellationToken;
 use crate::{
     broadcast::Broadcast,
     cache::{fill::Upstream, follow, state::State},
+    isolation::Isolation,
     observer::{self, Counted, Look, Observer, Totals, answers},
     refusals::Refusals,
     reply::CacheStatus,
@@ -52,6 +56,7 @@ pub struct Front {
     pub node: String,
     pub layout: Layout,
     pub catalog: CatalogClient,
+    pub symptoms: Arc<Symptoms>,
     pub upstream: Arc<Upstream>,
     pub writes: Writes,
     pub cache_status: CacheStatus,
@@ -93,11 +98,17 @@ impl Known {
     /// Nothing yet; the catalog is followed from here on.
     fn new(layout: &Layout, catalog: &CatalogClient, orders: Orders) -> Self {
         let state = Arc::new(State::new(layout.cache.then_some(layout.cache_entries), layout.freshness));
-        let upstream = Upstream::new(catalog.clone(), state.clone());
+        let isolation = Arc::new(Isolation::new(catalog.clone(), layout.frontends.len()));
+        let upstream = Upstream::new(catalog.clone(), state.clone(), isolation.clone());
         let broadcast = Arc::<Broadcast>::default();
         let following = follow::run(catalog.clone(), upstream.clone(), broadcast.clone(), layout.freshness);
         let following = tokio::spawn(following).abort_handle();
-        Self { upstream, writes: Writes::new(catalog.clone(), orders, state, layout.queue), broadcast, following }
+        Self {
+            upstream,
+            writes: Writes::new(catalog.clone(), orders, state, isolation, layout.queue),
+            broadcast,
+            following,
+        }
     }
 }
 
@@ -127,6 +138,7 @@ impl Front {
             connections: Gauge::default(),
             refusals: Arc::default(),
             stopping: CancellationToken::new(),
+            symptoms: Arc::new(Symptoms::follow(catalog.clone())),
             catalog,
             upstream,
             layout,
@@ -164,6 +176,7 @@ impl Front {
             node: self.node.clone(),
             layout: self.layout.clone(),
             catalog: self.catalog.clone(),
+            symptoms: self.symptoms.clone(),
             upstream,
             writes,
             cache_status: CacheStatus::new(&self.node),

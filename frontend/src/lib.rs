@@ -8,6 +8,7 @@ mod broadcast;
 pub mod cache;
 pub mod file_reader;
 pub mod front;
+pub mod isolation;
 mod metrics;
 mod observer;
 mod page;

@@ -23,9 +23,12 @@ use order_link::Orders;
 use server_kit::{http::trace, security::audit};
 use tokio::time::Instant;
 
-use crate::cache::{
-    invalidation::{changes_unnamed, hides_items, items_in, revealed_items, revealed_skus, skus_in},
-    state::State,
+use crate::{
+    cache::{
+        invalidation::{changes_unnamed, hides_items, items_in, revealed_items, revealed_skus, skus_in},
+        state::State,
+    },
+    isolation::Isolation,
 };
 
 /// The weight of the commands in one request to the leader.
@@ -39,6 +42,7 @@ pub struct Writes {
     orders: Orders,
     changes: Batcher<Command, Placed, client::Error>,
     state: Arc<State>,
+    isolation: Arc<Isolation>,
     catalog: CatalogClient,
     /// The Raft group whose revisions `state` has.
     group: u64,
@@ -46,7 +50,13 @@ pub struct Writes {
 
 impl Writes {
     /// `queue`: how many changes of items may wait. Must be called within a tokio runtime.
-    pub fn new(catalog: CatalogClient, orders: Orders, state: Arc<State>, queue: usize) -> Self {
+    pub fn new(
+        catalog: CatalogClient,
+        orders: Orders,
+        state: Arc<State>,
+        isolation: Arc<Isolation>,
+        queue: usize,
+    ) -> Self {
         let limits = Limits { queued: queue, batch: BATCH, in_flight: IN_FLIGHT, gather: false, few: 0 };
         let client = catalog.clone();
         let changes = Batcher::new(limits, move |commands, deadline| {
@@ -57,7 +67,7 @@ impl Writes {
                 Ok(submitted.answers.into_iter().map(placed).collect())
             }
         });
-        Self { orders, changes, state, group: catalog.group(), catalog }
+        Self { orders, changes, state, isolation, group: catalog.group(), catalog }
     }
 
     /// Number of changes of items that wait.
@@ -76,9 +86,7 @@ impl Writes {
     /// # Errors
     /// [`NotPlaced`] says whether the write may have taken effect.
     pub async fn decide(&self, action: Action, key: &Key, by: Author, deadline: Instant) -> Decided {
-        if !self.state.wait_for_beginning(deadline).await {
-            return Err(no_quorum_yet());
-        }
+        self.admit(action.is_order(), deadline).await?;
         let issued_at = self.state.coherence().need(0);
         let (named, skus) = (items_in(&action), skus_in(&action));
         let (is_order, has_unnamed) = (action.is_order(), changes_unnamed(&action));
@@ -112,8 +120,8 @@ impl Writes {
         by: Author,
         deadline: Instant,
     ) -> Vec<(Key, Decided)> {
-        if !self.state.wait_for_beginning(deadline).await {
-            return orders.into_iter().map(|(key, _)| (key, Err(no_quorum_yet()))).collect();
+        if let Err(why) = self.admit(true, deadline).await {
+            return orders.into_iter().map(|(key, _)| (key, Err(why.clone()))).collect();
         }
         let issued_at = self.state.coherence().need(0);
         let named: Vec<_> = orders.iter().map(|(_, action)| (items_in(action), skus_in(action))).collect();
@@ -134,6 +142,19 @@ impl Writes {
     /// Accepts no more writes, and waits for the outcomes of all others.
     pub async fn close(&self) {
         tokio::join!(self.orders.close(), self.changes.close());
+    }
+
+    /// Waits until the cache follows the catalog, unless the write has no way to get there.
+    async fn admit(&self, is_order: bool, deadline: Instant) -> Result<(), NotPlaced> {
+        if let Err(refusal) = self.isolation.check()
+            && !(is_order && self.orders.health().iter().any(|(_, trouble)| trouble.is_none()))
+        {
+            return Err(refusal.into());
+        }
+        if self.state.wait_for_beginning(deadline).await {
+            return Ok(());
+        }
+        Err(NotPlaced::Unavailable("the catalog has no quorum yet, or is still loading its first items".to_owned()))
     }
 
     /// Invalidates once for each revision instead of once for each order. `named`: the items and SKUs in each order.
@@ -165,8 +186,4 @@ impl Writes {
             NoResult::Closed => NotPlaced::Unavailable("shutting down".to_owned()),
         })
     }
-}
-
-fn no_quorum_yet() -> NotPlaced {
-    NotPlaced::Unavailable("the catalog has no quorum yet, or is still loading its first items".to_owned())
 }

@@ -27,6 +27,7 @@ mod connection;
 pub(crate) mod fake;
 pub(crate) mod group;
 mod health;
+mod lag;
 mod leader;
 mod link;
 mod links;
@@ -175,6 +176,11 @@ impl CatalogClient {
     /// Whether the last exchange with this replica succeeded. False for unknown replicas and those not tried yet.
     pub fn is_live(&self, id: NodeId) -> bool {
         self.link(id).is_some_and(|link| link.is_live())
+    }
+
+    /// Whether a replica is live and does not lag.
+    pub(crate) fn is_current(&self, id: NodeId) -> bool {
+        self.link(id).is_some_and(|link| link.is_live() && !link.is_lagging())
     }
 
     /// Why the last exchange with this replica failed. `None` while it is live or if it is unknown.

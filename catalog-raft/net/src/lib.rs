@@ -14,6 +14,7 @@ mod resolver;
 #[cfg_attr(feature = "simulation", path = "simulated.rs")]
 mod sockets;
 mod stream;
+pub mod symptoms;
 mod tick;
 mod transport;
 pub mod watch;

@@ -26,6 +26,8 @@ const SILENCE: Duration = Duration::from_millis(10 * WATCH_IDLE_MS);
 const EXTRA_WAIT: Duration = Duration::from_millis(WATCH_IDLE_MS);
 /// How long to pause after the position was compacted, as a number of failures for [`pause`].
 const COMPACTED_PAUSE: u32 = 7;
+/// The least time between two moves away from a lagging replica. It may be the only one that can resume from the position.
+const STAY: Duration = Duration::from_secs(2);
 
 /// What a watcher receives, in order.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -72,6 +74,7 @@ pub struct Watch {
     failures: u32,
     /// The replicas that cannot resume from the position, with their oldest revision.
     compacted: BTreeMap<NodeId, Revision>,
+    may_leave_at: Instant,
     stream: Stream,
 }
 
@@ -107,6 +110,7 @@ impl Watch {
             turn,
             failures: 0,
             compacted: BTreeMap::new(),
+            may_leave_at: Instant::now() + STAY,
             stream: Stream::Closed(Instant::now()),
         }
     }
@@ -151,6 +155,10 @@ impl Watch {
                     let replica = *replica;
                     match open.next().await {
                         Ok(_) if self.is_of_another_group() => return self.group_replaced(),
+                        Ok(_) if self.should_leave(replica) => {
+                            self.may_leave_at = Instant::now() + STAY;
+                            return self.disconnected(replica, "it lags behind the other replicas".to_owned());
+                        }
                         Ok(frame) => {
                             if let Some(update) = self.handle(replica, frame) {
                                 return update;
@@ -167,6 +175,13 @@ impl Watch {
     /// other data.
     fn is_of_another_group(&self) -> bool {
         self.position.is_some() && self.group != self.catalog.group()
+    }
+
+    /// Whether another replica would deliver changes sooner. One that gets no entries keeps sending bookmarks.
+    fn should_leave(&self, replica: NodeId) -> bool {
+        !self.catalog.is_current(replica)
+            && self.catalog.replicas().any(|other| self.catalog.is_current(other.id))
+            && Instant::now() >= self.may_leave_at
     }
 
     fn group_replaced(&mut self) -> Update {

@@ -18,8 +18,8 @@ use crate::{
     security::transport,
 };
 
-/// How long a server may take to tell its status.
-pub const STATUS_TIMEOUT: Duration = Duration::from_millis(300);
+/// How long a server may take to tell its status, two round trips included.
+pub const STATUS_TIMEOUT: Duration = Duration::from_millis(400);
 /// How long a server may take to say whether it is ready. A front end looks for a quorum for one second before it says
 /// why it is not.
 const READY_TIMEOUT: Duration = Duration::from_millis(1_500);

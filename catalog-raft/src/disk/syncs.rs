@@ -11,6 +11,8 @@ use tokio::time::Instant;
 
 /// The disk counts as stalled while a sync is older than this. Healthy virtual disks pause for some hundred milliseconds.
 const STALL: Duration = Duration::from_secs(2);
+/// For how long a slow sync is remembered. An idle replica syncs a little more often.
+const REMEMBERED: Duration = Duration::from_millis(2_500);
 
 /// The unfinished syncs of a replica.
 #[derive(Debug, Default)]
@@ -21,6 +23,8 @@ struct Times {
     /// When each unfinished sync began.
     running: Vec<Instant>,
     last_ended: Option<Instant>,
+    /// When the slowest recent sync ended, and how long it took.
+    slowest: Option<(Instant, Duration)>,
 }
 
 /// A sync that runs until this is dropped.
@@ -43,6 +47,12 @@ impl Syncs {
     /// The age of the oldest unfinished sync, if there is one.
     pub fn oldest(&self) -> Option<Duration> {
         self.lock().running.iter().min().map(Instant::elapsed)
+    }
+
+    /// How long a sync may take at present.
+    pub fn recent(&self) -> Duration {
+        let slowest = self.lock().slowest.filter(|(at, _)| at.elapsed() < REMEMBERED);
+        slowest.map(|(_, took)| took).max(self.oldest()).unwrap_or_default()
     }
 
     /// Whether the disk is stalled.
@@ -78,7 +88,13 @@ impl Drop for RunningSync<'_> {
         if let Some(own) = times.running.iter().position(|began| *began == self.1) {
             times.running.swap_remove(own);
         }
-        times.last_ended = Some(Instant::now());
+        let now = Instant::now();
+        let took = now - self.1;
+        times.last_ended = Some(now);
+        // A slightly faster sync renews the memory. Otherwise it would lapse on a disk that stays slow.
+        if times.slowest.is_none_or(|(at, slowest)| took >= slowest * 3 / 4 || now - at >= REMEMBERED) {
+            times.slowest = Some((now, took));
+        }
     }
 }
 

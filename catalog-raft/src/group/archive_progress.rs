@@ -15,7 +15,7 @@ use openraft::async_runtime::watch::WatchReceiver;
 use server_kit::archive_status::ArchiveStatus;
 use tokio::time::{Instant, sleep};
 
-use super::proposals::now_ms;
+use super::clocks::now_ms;
 use crate::{
     disk::start::write_archived,
     log::LogStore,

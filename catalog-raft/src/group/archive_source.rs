@@ -19,7 +19,7 @@ use catalog_net::{
 use openraft::{EntryPayload, RaftLogReader};
 use tokio::time::{Instant, timeout};
 
-use super::{archive_progress::ArchiveProgress, archiver_queue::ArchiverQueue, proposals::now_ms, reads::Reads};
+use super::{archive_progress::ArchiveProgress, archiver_queue::ArchiverQueue, clocks::now_ms, reads::Reads};
 use crate::{
     disk::{
         codec::encode_entry,

@@ -17,10 +17,7 @@ use catalog_model::{
 };
 use catalog_net::next_tick;
 
-use super::{
-    hold_clock::leadership,
-    proposals::{Proposals, now_ms},
-};
+use super::{hold_clock::leadership, proposals::Proposals};
 use crate::state::{Raft, State};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -43,7 +40,7 @@ async fn propose(state: &State, proposals: &Proposals) -> bool {
         opening.if_due = true;
         Command::new(CommandId::new(), KeyOrigin::Made, state.applied(), Action::Open(opening))
     };
-    let openings: Vec<_> = state.due_to_open(now_ms(), MAX_OPENINGS).into_iter().map(open).collect();
+    let openings: Vec<_> = state.due_to_open(proposals.time_ms().await, MAX_OPENINGS).into_iter().map(open).collect();
     if openings.is_empty() {
         state.has_backlog() && proposals.next_entry(TIMEOUT).await
     } else {

@@ -1,29 +1,55 @@
-//! Compares this replica's clock with those of the others. The leader's clock dates every order, and opens sales.
+//! Compares this replica's clock with those of the others.
 
 use std::{
-    collections::BTreeMap,
+    io,
     sync::{Mutex, MutexGuard, PoisonError},
+    time::{Duration, SystemTime, UNIX_EPOCH},
 };
 
-use catalog_model::NodeId;
 use http_api::symptoms::WRONG_CLOCK;
+use tokio::{sync::SetOnce, time::timeout};
 
-/// A greater offset is a warning, in milliseconds. A comparison itself may be off by 500.
-const TOLERATED_MS: u64 = 2_000;
+use super::agreed_time::{AgreedTime, Reading, TOLERATED_MS};
+
+/// How long the first entry after a start waits for a comparison. A leader has a majority, so it takes one round of reports.
+const FIRST_COMPARISON: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Default)]
-pub struct Clocks(Mutex<Compared>);
+pub struct Clocks {
+    compared: Mutex<Compared>,
+    is_known: SetOnce<()>,
+}
 
 #[derive(Debug, Default)]
 struct Compared {
     /// By how many milliseconds this clock is ahead of each replica's.
-    ahead_of: BTreeMap<NodeId, i64>,
+    ahead_of: Vec<i64>,
+    agreed: AgreedTime,
     is_logged: bool,
 }
 
 impl Clocks {
+    /// The time for entries, in milliseconds since the Unix epoch.
+    pub async fn agreed_ms(&self) -> u64 {
+        if !self.is_known.initialized() {
+            drop(timeout(FIRST_COMPARISON, self.is_known.wait()).await);
+            let _first = self.is_known.set(());
+        }
+        self.lock().agreed.now_ms(now_ms())
+    }
+
+    /// Takes the responses of the other `voters` in one round. Those of 1.0.0 have no time.
+    pub(super) fn compare(&self, responses: &[Option<Reading>], voters: usize) {
+        let (own, others) = (now_ms(), Vec::from_iter(responses.iter().flatten().map(|reading| reading.now_ms())));
+        self.lock().agreed.update(own, &others, voters);
+        if !responses.is_empty() || voters == 1 {
+            let _first = self.is_known.set(());
+        }
+        self.set(others.iter().map(|other| own.wrapping_sub(*other).cast_signed()).collect());
+    }
+
     /// Replaces the comparisons by those of a new round, and logs a change.
-    pub fn set(&self, ahead_of: BTreeMap<NodeId, i64>) {
+    fn set(&self, ahead_of: Vec<i64>) {
         if ahead_of.is_empty() {
             return;
         }
@@ -40,7 +66,7 @@ impl Clocks {
     /// By how many milliseconds this clock is ahead of the median of all. With just two clocks nobody can tell which is wrong, so each
     /// reports the whole difference.
     pub fn offset_ms(&self) -> i64 {
-        let mut offsets: Vec<i64> = self.lock().ahead_of.values().copied().collect();
+        let mut offsets: Vec<i64> = self.lock().ahead_of.clone();
         if offsets.len() != 1 {
             offsets.push(0);
         }
@@ -54,14 +80,19 @@ impl Clocks {
         let offset = Some(self.offset_ms()).filter(|offset| offset.unsigned_abs() > TOLERATED_MS)?;
         let (seconds, side) = (offset.unsigned_abs() / 1000, if offset > 0 { "ahead of" } else { "behind" });
         Some(format!(
-            "{WRONG_CLOCK} {seconds} s {side} the other replicas, and the leader's clock dates the orders: synchronise the clocks, \
-             for example with NTP"
+            "{WRONG_CLOCK} {seconds} s {side} the other replicas: synchronise the clocks, for example with NTP"
         ))
     }
 
     fn lock(&self) -> MutexGuard<'_, Compared> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.compared.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// This machine's wall clock, which may be wrong.
+pub fn now_ms() -> u64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).map_err(io::Error::other);
+    since.map_or(0, |since| u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
 }
 
 #[cfg(test)]
@@ -70,7 +101,7 @@ mod tests {
 
     fn compared(ahead_of: &[i64]) -> Clocks {
         let clocks = Clocks::default();
-        clocks.set((2..).zip(ahead_of.iter().copied()).collect());
+        clocks.set(ahead_of.to_vec());
         clocks
     }
 

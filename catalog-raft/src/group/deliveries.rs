@@ -11,11 +11,7 @@ use cluster_config::webhooks::Guard;
 use tokio::{sync::watch, time::Instant};
 use webhooks::{Counters, Http, Store, Subscription};
 
-use super::{
-    hold_clock::leadership,
-    proposals::{Proposals, now_ms},
-    reads::Reads,
-};
+use super::{clocks::now_ms, hold_clock::leadership, proposals::Proposals, reads::Reads};
 use crate::state::{Raft, State};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);

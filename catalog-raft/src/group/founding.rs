@@ -29,7 +29,7 @@ const PROBE: u8 = 30;
 /// Between two rounds of asking all replicas.
 const PAUSE: Duration = Duration::from_millis(100);
 /// How long one replica may take to answer.
-const TIMEOUT: Duration = Duration::from_millis(500);
+const TIMEOUT: Duration = Duration::from_secs(1);
 /// After this many rounds the log says again what is missing.
 const ROUNDS_PER_LOG_LINE: u32 = 50;
 

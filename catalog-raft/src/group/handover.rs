@@ -1,7 +1,7 @@
 //! Hands the leadership to another replica: before this one stops or leaves the group, while its disk is full or stalled,
 //! and on request.
 
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, pin::pin, time::Duration};
 
 use anyhow::bail;
 use catalog_model::NodeId;
@@ -9,13 +9,19 @@ use catalog_net::next_tick;
 use openraft::{Instant as _, ServerState, async_runtime::watch::WatchReceiver, network::RaftNetworkFactory};
 use tokio::time::timeout;
 
-use crate::{disk::Db, network::Network, state::Raft};
+use crate::{
+    disk::{Db, codec::StoredVote},
+    network::Network,
+    state::Raft,
+};
 
 /// A voter that lacks at most this many entries can take the leadership. While a leader hands over, it takes no writes and sends
 /// no heartbeats, so a successor far behind would stop the group until the next election.
 pub const MAX_LAG_TO_LEAD: u64 = 200;
-/// How long a leader waits for its successor.
+/// How long a leader waits for its successor to stand.
 const TRANSFER_TIMEOUT: Duration = Duration::from_secs(2);
+/// How much longer it waits once the successor has stood. Three syncs follow each other in an election.
+const ELECTION_TIMEOUT: Duration = Duration::from_secs(4);
 /// A successor must have responded within this time, plus a few heartbeats. One with a stalled disk does not respond.
 const HEARD_WITHIN: Duration = Duration::from_millis(800);
 /// How often a leader with an unfit disk looks for a successor.
@@ -92,7 +98,8 @@ fn most_advanced(last: u64, matched: impl Iterator<Item = (NodeId, Option<u64>)>
 pub async fn transfer(raft: &Raft, successor: NodeId) -> Option<NodeId> {
     tracing::info!("handing the leadership to replica {successor}");
     let own = *raft.node_id();
-    let transferred = async {
+    let vote = || StoredVote::from(raft.metrics().borrow_watched().vote);
+    let mut transferred = pin!(async {
         raft.trigger().transfer_leader(successor).await.map_err(anyhow::Error::from)?;
         let mut server = raft.server_metrics();
         loop {
@@ -104,11 +111,15 @@ pub async fn transfer(raft: &Raft, successor: NodeId) -> Option<NodeId> {
                 bail!("Raft has ended");
             }
         }
-    };
-    match timeout(TRANSFER_TIMEOUT, transferred).await {
+    });
+    let mut result = timeout(TRANSFER_TIMEOUT, &mut transferred).await;
+    if result.is_err() && vote().node == successor {
+        result = timeout(ELECTION_TIMEOUT, transferred).await;
+    }
+    match result {
         Ok(Ok(leader)) => return Some(leader),
         Ok(Err(error)) => tracing::warn!("the leadership could not be handed over: {error}"),
-        Err(_) => tracing::warn!("no replica took the leadership within {TRANSFER_TIMEOUT:?}"),
+        Err(_) => tracing::warn!("no replica took the leadership in time"),
     }
     None
 }

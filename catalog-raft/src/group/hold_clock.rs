@@ -43,7 +43,8 @@ pub async fn run(raft: Raft, state: &State, proposals: Proposals) {
             }
             None => false,
         };
-        if is_due {
+        // An entry that is under way tells the time too, and a slow disk has no sync to spare.
+        if is_due && raft.metrics().borrow_watched().last_log_index <= Some(revision) {
             proposals.pass_time().await;
         }
     }

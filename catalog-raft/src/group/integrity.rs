@@ -38,11 +38,10 @@ use self::{
 use crate::{
     disk::{self, Db, Start},
     group::{
-        clocks::Clocks,
+        clocks::{Clocks, now_ms},
         handover,
         notes::{NoteBook, Notes},
         programs::{self, Programs},
-        proposals::now_ms,
     },
     log::LogStore,
     network::Identity,
@@ -86,7 +85,9 @@ pub struct IntegrityMonitor {
     /// What the group remembers of its operators. It is sent with each report.
     notes: Arc<NoteBook>,
     programs: Arc<Programs>,
-    clocks: Clocks,
+    clocks: Arc<Clocks>,
+    /// Held while a report is checked against its original, so that two replicas do not check each other without end.
+    clone_check: tokio::sync::Mutex<()>,
 }
 
 /// The group refuses this replica.
@@ -130,7 +131,8 @@ impl IntegrityMonitor {
             divergence: Mutex::default(),
             notes,
             programs: Arc::default(),
-            clocks: Clocks::default(),
+            clocks: Arc::default(),
+            clone_check: tokio::sync::Mutex::default(),
         })
     }
 
@@ -150,7 +152,7 @@ impl IntegrityMonitor {
     }
 
     /// How this replica's clock compares with the others.
-    pub fn clocks(&self) -> &Clocks {
+    pub fn clocks(&self) -> &Arc<Clocks> {
         &self.clocks
     }
 
@@ -161,7 +163,8 @@ impl IntegrityMonitor {
 
     /// How many replicas have another state than the majority or, without a majority, than each other.
     pub fn diverging_replicas(&self) -> usize {
-        lock(&self.divergence).as_ref().map_or(0, |divergence| divergence.replicas.len())
+        let compared = lock(&self.divergence).as_ref().map_or(0, |divergence| divergence.replicas.len());
+        compared.max(usize::from(self.fault.initialized()))
     }
 
     /// Asks the replicas of the layout before this one takes part in the group, so that an older folder never votes.
@@ -170,8 +173,9 @@ impl IntegrityMonitor {
         let others = nodes.iter().filter(|node| node.id != self.identity.id);
         let mut connections: Vec<_> =
             others.map(|node| ReportConnection::new(node.id, &node.name, &node.peer)).collect();
-        let answers =
-            connections.iter_mut().map(|connection| connection.exchange(&self.identity, &report, TIMEOUT_AT_START));
+        let answers = connections
+            .iter_mut()
+            .map(|connection| connection.first_exchange(&self.identity, &report, TIMEOUT_AT_START));
         join_all(answers).await.into_iter().flatten().try_for_each(|(by, answer)| self.accept(by, answer).map(drop))
     }
 
@@ -200,7 +204,6 @@ impl IntegrityMonitor {
                     Err(refused) => return refused,
                 }
             }
-            self.clocks.set(connections.iter().filter_map(|(id, to)| Some((*id, to.ahead_ms()?))).collect());
             let is_alone =
                 membership.nodes().all(|(id, _)| *id == self.identity.id) && membership.nodes().next().is_some();
             if !is_undecided && (hashes.len() > 1 || is_alone) {
@@ -208,7 +211,13 @@ impl IntegrityMonitor {
             }
             let voters: Vec<NodeId> = membership.voter_ids().collect();
             hashes.retain(|id, _| voters.contains(id));
+            let clocks: Vec<_> =
+                hashes.keys().filter_map(|id| connections.get(id)).map(ReportConnection::clock).collect();
+            self.clocks.compare(&clocks, voters.len());
             self.compare_states(&membership, voters.len(), &hashes);
+            if let Some(mismatch) = self.state.snapshot_failures().mismatch() {
+                self.stop_serving(&format!("is damaged: {mismatch}"));
+            }
             if self.fault.get().is_some() {
                 // It refuses every request, so it must not lead.
                 handover::to_most_advanced(raft).await;
@@ -234,6 +243,21 @@ impl IntegrityMonitor {
         }
     }
 
+    /// `finding` continues "the state of catalog-1".
+    fn stop_serving(&self, finding: &str) {
+        if self.fault.initialized() {
+            return;
+        }
+        let own = &self.identity.name;
+        let why = format!(
+            "the state of {own} {finding}, so it no longer serves: \
+             stop it and replace it by a replica with a new id: {TOOL} stop {NODE}{own}, then {TOOL} replace {NODE}{own}"
+        );
+        tracing::error!("{why}");
+        disk::start::write_fault(&self.db, &why);
+        let _first = self.fault.set(why);
+    }
+
     /// Logs which states differ. If this replica's is the wrong one, it stops serving.
     fn compare_states(&self, membership: &Membership, voters: usize, hashes: &BTreeMap<NodeId, Vec<(u64, u128)>>) {
         let found = reports::find_divergence(voters, hashes);
@@ -244,14 +268,7 @@ impl IntegrityMonitor {
         if let Some(Divergence { revision, replicas, is_decided }) = &found {
             let names = replicas.iter().map(|id| name_of(membership, *id)).collect::<Vec<_>>().join(" and ");
             if *is_decided && replicas.contains(&self.identity.id) {
-                let own = &self.identity.name;
-                let why = format!(
-                    "the state of {own} differs from that of the other replicas at revision {revision}, so it no longer serves: \
-                     stop it and replace it by a replica with a new id: {TOOL} stop {NODE}{own}, then {TOOL} replace {NODE}{own}"
-                );
-                tracing::error!("{why}");
-                disk::start::write_fault(&self.db, &why);
-                let _first = self.fault.set(why);
+                self.stop_serving(&format!("differs from that of the other replicas at revision {revision}"));
             } else if *is_decided {
                 tracing::error!("the state of {names} differs from the majority's at revision {revision}: replace it");
             } else {
@@ -266,7 +283,7 @@ impl IntegrityMonitor {
     async fn report(&self) -> ReplicaReport {
         let mut synced = self.synced.lock().await;
         let (applied, hash) = self.state.hash();
-        let can_sync = !self.db.space().is_low() && self.db.syncs().oldest().is_none_or(|age| age < SYNC_TIMEOUT);
+        let can_sync = !self.db.space().is_low() && self.db.syncs().recent() < SYNC_TIMEOUT;
         // Everything applied has been written already. This makes it durable.
         if applied > *synced && can_sync && timeout(SYNC_TIMEOUT, self.log.synced()).await.is_ok() {
             *synced = applied;
@@ -334,6 +351,9 @@ impl IntegrityMonitor {
                 is_missed = !self.is_found_at(member, &report).await;
                 self.refuse_moved(member, &report, is_missed)
             }
+            (None, Some(member)) if known.is_some_and(|known| known.is_other_start(&report)) => {
+                self.refuse_clone(member, &report).await
+            }
             (refusal, _) => refusal,
         };
         match &refusal {
@@ -346,6 +366,22 @@ impl IntegrityMonitor {
         let mut answer = encode(&ReportAnswer { report: self.report().await, refusal, is_undecided: is_missed });
         encode_onto(&mut answer, &now_ms());
         Ok(answer)
+    }
+
+    /// Refuses a new start of a replica while an earlier one still runs at the group's address. Otherwise that one would count as
+    /// the older copy.
+    async fn refuse_clone(&self, Peer { name, address, .. }: &Peer, report: &ReplicaReport) -> Option<String> {
+        // A restart breaks the probes. Such a replica does not respond yet, and must not be kept waiting.
+        let link = self.identity.links.get(report.id);
+        let _checking = self.clone_check.try_lock().ok().filter(|_| link.best.is_some() && link.failure.is_none())?;
+        let own = self.with_notes(&self.report().await);
+        let (_, original) =
+            ReportConnection::new(report.id, name, address).exchange(&self.identity, &own, TIMEOUT).await?;
+        (original.report.start != report.start).then(|| {
+            format!(
+                "{name} already runs at {address}, and this is a copy of its folder: to add a replica, see {TOOL} add"
+            )
+        })
     }
 
     /// Whether a replica that reports another address is found at the group's address too: one host may have two names.

@@ -6,7 +6,7 @@ use std::{io, sync::Mutex, time::Duration};
 use catalog_model::Revision;
 use serde::{Deserialize, Serialize};
 
-use super::proposals::now_ms;
+use super::clocks::now_ms;
 use crate::disk::{self, Db};
 
 /// How far the clock of another replica may be ahead.

@@ -2,12 +2,11 @@
 //! number of fdatasyncs and messages grows with time, not with the number of commands.
 
 use std::{
-    io,
     sync::{
         Arc,
         atomic::{AtomicU64, Ordering},
     },
-    time::{Duration, SystemTime, UNIX_EPOCH},
+    time::Duration,
 };
 
 use catalog_model::{
@@ -20,6 +19,7 @@ use catalog_rules::{LONGEST_STEP_MS, Level};
 use openraft::error::{ClientWriteError, ForwardReason, RaftError};
 use tokio::time::Instant;
 
+use super::clocks::Clocks;
 use crate::{
     disk::Space,
     metrics::{Metrics, Micros},
@@ -49,7 +49,14 @@ pub struct Proposals {
     name: Arc<str>,
     space: Arc<Space>,
     metrics: Arc<Metrics>,
-    idle: Arc<IdleTime>,
+    time: Arc<EntryTime>,
+}
+
+/// What an entry says of the time, so that every replica sees the same.
+#[derive(Debug)]
+struct EntryTime {
+    clocks: Arc<Clocks>,
+    idle: IdleTime,
 }
 
 /// For how many milliseconds this replica has been a working leader since it last proposed an entry.
@@ -71,16 +78,23 @@ impl IdleTime {
 
 impl Proposals {
     /// Proposes through `raft` as the replica `name`, and refuses while `space` is low.
-    pub fn new(name: &str, raft: Raft, state: Arc<State>, space: Arc<Space>, metrics: Arc<Metrics>) -> Self {
+    pub fn new(
+        name: &str,
+        raft: Raft,
+        state: Arc<State>,
+        space: Arc<Space>,
+        metrics: Arc<Metrics>,
+        clocks: Arc<Clocks>,
+    ) -> Self {
         let raft = Arc::new(raft);
-        let idle = Arc::<IdleTime>::default();
-        let (elapsed, counted, proposer, rules) = (idle.clone(), metrics.clone(), raft.clone(), state.clone());
+        let time = Arc::new(EntryTime { clocks, idle: IdleTime::default() });
+        let (elapsed, counted, proposer, rules) = (time.clone(), metrics.clone(), raft.clone(), state.clone());
         let limits = Limits { queued: MAX_WAITING, batch: MAX_TOGETHER, in_flight: IN_FLIGHT, gather: false, few: 0 };
         let waiting = Batcher::new(limits, move |submissions, _deadline| {
-            let (idle, raft, metrics, state) = (elapsed.clone(), proposer.clone(), counted.clone(), rules.clone());
-            async move { propose_all(&raft, &metrics, &idle, state.level(), submissions).await }
+            let (time, raft, metrics, state) = (elapsed.clone(), proposer.clone(), counted.clone(), rules.clone());
+            async move { propose_all(&raft, &metrics, &time, state.level(), submissions).await }
         });
-        Self { raft, state, waiting, name: name.into(), space, metrics, idle }
+        Self { raft, state, waiting, name: name.into(), space, metrics, time }
     }
 
     /// Commits commands in order and returns their answers. One that needs a higher level than the group's is refused alone, and
@@ -131,7 +145,7 @@ impl Proposals {
     /// Proposes an entry without commands: it only tells the time. If it fails, the next one does.
     pub async fn pass_time(&self) {
         if !self.space.is_low()
-            && let Err(refusal) = propose(&self.raft, &self.metrics, &self.idle, self.state.level(), Vec::new()).await
+            && let Err(refusal) = propose(&self.raft, &self.metrics, &self.time, self.state.level(), Vec::new()).await
         {
             tracing::debug!(%refusal, "an entry that tells the time was not committed");
         }
@@ -147,12 +161,17 @@ impl Proposals {
     /// # Errors
     /// See [`Proposals::submit`].
     pub async fn raise(&self, level: Level) -> Result<(), Refusal> {
-        propose(&self.raft, &self.metrics, &self.idle, level, Vec::new()).await.map(drop)
+        propose(&self.raft, &self.metrics, &self.time, level, Vec::new()).await.map(drop)
     }
 
     /// The time that the next entry reports.
     pub fn idle_time(&self) -> &IdleTime {
-        &self.idle
+        &self.time.idle
+    }
+
+    /// The time that the next entry would have.
+    pub async fn time_ms(&self) -> u64 {
+        self.time.clocks.agreed_ms().await
     }
 
     /// The number of submissions that wait.
@@ -170,7 +189,7 @@ impl Proposals {
 async fn propose_all(
     raft: &Raft,
     metrics: &Metrics,
-    idle: &IdleTime,
+    time: &EntryTime,
     level: Level,
     submissions: Vec<Submission>,
 ) -> Result<Vec<Vec<Answer>>, Refusal> {
@@ -188,7 +207,7 @@ async fn propose_all(
             continue;
         }
         weight = 0;
-        let answers = match propose(raft, metrics, idle, level, std::mem::take(&mut gathered)).await {
+        let answers = match propose(raft, metrics, time, level, std::mem::take(&mut gathered)).await {
             Ok(answers) => answers,
             // A batch has one error for all its submissions, and an earlier entry of this one is committed.
             Err(_) if !results.is_empty() => return Err(Refusal::Unknown),
@@ -209,13 +228,14 @@ fn weight_of(commands: &[Command]) -> usize {
 async fn propose(
     raft: &Raft,
     metrics: &Metrics,
-    idle: &IdleTime,
+    time: &EntryTime,
     level: Level,
     commands: Vec<Command>,
 ) -> Result<Vec<Answer>, Refusal> {
     let count = commands.len();
     let taken = metrics.stages.now();
-    let batch = Batch::encode(level, &Commands { time_ms: now_ms(), commands, idle_ms: idle.take() });
+    let batch =
+        Batch::encode(level, &Commands { time_ms: time.clocks.agreed_ms().await, commands, idle_ms: time.idle.take() });
     if batch.0.len() > MAX_ENTRY_BYTES {
         return Err(Refusal::Invalid(format!("{} bytes in one log entry, beyond {MAX_ENTRY_BYTES}", batch.0.len())));
     }
@@ -247,10 +267,4 @@ async fn propose(
             Err(Refusal::Unknown)
         }
     }
-}
-
-/// The proposer's clock. The time goes into the entry, so that every replica sees the same one.
-pub fn now_ms() -> u64 {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH).map_err(io::Error::other);
-    since.map_or(0, |since| u64::try_from(since.as_millis()).unwrap_or(u64::MAX))
 }

@@ -13,7 +13,7 @@ use super::{archive_progress::ArchiveProgress, snapshots::Snapshots};
 use crate::{
     disk::{removal, scrub, sync_dir},
     log::LogStore,
-    state::{Raft, SNAPSHOTS, State, UNFINISHED_SNAPSHOT, remove_older_snapshots},
+    state::{DAMAGED_SNAPSHOT, Raft, SNAPSHOTS, State, UNFINISHED_SNAPSHOT, remove_older_snapshots},
     threads,
 };
 
@@ -81,6 +81,7 @@ impl Scrubber {
         let (db, staged_backups) = (self.state.db().clone(), self.staged_backups.clone());
         threads::run_blocking(move || {
             remove_older_snapshots(&folder, &snapshot)?;
+            removal::remove(&folder.join(DAMAGED_SNAPSHOT))?;
             sync_dir(&folder)?;
             for path in staged_backups {
                 removal::remove(&path).with_context(|| format!("delete {}", path.display()))?;

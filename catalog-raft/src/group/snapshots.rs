@@ -1,4 +1,5 @@
-//! Decides when this replica takes a snapshot: when enough was appended since the last one, or on request.
+//! Decides when this replica takes a snapshot: when enough was appended since the last one, when that is old or damaged, or on
+//! request.
 
 use std::{sync::Arc, time::Duration};
 
@@ -60,10 +61,24 @@ impl Snapshots {
         Ok(asked)
     }
 
+    /// As [`Snapshots::request`], but writes even the same snapshot again, which checks the database.
+    pub fn request_anew(&self) -> Result<SnapshotAsked, Refusal> {
+        let asked = self.request()?;
+        if asked.is_there() && self.disk_trouble().is_none() {
+            self.state.snapshot_failures().clear();
+            self.state.current_snapshot().make_due();
+            self.requested.notify_one();
+        }
+        Ok(asked)
+    }
+
     /// Waits for a snapshot that goes up to `applied` at least. Returns its revision and file, or why there is none.
     pub async fn reaches(&self, applied: Revision) -> Result<(Revision, SnapshotFile), String> {
         loop {
-            if self.last() >= applied {
+            // A sound file will do if the disk cannot take a new one.
+            let current = self.state.current_snapshot();
+            let will_do = !current.is_due() || !current.is_damaged() && self.trouble().is_some();
+            if self.last() >= applied && will_do {
                 let snapshot = self.raft.get_snapshot().await.map_err(|error| error.to_string())?;
                 if let Some(Snapshot { meta, snapshot: file }) = snapshot {
                     return Ok((meta.last_log_id.map_or(0, |id| id.index), file));
@@ -96,6 +111,7 @@ impl Snapshots {
         let mut bytes_before = 0;
         let mut last = None;
         loop {
+            state.current_snapshot().verify_if_suspect();
             let is_requested = tokio::select! {
                 () = next_tick(CHECK) => false,
                 () = signal.arrives() => true,
@@ -120,7 +136,9 @@ impl Snapshots {
                 || bytes >= enough;
             let waits =
                 requested_at.is_none() && bytes < enough.saturating_mul(SPARE) && self.is_follower_behind(bytes);
-            if due && !waits && applied > snapshot && raft.trigger().snapshot().await.is_err() {
+            let current = state.current_snapshot();
+            let must_renew = applied > 0 && current.is_due() && (current.is_damaged() || applied == snapshot || !waits);
+            if (must_renew || due && !waits && applied > snapshot) && raft.trigger().snapshot().await.is_err() {
                 return;
             }
         }

@@ -9,9 +9,10 @@ use catalog_rules::Level;
 use openraft::async_runtime::watch::WatchReceiver;
 
 use super::{
+    clocks::now_ms,
     notes::{NoteBook, Notes},
     programs::Programs,
-    proposals::{Proposals, now_ms},
+    proposals::Proposals,
 };
 use crate::{
     network::Identity,

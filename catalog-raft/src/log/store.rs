@@ -17,6 +17,7 @@ use openraft::{
     storage::{IOFlushed, LogState, RaftLogStorage},
 };
 use rocksdb::WriteBatch;
+use tokio::time::Instant;
 
 use super::{
     flusher::{Flush, FlushStats, Flusher},
@@ -57,6 +58,7 @@ pub(super) struct Inner {
 #[derive(Debug)]
 pub(super) struct Memory {
     vote: Option<Vote>,
+    last_vote: Option<(Instant, u32)>,
     /// A hint that is written with the next entries. It needs no write of its own, since `applied` is written with each.
     committed: Option<LogId>,
     pub(super) purged: Option<LogId>,
@@ -75,9 +77,14 @@ impl LogStore {
     pub fn open(db: Db, tail_bytes: usize) -> Result<Self, OpenError> {
         let Found { vote, committed, purged, last, present, mark } = recover(&db)?;
         let flusher = Flusher::start(db.clone(), mark).map_err(OpenError::io(db.dir()))?;
-        let memory = Memory { vote, committed, purged, last, present, tail: Tail::new(tail_bytes) };
+        let memory = Memory { vote, last_vote: None, committed, purged, last, present, tail: Tail::new(tail_bytes) };
         let inner = Inner { db, flusher, memory: RwLock::new(memory), bytes_appended: AtomicU64::new(0) };
         Ok(Self { inner: Arc::new(inner) })
+    }
+
+    /// When this process last saved a vote, and how many it has saved since it knew a leader.
+    pub fn last_vote(&self) -> Option<(Instant, u32)> {
+        self.inner.read_memory().last_vote
     }
 
     /// Whether this disk has neither voted nor logged anything.
@@ -243,8 +250,16 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         let mut batch = WriteBatch::default();
         batch.put_cf(self.inner.db.cf(CF_META), META_VOTE, to_bytes(&StoredVote::from(*vote)));
         self.inner.db.write(batch);
-        self.inner.flusher.wait(|done| Flush::Vote { vote: *vote, done }).await;
+        // That the candidate of a durable vote has won is no new promise, and the sync of its first entry covers it. This saves an
+        // election two of its five syncs.
+        let as_cast = StoredVote { committed: false, ..(*vote).into() };
+        if self.last_vote().is_none() || self.vote().map(StoredVote::from) != Some(as_cast) {
+            self.inner.flusher.wait(|done| Flush::Vote { vote: *vote, done }).await;
+        }
         self.inner.write_memory().vote = Some(*vote);
+        let before = self.last_vote().map_or(0, |(_, undecided)| undecided);
+        let undecided = if StoredVote::from(*vote).committed { 0 } else { before.saturating_add(1) };
+        self.inner.write_memory().last_vote = Some((Instant::now(), undecided));
         Ok(())
     }
 

@@ -18,7 +18,7 @@ use tokio::{task::JoinSet, time::timeout};
 use super::identity::Identity;
 use crate::raft::Peer;
 
-/// How long a connection and its handshake may take: two round trips.
+/// How long a connection and its handshake may take, on top of the measured round trips.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(400);
 /// If an attempt takes this long, another one is made beside it: TCP repeats a lost first packet only after a second.
 const NEXT_ATTEMPT_AFTER: Duration = Duration::from_millis(100);
@@ -29,6 +29,7 @@ const MAX_ATTEMPTS: usize = 8;
 #[derive(Debug)]
 pub(super) struct Channel {
     to: Destination,
+    pub connect_timeout: Duration,
     attempts: JoinSet<io::Result<Connected>>,
     open: Option<OpenConnection>,
 }
@@ -53,7 +54,12 @@ pub(super) struct OpenConnection {
 
 impl Channel {
     pub fn new(to: Destination) -> Self {
-        Self { to, attempts: JoinSet::new(), open: None }
+        Self { to, connect_timeout: CONNECT_TIMEOUT, attempts: JoinSet::new(), open: None }
+    }
+
+    /// The timeout of a request, if `nearby` is enough on a local network.
+    pub fn timeout(&self, nearby: Duration) -> Duration {
+        self.to.own.links.timeout(self.to.target, nearby)
     }
 
     /// Whether it has a connection that can be used.
@@ -100,9 +106,9 @@ impl Channel {
         }
         loop {
             if self.attempts.len() < MAX_ATTEMPTS {
-                self.attempts.spawn(self.to.clone().connect());
+                self.attempts.spawn(self.to.clone().connect_within(self.connect_timeout));
             }
-            if let Ok(Some(ended)) = timeout(NEXT_ATTEMPT_AFTER, self.attempts.join_next()).await {
+            if let Ok(Some(ended)) = timeout(self.timeout(NEXT_ATTEMPT_AFTER), self.attempts.join_next()).await {
                 return ended.map_err(io::Error::other)?.map(|connected| self.connected(connected));
             }
         }
@@ -117,7 +123,12 @@ impl Channel {
 
 impl Destination {
     pub async fn connect(self) -> io::Result<Connected> {
-        let connected = self.own.connect(self.target, &self.peer.address, self.purpose, CONNECT_TIMEOUT).await?;
+        self.connect_within(CONNECT_TIMEOUT).await
+    }
+
+    async fn connect_within(self, nearby: Duration) -> io::Result<Connected> {
+        let within = self.own.links.timeout(self.target, nearby);
+        let connected = self.own.connect(self.target, &self.peer.address, self.purpose, within).await?;
         if connected.incarnation != self.peer.incarnation {
             // The lost disk may have voted, so a new one must not vote under the same id.
             let message = format!("{} answers with another disk than the one that joined the group", self.peer.name);
@@ -207,8 +218,12 @@ impl DerefMut for BorrowedChannel {
 
 impl Drop for BorrowedChannel {
     fn drop(&mut self) {
-        if let Some(channel) = self.channel.take() {
-            self.owner.0.lock().unwrap_or_else(PoisonError::into_inner).insert(channel.to.target, channel);
+        let mut channels = self.owner.0.lock().unwrap_or_else(PoisonError::into_inner);
+        // A request that has timed out must not displace a connection that was made meanwhile.
+        if let Some(channel) = self.channel.take()
+            && !channels.get(&channel.to.target).is_some_and(Channel::is_open)
+        {
+            channels.insert(channel.to.target, channel);
         }
     }
 }

@@ -25,7 +25,7 @@ use tokio::time::{Instant, sleep, timeout};
 use self::appends::AppendSession;
 use super::{
     channel::{Channel, Destination, VoteChannels, closed, expected, timed_out},
-    identity::Identity,
+    elections::Elections,
     wire::{SnapshotBegin, SnapshotInstalled, TransferAnswer, TransferFrame, VoteAnswer, VoteFrame, kind},
 };
 use crate::{
@@ -36,11 +36,10 @@ use crate::{
 /// How long a follower may take to store what it was sent. A disk may stall for long and recover. A follower that is down is
 /// noticed by the heartbeats, not here.
 const STORE_TIMEOUT: Duration = Duration::from_secs(5);
-/// For how many intervals a heartbeat's response is awaited. No other heartbeat goes to that follower meanwhile. After that the
-/// connection may have been cut: TCP then repeats its packets at growing intervals, while a new connection gets through at once.
+/// For how many intervals a heartbeat's response is awaited, on top of the measured round trips. No other heartbeat goes to that
+/// follower meanwhile. After that the connection may have been cut: TCP then repeats its packets at growing intervals,
+/// while a new connection gets through at once.
 const HEARTBEAT_INTERVALS: u32 = 4;
-/// After this many late heartbeats in a row, the log says so.
-const LATE_HEARTBEATS_LOGGED: u32 = 10;
 /// How long a follower may take to install a snapshot that it has received.
 const INSTALL_TIMEOUT: Duration = Duration::from_secs(600);
 /// After a snapshot that could not be sent, before the next attempt.
@@ -54,13 +53,13 @@ type Answers<'s> = BoxStream<'s, RpcResult<AppendResult<TypeConfig>>>;
 /// Makes clients for the members of the group.
 #[derive(Debug, Clone)]
 pub struct Network {
-    own: Arc<Identity>,
+    elections: Elections,
     votes: Arc<VoteChannels>,
 }
 
 impl Network {
-    pub fn new(own: Arc<Identity>) -> Self {
-        Self { own, votes: Arc::default() }
+    pub fn new(elections: Elections) -> Self {
+        Self { elections, votes: Arc::default() }
     }
 
     /// A client that shares the channel for votes with all others to this peer.
@@ -69,8 +68,13 @@ impl Network {
     }
 
     fn client(&self, target: NodeId, peer: &Peer, purpose: Purpose) -> PeerClient {
-        let to = Destination { own: self.own.clone(), target, peer: peer.clone(), purpose };
-        PeerClient { votes: self.votes.clone(), channel: Channel::new(to.clone()), to, late_heartbeats: 0 }
+        let to = Destination { own: self.elections.own.clone(), target, peer: peer.clone(), purpose };
+        PeerClient {
+            votes: self.votes.clone(),
+            channel: Channel::new(to.clone()),
+            to,
+            elections: self.elections.clone(),
+        }
     }
 }
 
@@ -95,18 +99,17 @@ impl RaftNetworkFactory<TypeConfig> for Network {
 pub struct PeerClient {
     to: Destination,
     channel: Channel,
-    /// How many in a row have timed out, although the peer accepts connections.
-    late_heartbeats: u32,
+    elections: Elections,
     votes: Arc<VoteChannels>,
 }
 
 impl PeerClient {
-    /// Sends a request over the channel for votes and returns the answer.
+    /// Sends a request over the channel for votes and returns the answer. `within` is the timeout on a local network.
     async fn ask(&mut self, asks: u8, payload: &[u8], answers: u8, within: Duration) -> RpcResult<Frame> {
         let mut channel = self.votes.lend(Destination { purpose: Purpose::RaftVote, ..self.to.clone() });
         let mut request = BytesMut::new();
         put_frame(&mut request, asks, payload);
-        let answer = timeout(within, channel.ask(&request, answers)).await;
+        let answer = timeout(channel.timeout(within), channel.ask(&request, answers)).await;
         answer.unwrap_or_else(|_| Err(timed_out("a vote"))).map_err(unreachable)
     }
 
@@ -138,7 +141,7 @@ impl PeerClient {
         frame::write_frame(&mut connected.writer, kind::SNAPSHOT_BEGIN, &encode(&begin)).await?;
         let mut at = 0;
         while at < snapshot.snapshot.len() {
-            let chunk = snapshot.snapshot.read_at(at, MAX_CHUNK).await?;
+            let chunk = snapshot.snapshot.read_at(at, MAX_CHUNK).await.inspect_err(|_| snapshot.snapshot.suspect())?;
             at += chunk.len() as u64;
             timeout(CHUNK_TIMEOUT, frame::write_frame(&mut connected.writer, kind::SNAPSHOT_CHUNK, &chunk))
                 .await
@@ -153,7 +156,9 @@ impl PeerClient {
         frame::write_frame(&mut connected.writer, kind::SNAPSHOT_END, &[]).await?;
         let frame = timeout(INSTALL_TIMEOUT, read(&mut connected, kind::SNAPSHOT_INSTALLED))
             .await
-            .map_err(|_| timed_out("the installation of a snapshot"))??;
+            .map_err(|_| timed_out("the installation of a snapshot"))?
+            // The follower has the whole file, so it may have found it damaged.
+            .inspect_err(|_| snapshot.snapshot.suspect())?;
         let installed = began.elapsed() - sent;
         tracing::info!("{} has installed it in another {} ms", self.to.peer.name, installed.as_millis());
         Ok(decode::<SnapshotInstalled>(&frame.payload)?.vote.into())
@@ -182,19 +187,15 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
             let Some(first) = input.next().await else {
                 return Ok(stream::empty().boxed());
             };
-            let connection = self.channel.open().await.map_err(unreachable)?;
             let carries_entries = self.to.purpose == Purpose::RaftData;
-            let timeout = if carries_entries { STORE_TIMEOUT } else { option.hard_ttl() * HEARTBEAT_INTERVALS };
+            let timeout = if carries_entries {
+                STORE_TIMEOUT
+            } else {
+                self.channel.timeout(option.hard_ttl() * HEARTBEAT_INTERVALS)
+            };
+            let connection = self.channel.open().await.map_err(unreachable)?;
             let session = AppendSession::new(connection, carries_entries, timeout, first, input);
             let answers = stream::unfold(Some(session), |session| async move { session?.next().await });
-            let (late, peer) = (&mut self.late_heartbeats, &self.to.peer.name);
-            let answers = answers.inspect(move |answer| {
-                let is_late = answer.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::TimedOut);
-                *late = if is_late && !carries_entries { late.saturating_add(1) } else { 0 };
-                if *late == LATE_HEARTBEATS_LOGGED {
-                    tracing::warn!("{peer} responds to no heartbeat within {timeout:?}: `heartbeat_ms` must be greater than the round trip");
-                }
-            });
             Ok(answers.map(|answer| answer.map_err(unreachable)).boxed())
         }
         .boxed()
@@ -206,7 +207,7 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
         option: RPCOption,
     ) -> RpcResult<VoteResponse<TypeConfig>> {
         let payload = encode(&VoteFrame::from(request));
-        let frame = self.ask(kind::VOTE, &payload, kind::VOTE_ANSWER, option.hard_ttl()).await?;
+        let frame = self.ask(kind::VOTE, &payload, kind::VOTE_ANSWER, option.hard_ttl().max(STORE_TIMEOUT)).await?;
         decode::<VoteAnswer>(&frame.payload).map(Into::into).map_err(unreachable)
     }
 
@@ -217,7 +218,9 @@ impl RaftNetworkV2<TypeConfig> for PeerClient {
     ) -> RpcResult<VoteResponse<TypeConfig>> {
         let payload = encode(&VoteFrame::from(request));
         let frame = self.ask(kind::PRE_VOTE, &payload, kind::VOTE_ANSWER, option.hard_ttl()).await?;
-        decode::<VoteAnswer>(&frame.payload).map(Into::into).map_err(unreachable)
+        let mut response: VoteResponse<_> = decode::<VoteAnswer>(&frame.payload).map_err(unreachable)?.into();
+        response.vote_granted &= !self.elections.is_under_way();
+        Ok(response)
     }
 
     async fn full_snapshot(

@@ -1,320 +1,230 @@
-//! Starts an election at once when a majority has evidence that the leader is gone.
+//! Starts an election at once when a majority has evidence against the leader.
 //!
-//! Raft's election timeout must be long enough for a busy leader, and no order commits while it runs. A shorter one
-//! would depose healthy leaders, so followers look for evidence instead.
-//!
-//! Each follower keeps an idle connection to the leader. Its evidence is that this connection has closed and a new one
-//! is refused, or that it has missed four of the leader's pulses (`silence.rs`). It then polls the other voters, which
-//! check for themselves at that moment. If a majority has evidence, the voter with the longest log is told to stand, as
-//! in a handover. Otherwise Raft's timeouts take over.
+//! Raft's election timeout must be long enough for a busy leader, and it never ends while heartbeats arrive, even from a leader that
+//! commits nothing. So followers look for evidence instead: the leader's host refuses a probe (`probes.rs`), its pulses have stopped
+//! (`silence.rs`), or a majority without it would be much faster (`slowness.rs`). A follower with evidence polls the other voters
+//! (`succession.rs`). The followers decide, because a sick leader cannot be relied on to hand over.
 //!
 //! # Invariants
 //!
-//! - Neither a busy leader nor a paused follower is evidence: pulses have a thread of their own, and followers count
+//! - Neither a briefly busy leader nor a paused follower is evidence: pulses have a thread of their own, and followers count
 //!   ticks, not time.
+//! - Nothing from before a leader's election counts against it.
 //! - The election is an ordinary one and no read relies on a lease, so a false alarm costs an election and nothing
 //!   else.
-//! - An older replica closes the connection when it is polled, and counts as a voter without evidence.
+//! - A replica of 1.0.0 closes the connection when it is polled, and counts as a voter without evidence.
 
 use std::{
-    cmp::Reverse,
-    collections::{BTreeMap, BTreeSet},
     future::pending,
-    io,
+    io::ErrorKind,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
-use bytes::BytesMut;
-use catalog_model::{
-    NodeId,
-    encoding::{decode, encode},
-    frame::put_frame,
+use catalog_model::NodeId;
+use catalog_net::next_tick;
+use openraft::{Instant as _, async_runtime::watch::WatchReceiver};
+use tokio::{
+    sync::{Notify, oneshot},
+    time::{Instant, sleep, timeout},
 };
-use catalog_net::frame::Purpose;
-use futures::future::join_all;
-use openraft::raft::TransferLeaderRequest;
-use serde::{Serialize, de::DeserializeOwned};
-use tokio::time::{Instant, sleep, timeout};
 
 use super::{
-    channel::{Channel, Destination},
-    identity::Identity,
+    elections::Elections,
+    links::Links,
+    probes,
+    progress::Progress,
     pulses,
     roles::Roles,
     silence::Silence,
-    wire::{LeaderReport, TransferAnswer, TransferFrame, kind},
+    slowness::{Pace, Slowness, TICK, tolerance},
+    succession::{Succession, response_timeout},
+    wire::{Condition, LeaderReport},
 };
 use crate::{
-    disk::{
-        Db,
-        codec::{StoredLogId, StoredVote},
-    },
+    disk::{Db, codec::StoredVote},
     raft::{Membership, Vote},
     state::Raft,
 };
 
-/// How long a voter waits for the leader's host to refuse a connection.
-const PROBE_TIMEOUT: Duration = Duration::from_millis(80);
-/// How long a voter may take to respond, in intervals between pulses. With the recommended timeouts that is about four round trips,
-/// and connecting takes two.
-const RESPONSE_INTERVALS: u32 = 4;
-/// For how long after the loss of the connection the voters are polled. Raft's timeouts take over from there.
-const POLL_FOR: Duration = Duration::from_millis(400);
-/// The same after the pulses have stopped, in intervals between them.
-const POLL_INTERVALS: u32 = 12;
-/// The pause between two polls, and between two attempts to connect during that time.
+/// For how long new evidence has the voters polled in quick succession. After that they are polled once a tick.
+const POLL_QUICKLY_FOR: Duration = Duration::from_millis(400);
 const POLL_PAUSE: Duration = Duration::from_millis(5);
-/// The pause between two attempts to connect otherwise.
-const RECONNECT_PAUSE: Duration = Duration::from_millis(500);
+/// For how long after the loss of a leader a slow replica gets no pre-vote. After that, any leader is better than none.
+const SLOW_CANDIDATE_WAITS: Duration = Duration::from_secs(3);
 
 /// Watches the leader, and tells other voters what it has seen.
 #[derive(Debug)]
 pub struct Failover {
-    own: Arc<Identity>,
     raft: Raft,
-    db: Db,
+    elections: Elections,
     silence: Silence,
-    /// The leader whose connection has closed and has not been opened again.
-    lost: Mutex<Option<(Vote, Destination)>>,
+    progress: Progress,
+    watched: Mutex<Watched>,
+    /// There may be new evidence.
+    news: Arc<Notify>,
 }
 
-/// A voter and the end of its log.
-type Successor = (NodeId, Option<StoredLogId>);
-
-/// The polls about one leader.
-struct Poll<'a> {
-    vote: Vote,
-    leader: &'a str,
-    configs: &'a [BTreeSet<NodeId>],
-    /// The other voters, without the leader.
-    voters: BTreeMap<NodeId, Channel>,
-    /// Whom the last poll chose.
-    previous: Option<Successor>,
+#[derive(Debug, Default)]
+struct Watched {
+    /// The leader, and since when this replica has followed it.
+    leader: Option<(Vote, Instant)>,
+    slowness: Slowness,
 }
 
 impl Failover {
-    pub fn new(own: Arc<Identity>, raft: Raft, db: Db) -> Arc<Self> {
-        Arc::new(Self { own, raft, db, silence: Silence::default(), lost: Mutex::default() })
+    pub fn new(raft: Raft, elections: Elections) -> Arc<Self> {
+        let (silence, progress, watched, news) = Default::default();
+        Arc::new(Self { raft, elections, silence, progress, watched, news })
     }
 
-    pub(super) fn raft(&self) -> &Raft {
+    pub fn raft(&self) -> &Raft {
         &self.raft
     }
 
+    pub fn links(&self) -> &Links {
+        &self.elections.own.links
+    }
+
     pub(super) fn db(&self) -> &Db {
-        &self.db
+        &self.elections.db
     }
 
     pub(super) fn silence(&self) -> &Silence {
         &self.silence
     }
 
-    /// Watches one leader after the other, until Raft ends.
-    pub async fn run(self: Arc<Self>, mut roles: Roles) {
+    /// Returns when Raft ends.
+    pub async fn run(self: Arc<Self>, roles: Roles) {
+        tokio::spawn(probes::run(self.elections.own.clone(), roles.clone(), self.news.clone()));
+        tokio::select! {
+            () = self.watch_leaders(roles) => {}
+            () = self.progress.run(&self.raft) => {}
+        }
+    }
+
+    async fn watch_leaders(&self, mut roles: Roles) {
         loop {
             let seen = roles.borrow().clone();
-            let changed = async {
-                while roles.changed().await.is_ok() {
-                    let now = roles.borrow();
-                    if now.vote != seen.vote || now.membership_config != seen.membership_config {
-                        return true;
-                    }
-                }
-                false
-            };
+            let changed =
+                roles.wait_for(|now| now.vote != seen.vote || now.membership_config != seen.membership_config);
             tokio::select! {
                 biased;
-                is_running = changed => if !is_running { return },
+                changed = changed => if changed.is_err() { return },
                 () = self.watch(seen.vote, seen.membership_config.membership()) => {}
             }
-            *self.lost() = None;
+            let mut watched = self.watched();
+            watched.leader = None;
+            watched.slowness.next_leader();
         }
     }
 
     /// Watches the leader of `vote`, if that is another replica and this one is a voter. Never returns.
     async fn watch(&self, vote: Vote, membership: &Membership) {
-        let destination = |target: NodeId| {
-            let peer = membership.get_node(&target).filter(|_| target != self.own.id)?.clone();
-            Some(Destination { own: self.own.clone(), target, peer, purpose: Purpose::RaftVote })
-        };
-        let StoredVote { node, committed, .. } = vote.into();
-        let is_voter = membership.voter_ids().any(|id| id == self.own.id);
-        let Some(leader) = destination(node).filter(|_| committed && is_voter) else { return pending().await };
-        // These channels are not those of Raft's votes, which an older replica must not close.
-        let poll = || {
-            let others = membership.voter_ids().filter(|id| *id != node).filter_map(destination);
-            let voters = others.map(|to| (to.target, Channel::new(to))).collect();
-            Poll { vote, leader: &leader.peer.name, configs: membership.get_joint_config(), voters, previous: None }
-        };
-        tokio::join!(self.watch_connection(&leader, poll()), self.watch_pulses(poll()));
-    }
-
-    async fn watch_connection(&self, leader: &Destination, mut poll: Poll<'_>) {
-        let (mut poll_until, mut is_logged) = (Instant::now(), false);
-        loop {
-            // A handshake that the leader's end has interrupted must not use up the time for polling.
-            let within = if Instant::now() < poll_until { PROBE_TIMEOUT } else { Duration::MAX };
-            match timeout(within, leader.clone().connect()).await.unwrap_or_else(|elapsed| Err(elapsed.into())) {
-                Ok(mut connected) => {
-                    *self.lost() = None;
-                    // The leader sends nothing here, so this returns when the connection ends.
-                    let _ = connected.reader.next().await;
-                    *self.lost() = Some((poll.vote, leader.clone()));
-                    (poll_until, is_logged, poll.previous) = (Instant::now() + POLL_FOR, false, None);
-                }
-                Err(error) if is_refusal(&error) && Instant::now() < poll_until => {
-                    if !std::mem::replace(&mut is_logged, true) {
-                        tracing::info!("the leader {} refuses connections: asking the other voters", poll.leader);
-                    }
-                    self.decide(&mut poll).await;
-                }
-                Err(_) => poll.previous = None,
-            }
-            sleep(if Instant::now() < poll_until { POLL_PAUSE } else { RECONNECT_PAUSE }).await;
-        }
-    }
-
-    async fn watch_pulses(&self, mut poll: Poll<'_>) {
-        let (interval, mut is_polled) = (pulses::interval(&self.raft), false);
-        loop {
-            self.silence.listen(interval).await;
-            let is_silent = self.silence.has_evidence(poll.vote);
-            if is_silent && !is_polled {
-                tracing::info!("the leader {} has fallen silent: asking the other voters", poll.leader);
-                let until = Instant::now() + interval * POLL_INTERVALS;
-                poll.previous = None;
-                while Instant::now() < until && self.silence.has_evidence(poll.vote) {
-                    self.decide(&mut poll).await;
-                    sleep(POLL_PAUSE).await;
+        let (StoredVote { node, committed, .. }, own) = (vote.into(), &self.elections.own);
+        let follows = committed && node != own.id && membership.voter_ids().any(|id| id == own.id);
+        let Some(leader) = membership.get_node(&node).filter(|_| follows) else { return pending().await };
+        let since = Instant::now();
+        self.watched().leader = Some((vote, since));
+        let polls = async {
+            loop {
+                self.news.notified().await;
+                let Some(evidence) = self.evidence(vote) else { continue };
+                tracing::info!("the leader {} {evidence}: asking the other voters", leader.name);
+                let (began, mut succession) =
+                    (Instant::now(), Succession::new(&self.raft, own, vote, &leader.name, membership));
+                while self.evidence(vote).is_some() {
+                    succession.decide(self.report(vote)).await;
+                    sleep(if began.elapsed() < POLL_QUICKLY_FOR { POLL_PAUSE } else { TICK }).await;
                 }
             }
-            is_polled = is_silent;
+        };
+        tokio::join!(polls, self.count_pulses(vote), self.observe_slowness(node, since));
+    }
+
+    async fn count_pulses(&self, vote: Vote) {
+        loop {
+            // On a long link, one lost packet holds up the pulses behind it for a round trip.
+            self.silence.listen(pulses::interval(&self.raft) + self.links().nearest() / 3).await;
+            if self.silence.has_evidence(vote) {
+                self.news.notify_one();
+            }
         }
     }
 
-    /// Polls the voters once, and nominates a successor if they agree.
-    async fn decide(&self, poll: &mut Poll<'_>) {
-        let chosen = successor(poll.configs, &self.poll(poll.vote, &mut poll.voters).await);
-        // Two polls must agree: a voter that is still appending the leader's last entries would reject a shorter log.
-        if let Some(successor) = chosen.filter(|_| chosen == poll.previous) {
-            tracing::info!("a majority finds {} gone: replica {} stands for election", poll.leader, successor.0);
-            self.nominate(poll.vote, successor, &mut poll.voters).await;
+    async fn observe_slowness(&self, leader: NodeId, since: Instant) {
+        loop {
+            next_tick(TICK).await;
+            let excess =
+                if self.elections.is_under_way() { Duration::ZERO } else { self.excess(leader).min(since.elapsed()) };
+            self.watched().slowness.observe(excess, self.elections.election_min);
+            self.news.notify_one();
         }
-        poll.previous = chosen;
     }
 
-    /// The reports of the voters that still follow `vote`, this one included.
-    async fn poll(&self, vote: Vote, voters: &mut BTreeMap<NodeId, Channel>) -> BTreeMap<NodeId, LeaderReport> {
-        let mut requests = Vec::new();
-        for (id, channel) in voters {
-            requests.push(async move {
-                let report =
-                    self.request(channel, kind::LEADER_CHECK, StoredVote::from(vote), kind::LEADER_REPORT).await;
-                (*id, report.flatten())
-            });
+    /// What speaks against the leader of `vote` at this moment.
+    fn evidence(&self, vote: Vote) -> Option<&'static str> {
+        let (_, since) = self.watched().leader.filter(|(watched, _)| *watched == vote)?;
+        match self.links().get(StoredVote::from(vote).node).failure {
+            Some((ErrorKind::ConnectionRefused, at)) if at >= since => Some("refuses connections"),
+            _ if self.silence.has_evidence(vote) => Some("has fallen silent"),
+            _ => self.watched().slowness.is_evidence().then_some("is much slower than a majority without it"),
         }
-        let (mut reports, own) = tokio::join!(join_all(requests), self.report(vote));
-        reports.push((self.own.id, own));
-        reports.into_iter().filter_map(|(id, report)| Some((id, report?))).collect()
     }
 
-    /// Checks on the leader of `vote` now. `None` if this replica does not follow it.
+    /// By how much the replica `id` is slower than a majority without it.
+    fn excess(&self, id: NodeId) -> Duration {
+        let link = self.links().get(id);
+        self.pace_without(id).map_or(Duration::ZERO, |pace| pace.excess(link.delay(), link.condition.stuck))
+    }
+
+    fn pace_without(&self, left_out: NodeId) -> Option<Pace> {
+        let members = self.raft.metrics().borrow_watched().membership_config.clone();
+        let others = members.voter_ids().filter(|id| ![left_out, self.elections.own.id].contains(id));
+        let pace = Pace::of(
+            others.map(|id| self.links().get(id)),
+            members.voter_ids().count() / 2,
+            self.db().syncs().recent(),
+        );
+        pace.filter(|_| self.db().is_fit_to_lead())
+    }
+
+    /// For how long this replica has led without committing, if its followers' disks and distance do not explain that.
+    pub fn stuck_for(&self) -> Option<Duration> {
+        let (stuck, pace) = (self.progress.stuck_for(), self.pace_without(self.elections.own.id)?);
+        (pace.excess(Duration::ZERO, stuck) > self.elections.election_min).then_some(stuck)
+    }
+
+    /// The response to a probe.
+    pub(super) fn condition(&self) -> Condition {
+        Condition {
+            is_fit: self.db().is_fit_to_lead(),
+            sync: self.db().syncs().recent(),
+            stuck: self.progress.stuck_for(),
+        }
+    }
+
+    /// Whether `candidate` may have a pre-vote that Raft would grant.
+    pub(super) fn admits(&self, candidate: NodeId) -> bool {
+        let contact = self.raft.metrics().borrow_watched().last_leader_contact;
+        let can_choose = contact.is_some_and(|at| at.elapsed() < SLOW_CANDIDATE_WAITS);
+        let is_passed_over = can_choose && self.excess(candidate) > tolerance(self.elections.election_min);
+        !is_passed_over && !self.elections.is_under_way()
+    }
+
+    /// The response to a poll about the leader of `vote`. `None` if this replica does not follow it.
     pub(super) async fn report(&self, vote: Vote) -> Option<LeaderReport> {
-        let lost = self.lost().clone().filter(|(lost, _)| *lost == vote);
-        let is_gone = match lost {
-            _ if self.silence.has_evidence(vote) => true,
-            Some((_, leader)) => {
-                matches!(timeout(PROBE_TIMEOUT, leader.connect()).await, Ok(Err(error)) if is_refusal(&error))
-            }
-            None => false,
-        };
-        let is_fit = self.db.is_fit_to_lead();
-        let report = self.raft.with_raft_state(move |state| {
+        let (is_gone, is_fit) = (self.evidence(vote).is_some(), self.db().is_fit_to_lead());
+        // `with_raft_state` would log an error for each timeout.
+        let (sender, report) = oneshot::channel();
+        let request = self.raft.external_request(move |state| {
             let last_log_id = state.log_ids.last().copied().filter(|_| is_fit).map(Into::into);
-            (*state.vote_ref() == vote).then_some(LeaderReport { is_gone, last_log_id })
+            let _ = sender.send((*state.vote_ref() == vote).then_some(LeaderReport { is_gone, last_log_id }));
         });
-        timeout(self.response_timeout(), report).await.ok()?.ok()?
+        timeout(response_timeout(&self.raft), async { tokio::join!(request, report).1 }).await.ok()?.ok()?
     }
 
-    /// Hands over on behalf of the leader of `vote`. A replica that has voted since then ignores it. If it fails, Raft's timeouts apply.
-    async fn nominate(&self, vote: Vote, (id, last_log_id): Successor, voters: &mut BTreeMap<NodeId, Channel>) {
-        let transfer = || TransferLeaderRequest::new(vote, id, last_log_id.map(Into::into));
-        let _ = self.raft.handle_transfer_leader(transfer()).await;
-        if let Some(channel) = voters.get_mut(&id) {
-            self.request::<TransferAnswer>(
-                channel,
-                kind::TRANSFER,
-                TransferFrame::from(transfer()),
-                kind::TRANSFER_ANSWER,
-            )
-            .await;
-        }
-    }
-
-    /// A voter's response; `None` if there is none in time.
-    async fn request<T: DeserializeOwned>(
-        &self,
-        channel: &mut Channel,
-        kind: u8,
-        body: impl Serialize,
-        response_kind: u8,
-    ) -> Option<T> {
-        let mut frame = BytesMut::new();
-        put_frame(&mut frame, kind, &encode(&body));
-        let response = timeout(self.response_timeout(), channel.ask(&frame, response_kind)).await.ok()?.ok()?;
-        decode(&response.payload).ok()
-    }
-
-    fn response_timeout(&self) -> Duration {
-        pulses::interval(&self.raft) * RESPONSE_INTERVALS
-    }
-
-    fn lost(&self) -> MutexGuard<'_, Option<(Vote, Destination)>> {
-        self.lost.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-fn is_refusal(error: &io::Error) -> bool {
-    error.kind() == io::ErrorKind::ConnectionRefused
-}
-
-/// The voter to elect, if a majority of each configuration finds the leader gone. The lowest id breaks a tie, so that all who poll
-/// choose the same one.
-fn successor(configs: &[BTreeSet<NodeId>], reports: &BTreeMap<NodeId, LeaderReport>) -> Option<Successor> {
-    let has_evidence = |id: &&NodeId| reports.get(id).is_some_and(|report| report.is_gone);
-    if configs.iter().any(|config| config.iter().filter(has_evidence).count() <= config.len() / 2) {
-        return None;
-    }
-    reports.iter().map(|(id, report)| (*id, report.last_log_id)).max_by_key(|(id, last)| (*last, Reverse(*id)))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// Each report is an id, whether it has evidence, and the term and index of its last entry.
-    fn chosen(configs: &[&[NodeId]], reports: &[(NodeId, bool, u64, u64)]) -> Option<NodeId> {
-        let configs: Vec<_> = configs.iter().map(|config| config.iter().copied().collect()).collect();
-        let reports = reports.iter().map(|&(id, is_gone, term, index)| {
-            (id, LeaderReport { is_gone, last_log_id: Some(StoredLogId { term, index }) })
-        });
-        successor(&configs, &reports.collect()).map(|(id, _)| id)
-    }
-
-    #[test]
-    fn a_majority_of_each_configuration_must_have_evidence() {
-        let two = [(2, true, 1, 9), (3, true, 1, 9)];
-        assert_eq!(chosen(&[&[1, 2, 3]], &two), Some(2));
-        assert_eq!(chosen(&[&[1, 2, 3]], &two[..1]), None, "the other is silent, or of an older version");
-        assert_eq!(chosen(&[&[1, 2, 3]], &[two[0], (3, false, 1, 9)]), None);
-        assert_eq!(chosen(&[&[1, 2, 3, 4]], &two), None);
-        assert_eq!(chosen(&[&[1, 2, 3], &[1, 2, 4]], &two), None);
-    }
-
-    #[test]
-    fn the_most_recent_log_is_chosen() {
-        assert_eq!(chosen(&[&[1, 2, 3]], &[(2, true, 1, 9), (3, true, 1, 10)]), Some(3));
-        assert_eq!(chosen(&[&[1, 2, 3]], &[(2, true, 1, 9), (3, true, 2, 8)]), Some(3));
+    fn watched(&self) -> MutexGuard<'_, Watched> {
+        self.watched.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -8,6 +8,7 @@ use catalog_net::{
     frame::{self, Connected, Hello, Purpose, ReplicaProgram},
 };
 
+use super::links::Links;
 use crate::raft::newest_level;
 
 /// The identity of this replica.
@@ -23,6 +24,8 @@ pub struct Identity {
     /// The id of its group, as soon as there is one.
     pub group: OnceLock<u128>,
     pub transport: Transport,
+    /// How far away the other replicas are.
+    pub links: Links,
 }
 
 impl Identity {

@@ -5,8 +5,9 @@ use std::{error::Error, io, time::Duration};
 
 use tokio::time::timeout;
 
-/// How long Raft may take to answer a vote or a heartbeat, and to answer a peer that has closed its connection.
-pub(super) const RAFT_TIMEOUT: Duration = Duration::from_secs(2);
+/// How long Raft may take to answer a vote or a heartbeat, and to answer a peer that has closed its connection. A vote
+/// may wait for two syncs.
+pub(super) const RAFT_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// Raft's answer, if it comes within [`RAFT_TIMEOUT`].
 pub(super) async fn in_time<T, E: Error + Send + Sync + 'static>(

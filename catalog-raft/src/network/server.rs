@@ -137,8 +137,12 @@ async fn serve_votes(
                 write_frame(&mut writer, kind::VOTE_ANSWER, &encode(&answer)).await?;
             }
             kind::PRE_VOTE => {
-                let request: VoteFrame = decode(&frame.payload)?;
-                let answer = VoteAnswer::from(in_time(raft.pre_vote(request.into_request(None))).await?);
+                let request = decode::<VoteFrame>(&frame.payload)?.into_request(None);
+                let candidate = StoredVote::from(request.vote).node;
+                let mut response = in_time(raft.pre_vote(request)).await?;
+                // Only now: Raft may have been saving a vote.
+                response.vote_granted &= failover.admits(candidate);
+                let answer = VoteAnswer::from(response);
                 write_frame(&mut writer, kind::VOTE_ANSWER, &encode(&answer)).await?;
             }
             kind::TERM => {
@@ -150,7 +154,9 @@ async fn serve_votes(
                 write_frame(&mut writer, kind::LEADER_REPORT, &encode(&report)).await?;
             }
             kind::SPACE => {
-                write_frame(&mut writer, kind::SPACE_ANSWER, &encode(&failover.db().is_fit_to_lead())).await?
+                let condition = failover.condition();
+                let answer = if frame.payload.is_empty() { encode(&condition.is_fit) } else { condition.encode() };
+                write_frame(&mut writer, kind::SPACE_ANSWER, &answer).await?;
             }
             kind::PULSE => failover.silence().pulse(decode::<StoredVote>(&frame.payload)?.into()),
             kind::TRANSFER => {

@@ -8,7 +8,7 @@ use catalog_model::encoding::{decode, encode};
 use openraft::{Config, EntryPayload, entry::RaftEntry};
 
 use super::{
-    Identity, Network, heartbeats, server, watch_roles,
+    Elections, Identity, Network, heartbeats, server, watch_roles,
     wire::{AppendAnswer, AppendFrame, AppendRequest},
 };
 use crate::{
@@ -26,7 +26,7 @@ async fn follower(db: &Db) -> Raft {
     follower_with(db, Config::default()).await
 }
 
-async fn follower_with(db: &Db, config: Config) -> Raft {
+pub(super) fn elections(db: &Db) -> Elections {
     let identity = Identity {
         cluster: "shop".into(),
         name: "catalog-2".into(),
@@ -35,10 +35,16 @@ async fn follower_with(db: &Db, config: Config) -> Raft {
         since_ms: 0,
         group: Default::default(),
         transport: Default::default(),
+        links: Default::default(),
     };
+    let log = LogStore::open(db.clone(), 1 << 20).unwrap();
+    Elections { own: Arc::new(identity), db: db.clone(), log, election_min: Duration::from_millis(200) }
+}
+
+async fn follower_with(db: &Db, config: Config) -> Raft {
     let config = Arc::new(Config { enable_elect: false, ..config }.validate().unwrap());
-    let (log, machine) = (LogStore::open(db.clone(), 1 << 20).unwrap(), StateMachine::open(db.clone()).unwrap());
-    Raft::new(2, config, Network::new(Arc::new(identity)), log, machine).await.unwrap()
+    let (elections, machine) = (elections(db), StateMachine::open(db.clone()).unwrap());
+    Raft::new(2, config, Network::new(elections.clone()), elections.log, machine).await.unwrap()
 }
 
 fn append(term: u64, prev: Option<LogId>, entries: &[LogId], commit: Option<LogId>) -> AppendRequest {

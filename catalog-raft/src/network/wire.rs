@@ -1,7 +1,9 @@
 //! The messages between replicas. They are types of our own, append-only, under the version of the frames.
 
+use std::time::Duration;
+
 use catalog_model::{
-    encoding::{decode, encode},
+    encoding::{decode, decode_first, encode},
     frame::Frame,
 };
 use openraft::raft::{
@@ -40,9 +42,10 @@ pub mod kind {
     pub const SNAPSHOT_INSTALLED: u8 = 20;
     /// A chunk has arrived and is being written: send the next.
     pub const SNAPSHOT_CHUNK_ANSWER: u8 = 21;
-    /// Asks whether the disk has space and responds. Sent by a leader before it hands over.
+    /// Asks whether the disk has space and responds. Sent by a leader before it hands over. With a payload, which is
+    /// only padding, it is a probe.
     pub const SPACE: u8 = 22;
-    /// The answer: a `bool`.
+    /// The answer: a `bool`, or to a probe a [`super::Condition`].
     pub const SPACE_ANSWER: u8 = 23;
     /// Asks for the last term that a replica has voted in. Sent by a leader before it answers a read. A `u64`: the question's
     /// number.
@@ -57,10 +60,44 @@ pub mod kind {
     pub const PULSE: u8 = 28;
 }
 
+/// The length of a probe and of its response: more than fits into an Ethernet packet.
+pub const PROBE_BYTES: usize = 1_500;
+
+/// What a replica says of itself in response to a probe. Zeros pad it, so a field that a later release appends reads as zero.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Condition {
+    /// Its disk has space and responds. Releases up to 1.2.0 send only this.
+    pub is_fit: bool,
+    /// How long its syncs take.
+    pub sync: Duration,
+    /// For how long it has led without being able to commit.
+    pub stuck: Duration,
+}
+
+impl Condition {
+    pub fn encode(&self) -> Vec<u8> {
+        let mut bytes = encode(self);
+        bytes.resize(PROBE_BYTES, 0);
+        bytes
+    }
+
+    pub fn decode(bytes: &[u8]) -> std::io::Result<Self> {
+        match decode_first(bytes)? {
+            (is_fit, []) => Ok(Self { is_fit, ..Self::default() }),
+            _ => {
+                let Self { is_fit, sync, stuck } = decode_first(bytes)?.0;
+                // No calculation with them can overflow then.
+                let longest = Duration::from_secs(3_600);
+                Ok(Self { is_fit, sync: sync.min(longest), stuck: stuck.min(longest) })
+            }
+        }
+    }
+}
+
 /// What a follower has found out about its leader.
 #[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LeaderReport {
-    /// The leader has refused a connection just now, or its pulses have stopped.
+    /// It has evidence against the leader.
     pub is_gone: bool,
     /// The end of its own log. `None` also if its disk is unfit for a leader.
     pub last_log_id: Option<StoredLogId>,

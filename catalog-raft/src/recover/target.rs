@@ -13,7 +13,7 @@ use super::{
     shortfall::Shortfall,
     source::{Source, is_unusable},
 };
-use crate::group::proposals::now_ms;
+use crate::group::clocks::now_ms;
 
 /// How long the next heartbeat of a live archiver may take.
 const HEARTBEAT_TIMEOUT: Duration = Heartbeat::INTERVAL.saturating_mul(3);

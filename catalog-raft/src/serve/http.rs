@@ -28,6 +28,7 @@ use http_api::{
     hint::TOOL,
     response::{IDEMPOTENCY_KEY, RETRY_SECONDS, json},
     routes::{self, Server},
+    symptoms::IS_SICK,
 };
 use hyper_util::service::TowerToHyperService;
 use serde::Serialize;
@@ -42,6 +43,7 @@ use crate::{
 /// For clients. Servers have a port of their own.
 const LIMITS: http::Limits = http::Limits { connections: 4_096, head: Duration::from_secs(30) };
 /// How long the leader and a majority may take to answer a readiness check, and this replica to catch up with that answer.
+/// Round trips add to it, but tools wait for only a second.
 const READY_TIMEOUT: Duration = Duration::from_millis(500);
 
 #[derive(Debug)]
@@ -120,8 +122,13 @@ fn status(api: &Api) -> axum::Json<FullStatus> {
         .map(|backup| LastBackup { revision: backup.revision, age_seconds: backup.age().as_secs() });
     let level = api.reads.state().level() as u8;
     let archive = api.metrics.archive.as_deref();
-    let warnings = [api.integrity.clocks().warning(), api.reads.state().snapshot_failures().last()];
+    let warnings = [
+        api.integrity.clocks().warning(),
+        api.reads.state().snapshot_failures().last(),
+        api.reads.state().current_snapshot().warning(),
+    ];
     let mut warnings = Vec::from_iter(warnings.into_iter().flatten());
+    warnings.extend(api.findings());
     warnings.extend(archive.iter().flat_map(|archive| archive.warnings()));
     let (archive, snapshot_error) = (archive.map(|archive| archive.status()), api.snapshots.trouble());
     let status = api.reads.status();
@@ -136,9 +143,14 @@ fn metrics(api: &Api) -> Response {
 }
 
 async fn ready(api: &Api) -> Response {
+    let findings = api.findings();
     match api.unready().await {
-        None => axum::Json(serde_json::json!({"status": "ready"})).into_response(),
+        None if findings.is_empty() => axum::Json(serde_json::json!({"status": "ready"})).into_response(),
+        None => axum::Json(serde_json::json!({"status": "ready", "warnings": findings})).into_response(),
         Some(why) => {
+            let own = format!("{} {IS_SICK}", api.reads.name());
+            let causes = findings.into_iter().filter(|finding| finding.starts_with(&own) && !why.starts_with(&own));
+            let why = causes.fold(why.clone(), |why, cause| format!("{why}; {cause}"));
             let response = json(StatusCode::SERVICE_UNAVAILABLE, error_body(&why));
             ([(header::RETRY_AFTER, RETRY_SECONDS)], response).into_response()
         }
@@ -146,6 +158,10 @@ async fn ready(api: &Api) -> Response {
 }
 
 impl Api {
+    fn findings(&self) -> Vec<String> {
+        self.metrics.symptoms.findings().iter().map(ToString::to_string).collect()
+    }
+
     /// Why this replica is not ready. A ready one can serve linearizable reads, alone or through the leader.
     async fn unready(&self) -> Option<String> {
         if self.draining.load(Ordering::Relaxed) {
@@ -156,6 +172,9 @@ impl Api {
         }
         if let Some(stall) = self.reads.state().db().syncs().stall() {
             return Some(stall.to_string());
+        }
+        if let Some(finding) = self.metrics.symptoms.disabling() {
+            return Some(finding.to_string());
         }
         if self.reads.state().view().is_err() {
             return Some("a snapshot is being installed".to_owned());
@@ -170,7 +189,8 @@ impl Api {
                 "not yet a member of a group".to_owned()
             });
         }
-        let deadline = Instant::now() + READY_TIMEOUT;
+        let deadline =
+            Instant::now() + READY_TIMEOUT + (self.metrics.identity.links.nearest() * 2).min(READY_TIMEOUT * 2 / 3);
         let revision = match self.reads.read_index_from_leader(deadline).await {
             Ok(revision) => revision,
             Err(refusal) => {

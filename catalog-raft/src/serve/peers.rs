@@ -34,6 +34,7 @@ use crate::{
         proposals::Proposals,
         reads::Reads,
         snapshots::Snapshots,
+        symptoms::Symptoms,
         upgrade::Upgrades,
     },
     log::LogStore,
@@ -54,6 +55,7 @@ pub struct Peers {
     pub identity: Arc<Identity>,
     pub raft: Raft,
     pub failover: Arc<Failover>,
+    pub symptoms: Arc<Symptoms>,
     pub log: LogStore,
     pub snapshots: Snapshots,
     /// The folder for received snapshots.

@@ -6,62 +6,28 @@
 use std::{
     io,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, MutexGuard},
+    sync::Arc,
 };
 
-use catalog_rules::rows::Table;
+use catalog_rules::{View, rows::Table};
 use openraft::RaftSnapshotBuilder;
 use rocksdb::ReadOptions;
 use tokio::sync::oneshot;
 
-use super::snapshot::{self, Header, SnapshotFile, SnapshotWriter};
+use super::{
+    current_snapshot::SavedSnapshot,
+    row_check::RowCheck,
+    snapshot::{self, SnapshotFile, SnapshotWriter},
+};
 use crate::{
     disk::{Db, fatal},
     raft::TypeConfig,
-    state::{Snapshot, State, column_family, fatal_read, read_applied},
+    state::{Snapshot, State, column_family, read_applied},
     threads,
 };
 
 /// Bytes of tables that RocksDB reads ahead: tables are read from end to end.
 const READ_AHEAD: usize = 1 << 20;
-
-/// A complete snapshot file and its header.
-pub(super) type SavedSnapshot = (Header, SnapshotFile);
-
-/// The newest snapshot of a replica, if there is one.
-#[derive(Debug, Clone)]
-pub(super) struct CurrentSnapshot(Arc<Mutex<Option<SavedSnapshot>>>);
-
-impl CurrentSnapshot {
-    pub fn new(newest: Option<SavedSnapshot>) -> Self {
-        Self(Arc::new(Mutex::new(newest)))
-    }
-
-    pub fn get(&self) -> Option<SavedSnapshot> {
-        self.lock().clone()
-    }
-
-    pub fn replace(&self, saved: SavedSnapshot) {
-        *self.lock() = Some(saved);
-    }
-
-    /// Keeps the newer one of the two and returns its file.
-    fn advance(&self, (header, file): SavedSnapshot) -> SnapshotFile {
-        let mut current = self.lock();
-        // One installed in the meantime may be newer, and the log is purged up to there.
-        match &*current {
-            Some((newer, its_file)) if newer.last_log_id > header.last_log_id => its_file.clone(),
-            _ => {
-                *current = Some((header, file.clone()));
-                file
-            }
-        }
-    }
-
-    fn lock(&self) -> MutexGuard<'_, Option<SavedSnapshot>> {
-        self.0.lock().expect("no holder of this lock can panic")
-    }
-}
 
 /// Returns one snapshot, of the moment at which this was created.
 #[derive(Debug)]
@@ -69,7 +35,6 @@ pub struct SnapshotBuilder {
     source: Option<Source>,
     state: Arc<State>,
     folder: PathBuf,
-    current: CurrentSnapshot,
 }
 
 /// Where the file comes from.
@@ -80,16 +45,17 @@ pub(super) enum Source {
 }
 
 impl SnapshotBuilder {
-    pub(super) fn new(source: Source, state: Arc<State>, folder: PathBuf, current: CurrentSnapshot) -> Self {
-        Self { source: Some(source), state, folder, current }
+    pub(super) fn new(source: Source, state: Arc<State>, folder: PathBuf) -> Self {
+        Self { source: Some(source), state, folder }
     }
 }
 
 /// Starts to write a snapshot, and returns once its view is frozen. Nothing may be applied before that. The file is written by a
 /// thread of its own, because the iterators borrow the database.
-pub(super) async fn start(db: &Db, folder: &Path) -> oneshot::Receiver<io::Result<SavedSnapshot>> {
-    let (db, target) = (db.clone(), folder.to_owned());
-    let write = move |frozen: &dyn Fn()| write_snapshot(&db, &target, frozen);
+pub(super) async fn start(state: &State, folder: &Path) -> oneshot::Receiver<io::Result<SavedSnapshot>> {
+    state.write_deferred();
+    let (db, items, target) = (state.db().clone(), state.read_lock().view(), folder.to_owned());
+    let write = move |frozen: &dyn Fn()| write_snapshot(&db, items, &target, frozen);
     threads::spawn_until_ready("snapshot", write)
         .await
         .unwrap_or_else(|error| fatal("no thread for a snapshot", &error))
@@ -105,8 +71,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
             None => return Err(io::Error::other("a builder builds one snapshot")),
         };
         tracing::info!("snapshot of {} bytes up to {:?}", file.len(), header.last_log_id);
-        let newest = self.current.advance((header.clone(), file.clone()));
-        self.state.set_snapshot_bytes(newest.len());
+        let newest = self.state.current_snapshot().advance((header.clone(), file.clone()));
         // Only now is this one durable under its name, so that the older ones can go.
         let folder = self.folder.clone();
         threads::run_blocking(move || snapshot::remove_older(&folder, &newest)).await??;
@@ -117,7 +82,7 @@ impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
 /// Writes a snapshot. All iterators are opened before `frozen` is called. Nothing is applied until then, so they all show the same
 /// moment. A snapshot of RocksDB's own would do too, but when it is released, RocksDB rewrites all files of the last level that were
 /// moved there without a compaction, which is most of the ledger.
-fn write_snapshot(db: &Db, folder: &Path, frozen: impl FnOnce()) -> io::Result<(Header, SnapshotFile)> {
+fn write_snapshot(db: &Db, items: View, folder: &Path, frozen: impl FnOnce()) -> io::Result<SavedSnapshot> {
     let open = |table| {
         let mut options = ReadOptions::default();
         // The rows are read once, and must not displace in the cache what orders look up.
@@ -132,29 +97,20 @@ fn write_snapshot(db: &Db, folder: &Path, frozen: impl FnOnce()) -> io::Result<(
     frozen();
     let header = snapshot::header_of(&applied);
     let mut writer = SnapshotWriter::begin(folder, header.clone())?;
+    let mut check = RowCheck::new(items);
     for (table, mut rows) in tables {
         rows.seek_to_first();
         while let Some((key, value)) = rows.item() {
+            check.row(table, key, value);
             writer.row(table, key, value)?;
             rows.next();
         }
         rows.status().map_err(io::Error::other)?;
+        check.end_of(table);
     }
+    // Before the file gets its name, so that it replaces no sound one.
+    check.finish(applied.revision(), applied.state.hashes).map_err(io::Error::other)?;
     Ok((header, writer.finish()?))
-}
-
-/// Verifies a snapshot in the background, so that a start does not take longer the more orders there are. Damage ends the process. A
-/// follower that receives the file before that would notice the damage too.
-pub(super) fn verify_in_background(file: &SnapshotFile) {
-    let path = file.path().to_owned();
-    let verify = move || match snapshot::verify(&path) {
-        Ok(_) => tracing::info!("verified the snapshot {}", path.display()),
-        // A newer snapshot has replaced it.
-        Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-        Err(error) => fatal_read(&format!("the snapshot {}", path.display()), &error),
-    };
-    threads::spawn_low_priority("verify", verify)
-        .unwrap_or_else(|error| fatal("no thread to verify a snapshot", &error));
 }
 
 #[cfg(test)]
@@ -162,13 +118,20 @@ mod tests {
     use catalog_rules::rows::version_key;
 
     use super::*;
+    use crate::{
+        disk::keys::{CF_STATE, STATE_APPLIED},
+        state::encode_applied,
+    };
 
     /// Puts orders, which need no valid values here.
     fn put(db: &Db, revisions: std::ops::Range<u64>) {
+        let mut applied = read_applied(db).unwrap();
         for revision in revisions {
             let key = version_key(catalog_model::Version { revision, n: 0 });
             db.raw().put_cf(db.cf(column_family(Table::Orders)), key, [0]).unwrap();
+            applied.state.hashes.add(Table::Orders, &key, &[0]);
         }
+        db.raw().put_cf(db.cf(CF_STATE), STATE_APPLIED, encode_applied(&applied)).unwrap();
     }
 
     /// Moves all orders to the last level.
@@ -192,7 +155,7 @@ mod tests {
         std::fs::create_dir(dir.path().join("snapshots")).unwrap();
         put(&db, 0..100);
         let mut before = Vec::new();
-        let (_, file) = write_snapshot(&db, &dir.path().join("snapshots"), || {
+        let (_, file) = write_snapshot(&db, View::default(), &dir.path().join("snapshots"), || {
             put(&db, 100..200);
             move_down(&db);
             before = files(&db);

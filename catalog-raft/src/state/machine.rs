@@ -15,7 +15,8 @@ use openraft::{
 use tokio::sync::oneshot;
 
 use super::{
-    build::{self, CurrentSnapshot, SavedSnapshot, SnapshotBuilder, Source},
+    build::{self, SnapshotBuilder, Source},
+    current_snapshot::{CurrentSnapshot, SavedSnapshot},
     index, install,
     lookup::{DiskLedger, Pending},
     snapshot::{self, SnapshotFile},
@@ -24,7 +25,7 @@ use crate::{
     disk::db::Db,
     metrics::Point,
     raft::{Answers, Commands, Entry, LogId, SnapshotMeta, StoredMembership, TypeConfig},
-    state::{Applied, Snapshot, State, Unwritten, encode_applied},
+    state::{Applied, Snapshot, State, Unwritten, encode_applied, read_applied},
     threads,
 };
 
@@ -43,7 +44,6 @@ pub struct StateMachine {
     state: Arc<State>,
     applied: Applied,
     folder: PathBuf,
-    current: CurrentSnapshot,
     next: NextSnapshot,
 }
 
@@ -61,17 +61,12 @@ impl StateMachine {
         let folder = db.dir().join(SNAPSHOTS);
         fs::create_dir_all(&folder)?;
         crate::disk::sync_dir(db.dir())?;
-        let newest = snapshot::newest(&folder)?;
-        install::resume(&db, newest.as_ref().map(|(_, file)| file))?;
-        let (state, applied) = State::open(db)?;
+        let current = CurrentSnapshot::open(&folder, read_applied(&db)?.revision())?;
+        install::resume(&db, current.get().as_ref().map(|(_, file)| file))?;
+        let (state, applied) = State::open(db, current)?;
         let state = Arc::new(state);
         index::build_in_background(&state);
-        state.set_snapshot_bytes(newest.as_ref().map_or(0, |(_, file)| file.len()));
-        if let Some((_, file)) = &newest {
-            build::verify_in_background(file);
-        }
-        let current = CurrentSnapshot::new(newest);
-        Ok(Self { state, applied, folder, current, next: NextSnapshot::None })
+        Ok(Self { state, applied, folder, next: NextSnapshot::None })
     }
 
     pub fn state(&self) -> Arc<State> {
@@ -200,7 +195,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
-        let saved = build::start(self.state.db(), &self.folder).await;
+        let saved = build::start(&self.state, &self.folder).await;
         self.builder(Source::Writing(saved))
     }
 
@@ -220,7 +215,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
                     (NextSnapshot::None, Some(self.builder(Source::Saved(Box::new(saved)))))
                 }
                 Ok(Err(error)) => {
-                    failures.add(error.to_string());
+                    failures.add_error(&error);
                     (NextSnapshot::None, None)
                 }
                 Err(oneshot::error::TryRecvError::Empty) => (NextSnapshot::Writing(result), None),
@@ -244,30 +239,33 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
             state: header.state,
         };
         self.state.set_level(self.applied.state.level);
-        self.state.set_snapshot_bytes(file.len());
         self.state.hash_samples().clear();
         // A snapshot that is being written is older than this one.
         self.next = NextSnapshot::None;
         self.state.snapshot_failures().clear();
-        self.current.replace((header, file.clone()));
+        self.state.current_snapshot().replace((header, file.clone()));
         self.remove_older_in_background(file);
         tracing::info!("installed: at revision {}", self.applied.revision());
         Ok(())
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot>, io::Error> {
-        Ok(self.current.get().map(|(header, file)| Snapshot { meta: snapshot::meta_of(&header), snapshot: file }))
+        Ok(self
+            .state
+            .current_snapshot()
+            .get()
+            .map(|(header, file)| Snapshot { meta: snapshot::meta_of(&header), snapshot: file }))
     }
 }
 
 impl StateMachine {
     fn builder(&self, source: Source) -> SnapshotBuilder {
-        SnapshotBuilder::new(source, self.state.clone(), self.folder.clone(), self.current.clone())
+        SnapshotBuilder::new(source, self.state.clone(), self.folder.clone())
     }
 
     /// Keeps the last snapshot that programs of before the upgrade can read, under a name of its own.
     fn keep_rollback_snapshot(&self, risen_to: Level) {
-        let Some((_, file)) = self.current.get() else { return };
+        let Some((_, file)) = self.state.current_snapshot().get() else { return };
         match snapshot::keep_before(risen_to as u8, &file, self.state.dir()) {
             Ok(kept) => tracing::info!("the group has risen to level {}: kept {}", risen_to as u8, kept.display()),
             Err(error) => tracing::warn!("the last snapshot before level {} is not kept: {error}", risen_to as u8),
@@ -289,7 +287,7 @@ impl StateMachine {
         let space = self.state.db().space();
         // The ledger grows, so the new snapshot may be longer than the last one. Twice its length is a generous guess.
         if space.has_room_for(self.state.snapshot_bytes().saturating_mul(2)) {
-            NextSnapshot::Writing(build::start(self.state.db(), &self.folder).await)
+            NextSnapshot::Writing(build::start(&self.state, &self.folder).await)
         } else {
             self.state.snapshot_failures().add(format!("there is no room for it: {space}"));
             NextSnapshot::None

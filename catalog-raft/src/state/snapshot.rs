@@ -10,9 +10,13 @@ use std::{
     fs::{self, File},
     io::{self, BufWriter, Write},
     os::unix::fs::FileExt,
-    os::unix::fs::{OpenOptionsExt, PermissionsExt},
+    os::unix::fs::{MetadataExt, OpenOptionsExt, PermissionsExt},
     path::{Path, PathBuf},
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
+    time::Duration,
 };
 
 use bytes::{BufMut, BytesMut};
@@ -45,6 +49,8 @@ const KEPT: &str = "backup";
 const BEFORE: &str = "before-level-";
 /// The extension of files that are being written. A start removes those that a crash has left.
 pub const UNFINISHED: &str = "tmp";
+/// The name of the last file that was found damaged.
+pub const SET_ASIDE: &str = "last.damaged";
 
 /// Describes a snapshot. The first frame of its file.
 pub type Header = snapshot_file::Header<StoredLogId, StoredMembership>;
@@ -74,13 +80,14 @@ pub struct SnapshotFile {
     file: Arc<File>,
     path: PathBuf,
     length: u64,
+    is_suspect: Arc<AtomicBool>,
 }
 
 impl SnapshotFile {
     fn open(path: PathBuf) -> io::Result<Self> {
         let file = removal::open(&path)?;
         let length = file.metadata()?.len();
-        Ok(Self { file: Arc::new(file), path, length })
+        Ok(Self { file: Arc::new(file), path, length, is_suspect: Arc::default() })
     }
 
     /// Its length in bytes, never 0.
@@ -91,6 +98,25 @@ impl SnapshotFile {
 
     pub fn path(&self) -> &Path {
         &self.path
+    }
+
+    /// Has the file verified soon.
+    pub fn suspect(&self) {
+        self.is_suspect.store(true, Relaxed);
+    }
+
+    pub(super) fn take_suspicion(&self) -> bool {
+        self.is_suspect.swap(false, Relaxed)
+    }
+
+    pub(super) fn age(&self) -> Duration {
+        let written = self.file.metadata().and_then(|metadata| metadata.modified());
+        written.ok().and_then(|written| written.elapsed().ok()).unwrap_or_default()
+    }
+
+    /// Whether it was neither removed, nor replaced by another snapshot of the same revision.
+    pub(super) fn has_its_name(&self) -> bool {
+        matches!((self.file.metadata(), self.path.metadata()), (Ok(open), Ok(named)) if open.ino() == named.ino())
     }
 
     /// Up to `length` bytes from `offset`.
@@ -205,10 +231,7 @@ pub fn verify(path: &Path) -> io::Result<Header> {
 }
 
 /// The newest complete snapshot in a folder. Creates the folder, and removes unfinished and older files.
-///
-/// # Errors
-/// The files'; `InvalidData` when the newest has no valid header. The rest of it is not read: see [`verify`].
-pub fn newest(folder: &Path) -> io::Result<Option<(Header, SnapshotFile)>> {
+pub fn newest_path(folder: &Path) -> io::Result<Option<PathBuf>> {
     fs::create_dir_all(folder)?;
     let mut whole = Vec::new();
     for entry in fs::read_dir(folder)? {
@@ -225,8 +248,23 @@ pub fn newest(folder: &Path) -> io::Result<Option<(Header, SnapshotFile)>> {
     for older in whole {
         fs::remove_file(older)?;
     }
-    let header = SnapshotReader::open(&path)?.header;
-    Ok(Some((header, SnapshotFile::open(path)?)))
+    Ok(Some(path))
+}
+
+/// Opens a snapshot. Only its header is read: see [`verify`].
+pub fn open(path: &Path) -> io::Result<(Header, SnapshotFile)> {
+    Ok((SnapshotReader::open(path)?.header, SnapshotFile::open(path.to_owned())?))
+}
+
+#[cfg(test)]
+pub fn newest(folder: &Path) -> io::Result<Option<(Header, SnapshotFile)>> {
+    newest_path(folder)?.as_deref().map(open).transpose()
+}
+
+/// Renames a damaged snapshot, and returns its new path.
+pub fn set_aside(path: &Path) -> io::Result<PathBuf> {
+    let aside = path.with_file_name(SET_ASIDE);
+    fs::rename(path, &aside).map(|()| aside)
 }
 
 /// Removes all snapshots older than `kept`. This takes longer the larger they are.

@@ -1,11 +1,14 @@
 //! Remembers that snapshots could not be written, for those who wait for one and for the metrics.
 
 use std::{
+    io,
     sync::{Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
 use tokio::time::Instant;
+
+use super::row_check::Mismatch;
 
 /// After a failure, before the next attempt that nobody has asked for.
 const RETRY_AFTER: Duration = Duration::from_secs(10);
@@ -17,6 +20,7 @@ pub struct SnapshotFailures(Mutex<Failures>);
 #[derive(Debug, Default)]
 struct Failures {
     count: u64,
+    mismatch: Option<Mismatch>,
     last: Option<(Instant, String)>,
 }
 
@@ -28,9 +32,24 @@ impl SnapshotFailures {
         failures.last = Some((Instant::now(), why));
     }
 
+    pub(super) fn add_error(&self, error: &io::Error) {
+        if let Some(mismatch) = error.get_ref().and_then(|cause| cause.downcast_ref::<Mismatch>()) {
+            self.lock().mismatch = Some(mismatch.clone());
+        }
+        self.add(error.to_string());
+    }
+
+    /// Set for good once a snapshot has found the database damaged.
+    pub fn mismatch(&self) -> Option<Mismatch> {
+        self.lock().mismatch.clone()
+    }
+
     /// Forgets the last one, because a snapshot has succeeded or a new attempt is wanted now.
     pub fn clear(&self) {
-        self.lock().last = None;
+        let mut failures = self.lock();
+        if failures.mismatch.is_none() {
+            failures.last = None;
+        }
     }
 
     /// How many there were since the start.
@@ -45,7 +64,7 @@ impl SnapshotFailures {
 
     /// Whether another attempt is due.
     pub(super) fn may_retry(&self) -> bool {
-        self.lock().last.as_ref().is_none_or(|(at, _)| at.elapsed() >= RETRY_AFTER)
+        self.mismatch().is_none() && self.lock().last.as_ref().is_none_or(|(at, _)| at.elapsed() >= RETRY_AFTER)
     }
 
     fn lock(&self) -> MutexGuard<'_, Failures> {

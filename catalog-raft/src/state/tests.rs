@@ -344,3 +344,29 @@ async fn a_remembered_key_takes_the_documented_disk_space() {
         assert!(of_a_key(records + ids) < documented * 1.05, "{what} takes more than {documented} bytes");
     }
 }
+
+#[tokio::test]
+async fn no_snapshot_is_made_of_a_changed_or_missing_row() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut machine = stocked(dir.path()).await;
+    let (state, mut tried) = (machine.state(), Vec::new());
+    // After the order, the rows of the items lack a sale.
+    for index in [2, 3] {
+        for table in Table::in_snapshots() {
+            let (db, family) = (state.db().raw(), state.db().cf(super::column_family(table)));
+            let Some(Ok((key, value))) = db.iterator_cf(family, rocksdb::IteratorMode::Start).next() else { continue };
+            let mut flipped = value.to_vec();
+            flipped[value.len() / 2] ^= 1;
+            for damaged in [Some(flipped), None] {
+                damaged.map_or_else(|| db.delete_cf(family, &key), |value| db.put_cf(family, &key, value)).unwrap();
+                let error = machine.get_snapshot_builder().await.build_snapshot().await.unwrap_err();
+                assert!(error.to_string().contains("do not match their hash"), "{table:?}: {error}");
+            }
+            db.put_cf(family, &key, &value).unwrap();
+            snapshot(&mut machine).await;
+            tried.push(table);
+        }
+        order_everything(&mut machine, index).await;
+    }
+    assert!(tried.contains(&Table::Items) && tried.contains(&Table::Orders), "{tried:?}");
+}

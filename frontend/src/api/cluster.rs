@@ -78,6 +78,10 @@ struct CatalogView<'a> {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = String)]
     why: Option<Arc<str>>,
+    /// What is wrong with its machine or its network, if the replicas find it sick.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    symptom: Option<String>,
     /// Time since its last status, if it does not answer now.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
@@ -217,6 +221,7 @@ fn catalogs(front: &Front) -> Vec<CatalogView<'_>> {
             applied: status.as_ref().map(|status| status.applied),
             role: status.map(|status| status.role),
             why: catalog.why_down(replica.id),
+            symptom: front.symptoms.of(&replica.name),
             silent_ms: catalog.status_age(replica.id).filter(|_| !active).map(|age| age.as_millis() as u64),
         });
     }

@@ -75,6 +75,9 @@ async fn not_ready(front: &Front, deadline: Instant) -> Option<String> {
     if front.state().is_fresh() {
         return None;
     }
+    if let Err(refusal) = front.upstream.isolation.check() {
+        return Some(refusal.to_string());
+    }
     let until = deadline.min(Instant::now() + TIMEOUT);
     front.upstream.read_index(until).await.err().map(|refusal| refusal.to_string())
 }

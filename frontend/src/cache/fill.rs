@@ -26,10 +26,13 @@ use tokio::{
 };
 
 use self::flights::Flights;
-use crate::cache::{
-    entries::CacheKey,
-    response::{CachedValue, view_of, whole_view_of},
-    state::{Lookup, State},
+use crate::{
+    cache::{
+        entries::CacheKey,
+        response::{CachedValue, view_of, whole_view_of},
+        state::{Lookup, State},
+    },
+    isolation::Isolation,
 };
 
 /// The most calls to replicas at the same time. A read beyond them is refused at once.
@@ -65,6 +68,7 @@ pub enum Source {
 pub struct Upstream {
     catalog: CatalogClient,
     state: Arc<State>,
+    pub isolation: Arc<Isolation>,
     flights: Arc<Flights>,
     calls: Semaphore,
     bulk_calls: Semaphore,
@@ -77,7 +81,7 @@ pub struct Upstream {
 
 impl Upstream {
     /// Must be made within a tokio runtime.
-    pub fn new(catalog: CatalogClient, state: Arc<State>) -> Arc<Self> {
+    pub fn new(catalog: CatalogClient, state: Arc<State>, isolation: Arc<Isolation>) -> Arc<Self> {
         let limits = Limits {
             queued: MAX_INDEX_WAITERS,
             batch: MAX_INDEX_WAITERS,
@@ -105,6 +109,7 @@ impl Upstream {
             streams: Arc::new(Semaphore::new(MAX_STREAMS)),
             catalog,
             state,
+            isolation,
             flights: Arc::default(),
             calls: Semaphore::new(MAX_CALLS),
             indexes,
@@ -213,6 +218,7 @@ impl Upstream {
             let source = if self.state.has_cache() { Source::Miss } else { Source::Bypass };
             return Ok((coherence.need(0), source));
         }
+        self.isolation.check()?;
         let index = self.read_index(deadline).await?;
         let source = if linearizable || !self.state.has_cache() { Source::Bypass } else { Source::Stale };
         Ok((index.max(coherence.need(0)), source))

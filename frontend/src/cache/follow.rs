@@ -38,7 +38,9 @@ async fn begin(upstream: &Upstream) -> Revision {
     let mut is_logged = false;
     loop {
         let asked = upstream.state().now();
-        match upstream.read_index(Instant::now() + FIRST_TRY).await {
+        let index = upstream.read_index(Instant::now() + FIRST_TRY).await;
+        upstream.isolation.note(index.is_ok());
+        match index {
             Ok(index) => {
                 upstream.state().begin(index, asked);
                 return index;
@@ -61,7 +63,9 @@ async fn prove(upstream: &Upstream, freshness: Duration) {
     loop {
         ticks.tick().await;
         let (asked, until) = (state.now(), Instant::now() + freshness);
-        if let Ok(index) = upstream.read_index(until).await {
+        let index = upstream.read_index(until).await;
+        upstream.isolation.note(index.is_ok());
+        if let Ok(index) = index {
             state.wait_for_position(index, until).await;
             state.coherence().prove(asked, index);
         }

@@ -25,9 +25,8 @@ use crate::{
     v2::{Batch, Placed, parts_by_lines},
 };
 
-/// Without an answer for so long, the same orders go to another server as well: the first may be stopped. It keeps
-/// its try, so a cluster in the middle of an election sees each batch once a server, not again and again.
-const REISSUE_AFTER: Duration = Duration::from_millis(700);
+/// A batch was stuck at its first server if that had it for this much longer than another one needed.
+const STUCK: Duration = Duration::from_millis(400);
 /// The first pause after all servers have failed; doubled each time.
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
 /// The longest pause.
@@ -100,6 +99,8 @@ struct Delivery {
     under_way: Vec<bool>,
     /// Servers that have failed since the last pause.
     failed: Vec<bool>,
+    /// Where and when the batch was first sent.
+    first_try: Option<(usize, Instant)>,
     pause: Duration,
     /// When to try the next server; `None` while there is none to try.
     next_try: Option<Instant>,
@@ -107,8 +108,8 @@ struct Delivery {
     why: String,
 }
 
-/// A try that came back: the server, the places of the orders sent, the answer.
-type Back = (usize, Vec<usize>, Result<Vec<Result<Placed, NotPlaced>>, Failure>);
+/// A try that came back: the server, when it began, the places of the orders sent, the answer.
+type Back = (usize, Instant, Vec<usize>, Result<Vec<Result<Placed, NotPlaced>>, Failure>);
 
 impl Delivery {
     fn new(servers: Arc<Servers>, items: Vec<Item>, deadline: Instant) -> Self {
@@ -121,6 +122,7 @@ impl Delivery {
             deadline,
             under_way: vec![false; count],
             failed: vec![false; count],
+            first_try: None,
             pause: FIRST_PAUSE,
             next_try: Some(Instant::now()),
             why: "there is no order server".to_owned(),
@@ -189,8 +191,9 @@ impl Delivery {
         };
         let servers = self.servers.clone();
         self.under_way[server] = true;
-        self.next_try = Some(now + REISSUE_AFTER);
-        Some(async move { (server, sent, servers.post(server, body.into(), level, timeout).await) })
+        self.next_try = Some(now + servers.reissue_after());
+        self.first_try.get_or_insert((server, now));
+        Some(async move { (server, now, sent, servers.post(server, body.into(), level, timeout).await) })
     }
 
     /// Ends the commands whose level no live server knows. Waiting for one would hold up the orders behind them.
@@ -211,7 +214,7 @@ impl Delivery {
         }
     }
 
-    fn end_try(&mut self, (server, sent, result): Back) {
+    fn end_try(&mut self, (server, began, sent, result): Back) {
         self.under_way[server] = false;
         self.failed[server] = true;
         let result = result.and_then(|answers| match answers.len() == sent.len() {
@@ -219,7 +222,12 @@ impl Delivery {
             false => Err(Failure::Lost("responded with the wrong number of results".to_owned())),
         });
         match result {
-            Ok(answers) => self.take_answers(sent, answers),
+            Ok(answers) => {
+                if answers.iter().any(Result::is_ok) {
+                    self.note_decided(server, began);
+                }
+                self.take_answers(sent, answers);
+            }
             Err(Failure::Encoding) => {
                 self.failed[server] = false;
                 sent.iter().for_each(|&i| self.items[i].tries.end_without_effect());
@@ -233,6 +241,14 @@ impl Delivery {
             }
         }
         self.plan_next_try();
+    }
+
+    fn note_decided(&self, server: usize, began: Instant) {
+        let took = began.elapsed();
+        self.servers.note_decided(took);
+        if let Some((first, _)) = self.first_try.filter(|(first, at)| *first != server && began - *at > took + STUCK) {
+            self.servers.avoid(first);
+        }
     }
 
     fn take_answers(&mut self, sent: Vec<usize>, answers: Vec<Result<Placed, NotPlaced>>) {

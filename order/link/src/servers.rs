@@ -26,6 +26,13 @@ const HEALTH_EVERY: Duration = Duration::from_millis(250);
 const HEALTH_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long a server that could not decode a batch gets only commands of lower levels, before it is tried again.
 const OUTDATED_FOR: Duration = Duration::from_secs(1);
+/// For how long a server is the last choice after a batch got stuck there. Its health checks are small, and may succeed all along.
+const AVOIDED_FOR: Duration = Duration::from_secs(10);
+/// Without an answer for so long, the same orders go to another server as well: the first may be stopped. It keeps
+/// its try, so a cluster in the middle of an election sees each batch once a server, not again and again.
+const REISSUE_AFTER: Duration = Duration::from_millis(700);
+/// The same at most, where all batches take long. Each copy costs slow disks another sync.
+const LATEST_REISSUE: Duration = Duration::from_millis(2_500);
 
 /// Why a server takes no orders.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,6 +54,7 @@ struct Entry {
     has_logged_certificate: AtomicBool,
     /// When it last refused a batch, and the highest level that it may know.
     outdated: Mutex<Option<(Instant, u8)>>,
+    avoided_since: Mutex<Option<Instant>>,
 }
 
 /// All order servers of the layout.
@@ -55,6 +63,8 @@ pub(crate) struct Servers {
     entries: Vec<Entry>,
     http: Http,
     turn: AtomicUsize,
+    /// How long the last batches took that were decided.
+    recent: Mutex<[Duration; 2]>,
     pub(crate) deliveries: Deliveries,
 }
 
@@ -66,11 +76,12 @@ impl Servers {
             trouble: Mutex::new(not_asked()),
             has_logged_certificate: AtomicBool::new(false),
             outdated: Mutex::new(None),
+            avoided_since: Mutex::new(None),
             server,
         };
         let entries = servers.into_iter().map(entry).collect();
         let (turn, deliveries) = (AtomicUsize::new(0), Deliveries::default());
-        Self { entries, http: Http::new(sender, transport), turn, deliveries }
+        Self { entries, http: Http::new(sender, transport), turn, recent: Mutex::default(), deliveries }
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -80,7 +91,27 @@ impl Servers {
     /// All servers but the `excluded`, live ones first, each half beginning with the one whose turn is `turn`.
     pub(crate) fn choose(&self, turn: usize, excluded: &[bool]) -> Option<usize> {
         let by_turn = || (0..self.len()).map(|i| (turn + i) % self.len()).filter(|&i| !excluded[i]);
-        by_turn().find(|&i| self.is_live(i)).or_else(|| by_turn().next())
+        let live = || by_turn().filter(|&i| self.is_live(i));
+        live().find(|&i| !self.is_avoided(i)).or_else(|| live().next()).or_else(|| by_turn().next())
+    }
+
+    pub(crate) fn avoid(&self, index: usize) {
+        *self.entries[index].avoided_since.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+    }
+
+    fn is_avoided(&self, index: usize) -> bool {
+        let since = *self.entries[index].avoided_since.lock().unwrap_or_else(PoisonError::into_inner);
+        since.is_some_and(|since| since.elapsed() < AVOIDED_FOR)
+    }
+
+    pub(crate) fn note_decided(&self, took: Duration) {
+        let mut recent = self.recent.lock().unwrap_or_else(PoisonError::into_inner);
+        *recent = [took, recent[0]];
+    }
+
+    pub(crate) fn reissue_after(&self) -> Duration {
+        let [last, before] = *self.recent.lock().unwrap_or_else(PoisonError::into_inner);
+        (last.min(before) * 2).clamp(REISSUE_AFTER, LATEST_REISSUE)
     }
 
     /// The next turn.

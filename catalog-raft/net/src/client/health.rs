@@ -9,7 +9,7 @@ use catalog_model::{
 use tokio::time::{Instant, sleep_until, timeout, timeout_at};
 use tokio_util::task::AbortOnDropHandle;
 
-use super::{Shared, link::ReplicaLink, links::bit, members::members_of, newest::lost_entries};
+use super::{Shared, lag::Lag, link::ReplicaLink, links::bit, members::members_of, newest::lost_entries};
 use crate::next_tick;
 
 /// The time between two checks of a replica.
@@ -44,13 +44,14 @@ async fn run_checks(shared: Arc<Shared>) {
 async fn check_repeatedly(shared: Arc<Shared>, index: usize) {
     let link = shared.links.at(index);
     let is_in_layout = shared.options.replicas.iter().any(|replica| replica.id == link.replica.id);
-    let mut ask_members = Instant::now();
+    let (mut ask_members, mut lag) = (Instant::now(), Lag::default());
     loop {
         let newest = shared.newest.of(shared.links.group.count());
         match check(link).await {
             Ok(status) => {
                 let lost_entries = lost_entries(&status, newest);
                 link.set_lost_entries(lost_entries.is_some());
+                link.set_lagging(lag.observe(status.applied, newest));
                 let differs =
                     (status.role == DIFFERS).then(|| "its state differs from that of the other replicas".to_owned());
                 let fault = lost_entries.or(differs);

@@ -50,6 +50,7 @@ pub(super) struct ReplicaLink {
     client_address: OnceLock<String>,
     /// Whether the replica leads, but has lost committed entries.
     has_lost_entries: AtomicBool,
+    is_lagging: AtomicBool,
 }
 
 #[derive(Debug)]
@@ -88,6 +89,7 @@ impl ReplicaLink {
             last_status: Mutex::new(None),
             client_address: OnceLock::new(),
             has_lost_entries: AtomicBool::new(false),
+            is_lagging: AtomicBool::new(false),
         }
     }
 
@@ -138,6 +140,14 @@ impl ReplicaLink {
 
     pub(super) fn set_lost_entries(&self, has_lost_entries: bool) {
         self.has_lost_entries.store(has_lost_entries, Ordering::Relaxed);
+    }
+
+    pub(super) fn is_lagging(&self) -> bool {
+        self.is_lagging.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn set_lagging(&self, is_lagging: bool) {
+        self.is_lagging.store(is_lagging, Ordering::Relaxed);
     }
 
     /// Why the last exchange failed; `None` while it is live.

@@ -118,7 +118,8 @@ impl<'a> ReadAttempts<'a> {
             }
             let mut left = links.in_turn(self.turn).filter(|index| self.asked & bit(*index) == 0);
             let mut live = left.clone().filter(|index| links.at(*index).is_live());
-            let responsive = live.clone().find(|index| links.at(*index).is_responsive());
+            let responsive =
+                live.clone().find(|index| links.at(*index).is_responsive() && !links.at(*index).is_lagging());
             if let Some(index) = responsive.or_else(|| live.next()).or_else(|| left.next()) {
                 self.asked |= bit(index);
                 return Some(links.at(index));

@@ -10,7 +10,7 @@ use crate::{
     items::index_state::IndexState,
     items::pages::Pages,
     items::profiles::{Identifier, Profiles},
-    rows::Row,
+    rows::{self, Row, Table},
     search::{Described, Lookup, set_of},
     warehouse::shelf_set::Shelves,
 };
@@ -77,6 +77,27 @@ impl View {
     /// The item with this number, unless it is withdrawn.
     pub fn item(&self, item_number: ItemNumber) -> Option<&Item> {
         self.rows.get(item_number)?.row.live()
+    }
+
+    /// An item's part of the state hash, if its row on disk and its copy in memory both agree with that.
+    pub fn checked_hash(&self, key: &[u8], value: &[u8]) -> Option<u128> {
+        let item_number = rows::read_item_key(key).ok()?;
+        let slot = self.rows.get(item_number)?;
+        let (on_disk, in_memory) =
+            (rows::row_hash(Table::Items, key, value), rows::put_item(item_number, &slot.row).hash());
+        if on_disk == in_memory {
+            return Some(on_disk);
+        }
+        // The row lacks the latest sales, or an earlier release has encoded it.
+        let (mut stored, lacks_sales) = (rows::read_item(value).ok()?, slot.dirty_since > 0);
+        if let (Row::Live(stored), Row::Live(item), true) = (&mut stored, &slot.row, lacks_sales) {
+            (stored.quantity, stored.version) = (item.quantity, item.version);
+        }
+        (rows::put_item(item_number, &stored).hash() == in_memory).then_some(if lacks_sales {
+            in_memory
+        } else {
+            on_disk
+        })
     }
 
     /// Lists items in order of their numbers, and returns whether there are more.

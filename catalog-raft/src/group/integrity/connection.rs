@@ -7,7 +7,7 @@ use catalog_net::frame::{Connected, Purpose, write_frame};
 use tokio::time::{Instant, timeout};
 
 use super::reports::ReportAnswer;
-use crate::{group::proposals::now_ms, network::Identity};
+use crate::{group::agreed_time::Reading, network::Identity};
 
 /// The kind of the frame that carries a `ReplicaReport`, and of its answer.
 pub const REPORT: u8 = 31;
@@ -19,25 +19,38 @@ pub(super) struct ReportConnection {
     name: String,
     address: String,
     connected: Option<Connected>,
-    ahead_ms: Option<i64>,
+    clock: Option<Reading>,
 }
 
 impl ReportConnection {
     pub fn new(id: NodeId, name: &str, address: &str) -> Self {
-        Self { id, name: name.to_owned(), address: address.to_owned(), connected: None, ahead_ms: None }
+        Self { id, name: name.to_owned(), address: address.to_owned(), connected: None, clock: None }
     }
 
     pub fn address(&self) -> &str {
         &self.address
     }
 
-    /// By how many milliseconds this replica's clock was ahead of the other's, if the last exchange has shown that.
-    pub fn ahead_ms(&self) -> Option<i64> {
-        self.ahead_ms
+    /// The other replica's clock, if the last exchange has shown it.
+    pub fn clock(&self) -> Option<Reading> {
+        self.clock
+    }
+
+    /// As [`ReportConnection::exchange`] before any probe. TCP's handshake shows the distance.
+    pub async fn first_exchange(
+        &mut self,
+        own: &Identity,
+        report: &[u8],
+        within: Duration,
+    ) -> Option<(String, ReportAnswer)> {
+        let began = Instant::now();
+        timeout(within, catalog_net::connect(&self.address)).await.ok()?.ok()?;
+        own.links.estimate(self.id, began.elapsed());
+        self.exchange(own, report, within).await
     }
 
     pub async fn connect(&self, own: &Identity, within: Duration) -> io::Result<Connected> {
-        own.connect(self.id, &self.address, Purpose::Probe, within).await
+        own.connect(self.id, &self.address, Purpose::Probe, own.links.timeout(self.id, within)).await
     }
 
     /// Sends an encoded report and returns the replica's name and answer; `None` when it does not answer.
@@ -47,8 +60,8 @@ impl ReportConnection {
         report: &[u8],
         within: Duration,
     ) -> Option<(String, ReportAnswer)> {
-        self.ahead_ms = None;
-        let exchange = timeout(within, async {
+        self.clock = None;
+        let exchange = timeout(own.links.timeout(self.id, within), async {
             let mut connected = match self.connected.take() {
                 Some(connected) => connected,
                 None => self.connect(own, within).await?,
@@ -59,8 +72,9 @@ impl ReportConnection {
             let payload = frame.ok_or(io::ErrorKind::UnexpectedEof)?.payload;
             let (answer, rest) = decode_first(&payload)?;
             // An older release sends no time. If this replica was paused, the time that it reads now is too old.
-            let its_time = decode_first::<u64>(rest).ok().filter(|_| sent.elapsed() <= within);
-            self.ahead_ms = its_time.map(|(its_ms, _)| now_ms().wrapping_sub(its_ms).cast_signed());
+            let its_time =
+                decode_first::<u64>(rest).ok().filter(|_| sent.elapsed() <= within + own.links.round_trip(self.id));
+            self.clock = its_time.map(|(its_ms, _)| Reading::new(its_ms));
             self.connected = Some(connected);
             io::Result::Ok(answer)
         });

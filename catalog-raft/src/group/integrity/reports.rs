@@ -60,6 +60,10 @@ impl From<&ReplicaReport> for KnownReplica {
 }
 
 impl KnownReplica {
+    pub fn is_other_start(&self, report: &ReplicaReport) -> bool {
+        self.incarnation == report.incarnation && self.start != report.start
+    }
+
     /// Whether this comes from a later report of the same start.
     fn is_newer(&self, report: &ReplicaReport) -> bool {
         self.start == report.start && self.sequence > report.sequence

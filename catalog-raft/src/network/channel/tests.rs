@@ -56,6 +56,7 @@ async fn echo(purpose: Purpose, accepts_after: Duration, closes_after: usize) ->
     });
     let own = Arc::new(Identity {
         transport: Default::default(),
+        links: Default::default(),
         cluster: "test".into(),
         name: "catalog-1".into(),
         id: 1,
@@ -127,7 +128,10 @@ async fn a_late_answer_is_not_taken_for_another() {
 async fn a_heartbeat_without_a_response_ends_and_its_connection_is_replaced() {
     let echo = echo(Purpose::RaftHeartbeat, Duration::ZERO, usize::MAX).await;
     let Destination { own, target, peer, .. } = echo.channel.to;
-    let mut client = Network::new(own).new_heartbeat_client(target, &peer).await;
+    let dir = tempfile::tempdir().unwrap();
+    let elections = crate::network::tests::elections(&crate::disk::Db::open(dir.path()).unwrap());
+    let mut client =
+        Network::new(crate::network::Elections { own: own, ..elections }).new_heartbeat_client(target, &peer).await;
     let heartbeat =
         || AppendRequest { vote: Vote::new_committed(1, 1), prev_log_id: None, entries: vec![], leader_commit: None };
     for used in 1..=2 {

@@ -4,13 +4,13 @@ use std::{io, sync::Arc, time::Duration};
 
 use bytes::BytesMut;
 use catalog_model::{
-    encoding::{decode, decode_first},
+    encoding::{decode, decode_first, encode},
     frame::{MAX_PAYLOAD, put_frame},
     protocol::{self, Refusal},
     v2::{self, Request, Response, Submitted, legacy::ResponseForm},
     wire::ResponseEncoding,
 };
-use catalog_net::{OwnedReadHalf, OwnedWriteHalf, frame::FrameReader, send};
+use catalog_net::{OwnedReadHalf, OwnedWriteHalf, frame::FrameReader, send, symptoms::SYMPTOMS};
 use cluster_tls::Principal;
 use server_kit::security::audit::Actor;
 use tokio::{
@@ -52,6 +52,14 @@ impl Peers {
         while let Some(frame) = reader.next().await?
             && !answers.is_closed()
         {
+            if frame.kind == SYMPTOMS {
+                let findings = self.symptoms.findings();
+                let sentences: Vec<_> =
+                    findings.iter().map(|finding| (&finding.replica, finding.to_string())).collect();
+                // The loop ends if the writer has.
+                let _ = answers.send((SYMPTOMS, encode(&sentences))).await;
+                continue;
+            }
             // The id comes first, so that a request of a later version can be refused without losing the others.
             let (id, body) = decode_first::<u64>(&frame.payload)?;
             let (encoding, body) = match frame.kind {

@@ -7,7 +7,7 @@ use http_api::{
     agreement::{self, ReplicaState},
     hint::TOOL,
     outage,
-    symptoms::STALLED_DISK,
+    symptoms::unready_state,
 };
 use local_cluster::launch::{Cluster, State, supervised_in};
 use serde::Serialize;
@@ -63,7 +63,7 @@ pub async fn status(cluster: &Cluster, json: bool) -> anyhow::Result<()> {
         let servers = states.iter().map(|NodeState { node, state, address, .. }| outage::Server {
             name: node,
             address: address.as_deref().unwrap_or_default(),
-            answers: matches!(*state, "up" | "starting" | "stalled"),
+            answers: matches!(*state, "up" | "starting" | "stalled" | "sick"),
         });
         if let Some(why) = outage::explain(&servers.collect::<Vec<_>>(), leader.is_some(), cluster.is_installed) {
             say!("{why}");
@@ -92,11 +92,11 @@ fn state_of(
         *why = format!("{why}; {word}");
     }
     let process = cluster.process(&node);
-    let state = match process.and_then(|process| process.state()) {
-        Some(State::Paused) => "paused",
-        _ if why.as_ref().is_some_and(|why| why.starts_with(STALLED_DISK)) => "stalled",
-        Some(State::Running) if why.is_some() => "starting",
-        None if cluster.is_local(&node) || why.is_some() => "down",
+    let state = match (process.and_then(|process| process.state()), why.as_deref().and_then(unready_state)) {
+        (Some(State::Paused), _) => "paused",
+        (_, Some(state)) => state,
+        (Some(State::Running), _) if why.is_some() => "starting",
+        (None, _) if cluster.is_local(&node) || why.is_some() => "down",
         _ => "up",
     };
     let last = probe::leader(statuses).map(|(_, leads)| leads.last_log);
@@ -127,10 +127,9 @@ fn print(states: &[NodeState]) {
         })
         .collect();
     say!("{}", table(["NODE", "STATE", "ROLE", "TERM", "APPLIED", "LAG", "PID", "ADDRESS", "STATE HASH"], &rows));
-    for node in states
-        .iter()
-        .filter(|node| matches!(node.state, "starting" | "stalled") || (node.state == "down" && node.is_supervised))
-    {
+    for node in states.iter().filter(|node| {
+        matches!(node.state, "starting" | "stalled" | "sick") || (node.state == "down" && node.is_supervised)
+    }) {
         say!("{} does not serve: {}", node.node, node.why.as_deref().unwrap_or("not ready"));
     }
 }

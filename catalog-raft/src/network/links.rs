@@ -1,0 +1,120 @@
+//! What the probes of `probes.rs` have measured of each other replica. Timeouts and the judgement of the leader follow from it.
+
+use std::{
+    collections::BTreeMap,
+    io::ErrorKind,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
+
+use catalog_model::NodeId;
+use tokio::time::Instant;
+
+use super::wire::Condition;
+
+/// Timeouts follow the round trip up to here.
+const LONGEST_ROUND_TRIP: Duration = Duration::from_secs(1);
+/// For a request on a new connection: TCP, TLS, our handshake, and the request itself.
+const ROUND_TRIPS_PER_REQUEST: u32 = 4;
+
+#[derive(Debug, Default)]
+pub struct Links(Mutex<BTreeMap<NodeId, Link>>);
+
+/// The link to one replica.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Link {
+    /// The last round trips, the newest first.
+    recent: [Duration; 3],
+    /// The shortest round trip since this process started.
+    pub best: Option<Duration>,
+    /// When the oldest probe without a response was begun.
+    waiting_since: Option<Instant>,
+    /// How and when the last probe failed, unless it succeeded.
+    pub failure: Option<(ErrorKind, Instant)>,
+    /// What the replica said in its last response.
+    pub(super) condition: Condition,
+}
+
+impl Link {
+    /// The usual round trip. One outlier does not change it.
+    pub fn round_trip(&self) -> Duration {
+        let mut sorted = self.recent;
+        sorted.sort_unstable();
+        sorted[1]
+    }
+
+    /// The round trip at this moment. It grows for as long as a response is missing.
+    pub(super) fn delay(&self) -> Duration {
+        self.recent[0].max(self.waiting_since.map_or(Duration::ZERO, |since| since.elapsed()))
+    }
+}
+
+impl Links {
+    pub fn get(&self, id: NodeId) -> Link {
+        self.lock().get(&id).copied().unwrap_or_default()
+    }
+
+    /// The usual round trip to a replica, for use in a timeout.
+    pub fn round_trip(&self, id: NodeId) -> Duration {
+        self.get(id).round_trip().min(LONGEST_ROUND_TRIP)
+    }
+
+    /// The same for the nearest replica that responds.
+    pub fn nearest(&self) -> Duration {
+        let links = self.lock();
+        let responding = links.values().filter(|link| link.failure.is_none() && link.best.is_some());
+        responding.map(Link::round_trip).min().unwrap_or_default().min(LONGEST_ROUND_TRIP)
+    }
+
+    /// The timeout of a request to a replica, if `nearby` is enough on a local network.
+    pub fn timeout(&self, id: NodeId, nearby: Duration) -> Duration {
+        nearby + self.round_trip(id) * ROUND_TRIPS_PER_REQUEST
+    }
+
+    /// Sets a round trip for the time until the first probe.
+    pub fn estimate(&self, id: NodeId, round_trip: Duration) {
+        self.lock().entry(id).or_default().recent = [round_trip; 3];
+    }
+
+    pub(super) fn sent(&self, id: NodeId) {
+        self.lock().entry(id).or_default().waiting_since.get_or_insert_with(Instant::now);
+    }
+
+    pub(super) fn received(&self, id: NodeId, round_trip: Duration, condition: Condition) {
+        let mut links = self.lock();
+        let link = links.entry(id).or_default();
+        let [last, before, _] = if link.best.is_some() { link.recent } else { [round_trip; 3] };
+        let best = Some(link.best.map_or(round_trip, |best| best.min(round_trip)));
+        *link = Link { recent: [round_trip, last, before], best, waiting_since: None, failure: None, condition };
+    }
+
+    pub(super) fn failed(&self, id: NodeId, how: ErrorKind) {
+        self.lock().entry(id).or_default().failure = Some((how, Instant::now()));
+    }
+
+    pub(super) fn retain(&self, is_member: impl Fn(&NodeId) -> bool) {
+        self.lock().retain(|id, _| is_member(id));
+    }
+
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<NodeId, Link>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn timeouts_grow_and_shrink_with_the_round_trip_but_ignore_an_outlier() {
+        let links = Links::default();
+        let after = |ms| {
+            links.received(2, Duration::from_millis(ms), Condition::default());
+            links.timeout(2, Duration::from_millis(100)).as_millis()
+        };
+        assert_eq!(
+            [1, 900, 1, 1, 150, 150, 2_500, 2_500, 1, 1].map(after),
+            [104, 104, 104, 104, 104, 700, 700, 4_100, 4_100, 104]
+        );
+    }
+}

@@ -1,0 +1,164 @@
+//! Polls the voters about their leader. If a majority has evidence against it, the voter with the longest log is told to stand, as
+//! in a handover.
+
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+    time::Duration,
+};
+
+use bytes::BytesMut;
+use catalog_model::{
+    NodeId,
+    encoding::{decode, encode},
+    frame::put_frame,
+};
+use catalog_net::frame::Purpose;
+use futures::future::join_all;
+use openraft::raft::TransferLeaderRequest;
+use serde::{Serialize, de::DeserializeOwned};
+use tokio::time::timeout;
+
+use super::{
+    channel::{Channel, Destination},
+    identity::Identity,
+    pulses,
+    wire::{LeaderReport, TransferAnswer, TransferFrame, kind},
+};
+use crate::{
+    disk::codec::{StoredLogId, StoredVote},
+    raft::{Membership, Vote},
+    state::Raft,
+};
+
+/// How long a nearby voter may take to respond, in intervals between pulses.
+const RESPONSE_INTERVALS: u32 = 4;
+/// After so many polls with a majority, the logs are not going to rest: a slow leader keeps sending entries.
+const MAX_UNSETTLED: u32 = 10;
+
+/// A voter and the end of its log.
+type Successor = (NodeId, Option<StoredLogId>);
+
+/// The polls about one leader.
+pub(super) struct Succession<'a> {
+    raft: &'a Raft,
+    vote: Vote,
+    leader: &'a str,
+    configs: &'a [BTreeSet<NodeId>],
+    /// The other voters, without the leader. These channels are not those of Raft's votes, which an older replica must not close.
+    voters: BTreeMap<NodeId, Channel>,
+    /// Whom the last poll chose.
+    previous: Option<Successor>,
+    unsettled: u32,
+}
+
+impl<'a> Succession<'a> {
+    pub fn new(raft: &'a Raft, own: &Arc<Identity>, vote: Vote, leader: &'a str, membership: &'a Membership) -> Self {
+        let others = membership.voter_ids().filter(|id| ![own.id, StoredVote::from(vote).node].contains(id));
+        let voters = others.filter_map(|target| {
+            let peer = membership.get_node(&target)?.clone();
+            Some((target, Channel::new(Destination { own: own.clone(), target, peer, purpose: Purpose::RaftVote })))
+        });
+        let (configs, voters) = (membership.get_joint_config(), voters.collect());
+        Self { raft, vote, leader, configs, voters, previous: None, unsettled: 0 }
+    }
+
+    /// Polls the voters once, and nominates a successor if they agree. `own` is this replica's report.
+    pub async fn decide(&mut self, own: impl Future<Output = Option<LeaderReport>>) {
+        let chosen = successor(self.configs, &self.poll(own).await);
+        self.unsettled = chosen.map_or(0, |_| self.unsettled + 1);
+        // Two polls must agree: a voter that is still appending the leader's last entries would reject a shorter log.
+        if let Some(successor) = chosen.filter(|_| chosen == self.previous || self.unsettled >= MAX_UNSETTLED) {
+            tracing::info!(
+                "a majority finds {} gone or too slow: replica {} stands for election",
+                self.leader,
+                successor.0
+            );
+            self.nominate(successor).await;
+        }
+        self.previous = chosen;
+    }
+
+    /// The reports of the voters that still follow this leader.
+    async fn poll(&mut self, own: impl Future<Output = Option<LeaderReport>>) -> BTreeMap<NodeId, LeaderReport> {
+        let (raft, vote, mut requests) = (self.raft, StoredVote::from(self.vote), Vec::new());
+        for (id, channel) in &mut self.voters {
+            requests.push(async move {
+                (*id, request(raft, channel, kind::LEADER_CHECK, vote, kind::LEADER_REPORT).await.flatten())
+            });
+        }
+        let (mut reports, own) = tokio::join!(join_all(requests), own);
+        reports.push((*raft.node_id(), own));
+        reports.into_iter().filter_map(|(id, report)| Some((id, report?))).collect()
+    }
+
+    /// Hands over on the leader's behalf. A replica that has voted since then ignores it. If it fails, Raft's timeouts apply.
+    async fn nominate(&mut self, (id, last_log_id): Successor) {
+        let transfer = TransferLeaderRequest::new(self.vote, id, last_log_id.map(Into::into));
+        let _ = self.raft.handle_transfer_leader(transfer.clone()).await;
+        if let Some(channel) = self.voters.get_mut(&id) {
+            let frame = TransferFrame::from(transfer);
+            request::<TransferAnswer>(self.raft, channel, kind::TRANSFER, frame, kind::TRANSFER_ANSWER).await;
+        }
+    }
+}
+
+/// A voter's response; `None` if there is none in time.
+async fn request<T: DeserializeOwned>(
+    raft: &Raft,
+    channel: &mut Channel,
+    kind: u8,
+    body: impl Serialize,
+    response_kind: u8,
+) -> Option<T> {
+    let mut frame = BytesMut::new();
+    put_frame(&mut frame, kind, &encode(&body));
+    let response =
+        timeout(channel.timeout(response_timeout(raft)), channel.ask(&frame, response_kind)).await.ok()?.ok()?;
+    decode(&response.payload).ok()
+}
+
+pub(super) fn response_timeout(raft: &Raft) -> Duration {
+    pulses::interval(raft) * RESPONSE_INTERVALS
+}
+
+/// The voter to elect, if a majority of each configuration finds the leader gone. The lowest id breaks a tie, so that all who poll
+/// choose the same one.
+fn successor(configs: &[BTreeSet<NodeId>], reports: &BTreeMap<NodeId, LeaderReport>) -> Option<Successor> {
+    let has_evidence = |id: &&NodeId| reports.get(id).is_some_and(|report| report.is_gone);
+    if configs.iter().any(|config| config.iter().filter(has_evidence).count() <= config.len() / 2) {
+        return None;
+    }
+    reports.iter().map(|(id, report)| (*id, report.last_log_id)).max_by_key(|(id, last)| (*last, Reverse(*id)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each report is an id, whether it has evidence, and the term and index of its last entry.
+    fn chosen(configs: &[&[NodeId]], reports: &[(NodeId, bool, u64, u64)]) -> Option<NodeId> {
+        let configs: Vec<_> = configs.iter().map(|config| config.iter().copied().collect()).collect();
+        let reports = reports.iter().map(|&(id, is_gone, term, index)| {
+            (id, LeaderReport { is_gone, last_log_id: Some(StoredLogId { term, index }) })
+        });
+        successor(&configs, &reports.collect()).map(|(id, _)| id)
+    }
+
+    #[test]
+    fn a_majority_of_each_configuration_must_have_evidence() {
+        let two = [(2, true, 1, 9), (3, true, 1, 9)];
+        assert_eq!(chosen(&[&[1, 2, 3]], &two), Some(2));
+        assert_eq!(chosen(&[&[1, 2, 3]], &two[..1]), None, "the other is silent, or of an older version");
+        assert_eq!(chosen(&[&[1, 2, 3]], &[two[0], (3, false, 1, 9)]), None);
+        assert_eq!(chosen(&[&[1, 2, 3, 4]], &two), None);
+        assert_eq!(chosen(&[&[1, 2, 3], &[1, 2, 4]], &two), None);
+    }
+
+    #[test]
+    fn the_most_recent_log_is_chosen() {
+        assert_eq!(chosen(&[&[1, 2, 3]], &[(2, true, 1, 9), (3, true, 1, 10)]), Some(3));
+        assert_eq!(chosen(&[&[1, 2, 3]], &[(2, true, 1, 9), (3, true, 2, 8)]), Some(3));
+    }
+}
