@@ -4,6 +4,7 @@
 //! day, and of an order forever, so a repeated write takes effect once.
 
 mod attempt;
+mod hedge;
 mod request;
 
 use std::{
@@ -15,7 +16,10 @@ use reqwest::Client;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep};
 
-use self::attempt::Attempt;
+use self::{
+    attempt::Attempt,
+    hedge::{HEDGE_AFTER, Hedged, Hedges},
+};
 pub use self::{
     attempt::{Answer, distrust},
     request::{RequestError, StoreRequest, path_with},
@@ -37,6 +41,7 @@ pub struct Store {
     http: Client,
     /// Selects the front end that is asked: the one that answered last.
     at: AtomicUsize,
+    hedges: Hedges,
     timeout: Duration,
 }
 
@@ -63,7 +68,7 @@ pub fn client(cluster: &Cluster) -> Result<Client, Failure> {
 impl Store {
     /// `timeout`: time limit for one request, including its retries.
     pub fn new(cluster: Cluster, timeout: Duration) -> Result<Self, Failure> {
-        Ok(Self { http: client(&cluster)?, cluster, at: AtomicUsize::new(0), timeout })
+        Ok(Self { http: client(&cluster)?, cluster, at: AtomicUsize::new(0), hedges: Hedges::default(), timeout })
     }
 
     /// Time limit for one request, including its retries.
@@ -95,7 +100,7 @@ impl Store {
         let (mut doubt, mut attempts, mut pause) = (None, 0, PAUSES_MS.0);
         loop {
             let left = deadline.saturating_duration_since(Instant::now());
-            let attempt = attempt::send(&self.http, request, self.front(), left.min(self.cluster.timeout)).await;
+            let attempt = self.attempt(request, left.min(self.cluster.timeout), &mut doubt).await;
             let (why, mut wait) = match attempt {
                 Attempt::Answered(answer) => return Ok(Answer { doubt: doubt.is_some(), ..answer }),
                 // This attempt did nothing, and the store no longer knows about the earlier one.
@@ -148,6 +153,22 @@ impl Store {
             }
             sleep(wait).await;
         }
+    }
+
+    /// Asks the current front end, and the next one too if that takes long. The one whose result this is becomes the current one.
+    async fn attempt(&self, request: &StoreRequest, timeout: Duration, doubt: &mut Option<String>) -> Attempt {
+        let (fronts, at) = (&self.cluster.fronts, self.at.load(Relaxed));
+        let front = |is_second| &fronts[(at + usize::from(is_second)) % fronts.len()];
+        let send = |is_second, timeout| attempt::send(&self.http, request, front(is_second), timeout);
+        let second = (fronts.len() > 1 && timeout > HEDGE_AFTER + TO_ANSWER).then(|| send(true, timeout - HEDGE_AFTER));
+        let Hedged { attempt, is_second, other_is_open } = self.hedges.race(send(false, timeout), second).await;
+        if other_is_open && request.is_write() {
+            *doubt = Some(format!("{}: no response came", front(!is_second)));
+        }
+        if is_second {
+            self.at.store(at + 1, Relaxed);
+        }
+        attempt
     }
 
     /// The failure of a command whose request failed. `hint`: what to do if the outcome is unknown.

@@ -14,7 +14,7 @@ use http_api::{
     agreement::{self, ReplicaState},
     hint::TOOL,
     outage,
-    symptoms::STALLED_DISK,
+    symptoms::unready_state,
 };
 use reqwest::Client;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
@@ -277,7 +277,7 @@ async fn server(http: &Client, scheme: &str, seen: ServerView) -> Server {
         Ok(answer) if answer.status().is_success() => ("up", None),
         Ok(answer) => {
             let why = why(&answer.bytes().await.unwrap_or_default());
-            (if why.starts_with(STALLED_DISK) { "stalled" } else { "starting" }, Some(why))
+            (unready_state(&why).unwrap_or("starting"), Some(why))
         }
         Err(_) if active => ("up", None),
         Err(_) => ("down", None),
@@ -374,7 +374,7 @@ fn print(tools: &mut Tools, servers: &[Server]) -> Result<(), Failure> {
     };
     let rows: Vec<_> = servers.iter().map(row).collect();
     tools.out.line(table(["NODE", "STATE", "ROLE", "TERM", "APPLIED", "LAG", "ADDRESS", "STATE HASH"], &rows))?;
-    for server in servers.iter().filter(|server| matches!(server.state, "starting" | "stalled")) {
+    for server in servers.iter().filter(|server| matches!(server.state, "starting" | "stalled" | "sick")) {
         let why = server.why.as_deref().unwrap_or("not ready");
         tools.out.line(format_args!("{} does not serve: {why}", server.node))?;
     }

@@ -1,0 +1,111 @@
+//! Sends a request to a second front end when the first is slow to respond, so that a dead machine costs no timeout.
+
+use std::{
+    pin::pin,
+    sync::atomic::{AtomicU32, Ordering::Relaxed},
+    time::Duration,
+};
+
+use futures::future::{Either, select};
+use tokio::time::timeout;
+
+use super::attempt::Attempt;
+
+pub(super) const HEDGE_AFTER: Duration = Duration::from_millis(250);
+/// So many requests pay for one second attempt.
+const COST: u32 = 10;
+/// The most second attempts in a row.
+const BURST: u32 = 3;
+
+/// Bounds second attempts, so that they add little to an overload.
+#[derive(Debug, Default)]
+pub(super) struct Hedges {
+    debt: AtomicU32,
+}
+
+pub(super) struct Hedged {
+    pub attempt: Attempt,
+    pub is_second: bool,
+    /// Whether the other attempt may have taken effect.
+    pub other_is_open: bool,
+}
+
+impl Hedges {
+    /// The first result that decides the request, or else the last one. `second` is dropped unless it is needed.
+    pub async fn race(
+        &self,
+        first: impl Future<Output = Attempt>,
+        second: Option<impl Future<Output = Attempt>>,
+    ) -> Hedged {
+        let alone = |attempt| Hedged { attempt, is_second: false, other_is_open: false };
+        let _ = self.debt.fetch_update(Relaxed, Relaxed, |debt| debt.checked_sub(1));
+        let mut first = pin!(first);
+        if let Ok(attempt) = timeout(HEDGE_AFTER, &mut first).await {
+            return alone(attempt);
+        }
+        let borrow = |debt| Some(debt + COST).filter(|debt| *debt <= COST * BURST);
+        let Some(second) = second.filter(|_| self.debt.fetch_update(Relaxed, Relaxed, borrow).is_ok()) else {
+            return alone(first.await);
+        };
+        let second = pin!(second);
+        let (attempt, is_second, other) = match select(first, second).await {
+            Either::Left((attempt, other)) => (attempt, false, Either::Left(other)),
+            Either::Right((attempt, other)) => (attempt, true, Either::Right(other)),
+        };
+        if decides(&attempt, is_second) {
+            return Hedged { attempt, is_second, other_is_open: true };
+        }
+        Hedged { other_is_open: matches!(attempt, Attempt::Unknown(..)), attempt: other.await, is_second: !is_second }
+    }
+}
+
+fn decides(attempt: &Attempt, is_second: bool) -> bool {
+    match attempt {
+        Attempt::Answered(_) => true,
+        // The first front end may know the token or the route, and be doing the work.
+        Attempt::Refused(problem) if is_second => {
+            !matches!(&*problem.code, "token-needed" | "not-permitted") && !problem.is_from_old_server()
+        }
+        Attempt::Refused(_) => true,
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::pending;
+
+    use tokio::time::{Instant, sleep};
+
+    use super::{super::Answer, *};
+
+    async fn responds_after(ms: u64) -> Attempt {
+        sleep(Duration::from_millis(ms)).await;
+        let (headers, body) = Default::default();
+        Attempt::Answered(Answer { revision: None, etag: None, headers, body, doubt: false })
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_silent_front_end_costs_a_quarter_of_a_second_and_leaves_doubt() {
+        let began = Instant::now();
+        let hedged = Hedges::default().race(pending(), Some(responds_after(10))).await;
+        assert!(hedged.is_second && hedged.other_is_open);
+        assert_eq!(began.elapsed().as_millis(), 260);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_failed_second_attempt_does_not_end_the_first() {
+        let refused = async { Attempt::NotDone(String::new(), Duration::ZERO) };
+        let hedged = Hedges::default().race(responds_after(900), Some(refused)).await;
+        assert!(matches!(hedged, Hedged { attempt: Attempt::Answered(_), is_second: false, other_is_open: false }));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_slow_store_gets_a_tenth_more_requests() {
+        let (hedges, mut doubled) = (Hedges::default(), 0);
+        for _ in 0..200 {
+            doubled += u32::from(hedges.race(responds_after(900), Some(responds_after(900))).await.other_is_open);
+        }
+        assert_eq!(doubled, 22);
+    }
+}
