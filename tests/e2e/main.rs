@@ -25,6 +25,7 @@ mod profiles;
 mod proxies;
 mod reads;
 mod released;
+mod repair;
 mod reports;
 mod reset;
 mod restarts;

@@ -4,11 +4,16 @@ use std::{
     fs::{self, Permissions},
     os::unix::fs::PermissionsExt,
     process::Stdio,
+    time::Duration,
 };
 
 use anyhow::ensure;
 use serde_json::json;
-use tests::{Options, Request, TestCluster, disk::Disk, eventually};
+use tests::{
+    Options, Request, TestCluster,
+    disk::{Disk, damage},
+    eventually,
+};
 use tokio::process::Command;
 
 use crate::{backup::sh, shop::Shop};
@@ -113,6 +118,56 @@ async fn a_replica_with_a_wrong_clock_is_made_leader_only_by_force() {
         assert!(!cluster.ctl(&["transfer-leader"]).await.contains(&wrong));
     }
     sh(&cluster, &format!("catalogctl transfer-leader {wrong} --force"), 0, &format!("{wrong} leads now")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_wrong_clock_opens_no_sale_and_dates_no_order_but_a_majority_does() {
+    let (cluster, disk) =
+        TestCluster::start_after("clock-sale", Options::new().steady(), |cluster| Disk::prepare(cluster).unwrap())
+            .await;
+    let (shop, wrong, year) = (Shop::new(&cluster), cluster.leader().await, 365 * 86_400_000);
+    let (limited, plain) = (shop.own_item(1, 100).await.number, shop.own_item(1, 100).await.number);
+    let tomorrow = format!("{:.0}", jiff::Timestamp::now() + Duration::from_secs(86_400));
+    shop.patch(&format!("/v1/items/{limited}"), json!({"opens_at": tomorrow})).await.expect(200);
+    let order_limited =
+        async || shop.post("/v1/orders", json!({"lines": [{"item_number": limited, "quantity": 1}]})).await;
+    let is_today = async |key| shop.order_with_retries(key, plain).await["time"].as_str().unwrap() < tomorrow.as_str();
+
+    disk.shift_clock(&wrong, year);
+    assert!(is_today("at-once").await);
+    cluster.wait_for_log(&wrong, "s ahead of the other replicas").await;
+    // Now it starts with the wrong clock, and so sees no jump.
+    cluster.stop(&wrong).await;
+    cluster.restart(&wrong).await;
+    cluster.ctl(&["transfer-leader", &wrong, "--force"]).await;
+    assert!(is_today("restarted").await);
+    tokio::time::sleep(Duration::from_millis(400)).await;
+    order_limited().await.expect(409);
+
+    cluster.catalogs().iter().for_each(|node| disk.shift_clock(node, year));
+    eventually("the sale opens", || async { (order_limited().await.status == 201).then_some(()).ok_or("not yet") })
+        .await;
+    assert!(!is_today("corrected").await);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_clone_of_a_running_replica_is_refused_and_the_original_stays() {
+    let cluster = TestCluster::start("clone", Options::new().steady()).await;
+    let original = cluster.followers().await.remove(0);
+    cluster.wait_caught_up().await;
+    // Its next report makes it sync, and by then the others have probed it.
+    tokio::time::sleep(Duration::from_millis(2_500)).await;
+    damage::copy(&cluster.data(&original), &cluster.data("clone").join(&original)).unwrap();
+    // As on another host: the same addresses in the layout, but nobody reaches it there.
+    let node = cluster.cluster.layout.catalogs.iter().find(|node| node.name == original).unwrap();
+    let (peer, free) = (format!("peer = \"{}\"", node.peer), local_cluster::launch::free_addresses(2).unwrap());
+    let listen = format!("{peer}\nlisten_peer = \"{}\"\nlisten_client = \"{}\"", free[0], free[1]);
+    let layout = fs::read_to_string(cluster.data("layout.toml")).unwrap().replace(&peer, &listen);
+    fs::write(cluster.data("clone.toml"), layout).unwrap();
+    let start = format!("timeout 30 bin/catalog-raft -c clone.toml --run-dir clone -i {}", node.id);
+    sh(&cluster, &start, 1, "this is a copy of its folder").await;
+    cluster.kill("leader").await;
+    Shop::new(&cluster).order_with_retries("after", 1).await;
 }
 
 /// The server sees a folder of the test as its cgroup, in a mount namespace of its own.

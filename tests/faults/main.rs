@@ -13,6 +13,7 @@ mod overload;
 mod processes;
 mod restore;
 mod seeded;
+mod sick_machine;
 mod silent_leader;
 mod skus;
 mod stalls;

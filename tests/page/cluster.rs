@@ -3,7 +3,7 @@
 use std::time::Instant;
 
 use serde_json::Value;
-use tests::{Client, Options, TestCluster};
+use tests::{Client, Options, TestCluster, net::Link};
 
 use crate::browser::browser;
 
@@ -75,5 +75,18 @@ async fn the_failure_and_return_of_an_order_server_are_shown() {
     cluster.restart("order-2").await;
     browser.until_text("[data-node=order-2]", "Ready").await;
     browser.until_text(".events", "order-2 answers again").await;
+    browser.is_content().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_sick_machine_is_shown_with_its_symptom() {
+    let Some(browser) = browser("a_sick_machine_is_shown_with_its_symptom").await else { return };
+    let cluster = TestCluster::start("page-sick", Options::new().proxied()).await;
+    browser.go(&(cluster.front() + "/#cluster")).await;
+    cluster.set_machine_link("catalog-3", Link { largest: Some(1_400), ..Link::default() });
+    browser.until_text(&card("catalog-3"), "check the MTU").await;
+    browser.until_text(".headline", "Sick: catalog-3").await;
+    cluster.net().heal();
+    browser.until_text(".headline", "All servers answer").await;
     browser.is_content().await;
 }

@@ -23,7 +23,7 @@ pub const OVERVIEW: &[Highlight] = &[READ, ORDER, ONE_ORDER, ARRIVALS, CHECKOUT,
 pub const CHART: &[Highlight] = &[READ, BUY, ALONE];
 
 /// The tables, by the name of their block in the page.
-pub const TABLES: [(&str, &[Highlight]); 7] = [
+pub const TABLES: [(&str, &[Highlight]); 8] = [
     (
         "headlines",
         &[
@@ -64,6 +64,19 @@ pub const TABLES: [(&str, &[Highlight]); 7] = [
             ("Time for the restarted replica to catch up", "failover", "caught up"),
             ("Requests refused", "failover", "refused"),
             ("Orders lost or duplicated", "failover", "lost or duplicated"),
+        ],
+    ),
+    (
+        "sick",
+        &[
+            ("No fault", "sick", "no fault"),
+            ("Its first address is dead", "sick", "dead"),
+            ("Its first address is cut off", "sick", "cut off"),
+            ("The leader's machine is delayed by 80 ms each way", "sick", "delayed"),
+            ("The leader's machine drops large packets", "sick", "large"),
+            ("An election while all syncs take 300 ms", "sick", "syncs"),
+            ("The leader's process is killed", "sick", "killed"),
+            ("The leader falls silent", "sick", "silent"),
         ],
     ),
     (

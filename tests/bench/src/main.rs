@@ -29,6 +29,7 @@ mod rows;
 mod settings;
 mod setup;
 mod shop;
+mod sick;
 mod store;
 mod system;
 mod turns;
@@ -78,6 +79,7 @@ async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, repo
         let large = async |report: &mut Report| baseline::large_ledger(settings, programs, driver, report).await;
         report.attempt("baseline-ledger", large).await;
     }
+    report.attempt("sick", async |report| sick::run(settings, report).await).await;
     report.attempt("cost", async |report| cost::run(settings, report).await).await;
     report.attempt("items", async |report| growth::items(settings, driver, report).await).await;
     report.attempt("skus", async |report| profiles::rates(settings, driver, report).await).await;

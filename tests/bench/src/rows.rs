@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// All rows, each with its groups.
-pub static ROWS: [(&str, &[&str]); 33] = [
+pub static ROWS: [(&str, &[&str]); 34] = [
     ("item", &["peers", "shop"]),
     ("order", &["peers", "shop"]),
     ("arrivals", &["peers", "shop"]),
@@ -28,6 +28,7 @@ pub static ROWS: [(&str, &[&str]); 33] = [
     ("idle", &["peers"]),
     ("failover", &["peers", "questions"]),
     ("silent", &["peers", "questions"]),
+    ("sick", &["peers", "questions"]),
     ("follower", &["questions"]),
     ("consistency", &["questions"]),
     ("items", &["growth"]),

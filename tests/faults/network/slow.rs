@@ -49,7 +49,7 @@ async fn a_follower_on_a_narrow_link_does_not_delay_the_others() {
 }
 
 /// A new connection takes longer than a heartbeat may. The next heartbeat uses the connection that is open by then. The
-/// layout has the times that the guide recommends for such distances.
+/// layout has the times that earlier releases needed for such distances.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn distant_replicas_elect_a_leader_that_stays() {
     let options = Options::new().raft("heartbeat_ms", 240).raft("election_min_ms", 960).raft("election_max_ms", 1680);

@@ -101,6 +101,10 @@ impl Scenario {
                 self.expect(path, 503, BY_DEADLINE).await?;
             }
         }
+        sleep(RECOVERY).await;
+        for path in ["/lookup/1", BUY, "/update_c/1/1", "/readyz"] {
+            self.expect(path, 503, AT_ONCE).await.context("after a long time")?;
+        }
         Ok(())
     }
 

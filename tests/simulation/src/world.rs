@@ -95,16 +95,10 @@ impl<'a> World<'a> {
                 }
             });
         }
-        let servers = Servers {
-            catalogs: layout.catalogs.iter().map(|node| node.name.clone()).collect(),
-            orders: layout.orders.iter().map(|node| node.name.clone()).collect(),
-            fronts: layout.frontends.iter().map(|node| node.name.clone()).collect(),
-            leader: None,
-        };
         Self {
             sim,
             layer,
-            servers,
+            servers: Servers::of(layout),
             active: BTreeMap::new(),
             down: BTreeSet::new(),
             starts_empty,

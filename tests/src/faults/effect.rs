@@ -3,6 +3,7 @@
 use std::{collections::BTreeMap, time::Duration};
 
 use catalog_net::client::CatalogClient;
+use cluster_config::Layout;
 use tokio::time::Instant;
 
 use super::{
@@ -69,6 +70,15 @@ pub struct Effect {
 }
 
 impl Servers {
+    pub fn of(layout: &Layout) -> Self {
+        Self {
+            catalogs: layout.catalogs.iter().map(|node| node.name.clone()).collect(),
+            orders: layout.orders.iter().map(|node| node.name.clone()).collect(),
+            fronts: layout.frontends.iter().map(|node| node.name.clone()).collect(),
+            leader: None,
+        }
+    }
+
     fn catalog(&self, victim: Victim) -> &String {
         match (victim, &self.leader) {
             (Victim::Leader, Some(leader)) => leader,

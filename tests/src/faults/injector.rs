@@ -63,14 +63,12 @@ pub struct FaultInjector<'a> {
 
 impl<'a> FaultInjector<'a> {
     pub fn new(cluster: &'a TestCluster, disks: &'a Disks, plan: &Plan) -> Self {
-        let names = |kind: &str| cluster.cluster.nodes().into_iter().filter(|node| node.starts_with(kind)).collect();
-        let (catalogs, orders, fronts) = (cluster.catalogs(), names("order"), names("frontend"));
         Self {
             cluster,
             disks,
             seed: plan.seed,
             mixed: plan.mixed,
-            servers: Servers { catalogs, orders, fronts, leader: None },
+            servers: Servers::of(&cluster.cluster.layout),
             active: BTreeMap::new(),
             strangers: BTreeMap::new(),
             starved: BTreeMap::new(),

@@ -229,7 +229,7 @@ impl Kind {
     /// behind that a snapshot is needed; time for a copied folder to become outdated; time for a handover to begin.
     pub const fn takes_effect_after(self) -> Duration {
         match self {
-            Self::SyncFails | Self::LostSuccessor => Duration::from_millis(300),
+            Self::SyncFails | Self::LostSuccessor | Self::Sick(Sickness::Delay) => Duration::from_millis(300),
             Self::SnapshotStall => Duration::from_millis(3000),
             Self::SnapshotDeath => Duration::from_millis(1200),
             Self::OldFolder => Duration::from_millis(3500),

@@ -12,7 +12,10 @@ use super::{
     effect::{Effect, Servers, both_ways},
     plan::{Fault, Planned, Victim},
 };
-use crate::net::{ANYBODY, Cut, Link};
+use crate::{
+    TestCluster,
+    net::{ANYBODY, Cut, Link, Pair},
+};
 
 /// Of random seeds, one in so many is such an episode. It shares no factor with the number of cases, so all of them come up.
 pub const ONE_SEED_IN: u64 = 7;
@@ -75,15 +78,14 @@ impl Sickness {
         // Log-uniform, so that mild cases are as frequent as grave ones.
         let scaled = |mildest: f64, gravest: f64| mildest * (gravest / mildest).powf(severity);
         let ms = |mildest, gravest| Duration::from_secs_f64(scaled(mildest, gravest) / 1000.0);
-        let around = |replica: &str| {
-            let (here, elsewhere) = servers.split_at_machine(replica);
-            // The proxy before an order server cannot tell front ends apart, so that of the same machine suffers too.
-            let order: Vec<_> = here.iter().filter(|node| servers.orders.contains(node)).cloned().collect();
-            [both_ways(&here, &elsewhere), both_ways(&order, &[ANYBODY.to_owned()])].concat()
-        };
-        let (links, normal) = (|link| Effect::links(around(victim), link), Link::default());
+        let (links, normal) = (|link| Effect::links(around(victim, servers), link), Link::default());
         match self {
-            Self::Delay => links(Link { latency: ms(30.0, 1_000.0), ..normal }),
+            Self::Delay => {
+                // It builds up, as on a link that downloads fill. A sudden delay would just look like silence.
+                let latency = ms(30.0, 600.0);
+                let then = Some(Box::new(links(Link { latency, ..normal })));
+                Effect { then, ..links(Link { latency: latency / 2, ..normal }) }
+            }
             Self::Jitter => links(Link { jitter: ms(50.0, 1_000.0), ..normal }),
             Self::NarrowLink => links(Link { rate: Some(scaled(125_000.0, 4_000.0) as u64), ..normal }),
             Self::LargePacketsLost => links(Link { largest: Some(1_400), ..normal }),
@@ -98,11 +100,27 @@ impl Sickness {
                 Effect { slow, ..Effect::default() }
             }
             Self::AllDistant => {
-                let pairs = servers.catalogs.iter().flat_map(|replica| around(replica)).collect();
+                let pairs = servers.catalogs.iter().flat_map(|replica| around(replica, servers)).collect();
                 Effect::links(pairs, Link { latency: Duration::from_millis(75), ..normal })
             }
         }
     }
+}
+
+impl TestCluster {
+    /// Gives the machine of `replica` this link to all other machines, in both directions.
+    pub fn set_machine_link(&self, replica: &str, link: Link) {
+        let links = around(replica, &Servers::of(&self.cluster.layout));
+        self.net().replace(links.into_iter().map(|pair| (pair, link)).collect());
+    }
+}
+
+/// The links between the machine of `replica` and the others.
+fn around(replica: &str, servers: &Servers) -> Vec<Pair> {
+    let (here, elsewhere) = servers.split_at_machine(replica);
+    // The proxy before an order server cannot tell front ends apart, so that of the same machine suffers too.
+    let order: Vec<_> = here.iter().filter(|node| servers.orders.contains(node)).cloned().collect();
+    [both_ways(&here, &elsewhere), both_ways(&order, &[ANYBODY.to_owned()])].concat()
 }
 
 impl Plan {

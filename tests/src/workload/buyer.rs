@@ -299,9 +299,10 @@ fn request(front: &str, write: &Write) -> Vec<u8> {
             ("/update_q/".to_owned(), format!("{{\"item_number\": {item}, \"quantity\": {delta}}}"))
         }
         Operation::AddStock(item, delta) => (format!("/update_q/{item}/{delta}"), String::new()),
-        Operation::SetCost(item, cost @ DESCRIBED_COST..) => {
-            (format!("/v1/items/{item}"), format!("{{\"cost\": {cost}, \"attributes\": {{\"description\": \"{cost:x<2000}\"}}}}"))
-        }
+        Operation::SetCost(item, cost @ DESCRIBED_COST..) => (
+            format!("/v1/items/{item}"),
+            format!("{{\"cost\": {cost}, \"attributes\": {{\"description\": \"{cost:x<2000}\"}}}}"),
+        ),
         Operation::SetCost(item, cost) if post => (format!("/v1/items/{item}"), format!("{{\"cost\": {cost}}}")),
         Operation::SetCost(item, cost) => (format!("/update_c/{item}/{cost}"), String::new()),
         Operation::Order(lines) => {

@@ -15,6 +15,8 @@ pub(super) const SLACK: Duration = Duration::from_secs(2);
 const PAUSE: Duration = Duration::from_millis(300);
 /// How late the greatest term of the replicas is known.
 const TERM_LATE: Duration = Duration::from_millis(1500);
+/// How long after a majority of the clocks was set the leader may follow them.
+const AGREED_WITHIN: Duration = Duration::from_millis(1500);
 
 /// When clients learnt of which revision, and what happened to clocks.
 #[derive(Debug)]
@@ -97,7 +99,7 @@ impl<'a> Times<'a> {
     /// clock differs.
     fn jumps(&self, from: Duration, to: Duration) -> u32 {
         let clocks = &self.history.selling.clocks;
-        let steps = clocks.iter().filter(|step| step.start <= to && step.end >= from).count();
+        let steps = clocks.iter().filter(|step| step.start <= to && step.end + AGREED_WITHIN >= from).count();
         let differed = clocks.iter().rev().find(|step| step.end < from).is_some_and(|step| step.differs);
         let changes = if steps > 0 || differed { self.terms_between(from, to) } else { 0 };
         u32::try_from(steps as u64 + changes).unwrap_or(u32::MAX)
