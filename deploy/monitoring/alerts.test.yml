@@ -330,6 +330,32 @@ tests:
         exp_samples:
           - {labels: '{alertname="CatalogDiskStalled", cluster="bad"}', value: 1}
 
+  - name: two replicas name one sick machine; a short symptom does not count
+    interval: 1m
+    input_series:
+      - {series: 'catalog_symptom_info{cluster="bad", instance="a", replica="catalog-3", symptom="slow_responses"}', values: 1x9}
+      - {series: 'catalog_symptom_info{cluster="bad", instance="b", replica="catalog-3", symptom="slow_responses"}', values: 1x9}
+      - {series: 'catalog_symptom_info{cluster="good", instance="z", replica="catalog-1", symptom="slow_disk"}', values: 1 stale}
+      - {series: 'catalog_symptom_info{cluster="good", instance="z", replica="catalog-1", symptom="none"}', values: _ 1x8}
+    promql_expr_test:
+      - {eval_time: 0m, exp_samples: [], expr: *firing}
+      - eval_time: 2m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogMachineSick", cluster="bad"}', value: 1}
+
+  - name: a snapshot is found damaged at a start
+    interval: 1m
+    input_series:
+      - {series: 'catalog_damaged_snapshots_total{cluster="bad", instance="a"}', values: 1x370}
+      - {series: 'catalog_damaged_snapshots_total{cluster="good", instance="z"}', values: 0x370}
+    promql_expr_test:
+      - eval_time: 2m
+        expr: *firing
+        exp_samples:
+          - {labels: '{alertname="CatalogSnapshotDamaged", cluster="bad"}', value: 1}
+      - {eval_time: 365m, exp_samples: [], expr: *firing}
+
   - name: snapshots keep failing; a single failure does not count
     interval: 1m
     input_series:

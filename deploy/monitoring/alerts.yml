@@ -71,6 +71,22 @@ groups:
           summary: "The disk of {{ $labels.instance }} has not finished a sync for {{ $value | humanizeDuration }}."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-disk-is-stalled
 
+      - alert: CatalogMachineSick
+        expr: max by (cluster, replica, symptom) (catalog_symptom_info unless catalog_symptom_info{symptom="none"})
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The machine of {{ $labels.replica }} in {{ $labels.cluster }} is sick: {{ $labels.symptom }}."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-machine-is-sick
+
+      - alert: CatalogSnapshotDamaged
+        # Damage is often found at a start, before the first scrape, so increase() would miss it.
+        expr: catalog_damaged_snapshots_total > 0 unless catalog_damaged_snapshots_total == catalog_damaged_snapshots_total offset 6h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has found its snapshot damaged, so its disk may be failing."
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-snapshot-was-damaged
+
       - alert: CatalogSnapshotsFailing
         expr: increase(catalog_snapshot_failures_total[5m]) > 0
         for: 10m
