@@ -131,7 +131,7 @@ async fn a_heartbeat_without_a_response_ends_and_its_connection_is_replaced() {
     let dir = tempfile::tempdir().unwrap();
     let elections = crate::network::tests::elections(&crate::disk::Db::open(dir.path()).unwrap());
     let mut client =
-        Network::new(crate::network::Elections { own: own, ..elections }).new_heartbeat_client(target, &peer).await;
+        Network::new(crate::network::Elections { own, ..elections }).new_heartbeat_client(target, &peer).await;
     let heartbeat =
         || AppendRequest { vote: Vote::new_committed(1, 1), prev_log_id: None, entries: vec![], leader_commit: None };
     for used in 1..=2 {
