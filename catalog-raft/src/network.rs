@@ -15,6 +15,7 @@ mod channel;
 mod client;
 mod elections;
 mod failover;
+mod fence;
 mod heartbeats;
 mod identity;
 mod links;

@@ -30,7 +30,7 @@ impl Elections {
     }
 
     /// How long the next step of an election may take. A vote may wait for an earlier sync, and for a new connection.
-    fn step(&self) -> Duration {
+    pub(super) fn step(&self) -> Duration {
         (self.db.syncs().recent() + self.own.links.nearest()) * 3
     }
 }

@@ -31,6 +31,7 @@ use tokio::{
 
 use super::{
     elections::Elections,
+    fence::Fence,
     links::Links,
     probes,
     progress::Progress,
@@ -60,6 +61,7 @@ pub struct Failover {
     elections: Elections,
     silence: Silence,
     progress: Progress,
+    fence: Arc<Fence>,
     watched: Mutex<Watched>,
     /// There may be new evidence.
     news: Arc<Notify>,
@@ -74,8 +76,8 @@ struct Watched {
 
 impl Failover {
     pub fn new(raft: Raft, elections: Elections) -> Arc<Self> {
-        let (silence, progress, watched, news) = Default::default();
-        Arc::new(Self { raft, elections, silence, progress, watched, news })
+        let (silence, progress, fence, watched, news) = Default::default();
+        Arc::new(Self { raft, elections, silence, progress, fence, watched, news })
     }
 
     pub fn raft(&self) -> &Raft {
@@ -92,6 +94,10 @@ impl Failover {
 
     pub(super) fn silence(&self) -> &Silence {
         &self.silence
+    }
+
+    pub(super) fn fence(&self) -> &Arc<Fence> {
+        &self.fence
     }
 
     /// Returns when Raft ends.
@@ -134,7 +140,7 @@ impl Failover {
                 let (began, mut succession) =
                     (Instant::now(), Succession::new(&self.raft, own, vote, &leader.name, membership));
                 while self.evidence(vote).is_some() {
-                    succession.decide(self.report(vote)).await;
+                    succession.decide(self.report(vote), || self.close_fence(vote)).await;
                     sleep(if began.elapsed() < POLL_QUICKLY_FOR { POLL_PAUSE } else { TICK }).await;
                 }
             }
@@ -212,8 +218,21 @@ impl Failover {
         !is_passed_over && !self.elections.is_under_way()
     }
 
-    /// The response to a poll about the leader of `vote`. `None` if this replica does not follow it.
-    pub(super) async fn report(&self, vote: Vote) -> Option<LeaderReport> {
+    /// The response to another follower's poll. That one has evidence, so an election is near if this one has some too.
+    pub(super) async fn respond_to_poll(&self, vote: Vote) -> Option<LeaderReport> {
+        if self.evidence(vote).is_some() {
+            self.close_fence(vote);
+        }
+        self.report(vote).await
+    }
+
+    /// For long enough that the successor can be nominated, and ask for votes.
+    fn close_fence(&self, vote: Vote) {
+        self.fence.close(vote, self.elections.election_min / 2 + self.elections.step() * 2);
+    }
+
+    /// What this replica knows of the leader of `vote`. `None` if it does not follow it.
+    async fn report(&self, vote: Vote) -> Option<LeaderReport> {
         let (is_gone, is_fit) = (self.evidence(vote).is_some(), self.db().is_fit_to_lead());
         // `with_raft_state` would log an error for each timeout.
         let (sender, report) = oneshot::channel();

@@ -1,6 +1,6 @@
 //! Passes what other replicas send to Raft, and answers them.
 
-use std::{io, path::Path, pin::pin, time::Duration};
+use std::{io, path::Path, pin::pin, sync::Arc, time::Duration};
 
 use catalog_model::{
     encoding::{decode, encode},
@@ -26,7 +26,9 @@ use crate::{
     disk::{Db, Space, codec::StoredVote},
     log::LogStore,
     network::{
-        Failover, heartbeats,
+        Failover,
+        fence::Fence,
+        heartbeats,
         pending_acks::PendingAcks,
         raft_timeout::{RAFT_TIMEOUT, in_time},
     },
@@ -53,7 +55,7 @@ pub async fn serve_raft(
 ) -> io::Result<()> {
     let (raft, db) = (failover.raft(), failover.db());
     match purpose {
-        Purpose::RaftData => serve_appends(raft, db.clone(), reader, writer).await,
+        Purpose::RaftData => serve_appends(raft, db.clone(), failover.fence().clone(), reader, writer).await,
         Purpose::RaftHeartbeat => heartbeats::serve(failover, reader, writer).await,
         Purpose::RaftVote => serve_votes(failover, log, reader, writer).await,
         Purpose::RaftSnapshot => {
@@ -69,15 +71,19 @@ pub async fn serve_raft(
 async fn serve_appends(
     raft: &Raft,
     db: Db,
+    fence: Arc<Fence>,
     reader: FrameReader<OwnedReadHalf>,
     mut writer: OwnedWriteHalf,
 ) -> io::Result<()> {
     let mut pending = PendingAcks::new();
     let (ended, has_ended) = oneshot::channel();
-    let requests = stream::unfold((reader, ended, db), |(mut reader, ended, db)| async move {
+    let requests = stream::unfold((reader, ended, db, fence), |(mut reader, ended, db, fence)| async move {
         let next = reader.next().await.and_then(|frame| frame.map(decode_append).transpose());
         match next.and_then(|request| refuse_for_disk(request, &db)) {
-            Ok(Some(request)) => Some((request, (reader, ended, db))),
+            Ok(Some(request)) => {
+                fence.pass(request.vote).await;
+                Some((request, (reader, ended, db, fence)))
+            }
             end => {
                 // The receiver is gone if sending the answers failed first.
                 let _ = ended.send(end.map(drop));
@@ -150,7 +156,7 @@ async fn serve_votes(
                 write_frame(&mut writer, kind::TERM_ANSWER, &encode(&(question, log.term_voted()))).await?;
             }
             kind::LEADER_CHECK => {
-                let report = failover.report(decode::<StoredVote>(&frame.payload)?.into()).await;
+                let report = failover.respond_to_poll(decode::<StoredVote>(&frame.payload)?.into()).await;
                 write_frame(&mut writer, kind::LEADER_REPORT, &encode(&report)).await?;
             }
             kind::SPACE => {

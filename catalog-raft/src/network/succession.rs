@@ -34,7 +34,7 @@ use crate::{
 
 /// How long a nearby voter may take to respond, in intervals between pulses.
 const RESPONSE_INTERVALS: u32 = 4;
-/// After so many polls with a majority, the logs are not going to rest: a slow leader keeps sending entries.
+/// After so many polls with a majority, the logs are not going to rest: a follower of 1.2.0 takes entries all the while.
 const MAX_UNSETTLED: u32 = 10;
 
 /// A voter and the end of its log.
@@ -64,9 +64,10 @@ impl<'a> Succession<'a> {
         Self { raft, vote, leader, configs, voters, previous: None, unsettled: 0 }
     }
 
-    /// Polls the voters once, and nominates a successor if they agree. `own` is this replica's report.
-    pub async fn decide(&mut self, own: impl Future<Output = Option<LeaderReport>>) {
-        let chosen = successor(self.configs, &self.poll(own).await);
+    /// Polls the voters once, and nominates a successor if they agree. `own` is this replica's report. Calls
+    /// `agreed` whenever a majority has evidence.
+    pub async fn decide(&mut self, own: impl Future<Output = Option<LeaderReport>>, agreed: impl FnOnce()) {
+        let chosen = successor(self.configs, &self.poll(own).await).inspect(|_| agreed());
         self.unsettled = chosen.map_or(0, |_| self.unsettled + 1);
         // Two polls must agree: a voter that is still appending the leader's last entries would reject a shorter log.
         if let Some(successor) = chosen.filter(|_| chosen == self.previous || self.unsettled >= MAX_UNSETTLED) {
