@@ -131,7 +131,7 @@ async fn a_backup_finds_a_flipped_bit_in_memory_and_that_replica_stops_serving()
     if let Err(error) = flip_in_memory(cluster.cluster.pid(&victim).unwrap(), customer) {
         return tests::skip(format!("a server's memory cannot be written here: {error}"));
     }
-    cluster.runs("catalogctl", &["backup", "copy", "--from", &victim]).await;
+    cluster.runs("catalogctl", &["backup", cluster.data("copy").to_str().unwrap(), "--from", &victim]).await;
     cluster.wait_for_log(&victim, "so it no longer serves").await;
     eventually("it says so", || async { (cluster.status(&victim).await.role == "differs").then_some(()).ok_or("no") })
         .await;
