@@ -33,7 +33,7 @@ use crate::{
 
 /// The weight of the commands in one request to the leader.
 const BATCH: usize = 1024;
-/// Requests to the leader at the same time.
+/// The changes in flight, in full batches.
 const IN_FLIGHT: usize = 2;
 
 /// Sends writes. One for each process.
@@ -59,7 +59,7 @@ impl Writes {
     ) -> Self {
         let limits = Limits { queued: queue, batch: BATCH, in_flight: IN_FLIGHT, gather: false, few: 0 };
         let client = catalog.clone();
-        let changes = Batcher::new(limits, move |commands, deadline| {
+        let changes = Batcher::pipelined(limits, move |commands, deadline| {
             let catalog = client.clone();
             async move {
                 let submitted = catalog.submit_with_notes(commands, deadline).await?;

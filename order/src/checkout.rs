@@ -27,7 +27,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::{results::Results, sales_log::SalesLog};
 
-/// Batches in flight: one travels while the other is decided.
+/// The orders in flight, in full batches.
 const IN_FLIGHT: usize = 2;
 /// The catalog has to answer this long before the order's deadline.
 const HEARD_BEFORE: Duration = Duration::from_millis(50);
@@ -87,7 +87,7 @@ impl Checkout {
         let seen = Arc::new(Seen::default());
         let limits = Limits { queued: queue, batch: MAX_SUBMIT, in_flight: IN_FLIGHT, gather: false, few: 0 };
         let sold = Arc::<SalesLog>::default();
-        let batcher = Batcher::new(limits, {
+        let batcher = Batcher::pipelined(limits, {
             let submitter = Submitter { catalog: catalog.clone(), seen: seen.clone(), sold: sold.clone() };
             move |requests: Vec<Vec<Command>>, deadline| {
                 let submitter = submitter.clone();

@@ -1,23 +1,23 @@
-//! Natural batching: items that arrive while a batch is in flight form the next batch.
+//! Batches items, so that requests, Raft entries and fdatasyncs grow more slowly than orders. Every hop of an order uses it.
 //!
-//! Every hop of a buy uses it, so requests, Raft entries and fdatasyncs grow more slowly than buys. No timer delays a
-//! batch, except for the short waits of [`Limits::gather`] and [`Limits::few`].
+//! A batch waits only where that saves processor time. `pace.rs` has the rule.
 
-mod delay;
-mod load;
+mod flights;
+mod gather;
+mod pace;
 mod queue;
 
 use std::{fmt, future::Future, sync::Arc};
 
 use tokio::{
-    sync::{OwnedSemaphorePermit, Semaphore, oneshot},
+    sync::oneshot,
     time::{Instant, timeout_at},
 };
 
-pub use self::queue::{APART, Limits, NoResult};
-use self::{
-    delay::Delay,
-    queue::{InFlight, Queue, QueuedItem},
+use self::queue::{InFlight, Next, Queue, QueuedItem};
+pub use self::{
+    pace::MAX_IN_FLIGHT,
+    queue::{APART, Limits, NoResult},
 };
 
 /// Sends items of type `T` in batches. A call returns one `R` for each item, or one `E` for all. Cheap to clone.
@@ -37,7 +37,7 @@ impl<T, R, E> fmt::Debug for Batcher<T, R, E> {
         f.debug_struct("Batcher")
             .field("limits", &self.0.0.limits)
             .field("waiting", &state.waiting.len())
-            .field("in_flight", &state.in_flight)
+            .field("in_flight", &state.unfinished)
             .finish()
     }
 }
@@ -55,7 +55,25 @@ where
         F: Fn(Vec<T>, Instant) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<Vec<R>, E>> + Send + 'static,
     {
-        let queue = Arc::new(Queue::new(limits));
+        Self::start(Queue::new(limits, limits.in_flight), call)
+    }
+
+    /// As [`Batcher::new`], but [`Limits::in_flight`] counts full batches. Up to 64 lighter ones share that weight, so that
+    /// none waits for a distant server's response to another. They may overtake each other.
+    pub fn pipelined<F, Fut>(limits: Limits, call: F) -> Self
+    where
+        F: Fn(Vec<T>, Instant) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<Vec<R>, E>> + Send + 'static,
+    {
+        Self::start(Queue::new(limits, MAX_IN_FLIGHT), call)
+    }
+
+    fn start<F, Fut>(queue: Queue<T, R, E>, call: F) -> Self
+    where
+        F: Fn(Vec<T>, Instant) -> Fut + Send + Sync + 'static,
+        Fut: Future<Output = Result<Vec<R>, E>> + Send + 'static,
+    {
+        let queue = Arc::new(queue);
         tokio::spawn(send_batches(queue.clone(), call));
         Self(Arc::new(Handle(queue)))
     }
@@ -95,6 +113,11 @@ where
         self.0.0.lock().weight
     }
 
+    /// The number of queued items, whatever their weight.
+    pub fn queued_items(&self) -> usize {
+        self.0.0.lock().waiting.len()
+    }
+
     /// Refuses new items, and returns when all earlier ones have their results.
     pub async fn close(&self) {
         let queue = &*self.0.0;
@@ -128,36 +151,19 @@ where
     F: Fn(Vec<T>, Instant) -> Fut + Send + Sync + 'static,
     Fut: Future<Output = Result<Vec<R>, E>> + Send + 'static,
 {
-    let other_slots = queue.limits.in_flight.saturating_sub(1);
-    let slots = Arc::new(Semaphore::new(other_slots + 1));
-    let mut delay = Delay::new();
     loop {
-        // Wait for a slot before taking items: the other order would make batches of one.
-        let slot = slots.clone().acquire_owned().await.expect("the semaphore is never closed");
-        if queue.limits.gather && slots.available_permits() < other_slots {
-            let is_full = async {
-                queue.until_weight(queue.limits.batch).await;
-                !queue.lock().closed
-            };
-            tokio::select! {
-                biased;
-                _ = slots.acquire_many(u32::try_from(other_slots).unwrap_or(u32::MAX)) => {}
-                true = is_full => {}
+        let (batch, in_flight) = match queue.next() {
+            Next::Send(batch, in_flight) => (batch, in_flight),
+            Next::Wait(Some(until)) => {
+                drop(timeout_at(until, queue.work.notified()).await);
+                continue;
             }
-            queue.notify_at_once();
-        }
-        delay.wait(&queue).await;
-        let batch = loop {
-            if let Some(batch) = queue.take_batch() {
-                break batch;
+            Next::Wait(None) => {
+                queue.work.notified().await;
+                continue;
             }
-            if queue.lock().closed {
-                return;
-            }
-            queue.work.notified().await;
+            Next::End => return,
         };
-        let in_flight = InFlight { queue: queue.clone(), items: batch.len() };
-        delay.record_batch(&batch);
         let mut deadline = batch[0].deadline;
         let mut items = Vec::with_capacity(batch.len());
         let mut replies = Vec::with_capacity(batch.len());
@@ -167,19 +173,18 @@ where
             items.push(item);
             replies.push(reply);
         }
-        tokio::spawn(finish(call(items, deadline), replies, slot, in_flight));
+        tokio::spawn(finish(call(items, deadline), replies, in_flight));
     }
 }
 
 async fn finish<T, R, E: Clone>(
     call: impl Future<Output = Result<Vec<R>, E>>,
     replies: Vec<oneshot::Sender<Result<R, E>>>,
-    slot: OwnedSemaphorePermit,
-    in_flight: InFlight<T, R, E>,
+    mut in_flight: InFlight<T, R, E>,
 ) {
     let results = call.await;
     // Lets the next batch leave before the clients of this one wake up.
-    drop(slot);
+    in_flight.land();
     // Callers that have gone away do not need their results.
     match results {
         Ok(results) => {
@@ -194,7 +199,6 @@ async fn finish<T, R, E: Clone>(
             }
         }
     }
-    drop(in_flight);
 }
 
 #[cfg(test)]

@@ -19,6 +19,7 @@ use crate::{
     Transport,
     deliveries::Deliveries,
     frame::{Hello, Purpose},
+    round_trips::Distance,
 };
 
 mod backup;
@@ -179,8 +180,13 @@ impl CatalogClient {
     }
 
     /// Whether a replica is live and does not lag.
-    pub(crate) fn is_current(&self, id: NodeId) -> bool {
+    #[doc(hidden)]
+    pub fn is_current(&self, id: NodeId) -> bool {
         self.link(id).is_some_and(|link| link.is_live() && !link.is_lagging())
+    }
+
+    pub(crate) fn distance(&self, id: NodeId) -> Distance {
+        self.link(id).map_or(Distance::Unknown, |link| link.round_trips().distance())
     }
 
     /// Why the last exchange with this replica failed. `None` while it is live or if it is unknown.
@@ -274,8 +280,8 @@ impl CatalogClient {
         }
     }
 
-    /// Reads data. With a `replica`, asks only that one, once. Otherwise it takes live replicas in turn and tries the
-    /// next one after a failure, until `deadline`. Lists that arrive in parts are joined.
+    /// Reads data. With a `replica`, asks only that one, once. Otherwise it takes the nearest live replicas in turn and
+    /// tries the next one after a failure, until `deadline`. Lists that arrive in parts are joined.
     ///
     /// # Errors
     /// [`Error::Refused`] with the reason.

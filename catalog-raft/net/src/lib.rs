@@ -11,6 +11,7 @@ pub mod deliveries;
 pub mod frame;
 pub mod histogram;
 mod resolver;
+pub mod round_trips;
 #[cfg_attr(feature = "simulation", path = "simulated.rs")]
 mod sockets;
 mod stream;

@@ -26,11 +26,6 @@ pub(crate) fn prepare(stream: &TcpStream) -> io::Result<()> {
     stream.set_nodelay(true)
 }
 
-/// Reports an idle runtime, so that a simulation does not depend on the load of the machine.
-pub(crate) fn busy() -> (Duration, u32) {
-    (Duration::ZERO, 1)
-}
-
 /// The time, and how long this simulated host has run.
 pub(crate) fn clock() -> (Instant, Duration) {
     (Instant::now(), turmoil::elapsed())

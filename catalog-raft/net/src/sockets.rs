@@ -70,14 +70,6 @@ pub(crate) fn prepare(stream: &TcpStream) -> io::Result<()> {
     socket2::SockRef::from(stream).set_tcp_keepalive(&alive)
 }
 
-/// The total busy time of all threads of this runtime, and their number. Time spent waiting for a processor counts as
-/// busy.
-pub(crate) fn busy() -> (Duration, u32) {
-    let metrics = tokio::runtime::Handle::current().metrics();
-    let busy = (0..metrics.num_workers()).map(|thread| metrics.worker_total_busy_duration(thread)).sum();
-    (busy, u32::try_from(metrics.num_workers()).unwrap_or(u32::MAX))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

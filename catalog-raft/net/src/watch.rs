@@ -1,4 +1,4 @@
-//! Follows the catalog's changes. When the stream breaks, it resumes at another replica.
+//! Follows the catalog's changes at the nearest replica. When the stream breaks, it resumes at another replica.
 //!
 //! Updates have no gaps: each one starts where the previous one ended.
 
@@ -16,6 +16,7 @@ use crate::{
     OwnedReadHalf, OwnedWriteHalf,
     client::{CatalogClient, MAX_REPLICAS, ReplicaAddress, pause},
     frame::{FrameReader, Hello, Purpose, connect_over, write_frame},
+    round_trips::{Distance, nearest},
 };
 
 /// How long connecting may take, including the handshake.
@@ -28,6 +29,10 @@ const EXTRA_WAIT: Duration = Duration::from_millis(WATCH_IDLE_MS);
 const COMPACTED_PAUSE: u32 = 7;
 /// The least time between two moves away from a lagging replica. It may be the only one that can resume from the position.
 const STAY: Duration = Duration::from_secs(2);
+/// How often to look for a nearer replica.
+const LOOK_EVERY: Duration = Duration::from_secs(1);
+/// The same after a move or a broken stream. The nearest replica may respond to checks, and yet be unable to serve a stream.
+const LOOK_AGAIN_AFTER: Duration = Duration::from_secs(10);
 
 /// What a watcher receives, in order.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -75,6 +80,8 @@ pub struct Watch {
     /// The replicas that cannot resume from the position, with their oldest revision.
     compacted: BTreeMap<NodeId, Revision>,
     may_leave_at: Instant,
+    /// When to look for a nearer replica.
+    look_at: Instant,
     stream: Stream,
 }
 
@@ -111,6 +118,7 @@ impl Watch {
             failures: 0,
             compacted: BTreeMap::new(),
             may_leave_at: Instant::now() + STAY,
+            look_at: Instant::now(),
             stream: Stream::Closed(Instant::now()),
         }
     }
@@ -160,7 +168,10 @@ impl Watch {
                             return self.disconnected(replica, "it lags behind the other replicas".to_owned());
                         }
                         Ok(frame) => {
-                            if let Some(update) = self.handle(replica, frame) {
+                            if let Some(nearer) = self.nearer_than(replica) {
+                                (self.turn, self.look_at) = (nearer, Instant::now() + LOOK_AGAIN_AFTER);
+                                self.open();
+                            } else if let Some(update) = self.handle(replica, frame) {
                                 return update;
                             }
                         }
@@ -182,6 +193,19 @@ impl Watch {
         !self.catalog.is_current(replica)
             && self.catalog.replicas().any(|other| self.catalog.is_current(other.id))
             && Instant::now() >= self.may_leave_at
+    }
+
+    /// The index of a replica that is current and clearly nearer. A front end's cache miss waits for the stream.
+    fn nearer_than(&mut self, replica: NodeId) -> Option<usize> {
+        let now = Instant::now();
+        if now < self.look_at {
+            return None;
+        }
+        self.look_at = now + LOOK_EVERY;
+        let own = Some(self.catalog.distance(replica)).filter(|own| matches!(own, Distance::Measured(_)))?;
+        let current = self.catalog.replicas().enumerate().filter(|(_, other)| self.catalog.is_current(other.id));
+        let distances = current.map(|(index, other)| (index, self.catalog.distance(other.id)));
+        nearest(distances.filter(|(_, distance)| !own.is_as_near_as(*distance)), self.turn)
     }
 
     fn group_replaced(&mut self) -> Update {
@@ -235,6 +259,7 @@ impl Watch {
 
     fn disconnected(&mut self, replica: NodeId, reason: String) -> Update {
         self.failures = self.failures.saturating_add(1);
+        self.look_at = Instant::now() + LOOK_AGAIN_AFTER;
         self.stream = Stream::Closed(Instant::now() + pause(self.failures));
         Update::Disconnected { replica, reason }
     }

@@ -148,24 +148,27 @@ impl Inner {
     }
 }
 
-/// Asks one voter whenever reads have come since its last answer.
+/// Asks one voter whenever reads have come since the last question.
 async fn question(
     id: NodeId,
-    mut client: PeerClient,
+    client: PeerClient,
     mut reads: watch::Receiver<u64>,
     mut answered: u64,
     terms: Arc<watch::Sender<VotedTerms>>,
 ) {
-    loop {
-        let Ok(now) = reads.wait_for(|count| *count > answered).await.map(|count| *count) else { return };
-        match client.term_voted(now, TIMEOUT).await {
-            Ok(term) => {
-                answered = now;
-                terms.send_modify(|terms| _ = terms.insert(id, VotedTerm { reads: now, term }));
+    while reads.wait_for(|count| *count > answered).await.is_ok() {
+        let record = |reads, term| {
+            answered = reads;
+            terms.send_modify(|terms| _ = terms.insert(id, VotedTerm { reads, term }));
+        };
+        if client.ask_terms(&mut reads, TIMEOUT, record).await.is_err() {
+            // In this order: a read subscribes before it is counted.
+            let now = *reads.borrow();
+            match terms.receiver_count() {
+                // No read waits any longer: the other voters were enough.
+                0 => answered = now,
+                _ => sleep(PAUSE).await,
             }
-            // No read waits any longer: the other voters were enough.
-            Err(_) if terms.receiver_count() == 0 => answered = now,
-            Err(_) => sleep(PAUSE).await,
         }
     }
 }

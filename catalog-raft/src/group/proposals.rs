@@ -1,5 +1,11 @@
-//! Batches commands into log entries. While one entry is being committed, the next one collects everything that arrives, so the
-//! number of fdatasyncs and messages grows with time, not with the number of commands.
+//! Batches commands into log entries. Several entries may be in flight at once.
+//!
+//! # Invariants
+//!
+//! - Entries reach the log in the order of their times. The store's time adds up the steps forward, so two that overtook each other
+//!   would make holds end early.
+//! - A batch is one entry, so a refusal is true of all its submissions.
+//! - An entry may name a lower level than one before it that is still in flight. The rules apply it by the higher one.
 
 use std::{
     sync::{
@@ -16,8 +22,11 @@ use catalog_model::{
 };
 use catalog_net::batch::{Batcher, Limits, NoResult};
 use catalog_rules::{LONGEST_STEP_MS, Level};
-use openraft::error::{ClientWriteError, ForwardReason, RaftError};
-use tokio::time::Instant;
+use openraft::{
+    error::{ClientWriteError, ForwardReason},
+    impls::ProgressResponder,
+};
+use tokio::{sync::Semaphore, time::Instant};
 
 use super::clocks::Clocks;
 use crate::{
@@ -27,15 +36,12 @@ use crate::{
     state::{Raft, State},
 };
 
-/// Submissions (each of 1 to [`MAX_SUBMIT`] commands) that may wait. More are refused as overloaded.
-const MAX_WAITING: usize = 512;
-/// Submissions that are taken together.
-const MAX_TOGETHER: usize = 256;
+/// The weight of the commands that may wait. More are refused as overloaded.
+const MAX_WAITING: usize = 32 * MAX_SUBMIT;
 /// The longest entry. A follower receives it in one frame, and must be able to decode it within the frames' limit.
 const MAX_ENTRY_BYTES: usize = 20 << 20;
-/// Entries that may be in progress at once. More make smaller batches and more wake-ups, which is slower where HTTP shares the
-/// cores.
-const IN_FLIGHT: usize = 1;
+/// The commands in flight, in full entries.
+const IN_FLIGHT: usize = 2;
 
 /// When commands arrived, and the commands.
 type Submission = (Micros, Vec<Command>);
@@ -57,6 +63,8 @@ pub struct Proposals {
 struct EntryTime {
     clocks: Arc<Clocks>,
     idle: IdleTime,
+    /// The turn to date an entry and pass it to Raft.
+    turn: Semaphore,
 }
 
 /// For how many milliseconds this replica has been a working leader since it last proposed an entry.
@@ -87,10 +95,10 @@ impl Proposals {
         clocks: Arc<Clocks>,
     ) -> Self {
         let raft = Arc::new(raft);
-        let time = Arc::new(EntryTime { clocks, idle: IdleTime::default() });
+        let time = Arc::new(EntryTime { clocks, idle: IdleTime::default(), turn: Semaphore::new(1) });
         let (elapsed, counted, proposer, rules) = (time.clone(), metrics.clone(), raft.clone(), state.clone());
-        let limits = Limits { queued: MAX_WAITING, batch: MAX_TOGETHER, in_flight: IN_FLIGHT, gather: false, few: 0 };
-        let waiting = Batcher::new(limits, move |submissions, _deadline| {
+        let limits = Limits { queued: MAX_WAITING, batch: MAX_SUBMIT, in_flight: IN_FLIGHT, gather: false, few: 0 };
+        let waiting = Batcher::pipelined(limits, move |submissions, _deadline| {
             let (time, raft, metrics, state) = (elapsed.clone(), proposer.clone(), counted.clone(), rules.clone());
             async move { propose_all(&raft, &metrics, &time, state.level(), submissions).await }
         });
@@ -132,8 +140,10 @@ impl Proposals {
     }
 
     async fn commit(&self, commands: Vec<Command>, deadline: Instant) -> Result<Vec<Answer>, Refusal> {
+        // A command that carries many items weighs more than one.
+        let weight = commands.iter().map(|command| command.action.weight()).sum::<usize>().max(1);
         let submission = (self.metrics.stages.now(), commands);
-        self.waiting.run(submission, deadline).await.map_err(|reason| match reason {
+        self.waiting.run_weighing(weight, submission, deadline).await.map_err(|reason| match reason {
             NoResult::Full => Refusal::Overloaded,
             NoResult::NotSent => Refusal::Unavailable("not proposed by the deadline".to_owned()),
             NoResult::InFlight => Refusal::Unknown,
@@ -176,7 +186,7 @@ impl Proposals {
 
     /// The number of submissions that wait.
     pub fn waiting(&self) -> usize {
-        self.waiting.queued()
+        self.waiting.queued_items()
     }
 
     /// Accepts no more submissions, and returns when all accepted ones are answered.
@@ -185,7 +195,7 @@ impl Proposals {
     }
 }
 
-/// Proposes submissions in as few entries as possible without splitting any, and returns the answers of each.
+/// Proposes submissions in one entry, and returns the answers of each.
 async fn propose_all(
     raft: &Raft,
     metrics: &Metrics,
@@ -193,35 +203,14 @@ async fn propose_all(
     level: Level,
     submissions: Vec<Submission>,
 ) -> Result<Vec<Vec<Answer>>, Refusal> {
-    let mut results = Vec::with_capacity(submissions.len());
-    let mut gathered = Vec::new();
-    let mut lengths = Vec::new();
-    let mut weight = 0;
-    let mut submissions = submissions.into_iter().peekable();
-    while let Some((arrived, mut submission)) = submissions.next() {
+    let lengths: Vec<_> = submissions.iter().map(|(_, commands)| commands.len()).collect();
+    let mut gathered = Vec::with_capacity(lengths.iter().sum());
+    for (arrived, mut commands) in submissions {
         metrics.stages.taken(arrived);
-        lengths.push(submission.len());
-        weight += weight_of(&submission);
-        gathered.append(&mut submission);
-        if submissions.peek().is_some_and(|(_, next)| weight + weight_of(next) <= MAX_SUBMIT) {
-            continue;
-        }
-        weight = 0;
-        let answers = match propose(raft, metrics, time, level, std::mem::take(&mut gathered)).await {
-            Ok(answers) => answers,
-            // A batch has one error for all its submissions, and an earlier entry of this one is committed.
-            Err(_) if !results.is_empty() => return Err(Refusal::Unknown),
-            Err(refusal) => return Err(refusal),
-        };
-        let mut answers = answers.into_iter();
-        results.extend(lengths.drain(..).map(|length| answers.by_ref().take(length).collect()));
+        gathered.append(&mut commands);
     }
-    Ok(results)
-}
-
-/// What commands count for in an entry: one that carries many items counts for more than one.
-fn weight_of(commands: &[Command]) -> usize {
-    commands.iter().map(|command| command.action.weight()).sum()
+    let mut answers = propose(raft, metrics, time, level, gathered).await?.into_iter();
+    Ok(lengths.into_iter().map(|length| answers.by_ref().take(length).collect()).collect())
 }
 
 /// Proposes one entry and waits until it is applied.
@@ -234,12 +223,21 @@ async fn propose(
 ) -> Result<Vec<Answer>, Refusal> {
     let count = commands.len();
     let taken = metrics.stages.now();
+    let turn = time.turn.acquire().await.expect("the semaphore is never closed");
     let batch =
         Batch::encode(level, &Commands { time_ms: time.clocks.agreed_ms().await, commands, idle_ms: time.idle.take() });
     if batch.0.len() > MAX_ENTRY_BYTES {
         return Err(Refusal::Invalid(format!("{} bytes in one log entry, beyond {MAX_ENTRY_BYTES}", batch.0.len())));
     }
-    match raft.client_write(batch).await {
+    let (responder, result) = ProgressResponder::complete_only();
+    // If Raft has ended, it drops the responder.
+    let _ended = raft.client_write_ff(batch, Some(responder)).await;
+    drop(turn);
+    let Ok(result) = result.await else {
+        tracing::warn!("a proposal of {count} commands has an unknown outcome: Raft has ended");
+        return Err(Refusal::Unknown);
+    };
+    match result {
         Ok(response) if response.data.0.len() == count => {
             if count > 0 {
                 metrics.commands.observe(count as u64);
@@ -253,13 +251,11 @@ async fn propose(
             Err(Refusal::Unknown)
         }
         // openraft returns this error only for commands that were never appended.
-        Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward)))
-            if forward.reason == ForwardReason::LeaseExpired =>
-        {
+        Err(ClientWriteError::ForwardToLeader(forward)) if forward.reason == ForwardReason::LeaseExpired => {
             // This replica still leads. The client should wait for it, since looking for another leader would take longer.
             Err(Refusal::Unavailable("too few replicas answer the leader".to_owned()))
         }
-        Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
+        Err(ClientWriteError::ForwardToLeader(forward)) => {
             Err(Refusal::NotLeader { leader: forward.leader_id.filter(|leader: &NodeId| *leader != *raft.node_id()) })
         }
         Err(error) => {

@@ -7,7 +7,7 @@ use server_kit::metrics::Histogram;
 use tokio::time::Instant;
 
 /// Entries whose times are kept: more than are ever in progress at once.
-const SLOTS: usize = 64;
+const SLOTS: usize = 2 * catalog_net::batch::MAX_IN_FLIGHT;
 const POINTS: usize = 4;
 
 /// A point that each entry passes.

@@ -1,6 +1,7 @@
 //! Sends Raft's requests to the other replicas.
 
 mod appends;
+mod terms;
 
 use std::{io, sync::Arc, time::Duration};
 
@@ -117,15 +118,6 @@ impl PeerClient {
     pub async fn has_space(&mut self, within: Duration) -> io::Result<bool> {
         let frame = self.ask(kind::SPACE, &[], kind::SPACE_ANSWER, within).await.map_err(io::Error::other)?;
         decode(&frame.payload)
-    }
-
-    /// The last term that the peer has voted in. `question` must be a new number each time: an answer to an older question would
-    /// prove nothing.
-    pub async fn term_voted(&mut self, question: u64, within: Duration) -> io::Result<u64> {
-        let payload = encode(&question);
-        let frame = self.ask(kind::TERM, &payload, kind::TERM_ANSWER, within).await.map_err(io::Error::other)?;
-        let (answered, term): (u64, u64) = decode(&frame.payload)?;
-        if answered == question { Ok(term) } else { Err(io::Error::other("an answer to an older question")) }
     }
 
     async fn send_snapshot(&mut self, vote: Vote, snapshot: Snapshot) -> io::Result<Vote> {

@@ -43,9 +43,8 @@ const MAX_BULK_CALLS: usize = 512;
 const MAX_STREAMS: usize = 128;
 /// Reads that may wait for a ReadIndex. A read beyond them is refused at once.
 const MAX_INDEX_WAITERS: usize = 16_384;
-/// ReadIndex questions at the same time. With one, each serves the most reads; and each costs every replica a few
-/// wake-ups, however many wait for it. A question to a dead leader goes on to the next replica by itself.
-const INDEX_CALLS: usize = 1;
+/// The reads whose ReadIndex is in flight, in full batches.
+const IN_FLIGHT: usize = 2;
 
 /// How long a linearizable read of a cached key waits for the stream of changes before it asks a replica. Most of the
 /// time the stream is as far as the replicas.
@@ -82,15 +81,10 @@ pub struct Upstream {
 impl Upstream {
     /// Must be made within a tokio runtime.
     pub fn new(catalog: CatalogClient, state: Arc<State>, isolation: Arc<Isolation>) -> Arc<Self> {
-        let limits = Limits {
-            queued: MAX_INDEX_WAITERS,
-            batch: MAX_INDEX_WAITERS,
-            in_flight: INDEX_CALLS,
-            gather: true,
-            few: 0,
-        };
+        let limits =
+            Limits { queued: MAX_INDEX_WAITERS, batch: MAX_INDEX_WAITERS, in_flight: IN_FLIGHT, gather: true, few: 0 };
         let (asked, group) = (catalog.clone(), catalog.group());
-        let indexes = Batcher::new(limits, move |waiting: Vec<()>, deadline| {
+        let indexes = Batcher::pipelined(limits, move |waiting: Vec<()>, deadline| {
             let catalog = asked.clone();
             async move {
                 let index = catalog.read_index(deadline).await?;
@@ -128,7 +122,7 @@ impl Upstream {
     }
 
     /// A revision that includes every write that was acknowledged anywhere before the call. One question serves all
-    /// reads that wait for it when it is sent.
+    /// reads that wait for it when it is sent. A later read must not use it: the leader may have answered before that read began.
     pub async fn read_index(&self, deadline: Instant) -> Result<Revision, Refusal> {
         let asked = self.state.now();
         let index = self.indexes.run((), deadline).await.map_err(|failed| match failed {

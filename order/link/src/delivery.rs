@@ -27,6 +27,10 @@ use crate::{
 
 /// A batch was stuck at its first server if that had it for this much longer than another one needed.
 const STUCK: Duration = Duration::from_millis(400);
+/// For how long a server is the last choice after that. Its health checks are small, and may succeed all along.
+const AVOIDED_AFTER_STUCK: Duration = Duration::from_secs(10);
+/// The same after it was overloaded.
+const AVOIDED_AFTER_OVERLOAD: Duration = Duration::from_secs(1);
 /// The first pause after all servers have failed; doubled each time.
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
 /// The longest pause.
@@ -93,7 +97,7 @@ struct Delivery {
     items: Vec<Item>,
     results: Vec<Option<Result<Placed, NotPlaced>>>,
     deadline: Instant,
-    /// The server that is first in this batch's order.
+    /// Decides between servers that are equally near.
     turn: usize,
     /// Servers that have a try of this batch under way.
     under_way: Vec<bool>,
@@ -226,6 +230,9 @@ impl Delivery {
                 if answers.iter().any(Result::is_ok) {
                     self.note_decided(server, began);
                 }
+                if answers.iter().any(|answer| matches!(answer, Err(NotPlaced::Overloaded))) {
+                    self.servers.round_trips(server).avoid_for(AVOIDED_AFTER_OVERLOAD);
+                }
                 self.take_answers(sent, answers);
             }
             Err(Failure::Encoding) => {
@@ -247,7 +254,7 @@ impl Delivery {
         let took = began.elapsed();
         self.servers.note_decided(took);
         if let Some((first, _)) = self.first_try.filter(|(first, at)| *first != server && began - *at > took + STUCK) {
-            self.servers.avoid(first);
+            self.servers.round_trips(first).avoid_for(AVOIDED_AFTER_STUCK);
         }
     }
 

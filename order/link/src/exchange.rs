@@ -1,4 +1,4 @@
-//! HTTP requests to order servers, over a few connections that are kept open.
+//! HTTP requests to order servers, over connections that are kept open.
 //!
 //! Tools and tests use reqwest. This uses hyper itself, because every order waits for such a request, and because hyper
 //! tells whether a failed request was ever sent. Only one that was not sent certainly had no effect.
@@ -12,7 +12,7 @@ use std::{
 
 use bytes::{Bytes, BytesMut};
 use catalog_model::wire::NEWEST_LEVEL;
-use catalog_net::Transport;
+use catalog_net::{Transport, batch::MAX_IN_FLIGHT};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::{
     Method, Request, Response, StatusCode,
@@ -27,8 +27,8 @@ use crate::{BATCH_CONTENT_TYPE, MAX_BATCH_ANSWER, Server, v2::LEVEL_HEADER};
 
 /// How long a connection may take to be made.
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
-/// Idle connections kept to one server: there are never more exchanges than a few under way.
-const IDLE_CONNECTIONS: usize = 8;
+/// Idle connections kept to one server: one for each batch in flight, and one for the health check.
+const IDLE_CONNECTIONS: usize = MAX_IN_FLIGHT + 1;
 
 /// Why an exchange brought no answer.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -51,7 +51,7 @@ type Connection = http1::SendRequest<Full<Bytes>>;
 pub(crate) struct Http {
     sender: String,
     transport: Transport,
-    /// By address. A handful of servers, one or two exchanges at a time.
+    /// By address.
     idle: Mutex<HashMap<String, Vec<Connection>>>,
 }
 
@@ -63,7 +63,8 @@ impl Http {
     /// The status of an answer within `time_limit`.
     pub(crate) async fn get(&self, server: &Server, path: &str, time_limit: Duration) -> Result<StatusCode, String> {
         let exchange = self.exchange(Method::GET, server, path, Bytes::new());
-        let (status, _) = within(self.transport.connect_timeout(time_limit), exchange)
+        let (status, _) = self
+            .within(server, self.transport.connect_timeout(time_limit), exchange)
             .await
             .map_err(|failure| failure.to_string())?;
         Ok(status)
@@ -77,7 +78,18 @@ impl Http {
         body: Bytes,
         time_limit: Duration,
     ) -> Result<(StatusCode, BytesMut), Failure> {
-        within(time_limit, self.exchange(Method::POST, server, path, body)).await
+        self.within(server, time_limit, self.exchange(Method::POST, server, path, body)).await
+    }
+
+    async fn within<T>(
+        &self,
+        server: &Server,
+        time_limit: Duration,
+        exchange: impl Future<Output = Result<T, Failure>>,
+    ) -> Result<T, Failure> {
+        let result = timeout(time_limit, exchange).await.unwrap_or_else(|_| Err(lost("no answer in time")));
+        // If the server's machine has restarted, each idle connection would fail one more request.
+        result.inspect_err(|_| drop(self.idle.lock().unwrap_or_else(PoisonError::into_inner).remove(&server.address)))
     }
 
     async fn exchange(
@@ -160,10 +172,6 @@ async fn connect(transport: &Transport, Server { name, address }: &Server) -> Re
     // Ends with the connection.
     tokio::spawn(driver);
     Ok(connection)
-}
-
-async fn within<T>(time_limit: Duration, exchange: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
-    timeout(time_limit, exchange).await.unwrap_or_else(|_| Err(lost("no answer in time")))
 }
 
 /// In TLS 1.3 a client learns that its certificate was refused only after it has sent its first request. Servers send these

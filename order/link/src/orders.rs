@@ -20,11 +20,8 @@ use crate::{
     servers::{Servers, Trouble},
 };
 
-/// Batches under way at once. The second leaves only when it is full, since a batch costs every replica a sync and some
-/// wake-ups whatever its size.
+/// The orders in flight, in full batches.
 const IN_FLIGHT: usize = 2;
-/// A batch costs the servers together about as much as so many orders, whatever is in it.
-const FEW: usize = 32;
 /// The most orders of one request that share a place in the queue, a timer and a wake-up. They stay in order, which two
 /// batches need not.
 const GROUP: usize = MAX_BATCH;
@@ -66,9 +63,9 @@ impl Orders {
             let servers = servers.clone();
             health.spawn(async move { servers.watch(index).await });
         }
-        let limits = Limits { queued: queue, batch: MAX_BATCH, in_flight: IN_FLIGHT, gather: true, few: FEW };
+        let limits = Limits { queued: queue, batch: MAX_BATCH, in_flight: IN_FLIGHT, gather: true, few: 0 };
         let to = servers.clone();
-        let batcher = Batcher::new(limits, move |groups: Vec<Vec<Item>>, deadline| {
+        let batcher = Batcher::pipelined(limits, move |groups: Vec<Vec<Item>>, deadline| {
             let servers = to.clone();
             async move {
                 let sizes: Vec<_> = groups.iter().map(Vec::len).collect();
@@ -79,7 +76,7 @@ impl Orders {
         Self(Arc::new(Inner { servers, batcher, queue, _health: health }))
     }
 
-    /// Places one order: coalesced with others that wait, sent to a live server by turn, re-issued to another
+    /// Places one order: coalesced with others that wait, sent to the nearest live server, re-issued to another
     /// under the same id when one fails, until `deadline`.
     ///
     /// # Errors

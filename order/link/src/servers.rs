@@ -1,8 +1,8 @@
-//! The order servers: which of them are live, which is next, and sending a batch to one of them.
+//! The order servers: which of them are live and near, which is next, and sending a batch to one of them.
 
 use std::{
     sync::{
-        Mutex, PoisonError,
+        Mutex, MutexGuard, PoisonError,
         atomic::{AtomicBool, AtomicUsize, Ordering},
     },
     time::Duration,
@@ -10,7 +10,12 @@ use std::{
 
 use bytes::Bytes;
 use catalog_model::{encoding::decode, v2::FIRST_LEVEL};
-use catalog_net::{Transport, deliveries::Deliveries, next_tick};
+use catalog_net::{
+    Transport,
+    deliveries::Deliveries,
+    next_tick,
+    round_trips::{RoundTrips, nearest},
+};
 use hyper::StatusCode;
 use tokio::time::Instant;
 
@@ -26,8 +31,6 @@ const HEALTH_EVERY: Duration = Duration::from_millis(250);
 const HEALTH_TIMEOUT: Duration = Duration::from_millis(500);
 /// How long a server that could not decode a batch gets only commands of lower levels, before it is tried again.
 const OUTDATED_FOR: Duration = Duration::from_secs(1);
-/// For how long a server is the last choice after a batch got stuck there. Its health checks are small, and may succeed all along.
-const AVOIDED_FOR: Duration = Duration::from_secs(10);
 /// Without an answer for so long, the same orders go to another server as well: the first may be stopped. It keeps
 /// its try, so a cluster in the middle of an election sees each batch once a server, not again and again.
 const REISSUE_AFTER: Duration = Duration::from_millis(700);
@@ -54,7 +57,7 @@ struct Entry {
     has_logged_certificate: AtomicBool,
     /// When it last refused a batch, and the highest level that it may know.
     outdated: Mutex<Option<(Instant, u8)>>,
-    avoided_since: Mutex<Option<Instant>>,
+    round_trips: Mutex<RoundTrips>,
 }
 
 /// All order servers of the layout.
@@ -76,7 +79,7 @@ impl Servers {
             trouble: Mutex::new(not_asked()),
             has_logged_certificate: AtomicBool::new(false),
             outdated: Mutex::new(None),
-            avoided_since: Mutex::new(None),
+            round_trips: Mutex::default(),
             server,
         };
         let entries = servers.into_iter().map(entry).collect();
@@ -88,20 +91,15 @@ impl Servers {
         self.entries.len()
     }
 
-    /// All servers but the `excluded`, live ones first, each half beginning with the one whose turn is `turn`.
+    /// The nearest live server that is not `excluded`, or else any such server. Equals take turns.
     pub(crate) fn choose(&self, turn: usize, excluded: &[bool]) -> Option<usize> {
-        let by_turn = || (0..self.len()).map(|i| (turn + i) % self.len()).filter(|&i| !excluded[i]);
-        let live = || by_turn().filter(|&i| self.is_live(i));
-        live().find(|&i| !self.is_avoided(i)).or_else(|| live().next()).or_else(|| by_turn().next())
+        let live = (0..self.len()).filter(|&i| !excluded[i] && self.is_live(i));
+        let any = || (0..self.len()).map(|i| (turn % self.len() + i) % self.len()).find(|&i| !excluded[i]);
+        nearest(live.map(|i| (i, self.round_trips(i).distance())), turn).or_else(any)
     }
 
-    pub(crate) fn avoid(&self, index: usize) {
-        *self.entries[index].avoided_since.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
-    }
-
-    fn is_avoided(&self, index: usize) -> bool {
-        let since = *self.entries[index].avoided_since.lock().unwrap_or_else(PoisonError::into_inner);
-        since.is_some_and(|since| since.elapsed() < AVOIDED_FOR)
+    pub(crate) fn round_trips(&self, index: usize) -> MutexGuard<'_, RoundTrips> {
+        self.entries[index].round_trips.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     pub(crate) fn note_decided(&self, took: Duration) {
@@ -116,8 +114,7 @@ impl Servers {
 
     /// The next turn.
     pub(crate) fn next_turn(&self) -> usize {
-        // Wraps around before it is as great as usize: turns are taken modulo the number of servers.
-        self.turn.fetch_add(1, Ordering::Relaxed) % self.len().max(1)
+        self.turn.fetch_add(1, Ordering::Relaxed)
     }
 
     pub(crate) fn is_live(&self, index: usize) -> bool {
@@ -159,7 +156,8 @@ impl Servers {
     /// Checks one server's health for ever.
     pub(crate) async fn watch(&self, index: usize) {
         loop {
-            let seen = self.check(index).await;
+            let began = Instant::now();
+            let seen = self.check(index).await.inspect(|()| self.round_trips(index).record(began));
             self.mark(index, seen.as_ref().map(|_| ()).map_err(|trouble| trouble.why.as_str()));
             *self.entries[index].trouble.lock().unwrap_or_else(PoisonError::into_inner) = seen.err();
             next_tick(HEALTH_EVERY).await;

@@ -1,4 +1,4 @@
-//! The queue of a batcher: items that wait for the next batch, and a count of those in flight.
+//! The queue of a batcher: items that wait for the next batch, and what is in flight.
 
 use std::{
     collections::BTreeMap,
@@ -8,8 +8,10 @@ use std::{
 
 use tokio::{
     sync::{Notify, oneshot},
-    time::{Instant, timeout_at},
+    time::Instant,
 };
+
+use super::flights::{Flights, Wait};
 
 /// The limits of a batcher. They count items by weight, which is 1 unless given.
 #[derive(Debug, Clone, Copy)]
@@ -20,16 +22,13 @@ pub struct Limits {
     pub batch: usize,
     /// The maximum number of batches in flight; 0 counts as 1.
     pub in_flight: usize,
-    /// Whether a batch waits briefly for clients that have just received their results, so that they join it. While
-    /// one is in flight, another leaves only if it is full.
+    /// Whether a batch waits briefly for clients that have just received their results, so that they join it.
     pub gather: bool,
-    /// While the process is short of CPU time, a batch lighter than this waits for more items until [`APART`] after the
-    /// previous batch left. 0 turns this off.
+    /// Has no effect: a batcher measures whether waiting saves processor time.
     pub few: usize,
 }
 
-/// The time between two small batches while CPU time is short. Measured with one buy in twenty requests: 12 ms gave 7 %
-/// more requests than 8 ms, and 16 ms no more than 12 ms.
+/// No batcher uses this interval between small batches; see [`Limits::few`].
 pub const APART: Duration = Duration::from_millis(12);
 
 /// Why an item has no result.
@@ -50,7 +49,7 @@ pub enum NoResult<E> {
 pub(super) struct Queue<T, R, E> {
     pub limits: Limits,
     state: Mutex<State<T, R, E>>,
-    /// Notified when the queue gets its first item or enough of them, and when it shuts.
+    /// Notified when the next batch may be able to leave, and when the queue shuts.
     pub work: Notify,
     /// Notified when the queue is shut and no item is left.
     pub finished: Notify,
@@ -63,21 +62,26 @@ pub(super) struct State<T, R, E> {
     /// The total weight of `waiting`.
     pub weight: usize,
     next: u64,
-    /// The weight at which to notify the task again after the first item.
+    /// The weight at which a new item notifies the task.
     notify_at: usize,
-    /// Number of items in flight.
-    pub in_flight: usize,
+    flights: Flights,
+    /// The batches whose callers have no results yet.
+    pub unfinished: usize,
     pub closed: bool,
 }
 
 impl<T, R, E> State<T, R, E> {
-    fn is_enough(&self) -> bool {
-        self.weight >= self.notify_at || self.closed
-    }
-
     pub fn is_finished(&self) -> bool {
-        self.closed && self.in_flight == 0 && self.waiting.is_empty()
+        self.closed && self.unfinished == 0 && self.waiting.is_empty()
     }
+}
+
+/// What the batcher's task does next.
+pub(super) enum Next<T, R, E> {
+    Send(Vec<Box<QueuedItem<T, R, E>>>, InFlight<T, R, E>),
+    /// Waits for [`Queue::work`], at most until this time.
+    Wait(Option<Instant>),
+    End,
 }
 
 pub(super) struct QueuedItem<T, R, E> {
@@ -88,8 +92,11 @@ pub(super) struct QueuedItem<T, R, E> {
 }
 
 impl<T, R, E> Queue<T, R, E> {
-    pub fn new(limits: Limits) -> Self {
-        let state = State { waiting: BTreeMap::new(), weight: 0, next: 0, notify_at: 0, in_flight: 0, closed: false };
+    pub fn new(limits: Limits, max_batches: usize) -> Self {
+        let limits = Limits { batch: limits.batch.max(1), ..limits };
+        let flights = Flights::new(limits, max_batches);
+        let state =
+            State { waiting: BTreeMap::new(), weight: 0, next: 0, notify_at: 0, flights, unfinished: 0, closed: false };
         Self { limits, state: Mutex::new(state), work: Notify::new(), finished: Notify::new() }
     }
 
@@ -108,54 +115,44 @@ impl<T, R, E> Queue<T, R, E> {
         }
         let number = state.next;
         state.next += 1;
-        let before = state.weight;
         state.weight += waiting.weight;
-        let enough = state.weight >= state.notify_at && before < state.notify_at.max(1);
         state.waiting.insert(number, Box::new(waiting));
-        drop(state);
-        if enough {
+        if state.weight >= state.notify_at {
+            state.notify_at = usize::MAX;
+            drop(state);
             self.work.notify_one();
         }
         Ok(Ticket { queue: self, number, queued: true })
     }
 
-    pub fn take_batch(&self) -> Option<Vec<Box<QueuedItem<T, R, E>>>> {
-        let mut state = self.lock();
+    /// Takes the next batch, if it may leave.
+    pub fn next(self: &Arc<Self>) -> Next<T, R, E> {
+        let (mut state, now) = (self.lock(), Instant::now());
+        let (notify_at, next) = match state.flights.wait(state.weight, now) {
+            _ if state.waiting.is_empty() => (0, if state.closed { Next::End } else { Next::Wait(None) }),
+            Some(Wait::ForRoom) => (usize::MAX, Next::Wait(None)),
+            Some(Wait::ForCompany(weight, until)) if !state.closed => (weight, Next::Wait(Some(until))),
+            _ => (usize::MAX, self.take_batch(&mut state, now)),
+        };
+        state.notify_at = notify_at;
+        next
+    }
+
+    fn take_batch(self: &Arc<Self>, state: &mut State<T, R, E>, now: Instant) -> Next<T, R, E> {
         let mut batch = Vec::with_capacity(state.waiting.len().min(self.limits.batch));
-        let mut room = self.limits.batch.max(1);
-        while let Some(first) = state.waiting.first_entry()
-            && (batch.is_empty() || first.get().weight <= room)
+        let mut weight = 0;
+        while weight < self.limits.batch
+            && let Some(first) = state.waiting.first_entry()
+            && (batch.is_empty() || weight + first.get().weight <= self.limits.batch)
         {
-            let waiting = first.remove();
-            state.weight -= waiting.weight;
-            room = room.saturating_sub(waiting.weight);
-            batch.push(waiting);
-            if room == 0 {
-                break;
-            }
+            weight += first.get().weight;
+            batch.push(first.remove());
         }
-        state.in_flight += batch.len();
-        (!batch.is_empty()).then_some(batch)
-    }
-
-    /// Waits until the queue has the given weight or shuts. Returns false if that does not happen before `until`.
-    pub async fn wait_for_weight(&self, weight: usize, until: Instant) -> bool {
-        let is_enough = timeout_at(until, self.until_weight(weight)).await.is_ok();
-        self.notify_at_once();
-        is_enough
-    }
-
-    /// The same without a deadline. [`Queue::notify_at_once`] must follow.
-    pub async fn until_weight(&self, weight: usize) {
-        self.lock().notify_at = weight.min(self.limits.batch);
-        while !self.lock().is_enough() {
-            self.work.notified().await;
-        }
-    }
-
-    /// Has the first item notify the task again.
-    pub fn notify_at_once(&self) {
-        self.lock().notify_at = 0;
+        state.weight -= weight;
+        let weight = weight.min(self.limits.batch);
+        state.flights.leave(weight, now);
+        state.unfinished += 1;
+        Next::Send(batch, InFlight { queue: self.clone(), weight, left: Some(now) })
     }
 
     pub fn shut(&self) {
@@ -181,6 +178,10 @@ impl<T, R, E> Ticket<'_, T, R, E> {
         if state.is_finished() {
             self.queue.finished.notify_waiters();
         }
+        if removed.is_some() && state.waiting.is_empty() {
+            // The task may wait for room, and a return does not notify it while nothing is queued.
+            self.queue.work.notify_one();
+        }
         drop(state);
         removed.is_some()
     }
@@ -194,16 +195,31 @@ impl<T, R, E> Drop for Ticket<'_, T, R, E> {
     }
 }
 
-/// Items in flight. Dropping this removes them from the count, also after a panic.
+/// A batch in flight. Dropping this finishes it, also after a panic.
 pub(super) struct InFlight<T, R, E> {
-    pub queue: Arc<Queue<T, R, E>>,
-    pub items: usize,
+    queue: Arc<Queue<T, R, E>>,
+    weight: usize,
+    /// `None` once it has returned.
+    left: Option<Instant>,
+}
+
+impl<T, R, E> InFlight<T, R, E> {
+    /// Makes room for the next batch.
+    pub fn land(&mut self) {
+        let Some(left) = self.left.take() else { return };
+        let state = &mut *self.queue.lock();
+        state.flights.land(self.weight, left, state.weight, Instant::now());
+        if !state.waiting.is_empty() {
+            self.queue.work.notify_one();
+        }
+    }
 }
 
 impl<T, R, E> Drop for InFlight<T, R, E> {
     fn drop(&mut self) {
+        self.land();
         let mut state = self.queue.lock();
-        state.in_flight -= self.items;
+        state.unfinished -= 1;
         if state.is_finished() {
             self.queue.finished.notify_waiters();
         }

@@ -7,8 +7,9 @@ use std::{
 
 use proptest::prelude::*;
 use tokio::{
-    sync::{mpsc, oneshot},
+    sync::{Semaphore, mpsc, oneshot},
     task::JoinSet,
+    time::sleep,
 };
 
 use super::*;
@@ -154,7 +155,7 @@ proptest! {
 
     #[test]
     fn no_item_is_lost_or_sent_twice(
-        queued in 1usize..60, batch in 1usize..20, in_flight in 1usize..4,
+        queued in 1usize..60, batch in 1usize..20, in_flight in 1usize..4, is_pipelined: bool,
         // 0: waits for its result; 1: has a short deadline; 2: is dropped at once.
         waiters in prop::collection::vec(0u8..3, 1..120),
     ) {
@@ -162,7 +163,8 @@ proptest! {
         runtime.block_on(async move {
             let times_sent: Arc<Vec<AtomicUsize>> = Arc::new(waiters.iter().map(|_| AtomicUsize::new(0)).collect());
             let sent = times_sent.clone();
-            let batcher = Batcher::new(Limits { queued, batch, in_flight, gather: false, few: 0 }, move |items: Vec<usize>, _| {
+            let start = if is_pipelined { Batcher::pipelined } else { Batcher::new };
+            let batcher = start(Limits { queued, batch, in_flight, gather: is_pipelined, few: 0 }, move |items: Vec<usize>, _| {
                 assert!((1..=batch).contains(&items.len()));
                 for item in &items {
                     sent[*item].fetch_add(1, Ordering::SeqCst);
@@ -260,23 +262,24 @@ async fn a_batch_waits_for_clients_that_return_at_once() {
     }
 }
 
+async fn p99_of_random_arrivals(batcher: &Batcher<(), usize, ()>, per_second: f64) -> Duration {
+    use rand::{Rng, SeedableRng};
+    let (mut rng, mut due, mut running) = (rand::rngs::StdRng::seed_from_u64(1), Instant::now(), JoinSet::new());
+    for _ in 0..per_second as u32 * 20 {
+        due += Duration::from_secs_f64(-rng.random_range(1e-9..1.0_f64).ln() / per_second);
+        tokio::time::sleep_until(due).await;
+        let (batcher, arrived) = (batcher.clone(), Instant::now());
+        running.spawn(async move { batcher.run((), soon()).await.map(|_| arrived.elapsed()).unwrap() });
+    }
+    let mut times = running.join_all().await;
+    times.sort();
+    times[times.len() * 99 / 100]
+}
+
 #[tokio::test(start_paused = true)]
 async fn gathering_does_not_lengthen_the_tail_of_random_arrivals() {
-    use rand::{Rng, SeedableRng};
     for per_second in [100.0, 1_000.0, 3_000.0] {
-        let p99 = async |gather| {
-            let (batcher, mut rng) = (timed(gather), rand::rngs::StdRng::seed_from_u64(1));
-            let (mut due, mut running) = (Instant::now(), JoinSet::new());
-            for _ in 0..per_second as u32 * 20 {
-                due += Duration::from_secs_f64(-rng.random_range(1e-9..1.0_f64).ln() / per_second);
-                tokio::time::sleep_until(due).await;
-                let (batcher, arrived) = (batcher.clone(), Instant::now());
-                running.spawn(async move { batcher.run((), soon()).await.map(|_| arrived.elapsed()).unwrap() });
-            }
-            let mut times = running.join_all().await;
-            times.sort();
-            times[times.len() * 99 / 100]
-        };
+        let p99 = async |gather| p99_of_random_arrivals(&timed(gather), per_second).await;
         let (with, without) = (p99(true).await, p99(false).await);
         assert!(with <= without, "{with:?} instead of {without:?} at {per_second} a second");
     }
@@ -289,29 +292,88 @@ async fn clients_that_do_not_return_delay_a_batch_only_briefly() {
     let mut running = vec![spawn_run(&batcher, 0)];
     for item in 1..30 {
         let (items, _, reply) = calls.recv().await.unwrap();
-        running.push(spawn_run(&batcher, item));
-        queued(&batcher, 1).await;
+        running.extend((0..8).map(|_| spawn_run(&batcher, item)));
+        queued(&batcher, 8).await;
         reply.send(Ok(items)).unwrap();
     }
     let (items, _, reply) = calls.recv().await.unwrap();
-    assert_eq!(items, [29]);
+    assert_eq!(items, [29; 8]);
     reply.send(Ok(items)).unwrap();
     for client in running {
         client.await.unwrap().unwrap();
     }
 }
 
+const PIPELINED: Limits = Limits { queued: 100, batch: 64, in_flight: 2, gather: true, few: 0 };
+
+/// A batcher whose server is `distance` away, and then busy with each batch for `cost`. Each item learns the size of its batch.
+fn served(distance: Duration, cost: Duration) -> Batcher<(), usize, ()> {
+    let processor = Arc::new(Semaphore::new(1));
+    Batcher::pipelined(Limits { batch: 1_024, ..PIPELINED }, move |items: Vec<()>, _| {
+        let processor = processor.clone();
+        async move {
+            sleep(distance).await;
+            let _busy = processor.acquire().await;
+            sleep(cost).await;
+            Ok(vec![items.len(); items.len()])
+        }
+    })
+}
+
 #[tokio::test(start_paused = true)]
-async fn only_a_full_batch_joins_one_in_flight_while_gathering() {
-    let (batcher, mut calls) = controlled(Limits { gather: true, in_flight: 2, batch: 2, ..LIMITS });
-    let mut in_flight = Vec::new();
-    for (item, expected) in [(1, Some(vec![1])), (2, None), (3, Some(vec![2, 3])), (4, None)] {
-        spawn_run(&batcher, item);
-        tokio::time::sleep(Duration::from_secs(1)).await;
-        let call = calls.try_recv().ok();
-        assert_eq!(call.as_ref().map(|(items, ..)| items.clone()), expected);
-        in_flight.extend(call);
+async fn no_batch_waits_for_distance() {
+    for (distance, per_second) in [(20, 15.0), (20, 3_000.0), (80, 150.0), (300, 3_000.0)] {
+        let distance = Duration::from_millis(distance);
+        let batcher = served(distance, Duration::ZERO);
+        batcher.run((), soon()).await.unwrap();
+        let p99 = p99_of_random_arrivals(&batcher, per_second).await;
+        assert!(p99 <= distance * 11 / 10, "{p99:?} at {distance:?} and {per_second} a second");
     }
-    in_flight.into_iter().for_each(|(items, _, reply)| reply.send(Ok(items)).unwrap());
-    assert_eq!(calls.recv().await.unwrap().0, [4]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn batches_grow_where_the_processor_is_the_limit() {
+    let batcher = served(Duration::ZERO, CALL);
+    let client = async |number: u32| {
+        let mut sizes = 0;
+        for _ in 0..100 {
+            sleep(CALL / 4 * (number % 3)).await;
+            sizes += batcher.run((), soon()).await.unwrap();
+        }
+        sizes
+    };
+    let mean = futures::future::join_all((0..64).map(client)).await.into_iter().sum::<usize>() / 6_400;
+    assert!(mean >= 48, "of 64 clients, {mean} travel together");
+}
+
+/// The server responds to the first call after `first`, if given, and to no other. Returns the sizes of the batches in flight, and
+/// how many of 400 items were refused.
+async fn behind_a_stall(first: Option<Duration>, weight: usize) -> (Vec<usize>, usize) {
+    let (calls, mut seen) = mpsc::unbounded_channel();
+    let batcher = Batcher::pipelined(PIPELINED, move |items: Vec<Option<Duration>>, _| {
+        calls.send(items.len() * weight).unwrap();
+        async move {
+            sleep(items[0].unwrap_or(Duration::from_secs(60))).await;
+            Ok::<_, ()>(items)
+        }
+    });
+    if first.is_some() {
+        batcher.run(first, soon()).await.unwrap();
+        seen.recv().await;
+    }
+    let arrival = async |nth: u32| {
+        sleep(Duration::from_millis(2) * nth).await;
+        batcher.run_weighing(weight, None, soon()).await
+    };
+    let results = futures::future::join_all((0..400).map(arrival)).await;
+    let refused = results.into_iter().filter(|result| *result == Err(NoResult::Full)).count();
+    (std::iter::from_fn(|| seen.try_recv().ok()).collect(), refused)
+}
+
+#[tokio::test(start_paused = true)]
+async fn what_is_in_flight_stays_bounded_and_the_rest_is_refused() {
+    assert_eq!(behind_a_stall(None, 1).await, (vec![1; MAX_IN_FLIGHT], 400 - 100 - MAX_IN_FLIGHT));
+    assert_eq!(behind_a_stall(None, 50).await, (vec![50; 2], 396));
+    let (sizes, refused) = behind_a_stall(Some(CALL), 1).await;
+    assert!(sizes.len() <= 8 && sizes.iter().sum::<usize>() <= 128 && refused >= 400 - 228, "{sizes:?}, {refused}");
 }

@@ -1,4 +1,4 @@
-//! Asks each replica for its status in the background, to learn which are live, who leads and who belongs to the group.
+//! Asks each replica for its status in the background, to learn which are live and near, who leads and who belongs to the group.
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -102,7 +102,10 @@ async fn update_members(shared: &Shared, link: &ReplicaLink) -> Duration {
 /// As [`status`]. Connecting has its own timeout, so that a replica which has just started has the full time to answer.
 async fn check(link: &Arc<ReplicaLink>) -> Result<Status, String> {
     match timeout(TIMEOUT, link.open()).await {
-        Ok(Ok(_)) => status(link, Instant::now() + TIMEOUT).await,
+        Ok(Ok(_)) => {
+            let began = Instant::now();
+            status(link, began + TIMEOUT).await.inspect(|_| link.round_trips().record(began))
+        }
         Ok(Err(why)) => Err(why.to_string()),
         Err(_) => Err("it does not answer".to_owned()),
     }

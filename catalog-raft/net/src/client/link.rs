@@ -3,7 +3,7 @@
 use std::{
     io,
     sync::{
-        Arc, Mutex, OnceLock, PoisonError,
+        Arc, Mutex, MutexGuard, OnceLock, PoisonError,
         atomic::{AtomicBool, AtomicU8, Ordering},
     },
     time::Duration,
@@ -16,6 +16,7 @@ use super::{connection::Connection, group::Group, options::ReplicaAddress};
 use crate::{
     Transport,
     frame::{Connected, Hello, ReplicaProgram, connect_for_level},
+    round_trips::RoundTrips,
 };
 
 /// How long connecting may take, including the handshake.
@@ -51,6 +52,7 @@ pub(super) struct ReplicaLink {
     /// Whether the replica leads, but has lost committed entries.
     has_lost_entries: AtomicBool,
     is_lagging: AtomicBool,
+    round_trips: Mutex<RoundTrips>,
 }
 
 #[derive(Debug)]
@@ -90,6 +92,7 @@ impl ReplicaLink {
             client_address: OnceLock::new(),
             has_lost_entries: AtomicBool::new(false),
             is_lagging: AtomicBool::new(false),
+            round_trips: Mutex::default(),
         }
     }
 
@@ -148,6 +151,10 @@ impl ReplicaLink {
 
     pub(super) fn set_lagging(&self, is_lagging: bool) {
         self.is_lagging.store(is_lagging, Ordering::Relaxed);
+    }
+
+    pub(super) fn round_trips(&self) -> MutexGuard<'_, RoundTrips> {
+        self.round_trips.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Why the last exchange failed; `None` while it is live.

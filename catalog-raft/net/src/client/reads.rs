@@ -1,4 +1,4 @@
-//! Sends reads to live replicas in turn, and to the next one after a failure.
+//! Sends reads to the nearest live replicas in turn, and to the next one after a failure.
 
 use std::{io, sync::Arc, time::Duration};
 
@@ -14,10 +14,15 @@ use tokio::{
 };
 
 use super::{Error, ReadAnswer, Shared, link::ReplicaLink, links::bit, millis_until, pause_between_tries};
-use crate::frame::{Connected, Purpose, connect_over, write_frame};
+use crate::{
+    frame::{Connected, Purpose, connect_over, write_frame},
+    round_trips::nearest,
+};
 
 /// How long one replica may take before the next one is asked. For long lists, how long the next part may take.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(1);
+/// For how long a replica is the last choice after it has refused a read, or left one without an answer.
+const AVOIDED_FOR: Duration = Duration::from_secs(1);
 /// The maximum number of pauses between two rounds. There is one after the first round, and one more after each further
 /// round: all replicas may be busy starting.
 const MAX_PAUSES: u32 = 8;
@@ -41,7 +46,7 @@ pub(super) async fn read(
     while let Some(link) = attempts.next().await {
         match read_from(link, scope, at, attempts.until(), deadline).await {
             Ok((revision, data)) => return Ok(v2::ReadAnswer { revision, replica: link.replica.id, data }),
-            Err(refusal) => attempts.failed(refusal)?,
+            Err(refusal) => attempts.failed(link, refusal)?,
         }
     }
     Err(attempts.out_of_time())
@@ -67,13 +72,13 @@ pub(super) async fn read_parts(
                 }
                 return Ok((answer, receiver));
             }
-            Err(refusal) => attempts.failed(refusal)?,
+            Err(refusal) => attempts.failed(link, refusal)?,
         }
     }
     Err(attempts.out_of_time())
 }
 
-/// Chooses the next replica to ask. A named replica is asked once. Otherwise all live voters are asked in turn, then
+/// Chooses the next replica to ask. A named replica is asked once. Otherwise all live voters are asked, the nearest first, then
 /// the others, then all again after a pause.
 struct ReadAttempts<'a> {
     shared: &'a Shared,
@@ -116,11 +121,13 @@ impl<'a> ReadAttempts<'a> {
                 self.done = true;
                 return Some(links.at(named));
             }
-            let mut left = links.in_turn(self.turn).filter(|index| self.asked & bit(*index) == 0);
-            let mut live = left.clone().filter(|index| links.at(*index).is_live());
-            let responsive =
-                live.clone().find(|index| links.at(*index).is_responsive() && !links.at(*index).is_lagging());
-            if let Some(index) = responsive.or_else(|| live.next()).or_else(|| left.next()) {
+            let is_left = |index: &usize| self.asked & bit(*index) == 0;
+            let is_live = |index: &usize| links.at(*index).is_live();
+            let is_current = |index: &usize| links.at(*index).is_responsive() && !links.at(*index).is_lagging();
+            let current = links.in_turn(0).filter(is_left).filter(is_live).filter(is_current);
+            let near = nearest(current.map(|index| (index, links.at(index).round_trips().distance())), self.turn);
+            let mut left = links.in_turn(self.turn).filter(is_left);
+            if let Some(index) = near.or_else(|| left.clone().find(is_live)).or_else(|| left.next()) {
                 self.asked |= bit(index);
                 return Some(links.at(index));
             }
@@ -138,10 +145,11 @@ impl<'a> ReadAttempts<'a> {
     }
 
     /// Records why an attempt failed. An invalid request is not retried.
-    fn failed(&mut self, refusal: Refusal) -> Result<(), Error> {
+    fn failed(&mut self, link: &ReplicaLink, refusal: Refusal) -> Result<(), Error> {
         if matches!(refusal, Refusal::Invalid(_)) {
             return Err(Error::Refused(refusal));
         }
+        link.round_trips().avoid_for(AVOIDED_FOR);
         // The last attempt usually just runs out of time, which says less.
         if self.why != Refusal::Overloaded {
             self.why = refusal;
