@@ -17,6 +17,7 @@ pub mod integrity;
 pub mod leadership;
 pub mod members;
 pub mod notes;
+pub mod preferred_leader;
 pub mod programs;
 pub mod proposals;
 pub mod reads;

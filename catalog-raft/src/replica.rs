@@ -35,6 +35,7 @@ use crate::{
         integrity::{IntegrityMonitor, RefusedByGroup},
         leadership::Leadership,
         members::{Membership, Removed},
+        preferred_leader,
         proposals::Proposals,
         reads::Reads,
         rest,
@@ -206,6 +207,8 @@ pub async fn run(layout: Layout, node: CatalogNode, run_dir: &Path) -> anyhow::R
         let _ = is_shut_down.changed().await;
     }));
     tokio::spawn(exit_when_raft_ends(raft.clone(), roles.clone()));
+    let (is_named, clocks) = (layout.preferred_leaders.contains(&node.id), integrity.clocks().clone());
+    tokio::spawn(preferred_leader::run(is_named, failover.clone(), network.clone(), reads.clone(), clocks));
     tokio::spawn(failover.run(roles));
     tokio::spawn(symptoms.run());
     tokio::spawn(scrubber.run());

@@ -71,6 +71,8 @@ pub struct Layout {
     pub holds_upgrades: bool,
     /// Continuous backup. TOML table `archive`; without it there is none.
     pub archive: Option<Archive>,
+    /// Ids of the replicas that lead whenever they are healthy. TOML `preferred_leaders`, default none.
+    pub preferred_leaders: Vec<u64>,
     /// Ids of removed replicas, which are never used again. TOML `retired`, default none.
     pub retired: Vec<u64>,
     /// The replicas, by id from 1. TOML `[[catalog]]`.

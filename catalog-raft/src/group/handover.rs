@@ -72,7 +72,7 @@ pub async fn has_space(raft: &Raft, network: &mut Network, replica: NodeId) -> O
 }
 
 /// If this replica leads, the other voters that can take over at once, the most advanced first.
-fn ready_voters(raft: &Raft) -> Vec<NodeId> {
+pub(super) fn ready_voters(raft: &Raft) -> Vec<NodeId> {
     let metrics = raft.metrics().borrow_watched().clone();
     if metrics.state != ServerState::Leader {
         return Vec::new();

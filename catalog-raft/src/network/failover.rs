@@ -17,7 +17,10 @@
 use std::{
     future::pending,
     io::ErrorKind,
-    sync::{Arc, Mutex, MutexGuard, PoisonError},
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicBool, Ordering::Relaxed},
+    },
     time::Duration,
 };
 
@@ -59,6 +62,8 @@ const SLOW_CANDIDATE_WAITS: Duration = Duration::from_secs(3);
 pub struct Failover {
     raft: Raft,
     elections: Elections,
+    /// Whether this replica says that it is a preferred leader.
+    is_preferred: AtomicBool,
     silence: Silence,
     progress: Progress,
     fence: Arc<Fence>,
@@ -76,8 +81,8 @@ struct Watched {
 
 impl Failover {
     pub fn new(raft: Raft, elections: Elections) -> Arc<Self> {
-        let (silence, progress, fence, watched, news) = Default::default();
-        Arc::new(Self { raft, elections, silence, progress, fence, watched, news })
+        let (is_preferred, silence, progress, fence, watched, news) = Default::default();
+        Arc::new(Self { raft, elections, is_preferred, silence, progress, fence, watched, news })
     }
 
     pub fn raft(&self) -> &Raft {
@@ -207,7 +212,28 @@ impl Failover {
             is_fit: self.db().is_fit_to_lead(),
             sync: self.db().syncs().recent(),
             stuck: self.progress.stuck_for(),
+            is_preferred: self.is_preferred.load(Relaxed),
         }
+    }
+
+    pub fn set_preferred(&self, is_preferred: bool) {
+        self.is_preferred.store(is_preferred, Relaxed);
+    }
+
+    /// Whether a replica has said that it is a preferred leader.
+    pub fn is_preferred(&self, id: NodeId) -> bool {
+        if id == self.elections.own.id {
+            self.is_preferred.load(Relaxed)
+        } else {
+            self.links().get(id).condition.is_preferred
+        }
+    }
+
+    /// Whether another replica would give no evidence against itself as the leader, and its disk is not much slower than this one's.
+    pub fn could_lead(&self, id: NodeId) -> bool {
+        let (link, tolerance) = (self.links().get(id), tolerance(self.elections.election_min));
+        let has_good_disk = link.condition.is_fit && link.condition.sync <= self.db().syncs().recent() * 2 + tolerance;
+        link.failure.is_none() && has_good_disk && self.excess(id) <= tolerance
     }
 
     /// Whether `candidate` may have a pre-vote that Raft would grant.

@@ -136,7 +136,7 @@ mod tests {
     fn only_what_a_fit_majority_would_do_better_is_an_excess() {
         let excess = |(round_trip, sync, is_fit), (leader, stuck)| {
             let links = Links::default();
-            links.received(3, ms(round_trip), Condition { is_fit, sync: ms(sync), stuck: ms(0) });
+            links.received(3, ms(round_trip), Condition { is_fit, sync: ms(sync), ..Condition::default() });
             Some(Pace::of([links.get(3)].into_iter(), 1, ms(1))?.excess(ms(leader), ms(stuck)).as_millis())
         };
         assert_eq!(excess((1, 1, true), (120, 0)), Some(118));

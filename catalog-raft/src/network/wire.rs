@@ -72,6 +72,8 @@ pub struct Condition {
     pub sync: Duration,
     /// For how long it has led without being able to commit.
     pub stuck: Duration,
+    /// Its layout names it as a preferred leader, and its clock is right.
+    pub is_preferred: bool,
 }
 
 impl Condition {
@@ -85,10 +87,10 @@ impl Condition {
         match decode_first(bytes)? {
             (is_fit, []) => Ok(Self { is_fit, ..Self::default() }),
             _ => {
-                let Self { is_fit, sync, stuck } = decode_first(bytes)?.0;
+                let sent: Self = decode_first(bytes)?.0;
                 // No calculation with them can overflow then.
                 let longest = Duration::from_secs(3_600);
-                Ok(Self { is_fit, sync: sync.min(longest), stuck: stuck.min(longest) })
+                Ok(Self { sync: sent.sync.min(longest), stuck: sent.stuck.min(longest), ..sent })
             }
         }
     }

@@ -31,6 +31,10 @@ pub(super) fn check(layout: &Layout) -> Result<(), String> {
         let id = node.id;
         return Err(format!("[[catalog]]: id {id} is `retired`, and an id is never used again; give it a new one"));
     }
+    let ids = Vec::from_iter(layout.catalogs.iter().map(|node| node.id));
+    if let Some(id) = layout.preferred_leaders.iter().find(|id| !ids.contains(id)) {
+        return Err(format!("`preferred_leaders`: there is no [[catalog]] with id {id}; choose among {ids:?}"));
+    }
     layout.archive.iter().try_for_each(|archive| archive.check())?;
     check_addresses(layout)?;
     check_certificates(layout)?;

@@ -15,10 +15,11 @@ pub fn add(text: &str, node: &CatalogNode) -> Result<String, Error> {
     Ok(layout.to_string())
 }
 
-/// Replaces the replica `old` by `node` and retires its id.
+/// Replaces the replica `old` by `node`, also as a preferred leader, and retires its id.
 pub fn replace(text: &str, old: u64, node: &CatalogNode) -> Result<String, Error> {
     let mut layout = parse(text)?;
     write(find(catalogs(&mut layout)?, old)?, node);
+    pass_on_preference(&mut layout, old, Some(node.id));
     retire(&mut layout, old)?;
     Ok(layout.to_string())
 }
@@ -26,6 +27,7 @@ pub fn replace(text: &str, old: u64, node: &CatalogNode) -> Result<String, Error
 /// Removes the replica `old` and retires its id.
 pub fn remove(text: &str, old: u64) -> Result<String, Error> {
     let mut layout = parse(text)?;
+    pass_on_preference(&mut layout, old, None);
     retire(&mut layout, old)?;
     let catalogs = catalogs(&mut layout)?;
     find(catalogs, old)?;
@@ -135,6 +137,16 @@ fn set(table: &mut Table, key: &str, mut new: Item) {
     table.insert(key, new);
 }
 
+fn pass_on_preference(layout: &mut DocumentMut, old: u64, new: Option<u64>) {
+    let Some(ids) = layout.get_mut("preferred_leaders").and_then(Item::as_array_mut) else { return };
+    let count = ids.len();
+    ids.retain(|id| id.as_integer() != i64::try_from(old).ok());
+    if ids.len() < count {
+        ids.extend(new.and_then(|id| i64::try_from(id).ok()));
+        ids.fmt();
+    }
+}
+
 /// Adds an id to `retired`. A new list goes to the top of the file, below the comment there.
 fn retire(layout: &mut DocumentMut, old: u64) -> Result<(), Error> {
     let old = i64::try_from(old).map_err(|_| invalid("an id is too great"))?;
@@ -231,6 +243,17 @@ mod tests {
         let again = add(&text, &node(5, 905, None)).expect("a layout");
         let error = Layout::parse(&again, Path::new("layout.toml")).expect_err("5 is retired").to_string();
         assert!(error.contains("id 5 is `retired`"), "{error}");
+    }
+
+    #[test]
+    fn a_preference_passes_to_the_replacement_and_ends_with_a_removal() {
+        let before = format!("preferred_leaders = [1, 2]  # beside the shop\n{}", shipped("4"));
+        let replaced = |old| replace(&before, old, &node(4, 904, Some(old))).unwrap();
+        assert!(replaced(1).starts_with("preferred_leaders = [2, 4]  # beside the shop\n"), "{}", replaced(1));
+        assert_eq!(layout(&replaced(3)).preferred_leaders, [1, 2]);
+        assert_eq!(layout(&remove(&before, 2).unwrap()).preferred_leaders, [1]);
+        let error = Layout::parse(&before.replace("[1, 2]", "[7]"), Path::new("layout.toml")).unwrap_err().to_string();
+        assert!(error.contains("no [[catalog]] with id 7; choose among [1, 2, 3]"), "{error}");
     }
 
     #[test]

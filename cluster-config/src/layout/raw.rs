@@ -42,6 +42,8 @@ pub(super) struct RawLayout {
     #[serde(default, skip_serializing_if = "Upgrade::is_default")]
     upgrade: Upgrade,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    preferred_leaders: Vec<u64>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     retired: Vec<u64>,
     #[serde(default)]
     catalog: Vec<RawCatalog>,
@@ -196,6 +198,7 @@ impl RawLayout {
             webhooks: self.webhooks.unwrap_or_default(),
             holds_upgrades: self.upgrade == Upgrade::Hold,
             archive: self.archive,
+            preferred_leaders: self.preferred_leaders,
             retired: self.retired,
             catalogs,
             orders: edges("order", self.order, folder),
@@ -253,6 +256,7 @@ impl RawLayout {
             allowed_origins: from.allowed_origins.clone(),
             image_origins: from.image_origins.clone(),
             upgrade: if from.holds_upgrades { Upgrade::Hold } else { Upgrade::Finish },
+            preferred_leaders: from.preferred_leaders.clone(),
             retired: from.retired.clone(),
             order: edges(&from.orders)?,
             frontend: edges(&from.frontends)?,

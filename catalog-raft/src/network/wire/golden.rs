@@ -63,8 +63,9 @@ fn kinds_of_frames_keep_their_numbers() {
 
 #[test]
 fn a_condition_begins_with_what_earlier_releases_respond() {
-    let condition = Condition { is_fit: true, sync: Duration::from_secs(1), stuck: Duration::from_secs(2) };
-    assert_eq!(condition.encode()[..6], [1, 1, 0, 2, 0, 0]);
+    let condition =
+        Condition { is_fit: true, sync: Duration::from_secs(1), stuck: Duration::from_secs(2), is_preferred: true };
+    assert_eq!(condition.encode()[..7], [1, 1, 0, 2, 0, 1, 0]);
     assert_eq!(Condition::decode(&condition.encode()).unwrap(), condition);
     assert_eq!(Condition::decode(&[1]).unwrap(), Condition { is_fit: true, ..Condition::default() });
 }

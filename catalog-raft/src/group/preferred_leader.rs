@@ -1,0 +1,124 @@
+//! Returns the leadership to a replica that `preferred_leaders` names, once that has been healthy and caught up for a while.
+//!
+//! # Invariants
+//!
+//! - Each replica says for itself whether it is preferred, and a preferred leader never hands over for this reason. So layouts that
+//!   differ cannot pass the leadership back and forth.
+//! - A successor must pass the rule by which its followers would replace it (`network/slowness.rs`).
+//! - Each time that a preferred leader does not last, the next return waits four times as long.
+
+use std::{collections::BTreeMap, sync::Arc, time::Duration};
+
+use catalog_model::NodeId;
+use catalog_net::next_tick;
+use openraft::async_runtime::watch::WatchReceiver;
+
+use super::{clocks::Clocks, handover, reads::Reads};
+use crate::network::{Failover, Network};
+
+/// The time between two observations.
+const TICK: Duration = Duration::from_millis(500);
+/// The good observations before a return: ten seconds.
+const FIRST_WAIT: u32 = 20;
+/// What a bad observation takes off. A hiccup on a busy machine must not keep the leadership away for good.
+const BAD: u32 = 6;
+/// A preferred leader has lasted after so many observations: five minutes.
+const LASTED: u32 = 600;
+/// With so many, a return waits 43 minutes.
+const MAX_SETBACKS: u32 = 4;
+
+/// `is_named`: whether the layout names this replica. Never returns.
+pub async fn run(is_named: bool, failover: Arc<Failover>, mut network: Network, reads: Reads, clocks: Arc<Clocks>) {
+    let (raft, mut preference) = (failover.raft(), Preference::default());
+    loop {
+        // A leader signs webhooks by its own clock.
+        failover.set_preferred(is_named && clocks.warning().is_none());
+        next_tick(TICK).await;
+        let metrics = raft.metrics().borrow_watched().clone();
+        let Some(leader) = metrics.current_leader else { continue };
+        preference.observe_leader(failover.is_preferred(leader));
+        let may_hand_over = leader == metrics.id && !failover.is_preferred(leader);
+        let ready = handover::ready_voters(raft);
+        let is_good = |id| ready.contains(&id) && reads.peers().is_current(id) && failover.could_lead(id);
+        let candidates = metrics.membership_config.voter_ids().filter(|id| may_hand_over && failover.is_preferred(*id));
+        let Some(successor) = preference.observe_candidates(candidates.map(|id| (id, is_good(id)))) else { continue };
+        // This also opens the connection for the handover, during which nothing is sold.
+        if handover::has_space(raft, &mut network, successor).await == Some(true) {
+            tracing::info!("replica {successor} is a preferred leader, and healthy");
+            if handover::transfer(raft, successor).await != Some(successor) {
+                preference.set_back();
+            }
+        }
+    }
+}
+
+#[derive(Debug, Default)]
+struct Preference {
+    /// The good observations of each candidate while this replica leads.
+    scores: BTreeMap<NodeId, u32>,
+    /// For how many observations a preferred replica has led.
+    led: u32,
+    /// How many returns in a row have failed or not lasted.
+    setbacks: u32,
+}
+
+impl Preference {
+    fn observe_leader(&mut self, is_preferred: bool) {
+        if !is_preferred && (1..LASTED).contains(&self.led) {
+            self.set_back();
+        }
+        self.led = if is_preferred { LASTED.min(self.led + 1) } else { 0 };
+        if self.led == LASTED {
+            self.setbacks = 0;
+        }
+    }
+
+    /// Takes whether each candidate is good at this moment. Returns the one to hand over to.
+    fn observe_candidates(&mut self, candidates: impl Iterator<Item = (NodeId, bool)>) -> Option<NodeId> {
+        let wait = FIRST_WAIT * 4_u32.pow(self.setbacks);
+        let scored = |(id, is_good)| {
+            let before = self.scores.get(&id).copied().unwrap_or(0);
+            (id, if is_good { wait.min(before + 1) } else { before.saturating_sub(BAD) })
+        };
+        self.scores = candidates.map(scored).collect();
+        self.scores.iter().find(|(_, score)| **score == wait).map(|(id, _)| *id)
+    }
+
+    fn set_back(&mut self) {
+        self.scores.clear();
+        self.setbacks = MAX_SETBACKS.min(self.setbacks + 1);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// After how many observations of the repeated `health` the leadership returns.
+    fn returns_after(preference: &mut Preference, health: &[bool]) -> Option<usize> {
+        preference.observe_leader(false);
+        preference.observe_candidates([].into_iter());
+        let mut observations = health.iter().cycle().take(100_000);
+        let found = observations
+            .position(|good| preference.observe_candidates([(1, false), (2, *good)].into_iter()) == Some(2));
+        found.map(|index| index + 1)
+    }
+
+    #[test]
+    fn a_hiccup_delays_the_return_and_frequent_ones_prevent_it() {
+        let one_bad_in = |count| Vec::from_iter((1..=count).map(|nth| nth < count));
+        let returns = [1_000, 15, 7, 1].map(|count| returns_after(&mut Preference::default(), &one_bad_in(count)));
+        assert_eq!(returns, [Some(20), Some(27), None, None]);
+    }
+
+    #[test]
+    fn returns_that_do_not_last_become_rare() {
+        let mut preference = Preference::default();
+        let waits = [3, 3, 3, 3, 3, LASTED, 3].map(|leads_for| {
+            let waited = returns_after(&mut preference, &[true]).unwrap();
+            (0..leads_for).for_each(|_| preference.observe_leader(true));
+            waited
+        });
+        assert_eq!(waits, [20, 80, 320, 1_280, 5_120, 5_120, 20]);
+    }
+}
