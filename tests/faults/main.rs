@@ -10,6 +10,7 @@ mod hostile;
 mod network;
 mod office;
 mod overload;
+mod pipelining;
 mod processes;
 mod restore;
 mod seeded;

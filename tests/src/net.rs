@@ -7,6 +7,7 @@ use std::{
         Arc,
         atomic::{AtomicU64, Ordering::Relaxed},
     },
+    time::Duration,
 };
 
 use local_cluster::launch::Cluster;
@@ -31,6 +32,8 @@ pub const ANYBODY: &str = "anybody";
 #[derive(Debug, Clone, Default)]
 struct Rules {
     links: BTreeMap<Pair, Link>,
+    /// Added to the latency between servers with different numbers.
+    distance: Duration,
 }
 
 impl Rules {
@@ -49,6 +52,10 @@ impl Rules {
                     None => {}
                 }
             }
+        }
+        let machine = |name: &str| name.split('/').next()?.rsplit_once('-')?.1.parse::<u64>().ok();
+        if machine(from) != machine(to) {
+            found.latency += self.distance;
         }
         found
     }
@@ -94,6 +101,12 @@ impl Net {
     /// Sets the link from `from` to `to`.
     pub fn set(&self, from: &str, to: &str, link: Link) {
         self.rules.send_modify(|rules| _ = rules.links.insert((from.to_owned(), to.to_owned()), link));
+    }
+
+    /// Puts machines so far apart, whatever else happens to their links. Servers with one number share a machine. The proxy before an
+    /// order server cannot tell front ends apart, so it delays them all.
+    pub fn set_round_trip(&self, round_trip: Duration) {
+        self.rules.send_modify(|rules| rules.distance = round_trip / 2);
     }
 
     /// Sets the links between two servers in both directions.

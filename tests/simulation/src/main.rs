@@ -11,6 +11,7 @@ mod old_answers;
 mod one;
 mod runner;
 mod world;
+mod zones;
 
 use std::{path::PathBuf, process::ExitCode};
 
@@ -60,6 +61,9 @@ struct Args {
     /// Only episodes with a sick machine, whose fault lasts 30 seconds. By default one seed in seven is one.
     #[arg(long, conflicts_with_all = ["old_answers", "failover", "steady", "deadlines"])]
     sick: bool,
+    /// Runs another test instead of random faults: the round trips of requests between three zones, and the preferred leader.
+    #[arg(long, conflicts_with_all = ["old_answers", "failover", "steady", "deadlines", "sick"])]
+    zones: bool,
     /// Runs one seed in this process, with this folder.
     #[arg(long, hide = true)]
     one: Option<PathBuf>,
@@ -74,6 +78,7 @@ impl Args {
             (self.deadlines, "--deadlines"),
             (self.steady, "--steady"),
             (self.sick, "--sick"),
+            (self.zones, "--zones"),
         ];
         options.into_iter().find_map(|(is_set, option)| is_set.then_some(option))
     }
@@ -85,6 +90,7 @@ fn main() -> anyhow::Result<ExitCode> {
         (Some(folder), Some(seed)) if args.old_answers => old_answers::run(folder, seed),
         (Some(folder), Some(seed)) if args.failover => failover::run(folder, seed),
         (Some(folder), Some(seed)) if args.deadlines => deadlines::run(folder, seed),
+        (Some(folder), Some(seed)) if args.zones => zones::run(folder, seed),
         (Some(folder), Some(seed)) => one::run(folder, seed, &args),
         _ => runner::run(&args),
     }

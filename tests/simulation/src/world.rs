@@ -24,7 +24,7 @@ use crate::links::{Hosts, Links};
 
 /// The host of all clients.
 pub const CLIENTS: &str = "clients";
-const TICK: Duration = Duration::from_millis(1);
+pub const TICK: Duration = Duration::from_millis(1);
 /// Longest delay of a message without faults. The mean is a fifth of it.
 const LATENCY: Duration = Duration::from_millis(5);
 /// Most segments in flight per connection.

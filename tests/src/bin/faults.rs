@@ -42,6 +42,9 @@ struct Args {
     /// Runtime threads of each server. By default a third of the episodes have four, the others the servers' default.
     #[arg(long)]
     threads: Option<u64>,
+    /// The round trip between the machines, in milliseconds.
+    #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u64).range(..=150))]
+    round_trip: u64,
     /// Adds episodes that break the archive, in a folder and in a bucket by turns.
     #[arg(long)]
     archive: bool,
@@ -69,6 +72,7 @@ async fn main() -> anyhow::Result<ExitCode> {
         let mut plan =
             if is_sick { Plan::draw_sick(seed) } else { Plan::draw(seed, lasts, disks::skipped().is_none()) };
         plan.threads = args.threads.unwrap_or(plan.threads);
+        plan.round_trip = Duration::from_millis(args.round_trip);
         let episode = Episode::run_plan(plan, args.secure).await;
         say!("{:>4}  {}", summary.episodes.len() + 1, episode.line());
         tell_violations(&episode, lasts, &args);
@@ -128,8 +132,9 @@ fn tell_violations(episode: &Episode, lasts: Duration, args: &Args) {
         let secure = if args.secure { " SECURE=yes" } else { "" };
         let sick = if args.sick { " SICK=yes" } else { "" };
         let threads = args.threads.map(|threads| format!(" THREADS={threads}")).unwrap_or_default();
+        let distance = if args.round_trip > 0 { format!(" ROUND_TRIP={}", args.round_trip) } else { String::new() };
         say!(
-            "      again: make faults SEED={} EPISODES=1 SECONDS={}{secure}{sick}{threads}",
+            "      again: make faults SEED={} EPISODES=1 SECONDS={}{secure}{sick}{threads}{distance}",
             episode.seed,
             lasts.as_secs()
         );

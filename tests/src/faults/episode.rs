@@ -104,6 +104,7 @@ async fn run(plan: Plan, secure: bool, folder: Arc<Mutex<Option<PathBuf>>>) -> E
         Ok(disks) => disks,
         Err(error) => return Episode::unjudged(format_args!("{error:#}")),
     };
+    cluster.net().set_round_trip(plan.round_trip);
     let run_dir = cluster.cluster.run_dir.clone();
     let selling = (!plan.is_quiet()).then(|| plan.selling());
     let mut trial = match Trial::begin_with(cluster, plan.seed, plan.clients, plan.fronts_may_end(), selling).await {

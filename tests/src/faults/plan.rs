@@ -76,6 +76,8 @@ pub struct Plan {
     pub erasures: u32,
     /// Runtime threads of each server; 0 for the default. Some races need several, which small machines do not use by default.
     pub threads: u64,
+    /// Between the machines, for the whole episode.
+    pub round_trip: Duration,
     /// The faults, ordered by start.
     pub faults: Vec<Planned>,
     pub lasts: Duration,
@@ -124,7 +126,20 @@ impl Plan {
         let mixed = rng.random_ratio(1, 3);
         let erasures = if rng.random() { 3 } else { 0 };
         let threads = if rng.random_ratio(1, 3) { 4 } else { 0 };
-        Self { seed, catalogs, clients, snapshots, small_disks, mixed, erasures, threads, faults, lasts, demands: None }
+        Self {
+            seed,
+            catalogs,
+            clients,
+            snapshots,
+            small_disks,
+            mixed,
+            erasures,
+            threads,
+            round_trip: Duration::ZERO,
+            faults,
+            lasts,
+            demands: None,
+        }
     }
 
     /// Whether it has a fault of this kind.
