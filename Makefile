@@ -43,6 +43,8 @@ SEEDS ?= 100
 STEADY ?=
 # SICK=yes gives `make faults` and `make simulate` only episodes in which a machine is unwell for 30 seconds.
 SICK ?=
+# The round trip between the machines of `make faults`, in milliseconds; or the only one of `make bench ONLY=zones`.
+ROUND_TRIP ?=
 # Selects tests by name, one planted bug of `make faults-mutants`, or rows of `make bench` and `make microbench`.
 ONLY ?=
 # The commit of the release that `make test-upgrade` starts from.
@@ -263,7 +265,7 @@ define measure
 		$(BUILT)-dist/bench --only '$(or $(ONLY),$(1))' $(if $(ROUNDS),--rounds '$(ROUNDS)') \
 		$(if $(SECONDS),--seconds '$(SECONDS)') $(if $(TIMES),--times '$(TIMES)') $(if $(ITEMS),--items '$(ITEMS)') \
 		$(if $(ORDERS),--orders '$(ORDERS)') $(if $(WATCHERS),--watchers '$(WATCHERS)') $(if $(RESUME),--resume) \
-		$(if $(filter loadgen,$(DRIVER)),--loadgen) \
+		$(if $(filter loadgen,$(DRIVER)),--loadgen) $(if $(ROUND_TRIP),--round-trip '$(ROUND_TRIP)') \
 		$(if $(BASELINE),--baseline $(if $(release-$(BASELINE)),"$$(.ci/build/released $(release-$(BASELINE)) dist)",'$(BASELINE)')) \
 		$(if $(DOCS),--docs docs/benchmarks.md)
 endef
@@ -286,10 +288,11 @@ questions: tools ## measures the gain and cost of caching, and the effect of a c
 microbench: tools ## runs microbenchmarks: apply, codecs, log store, cache [PROFILE=dev ONLY=apply]
 	@$(CARGO) bench --locked --profile '$(or $(PROFILE),dist)' -p microbench -- '$(ONLY)'
 
-faults: harness ## injects random faults under load, and checks the history [MINUTES=10 SEED=... EPISODES=... SECONDS=25 SECURE=yes SICK=yes THREADS=4]
+faults: harness ## injects random faults under load, and checks the history [MINUTES=10 SEED=... EPISODES=... SECONDS=25 SECURE=yes SICK=yes THREADS=4 ROUND_TRIP=20]
 	@command -v minio >/dev/null || .ci/setup/conda minio >/dev/null || echo 'the episodes with S3 are skipped' >&2
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' $(BUILT)/faults --archive --minutes '$(or $(MINUTES),10)' --seconds '$(or $(SECONDS),25)' \
-		$(if $(SEED),--seed '$(SEED)') $(if $(EPISODES),--episodes '$(EPISODES)') $(if $(THREADS),--threads '$(THREADS)') $(secure) $(sick)
+		$(if $(SEED),--seed '$(SEED)') $(if $(EPISODES),--episodes '$(EPISODES)') $(if $(THREADS),--threads '$(THREADS)') $(secure) $(sick) \
+		$(if $(ROUND_TRIP),--round-trip '$(ROUND_TRIP)')
 
 # A separate build, because cargo unifies features: the real programs must not contain the simulated network and disk.
 simulation: tools

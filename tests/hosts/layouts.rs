@@ -7,16 +7,14 @@ use cluster_config::Layout;
 use local_cluster::launch::BINARIES;
 use tests::{
     TIMEOUT, TestCluster, cluster,
+    lab::{self, Lab, Running},
     shop::{Shop, client_flow},
     trial::Trial,
     try_eventually,
 };
 use tokio::time::sleep;
 
-use crate::{
-    lab::{self, Lab, Running},
-    must_be_kept, stock_up,
-};
+use crate::{must_be_kept, stock_up};
 
 /// The host of the clients. It runs no server.
 pub const CLIENT: &str = "client";

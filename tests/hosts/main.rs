@@ -6,12 +6,11 @@
 
 mod containers;
 mod gone;
-mod guard;
-mod lab;
 mod layouts;
 mod ports;
 mod project;
 mod refused;
+mod zones;
 
 use tests::{shop::Shop, trial::Report};
 

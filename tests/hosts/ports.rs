@@ -5,7 +5,7 @@ use std::path::Path;
 use cluster_config::Layout;
 use tests::cluster;
 
-use crate::lab::{Lab, unavailable};
+use tests::lab::{Lab, unavailable};
 
 /// Ports of the servers, and the kernel's range. Most of the range is in use at any time.
 const FIRST: u16 = 20_000;

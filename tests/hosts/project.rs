@@ -11,7 +11,7 @@ use local_cluster::containers::{Compose, free_address, unavailable};
 use tests::{TIMEOUT, TestCluster, cluster, try_eventually};
 use tokio::sync::OnceCell;
 
-use crate::guard::Guard;
+use tests::lab::Guard;
 
 /// Removes the containers, networks and volumes of the project `$1`.
 const REMOVE: &str = r#"of="label=com.docker.compose.project=$1"

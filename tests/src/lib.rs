@@ -13,6 +13,7 @@ pub mod disk;
 pub mod eventually;
 pub mod faults;
 pub mod history;
+pub mod lab;
 pub mod load;
 pub mod metrics;
 #[path = "../mutants/mutant.rs"]

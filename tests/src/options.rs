@@ -13,6 +13,7 @@ pub struct Options {
     pub(crate) items: Option<String>,
     pub(crate) proxied: bool,
     named: bool,
+    hosts: &'static [&'static str],
     pub(crate) quiet: bool,
     pub(crate) secure: bool,
     settings: Vec<(&'static str, String)>,
@@ -28,6 +29,7 @@ impl Default for Options {
             items: None,
             proxied: false,
             named: false,
+            hosts: &[],
             quiet: false,
             secure: std::env::var("TESTS_SECURE").is_ok_and(|value| value == "yes"),
             settings: Vec::new(),
@@ -115,6 +117,13 @@ impl Options {
         self.proxied()
     }
 
+    /// One server of each kind on each of these hosts of a [`crate::lab::Lab`].
+    #[must_use]
+    pub fn on_hosts(self, hosts: &'static [&'static str]) -> Self {
+        let count = hosts.len() as u64;
+        Self { hosts, ..self }.catalogs(count).orders(count).frontends(count)
+    }
+
     /// With TLS and tokens, as `make up SECURE=yes` has them. `TESTS_SECURE=yes` in the environment does it for all clusters.
     #[must_use]
     pub fn secure(mut self) -> Self {
@@ -138,10 +147,16 @@ impl Options {
     /// The layout as TOML with `addresses`. `items` is the file of the first items.
     pub(crate) fn toml(&self, cluster: &str, items: Option<&str>, addresses: &[String]) -> anyhow::Result<String> {
         let mut next = addresses.iter();
-        let mut next = || next.next().context("too few addresses");
+        let mut next = |id: u64| {
+            let host = self.hosts.get(id as usize - 1).unwrap_or(&"127.0.0.1");
+            next.next().map(|address| address.replace("127.0.0.1", host)).context("too few addresses")
+        };
         let public =
             |address: &str| if self.named { address.replace("127.0.0.1", "localhost") } else { address.to_owned() };
         let mut text = format!("cluster = \"{cluster}\"\n");
+        if !self.hosts.is_empty() {
+            text.push_str(if self.secure { "tls = { folder = \"tls\" }\n" } else { "insecure = true\n" });
+        }
         if let Some(items) = items {
             writeln!(text, "items = \"{items}\"")?;
         }
@@ -153,17 +168,17 @@ impl Options {
             writeln!(text, "{name} = {value}")?;
         }
         for id in 1..=self.catalogs {
-            writeln!(text, "[[catalog]]\nid = {id}\nclient = \"{}\"\npeer = \"{}\"", next()?, public(next()?))?;
+            writeln!(text, "[[catalog]]\nid = {id}\nclient = \"{}\"\npeer = \"{}\"", next(id)?, public(&next(id)?))?;
             if self.proxied {
-                writeln!(text, "listen_peer = \"{}\"", next()?)?;
+                writeln!(text, "listen_peer = \"{}\"", next(id)?)?;
             }
         }
         for (kind, count) in [("order", self.orders), ("frontend", self.frontends)] {
             for id in 1..=count {
-                let address = if kind == "order" { public(next()?) } else { next()?.clone() };
+                let address = if kind == "order" { public(&next(id)?) } else { next(id)? };
                 writeln!(text, "[[{kind}]]\nid = {id}\naddress = \"{address}\"")?;
                 if self.proxied && kind == "order" {
-                    writeln!(text, "listen = \"{}\"", next()?)?;
+                    writeln!(text, "listen = \"{}\"", next(id)?)?;
                 }
             }
         }

@@ -60,8 +60,17 @@ pub async fn run(settings: &Settings, folder: &Path, driver: &Driver, report: &m
         }
         pair.memory(&format!("{items} items, after a restart"), megabytes, report).await?;
         for load in LOADS.into_iter().filter(|_| items == ITEMS) {
-            pair.compare("baseline", load, settings, driver, report).await?;
+            pair.compare("baseline", load, 64, settings, driver, report).await?;
         }
+    }
+    Ok(())
+}
+
+/// Compares keyed orders from few and many clients.
+pub async fn orders(settings: &Settings, folder: &Path, driver: &Driver, report: &mut Report) -> anyhow::Result<()> {
+    let pair = Pair::start(folder, 1_000).await?;
+    for clients in [1, 64, 256] {
+        pair.compare("baseline-orders", (Workload::Order, None), clients, settings, driver, report).await?;
     }
     Ok(())
 }
@@ -82,7 +91,7 @@ pub async fn large_ledger(
     for store in &pair.stores {
         store.until_idle().await?;
     }
-    pair.compare("baseline-ledger", ORDERS, settings, driver, report).await
+    pair.compare("baseline-ledger", ORDERS, 64, settings, driver, report).await
 }
 
 impl Pair {
@@ -110,17 +119,18 @@ impl Pair {
         &self,
         row: &'static str,
         (work, min_ratio): (Workload, Option<f64>),
+        clients: u32,
         settings: &Settings,
         driver: &Driver,
         report: &mut Report,
     ) -> anyhow::Result<()> {
-        let case = Case::new(Kind::Ours, work, 64);
+        let case = Case::new(Kind::Ours, work, clients);
         let [current, baseline] =
             alternate(settings, async |side| ours(&self.stores[side], driver, case, 1).await).await?;
         let target = |bound: Option<Bound>| bound.filter(|_| self.has_targets);
         let figure = Figure::new(row, case.to_string(), case.at(), "/s", current);
         report.add(figure.beside(&self.name, baseline, target(min_ratio.map(Bound::AtLeast))))?;
-        if work == Workload::Order {
+        if work == Workload::Order && row != "baseline-orders" {
             let [current, baseline] = alternate(settings, async |side| {
                 let store = &self.stores[side];
                 let (before, began) = (store.cpu_seconds()?, Instant::now());

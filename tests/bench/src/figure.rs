@@ -6,6 +6,8 @@ use ::tests::load::stats::Stats;
 use serde::{Deserialize, Serialize};
 use server_kit::text::grouped;
 
+use crate::ratio::Ratios;
+
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct Sample {
     /// For a load, successful operations per second.
@@ -158,8 +160,7 @@ impl Figure {
         bound: Option<Bound>,
     ) -> Self {
         let samples: Vec<Sample> = samples.into_iter().map(Into::into).collect();
-        let pairs = self.samples.iter().zip(&samples).filter(|(_, beside)| beside.value > 0.0);
-        let ratio = Spread::of(pairs.map(|(ours, beside)| ours.value / beside.value));
+        let ratio = Ratios::of(&self.samples, &samples).map(|ratios| ratios.spread());
         self.beside.push(Comparison { what: what.into(), samples, ratio, bound });
         self
     }
@@ -185,22 +186,18 @@ impl Figure {
         factors.get((factors.len() * 3).div_ceil(4).checked_sub(1)?).copied()
     }
 
-    /// `1.51 ×`, or `no difference` if the build differs as much from itself.
-    pub fn ratio_text(&self, ratio: f64) -> String {
-        match self.noise() {
-            Some(noise) if ratio.max(ratio.recip()) <= noise => "no difference".to_owned(),
-            _ => format!("{} ×", format_number(ratio)),
-        }
+    /// `1.51 × (1.40 to 1.62)`, with a remark if it does not show which side is ahead.
+    pub fn ratio_text(&self, beside: &Comparison) -> Option<String> {
+        Some(Ratios::of(&self.samples, &beside.samples)?.to_string())
     }
 
     /// How far its ratios can be trusted.
     pub fn control_text(&self) -> Option<String> {
         let all = self.samples.iter().chain(self.beside.iter().flat_map(|one| &one.samples));
-        let control = format!("control ±{:.0} %", (self.noise()? - 1.0) * 100.0);
-        Some(match all.filter(|sample| sample.is_disturbed).count() {
-            0 => control,
-            disturbed => format!("{control}, {disturbed} disturbed"),
-        })
+        let control = self.noise().map(|noise| format!("control ±{:.0} %", (noise - 1.0) * 100.0));
+        let disturbed = Some(all.filter(|sample| sample.is_disturbed).count()).filter(|count| *count > 0);
+        let parts = Vec::from_iter(control.into_iter().chain(disturbed.map(|count| format!("{count} disturbed"))));
+        (!parts.is_empty()).then(|| parts.join(", "))
     }
 
     /// For each target, whether it was met.
@@ -234,13 +231,10 @@ mod tests {
     }
 
     #[test]
-    fn a_difference_within_the_controls_spread_is_none() {
+    fn the_control_covers_three_quarters_of_the_rounds() {
         let samples = [100.0, 120.0, 95.0, 300.0].map(|control| Sample { control: Some(control), ..100.0.into() });
         let figure = Figure::new("order", "orders", "64", "/s", samples);
         assert_eq!(figure.control_text().unwrap(), "control ±20 %");
-        let texts = [0.8, 0.85, 1.15, 1.25].map(|ratio| figure.ratio_text(ratio));
-        assert_eq!(texts, ["0.80 ×", "no difference", "no difference", "1.25 ×"]);
-        assert_eq!(Figure::new("items", "memory", "", "MB", [1.0]).ratio_text(1.01), "1.01 ×");
     }
 
     #[test]

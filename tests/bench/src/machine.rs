@@ -46,10 +46,24 @@ pub fn warn_if_busy() -> f64 {
     load
 }
 
+/// Waits until what the last measurement has left to do is done, or for three seconds.
+pub async fn until_quiet() -> anyhow::Result<()> {
+    for _ in 0..30 {
+        let before = Ticks::now()?;
+        tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+        let now = Ticks::now()?;
+        if now.idle.saturating_sub(before.idle) * 4 >= now.all.saturating_sub(before.all) * 3 {
+            break;
+        }
+    }
+    Ok(())
+}
+
 /// The time of all processors since the machine started.
 #[derive(Debug, Clone, Copy)]
 pub struct Ticks {
     pub all: u64,
+    pub idle: u64,
     /// The part in which the host ran other guests although this one had work.
     pub stolen: u64,
 }
@@ -59,7 +73,8 @@ impl Ticks {
         let stat = fs::read_to_string("/proc/stat")?;
         // `cpu user nice system idle iowait irq softirq steal`
         let ticks: Vec<u64> = stat.split_whitespace().skip(1).take(8).map_while(|word| word.parse().ok()).collect();
-        Ok(Self { all: ticks.iter().sum(), stolen: *ticks.get(7).context("cannot parse /proc/stat")? })
+        let stolen = *ticks.get(7).context("cannot parse /proc/stat")?;
+        Ok(Self { all: ticks.iter().sum(), idle: ticks[3], stolen })
     }
 
     /// From 0 to 1.

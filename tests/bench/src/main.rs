@@ -13,6 +13,7 @@ mod drive;
 mod figure;
 mod fuzzy;
 mod growth;
+mod headlines;
 mod highlights;
 mod holds;
 mod ledger;
@@ -22,6 +23,7 @@ mod outages;
 mod page;
 mod process;
 mod profiles;
+mod ratio;
 mod report;
 mod results;
 mod rounds;
@@ -37,6 +39,7 @@ mod warehouse;
 mod watchers;
 mod webhooks;
 mod writers;
+mod zones;
 
 use std::{process::ExitCode, sync::Arc};
 
@@ -76,9 +79,12 @@ async fn measure(settings: &Settings, folder: Arc<Folder>, driver: &Driver, repo
     report.attempt_group(&shared, async |report| compare_with_peers(settings, folder, driver, report).await).await;
     if let Some(programs) = &settings.baseline {
         report.attempt("baseline", async |report| baseline::run(settings, programs, driver, report).await).await;
+        let orders = async |report: &mut Report| baseline::orders(settings, programs, driver, report).await;
+        report.attempt("baseline-orders", orders).await;
         let large = async |report: &mut Report| baseline::large_ledger(settings, programs, driver, report).await;
         report.attempt("baseline-ledger", large).await;
     }
+    report.attempt("zones", async |report| zones::run(settings, report).await).await;
     report.attempt("sick", async |report| sick::run(settings, report).await).await;
     report.attempt("cost", async |report| cost::run(settings, report).await).await;
     report.attempt("items", async |report| growth::items(settings, driver, report).await).await;
@@ -105,7 +111,11 @@ async fn compare_with_peers(
 ) -> anyhow::Result<()> {
     let rows = report.rows.clone();
     let mut systems = Systems::new(folder).await?;
-    rounds::run(settings, &|row| rows.contains(&row), &mut systems, driver, report).await?;
+    for row in headlines::ROWS {
+        report.attempt(row, async |report| headlines::run(row, settings, &mut systems, driver, report).await).await;
+    }
+    rounds::run(settings, &|row| rows.contains(&row) && !headlines::ROWS.contains(&row), &mut systems, driver, report)
+        .await?;
     outages::run(settings, &systems.ours, &systems.folder, report).await;
     systems.start(Kind::Ours).await?;
     report.attempt("consistency", async |report| consistency::run(settings, &systems.ours, driver, report).await).await;

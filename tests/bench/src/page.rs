@@ -59,10 +59,10 @@ fn table(figures: &[Figure], highlights: &[Highlight], range: fn(Spread) -> Stri
         else {
             return format!("| {label} | | not measured | |\n");
         };
-        let ratios = figure.beside.iter().filter_map(|one| {
-            let (name, ratio) = (one.what.split(": ").next()?, one.ratio?);
-            Some(format!("{name}: {}{}", figure.ratio_text(ratio.median), range(ratio)))
-        });
+        let ratios = figure
+            .beside
+            .iter()
+            .filter_map(|one| Some(format!("{}: {}", one.what.split(": ").next()?, figure.ratio_text(one)?)));
         let ratios = ratios.chain(figure.control_text()).collect::<Vec<_>>().join("; ");
         let result = figure.with_unit(values.median) + &range(values) + &latency(figure);
         format!("| {label} | {} | {result} | {ratios} |\n", figure.at)

@@ -41,8 +41,14 @@ impl Report {
         let mut results =
             if settings.resume { Results::load(&settings.out.join(RESULTS), &setup)? } else { Results::new(setup) };
         let mut rows = settings.rows()?;
-        rows.retain(|row| *row != "baseline" && (*row != "baseline-ledger" || settings.baseline.is_some()));
-        rows.extend(settings.baseline.as_ref().filter(|_| settings.only != ["cost"]).map(|_| "baseline"));
+        rows.retain(|row| *row != "baseline" && (!row.starts_with("baseline") || settings.baseline.is_some()));
+        rows.extend(
+            settings
+                .baseline
+                .as_ref()
+                .filter(|_| settings.only != ["cost"] && settings.only != ["baseline-orders"])
+                .map(|_| "baseline"),
+        );
         rows.retain(|row| !results.is_complete(row));
         rows.iter().for_each(|row| results.forget(row));
         if !rows.is_empty() {
@@ -158,7 +164,7 @@ fn write(path: &Path, text: &str) -> anyhow::Result<()> {
 fn cells(figure: &Figure) -> Vec<[String; 9]> {
     let line = |what: String,
                 samples: &[Sample],
-                ratio: Option<Spread>,
+                ratio: Option<String>,
                 judged: Option<Spread>,
                 bound: Option<Bound>| {
         let values = Spread::of(samples.iter().map(|sample| sample.value));
@@ -182,16 +188,15 @@ fn cells(figure: &Figure) -> Vec<[String; 9]> {
             range(values.filter(|_| samples.len() > 1)),
             ms(|sample| sample.p99_ms).map_or_else(String::new, |times| format_number(times.median)),
             ms(|sample| sample.max_ms).map_or_else(String::new, |times| format_number(times.most)),
-            ratio.map_or_else(
-                || figure.control_text().unwrap_or_default(),
-                |ratio| format!("{} ({})", figure.ratio_text(ratio.median), range(Some(ratio))),
-            ),
+            ratio.unwrap_or_default(),
             verdict,
         ]
     };
-    let main_line = line(figure.what.clone(), &figure.samples, None, figure.spread(), figure.bound);
-    let beside =
-        figure.beside.iter().map(|one| line(format!("  {}", one.what), &one.samples, one.ratio, one.ratio, one.bound));
+    let main_line = line(figure.what.clone(), &figure.samples, figure.control_text(), figure.spread(), figure.bound);
+    let beside = figure
+        .beside
+        .iter()
+        .map(|one| line(format!("  {}", one.what), &one.samples, figure.ratio_text(one), one.ratio, one.bound));
     std::iter::once(main_line).chain(beside).collect()
 }
 
@@ -222,7 +227,7 @@ mod tests {
         let [ours, etcd]: [[String; 9]; 2] = cells(&report.results.figures[0]).try_into().unwrap();
         assert_eq!((ours[3].as_str(), ours[4].as_str()), ("25,000 /s", "20,000 - 30,000"));
         assert_eq!((etcd[1].as_str(), etcd[5].as_str()), ("  etcd, 3 refused", "21.0"));
-        assert_eq!((etcd[7].as_str(), etcd[8].as_str()), ("7.50 × (7.50 - 7.50)", ">= 10.0: MISSED"));
+        assert_eq!((etcd[7].as_str(), etcd[8].as_str()), ("7.50 ×", ">= 10.0: MISSED"));
     }
 
     #[tokio::test]

@@ -123,7 +123,7 @@ async fn run_turn(
 }
 
 /// The figures of a load, with the comparisons that have samples.
-fn figures(load: &'static Load, samples: &BTreeMap<Case, Vec<Sample>>) -> Vec<Figure> {
+pub fn figures(load: &'static Load, samples: &BTreeMap<Case, Vec<Sample>>) -> Vec<Figure> {
     let figure = |connections: &u32| {
         let case = Case::new(load.kind, load.work, *connections);
         let ours = samples.get(&case)?.iter().cloned();

@@ -10,7 +10,7 @@ use crate::{
 };
 
 /// All rows, each with its groups.
-pub static ROWS: [(&str, &[&str]); 34] = [
+pub static ROWS: [(&str, &[&str]); 36] = [
     ("item", &["peers", "shop"]),
     ("order", &["peers", "shop"]),
     ("arrivals", &["peers", "shop"]),
@@ -29,6 +29,7 @@ pub static ROWS: [(&str, &[&str]); 34] = [
     ("failover", &["peers", "questions"]),
     ("silent", &["peers", "questions"]),
     ("sick", &["peers", "questions"]),
+    ("zones", &["peers"]),
     ("follower", &["questions"]),
     ("consistency", &["questions"]),
     ("items", &["growth"]),
@@ -44,6 +45,7 @@ pub static ROWS: [(&str, &[&str]); 34] = [
     ("replay", &["growth"]),
     ("cost", &[]),
     ("baseline", &[]),
+    ("baseline-orders", &[]),
     ("baseline-ledger", &[]),
 ];
 

@@ -32,11 +32,14 @@ pub struct Settings {
     /// Number of clients of /v1/watch in the row `watchers`.
     #[arg(long, default_value_t = 1_000, value_parser = value_parser!(u32).range(1..=2_000))]
     pub watchers: u32,
+    /// Only this distance of the row `zones`, in milliseconds: 2, 20 or 80.
+    #[arg(long)]
+    pub round_trip: Option<u64>,
     /// Use our load generator instead of wrk. It reports cache hit rates, but uses more CPU.
     #[arg(long)]
     pub loadgen: bool,
     /// A folder with the programs of another version. Adds the row `baseline`, which compares with them.
-    #[arg(long, required_if_eq_any([("only", "baseline"), ("only", "baseline-ledger")]))]
+    #[arg(long, required_if_eq_any([("only", "baseline"), ("only", "baseline-orders"), ("only", "baseline-ledger")]))]
     pub baseline: Option<PathBuf>,
     /// The folder for the results.
     #[arg(long, default_value = "run/bench")]

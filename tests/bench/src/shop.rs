@@ -42,10 +42,14 @@ impl Writer for Buyer {
 }
 
 pub async fn buyers(store: &Store, count: u32) -> anyhow::Result<Vec<Buyer>> {
-    let order = Template::new(Method::Post, &store.front(), "/v1/orders", Some(PURCHASE)).with_key();
+    buyers_at(&store.front(), count).await
+}
+
+pub async fn buyers_at(front: &str, count: u32) -> anyhow::Result<Vec<Buyer>> {
+    let order = Template::new(Method::Post, front, "/v1/orders", Some(PURCHASE)).with_key();
     let buyer = async |_| {
         let orders = Requests::new("buy".parse()?, "1-100000".parse()?, Order::Uniform, order.clone(), order.clone())?;
-        Ok(Buyer { connection: Connection::open(&store.front()).await?, orders, request: Vec::new() })
+        Ok(Buyer { connection: Connection::open(front).await?, orders, request: Vec::new() })
     };
     try_join_all((0..count).map(&buyer)).await
 }

@@ -8,7 +8,7 @@ use std::{
     time::{Duration, Instant},
 };
 
-use ::tests::{Client, Options, Request, TestCluster, cluster::STOP_TIMEOUT, watcher::direct_client};
+use ::tests::{Client, Options, Request, TestCluster, cluster::STOP_TIMEOUT, lab::Lab, watcher::direct_client};
 use anyhow::{Context, anyhow, ensure};
 use catalog_model::protocol::Status;
 use catalog_net::client::CatalogClient;
@@ -71,6 +71,24 @@ impl Store {
             ensure!(began.elapsed() < timeout, "{name} with {items} items did not become ready: {error:#}");
         }
         Ok((Self { cluster, items, http: Client::new() }, began.elapsed()))
+    }
+
+    /// Starts a store with one server of each kind on each of `hosts`. The thread must be on one of them to reach it.
+    pub async fn start_on(lab: &Lab, hosts: &'static [&str], items: u64, options: Options) -> anyhow::Result<Self> {
+        let mut cluster =
+            TestCluster::prepare("zones", &options.on_hosts(hosts).quiet().items_csv(items_csv(items))).await;
+        for (id, host) in (1..).zip(hosts) {
+            let _entered = lab.enter(host);
+            if cluster.token.is_some() {
+                // This installs the certificates of the host that it runs on.
+                local_cluster::secure::processes(&mut cluster.cluster)?;
+            }
+            for kind in ["catalog", "order", "frontend"] {
+                cluster.start_node(&format!("{kind}-{id}"))?;
+            }
+        }
+        cluster.wait_serving(&cluster.cluster.nodes()).await?;
+        Ok(Self { cluster, items, http: Client::new() })
     }
 
     /// Stops all servers in parallel, and keeps their data.

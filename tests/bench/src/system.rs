@@ -1,4 +1,4 @@
-//! Starts and stops the measured systems: our store and its peers. Only one runs at a time.
+//! Starts and stops the measured systems: our store and its peers. Only one peer runs at a time.
 
 pub mod bare;
 pub mod etcd;

@@ -60,7 +60,7 @@ mod tests {
     async fn a_disturbed_measurement_is_repeated_and_at_last_marked() {
         for (disturbed, expected) in [(0, (1.0, false)), (2, (3.0, false)), (9, (3.0, true))] {
             let taken = Cell::new(0);
-            let ticks = || Ok(Ticks { all: taken.get() * 100, stolen: taken.get().min(disturbed) * 20 });
+            let ticks = || Ok(Ticks { all: taken.get() * 100, idle: 0, stolen: taken.get().min(disturbed) * 20 });
             let measure = async || Ok(((taken.replace(taken.get() + 1) + 1) as f64).into());
             let sample = undisturbed_by(ticks, measure).await.unwrap();
             assert_eq!((sample.value, sample.is_disturbed), expected);

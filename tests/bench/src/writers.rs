@@ -43,8 +43,15 @@ pub async fn back_to_back(writers: &mut [impl Writer], seconds: u32) -> anyhow::
 
 /// Writes arrive independently of each other and of the responses. The value is the p99 in milliseconds, counted from the planned
 /// arrival, so it includes any wait for a free writer.
-pub async fn at_random(mut free: Vec<impl Writer>, per_second: u32, seconds: u32) -> anyhow::Result<Sample> {
-    let mut arrivals = schedule(per_second, (per_second * seconds).max(MIN_ARRIVALS));
+pub async fn at_random(free: Vec<impl Writer>, per_second: u32, seconds: u32) -> anyhow::Result<Sample> {
+    on_schedule(free, schedule(per_second, (per_second * seconds).max(MIN_ARRIVALS), 1)).await
+}
+
+/// As [`at_random`], at the times of `arrivals`.
+pub async fn on_schedule(
+    mut free: Vec<impl Writer>,
+    mut arrivals: mpsc::UnboundedReceiver<Instant>,
+) -> anyhow::Result<Sample> {
     let (mut running, mut stats) = (FuturesUnordered::new(), Stats::default());
     loop {
         tokio::select! {
@@ -64,13 +71,13 @@ pub async fn at_random(mut free: Vec<impl Writer>, per_second: u32, seconds: u32
     Ok(Sample { value: ms(0.99), p50_ms: Some(ms(0.5)), max_ms: Some(ms(1.0)), ..Sample::default() })
 }
 
-/// Sends the times of a Poisson process as they come, the same ones for each system. tokio's timers are too coarse for that.
-fn schedule(per_second: u32, count: u32) -> mpsc::UnboundedReceiver<Instant> {
+/// Sends the times of a Poisson process as they come, the same ones for each `seed`. tokio's timers are too coarse for that.
+pub fn schedule(per_second: u32, count: u32, seed: u64) -> mpsc::UnboundedReceiver<Instant> {
     let (sender, arrivals) = mpsc::unbounded_channel();
     thread::spawn(move || {
         // Best effort: by default the kernel may wake a thread 50 µs late.
         let _ = rustix::thread::set_current_timer_slack(NonZeroU64::new(1));
-        let (mut rng, mut due) = (SmallRng::seed_from_u64(1), Instant::now());
+        let (mut rng, mut due) = (SmallRng::seed_from_u64(seed), Instant::now());
         (0..count).try_for_each(|_| {
             due += Duration::from_secs_f64(-rng.random_range(f64::MIN_POSITIVE..1.0).ln() / f64::from(per_second));
             thread::sleep(due.saturating_duration_since(Instant::now()));

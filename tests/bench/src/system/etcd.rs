@@ -8,14 +8,14 @@ use anyhow::{Context, ensure};
 use futures::{StreamExt, stream::FuturesUnordered};
 use local_cluster::launch::free_addresses;
 use serde_json::Value;
-use tests::{Client, Request, TIMEOUT, try_eventually};
+use tests::{Client, Request, TIMEOUT, lab::Lab, try_eventually};
 use tokio::{
     process::Command,
     task::JoinSet,
     time::{interval, sleep},
 };
 
-pub use self::grpc::putters;
+pub use self::grpc::{putters, readers};
 use super::Peer;
 use crate::{
     process::{Folder, Server, find},
@@ -26,12 +26,12 @@ const MEMBERS: usize = 3;
 
 /// Starts the cluster. The peer's address is the leader's, so that puts are not forwarded.
 pub(super) async fn start(folder: &Folder) -> anyhow::Result<Peer> {
-    Ok(start_members(folder).await?.0)
+    Ok(start_members(folder, None).await?.0)
 }
 
 /// Starts a cluster, kills its leader while `clients` send puts, and returns the time until a put succeeds.
 pub async fn failover(folder: &Folder, clients: u32, warm_up: Duration) -> anyhow::Result<Duration> {
-    let (mut group, addresses) = start_members(folder).await?;
+    let (mut group, addresses) = start_members(folder, None).await?;
     let leader = addresses.iter().position(|address| *address == group.address).context("no leader")?;
     let follower = &addresses[(leader + 1) % MEMBERS];
     let (writers, mut load) = (putters(follower, clients).await?, JoinSet::new());
@@ -52,10 +52,13 @@ pub async fn failover(folder: &Folder, clients: u32, warm_up: Duration) -> anyho
     anyhow::bail!("no put succeeded within {TIMEOUT:?}")
 }
 
-/// Returns the cluster and the client addresses of its members.
-async fn start_members(folder: &Folder) -> anyhow::Result<(Peer, Vec<String>)> {
+/// Returns the cluster and the client addresses of its members. With `zones`, each member is on one of these hosts.
+pub async fn start_members(folder: &Folder, zones: Option<(&Lab, &[&str])>) -> anyhow::Result<(Peer, Vec<String>)> {
     let (program, home) = (find("etcd").context("etcd is not installed")?, folder.turn("etcd")?);
-    let addresses = free_addresses(2 * MEMBERS)?;
+    let mut addresses = free_addresses(2 * MEMBERS)?;
+    for (address, host) in addresses.iter_mut().zip(zones.iter().flat_map(|(_, hosts)| hosts.iter().cycle())) {
+        *address = address.replace("127.0.0.1", host);
+    }
     let (clients, peers) = addresses.split_at(MEMBERS);
     let all: Vec<String> = peers.iter().enumerate().map(|(at, peer)| format!("m{at}=http://{peer}")).collect();
     let mut servers = Vec::new();
@@ -69,8 +72,16 @@ async fn start_members(folder: &Folder) -> anyhow::Result<(Peer, Vec<String>)> {
             .args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer])
             .args(["--initial-cluster", &all.join(","), "--initial-cluster-state", "new"])
             .args(["--logger", "zap", "--log-outputs", "stderr"]);
+        let _entered = zones.map(|(lab, hosts)| lab.enter(hosts[at]));
         servers.push(Server::start(folder, &format!("etcd-{name}"), command)?);
     }
+    let leader = leader(clients).await?;
+    servers.iter_mut().try_for_each(Server::check)?;
+    Ok((Peer::new(leader, servers), clients.to_vec()))
+}
+
+/// The one of these client addresses whose member leads.
+pub async fn leader(clients: &[String]) -> anyhow::Result<String> {
     let http = Client::without_pool();
     let leader = try_eventually("an etcd leader", TIMEOUT, || async {
         for client in clients {
@@ -80,9 +91,7 @@ async fn start_members(folder: &Folder) -> anyhow::Result<(Peer, Vec<String>)> {
         }
         anyhow::bail!("no member is the leader")
     });
-    let leader = leader.await?;
-    servers.iter_mut().try_for_each(Server::check)?;
-    Ok((Peer::new(leader, servers), clients.to_vec()))
+    leader.await
 }
 
 async fn is_leader(http: &Client, client: &str) -> anyhow::Result<bool> {

@@ -1,5 +1,8 @@
-//! Several hosts on one machine: network namespaces with their own addresses on a common bridge. The bridge has its own
-//! namespace, so nothing is visible outside.
+//! Several hosts on one machine: network namespaces with their own addresses on a common bridge or behind delayed links. The
+//! bridge has its own namespace, so nothing is visible outside.
+
+mod delay;
+mod guard;
 
 use std::{
     ffi::OsStr,
@@ -11,11 +14,13 @@ use std::{
         OnceLock,
         atomic::{AtomicBool, AtomicU32, Ordering},
     },
+    time::Duration,
 };
 
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
 
-use crate::guard::Guard;
+use self::delay::{DEVICE, DelayedLinks};
+pub use self::guard::Guard;
 
 /// Name of the bridge's namespace.
 const SWITCH: &str = "switch";
@@ -36,7 +41,18 @@ pub struct Lab {
     folder: PathBuf,
     /// Whether hosts are cut off by firewall rules. Otherwise their link is taken down.
     by_rule: AtomicBool,
+    delayed: Option<DelayedLinks>,
     _guard: Guard,
+}
+
+/// While this lives, the thread's new sockets and processes are on a host.
+#[derive(Debug)]
+pub struct Entered(File);
+
+impl Drop for Entered {
+    fn drop(&mut self) {
+        enter(&self.0);
+    }
 }
 
 /// A program on a host. Dropping it kills it.
@@ -65,13 +81,32 @@ fn look() -> Option<String> {
 }
 
 impl Lab {
-    /// Creates hosts with these names and addresses. Addresses are `address/length`, IPv4 or IPv6.
-    pub fn new(hosts: &[(&str, &[&str])]) -> Self {
+    fn empty() -> Self {
         static NEXT: AtomicU32 = AtomicU32::new(0);
         let prefix = format!("vh{}-{}", std::process::id(), NEXT.fetch_add(1, Ordering::Relaxed));
         let folder = tempfile::Builder::new().prefix("catalog-hosts-").tempdir().expect("a folder").keep();
         let guard = Guard::new(REMOVE, &[&prefix, folder.to_str().expect("its name is text")]);
-        let lab = Self { by_rule: AtomicBool::new(true), prefix, folder, _guard: guard };
+        Self { by_rule: AtomicBool::new(true), prefix, folder, delayed: None, _guard: guard }
+    }
+
+    /// Creates hosts that are `round_trip` apart. Each is named by its IPv4 address, all in one /24 network.
+    pub fn zones(hosts: &[&str], round_trip: Duration) -> anyhow::Result<Self> {
+        let (mut lab, mut devices) = (Self::empty(), Vec::new());
+        for host in hosts {
+            let name = lab.namespace(host);
+            do_ip(&["netns", "add", &name]);
+            let _entered = lab.enter(host);
+            devices.push((host.parse()?, name.clone(), delay::open_device()?));
+            do_ip(&["-n", &name, "address", "add", &format!("{host}/24"), "dev", DEVICE]);
+            ["lo", DEVICE].iter().for_each(|device| do_ip(&["-n", &name, "link", "set", device, "up"]));
+        }
+        lab.delayed = Some(DelayedLinks::start(devices, round_trip / 2));
+        Ok(lab)
+    }
+
+    /// Creates hosts with these names and addresses. Addresses are `address/length`, IPv4 or IPv6.
+    pub fn new(hosts: &[(&str, &[&str])]) -> Self {
+        let lab = Self::empty();
         let switch = lab.namespace(SWITCH);
         do_ip(&["netns", "add", &switch]);
         do_ip(&["-n", &switch, "link", "add", "br0", "type", "bridge"]);
@@ -161,12 +196,20 @@ impl Lab {
         do_ip(&["-n", &self.namespace(host), "link", "set", "eth0", state]);
     }
 
+    /// Moves this thread to a host. Sockets and processes stay on the host where they were made.
+    pub fn enter(&self, host: &str) -> Entered {
+        let before = File::open("/proc/thread-self/ns/net").expect("this thread's namespace");
+        enter(&self.open_namespace(host));
+        Entered(before)
+    }
+
+    fn open_namespace(&self, host: &str) -> File {
+        File::open(Path::new("/run/netns").join(self.namespace(host))).expect("the host's namespace")
+    }
+
     /// Runs `scenario` with the network of a host.
     pub fn run_on<T: Send>(&self, host: &str, scenario: impl Future<Output = T> + Send) -> T {
-        let namespace = File::open(Path::new("/run/netns").join(self.namespace(host))).expect("the host's namespace");
-        let enter = |namespace: &File| {
-            move_into_link_name_space(namespace.as_fd(), Some(LinkNameSpaceType::Network)).expect("root may enter");
-        };
+        let namespace = self.open_namespace(host);
         std::thread::scope(|scope| {
             let runs = scope.spawn(|| {
                 enter(&namespace);
@@ -206,6 +249,10 @@ impl Drop for Lab {
             lines[lines.len().saturating_sub(LOG_LINES)..].iter().for_each(|line| println!("{line}"));
         }
     }
+}
+
+fn enter(namespace: &File) {
+    move_into_link_name_space(namespace.as_fd(), Some(LinkNameSpaceType::Network)).expect("root may enter");
 }
 
 fn do_ip(arguments: &[&str]) {

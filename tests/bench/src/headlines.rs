@@ -1,0 +1,80 @@
+//! Measures the rows that the README quotes. Our store and its peer both run, and take turns of a second until their ratio is resolved.
+
+use std::{
+    collections::BTreeMap,
+    time::{Duration, Instant},
+};
+
+use server_kit::say;
+
+use crate::{
+    drive::Driver,
+    machine,
+    measure::{measure, warm_up},
+    ratio::Ratios,
+    report::{Report, caught},
+    rounds::figures,
+    rows::{Case, LOADS, Load},
+    settings::Settings,
+    system::{Kind, Systems},
+    turns::undisturbed,
+};
+
+/// Each of their loads has one number of connections, and one peer.
+pub const ROWS: [&str; 4] = ["item", "order", "arrivals", "checkout"];
+/// How long an unresolved load goes on, as a multiple of `--rounds` times `--seconds`.
+const PATIENCE: u32 = 10;
+
+pub async fn run(
+    row: &str,
+    settings: &Settings,
+    systems: &mut Systems,
+    driver: &Driver,
+    report: &mut Report,
+) -> anyhow::Result<()> {
+    for load in LOADS.iter().filter(|load| load.row == row) {
+        let mut cases: Vec<Case> = load.cases().collect();
+        if let Some(package) = cases[1].kind.missing() {
+            say!("{} is skipped: {package} is not installed; make bench-peers installs it", cases[1].kind);
+            cases.truncate(1);
+        }
+        let measured = caught(take_turns(load, &cases, settings, systems, driver, report)).await;
+        for kind in cases.iter().rev().map(|case| case.kind) {
+            systems.stop(kind).await?;
+        }
+        measured?;
+    }
+    Ok(())
+}
+
+async fn take_turns(
+    load: &'static Load,
+    cases: &[Case],
+    settings: &Settings,
+    systems: &mut Systems,
+    driver: &Driver,
+    report: &mut Report,
+) -> anyhow::Result<()> {
+    debug_assert_eq!(cases[0].kind, Kind::Ours, "starting our store forgets the peer");
+    report.step(&format!("{}, {}", cases[0], cases[0].at()));
+    for case in cases {
+        systems.start(case.kind).await?;
+        warm_up(systems, driver, *case).await?;
+    }
+    let (mut samples, mut order) = (BTreeMap::<_, Vec<_>>::new(), cases.to_vec());
+    let least = settings.rounds * settings.seconds;
+    let until = Instant::now() + Duration::from_secs((least * PATIENCE).into());
+    for round in 1.. {
+        for case in &order {
+            machine::until_quiet().await?;
+            let sample = undisturbed(async || measure(systems, driver, *case, 1).await).await?;
+            samples.entry(*case).or_default().push(sample);
+        }
+        order.reverse();
+        let is_resolved = |peer| Ratios::of(&samples[&cases[0]], &samples[peer]).is_some_and(|all| all.is_resolved());
+        if round >= least && (cases[1..].iter().all(is_resolved) || Instant::now() >= until) {
+            break;
+        }
+    }
+    figures(load, &samples).into_iter().try_for_each(|figure| report.add(figure))
+}
