@@ -14,7 +14,10 @@ use tokio::{
     time::{Instant, timeout_at},
 };
 
-use self::queue::{InFlight, Next, Queue, QueuedItem};
+use self::{
+    flights::Room,
+    queue::{InFlight, Next, Queue, QueuedItem},
+};
 pub use self::{
     pace::MAX_IN_FLIGHT,
     queue::{APART, Limits, NoResult},
@@ -55,17 +58,19 @@ where
         F: Fn(Vec<T>, Instant) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<Vec<R>, E>> + Send + 'static,
     {
-        Self::start(Queue::new(limits, limits.in_flight), call)
+        Self::start(Queue::new(limits, Room { batches: limits.in_flight, weight: usize::MAX }), call)
     }
 
     /// As [`Batcher::new`], but [`Limits::in_flight`] counts full batches. Up to 64 lighter ones share that weight, so that
-    /// none waits for a distant server's response to another. They may overtake each other.
+    /// none waits for a distant server's response to another. They may overtake each other. No more is in flight than may be
+    /// queued, so a short queue still refuses early.
     pub fn pipelined<F, Fut>(limits: Limits, call: F) -> Self
     where
         F: Fn(Vec<T>, Instant) -> Fut + Send + Sync + 'static,
         Fut: Future<Output = Result<Vec<R>, E>> + Send + 'static,
     {
-        Self::start(Queue::new(limits, MAX_IN_FLIGHT), call)
+        let weight = limits.in_flight.saturating_mul(limits.batch).min(limits.queued);
+        Self::start(Queue::new(limits, Room { batches: MAX_IN_FLIGHT, weight }), call)
     }
 
     fn start<F, Fut>(queue: Queue<T, R, E>, call: F) -> Self

@@ -9,7 +9,7 @@ use super::{gather::Gather, pace::Pace, queue::Limits};
 #[derive(Debug)]
 pub(super) struct Flights {
     limits: Limits,
-    max_batches: usize,
+    room: Room,
     batches: usize,
     weight: usize,
     last_left: Instant,
@@ -19,6 +19,13 @@ pub(super) struct Flights {
     held: (usize, Instant),
     pace: Pace,
     gather: Gather,
+}
+
+/// The most that may be in flight. One batch always may.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Room {
+    pub batches: usize,
+    pub weight: usize,
 }
 
 /// Why a batch does not leave yet.
@@ -31,17 +38,17 @@ pub(super) enum Wait {
 }
 
 impl Flights {
-    pub fn new(limits: Limits, max_batches: usize) -> Self {
+    pub fn new(limits: Limits, room: Room) -> Self {
         let (now, pace, gather) = (Instant::now(), Pace::new(), Gather::new());
         let held = (0, now);
-        Self { limits, max_batches, batches: 0, weight: 0, last_left: now, silent_since: now, held, pace, gather }
+        Self { limits, room, batches: 0, weight: 0, last_left: now, silent_since: now, held, pace, gather }
     }
 
     /// What the next batch waits for, if `queued` is the weight that waits.
     pub fn wait(&self, queued: usize, now: Instant) -> Option<Wait> {
-        let Limits { batch, in_flight, .. } = self.limits;
-        let has_room = self.weight + queued.min(batch) <= in_flight.saturating_mul(batch);
-        if self.batches > 0 && !(has_room && self.batches < self.max_batches) {
+        let batch = self.limits.batch;
+        let has_room = self.batches < self.room.batches && self.weight + queued.min(batch) <= self.room.weight;
+        if self.batches > 0 && !has_room {
             return Some(Wait::ForRoom);
         }
         let (weight, until) = (self.held.0.min(batch), self.held.1);

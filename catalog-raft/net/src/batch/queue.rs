@@ -11,7 +11,7 @@ use tokio::{
     time::Instant,
 };
 
-use super::flights::{Flights, Wait};
+use super::flights::{Flights, Room, Wait};
 
 /// The limits of a batcher. They count items by weight, which is 1 unless given.
 #[derive(Debug, Clone, Copy)]
@@ -92,9 +92,9 @@ pub(super) struct QueuedItem<T, R, E> {
 }
 
 impl<T, R, E> Queue<T, R, E> {
-    pub fn new(limits: Limits, max_batches: usize) -> Self {
+    pub fn new(limits: Limits, room: Room) -> Self {
         let limits = Limits { batch: limits.batch.max(1), ..limits };
-        let flights = Flights::new(limits, max_batches);
+        let flights = Flights::new(limits, room);
         let state =
             State { waiting: BTreeMap::new(), weight: 0, next: 0, notify_at: 0, flights, unfinished: 0, closed: false };
         Self { limits, state: Mutex::new(state), work: Notify::new(), finished: Notify::new() }

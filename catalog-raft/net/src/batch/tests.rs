@@ -309,7 +309,7 @@ const PIPELINED: Limits = Limits { queued: 100, batch: 64, in_flight: 2, gather:
 /// A batcher whose server is `distance` away, and then busy with each batch for `cost`. Each item learns the size of its batch.
 fn served(distance: Duration, cost: Duration) -> Batcher<(), usize, ()> {
     let processor = Arc::new(Semaphore::new(1));
-    Batcher::pipelined(Limits { batch: 1_024, ..PIPELINED }, move |items: Vec<()>, _| {
+    Batcher::pipelined(Limits { queued: 8_192, batch: 1_024, ..PIPELINED }, move |items: Vec<()>, _| {
         let processor = processor.clone();
         async move {
             sleep(distance).await;
@@ -375,5 +375,5 @@ async fn what_is_in_flight_stays_bounded_and_the_rest_is_refused() {
     assert_eq!(behind_a_stall(None, 1).await, (vec![1; MAX_IN_FLIGHT], 400 - 100 - MAX_IN_FLIGHT));
     assert_eq!(behind_a_stall(None, 50).await, (vec![50; 2], 396));
     let (sizes, refused) = behind_a_stall(Some(CALL), 1).await;
-    assert!(sizes.len() <= 8 && sizes.iter().sum::<usize>() <= 128 && refused >= 400 - 228, "{sizes:?}, {refused}");
+    assert!(sizes.len() <= 8 && sizes.iter().sum::<usize>() <= 100 && refused >= 200, "{sizes:?}, {refused}");
 }
