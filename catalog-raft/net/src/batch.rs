@@ -4,6 +4,7 @@
 
 mod flights;
 mod gather;
+mod limits;
 mod pace;
 mod queue;
 
@@ -19,8 +20,9 @@ use self::{
     queue::{InFlight, Next, Queue, QueuedItem},
 };
 pub use self::{
+    limits::{APART, Limits},
     pace::MAX_IN_FLIGHT,
-    queue::{APART, Limits, NoResult},
+    queue::NoResult,
 };
 
 /// Sends items of type `T` in batches. A call returns one `R` for each item, or one `E` for all. Cheap to clone.

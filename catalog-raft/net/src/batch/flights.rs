@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use super::{gather::Gather, pace::Pace, queue::Limits};
+use super::{gather::Gather, limits::Limits, pace::Pace};
 
 #[derive(Debug)]
 pub(super) struct Flights {

@@ -3,7 +3,6 @@
 use std::{
     collections::BTreeMap,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
-    time::Duration,
 };
 
 use tokio::{
@@ -11,25 +10,10 @@ use tokio::{
     time::Instant,
 };
 
-use super::flights::{Flights, Room, Wait};
-
-/// The limits of a batcher. They count items by weight, which is 1 unless given.
-#[derive(Debug, Clone, Copy)]
-pub struct Limits {
-    /// The maximum weight of the queue. When it is reached, new items are refused.
-    pub queued: usize,
-    /// The maximum weight of a batch; 0 counts as 1. A heavier item is sent alone.
-    pub batch: usize,
-    /// The maximum number of batches in flight; 0 counts as 1.
-    pub in_flight: usize,
-    /// Whether a batch waits briefly for clients that have just received their results, so that they join it.
-    pub gather: bool,
-    /// Has no effect: a batcher measures whether waiting saves processor time.
-    pub few: usize,
-}
-
-/// No batcher uses this interval between small batches; see [`Limits::few`].
-pub const APART: Duration = Duration::from_millis(12);
+use super::{
+    flights::{Flights, Room, Wait},
+    limits::Limits,
+};
 
 /// Why an item has no result.
 #[derive(Debug, Clone, PartialEq, Eq)]
