@@ -2,7 +2,7 @@
 
 use crate::figure::Figure;
 
-/// The published label, the row, and a substring of the figure's name or conditions. An empty substring selects the row's first
+/// The published label, the row, and a substring of `NAME, CONDITIONS` of the figure. An empty substring selects the row's first
 /// figure.
 pub type Highlight = (&'static str, &'static str, &'static str);
 
@@ -23,7 +23,7 @@ pub const OVERVIEW: &[Highlight] = &[READ, ORDER, ONE_ORDER, ARRIVALS, CHECKOUT,
 pub const CHART: &[Highlight] = &[READ, BUY, ALONE];
 
 /// The tables, by the name of their block in the page.
-pub const TABLES: [(&str, &[Highlight]); 8] = [
+pub const TABLES: [(&str, &[Highlight]); 9] = [
     (
         "headlines",
         &[
@@ -42,6 +42,44 @@ pub const TABLES: [(&str, &[Highlight]); 8] = [
             FAILOVER,
             MEMORY,
             ("CPU of an idle cluster, of one core", "idle", "CPU of all"),
+        ],
+    ),
+    (
+        "zones",
+        &[
+            ("p50 of orders", "zones", "p50 of orders, 2 ms"),
+            ("p50 of orders", "zones", "p50 of orders, 20 ms"),
+            ("p50 of orders", "zones", "p50 of orders, 80 ms"),
+            ("With TLS", "zones", "p50 of orders, with TLS, 2 ms"),
+            ("With TLS", "zones", "p50 of orders, with TLS, 20 ms"),
+            ("With TLS", "zones", "p50 of orders, with TLS, 80 ms"),
+            ("On the leader's host", "zones", "leader's host, 2 ms"),
+            ("On the leader's host", "zones", "leader's host, 20 ms"),
+            ("On the leader's host", "zones", "leader's host, 80 ms"),
+            ("On the other hosts", "zones", "other hosts, 2 ms"),
+            ("On the other hosts", "zones", "other hosts, 20 ms"),
+            ("On the other hosts", "zones", "other hosts, 80 ms"),
+            ("p99 of orders", "zones", "p99 of orders, 2 ms"),
+            ("p99 of orders", "zones", "p99 of orders, 20 ms"),
+            ("p99 of orders", "zones", "p99 of orders, 80 ms"),
+            ("With TLS", "zones", "p99 of orders, with TLS, 2 ms"),
+            ("With TLS", "zones", "p99 of orders, with TLS, 20 ms"),
+            ("With TLS", "zones", "p99 of orders, with TLS, 80 ms"),
+            ("Orders of 63 clients", "zones", "63 clients, 2 ms"),
+            ("Orders of 63 clients", "zones", "63 clients, 20 ms"),
+            ("Orders of 63 clients", "zones", "63 clients, 80 ms"),
+            ("With TLS", "zones", "63 clients, with TLS, 2 ms"),
+            ("With TLS", "zones", "63 clients, with TLS, 20 ms"),
+            ("With TLS", "zones", "63 clients, with TLS, 80 ms"),
+            ("p50 of linearizable reads", "zones", "linearizable reads, 2 ms"),
+            ("p50 of linearizable reads", "zones", "linearizable reads, 20 ms"),
+            ("p50 of linearizable reads", "zones", "linearizable reads, 80 ms"),
+            ("With TLS", "zones", "linearizable reads, with TLS, 2 ms"),
+            ("With TLS", "zones", "linearizable reads, with TLS, 20 ms"),
+            ("With TLS", "zones", "linearizable reads, with TLS, 80 ms"),
+            ("p50 of cache misses", "zones", "cache misses, 2 ms"),
+            ("p50 of cache misses", "zones", "cache misses, 20 ms"),
+            ("p50 of cache misses", "zones", "cache misses, 80 ms"),
         ],
     ),
     (
@@ -133,5 +171,5 @@ pub fn is_shown(row: &str) -> bool {
 
 /// The figure of a highlight, if it was measured.
 pub fn find<'a>(figures: &'a [Figure], (_, row, name): &Highlight) -> Option<&'a Figure> {
-    figures.iter().find(|figure| figure.row == *row && (figure.what.contains(name) || figure.at.contains(name)))
+    figures.iter().find(|figure| figure.row == *row && format!("{}, {}", figure.what, figure.at).contains(name))
 }
