@@ -23,7 +23,7 @@ use crate::{
 /// Each of their loads has one number of connections, and one peer.
 pub const ROWS: [&str; 4] = ["item", "order", "arrivals", "checkout"];
 /// How long an unresolved load goes on, as a multiple of `--rounds` times `--seconds`.
-const PATIENCE: u32 = 10;
+const TIME_LIMIT_FACTOR: u32 = 10;
 
 pub async fn run(
     row: &str,
@@ -63,7 +63,7 @@ async fn take_turns(
     }
     let (mut samples, mut order) = (BTreeMap::<_, Vec<_>>::new(), cases.to_vec());
     let least = settings.rounds * settings.seconds;
-    let until = Instant::now() + Duration::from_secs((least * PATIENCE).into());
+    let until = Instant::now() + Duration::from_secs((least * TIME_LIMIT_FACTOR).into());
     for round in 1.. {
         for case in &order {
             machine::until_quiet().await?;
