@@ -109,7 +109,7 @@ impl Backups {
             format!("{refusal}: a backup needs a majority of the replicas; without one, see catalog-raft --rescue")
         })?;
         self.reads.wait_for(revision, deadline).await.map_err(|refusal| format!("{refusal}: ask another replica"))?;
-        let asked = self.snapshots.request_anew().map_err(|refusal| refusal.to_string())?;
+        let asked = self.snapshots.request_fresh().map_err(|refusal| refusal.to_string())?;
         self.snapshots.reaches(asked.applied).await
     }
 }

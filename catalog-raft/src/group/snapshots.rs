@@ -62,7 +62,7 @@ impl Snapshots {
     }
 
     /// As [`Snapshots::request`], but writes even the same snapshot again, which checks the database.
-    pub fn request_anew(&self) -> Result<SnapshotAsked, Refusal> {
+    pub fn request_fresh(&self) -> Result<SnapshotAsked, Refusal> {
         let asked = self.request()?;
         if asked.is_there() && self.disk_trouble().is_none() {
             self.state.snapshot_failures().clear();
