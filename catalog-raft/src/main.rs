@@ -18,7 +18,7 @@ use server_kit::{arguments, server};
 /// How long blocking tasks may take once the replica is down.
 const BLOCKING_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// The exit status of a rescue whose backup may lack acknowledged writes.
+/// The exit status of a rescue whose backup may lack acknowledged writes, and of a drill that could not read the bucket.
 const INCOMPLETE: u8 = 3;
 
 /// Threads constantly free memory that others have allocated. The allocator of libc takes a tenth of the CPU time for that under
@@ -74,7 +74,10 @@ fn main() -> ExitCode {
         return server::ended("catalog-raft", printed.map_err(Into::into));
     }
     if let Some([url, file]) = recover.as_deref() {
-        return server::ended("catalog-raft", recover::recover(url, file.as_ref(), &recovery));
+        let recovered = recover::recover(url, file.as_ref(), &recovery);
+        let is_inconclusive = recovered.as_ref().is_err_and(|error| recovery.is_inconclusive(error));
+        let code = server::ended("catalog-raft", recovered);
+        return if is_inconclusive { INCOMPLETE.into() } else { code };
     }
     let result = match rescue.as_deref() {
         Some([folder, file]) => match rescue::rescue(folder, file) {

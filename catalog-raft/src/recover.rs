@@ -11,10 +11,11 @@ mod target;
 use std::{
     fs::File,
     path::{Path, PathBuf},
+    time::Duration,
 };
 
 use anyhow::{Context, anyhow, ensure};
-use archive::{History, Identities, Listed, Store, format_time};
+use archive::{Forbidden, History, Identities, Listed, RETRY_SECONDS, Store, Unavailable, format_time};
 use catalog_model::Revision;
 use cluster_config::ArchiveUrl;
 use openraft::{RaftSnapshotBuilder, storage::RaftStateMachine};
@@ -39,9 +40,19 @@ pub struct Options {
     /// With --recover: if the target cannot be reached, writes the last state before it that can, instead of failing.
     #[arg(long, requires = "recover")]
     allow_partial: bool,
-    /// For catalogctl archive verify: fails instead of using an older base, and does not look for erasures.
+    /// With --recover: for how long a request is retried while the bucket is unavailable [default: 300].
+    #[arg(long, value_name = "SECONDS", requires = "recover")]
+    retry_seconds: Option<u64>,
+    /// For catalogctl archive verify: fails instead of using an older base or other keys, and does not look for erasures.
     #[arg(long, requires = "recover", hide = true)]
     drill: bool,
+}
+
+impl Options {
+    /// Whether this is a drill that `error` has kept from checking the archive.
+    pub fn is_inconclusive(&self, error: &anyhow::Error) -> bool {
+        self.drill && (error.is::<Unavailable>() || error.is::<Forbidden>())
+    }
 }
 
 /// Writes the state that the archive at `url` has, at its end or at `--until`, to the backup `file`.
@@ -52,7 +63,9 @@ pub fn recover(url: &str, file: &Path, options: &Options) -> anyhow::Result<()> 
     let url: ArchiveUrl = url.parse().map_err(anyhow::Error::msg)?;
     ensure!(file.as_os_str() != "-", "a recovery needs room for a database beside its backup: name a file");
     ensure!(file.symlink_metadata().is_err(), "{} exists already: name another file", file.display());
-    let source = Source { store: Store::open(&url)?, identities: Identities::load(&options.identity)? };
+    let retries = Duration::from_secs(options.retry_seconds.unwrap_or(RETRY_SECONDS));
+    let store = Store::open(&url)?.retrying_for(retries, |line| note(line));
+    let source = Source { store, identities: Identities::load(&options.identity)? };
     tokio::runtime::Runtime::new()?.block_on(run(&source, file, options))
 }
 
@@ -92,14 +105,14 @@ async fn begin(
     is_drill: bool,
 ) -> anyhow::Result<Replay> {
     let mut bases = Vec::from_iter(history.bases.iter().filter(|base| base.name.revision <= target).cloned());
-    let newest = bases.last().ok_or_else(|| anyhow!(target::before_first_base(history, target)))?.name.revision;
-    bases.retain(|base| !is_drill || base.name.revision == newest);
+    let newest = bases.last().ok_or_else(|| anyhow!(target::before_first_base(history, target)))?.name;
+    bases.retain(|base| !is_drill || (base.name.revision, base.name.keys) == (newest.revision, newest.keys));
     loop {
         let Listed { name: base, checksum, .. } = bases.pop().context("no base is left")?;
         note(format_args!("reading the base at revision {} of {}", base.revision, format_time(base.time_ms)));
         match source.base(&base, checksum, folder).await {
             Ok(file) => {
-                history.list_segments(&source.store, base.revision, Some(newest)).await?;
+                history.list_segments(&source.store, base.revision, Some(newest.revision)).await?;
                 return Replay::begin(folder, &file, base.revision);
             }
             Err(error) => {

@@ -10,3 +10,4 @@ mod points;
 mod support;
 mod timelines;
 mod turns;
+mod unreliable;

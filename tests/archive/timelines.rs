@@ -168,3 +168,24 @@ async fn a_write_from_the_future_hides_no_rollback() {
     }
     assert_ctl(&archive, &cluster, &["status"], 1, "the store's disks were rolled back").await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_restored_copy_does_not_archive_beside_its_running_original() {
+    let archive = TestArchive::new();
+    let original = support::start("archive-original", &archive, Options::single()).await;
+    buy_archived(&original, 1).await;
+    let copy = TestCluster::start("archive-copy", archive.add_to(Options::single())).await;
+    support::restore(&copy, &archive.recover(&[]).await.unwrap().0).await;
+    eventually("the original has a heartbeat", || async {
+        let notes = support::files(&archive.objects(), "notes");
+        notes.iter().any(|note| note.to_string_lossy().contains("heartbeat")).then_some(()).ok_or("it has none")
+    })
+    .await;
+    archive.start(&copy).unwrap();
+    copy.wait_archive_problem("give it another [archive]").await.unwrap();
+    assert_eq!(archive.objects().read_dir().unwrap().count(), 1);
+
+    original.stop(ARCHIVER).await;
+    assert_ctl(&archive, &copy, &["base", "--create"], 0, "has a base").await;
+    buy_archived(&copy, 1).await;
+}

@@ -2,6 +2,7 @@
 
 pub mod faults;
 pub mod minio;
+pub mod proxy;
 
 use std::{
     fs::{self, File},

@@ -4,7 +4,9 @@ use std::{
     collections::BTreeSet,
     fmt,
     io::{self, Read, Write},
+    num::ParseIntError,
     path::PathBuf,
+    str::FromStr,
     sync::Arc,
 };
 
@@ -22,6 +24,24 @@ pub enum Keys {
     /// Version 1.1.0 has encrypted it.
     Unknown,
     Hashed(u32),
+}
+
+impl fmt::Display for Keys {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::None => f.write_str("none"),
+            Self::Unknown => f.write_str("unknown"),
+            Self::Hashed(hash) => write!(f, "{hash:08x}"),
+        }
+    }
+}
+
+impl FromStr for Keys {
+    type Err = ParseIntError;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        if text == "none" { Ok(Self::None) } else { u32::from_str_radix(text, 16).map(Self::Hashed) }
+    }
 }
 
 /// The public keys that objects are encrypted to. Without any, they are not encrypted.
@@ -105,6 +125,12 @@ impl Identities {
 
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
+    }
+
+    /// Whether one of them decrypts what is encrypted to `recipients`.
+    pub fn opens(&self, recipients: &Recipients) -> bool {
+        let mut object = Vec::new();
+        recipients.encrypt(&mut object, |_| Ok(())).is_ok() && self.decrypt(&object[..], recipients.keys()).is_ok()
     }
 
     /// Reads an object, and decrypts it if it has `keys`.

@@ -1,5 +1,7 @@
 //! What the archive has of one history, and what can be recovered from it.
 
+use std::time::UNIX_EPOCH;
+
 use catalog_model::Revision;
 
 use crate::{
@@ -12,6 +14,8 @@ use crate::{
 
 /// No object is smaller: an empty zstd frame with a checksum has this size.
 const MIN_BYTES: u64 = 13;
+/// A running archiver's last heartbeat is no older.
+const HEARTBEAT_AGE_MS: u64 = 60_000;
 
 /// An object, and what it should be.
 #[derive(Debug, Clone)]
@@ -80,8 +84,7 @@ impl History {
     pub async fn with_bases(store: &Store, id: HistoryId) -> anyhow::Result<Self> {
         // A base's checksum is written before the base, so it is listed after it.
         let objects = store.list(&id.bases(), "", None).await?;
-        let notes = store.list(&id.notes(), "", None).await?;
-        let notes = Vec::from_iter(notes.iter().filter_map(|object| Note::parse(id, &object.key)));
+        let notes = list_notes(store, id, objects.iter().map(|base| base.modified_ms).max()).await?;
         let base = |object: Object| {
             let name = BaseName::parse(id, &object.key)?;
             let checksum = notes.iter().find_map(|note| match *note {
@@ -151,6 +154,15 @@ impl History {
     pub fn last_drill_ms(&self, failed: bool) -> Option<u64> {
         let times = self.notes.iter().filter_map(|note| match *note {
             Note::Drill { time_ms, has_failed } if has_failed == failed => Some(time_ms),
+            _ => None,
+        });
+        times.max()
+    }
+
+    /// The time of the last good drill that had a key of these recipients.
+    pub fn last_drill_with_ms(&self, keys: Keys) -> Option<u64> {
+        let times = self.notes.iter().filter_map(|note| match *note {
+            Note::DrilledKeys { time_ms, keys: tested } if tested == keys => Some(time_ms),
             _ => None,
         });
         times.max()
@@ -248,6 +260,32 @@ impl History {
         }
         missing
     }
+}
+
+/// Lists a history's notes without its old heartbeats. In a bucket with versioning, each of those has left a delete marker, 8,640 a
+/// day, and a listing that passes them takes minutes. So this looks for the last heartbeat in the last minute, then since the upload of
+/// the newest base, and only then everywhere.
+async fn list_notes(store: &Store, id: HistoryId, base_ms: Option<u64>) -> anyhow::Result<Vec<Note>> {
+    let folder = id.notes();
+    let list = async |prefix: &str, after: &str| {
+        let objects = store.list(&format!("{folder}{prefix}"), after, None).await?;
+        anyhow::Ok(Vec::from_iter(objects.iter().filter_map(|object| Note::parse(id, &object.key))))
+    };
+    if store.is_folder() {
+        return list("", "").await;
+    }
+    let mut notes = [list("base_", "").await?, list("drill_", "").await?].concat();
+    let now_ms = UNIX_EPOCH.elapsed().map_or(0, |time| time.as_millis() as u64);
+    let mut recent = Vec::new();
+    for time_ms in [now_ms].into_iter().chain(base_ms).chain([0]) {
+        // The origin sorts after the heartbeats.
+        recent = list("", &format!("{folder}heartbeat_at-{}", time_ms.saturating_sub(HEARTBEAT_AGE_MS))).await?;
+        if recent.iter().any(|note| matches!(note, Note::Heartbeat(_))) {
+            break;
+        }
+    }
+    notes.append(&mut recent);
+    Ok(notes)
 }
 
 #[cfg(test)]

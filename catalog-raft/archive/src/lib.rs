@@ -9,6 +9,7 @@ mod encryption;
 mod history;
 mod names;
 mod notes;
+mod other_writer;
 mod retention;
 mod segment;
 mod store;
@@ -21,8 +22,9 @@ pub use self::{
     history::{History, Listed, Span},
     names::{BaseName, HistoryId, SegmentName, format_time, parse_time},
     notes::{Heartbeat, Note, Origin},
+    other_writer::{REVISION_EPOCH, other_writer},
     retention::{base_is_due, oldest_needed},
     segment::Segment,
-    store::{Forbidden, Object, Store, Unreadable, Upload},
+    store::{Forbidden, Object, RETRY_SECONDS, Store, Unavailable, Unreadable, Upload, Variables},
     tail::Tail,
 };

@@ -1,4 +1,4 @@
-//! Notes: empty objects in `HISTORY/notes/` whose names say it all, so that one listing reads them.
+//! Notes: empty objects in `HISTORY/notes/` whose names say it all, so that listing them reads them.
 
 use std::time::Duration;
 
@@ -6,6 +6,7 @@ use catalog_model::Revision;
 
 use crate::{
     checksum::Checksum,
+    encryption::Keys,
     names::{HistoryId, find, part},
 };
 
@@ -45,6 +46,11 @@ pub enum Note {
         time_ms: u64,
         has_failed: bool,
     },
+    /// The recipients for which a good drill had a key. It is a note of its own, because 1.2.0 ignores a drill with a longer name.
+    DrilledKeys {
+        time_ms: u64,
+        keys: Keys,
+    },
     Heartbeat(Heartbeat),
     Origin(Origin),
 }
@@ -57,6 +63,7 @@ impl Note {
                 ("base", uploaded_ms, format!("_revision-{revision}_sum-{checksum}"))
             }
             Self::Drill { time_ms, has_failed } => ("drill", time_ms, part("failed", Some(has_failed))),
+            Self::DrilledKeys { time_ms, keys } => ("drill", time_ms, format!("_to-{keys}")),
             Self::Heartbeat(Heartbeat { revision, time_ms }) => ("heartbeat", time_ms, format!("_revision-{revision}")),
             Self::Origin(Origin { parent, shared, erasures_after, time_ms }) => {
                 ("origin", time_ms, format!("_of-{parent}_revision-{shared}_erasures-{erasures_after}"))
@@ -70,7 +77,10 @@ impl Note {
         let (time_ms, revision) = (find(&parts, "at")?, find(&parts, "revision"));
         let note = match parts[0] {
             "base" => Self::BaseChecksum { revision: revision?, uploaded_ms: time_ms, checksum: find(&parts, "sum")? },
-            "drill" => Self::Drill { time_ms, has_failed: find(&parts, "failed")? },
+            "drill" => match find(&parts, "failed") {
+                Some(has_failed) => Self::Drill { time_ms, has_failed },
+                None => Self::DrilledKeys { time_ms, keys: find(&parts, "to")? },
+            },
             "heartbeat" => Self::Heartbeat(Heartbeat { revision: revision?, time_ms }),
             "origin" => {
                 let (parent, erasures_after) = (find(&parts, "of")?, find(&parts, "erasures")?);
@@ -92,6 +102,8 @@ mod tests {
         for name in [
             "base_at-9_revision-7_sum-3-900150983cd24fb0d6963f7d28e17f72".to_owned(),
             "drill_at-9_failed-true".to_owned(),
+            "drill_at-9_to-0000abcd".to_owned(),
+            "drill_at-9_to-none".to_owned(),
             "heartbeat_at-9_revision-7".to_owned(),
             format!("origin_at-9_of-{history}_revision-7_erasures-8"),
         ] {

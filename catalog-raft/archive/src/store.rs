@@ -4,17 +4,26 @@
 mod credentials;
 mod folder;
 mod object;
+mod retry;
 mod s3;
+mod xml;
 
-use std::{fmt, io::Write};
+use std::{fmt, io::Write, time::Duration};
 
 use anyhow::Context;
 use bytes::Bytes;
 use cluster_config::ArchiveUrl;
 
-pub use self::{folder::Unreadable, object::Object, s3::Forbidden};
+pub use self::{
+    credentials::Variables,
+    folder::Unreadable,
+    object::Object,
+    retry::{RETRY_SECONDS, Unavailable},
+    s3::Forbidden,
+};
 use self::{
     folder::{Draft, Folder},
+    retry::Retries,
     s3::{Multipart, S3},
 };
 use crate::{
@@ -39,11 +48,40 @@ enum Backend {
 impl Store {
     /// The store at `url`. A bucket's endpoint and credentials come from the environment. This sends no request.
     pub fn open(url: &ArchiveUrl) -> anyhow::Result<Self> {
+        Self::open_with(url, Variables::default())
+    }
+
+    pub fn open_with(url: &ArchiveUrl, variables: Variables) -> anyhow::Result<Self> {
         let backend = match url {
             ArchiveUrl::Folder(path) => Backend::Folder(Folder::new(path)),
-            ArchiveUrl::S3 { bucket, prefix } => Backend::S3(Box::new(S3::new(bucket, prefix)?)),
+            ArchiveUrl::S3 { bucket, prefix } => Backend::S3(Box::new(S3::new(bucket, prefix, variables)?)),
         };
         Ok(Self { url: url.clone(), backend })
+    }
+
+    /// Retries a request to a bucket for up to `limit`, instead of twice, and passes lines of progress to `report` meanwhile.
+    #[must_use]
+    pub fn retrying_for(mut self, limit: Duration, report: fn(&str)) -> Self {
+        if let Backend::S3(s3) = &mut self.backend {
+            s3.retries = Retries::lasting(limit, report);
+        }
+        self
+    }
+
+    /// Writes an empty object and deletes it, beside `history` if there is one. Returns why the deletion has failed, if it has.
+    /// `writer` keeps concurrent checks apart.
+    pub async fn check_writing(
+        &self,
+        history: Option<HistoryId>,
+        writer: u128,
+    ) -> anyhow::Result<Option<anyhow::Error>> {
+        let key = format!("{}/access-{writer:032x}", history.map_or("checks".to_owned(), |id| id.to_string()));
+        self.create(&key, Bytes::new()).await?;
+        Ok(self.delete(&key).await.err())
+    }
+
+    pub fn url(&self) -> &ArchiveUrl {
+        &self.url
     }
 
     pub fn is_folder(&self) -> bool {

@@ -3,6 +3,10 @@
 //!
 //! Since version 1.2, [`Findings`] and an optional [`Ticket`] follow a request for the position, and [`Details`] its response. Only a
 //! replica that sends details knows the requests after `Entries`.
+//!
+//! Since version 1.3, an optional [`Standing`] follows the ticket, and the number of checks that were requested follows the details.
+
+use std::net::IpAddr;
 
 use catalog_model::Revision;
 use serde::{Deserialize, Serialize};
@@ -33,6 +37,8 @@ pub enum Request {
     Times { first: Revision, last: Revision },
     /// Asks for a revision that includes every write that was acknowledged before. It needs a majority.
     ReadIndex,
+    /// Asks for the archivers that it hears from. With `check`, it asks them to check their access again.
+    Archivers { check: bool },
 }
 
 /// The response of a replica. Append-only.
@@ -47,6 +53,8 @@ pub enum Response {
     /// In milliseconds since the Unix epoch; 0 for an entry without a time.
     Times(Vec<u64>),
     ReadIndex(Revision),
+    /// Each with the address from which it has connected.
+    Archivers(Vec<(IpAddr, Standing)>),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -102,4 +110,22 @@ pub struct Findings {
     pub has_drill_failed: bool,
     /// Whether a rollback of the store's disks was found in the last day.
     pub is_forked: bool,
+}
+
+/// Whether an archiver could do the work, as it has last checked that itself. One that stands by has this too.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Standing {
+    pub url: String,
+    /// Its recipients, as the names of objects have them.
+    pub keys: String,
+    /// How long ago that check began. `None` before the first has ended.
+    pub checked_ms_ago: Option<u64>,
+    /// Why it cannot archive this store.
+    pub problem: Option<String>,
+    /// Whether the archive is a folder on the system or data disk of its own machine.
+    pub is_on_own_disk: bool,
+    /// The age of the last heartbeat that it has found. An outdated copy of the archive has no recent one.
+    pub heartbeat_ms_ago: Option<u64>,
+    /// The age of the last drill that had a key of its recipients, unless one has failed since.
+    pub drill_ms_ago: Option<u64>,
 }

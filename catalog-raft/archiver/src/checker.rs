@@ -21,7 +21,7 @@ const FOLDER_PAUSE: Duration = Duration::from_secs(2);
 /// A folder's pause is at least so many times as long as its listing.
 const FOLDER_FACTOR: u32 = 50;
 /// A bucket's pause for each request of a check. A heartbeat is uploaded as often, so listing costs less than uploading.
-const REQUEST_PAUSE: Duration = Duration::from_secs(12);
+const REQUEST_PAUSE: Duration = Duration::from_secs(10);
 /// The objects in one response of S3.
 const PAGE: usize = 1_000;
 /// For how long a rollback is reported.
@@ -99,9 +99,10 @@ impl Checker<'_> {
             session.update(|progress| progress.checked_at = Some(began));
         }
         for note in &listed.notes {
-            if matches!(note, Note::Heartbeat(heartbeat) if Some(*heartbeat) < listed.heartbeat()) {
-                // One that stays does no harm.
-                let _ = store.delete(&note.key(session.id)).await;
+            if let Note::Heartbeat(heartbeat) = *note
+                && Some(heartbeat) < listed.heartbeat()
+            {
+                session.delete_heartbeat(heartbeat).await;
             }
         }
         Ok(Checked::Done)
@@ -125,7 +126,7 @@ impl Checker<'_> {
         if !history.bases.is_empty() {
             history.list_segments(store, history.newest_base(), None).await?;
         }
-        let requests = 4 + history.segments.len() / PAGE;
+        let requests = 6 + history.segments.len() / PAGE;
         let pause = if store.is_folder() { began.elapsed() * FOLDER_FACTOR } else { REQUEST_PAUSE * requests as u32 };
         self.pause = pause.clamp(FOLDER_PAUSE, MAX_PAUSE);
         history.segments.retain(|segment| segment.name.keys == recipients.keys());
@@ -147,7 +148,7 @@ impl Checker<'_> {
             fork.map(|it| timeline::rolled_back(it.parent)).or(session.warning.borrow().clone()).or(unread);
         findings.is_forked = fork.is_some();
         (findings.drill_ms, findings.has_drill_failed) =
-            (history.last_drill_ms(false), history.last_drill_ms(true).is_some());
+            (history.last_drill_with_ms(session.archiver.recipients.keys()), history.last_drill_ms(true).is_some());
         if let Some(warning) = &findings.warning {
             session.archiver.log.warn("findings", warning);
         }

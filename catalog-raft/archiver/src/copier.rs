@@ -19,12 +19,14 @@ use super::{link::Link, replicas::POLL, shared::Session};
 const INTERVAL: Duration = Duration::from_secs(1);
 /// How long a replica that does not respond is waited for, if the others have purged what is needed.
 const GAP_TIMEOUT: Duration = Duration::from_secs(10);
+/// The pause after a failed upload. It doubles up to the second, because each attempt is a request that may be billed.
+const UPLOAD_PAUSES: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(15));
 const SUBJECT: &str = "log";
 
 /// Returns when the replicas have another history, or after a last segment when `stop` is set.
 pub(crate) async fn run(session: &Session<'_>, stop: &SetOnce<()>) {
     let (replicas, log) = (&session.archiver.replicas, &session.archiver.log);
-    let mut copier = Copier { session, link: Link::default(), stuck_since: None };
+    let mut copier = Copier { session, link: Link::default(), stuck_since: None, upload_pause: None };
     let mut ticks = interval(INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     while replicas.history().is_none_or(|history| history == session.group) {
@@ -38,8 +40,8 @@ pub(crate) async fn run(session: &Session<'_>, stop: &SetOnce<()>) {
             Err(_) if session.is_over.initialized() => return,
             Err(error) => {
                 log.warn(SUBJECT, format_args!("the log is not being archived: {error:#}"));
-                // Another replica may respond already.
-                ticks.reset_after(POLL);
+                // If a replica has failed, another may respond already.
+                ticks.reset_after(copier.upload_pause.unwrap_or(POLL));
             }
         }
         if is_last {
@@ -62,6 +64,8 @@ struct Copier<'a> {
     link: Link,
     /// Since when no replica that responds has had the next entry, although the log goes on.
     stuck_since: Option<Instant>,
+    /// Set while uploads fail.
+    upload_pause: Option<Duration>,
 }
 
 impl Copier<'_> {
@@ -78,7 +82,10 @@ impl Copier<'_> {
             return Ok(Step::UpToDate);
         };
         let (name, object) = segment.pack(&archiver.recipients)?;
-        archiver.store.create(&name.key(), object.into()).await?;
+        let uploaded = archiver.store.create(&name.key(), object.into()).await;
+        let pause = self.upload_pause.map_or(UPLOAD_PAUSES.0, |pause| (pause * 2).min(UPLOAD_PAUSES.1));
+        self.upload_pause = uploaded.is_err().then_some(pause);
+        uploaded?;
         archiver.has_uploaded.notify_waiters();
         self.session.tail.borrow_mut().add_segment(name);
         // The checker may have gone back meanwhile.

@@ -13,17 +13,17 @@ const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// Never returns.
 pub(crate) async fn run(session: &Session<'_>) {
-    let (store, mut link, mut last) = (&session.archiver.store, Link::default(), None);
+    let (store, mut link) = (&session.archiver.store, Link::default());
     loop {
         // The other tasks log why replicas or the archive fail.
-        let Ok(note) = next(session, &mut link).await.map(Note::Heartbeat) else {
+        let Ok(heartbeat) = next(session, &mut link).await else {
             sleep(RETRY_PAUSE).await;
             continue;
         };
-        if store.note(session.id, note).await.is_ok() {
+        if store.note(session.id, Note::Heartbeat(heartbeat)).await.is_ok() {
             session.archiver.has_uploaded.notify_waiters();
-            if let Some(before) = last.replace(note).filter(|before| *before != note) {
-                let _ = store.delete(&before.key(session.id)).await;
+            if let Some(before) = session.heartbeat.replace(Some(heartbeat)).filter(|before| *before != heartbeat) {
+                session.delete_heartbeat(before).await;
             }
         }
         sleep(Heartbeat::INTERVAL).await;

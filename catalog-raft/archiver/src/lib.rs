@@ -13,6 +13,7 @@
 //! - Nothing from a connection is archived, and nothing is reported on one, before `timeline` has confirmed that the store still
 //!   has the archived writes. Disks can only be rolled back between two connections.
 
+mod access;
 mod base;
 mod checker;
 pub mod contents;
@@ -67,6 +68,7 @@ impl Archiver {
             started,
             written,
             has_uploaded: Default::default(),
+            deletion_refused_at: Cell::default(),
         }
     }
 
@@ -93,6 +95,7 @@ impl Archiver {
             () = stopped => {}
             () = work => {}
             () = self.replicas.poll(&self.log) => {}
+            () = access::run(self) => {}
         }
     }
 
@@ -129,7 +132,7 @@ impl Archiver {
         Ok(())
     }
 
-    /// Uploads one base, and returns its revision. With `create`, a missing archive begins again.
+    /// Uploads one base, and returns its revision. With `create`, it begins a history that an archiver would refuse to begin.
     pub async fn upload_base(&self, create: bool) -> anyhow::Result<Revision> {
         let upload = async {
             let began = Instant::now();

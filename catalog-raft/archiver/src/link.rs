@@ -1,10 +1,10 @@
 //! A connection on which a replica responds to an archiver's requests.
 
-use std::{io::ErrorKind, time::Duration};
+use std::{io::ErrorKind, net::IpAddr, time::Duration};
 
 use anyhow::{Context, bail};
 use archive::HistoryId;
-use archive::wire::{Details, Findings, Position, REQUEST, RESPONSE, Request, Response, Ticket};
+use archive::wire::{Details, Findings, Position, REQUEST, RESPONSE, Request, Response, Standing, Ticket};
 use catalog_model::{
     NodeId, Revision,
     encoding::{decode_first, encode},
@@ -44,21 +44,35 @@ impl Link {
         catalog: &CatalogClient,
         to: &ReplicaAddress,
     ) -> anyhow::Result<(Position, Option<Details>)> {
-        self.report(catalog, to, None, None).await
+        self.report(catalog, to, None, None, None).await.map(|(position, details, _)| (position, details))
     }
 
-    /// As [`Link::position`], and tells it how far its group is archived.
+    /// As [`Link::position`], and tells it how far its group is archived. Also returns how many checks of access it was asked for.
     pub async fn report(
         &mut self,
         catalog: &CatalogClient,
         to: &ReplicaAddress,
         report: Option<(HistoryId, Revision, Findings)>,
         ticket: Option<Ticket>,
-    ) -> anyhow::Result<(Position, Option<Details>)> {
+        standing: Option<Standing>,
+    ) -> anyhow::Result<(Position, Option<Details>, u64)> {
         let (archived, findings) = report.map(|(group, revision, findings)| ((group, revision), findings)).unzip();
-        let request = encode(&(Request::Position { archived }, findings.unwrap_or_default(), ticket));
+        let request = encode(&(Request::Position { archived }, findings.unwrap_or_default(), ticket, standing));
         match self.exchange(catalog, to, &request).await? {
-            (Response::Position(position), details) => Ok((position, details)),
+            (Response::Position(position), details, checks) => Ok((position, details, checks)),
+            _ => bail!("an unexpected response"),
+        }
+    }
+
+    /// The archivers that a replica hears from. With `check`, it asks them to check their access again.
+    pub async fn archivers(
+        &mut self,
+        catalog: &CatalogClient,
+        to: &ReplicaAddress,
+        check: bool,
+    ) -> anyhow::Result<Vec<(IpAddr, Standing)>> {
+        match self.ask(catalog, to, Request::Archivers { check }).await? {
+            Response::Archivers(archivers) => Ok(archivers),
             _ => bail!("an unexpected response"),
         }
     }
@@ -75,7 +89,7 @@ impl Link {
         catalog: &CatalogClient,
         to: &ReplicaAddress,
         request: &[u8],
-    ) -> anyhow::Result<(Response, Option<Details>)> {
+    ) -> anyhow::Result<(Response, Option<Details>, u64)> {
         let mut connected = match self.0.take().filter(|connected| connected.id == to.id) {
             Some(connected) => connected,
             None => connect(catalog, to).await?,
@@ -94,9 +108,11 @@ impl Link {
         if let Response::Refused(why) = response {
             bail!(why);
         }
-        let details = if rest.is_empty() { None } else { Some(decode_first(rest)?.0) };
+        let (details, rest) =
+            if rest.is_empty() { (None, rest) } else { decode_first(rest).map(|(it, rest)| (Some(it), rest))? };
+        let checks = if rest.is_empty() { 0 } else { decode_first(rest)?.0 };
         self.0 = Some(connected);
-        Ok((response, details))
+        Ok((response, details, checks))
     }
 }
 

@@ -10,12 +10,15 @@ use std::{
 
 use archive::{
     HistoryId, Store,
-    wire::{Details, Findings, Position, Ticket},
+    wire::{Details, Findings, Position, Standing, Ticket},
 };
 use catalog_model::{NodeId, Revision};
 use catalog_net::client::{CatalogClient, ReplicaAddress};
 use futures::{StreamExt, stream::FuturesUnordered};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::{
+    sync::Notify,
+    time::{Instant, sleep, timeout},
+};
 
 use super::{link::Link, log::Log};
 
@@ -35,6 +38,9 @@ pub(crate) struct Replicas {
     pub catalog: CatalogClient,
     /// This archiver's, if it takes turns with others.
     pub ticket: Cell<Option<Ticket>>,
+    /// What its last check of access has found, and when that began.
+    pub standing: RefCell<Option<(Standing, Option<Instant>)>>,
+    pub needs_access_check: Notify,
     positions: RefCell<BTreeMap<NodeId, Heard>>,
     report: RefCell<Option<Report>>,
     /// When a replica last responded on a new connection.
@@ -58,6 +64,8 @@ impl Replicas {
         Self {
             catalog,
             ticket: Cell::default(),
+            standing: RefCell::default(),
+            needs_access_check: Notify::new(),
             positions: RefCell::default(),
             report: RefCell::default(),
             connected_at: Cell::default(),
@@ -148,33 +156,39 @@ impl Replicas {
     /// Returns when the replica is no longer a member.
     async fn poll_one(&self, id: NodeId, log: &Log) -> NodeId {
         let (mut link, began, mut connected_at) = (Link::default(), Instant::now(), None);
+        let mut checks_before = 0;
         while let Some(replica) = self.catalog.replicas().find(|replica| replica.id == id) {
-            let name = &replica.name;
-            let trouble =
-                match link.report(&self.catalog, replica, self.report_for(connected_at), self.ticket.get()).await {
-                    Ok((position, details)) => {
-                        if connected_at.is_none() {
-                            connected_at = Some(Instant::now());
-                            self.connected_at.set(connected_at);
-                        }
-                        self.positions.borrow_mut().insert(id, (position, details, Instant::now()));
-                        if !position.keeps_log {
-                            Some(
-                                "its layout has no [archive], so it purges log that is not archived: restart it"
-                                    .to_owned(),
-                            )
-                        } else if position.history.is_none() && began.elapsed() > FOUNDING_TIMEOUT {
-                            Some("its group is not founded, or below level 5: see catalogctl upgrade".to_owned())
-                        } else {
-                            None
-                        }
+            let (name, report) = (&replica.name, self.report_for(connected_at));
+            let standing = self.standing.borrow().clone().map(|(standing, began)| Standing {
+                checked_ms_ago: began.map(|at| at.elapsed().as_millis() as u64),
+                ..standing
+            });
+            let trouble = match link.report(&self.catalog, replica, report, self.ticket.get(), standing).await {
+                Ok((position, details, checks)) => {
+                    if std::mem::replace(&mut checks_before, checks) != checks {
+                        self.needs_access_check.notify_one();
                     }
-                    Err(error) => {
-                        connected_at = None;
-                        self.positions.borrow_mut().remove(&id);
-                        Some(format!("{error:#}"))
+                    if connected_at.is_none() {
+                        connected_at = Some(Instant::now());
+                        self.connected_at.set(connected_at);
                     }
-                };
+                    self.positions.borrow_mut().insert(id, (position, details, Instant::now()));
+                    if !position.keeps_log {
+                        Some(
+                            "its layout has no [archive], so it purges log that is not archived: restart it".to_owned(),
+                        )
+                    } else if position.history.is_none() && began.elapsed() > FOUNDING_TIMEOUT {
+                        Some("its group is not founded, or below level 5: see catalogctl upgrade".to_owned())
+                    } else {
+                        None
+                    }
+                }
+                Err(error) => {
+                    connected_at = None;
+                    self.positions.borrow_mut().remove(&id);
+                    Some(format!("{error:#}"))
+                }
+            };
             match trouble {
                 Some(why) => log.warn(name, format_args!("{name}: {why}")),
                 None if log.clear(name) => log.info(format_args!("{name} responds")),

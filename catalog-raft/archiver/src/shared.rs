@@ -1,8 +1,11 @@
 //! What the tasks of an archiver share. They run on one thread.
 
-use std::cell::{Cell, RefCell};
+use std::{
+    cell::{Cell, RefCell},
+    time::Duration,
+};
 
-use archive::{HistoryId, Recipients, Store, Tail, wire::Findings};
+use archive::{Forbidden, Heartbeat, HistoryId, Note, Recipients, Store, Tail, wire::Findings};
 use catalog_model::Revision;
 use tokio::{
     sync::{Notify, SetOnce},
@@ -13,6 +16,9 @@ use super::{
     log::Log,
     replicas::{Replicas, Report},
 };
+
+/// After a refused deletion, no heartbeat is deleted for so long.
+const DELETION_PAUSE: Duration = Duration::from_secs(10 * 60);
 
 /// The settings and connections of an archiver.
 pub struct Archiver {
@@ -27,6 +33,19 @@ pub struct Archiver {
     pub(crate) written: Cell<Option<HistoryId>>,
     /// Signalled after each segment and heartbeat.
     pub(crate) has_uploaded: Notify,
+    /// When the bucket last refused a deletion, unless one has succeeded since.
+    pub(crate) deletion_refused_at: Cell<Option<Instant>>,
+}
+
+impl Archiver {
+    /// Records how a deletion has ended.
+    pub(crate) fn note_deletion(&self, error: Option<&anyhow::Error>) {
+        match error {
+            None => self.deletion_refused_at.set(None),
+            Some(error) if error.is::<Forbidden>() => self.deletion_refused_at.set(Some(Instant::now())),
+            Some(_) => {}
+        }
+    }
 }
 
 /// The archiving of one history.
@@ -42,6 +61,8 @@ pub(crate) struct Session<'a> {
     pub progress: Cell<Progress>,
     pub findings: RefCell<Findings>,
     pub tail: RefCell<Tail>,
+    /// The last one in the archive.
+    pub heartbeat: Cell<Option<Heartbeat>>,
     /// Wakes the task that uploads bases.
     pub needs_base: Notify,
     /// Wakes the checker.
@@ -77,8 +98,24 @@ impl Session<'_> {
         }
         self.progress.set(progress);
         let Progress { recoverable: Some(recoverable), checked_at, confirmed_at, .. } = progress else { return };
-        let findings = self.findings.borrow().clone();
+        let mut findings = self.findings.borrow().clone();
+        if self.archiver.deletion_refused_at.get().is_some() {
+            let warning = "the bucket refuses deletions, so nothing expires and erased customers stay there: allow the archiver \
+                           s3:DeleteObject";
+            self.archiver.log.warn("deletion", warning);
+            findings.warning.get_or_insert_with(|| warning.to_owned());
+        }
         self.archiver.replicas.report(Report { group: self.group, recoverable, findings, checked_at, confirmed_at });
+    }
+
+    /// Deletes a heartbeat that a later one has replaced. One that stays does no harm.
+    pub async fn delete_heartbeat(&self, heartbeat: Heartbeat) {
+        let archiver = self.archiver;
+        if archiver.deletion_refused_at.get().is_none_or(|at| at.elapsed() >= DELETION_PAUSE) {
+            let deleted = archiver.store.delete(&Note::Heartbeat(heartbeat).key(self.id)).await;
+            archiver.note_deletion(deleted.err().as_ref());
+            self.update(|_| ());
+        }
     }
 
     /// Whether no replica has been connected to since the timeline was confirmed.

@@ -8,7 +8,7 @@ use std::{
 
 use anyhow::{Context, bail, ensure};
 use archive::{
-    History, HistoryId, Note, Origin, Store, Tail,
+    History, HistoryId, Note, Origin, Store, Tail, other_writer,
     wire::{Findings, Request, Response},
 };
 use catalog_model::Revision;
@@ -24,8 +24,8 @@ use super::{
 };
 
 impl<'a> Session<'a> {
-    /// Continues the latest history of `group` in the archive, or begins its first. A folder that once had the store's history
-    /// gets a new one only with `create`.
+    /// Continues the latest history of `group` in the archive, or begins its first. Only `create` begins one in a folder
+    /// that once had the store's history, or a restored store's beside another store's.
     pub(crate) async fn open(archiver: &'a Archiver, group: HistoryId, create: bool) -> anyhow::Result<Self> {
         let Archiver { store, replicas, .. } = archiver;
         let all = History::all(store).await?;
@@ -36,6 +36,16 @@ impl<'a> Session<'a> {
             let was_archived = details.iter().any(|(_, it)| it.archived.as_ref().is_some_and(|(to, _)| *to == url));
             ensure!(!was_archived && archiver.written.get() != Some(group), missing(store));
             ensure!(replicas.has_majority(group), "a new archive waits for most replicas: see catalogctl status");
+        }
+        if !ids.contains(&id)
+            && !create
+            && let Some((position, _)) = details.iter().find(|(_, details)| details.parent.is_some())
+            && let Some(other) = other_writer(store, &all, Some(position.applied), replicas.clocks_ms(group).0).await?
+        {
+            bail!(
+                "this store was restored, and another store has gone on archiving history {other} to {store}. If this one is a \
+                 copy, give it another [archive]. If it replaces that store, stop that one and run catalogctl archive base --create"
+            );
         }
         store.prepare(id).await?;
         archiver.written.set(Some(group));
@@ -69,6 +79,7 @@ impl<'a> Session<'a> {
             progress: Cell::new(Progress { copied, ..Progress::default() }),
             findings: RefCell::new(Findings { url: store.to_string(), ..Findings::default() }),
             tail: tail.into(),
+            heartbeat: Cell::new(history.heartbeat()),
             needs_base: Notify::new(),
             needs_check: Notify::new(),
             is_over: SetOnce::new(),

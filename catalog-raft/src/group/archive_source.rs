@@ -1,6 +1,11 @@
 //! Gives committed entries to an archiver. It reads the log like a follower that catches up, and nothing waits for it.
 
-use std::{io, sync::Arc, time::Duration};
+use std::{
+    io,
+    net::IpAddr,
+    sync::{Arc, atomic::Ordering::Relaxed},
+    time::Duration,
+};
 
 use archive::{
     HistoryId, Segment,
@@ -19,7 +24,12 @@ use catalog_net::{
 use openraft::{EntryPayload, RaftLogReader};
 use tokio::time::{Instant, timeout};
 
-use super::{archive_progress::ArchiveProgress, archiver_queue::ArchiverQueue, clocks::now_ms, reads::Reads};
+use super::{
+    archive_progress::ArchiveProgress,
+    archiver_queue::{ArchiverQueue, Place},
+    clocks::now_ms,
+    reads::Reads,
+};
 use crate::{
     disk::{
         codec::encode_entry,
@@ -51,6 +61,7 @@ impl ArchiveSource {
     /// Serves a connection whose first frame is `frame`. Calls `sends` before the first entries leave.
     pub async fn serve(
         &self,
+        from: IpAddr,
         mut frame: Frame,
         mut reader: FrameReader<OwnedReadHalf>,
         mut writer: OwnedWriteHalf,
@@ -63,11 +74,12 @@ impl ArchiveSource {
                 return Err(io::Error::new(io::ErrorKind::InvalidData, format!("an unexpected frame {}", frame.kind)));
             }
             let (request, rest) = decode_first(&frame.payload)?;
-            let (findings, ticket): (Findings, Option<Ticket>) = match request {
-                Request::Position { .. } if !rest.is_empty() => decode_first(rest)?.0,
+            let ((findings, ticket), rest): ((Findings, Option<Ticket>), &[u8]) = match request {
+                Request::Position { .. } if !rest.is_empty() => decode_first(rest)?,
                 _ => Default::default(),
             };
-            _place = ticket.map(|ticket| self.queue.enter(ticket));
+            let standing = if rest.is_empty() { None } else { decode_first(rest)?.0 };
+            _place = self.queue.enter(Place { from, ticket, standing });
             if let Request::Position { archived: Some((history, revision)) } = request
                 && let Some(progress) = &self.progress
                 && HistoryId::of(self.reads.state().group()) == Some(history)
@@ -88,7 +100,9 @@ impl ArchiveSource {
                 sends(segment.first);
             }
             let payload = match &response {
-                Response::Position(position) => encode(&(&response, self.details(position.purged)?)),
+                Response::Position(position) => {
+                    encode(&(&response, self.details(position.purged)?, self.queue.checks_requested.load(Relaxed)))
+                }
                 _ => encode(&response),
             };
             timeout(TIMEOUT, write_frame(&mut writer, RESPONSE, &payload)).await??;
@@ -152,6 +166,7 @@ impl ArchiveSource {
                 let index = self.reads.read_index_from_leader(Instant::now() + READ_INDEX_TIMEOUT).await;
                 Ok(index.map_or_else(|refusal| Response::Refused(refusal.to_string()), Response::ReadIndex))
             }
+            Request::Archivers { check } => Ok(Response::Archivers(self.queue.standings(check))),
         }
     }
 

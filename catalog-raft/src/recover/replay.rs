@@ -1,11 +1,6 @@
 //! A state machine without a group, which begins with a base and applies archived entries.
 
-use std::{
-    collections::BTreeSet,
-    fs,
-    path::Path,
-    time::{Duration, Instant},
-};
+use std::{collections::BTreeSet, fs, path::Path, time::Instant};
 
 use anyhow::{Context, ensure};
 use archive::{History, SegmentName};
@@ -18,7 +13,7 @@ use futures::{StreamExt, stream};
 use openraft::{EntryPayload, entry::RaftEntry, storage::RaftStateMachine};
 use server_kit::{output::note, text::grouped};
 
-use super::source::{Entries, Source, is_locked, is_unusable};
+use super::source::{Entries, PROGRESS_EVERY, Source, is_locked, is_unusable};
 use crate::{
     disk::{
         Db,
@@ -31,8 +26,6 @@ use crate::{
 
 /// Segments that are downloaded at the same time. A quiet day has thousands of small ones.
 const DOWNLOADS: usize = 32;
-/// Between two lines of progress.
-const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 
 pub(super) struct Replay {
     pub machine: StateMachine,

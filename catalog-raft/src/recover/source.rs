@@ -5,12 +5,17 @@ use std::{
     fs::{self, File},
     io::{self, BufReader, BufWriter, ErrorKind, Seek, Write},
     path::{Path, PathBuf},
+    time::{Duration, Instant},
 };
 
 use anyhow::{Context, ensure};
 use archive::{BaseName, Checksum, Hasher, HistoryId, Identities, Segment, SegmentName, Store, Unreadable};
+use server_kit::{output::note, text::grouped};
 
 use crate::{disk::codec::decode_entry, raft::Entry};
+
+/// Between two lines of progress.
+pub(super) const PROGRESS_EVERY: Duration = Duration::from_secs(5);
 
 /// An archive and its keys.
 pub(super) struct Source {
@@ -28,9 +33,10 @@ pub(super) struct Entries {
 impl Source {
     /// Puts a base into `folder` as a backup.
     pub async fn base(&self, name: &BaseName, checksum: Option<Checksum>, folder: &Path) -> anyhow::Result<PathBuf> {
-        let mut object = BufWriter::new(tempfile::tempfile_in(folder)?);
-        self.store.read(&name.key(), &mut object).await?;
-        let mut object = object.into_inner()?;
+        let mut download =
+            Download { file: BufWriter::new(tempfile::tempfile_in(folder)?), bytes: 0, reported: Instant::now() };
+        self.store.read(&name.key(), &mut download).await?;
+        let mut object = download.file.into_inner()?;
         object.rewind()?;
         let path = folder.join("base");
         let unpacked = (|| {
@@ -77,6 +83,27 @@ impl Source {
 
     fn unusable(&self, key: &str) -> Unusable {
         Unusable(format!("{}/{key}", self.store))
+    }
+}
+
+/// Shows the progress of a base's download.
+struct Download {
+    file: BufWriter<File>,
+    bytes: u64,
+    reported: Instant,
+}
+
+impl Write for Download {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        if self.reported.elapsed() >= PROGRESS_EVERY {
+            note(format_args!("{} MB of the base have arrived", grouped(self.bytes / 1_000_000)));
+            self.reported = Instant::now();
+        }
+        self.file.write(bytes).inspect(|written| self.bytes += *written as u64)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        self.file.flush()
     }
 }
 

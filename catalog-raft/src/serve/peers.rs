@@ -151,7 +151,7 @@ impl Peers {
                 let what = if is_archiver { "archive the log" } else { "take a backup" };
                 let sends = |revision| self.security.audit.act(Line { revision: Some(revision), ..actor.does(what) });
                 if is_archiver {
-                    self.archive.serve(first, reader, writer, sends).await
+                    self.archive.serve(from.ip().to_canonical(), first, reader, writer, sends).await
                 } else {
                     self.backups.serve(&first, reader, writer, sends).await
                 }

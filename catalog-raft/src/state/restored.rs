@@ -36,7 +36,7 @@ use crate::disk::{
 };
 
 /// 2025-01-01, since the Unix epoch. Counted from there, revisions fit the 15 digits of a spreadsheet for 31 years.
-const EPOCH: Duration = Duration::from_secs(1_735_689_600);
+const EPOCH: Duration = archive::REVISION_EPOCH;
 /// Microseconds since [`EPOCH`] that a correct clock can show. The end leaves ample room below 2^53, up to which JavaScript is exact.
 const PLAUSIBLE: Range<u64> = 10_000_000_000_000..1 << 52;
 /// With a wrong clock, revisions jump by a random number of this range: more than the old group can have used since the backup.

@@ -1,4 +1,4 @@
-//! A MinIO server on loopback, with credentials and a certificate authority of its own.
+//! A MinIO server on loopback, with a versioned bucket, and credentials and a certificate authority of its own.
 
 use std::{
     fs,
@@ -15,7 +15,7 @@ use rand::{
     rngs::StdRng,
 };
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair};
-use reqwest::{Certificate, Client};
+use reqwest::{Certificate, Client, Url};
 use rustix::process::Signal;
 use rusty_s3::{Bucket, Credentials, S3Action, UrlStyle, actions::ListObjectsV2};
 use serde_json::{Map, json};
@@ -25,7 +25,9 @@ use crate::{TestCluster, cluster::START_TIMEOUT, shop::Shop, try_eventually};
 
 const KEY: &str = "test-archiver";
 const BUCKET: &str = "shop-backups";
-const PREFIX: &str = "eu/book shop+1";
+pub const PREFIX: &str = "eu/book shop+1";
+/// It turns versioning on too.
+const ALLOW_LOCKS: &str = "x-amz-bucket-object-lock-enabled";
 const VALID: Duration = Duration::from_secs(600);
 
 /// A running server. Dropping it kills the process.
@@ -115,8 +117,9 @@ impl Minio {
         let minio = Self { process, http, bucket, credentials: Credentials::new(KEY, &secret) };
         guard(cluster, "minio", minio.process.id())?;
         try_eventually("MinIO has the bucket", START_TIMEOUT, || async {
-            let url = minio.bucket.create_bucket(&minio.credentials).sign(VALID);
-            minio.http.put(url).body("").send().await?.error_for_status()
+            let mut action = minio.bucket.create_bucket(&minio.credentials);
+            action.headers_mut().insert(ALLOW_LOCKS, "true");
+            minio.http.put(action.sign(VALID)).header(ALLOW_LOCKS, "true").body("").send().await?.error_for_status()
         })
         .await?;
         // Each variable that could come from the user's environment is set.
@@ -130,6 +133,21 @@ impl Minio {
             ("NO_PROXY", "127.0.0.1".to_owned()),
         ];
         Ok(minio)
+    }
+
+    /// Locks each new version for a day.
+    pub async fn retain_versions(&self) -> anyhow::Result<()> {
+        let rule = "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled><Rule><DefaultRetention>\
+            <Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>";
+        let mut action = self.bucket.create_bucket(&self.credentials);
+        action.query_mut().insert("object-lock", "");
+        self.http.put(action.sign(VALID)).body(rule).send().await?.error_for_status()?;
+        Ok(())
+    }
+
+    /// A client that trusts it, and the bucket's URL.
+    pub(super) fn connection(&self) -> (Client, Url) {
+        (self.http.clone(), self.bucket.base_url().clone())
     }
 
     pub fn signal(&self, signal: Signal) -> anyhow::Result<()> {

@@ -1,17 +1,31 @@
 //! Finds the credentials of a bucket, in the environment or in a file, as the AWS command line does. No service is ever asked for them.
 
-use std::path::PathBuf;
+use std::{fmt, path::PathBuf};
 
 use anyhow::{Context, bail};
 use rusty_s3::Credentials;
 
-/// An environment variable that is not empty.
-pub(super) fn variable(name: &str) -> Option<String> {
-    std::env::var(name).ok().map(|value| value.trim().to_owned()).filter(|value| !value.is_empty())
+/// Settings of a bucket. Those that it lacks come from the environment.
+#[derive(Clone, Default)]
+pub struct Variables(pub Vec<(String, String)>);
+
+impl Variables {
+    /// A value that is not empty. Of two with one name, the later counts.
+    pub(super) fn get(&self, name: &str) -> Option<String> {
+        let own = self.0.iter().rfind(|(its, _)| its == name).map(|(_, value)| value.clone());
+        own.or_else(|| std::env::var(name).ok()).map(|value| value.trim().to_owned()).filter(|value| !value.is_empty())
+    }
+}
+
+impl fmt::Debug for Variables {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_list().entries(self.0.iter().map(|(name, _)| name)).finish()
+    }
 }
 
 /// The credentials as they are now: a file may be replaced while an archiver runs.
-pub(super) fn current() -> anyhow::Result<Credentials> {
+pub(super) fn current(variables: &Variables) -> anyhow::Result<Credentials> {
+    let variable = |name| variables.get(name);
     match (variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY")) {
         (Some(key), Some(secret)) => return Ok(credentials(key, secret, variable("AWS_SESSION_TOKEN"))),
         (None, None) => {}

@@ -2,19 +2,21 @@
 
 use std::{fmt, io::Write, time::Duration};
 
-use anyhow::{Context, anyhow, bail, ensure};
+use anyhow::{Context, anyhow, bail};
 use bytes::Bytes;
 use jiff::Timestamp;
 use reqwest::{Certificate, Client, RequestBuilder, Response, StatusCode, Url, header, redirect};
 use rusty_s3::{
     Bucket, Credentials, S3Action, UrlStyle,
-    actions::{CompleteMultipartUploadResponse, CreateMultipartUpload, ListObjectsV2, ListObjectsV2Response},
+    actions::{CreateMultipartUpload, ListObjectsV2, ListObjectsV2Response},
 };
-use tokio::time::{sleep, timeout};
+use tokio::time::timeout;
 
 use super::{
-    credentials::{self, variable},
+    credentials::{self, Variables},
     object::Object,
+    retry::Retries,
+    xml::{self, Document, element},
 };
 use crate::checksum::Checksum;
 
@@ -25,8 +27,8 @@ const VALID: Duration = Duration::from_secs(15 * 60);
 const TIMEOUT: Duration = Duration::from_secs(15);
 /// The slowest upload that does not time out.
 const MIN_BYTES_PER_SECOND: u64 = 64 << 10;
-/// The pauses before the retries of a request.
-const RETRY_PAUSES: [Duration; 2] = [Duration::from_millis(100), Duration::from_secs(1)];
+/// A listing may have to pass the delete markers of months, so each timeout quadruples the next, up to this.
+const MAX_LISTING_TIMEOUT: Duration = Duration::from_secs(16 * 60);
 
 /// The error of a request that the credentials do not allow.
 #[derive(Debug)]
@@ -47,11 +49,21 @@ pub(super) struct S3 {
     bucket: Bucket,
     /// Empty, or with a slash at its end.
     prefix: String,
+    variables: Variables,
+    pub retries: Retries,
+}
+
+/// Why an attempt has failed.
+enum Failure {
+    Timeout(anyhow::Error),
+    Transient(anyhow::Error),
+    Permanent(anyhow::Error),
 }
 
 impl S3 {
-    pub fn new(name: &str, prefix: &str) -> anyhow::Result<Self> {
-        credentials::current()?;
+    pub fn new(name: &str, prefix: &str, variables: Variables) -> anyhow::Result<Self> {
+        credentials::current(&variables)?;
+        let variable = |name| variables.get(name);
         let region = variable("AWS_REGION").or_else(|| variable("AWS_DEFAULT_REGION"));
         let region = region.unwrap_or_else(|| "us-east-1".to_owned());
         let custom = variable("AWS_ENDPOINT_URL_S3").or_else(|| variable("AWS_ENDPOINT_URL"));
@@ -60,30 +72,63 @@ impl S3 {
         let endpoint = custom.unwrap_or_else(|| format!("https://s3.{region}.amazonaws.com"));
         let wrong = || format!("`{endpoint}` is no endpoint: set AWS_ENDPOINT_URL as in https://s3.example.com");
         let url = Url::parse(&endpoint).with_context(wrong)?;
-        let http = client(url.scheme() == "https")?;
+        let http = client(url.scheme() == "https", variable("AWS_CA_BUNDLE"))?;
         let bucket = Bucket::new(url, style, name.to_owned(), region).map_err(|_| anyhow!(wrong()))?;
-        Ok(Self { http, bucket, prefix: if prefix.is_empty() { String::new() } else { format!("{prefix}/") } })
+        let prefix = if prefix.is_empty() { String::new() } else { format!("{prefix}/") };
+        Ok(Self { http, bucket, prefix, variables, retries: Retries::default() })
+    }
+
+    /// Sends a request once. Its response must begin within `limit`.
+    async fn attempt(
+        &self,
+        limit: Duration,
+        request: impl Fn(&Credentials) -> RequestBuilder,
+    ) -> Result<Response, Failure> {
+        let server = self.bucket.base_url().origin().ascii_serialization();
+        let request = request(&credentials::current(&self.variables).map_err(Failure::Permanent)?);
+        match self.retries.reporting("a response of the bucket", timeout(limit, request.send())).await {
+            Ok(Ok(response)) if response.status().is_success() => Ok(response),
+            Ok(Ok(response)) => Err(refusal(response).await),
+            Ok(Err(error)) => Err(Failure::Transient(hide_url(error).context(format!("no response from {server}")))),
+            Err(_) => Err(Failure::Timeout(anyhow!("no response from {server} within {} s", limit.as_secs()))),
+        }
     }
 
     /// Sends a request with a body of `bytes`, and retries after a failure that may pass.
     async fn send(&self, bytes: usize, request: impl Fn(&Credentials) -> RequestBuilder) -> anyhow::Result<Response> {
         let limit = TIMEOUT + Duration::from_secs(bytes as u64 / MIN_BYTES_PER_SECOND);
-        let server = self.bucket.base_url().origin().ascii_serialization();
-        let mut pauses = RETRY_PAUSES.into_iter();
+        let mut attempts = self.retries.begin();
         loop {
-            let failure = match timeout(limit, request(&credentials::current()?).send()).await {
-                Ok(Ok(response)) => match response.status() {
-                    status if status.is_success() => return Ok(response),
-                    // 409: another archiver is creating the same object.
-                    status if status.is_server_error() || matches!(status.as_u16(), 408 | 409 | 429) => {
-                        refusal(response).await
-                    }
-                    _ => return Err(refusal(response).await),
-                },
-                Ok(Err(error)) => hide_url(error).context(format!("no response from {server}")),
-                Err(_) => anyhow!("no response from {server} within {} s", limit.as_secs()),
+            match self.attempt(limit, &request).await {
+                Ok(response) => return Ok(response),
+                Err(Failure::Permanent(error)) => return Err(error),
+                Err(Failure::Timeout(error) | Failure::Transient(error)) => attempts.failed(error).await?,
+            }
+        }
+    }
+
+    /// As [`S3::send`], for a response that is an XML document with the element `root`. It also retries if the body is cut off.
+    async fn document(&self, root: &str, request: impl Fn(&Credentials) -> RequestBuilder) -> anyhow::Result<String> {
+        let (mut attempts, mut limit) = (self.retries.begin(), TIMEOUT);
+        loop {
+            let body = match self.attempt(limit, &request).await {
+                Ok(response) => self.retries.reporting("the rest of a response", text(response)).await,
+                Err(Failure::Permanent(error)) => return Err(error),
+                Err(Failure::Transient(error)) => Err(error),
+                Err(Failure::Timeout(error)) => {
+                    limit = (limit * 4).min(MAX_LISTING_TIMEOUT);
+                    Err(error)
+                }
             };
-            sleep(pauses.next().ok_or(failure)?).await;
+            let failure = match body.map(|body| (xml::normalize(&body, root), body)) {
+                Ok((Document::Whole(text), _)) => return Ok(text),
+                Ok((Document::CutOff, _)) => anyhow!("a response was cut off"),
+                // A request can fail after its status 200 was sent.
+                Ok((Document::Other, body)) if body.contains("<Code>") => anyhow!("{}", element(&body, "Message")),
+                Ok((Document::Other, _)) => bail!("the response is not one of S3: check AWS_ENDPOINT_URL"),
+                Err(error) => error,
+            };
+            attempts.failed(failure).await?;
         }
     }
 
@@ -95,13 +140,13 @@ impl S3 {
     ) -> anyhow::Result<()> {
         let mut token: Option<String> = None;
         loop {
-            let response = self.send(0, |credentials| {
+            let response = self.document("ListBucketResult", |credentials| {
                 let mut action = self.bucket.list_objects_v2(Some(credentials));
                 query.iter().for_each(|(name, value)| action.query_mut().insert(*name, value.as_str()));
                 token.iter().for_each(|token| action.with_continuation_token(token.as_str()));
                 self.http.get(action.sign(VALID))
             });
-            let page = ListObjectsV2::parse_response(&text(response.await?).await?);
+            let page = ListObjectsV2::parse_response(&response.await?);
             let mut page = page.context("the response is no listing of S3: check AWS_ENDPOINT_URL")?;
             token = page.next_continuation_token.take();
             if !take(page)? || token.is_none() {
@@ -145,9 +190,9 @@ impl S3 {
         Ok(objects)
     }
 
-    /// Resumes a download that breaks, as long as each attempt gets further.
+    /// Resumes a download that breaks. The retries begin again whenever it has got further.
     pub async fn read(&self, key: &str, output: &mut impl Write) -> anyhow::Result<()> {
-        let (path, mut received) = (self.path(key), 0);
+        let (path, mut received, mut attempts) = (self.path(key), 0, self.retries.begin());
         loop {
             let from = received;
             let response = self.send(0, |credentials| {
@@ -155,19 +200,24 @@ impl S3 {
                 if from == 0 { request } else { request.header(header::RANGE, format!("bytes={from}-")) }
             });
             let mut response = response.await?;
-            ensure!(from == 0 || response.status() == StatusCode::PARTIAL_CONTENT, "the download cannot be resumed");
+            // A proxy may ignore the range.
+            let mut repeated = if response.status() == StatusCode::PARTIAL_CONTENT { 0 } else { from };
             let failure = loop {
                 match timeout(TIMEOUT, response.chunk()).await {
                     Ok(Ok(Some(chunk))) => {
-                        output.write_all(&chunk)?;
-                        received += chunk.len();
+                        let new = &chunk[repeated.min(chunk.len())..];
+                        output.write_all(new)?;
+                        (received, repeated) = (received + new.len(), repeated.saturating_sub(chunk.len()));
                     }
                     Ok(Ok(None)) => return Ok(()),
-                    Ok(Err(error)) => break hide_url(error),
-                    Err(_) => break anyhow!("the download has stalled"),
+                    Ok(Err(error)) => break hide_url(error).context("a download was cut off"),
+                    Err(_) => break anyhow!("a download has stalled"),
                 }
             };
-            ensure!(received > from, failure);
+            if received > from {
+                attempts = self.retries.begin();
+            }
+            attempts.failed(failure).await?;
         }
     }
 
@@ -181,11 +231,11 @@ impl S3 {
 
     pub async fn multipart(&self, key: &str) -> anyhow::Result<Multipart<'_>> {
         let path = self.path(key);
-        let response = self.send(0, |credentials| {
+        let response = self.document("InitiateMultipartUploadResult", |credentials| {
             let url = self.bucket.create_multipart_upload(Some(credentials), &path).sign(VALID);
             self.http.post(url).header(header::CONTENT_LENGTH, 0)
         });
-        let id = CreateMultipartUpload::parse_response(&text(response.await?).await?)?.upload_id().to_owned();
+        let id = CreateMultipartUpload::parse_response(&response.await?)?.upload_id().to_owned();
         Ok(Multipart { s3: self, path, id, etags: Vec::new() })
     }
 
@@ -237,17 +287,12 @@ impl Multipart<'_> {
 
     async fn complete(&self) -> anyhow::Result<()> {
         let S3 { http, bucket, .. } = self.s3;
-        let response = self.s3.send(0, |credentials| {
+        let response = self.s3.document("CompleteMultipartUploadResult", |credentials| {
             let etags = self.etags.iter().map(String::as_str);
             let action = bucket.complete_multipart_upload(Some(credentials), &self.path, &self.id, etags);
             http.post(action.sign(VALID)).body(action.body())
         });
-        // This request can fail after it has sent status 200.
-        let body = text(response.await?).await?;
-        if CompleteMultipartUploadResponse::parse(body.trim()).is_err() {
-            bail!("the upload was not completed: {}", element(&body, "Message"));
-        }
-        Ok(())
+        response.await.map(drop).context("the upload was not completed")
     }
 
     pub async fn abort(self) {
@@ -260,10 +305,10 @@ impl Multipart<'_> {
     }
 }
 
-fn client(is_https: bool) -> anyhow::Result<Client> {
+fn client(is_https: bool, authorities: Option<String>) -> anyhow::Result<Client> {
     // A signature is valid for one host only.
     let client = Client::builder().redirect(redirect::Policy::none());
-    let authorities = match variable("AWS_CA_BUNDLE") {
+    let authorities = match authorities {
         // The system's are not read then, and a container has none.
         _ if !is_https => Vec::new(),
         Some(file) => {
@@ -285,25 +330,21 @@ fn hide_url(error: reqwest::Error) -> anyhow::Error {
     error.without_url().into()
 }
 
-async fn refusal(response: Response) -> anyhow::Error {
+async fn refusal(response: Response) -> Failure {
     let status = response.status();
     let body = text(response).await.unwrap_or_default();
     let code = element(&body, "Code");
     let said = format!("{status}, {code}: {}", element(&body, "Message").trim_end_matches('.'));
     match (code, status.as_u16()) {
-        ("NoSuchBucket", _) => anyhow!("{said}; create the bucket, or correct the URL"),
+        // 409: another archiver is creating the same object.
+        ("RequestTimeout", _) | (_, 408 | 409 | 429 | 500..) => Failure::Transient(anyhow!(said)),
+        ("NoSuchBucket", _) => Failure::Permanent(anyhow!("{said}; create the bucket, or correct the URL")),
         ("AuthorizationQueryParametersError", _) | (_, 301 | 307) => {
-            anyhow!("{said}; set AWS_REGION to the bucket's region")
+            Failure::Permanent(anyhow!("{said}; set AWS_REGION to the bucket's region"))
         }
-        (_, 401 | 403) => Forbidden(said).into(),
-        _ => anyhow!(said),
+        (_, 401 | 403) => Failure::Permanent(Forbidden(said).into()),
+        _ => Failure::Permanent(anyhow!(said)),
     }
-}
-
-/// The text of an element in an error of S3.
-fn element<'a>(xml: &'a str, name: &str) -> &'a str {
-    let found = xml.split_once(&format!("<{name}>")).and_then(|(_, rest)| rest.split_once('<'));
-    found.map_or("-", |(text, _)| text)
 }
 
 #[cfg(test)]
@@ -313,7 +354,8 @@ mod tests {
     #[test]
     fn an_upload_has_a_signed_checksum_and_no_condition() {
         let bucket = Bucket::new("http://127.0.0.1".parse().unwrap(), UrlStyle::Path, "shop", "us-east-1").unwrap();
-        let s3 = S3 { http: client(false).unwrap(), bucket, prefix: String::new() };
+        let (variables, retries) = Default::default();
+        let s3 = S3 { http: client(false, None).unwrap(), bucket, prefix: String::new(), variables, retries };
         let (credentials, body) = (Credentials::new("key", "secret"), Bytes::from("abc"));
         let md5 = Checksum::of(&body).header();
         let request = s3.put(s3.bucket.put_object(Some(&credentials), "a"), &md5, &body).build().unwrap();

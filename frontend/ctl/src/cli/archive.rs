@@ -9,7 +9,8 @@ pub(super) const ARCHIVE: &str = "\
 Back up continuously, to a folder or an S3 bucket.
 
 The layout's [archive] says where, and to which age keys the archive is encrypted. A bucket's credentials come from AWS_ACCESS_KEY_ID \
-and AWS_SECRET_ACCESS_KEY, or from the file AWS_SHARED_CREDENTIALS_FILE; AWS_REGION and AWS_ENDPOINT_URL locate it.
+and AWS_SECRET_ACCESS_KEY, or from the file AWS_SHARED_CREDENTIALS_FILE; AWS_REGION and AWS_ENDPOINT_URL locate it. Without those \
+credentials, the file archive.env beside the layout is read.
 
 Recover any revision with catalog-raft --recover. See \"Continuous backup\" in the manual.";
 
@@ -34,7 +35,7 @@ pub enum ArchiveAction {
     Verify(Verify),
     /// Upload a base now
     Base {
-        /// Begin again in a folder that has lost this store's archive
+        /// Begin again in a folder that has lost this store's archive, or begin a restored store's beside that of the store it replaces
         #[arg(long)]
         create: bool,
     },
@@ -57,4 +58,7 @@ pub struct Verify {
     /// Also check the objects before the newest base
     #[arg(long)]
     pub all: bool,
+    /// For how long a request is retried while the bucket is unavailable. Then the exit status is 3, and the drill does not count
+    #[arg(long, value_name = "SECONDS", default_value_t = archive::RETRY_SECONDS)]
+    pub retry_seconds: u64,
 }

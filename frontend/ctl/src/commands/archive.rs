@@ -4,17 +4,20 @@ mod status;
 mod survey;
 mod verify;
 
-use archive::{Recipients, Store};
+use std::time::Duration;
+
+use archive::{Recipients, Store, Variables};
 use archiver::Archiver;
 use cluster_config::{Archive, Layout};
+use installer::bucket;
 use serde_json::json;
-use server_kit::security::transport;
+use server_kit::{security::transport, server::notify_listening};
 
 use self::survey::Subject;
 use crate::{
     cli::{ArchiveAction, Verify},
     failure::Failure,
-    output::{Output, busy},
+    output::{Output, busy, note},
     signals::interrupted,
 };
 
@@ -24,20 +27,26 @@ pub async fn archive(
     layout: impl FnOnce() -> Result<Layout, Failure>,
 ) -> Result<(), Failure> {
     let wrong = |error: anyhow::Error| Failure::usage(format_args!("{error:#}"));
+    let open = |url, variables: &Variables| {
+        let store = Store::open_with(url, variables.clone()).map_err(wrong)?;
+        let ArchiveAction::Verify(options) = &action else { return Ok::<_, Failure>(store) };
+        Ok(store.retrying_for(Duration::from_secs(options.retry_seconds), |line| note(line)))
+    };
     if let ArchiveAction::Status { url: Some(url) } | ArchiveAction::Verify(Verify { url: Some(url), .. }) = &action {
-        let subject = Subject { url: url.clone(), store: Store::open(url).map_err(wrong)?, keys: None, catalog: None };
-        return inspect(out, &subject, &action).await;
+        let variables = Variables::default();
+        return inspect(out, &Subject { store: open(url, &variables)?, variables, keys: None, catalog: None }, &action)
+            .await;
     }
     let layout = layout()?;
     let Some(Archive { url, recipients, keep_days, .. }) = &layout.archive else {
         return Err(Failure::usage("the layout has no [archive]: add one with `url` and `recipients`"));
     };
-    let (store, recipients) = (Store::open(url).map_err(wrong)?, Recipients::parse(recipients).map_err(wrong)?);
+    let variables = bucket::for_tool(&layout);
+    let (store, recipients) = (open(url, &variables)?, Recipients::parse(recipients).map_err(wrong)?);
     let catalog =
         |name| transport::of_tool(&layout).map(|transport| transport::catalog_client(&layout, name, &transport));
     if let ArchiveAction::Status { .. } | ArchiveAction::Verify(_) = action {
-        let subject =
-            Subject { url: url.clone(), store, keys: Some(recipients.keys()), catalog: catalog("catalogctl").ok() };
+        let subject = Subject { store, variables, keys: Some(recipients.keys()), catalog: catalog("catalogctl").ok() };
         return inspect(out, &subject, &action).await;
     }
     if let ArchiveAction::Run { check_config: true, .. } = action {
@@ -45,11 +54,12 @@ pub async fn archive(
     }
     let archiver = Archiver::new(store, recipients, *keep_days, catalog("archiver").map_err(wrong)?, layout.log_format);
     let ArchiveAction::Base { create } = action else {
+        notify_listening(&layout, "archiver");
         archiver.run(matches!(action, ArchiveAction::Run { take_turns: true, .. }), interrupted()).await;
         return Ok(());
     };
     let progress = busy("uploading a base");
-    progress.enable_steady_tick(std::time::Duration::from_secs(1));
+    progress.enable_steady_tick(Duration::from_secs(1));
     let uploaded = archiver.upload_base(create).await;
     progress.finish_and_clear();
     let revision = uploaded?;

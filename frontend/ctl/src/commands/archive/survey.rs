@@ -2,11 +2,10 @@
 
 use std::time::Duration;
 
-use archive::{History, HistoryId, Keys, Store, Tail};
+use archive::{History, HistoryId, Keys, Store, Tail, Variables};
 use archiver::{link::Link, timeline};
 use catalog_model::Revision;
 use catalog_net::client::{CatalogClient, ReplicaAddress};
-use cluster_config::ArchiveUrl;
 use futures::future::join_all;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -18,8 +17,9 @@ const POLL: Duration = Duration::from_millis(500);
 
 /// The archive that is looked at.
 pub(super) struct Subject {
-    pub url: ArchiveUrl,
     pub store: Store,
+    /// Those with which the store was opened.
+    pub variables: Variables,
     /// The recipients, if there is a layout.
     pub keys: Option<Keys>,
     pub catalog: Option<CatalogClient>,

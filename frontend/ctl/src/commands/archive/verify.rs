@@ -1,13 +1,9 @@
 //! `archive verify`: compares the objects with their checksums, and then performs the drill: a real recovery in a scratch folder.
 
-use std::{
-    io::ErrorKind,
-    path::{Path, PathBuf},
-    process::Stdio,
-};
+use std::{fmt, io::ErrorKind, path::Path, process::Stdio};
 
-use anyhow::{Context, ensure};
-use archive::{History, Identities, Keys, Listed, Note};
+use anyhow::{Context, anyhow, ensure};
+use archive::{Forbidden, History, Identities, Keys, Listed, Note, Unavailable};
 use archiver::{contents::Contents, own_clock_ms};
 use catalog_model::Revision;
 use serde::Serialize;
@@ -24,6 +20,23 @@ use crate::{
 
 /// The program that recovers. It has the replica's state machine, and so RocksDB.
 const PROGRAM: &str = "catalog-raft";
+/// Its exit status if the bucket could not be read.
+const UNREAD: i32 = 3;
+
+/// Marks an error that says nothing about the archive.
+#[derive(Debug)]
+struct NotChecked;
+
+impl fmt::Display for NotChecked {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("the recovery could not be tried")
+    }
+}
+
+/// Such an error is no failed drill, and raises no alert: the drill only becomes overdue.
+fn is_inconclusive(error: &anyhow::Error) -> bool {
+    error.is::<Unavailable>() || error.is::<Forbidden>() || error.is::<NotChecked>()
+}
 
 #[derive(Debug, Default, Serialize)]
 struct Report {
@@ -51,7 +64,12 @@ pub(super) async fn verify(mut out: Output, subject: &Subject, options: &Verify)
     })?;
     // Only then is the scratch folder removed, which has customers' names.
     let report = tokio::select! {
-        report = run(subject, options, !identities.is_empty(), scratch.path()) => report?,
+        report = run(subject, options, !identities.is_empty(), scratch.path()) => report.map_err(|error| {
+            if !is_inconclusive(&error) {
+                return error.into();
+            }
+            Failure::unavailable(format_args!("the archive could not be checked, which does not mean that it is damaged: {error:#}"))
+        })?,
         Ok(()) = interrupted() => return Err(Failure::Exit(Exit::Interrupted, "interrupted".to_owned())),
     };
     if out.is_json() {
@@ -74,8 +92,9 @@ async fn run(subject: &Subject, options: &Verify, has_key: bool, scratch: &Path)
     if options.all {
         history.list_segments(&subject.store, 0, Some(history.newest_base())).await?;
     }
-    if let Err(error) = check_objects(subject, &history, options.all, &mut report).await {
-        report.problems.push(format!("{error:#}"));
+    match check_objects(subject, &history, options.all, &mut report).await {
+        Err(error) if is_inconclusive(&error) && report.problems.is_empty() => return Err(error),
+        checked => report.problems.extend(checked.err().map(|error| format!("{error:#}"))),
     }
     if !has_key && history.bases.last().is_some_and(|base| base.name.keys != Keys::None) {
         report
@@ -84,8 +103,9 @@ async fn run(subject: &Subject, options: &Verify, has_key: bool, scratch: &Path)
         return Ok(report);
     }
     if report.problems.is_empty() {
-        match recover(subject, &history, &options.identity, scratch).await {
+        match recover(subject, &history, options, scratch).await {
             Ok(recovered) => report.recovered = Some(recovered),
+            Err(error) if is_inconclusive(&error) => return Err(error),
             Err(error) => report.problems.push(format!("{error:#}")),
         }
     }
@@ -144,21 +164,25 @@ fn unchecked<Name>(all: &[Listed<Name>]) -> usize {
 }
 
 /// Recovers the end of `history`. The recovery compares its state hashes with those that the replicas had.
-async fn recover(subject: &Subject, history: &History, keys: &[PathBuf], scratch: &Path) -> anyhow::Result<Recovered> {
+async fn recover(subject: &Subject, history: &History, options: &Verify, scratch: &Path) -> anyhow::Result<Recovered> {
     let beside = std::env::current_exe()?.with_file_name(PROGRAM);
     let mut command = Command::new(if beside.is_file() { &beside } else { Path::new(PROGRAM) });
     let backup = scratch.join("drill.backup");
-    command.arg("--recover").arg(subject.url.to_string()).arg(&backup).arg("--drill");
+    command.arg("--recover").arg(subject.store.to_string()).arg(&backup).arg("--drill");
+    command.args(["--retry-seconds", &options.retry_seconds.to_string()]).envs(subject.variables.0.clone());
     command.args(["--history", &history.id.to_string(), "--until", &history.end().to_string()]);
-    for key in keys {
+    for key in &options.identity {
         command.arg("--identity").arg(key);
     }
     let status = match command.stdin(Stdio::null()).stdout(Stdio::null()).kill_on_drop(true).status().await {
         Err(error) if error.kind() == ErrorKind::NotFound => {
-            anyhow::bail!("a drill needs the program {PROGRAM}, beside catalogctl or on the path")
+            return Err(
+                anyhow!("a drill needs the program {PROGRAM}, beside catalogctl or on the path").context(NotChecked)
+            );
         }
-        status => status.with_context(|| format!("{PROGRAM} cannot be started"))?,
+        status => status.with_context(|| format!("{PROGRAM} cannot be started")).context(NotChecked)?,
     };
+    ensure!(status.code() != Some(UNREAD), anyhow!("the bucket could not be read").context(NotChecked));
     ensure!(status.success(), "the recovery has failed: {PROGRAM} has said why");
     let (revision, state) = snapshot_file::peek_state(std::fs::File::open(backup)?)?;
     Ok(Recovered { revision, orders: state.orders, state_hash: state.hashes.state_hash() })
@@ -166,10 +190,20 @@ async fn recover(subject: &Subject, history: &History, keys: &[PathBuf], scratch
 
 /// Leaves the result in the archive, where the archiver finds it. What it replaces is deleted, so no clock decides which is the last.
 async fn record(subject: &Subject, history: &History, has_failed: bool) -> anyhow::Result<()> {
-    let new = Note::Drill { time_ms: own_clock_ms(), has_failed };
-    subject.store.note(history.id, new).await?;
-    for old in history.notes.iter().filter(|old| **old != new) {
-        if matches!(old, Note::Drill { has_failed: had_failed, .. } if *had_failed || !has_failed) {
+    let time_ms = own_clock_ms();
+    // The recovery began with this base.
+    let keys = history.bases.last().map(|base| base.name.keys).filter(|keys| !has_failed && *keys != Keys::Unknown);
+    let new = [Some(Note::Drill { time_ms, has_failed }), keys.map(|keys| Note::DrilledKeys { time_ms, keys })];
+    for note in new.into_iter().flatten() {
+        subject.store.note(history.id, note).await?;
+    }
+    for old in history.notes.iter().filter(|old| !new.contains(&Some(**old))) {
+        let is_replaced = match *old {
+            Note::Drill { has_failed: had_failed, .. } => had_failed || !has_failed,
+            Note::DrilledKeys { .. } => !has_failed,
+            _ => false,
+        };
+        if is_replaced {
             subject.store.delete(&old.key(history.id)).await?;
         }
     }
