@@ -2,6 +2,7 @@
 
 use std::{
     fs,
+    net::SocketAddr,
     os::unix::fs::MetadataExt,
     time::{Duration, SystemTime},
 };
@@ -88,6 +89,26 @@ async fn a_front_end_shows_browsers_another_certificate_and_reads_it_anew() {
         cluster.ctl(&["buy", "1"]).await;
         assert!(cluster.ctl(&["status"]).await.contains("a certificate of frontend-1 ends on"));
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_public_certificate_is_served_only_for_its_names() {
+    let mut cluster = TestCluster::prepare("by-name", &Options::single().secure()).await;
+    edit_layout(&mut cluster, |text| {
+        text.replace("[[frontend]]", "[[frontend]]\ncertificate = \"chain.pem\"\nkey = \"key.pem\"")
+    });
+    let public = Signer::generate().unwrap();
+    let issued = public.issue(&["www.shop.test".to_owned()], SystemTime::now() + Duration::from_secs(3600)).unwrap();
+    fs::write(cluster.data("chain.pem"), issued.chain).unwrap();
+    fs::write(cluster.data("key.pem"), issued.key).unwrap();
+    cluster.start_all().await.unwrap();
+    assert_eq!(status(client(&cluster).get(cluster.front() + "/lookup/1")).await, 200);
+
+    let address: SocketAddr = cluster.cluster.address("frontend-1").unwrap().parse().unwrap();
+    let authority = reqwest::Certificate::from_pem(public.certificate.as_bytes()).unwrap();
+    let browser = reqwest::Client::builder().no_proxy().tls_certs_only([authority]).resolve("www.shop.test", address);
+    let url = format!("https://www.shop.test:{}/lookup/1", address.port());
+    assert_eq!(status(browser.build().unwrap().get(url)).await, 200);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -8,10 +8,12 @@ use rustls::{
     crypto::aws_lc_rs::default_provider,
     pki_types::{CertificateDer, PrivateKeyDer, UnixTime, pem::PemObject},
     server::{WebPkiClientVerifier, danger::ClientCertVerifier},
+    sign::CertifiedKey,
     version::TLS13,
 };
 
 use crate::{
+    by_name::ByName,
     certificate::Certificate,
     error::Error,
     validity::{CertificateKind, Validity},
@@ -39,6 +41,11 @@ impl KeyPem {
     fn key(&self) -> Result<PrivateKeyDer<'static>, Error> {
         let key = PrivateKeyDer::from_pem_slice(self.key.as_bytes());
         key.map_err(|_| Error("the key's file has no private key in PEM form, without a password".to_owned()))
+    }
+
+    fn certified(&self) -> Result<CertifiedKey, Error> {
+        let chain = certificates(&self.chain, "the certificate's file")?;
+        CertifiedKey::from_der(chain, self.key()?, &default_provider()).map_err(Error::about("the key cannot be used"))
     }
 }
 
@@ -105,7 +112,11 @@ impl Configs {
 
         let own = Certificate::from_der(&chain[0])?;
         let public = for_anybody(pems.public.as_ref().unwrap_or(&pems.own));
-        let (public, shown) = public.map_err(Error::about("`certificate` and `key` of the front end"))?;
+        let (mut public, shown) = public.map_err(Error::about("`certificate` and `key` of the front end"))?;
+        if let Some(pem) = &pems.public {
+            let [own, for_browsers] = [&pems.own, pem].map(KeyPem::certified);
+            public.cert_resolver = Arc::new(ByName::new(own?, for_browsers?)?);
+        }
         let authorities = Certificate::all_from_pem(pems.authorities.as_bytes())?;
         let intermediates = Certificate::all_from_pem(pems.own.chain.as_bytes())?;
         let issuer = &intermediates.last().unwrap_or(&own).issuer;

@@ -2,6 +2,7 @@
 //!
 //! A certificate names a role, such as `catalog-2.bookshop`. Whoever connects asks for that name, whatever the address is.
 
+mod by_name;
 mod certificate;
 mod configs;
 mod credentials;
