@@ -43,6 +43,8 @@ const MAX_MEMORY: u64 = 1 << 30;
 const MAX_TIME: Duration = Duration::from_secs(60);
 /// The largest preview, in bytes.
 const MAX_OUTPUT: usize = 96 << 20;
+/// The exit status of the process if its input does not fit into its memory.
+const OUT_OF_MEMORY: u8 = 3;
 
 #[derive(Debug, Serialize, Deserialize)]
 struct Job {
@@ -69,8 +71,8 @@ pub(crate) async fn read(
         let ((), preview) = tokio::try_join!(send_input(input, &job, file, pages), collect(output))?;
         match child.wait().await.map_err(unavailable)? {
             status if status.success() => Ok(preview),
-            // A failed allocation aborts the process.
-            status if status.signal().is_some() => {
+            // A failed allocation aborts the process, unless it is that of a read.
+            status if status.signal().is_some() || status.code() == Some(OUT_OF_MEMORY.into()) => {
                 Err(too_large(&format!("needs more than {} MiB of memory", memory_bytes >> 20)))
             }
             status => {
@@ -135,6 +137,9 @@ fn unavailable(error: io::Error) -> Refused {
 pub fn main() -> ExitCode {
     match serve(io::stdin().lock()) {
         Ok(()) => ExitCode::SUCCESS,
+        Err(error) if error.downcast_ref().map(io::Error::kind) == Some(io::ErrorKind::OutOfMemory) => {
+            OUT_OF_MEMORY.into()
+        }
         Err(error) => {
             eprintln!("frontend: {error:#}");
             ExitCode::FAILURE
@@ -157,6 +162,10 @@ fn serve(mut input: impl BufRead) -> anyhow::Result<()> {
 
     let choices = Choices::parse(&job.query).map_err(anyhow::Error::msg)?;
     let mut file = Vec::new();
+    // The reader of tables makes a copy, and would report a lack of room for it as a fault of the file.
+    let length = usize::try_from(job.file_bytes)?;
+    file.try_reserve_exact(length).map_err(io::Error::from)?;
+    Vec::<u8>::new().try_reserve_exact(length.next_power_of_two()).map_err(io::Error::from)?;
     input.by_ref().take(job.file_bytes).read_to_end(&mut file)?;
     let mut failure = None;
     let pages = std::iter::from_fn(|| next_line(&mut input).map_err(|error| failure = Some(error)).ok()?);

@@ -1,8 +1,10 @@
 //! The import and export over HTTP, which the page uses, beside those of catalogctl.
 
+use std::process::Stdio;
+
 use reqwest::Method;
 use serde_json::{Value, json};
-use tests::{Client, Request, TIMEOUT, TestCluster, client::Answer, load::connection::Connection};
+use tests::{Client, Request, TIMEOUT, TestCluster, client::Answer, cluster::binaries, load::connection::Connection};
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
@@ -120,6 +122,24 @@ async fn a_bad_file_gets_its_reason_and_the_front_end_lives() {
     assert!(refused.contains("MiB of memory"), "{refused}");
     assert_eq!(import(&cluster, "locations=sum", SQUARE).await["added"], 2);
     assert_eq!(cluster.cluster.pid("frontend-1"), front_end);
+}
+
+#[tokio::test]
+async fn a_lack_of_memory_is_never_blamed_on_the_file() {
+    let rows = (0..16_000).map(|n| format!("S{n},Mug,1.50,2,{}\n", "x".repeat(2000)));
+    let file = "sku,title,price,stock,description\n".to_owned() + &String::from_iter(rows);
+    for mebibytes in (24..=120).step_by(12) {
+        let store = json!({"currency": null, "locations": [], "strict_stock": false});
+        let job = json!({"query": [], "store": store, "file_bytes": file.len(), "memory_bytes": mebibytes << 20});
+        let mut command = tokio::process::Command::new(binaries().unwrap().join("frontend"));
+        command.arg("--read-item-file").stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut reader = command.kill_on_drop(true).spawn().unwrap();
+        // It may end before it has read everything.
+        let _ = reader.stdin.take().unwrap().write_all(format!("{job}\n{file}[]\n").as_bytes()).await;
+        let output = reader.wait_with_output().await.unwrap();
+        // The front end responds with 413 to both.
+        assert!(matches!(output.status.code(), None | Some(3)), "{mebibytes} MiB: {output:?}");
+    }
 }
 
 /// Begins an upload, and returns once the front end waits for its body.

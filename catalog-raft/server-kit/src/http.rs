@@ -41,12 +41,15 @@ use self::{
     parse_errors::{ExplainedErrors, MAX_HEAD},
     rights::Caller,
 };
-use crate::metrics::Gauge;
+use crate::{memory::Usage, metrics::Gauge};
 
 /// The pause after a connection could not be accepted, most likely for want of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);
 /// How long a client may take for the handshake of TLS.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The memory that is set aside for each connection. An idle one takes about 19 KiB without TLS.
+const CONNECTION_BYTES: u64 = 32 << 10;
 
 /// What limits a server's connections.
 #[derive(Debug, Clone, Copy)]
@@ -94,7 +97,7 @@ where
     B::Error: Into<Box<dyn Error + Send + Sync>>,
 {
     let connections = GracefulShutdown::new();
-    let limit = limits.connections.min(file_limit());
+    let limit = limits.connections.min(file_limit()).min(memory_limit(Usage::now()));
     let places = Arc::new(Semaphore::new(limit));
     let (queue, mut over_limit) = (Queue::default(), OverLimit::new(limit));
     let mut http = http1::Builder::new();
@@ -175,6 +178,11 @@ where
 fn file_limit() -> usize {
     let files = getrlimit(Resource::Nofile).current.and_then(|files| usize::try_from(files).ok());
     files.map_or(usize::MAX, |files| files / 4 * 3)
+}
+
+/// Connections that fit into half of the cgroup's memory. Beyond its limit, the kernel would kill the server.
+fn memory_limit(usage: Option<Usage>) -> usize {
+    usage.and_then(|usage| usize::try_from(usage.limit / 2 / CONNECTION_BYTES).ok()).unwrap_or(usize::MAX)
 }
 
 async fn handshake(gate: &Gate, socket: TcpStream, from: SocketAddr) -> Option<(Stream, Option<Peer>)> {

@@ -236,3 +236,9 @@ async fn a_client_that_stops_reading_is_disconnected_and_a_slow_one_is_not() {
     let (closed, last_read) = tokio::join!(timeout(idle::WRITE_TIMEOUT * 7, serving), reading);
     assert!(closed.expect("it is closed") - last_read >= idle::WRITE_TIMEOUT);
 }
+
+#[test]
+fn connections_get_half_of_a_memory_limit() {
+    assert_eq!(memory_limit(Some(Usage { used: 20 << 20, limit: 256 << 20 })), 4096);
+    assert_eq!(memory_limit(None), usize::MAX);
+}
