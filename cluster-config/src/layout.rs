@@ -19,6 +19,7 @@ pub mod edit;
 mod origin;
 mod raw;
 mod security;
+mod settings;
 mod webhooks;
 
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -43,7 +43,7 @@ fn run() -> anyhow::Result<()> {
     server_kit::memory::watch_limit();
     runtime(&layout)?.block_on(async {
         let listener = bind(&layout, &node.listen).await?;
-        notify_listening();
+        notify_listening(&layout, &node.name);
         tracing::info!(address = %node.address, "{} is listening", node.name);
         order::server::run(&layout, &node.name, security.clone(), listener, terminated()).await;
         anyhow::Ok(())

@@ -13,4 +13,5 @@ mod servers;
 mod stranger;
 mod tokens;
 mod trust;
+mod verdict;
 mod wire;

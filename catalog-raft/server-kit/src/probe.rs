@@ -61,7 +61,8 @@ pub async fn get(address: &str, path: &str, time_limit: Duration) -> anyhow::Res
 /// The same for a node of a cluster, with TLS if that has it.
 async fn ask(layout: &Layout, node: &str, path: &str, time_limit: Duration) -> anyhow::Result<Option<Answer>> {
     let (_, address) = layout.http_addresses().find(|(name, _)| *name == node).context("not in the layout")?;
-    let transport = transport::of_tool(layout)?;
+    // A machine without a replica has only the certificates of its own servers.
+    let transport = transport::of_tool(layout).or_else(|error| transport::of(layout, node).map_err(|_| error))?;
     let answer = timeout(transport.connect_timeout(time_limit), exchange(&transport, node, address, path)).await;
     answer.map_or(Ok(None), |answer| answer.map(Some))
 }

@@ -2,6 +2,7 @@
 
 pub mod audit;
 pub mod inspect;
+pub mod reachability;
 pub mod refusal_log;
 mod reload;
 pub mod report;
@@ -27,6 +28,7 @@ use tokio::time::Instant;
 
 use self::{
     audit::{Actor, Audit},
+    reachability::Reachability,
     refusal_log::RefusalLog,
     reload::{Reloads, keep_current},
     retired::Retired,
@@ -48,6 +50,9 @@ pub struct Security {
     /// Counted here because all listeners of a server and its `/metrics` share this value.
     pub(crate) requests: Requests,
     pub(crate) tokens: Option<Tokens>,
+    /// The digest of the settings with which it has started.
+    settings: Option<String>,
+    reachability: Reachability,
     reloads: Reloads,
     refusals: RefusalLog,
 }
@@ -55,11 +60,12 @@ pub struct Security {
 impl Security {
     /// Reads the certificates and tokens of `node`, and reads them again whenever they change.
     pub fn start(layout: &Layout, node: &str, run_dir: &Path) -> anyhow::Result<Arc<Self>> {
+        let settings = Some(crate::server::settings_digest(layout, node));
         if layout.tls.is_none() && layout.roles.is_none() {
             if audit::uses_stdout() {
                 tracing::warn!("--audit-stdout writes nothing: the audit log needs [tls] or [roles] in the layout");
             }
-            return Ok(Arc::default());
+            return Ok(Arc::new(Self { settings, ..Self::default() }));
         }
         if layout.roles.is_some() && !layout.is_tls_only() {
             tracing::warn!(
@@ -75,6 +81,8 @@ impl Security {
             tokens: layout.roles.as_ref().map(Tokens::load).transpose().map_err(crate::server::permanent)?,
             audit: Audit::start(run_dir, node)?,
             retired: Retired::of(layout),
+            settings,
+            reachability: Reachability::of(layout, node),
             ..Self::default()
         });
         let (weak, node) = (Arc::downgrade(&security), node.to_owned());
@@ -108,6 +116,13 @@ impl Security {
     pub fn metrics(&self, server: &str, page: &mut Exposition<'_>) {
         let build = [("version", version::RELEASE), ("commit", version::commit().unwrap_or("unknown"))];
         page.info(&format!("{server}_build_info"), "The version of this program.", [build]);
+        let settings = self.settings.as_deref().map(|digest| [("digest", digest)]);
+        page.info(
+            &format!("{server}_settings_info"),
+            "A digest of the layout's settings that this server has started with.",
+            settings,
+        );
+        self.reachability.write(&self.transport, server, page);
         process::write(page);
         self.requests.write(server, page);
         self.reloads.write(server, page);

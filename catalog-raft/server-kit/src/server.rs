@@ -22,7 +22,7 @@ pub use self::{
     check_config::check_config,
     log::{LOG_FILE_BYTES, LOG_MESSAGE_BYTES, LogGuard, last_words, queued_stderr, start_log},
     outside::{SnapshotSignal, bind, terminated, up_for},
-    systemd::{notify_listening, permanent},
+    systemd::{notify_listening, permanent, settings_digest, status_text},
 };
 
 use crate::arguments;

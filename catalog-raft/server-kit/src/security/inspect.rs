@@ -7,7 +7,7 @@ use catalog_net::Transport;
 use cluster_config::Layout;
 use cluster_tls::{Certificate, CertificateKind};
 use futures::future::join_all;
-use tokio::time::timeout;
+use tokio::time::{Instant, sleep, timeout};
 
 use super::{
     report::{self, Report},
@@ -17,6 +17,8 @@ use crate::http_client;
 
 /// How long a server may take.
 const TIMEOUT: Duration = Duration::from_secs(2);
+/// How long it may take to check its peers, and the pause between two requests for the result.
+const PEER_CHECK: (Duration, Duration) = (Duration::from_secs(8), Duration::from_millis(150));
 
 #[derive(Debug, Clone)]
 pub struct Presented {
@@ -45,6 +47,25 @@ pub async fn reports<'a>(
 ) -> Vec<(&'a str, anyhow::Result<Report>)> {
     let answers = ask_all(layout, transport, token.filter(|_| layout.tls.is_none())).await;
     answers.into_iter().map(|(node, answer)| (node, answer.map(|(_, report)| report))).collect()
+}
+
+/// The report of each server, with a check of its peers that began after this call. Without such a check, `peers` is empty.
+pub async fn fresh_reports<'a>(layout: &'a Layout, transport: &Transport) -> Vec<(&'a str, anyhow::Result<Report>)> {
+    let began = Instant::now();
+    let fresh = async |node, address| loop {
+        let waited = began.elapsed();
+        let (_, report) =
+            timeout(TIMEOUT, ask(transport, node, address, None)).await.context("it does not answer")??;
+        if report.peer_check_age.is_some_and(|age| age <= waited) {
+            return Ok(report);
+        }
+        // Releases without `settings` check no peers.
+        if report.settings.is_none() || layout.tls.is_none() || waited >= PEER_CHECK.0 {
+            return Ok(Report { peers: Vec::new(), peer_check_age: None, ..report });
+        }
+        sleep(PEER_CHECK.1).await;
+    };
+    join_all(layout.http_addresses().map(async |(node, address)| (node, fresh(node, address).await))).await
 }
 
 /// The warnings about the servers that answer, and about this tool's certificate.

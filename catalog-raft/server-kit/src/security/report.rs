@@ -1,4 +1,4 @@
-//! Which certificates and tokens a running server uses. It writes that to `/metrics`, and tools read it from there.
+//! Which certificates, tokens and settings a running server uses, and whom it reaches. It writes that to `/metrics`, and tools read it from there.
 
 use std::time::{Duration, SystemTime};
 
@@ -79,6 +79,14 @@ pub struct Report {
     pub expiring_tokens: Vec<(String, SystemTime)>,
     /// Whether anyone may read orders.
     pub orders_public: bool,
+    pub version: Option<String>,
+    /// The digest of the settings with which it has started.
+    pub settings: Option<String>,
+    /// Whether it could connect to each of its peers, and how long ago that check began.
+    pub peers: Vec<(String, bool)>,
+    pub peer_check_age: Option<Duration>,
+    /// The id of a replica's group.
+    pub group: Option<String>,
 }
 
 /// The labels and values of the metric whose name is a server's prefix and `name`.
@@ -124,6 +132,14 @@ impl Report {
             expiring,
             expiring_tokens: raised("token_expiring").filter_map(expiring_token).collect(),
             orders_public: raised("orders_public").next().is_some(),
+            version: raised("build_info").find_map(|labels| label(labels, "version")),
+            settings: raised("settings_info").find_map(|labels| label(labels, "digest")),
+            peers: samples(metrics, "peer_reachable")
+                .filter_map(|(of, is)| Some((label(of, "peer")?, is > 0.0)))
+                .collect(),
+            peer_check_age: samples(metrics, "peer_check_age_seconds")
+                .find_map(|(_, age)| Duration::try_from_secs_f64(age).ok()),
+            group: raised("group_info").find_map(|labels| label(labels, "group")),
         }
     }
 }
@@ -185,7 +201,8 @@ fn local_tokens(layout: &Layout) -> Option<(String, String)> {
     Some((path.display().to_string(), token_file::digest(&token_file::read(path).ok()?)))
 }
 
-fn local_authorities(layout: &Layout) -> Option<(String, Vec<Trusted>)> {
+/// The path of the layout's `ca.crt` on this machine, and its authorities.
+pub fn local_authorities(layout: &Layout) -> Option<(String, Vec<Trusted>)> {
     let path = layout.tls.as_ref()?.folder.join(cluster_tls::AUTHORITIES);
     let certificates = Certificate::all_from_pem(&std::fs::read(&path).ok()?).ok().filter(|all| !all.is_empty())?;
     Some((path.display().to_string(), Trusted::all(&certificates)))

@@ -201,6 +201,15 @@ pub fn remove(path: &Path, name: &str) -> anyhow::Result<Vec<String>> {
     Ok(removed)
 }
 
+/// Removes the tokens whose hashes `is_kept` rejects.
+pub fn retain(path: &Path, is_kept: impl Fn(&str) -> bool) -> anyhow::Result<()> {
+    change(path, |tokens, tables| {
+        let mut tokens = tokens.iter();
+        tables.retain(|_| tokens.next().is_some_and(|token| is_kept(&token.sha256)));
+        Ok(())
+    })
+}
+
 fn position(tokens: &[Token], name: &str) -> anyhow::Result<usize> {
     let at = tokens.iter().position(|token| token.name == name);
     at.with_context(|| format!("there is no token {name}: see catalogctl token list"))

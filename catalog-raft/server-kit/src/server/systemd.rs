@@ -1,4 +1,4 @@
-//! What a server tells systemd: that it listens, the priority of each log line, and that a restart will not help.
+//! What a server tells systemd: that it listens and with which settings, the priority of each log line, and that a restart will not help.
 //!
 //! Each depends on a variable that systemd sets, so a server that is started in any other way behaves as it always did.
 
@@ -16,6 +16,7 @@ use std::{
     process::ExitCode,
 };
 
+use cluster_config::Layout;
 use tracing::Level;
 
 /// Set for units of `Type=notify`.
@@ -46,10 +47,20 @@ pub(super) fn exit_code(error: &anyhow::Error) -> ExitCode {
 }
 
 /// Tells systemd that the start has succeeded. It does not wait for readiness, which depends on other machines.
-pub fn notify_listening() {
-    if let Some(Err(error)) = env::var_os(NOTIFY_SOCKET).map(|socket| send(&socket, "READY=1")) {
+pub fn notify_listening(layout: &Layout, node: &str) {
+    let message = || format!("READY=1\nSTATUS={}", status_text(layout, node));
+    if let Some(Err(error)) = env::var_os(NOTIFY_SOCKET).map(|socket| send(&socket, &message())) {
         tracing::warn!("cannot tell systemd that this server listens: {error}");
     }
+}
+
+/// The `StatusText` of the unit of `node`, if it runs with `layout`. From it, `cluster-config install` sees whether a restart is due.
+pub fn status_text(layout: &Layout, node: &str) -> String {
+    format!("settings {}", settings_digest(layout, node))
+}
+
+pub fn settings_digest(layout: &Layout, node: &str) -> String {
+    format!("{:.16}", cluster_tls::sha256(layout.settings_of(node).as_bytes()))
 }
 
 /// The protocol of sd_notify(3).

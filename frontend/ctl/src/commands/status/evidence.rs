@@ -1,0 +1,66 @@
+//! Has each machine check, now, what it would need after the loss of another: its peers, and the archive.
+
+use std::{net::IpAddr, time::Duration};
+
+use archive::{Identities, Recipients, wire::Standing};
+use archiver::link::Link;
+use catalog_net::client::{CatalogClient, ReplicaAddress};
+use cluster_config::Layout;
+use futures::future::join_all;
+use installer::bundle::{self, ARCHIVE_KEY};
+use server_kit::security::{inspect, report::Report, transport};
+use tokio::time::{Instant, sleep, timeout};
+
+/// How long a replica may take to respond.
+const TIMEOUT: Duration = Duration::from_secs(2);
+/// How long archivers may take for their checks, and the pause between two requests for the results.
+const ACCESS_CHECK: (Duration, Duration) = (Duration::from_secs(10), Duration::from_millis(150));
+
+/// It lacks the servers that could not be asked.
+#[derive(Debug, Default)]
+pub(super) struct Evidence {
+    pub reports: Vec<(String, Report)>,
+    /// For each replica, the archivers that it hears from. One that has not finished its check has no `checked_ms_ago`.
+    pub archivers: Vec<(String, Vec<(IpAddr, Standing)>)>,
+    /// Whether the key in the operator's folder is none of the recipients'.
+    pub has_wrong_key: bool,
+}
+
+impl Evidence {
+    pub async fn gather(layout: Option<&Layout>) -> Self {
+        let Some(layout) = layout else { return Self::default() };
+        let Ok(transport) = transport::of_tool(layout) else { return Self::default() };
+        let catalog = transport::catalog_client(layout, "catalogctl", &transport);
+        let replicas = catalog.replicas().filter(|_| layout.archive.is_some());
+        let archivers = replicas.map(async |replica| Some((replica.name.clone(), archivers(&catalog, replica).await?)));
+        let (reports, archivers) = tokio::join!(inspect::fresh_reports(layout, &transport), join_all(archivers));
+        Self {
+            reports: reports.into_iter().filter_map(|(node, report)| Some((node.to_owned(), report.ok()?))).collect(),
+            archivers: archivers.into_iter().flatten().collect(),
+            has_wrong_key: opens_archive(layout) == Some(false),
+        }
+    }
+}
+
+async fn archivers(catalog: &CatalogClient, replica: &ReplicaAddress) -> Option<Vec<(IpAddr, Standing)>> {
+    let (began, mut link, mut check) = (Instant::now(), Link::default(), true);
+    loop {
+        let waited = began.elapsed();
+        let mut all =
+            timeout(TIMEOUT, link.archivers(catalog, replica, std::mem::take(&mut check))).await.ok()?.ok()?;
+        for (_, standing) in &mut all {
+            standing.checked_ms_ago.take_if(|ms| Duration::from_millis(*ms) > waited);
+        }
+        if waited >= ACCESS_CHECK.0 || all.iter().all(|(_, standing)| standing.checked_ms_ago.is_some()) {
+            return Some(all);
+        }
+        sleep(ACCESS_CHECK.1).await;
+    }
+}
+
+/// `None` unless the layout is in an operator's folder that has the key of an encrypted archive.
+fn opens_archive(layout: &Layout) -> Option<bool> {
+    let key = bundle::folder(layout)?.with_file_name(ARCHIVE_KEY);
+    let recipients = Recipients::parse(&layout.archive.as_ref().filter(|it| !it.unencrypted)?.recipients).ok()?;
+    key.exists().then(|| Identities::load(&[key]).is_ok_and(|keys| keys.opens(&recipients)))
+}

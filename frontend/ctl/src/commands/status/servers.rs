@@ -1,0 +1,239 @@
+//! The state of each server, from what it reports about itself and what front ends report about it.
+
+use std::{collections::BTreeMap, time::Duration};
+
+use catalog_model::protocol::DIFFERS;
+use futures::future::join_all;
+use http_api::{
+    agreement::{self, ReplicaState},
+    symptoms::unready_state,
+};
+use reqwest::Client;
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
+use server_kit::archive_status::ArchiveStatus;
+
+use crate::commands::Tools;
+
+/// Time limit for one question to a server.
+pub(super) const QUICK: Duration = Duration::from_secs(1);
+
+/// The parts of a front end's `GET /v1/cluster` that are needed here.
+#[derive(Debug, Default, Deserialize)]
+struct ClusterView {
+    frontend: FrontView,
+    catalogs: Vec<ServerView>,
+    orders: Vec<ServerView>,
+}
+
+#[derive(Debug, Default, Deserialize)]
+struct FrontView {
+    node: String,
+}
+
+/// A server, as a front end reports it.
+#[derive(Debug, Clone, Default, Deserialize)]
+struct ServerView {
+    node: String,
+    address: String,
+    active: bool,
+    role: Option<String>,
+    term: Option<u64>,
+    applied: Option<u64>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Status {
+    pub role: String,
+    pub leader: Option<u64>,
+    pub term: u64,
+    pub last_log: u64,
+    pub committed: u64,
+    pub applied: u64,
+    pub state_hash: String,
+    /// The level of the group, and its last backup. Earlier releases report neither.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub level: Option<u8>,
+    pub last_backup: Option<LastBackup>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub archive: Option<ArchiveStatus>,
+    /// Shown among those of its [`Server`].
+    #[serde(default, skip_serializing)]
+    pub warnings: Vec<String>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct LastBackup {
+    pub revision: u64,
+    pub age_seconds: u64,
+}
+
+/// The state of one server. `make status` prints the same JSON fields.
+#[derive(Debug, Serialize)]
+pub(super) struct Server {
+    pub node: String,
+    /// `up`, `down`, `stalled` if its disk is, or `starting` if it answers but does not serve yet.
+    pub state: &'static str,
+    pub address: String,
+    /// Why it does not serve.
+    pub why: Option<String>,
+    /// Log entries that the leader has and this replica has not applied.
+    pub lag: Option<u64>,
+    /// What is wrong with its certificates, tokens, roles, clock or snapshots.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
+    #[serde(flatten)]
+    pub replica: Option<Replica>,
+}
+
+/// The state of a replica.
+#[derive(Debug, Clone, Serialize)]
+#[serde(untagged)]
+pub(super) enum Replica {
+    Reported(Status),
+    /// Reported by a front end, because the replica cannot be reached from here.
+    Viewed {
+        role: Option<String>,
+        term: Option<u64>,
+        applied: Option<u64>,
+    },
+}
+
+pub(super) async fn look(tools: &Tools) -> Vec<Server> {
+    let http = tools.store.client();
+    let asked = &tools.store.cluster;
+    let clusters = join_all(asked.fronts.iter().map(|front| get::<ClusterView>(http, front, "/v1/cluster"))).await;
+    let mut catalogs: BTreeMap<String, ServerView> = BTreeMap::new();
+    let mut orders = BTreeMap::new();
+    let mut fronts = BTreeMap::new();
+    let not_seen = |node: &str, address: &str| ServerView {
+        node: node.to_owned(),
+        address: address.to_owned(),
+        ..ServerView::default()
+    };
+    if let Some(layout) = &asked.layout {
+        catalogs.extend(layout.catalogs.iter().map(|node| (node.name.clone(), not_seen(&node.name, &node.client))));
+        orders.extend(layout.orders.iter().map(|node| (node.name.clone(), not_seen(&node.name, &node.address))));
+        fronts.extend(layout.frontends.iter().map(|node| (node.name.clone(), not_seen(&node.name, &node.address))));
+    }
+    for (address, cluster) in asked.fronts.iter().zip(clusters) {
+        let address = address.trim_start_matches("http://").trim_start_matches("https://");
+        let Some(cluster) = cluster else {
+            if asked.layout.is_none() {
+                fronts.insert(address.to_owned(), not_seen(address, address));
+            }
+            continue;
+        };
+        fronts.insert(
+            cluster.frontend.node.clone(),
+            ServerView { active: true, ..not_seen(&cluster.frontend.node, address) },
+        );
+        // A server is up if any front end reaches it.
+        for (known, seen) in [(&mut catalogs, cluster.catalogs), (&mut orders, cluster.orders)] {
+            for seen in seen {
+                let before = known.entry(seen.node.clone()).or_default();
+                if seen.active || before.node.is_empty() {
+                    *before = seen;
+                }
+            }
+        }
+    }
+    let catalogs = join_all(catalogs.into_values().map(|seen| replica(http, asked.scheme(), seen)));
+    let others =
+        join_all(orders.into_values().chain(fronts.into_values()).map(|seen| server(http, asked.scheme(), seen)));
+    let (mut servers, others) = tokio::join!(catalogs, others);
+    let last = leader(&servers).map(|leads| leads.last_log);
+    for server in &mut servers {
+        let applied = match &server.replica {
+            Some(Replica::Reported(status)) => Some(status.applied),
+            Some(Replica::Viewed { applied, .. }) => *applied,
+            None => None,
+        };
+        server.lag = last.zip(applied).map(|(last, applied)| last.saturating_sub(applied));
+    }
+    servers.extend(others);
+    servers
+}
+
+async fn replica(http: &Client, scheme: &str, seen: ServerView) -> Server {
+    let front = format!("{scheme}://{}", seen.address);
+    let (said, server) = tokio::join!(get::<Status>(http, &front, "/v1/status"), server(http, scheme, seen.clone()));
+    let ServerView { active, role, term, applied, .. } = seen;
+    let seen = Replica::Viewed { role, term, applied };
+    let replica = said.map(Replica::Reported).or(active.then_some(seen));
+    Server { replica, ..server }
+}
+
+/// Asks a server whether it serves. If it cannot be reached from here, the report of the front ends counts.
+async fn server(http: &Client, scheme: &str, seen: ServerView) -> Server {
+    let ServerView { node, address, active, .. } = seen;
+    let sent = http.get(format!("{scheme}://{address}/readyz")).timeout(QUICK).send().await;
+    let (state, why) = match sent {
+        Ok(answer) if answer.status().is_success() => ("up", None),
+        Ok(answer) => {
+            let why = why(&answer.bytes().await.unwrap_or_default());
+            (unready_state(&why).unwrap_or("starting"), Some(why))
+        }
+        Err(_) if active => ("up", None),
+        Err(_) => ("down", None),
+    };
+    Server { node, state, address, why, lag: None, warnings: Vec::new(), replica: None }
+}
+
+async fn get<T: DeserializeOwned>(http: &Client, front: &str, path: &str) -> Option<T> {
+    let answer = http.get(format!("{front}{path}")).timeout(QUICK).send().await.ok()?;
+    answer.error_for_status().ok()?.json().await.ok()
+}
+
+/// The reason that a refusal gives.
+fn why(body: &[u8]) -> String {
+    let document: serde_json::Value = serde_json::from_slice(body).unwrap_or_default();
+    let reason = ["error", "detail"].iter().find_map(|field| document.get(field)?.as_str());
+    reason.unwrap_or("not ready").to_owned()
+}
+
+pub(super) fn reported(servers: &[Server]) -> impl Iterator<Item = &Status> {
+    servers.iter().filter_map(|server| match &server.replica {
+        Some(Replica::Reported(status)) => Some(status),
+        _ => None,
+    })
+}
+
+/// The leader. If several replicas claim to lead, the one with the highest term.
+fn leader(servers: &[Server]) -> Option<&Status> {
+    reported(servers).filter(|status| status.role == "leader").max_by_key(|status| status.term)
+}
+
+/// Whether there is a leader and a majority of the replicas is in its term. Reports of front ends may be old, so they
+/// count only if no replica can be reached.
+pub(super) fn is_led(servers: &[Server]) -> bool {
+    let replicas = servers.iter().filter(|server| server.node.starts_with("catalog-"));
+    let can_say = reported(servers).count();
+    let states = replicas.clone().filter_map(|server| match server.replica.as_ref()? {
+        Replica::Reported(said) => Some((said.role.as_str(), said.term)),
+        Replica::Viewed { role, term, .. } if can_say == 0 => Some((role.as_deref()?, (*term)?)),
+        Replica::Viewed { .. } => None,
+    });
+    let led = states.clone().filter(|(role, _)| *role == "leader").map(|(_, term)| term).max();
+    led.is_some_and(|led| states.filter(|(_, term)| *term == led).count() > replicas.count() / 2)
+}
+
+pub(super) fn answers(server: &Server) -> bool {
+    server.state != "down"
+}
+
+/// Whether there is no leader although enough replicas are up to elect one.
+pub(super) fn is_electing(servers: &[Server]) -> bool {
+    let replicas = servers.iter().filter(|server| server.node.starts_with("catalog-"));
+    !is_led(servers) && replicas.clone().filter(|server| answers(server)).count() > replicas.count() / 2
+}
+
+pub(super) fn disagreement(servers: &[Server]) -> Option<String> {
+    let states = servers.iter().filter_map(|server| match &server.replica {
+        // A replica that has found the difference itself reports it as its role.
+        Some(Replica::Reported(said)) if said.role != DIFFERS => {
+            Some(ReplicaState { name: &server.node, applied: said.applied, state_hash: &said.state_hash })
+        }
+        _ => None,
+    });
+    agreement::find_disagreement(states)
+}
