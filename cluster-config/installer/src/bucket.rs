@@ -3,14 +3,19 @@
 use std::{env, fs, path::Path};
 
 use anyhow::{Context, ensure};
-use cluster_config::file::replace;
+use archive::Variables;
+use cluster_config::{Layout, file::replace};
 use url::Url;
 
-use crate::bundle::{ARCHIVE_CA, ARCHIVE_ENV, INSTALLED_LAYOUT};
+use crate::{
+    bundle::{ARCHIVE_CA, ARCHIVE_ENV, INSTALLED_LAYOUT},
+    environment_file,
+};
 
 const CREDENTIALS: [&str; 2] = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"];
 const REGIONS: [&str; 2] = ["AWS_REGION", "AWS_DEFAULT_REGION"];
 const ENDPOINTS: [&str; 2] = ["AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL"];
+const SESSION: &str = "AWS_SESSION_TOKEN";
 const AUTHORITY: &str = "AWS_CA_BUNDLE";
 
 fn variable(name: &str) -> Option<String> {
@@ -18,14 +23,14 @@ fn variable(name: &str) -> Option<String> {
 }
 
 /// Saves this process's variables in `folder`. It ignores `~/.aws`, whose personal keys do not belong on servers.
-pub fn save(folder: &Path) -> anyhow::Result<()> {
+pub(crate) fn save(folder: &Path) -> anyhow::Result<()> {
     ensure!(
         CREDENTIALS.iter().all(|name| variable(name).is_some()),
         "the machines need a key for the bucket: export AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and AWS_REGION, and outside \
          Amazon AWS_ENDPOINT_URL"
     );
     ensure!(
-        variable("AWS_SESSION_TOKEN").is_none(),
+        variable(SESSION).is_none(),
         "AWS_SESSION_TOKEN is set, so these credentials would expire: unset it, and export a permanent key for the bucket"
     );
     let mut text = String::new();
@@ -46,11 +51,19 @@ pub fn save(folder: &Path) -> anyhow::Result<()> {
     Ok(replace(&folder.join(ARCHIVE_ENV), text, 0o600)?)
 }
 
-/// The variables of the bundle that is unpacked in `folder`.
-pub fn load(folder: &Path) -> Vec<(String, String)> {
-    let text = fs::read_to_string(folder.join(ARCHIVE_ENV)).unwrap_or_default();
-    let settings = text.lines().filter(|line| !line.starts_with(['#', ';'])).filter_map(|line| line.split_once('='));
-    let settings = settings.map(|(name, value)| (name.trim().into(), value.trim().trim_matches(['\'', '"']).into()));
+/// The variables in `folder`, which is the operator's or an unpacked bundle. If they have a key, none comes from the environment.
+pub(crate) fn load(folder: &Path) -> Variables {
+    let own = environment_file::parse(&fs::read_to_string(folder.join(ARCHIVE_ENV)).unwrap_or_default());
+    let has_key = own.iter().any(|(name, _)| CREDENTIALS.contains(&name.as_str()));
+    let others = [CREDENTIALS, REGIONS, ENDPOINTS, [SESSION, AUTHORITY]].concat().into_iter().filter(|_| has_key);
     let authority = Some(folder.join(ARCHIVE_CA)).filter(|file| file.exists());
-    settings.chain(authority.map(|file| (AUTHORITY.into(), file.display().to_string()))).collect()
+    let authority = authority.map(|file| (AUTHORITY.into(), file.display().to_string()));
+    Variables(others.map(|name| (name.into(), String::new())).chain(own).chain(authority).collect())
+}
+
+/// The variables beside `layout`, unless the environment names credentials.
+pub fn for_tool(layout: &Layout) -> Variables {
+    let is_named =
+        [CREDENTIALS[0], "AWS_SHARED_CREDENTIALS_FILE", "AWS_PROFILE"].iter().any(|it| variable(it).is_some());
+    layout.file.as_deref().and_then(Path::parent).filter(|_| !is_named).map(load).unwrap_or_default()
 }

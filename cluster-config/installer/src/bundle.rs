@@ -13,25 +13,39 @@ use std::{
 use anyhow::{Context, ensure};
 use cluster_authority::Authority;
 use cluster_config::{Layout, file::replace, layout::is_loopback};
-use cluster_tls::AUTHORITIES;
+use cluster_tls::{AUTHORITIES, sha256};
 use serde::{Deserialize, Serialize};
+use server_kit::text::shell_word;
+
+use crate::environment_file;
 
 pub const LAYOUT: &str = "layout.toml";
 /// The variables for the archive's bucket, and the authority of its server.
 pub const ARCHIVE_ENV: &str = "archive.env";
 pub const ARCHIVE_CA: &str = "archive-ca.crt";
+/// The private key of the archive, in the operator's folder and on a machine that makes drills.
+pub const ARCHIVE_KEY: &str = "archive.key";
+/// A key that the operator gives to the machine with the weekly drill.
+const DRILL_KEY: &str = "drill.key";
+pub const FIREWALL: &str = "firewall.nft";
+/// An operator's folder has this file until its store is founded.
+pub(crate) const NEW_STORE: &str = "new-store";
 /// The layout of the systemd units.
 pub const INSTALLED_LAYOUT: &str = "/etc/catalog-store/layout.toml";
 /// Beside it, on a machine that was installed from a bundle.
 pub const INSTALLED_BUNDLE: &str = "installed.json";
-const MACHINES: &str = "machines";
+pub(crate) const MACHINES: &str = "machines";
 const MAX_BYTES: u64 = 16 << 20;
 
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Bundle {
     pub host: String,
-    /// Grows with each change, so that an old bundle cannot bring back a removed token.
+    /// Grows with each change.
     pub serial: u64,
+    /// The ids of the earlier bundles of this machine in the same folder. A copy of the folder that has missed a change lacks that
+    /// change's id, so it cannot undo it. Version 1.2.0 wrote none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ancestors: Option<Vec<String>>,
     /// By their paths below the layout's folder.
     pub files: BTreeMap<PathBuf, String>,
 }
@@ -41,24 +55,71 @@ impl Bundle {
         let file = File::open(path).with_context(|| format!("cannot read {}", path.display()))?;
         // The parser's message could quote a key.
         let bundle = serde_json::from_reader::<_, Self>(BufReader::new(file.take(MAX_BYTES))).ok();
-        bundle
-            .filter(|it| it.files.contains_key(Path::new(LAYOUT)) && it.files.keys().all(|name| is_inside(name)))
-            .with_context(|| {
-                format!(
-                    "{} is not a whole bundle: copy this machine's from the folder {MACHINES} of cluster-config init",
-                    path.display()
-                )
-            })
+        bundle.filter(Self::is_whole).with_context(|| {
+            format!(
+                "{} is not a whole bundle: copy this machine's from the folder {MACHINES} of cluster-config init",
+                path.display()
+            )
+        })
+    }
+
+    pub(crate) fn is_whole(&self) -> bool {
+        self.files.contains_key(Path::new(LAYOUT)) && self.files.keys().all(|name| is_inside(name))
+    }
+
+    pub(crate) fn hashes(&self) -> Hashes {
+        self.files.iter().map(|(name, text)| (name.clone(), sha256(text.as_bytes()))).collect()
+    }
+
+    /// The ids of its ancestors, and its own.
+    pub(crate) fn lineage(&self) -> Vec<String> {
+        self.ancestors.iter().flatten().cloned().chain([id(self.serial, &self.hashes())]).collect()
+    }
+
+    pub(crate) fn write(&self, folder: &Path) -> anyhow::Result<()> {
+        let (path, text) = (folder.join(file_name(&self.host)), serde_json::to_string_pretty(self)?);
+        ensure!(text.len() as u64 <= MAX_BYTES, "a bundle holds at most 16 MiB: import the layout's `items` instead");
+        DirBuilder::new().recursive(true).mode(0o700).create(folder)?;
+        replace(&path, text, 0o600).with_context(|| format!("cannot write {}", path.display()))
     }
 }
 
-fn is_inside(path: &Path) -> bool {
+/// The SHA-256 of each file.
+pub(crate) type Hashes = BTreeMap<PathBuf, String>;
+
+/// A bundle's id. It follows from what a machine of 1.2.0 has recorded too.
+pub(crate) fn id(serial: u64, hashes: &Hashes) -> String {
+    format!("{:.16}", sha256(serde_json::json!([serial, hashes]).to_string().as_bytes()))
+}
+
+pub(crate) fn is_inside(path: &Path) -> bool {
     path.components().all(|part| matches!(part, Component::Normal(_)))
 }
 
 /// The machine of a server.
 pub fn host_of<'a>(layout: &'a Layout, node: &'a str) -> &'a str {
     layout.hosts_of(node).min_by_key(|host| is_loopback(host)).unwrap_or_default()
+}
+
+pub fn hosts(layout: &Layout) -> Vec<String> {
+    let mut seen = BTreeSet::new();
+    layout
+        .names()
+        .iter()
+        .map(|node| host_of(layout, node).to_owned())
+        .filter(|host| seen.insert(host.clone()))
+        .collect()
+}
+
+/// The machine with the weekly drill.
+pub(crate) fn drill_host(layout: &Layout) -> Option<&str> {
+    Some(host_of(layout, &layout.catalogs.last().filter(|_| layout.archive.is_some())?.name))
+}
+
+/// The layout of the operator's folder: the one that is named, or that of the folder `shop`, or that of this folder.
+pub fn operators_layout(named: Option<&str>) -> anyhow::Result<&str> {
+    let found = ["shop/layout.toml", LAYOUT].into_iter().find(|path| Path::new(path).exists());
+    named.or(found).context("name the operator's layout: -c shop/layout.toml. cluster-config init writes one")
 }
 
 pub fn nodes_on(layout: &Layout, host: &str) -> Vec<String> {
@@ -87,34 +148,38 @@ pub fn write_all(layout: &Layout, authority: &Authority<'_>) -> anyhow::Result<P
         inside.with_context(|| format!("a bundle cannot take {}: move it beside the layout", path.display()))
     };
     let mut shared = BTreeMap::from([(PathBuf::from(LAYOUT), read(file)?)]);
-    let optional = [ARCHIVE_ENV, ARCHIVE_CA].map(|name| top.join(name));
+    let optional = [ARCHIVE_ENV, ARCHIVE_CA, FIREWALL].map(|name| top.join(name));
     let optional = optional.iter().chain(&layout.items).filter(|path| path.exists());
     for path in optional.chain(layout.roles.iter().map(|roles| &roles.tokens)) {
         shared.insert(relative(path)?, read(path)?);
     }
+    shared.entry(ARCHIVE_ENV.into()).and_modify(|text| *text = environment_file::for_systemd(text));
     let tls = relative(&layout.tls.as_ref().context("the layout has no [tls]")?.folder)?;
     authority.complete(None)?;
-    let (folder, names) = (top.join(MACHINES), layout.names());
-    DirBuilder::new().recursive(true).mode(0o700).create(&folder)?;
-    for host in BTreeSet::from_iter(names.iter().map(|node| host_of(layout, node))) {
-        let mut files = shared.clone();
-        for node in nodes_on(layout, host) {
-            let issued = authority.hosts().into_iter().find(|it| it.holders.contains(&node));
+    let (folder, drill_key) = (top.join(MACHINES), top.join(DRILL_KEY));
+    for host in hosts(layout) {
+        let (mut files, nodes) = (shared.clone(), nodes_on(layout, &host));
+        for node in &nodes {
+            let issued = authority.hosts().into_iter().find(|it| it.holders.contains(node));
             let issued = issued.context("each server has a host")?.folder;
             for name in [AUTHORITIES.to_owned(), format!("{node}.crt"), format!("{node}.key")] {
                 files.insert(tls.join(&name), read(&issued.join(name))?);
             }
         }
-        let path = folder.join(file_name(host));
-        let old = Bundle::read(&path).ok();
+        // A public certificate that the folder lacks is kept on the machine, as by certbot.
+        let public =
+            layout.frontends.iter().filter(|it| nodes.contains(&it.name)).flat_map(|it| [&it.certificate, &it.key]);
+        for path in public.flatten().filter(|path| path.exists()) {
+            files.extend(relative(path).ok().map(|name| anyhow::Ok((name, read(path)?))).transpose()?);
+        }
+        if drill_host(layout) == Some(&host) && drill_key.exists() {
+            files.insert(ARCHIVE_KEY.into(), read(&drill_key)?);
+        }
+        let old = Bundle::read(&folder.join(file_name(&host))).ok();
         if old.as_ref().is_none_or(|old| old.files != files) {
-            let serial = UNIX_EPOCH.elapsed()?.as_secs().max(old.map_or(0, |old| old.serial + 1));
-            let text = serde_json::to_string_pretty(&Bundle { host: host.to_owned(), serial, files })?;
-            ensure!(
-                text.len() as u64 <= MAX_BYTES,
-                "a bundle holds at most 16 MiB: import the layout's `items` instead"
-            );
-            replace(&path, text, 0o600).with_context(|| format!("cannot write {}", path.display()))?;
+            let serial = UNIX_EPOCH.elapsed()?.as_secs().max(old.as_ref().map_or(0, |old| old.serial + 1));
+            let ancestors = Some(old.as_ref().map(Bundle::lineage).unwrap_or_default());
+            Bundle { host, serial, ancestors, files }.write(&folder)?;
         }
     }
     Ok(folder)
@@ -123,7 +188,8 @@ pub fn write_all(layout: &Layout, authority: &Authority<'_>) -> anyhow::Result<P
 /// What to do with the bundles in `folder`.
 pub fn directions(folder: &Path) -> String {
     format!(
-        "copy to each machine its bundle in {}, and run there: sudo cluster-config install BUNDLE",
+        "run cluster-config -c {} apply; or copy to each machine its bundle in {}, and run there: sudo cluster-config install BUNDLE",
+        shell_word(&folder.with_file_name(LAYOUT).to_string_lossy()),
         folder.display()
     )
 }

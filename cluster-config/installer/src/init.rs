@@ -18,13 +18,17 @@ use cluster_config::{
 use server_kit::{say, security::token_file, text::shell_word};
 use toml::Value;
 
-use crate::{bucket, bundle, host, install::check_archive_path};
+use crate::{
+    bucket,
+    bundle::{self, ARCHIVE_KEY, NEW_STORE},
+    host,
+    machine::units::check_archive_path,
+};
 
 /// An item file without rows, beside the layout.
 pub const EMPTY_FILE: &str = "no-items.csv";
 pub const HEADER: &str = "item_number,title,topic,cost,quantity\n";
 const TOKENS: &str = "tokens.toml";
-const ARCHIVE_KEY: &str = "archive.key";
 const FRONT_PORT: u16 = 35303;
 
 #[derive(Debug, clap::Args)]
@@ -54,7 +58,7 @@ impl Init {
         match DirBuilder::new().mode(0o700).create(&self.out) {
             Err(error) if error.kind() == ErrorKind::AlreadyExists => bail!(
                 "{out} exists, and nothing was overwritten: name a new folder with --out, or edit its layout and run \
-                 cluster-config -c {} bundle",
+                 cluster-config -c {} apply",
                 self.path(bundle::LAYOUT)
             ),
             made => made.with_context(|| format!("cannot create {out}: name another folder with --out"))?,
@@ -80,7 +84,7 @@ impl Init {
                 !self.hosts.iter().any(|host| is_loopback(host)),
                 "other machines cannot reach a loopback address: give each machine's address in their network"
             ),
-            _ => bail!("name one machine or three; cluster-config add grows the cluster later"),
+            _ => bail!("name one machine or three; cluster-config add --host grows the cluster later"),
         }
         if let Some(ArchiveUrl::Folder(path)) = &self.archive { check_archive_path(path) } else { Ok(()) }
     }
@@ -93,6 +97,7 @@ impl Init {
         let (file, recipient) = (self.out.join(bundle::LAYOUT), write_key(&self.out.join(ARCHIVE_KEY))?);
         edit::save(&file, &self.layout(&recipient)?)?;
         edit::save(&self.out.join(EMPTY_FILE), HEADER)?;
+        edit::save(&self.out.join(NEW_STORE), "cluster-config apply founds the store, and then deletes this file.\n")?;
         let add = |name, can: &[Right]| token_file::add(&self.out.join(TOKENS), name, can, None, None);
         let tokens = [add("shop", &[Right::Read, Right::Buy])?, add("staff", &[Right::Read, Right::Buy, Right::Edit])?];
         let layout = Layout::load(&file.to_string_lossy())?;
@@ -105,7 +110,7 @@ impl Init {
     fn layout(&self, recipient: &str) -> anyhow::Result<String> {
         // The random name lets `install` tell this store's bundles from those of another run.
         let mut text = format!(
-            "# Edit the operator's copy. Then run cluster-config -c layout.toml bundle, and install the new bundles.\n\n\
+            "# Edit the operator's copy. Then run cluster-config apply.\n\n\
              cluster = \"shop-{:08x}\"\nallow_new_store = false\nitems = \"{}\"\n",
             rand::random::<u32>(),
             EMPTY_FILE
@@ -147,19 +152,15 @@ impl Init {
         );
         say!("    {key}, without which the archive cannot be restored");
         say!("    {} and {}, which give full access", self.path("tls-authority"), self.path("tls/operator.key"));
-        say!("\nCopy each machine's bundle to it:");
-        for host in &self.hosts {
-            say!(
-                "    scp {} {}:",
-                self.path(&format!("machines/{}", bundle::file_name(host))),
-                shell_word(&host::bracketed(host))
-            );
-        }
-        say!("\nOn each machine, install the package, and run its line:");
+        say!(
+            "\nWithout ssh, copy each machine's bundle from {} to it, and run its line instead of apply:",
+            self.path(bundle::MACHINES)
+        );
         for host in &self.hosts {
             say!("    sudo cluster-config install {} --new-store", bundle::file_name(host));
         }
-        say!("\nThen, here:");
+        say!("\nNext, here:");
+        say!("    cluster-config -c {layout} apply --package catalog-store_*.deb");
         if self.archive.is_some() {
             say!("    catalogctl -c {layout} archive verify --identity {key}");
         }

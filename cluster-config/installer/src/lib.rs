@@ -1,9 +1,18 @@
-//! Sets up a store for production: the commands `init`, `bundle` and `install` of the program `cluster-config`.
+//! Sets up a store for production, and changes it: the commands `init`, `bundle`, `install`, `apply` and `pull` of the program
+//! `cluster-config`.
+//!
+//! `machine` has what is done on one machine. `install` does that by hand, and `apply` on all machines, through `step`.
 //!
 //! The operator's folder, bundles and `installed.json` are stored data: every later release must read them.
 
-mod bucket;
+pub mod apply;
+pub mod bucket;
 pub mod bundle;
+mod environment_file;
 pub mod host;
 pub mod init;
 pub mod install;
+mod machine;
+pub mod pull;
+mod ssh;
+pub mod step;

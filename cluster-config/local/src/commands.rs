@@ -5,6 +5,7 @@ pub mod clean;
 pub mod compose;
 pub mod down;
 pub mod logs;
+pub mod machines;
 mod majority;
 mod membership;
 pub mod replicas;

@@ -3,7 +3,6 @@
 
 use std::{path::PathBuf, process::ExitCode};
 
-use anyhow::Context;
 use clap::{Parser, Subcommand};
 use cluster_authority::Authority;
 use cluster_config::Layout;
@@ -25,7 +24,8 @@ mod programs;
 #[command(name = "cluster-config", version)]
 struct Cli {
     /// The layout: the number of an included one (1 to 4), or a path. Default: the layout that runs here. Without one, `up` takes 4,
-    /// and `status`, `replace`, `add` and `remove` take /etc/catalog-store/layout.toml.
+    /// and `status`, `replace`, `add` and `remove` take /etc/catalog-store/layout.toml. `apply`, `pull`, `bundle` and
+    /// `add --host` take shop/layout.toml, or else layout.toml.
     #[arg(short = 'c', long = "config", global = true)]
     config: Option<String>,
     /// Folder of data, logs, pid files and installed programs.
@@ -39,6 +39,13 @@ struct Cli {
 enum Command {
     /// Prepares a store for production: writes a bundle for each machine, with TLS, tokens and an archive key.
     Init(installer::init::Init),
+    /// Makes the machines match the operator's folder, over ssh: founds, changes, upgrades, replaces and restores.
+    Apply(installer::apply::Apply),
+    /// Brings the operator's folder up to date from the machines, or makes a new one if it is lost.
+    Pull(installer::pull::Pull),
+    /// Does one step of `apply` on this machine.
+    #[command(hide = true)]
+    Machine,
     /// Installs this machine's bundle, and starts its servers under systemd. Running it again is harmless.
     Install(installer::install::Install),
     /// Writes the machines' bundles again, after an edit of the layout that -c names.
@@ -115,10 +122,13 @@ enum Command {
         #[command(flatten)]
         at: commands::replicas::NewAddress,
     },
-    /// Adds a replica. If interrupted, run it again to resume.
+    /// Adds a replica, or with --host whole machines. If interrupted, run it again to resume.
     Add {
         /// The name of a replica that is in the layout already.
         node: Option<String>,
+        /// Only adds machines to the layout, each with the servers that the first has. `apply` then installs them.
+        #[arg(long, conflicts_with_all = ["node", "client"], value_delimiter = ',', value_parser = host::parse)]
+        host: Vec<String>,
         #[command(flatten)]
         at: commands::replicas::NewAddress,
     },
@@ -224,8 +234,11 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
     match &cli.command {
         Command::Init(init) => init.run()?,
         Command::Install(install) => install.run().await?,
+        Command::Apply(apply) => apply.run(bundle::operators_layout(config)?)?,
+        Command::Pull(pull) => pull.run(bundle::operators_layout(config).unwrap_or("shop/layout.toml").as_ref())?,
+        Command::Machine => installer::step::serve(commands::replicas::match_layout).await,
         Command::Bundle => {
-            let layout = Layout::load(config.context("name the operator's layout: -c shop/layout.toml")?)?;
+            let layout = Layout::load(bundle::operators_layout(config)?)?;
             say!("{}", bundle::directions(&bundle::write_all(&layout, &Authority::open(&layout)?)?));
         }
         Command::Demo { from, compose, tag, victim } => {
@@ -276,7 +289,10 @@ async fn run(cli: Cli) -> anyhow::Result<ExitCode> {
         Command::Keep => commands::supervisor::run(config, run_dir)?,
         Command::Clean => commands::clean::clean(run_dir)?,
         Command::Replace { node, host, at } => commands::replicas::replace(named()?, node, at, host.as_deref()).await?,
-        Command::Add { node, at } => commands::replicas::add(named()?, node.as_deref(), at).await?,
+        Command::Add { host, .. } if !host.is_empty() => {
+            commands::machines::add(bundle::operators_layout(config)?, host)?
+        }
+        Command::Add { node, at, .. } => commands::replicas::add(named()?, node.as_deref(), at).await?,
         Command::Remove { node } => commands::replicas::remove(named()?, node).await?,
         Command::Down if run_folder::selector(run_dir)?.is_none() && commands::down::running_in(run_dir).is_none() => {
             say!("nothing is running");

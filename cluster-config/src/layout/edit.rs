@@ -4,7 +4,7 @@ use std::path::Path;
 
 use toml_edit::{ArrayOfTables, DocumentMut, Item, Table, value};
 
-use super::{CatalogNode, Error, check, is_loopback};
+use super::{CatalogNode, Error, Layout, check, is_loopback};
 
 /// Adds `node` after the other replicas.
 pub fn add(text: &str, node: &CatalogNode) -> Result<String, Error> {
@@ -62,6 +62,27 @@ pub fn move_host(text: &str, old: &str, new: &str) -> Result<String, Error> {
         }
     }
     Ok(layout.to_string())
+}
+
+/// Adds a machine `new` with a server like each of those on the host `model`, under new ids. `layout` is that of `text`.
+pub fn add_host(text: &str, layout: &Layout, model: &str, new: &str) -> Result<String, Error> {
+    let (document, mut tables) = (parse(text)?, String::new());
+    for (kind, key) in [("catalog", "peer"), ("order", "address"), ("frontend", "address")] {
+        let all = Vec::from_iter(document.get(kind).and_then(Item::as_array_of_tables).into_iter().flatten());
+        let retired = layout.retired.iter().copied().filter(|_| kind == "catalog");
+        let last_id = all.iter().filter_map(|table| id(table)).chain(retired).max().unwrap_or(0);
+        let is_on_model =
+            |table: &&&Table| table.get(key).and_then(Item::as_str).is_some_and(|at| check::host(at) == Ok(model));
+        let Some(table) = all.iter().find(is_on_model) else { continue };
+        tables += &format!("\n[[{kind}]]\nid = {}\n", last_id + 1);
+        for (name, item) in table.iter().filter(|(name, _)| !["id", "replaces"].contains(name)) {
+            tables.extend(item.as_str().map(|text| format!("{name} = {}\n", toml_edit::Value::from(text))));
+        }
+    }
+    if !tables.contains("[[catalog]]") {
+        return Err(invalid("its replicas are not written as [[catalog]] tables: write them so"));
+    }
+    Ok(format!("{}\n{}", text.trim_end(), move_host(&tables, model, new)?))
 }
 
 /// Sets `items` to `path`, for a copy of the layout in another folder.
@@ -187,7 +208,6 @@ fn retire(layout: &mut DocumentMut, old: u64) -> Result<(), Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Layout;
 
     fn node(id: u64, port: u16, replaces: Option<u64>) -> CatalogNode {
         let (client, peer) = (format!("127.0.0.1:{port}"), format!("127.0.0.1:{}", port + 1000));

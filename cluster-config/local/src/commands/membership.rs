@@ -31,7 +31,7 @@ const LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 /// How long one change may take, including elections and lost answers.
 const CHANGE_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long a local replica may take to answer after its start. One on another host is started by hand.
-const START_TIMEOUT: Duration = Duration::from_secs(60);
+pub(super) const START_TIMEOUT: Duration = Duration::from_secs(60);
 const ELSEWHERE_TIMEOUT: Duration = Duration::from_secs(600);
 /// Gives up on a replica that takes no entry for this long. A snapshot of all data may take minutes.
 const STALLED: Duration = Duration::from_secs(600);
@@ -191,8 +191,15 @@ impl MembershipChange {
             let pid = self.cluster.pid(name).unwrap_or_default();
             self.say(format_args!("{name} started (pid {pid})"));
         }
-        let incarnation = self.incarnation(node).await?;
-        supervisor::supervise(&self.cluster, [name])?;
+        self.admit(node, if self.cluster.is_local(name) { START_TIMEOUT } else { ELSEWHERE_TIMEOUT }).await
+    }
+
+    /// Adds `node` as a learner once it answers, which may take `timeout`, and waits until it has caught up.
+    pub async fn admit(&mut self, node: &CatalogNode, timeout: Duration) -> anyhow::Result<()> {
+        let (name, incarnation) = (&node.name, self.incarnation(node, timeout).await?);
+        if !self.cluster.is_installed {
+            supervisor::supervise(&self.cluster, [name])?;
+        }
         self.say(format_args!("{name} answers at {}; its disk is {incarnation:032x}", node.peer));
         let member = Member { id: node.id, name: name.clone(), address: node.peer.clone(), incarnation };
         let joining = |members: &Members| match members.get(member.id) {
@@ -218,9 +225,8 @@ impl MembershipChange {
         Ok(())
     }
 
-    async fn incarnation(&self, node: &CatalogNode) -> anyhow::Result<u128> {
+    async fn incarnation(&self, node: &CatalogNode, timeout: Duration) -> anyhow::Result<u128> {
         let (began, local) = (Instant::now(), self.cluster.is_local(&node.name));
-        let timeout = if local { START_TIMEOUT } else { ELSEWHERE_TIMEOUT };
         loop {
             let error =
                 match incarnation_of(self.catalog.options(), self.catalog.transport(), node.id, &node.peer).await {

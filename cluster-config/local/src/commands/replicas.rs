@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use anyhow::{Context, bail, ensure};
 use catalog_model::{NodeId, protocol::Members};
 use cluster_config::{
-    CatalogNode,
+    CatalogNode, Layout,
     layout::{edit, is_loopback},
 };
 use http_api::hint::{ADDRESSES, NODE, TOOL};
@@ -14,7 +14,12 @@ use installer::bundle;
 use local_cluster::launch::{Cluster, free_addresses};
 use server_kit::say;
 
-use super::{membership::MembershipChange, services, signals::STOP_TIMEOUT, status};
+use super::{
+    membership::{MembershipChange, START_TIMEOUT},
+    services,
+    signals::STOP_TIMEOUT,
+    status,
+};
 
 /// Address of the new replica.
 #[derive(Debug, clap::Args)]
@@ -30,7 +35,13 @@ pub struct NewAddress {
 impl NewAddress {
     fn node(&self, id: NodeId) -> Option<CatalogNode> {
         let (client, peer) = (self.client.clone()?, self.peer.clone()?);
-        let (listen_client, listen_peer) = (client.clone(), peer.clone());
+        let listen = |address: &String| {
+            let any = address
+                .rsplit_once(':')
+                .and_then(|(host, port)| Some((edit::listen_host(host.trim_matches(['[', ']']), false)?, port)));
+            any.map_or_else(|| address.clone(), |(any, port)| format!("{any}:{port}"))
+        };
+        let (listen_client, listen_peer) = (listen(&client), listen(&peer));
         Some(CatalogNode { id, name: name(id), client, peer, listen_client, listen_peer, replaces: None })
     }
 }
@@ -147,6 +158,20 @@ pub async fn add(cluster: Cluster, node: Option<&str>, at: &NewAddress) -> anyho
     }
     remind_of_layout(&change.cluster);
     status::status(&change.cluster, false).await
+}
+
+/// Makes the replicas of `layout`, which have been started, the voters. For `apply`.
+pub async fn match_layout(layout: Layout) -> anyhow::Result<()> {
+    let (selector, replicas) = (layout.file.clone().unwrap_or_default().display().to_string(), layout.catalogs.clone());
+    let mut change =
+        MembershipChange::begin(Cluster { layout, selector, run_dir: Default::default(), is_installed: true })?;
+    for replica in &replicas {
+        if !change.members().await?.votes(replica.id) {
+            change.admit(replica, START_TIMEOUT).await?;
+        }
+    }
+    change.set_voters(|_| replicas.iter().map(|replica| replica.id).collect()).await?;
+    change.drop_retired_learners().await
 }
 
 /// The replica that was added to the layout and does not vote yet.

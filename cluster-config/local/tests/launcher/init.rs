@@ -89,3 +89,20 @@ fn a_bundle_changes_only_with_its_files_and_is_refused_if_damaged() {
         assert!(Bundle::read(&path).is_err());
     }
 }
+
+#[test]
+fn a_new_host_gets_all_three_servers_which_listen_on_every_address() {
+    let folder = tempfile::tempdir().unwrap();
+    run(folder.path(), "init s1", &[]).unwrap();
+    let add = |hosts: &str| run(folder.path(), &format!("-c shop/layout.toml add {hosts}"), &[]);
+    assert!(add("--host localhost").unwrap_err().contains("loopback"));
+    assert!(add("--host s2").unwrap().contains("add one more machine"));
+    assert!(add("--host s2 --host s3").unwrap().contains("s3 has catalog-3, order-3, frontend-3"));
+    let files = Bundle::read(&folder.path().join("shop/machines/s3.bundle")).unwrap().files;
+    assert!(files.contains_key(Path::new("tls/frontend-3.key")) && !files.contains_key(Path::new("tls/order-2.key")));
+    let layout = Layout::parse(&files[Path::new("layout.toml")], Path::new("layout.toml")).unwrap();
+    assert_eq!([layout.catalogs.len(), layout.orders.len(), layout.frontends.len()], [3; 3]);
+    // Debian resolves a machine's own name to 127.0.1.1.
+    let added = &layout.catalogs[2];
+    assert_eq!((&*added.peer, &*added.listen_peer), ("s3:51001", "0.0.0.0:51001"));
+}

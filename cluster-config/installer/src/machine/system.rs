@@ -2,21 +2,31 @@
 
 use std::{
     ffi::OsStr,
-    fs::DirBuilder,
+    fs::{DirBuilder, File},
     os::unix::{
-        fs::{DirBuilderExt, chown},
+        fs::{DirBuilderExt, OpenOptionsExt, chown},
         process::CommandExt,
     },
     path::{Path, PathBuf},
     process::Command,
+    sync::OnceLock,
 };
 
 use anyhow::{Context, ensure};
-use rustix::{fs::Mode, process};
+use rustix::{
+    fs::{FlockOperation, Mode, flock},
+    process,
+};
+use server_kit::say;
 
 pub const ETC: &str = "/etc/catalog-store";
 pub const DATA: &str = "/var/lib/catalog-store";
 pub const BACKUPS: &str = "/var/backups/catalog-store";
+/// The scripts of `ssh.rs` take it too.
+const LOCK: &str = "/run/catalog-store.lock";
+
+/// The folder of the programs that are run, if they are not beside this one.
+pub static PROGRAMS: OnceLock<PathBuf> = OnceLock::new();
 
 /// The user of the servers.
 #[derive(Debug, Clone, Copy)]
@@ -26,6 +36,12 @@ pub struct User {
 }
 
 impl User {
+    /// `None` before the package is installed.
+    pub fn find() -> Option<Self> {
+        let id = |kind| output(Command::new("id").args([kind, "catalog-store"])).ok()?.parse().ok();
+        Some(Self { uid: id("-u")?, gid: id("-g")? })
+    }
+
     pub fn command(self, program: impl AsRef<OsStr>) -> Command {
         let mut command = Command::new(program);
         command.uid(self.uid).gid(self.gid).current_dir("/");
@@ -33,15 +49,29 @@ impl User {
     }
 }
 
-/// Checks that a bundle can be installed here, and creates the folders that are missing.
-pub fn prepare() -> anyhow::Result<User> {
+/// Checks that a bundle can be installed here, and waits until no other installation runs.
+pub fn lock() -> anyhow::Result<File> {
     ensure!(process::geteuid().is_root(), "this needs root: run it with sudo");
     ensure!(Path::new("/run/systemd/system").exists(), "this needs systemd; without it, use cluster-config up");
+    process::umask(Mode::from(0o022));
+    let lock = File::options()
+        .create(true)
+        .append(true)
+        .mode(0o600)
+        .open(LOCK)
+        .with_context(|| format!("cannot write {LOCK}"))?;
+    if flock(&lock, FlockOperation::NonBlockingLockExclusive).is_err() {
+        say!("waiting for another installation on this machine");
+        flock(&lock, FlockOperation::LockExclusive)?;
+    }
+    Ok(lock)
+}
+
+/// Checks that the package is installed, and creates the folders that are missing.
+pub fn prepare() -> anyhow::Result<User> {
     let missing = "install the Debian package or the tarball of this version first";
     output(Command::new("systemctl").args(["cat", "catalog-store.service"])).context(missing)?;
-    let id = |kind| anyhow::Ok(output(Command::new("id").args([kind, "catalog-store"])).context(missing)?.parse()?);
-    let user = User { uid: id("-u")?, gid: id("-g")? };
-    process::umask(Mode::from(0o022));
+    let user = User::find().context(missing)?;
     std::fs::create_dir_all(ETC)?;
     for (folder, mode) in [(DATA, 0o750), (BACKUPS, 0o700)] {
         DirBuilder::new()
@@ -57,7 +87,10 @@ pub fn prepare() -> anyhow::Result<User> {
 
 /// Another program of the package.
 pub fn program(name: &str) -> anyhow::Result<PathBuf> {
-    Ok(std::env::current_exe()?.with_file_name(name))
+    Ok(match PROGRAMS.get() {
+        Some(folder) => folder.join(name),
+        None => std::env::current_exe()?.with_file_name(name),
+    })
 }
 
 /// Runs a command, and returns what it has printed. Its message becomes the error.

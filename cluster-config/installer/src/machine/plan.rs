@@ -2,10 +2,11 @@
 
 use anyhow::{bail, ensure};
 use cluster_config::CatalogNode;
+use serde::{Deserialize, Serialize};
 
 use super::system::DATA;
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Start {
     /// With its data, or as a new member of a running group.
     AsItIs,
@@ -14,7 +15,7 @@ pub enum Start {
 }
 
 /// What `catalog-raft --inspect` says of a folder.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Contents {
     Data,
     Staged,
@@ -24,6 +25,7 @@ pub enum Contents {
 #[derive(Debug)]
 pub struct Facts<'a> {
     pub replica: &'a CatalogNode,
+    pub host: &'a str,
     pub wanted: Start,
     pub contents: Contents,
     /// Of this replica or another.
@@ -38,8 +40,10 @@ pub struct Facts<'a> {
 impl Facts<'_> {
     pub fn decide(&self) -> anyhow::Result<Start> {
         let name = &self.replica.name;
-        let replace =
-            format!("run cluster-config -c LAYOUT replace {name} as the operator, and install the new bundle");
+        let replace = format!(
+            "run cluster-config apply --replace {} as the operator, or by hand cluster-config replace {name}",
+            self.host
+        );
         if self.wanted == Start::Restore {
             ensure!(
                 self.newest_voter.is_none(),
@@ -88,7 +92,8 @@ mod tests {
             let newest_voter = [None, Some(1), Some(3)][case / 9 % 3];
             let [has_other_data, may_set_aside, has_existed] = [1, 2, 4].map(|bit| (case / 27) & bit > 0);
             let has_any_data = has_other_data || contents == Contents::Data;
-            let facts = Facts { replica, wanted, contents, has_any_data, may_set_aside, has_existed, newest_voter };
+            let facts =
+                Facts { replica, host: "b", wanted, contents, has_any_data, may_set_aside, has_existed, newest_voter };
             let start = facts.decide().ok();
             let is_asked_and_down = start == Some(wanted) && newest_voter.is_none();
             let is_right = match start {

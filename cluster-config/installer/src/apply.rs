@@ -1,0 +1,295 @@
+//! `apply`: makes the machines match the operator's folder. It is a loop of steps over ssh, and keeps no state of its own: each run
+//! asks the machines what they have, so an interrupted one can be repeated.
+//!
+//! # Invariants
+//!
+//! - No machine is changed before all have checked their bundles. The one exception is the removal of a token, which waits for nothing.
+//! - Nothing is changed from a folder that has missed a change.
+//! - While the store sells, one machine restarts at a time, and only if the others have the majority without it.
+
+mod fleet;
+mod plan;
+mod replacement;
+mod restore;
+
+use std::{
+    fs::{self, File},
+    io::{self, Read},
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, anyhow, bail, ensure};
+use cluster_config::{Layout, layout::edit};
+use rustix::fs::{FlockOperation, flock};
+use server_kit::{output::note, say};
+
+use self::{fleet::Fleet, plan::Plan, replacement::Replacement};
+use crate::{
+    bundle::{self, INSTALLED_BUNDLE, NEW_STORE},
+    host,
+    machine::{aside, health, package::Package, plan::Start, recovery::Restore},
+    ssh::{self, Unreachable},
+    step::messages::{Request, Step},
+};
+
+#[derive(Debug, clap::Args)]
+#[command(after_help = "\
+Examples:
+  cluster-config apply --dry-run
+  cluster-config apply --package catalog-store_1.3.0-1_amd64.deb
+  cluster-config apply --replace 10.1.0.12=10.1.0.14
+  cluster-config apply --restore s3://shop-backups/shop --until 2026-12-24T14:30:00Z --set-aside
+
+It runs `ssh HOST` with your own configuration. That user must be root, or may run sudo without a password.")]
+pub struct Apply {
+    /// Checks all machines and shows what would change, but changes nothing.
+    #[arg(long)]
+    dry_run: bool,
+    /// Installs this Debian package or tarball, as a rolling upgrade.
+    #[arg(long, value_name = "FILE")]
+    package: Option<PathBuf>,
+    /// Replaces the machine OLD: by the one at the address NEW, or by an empty one at the same address.
+    #[arg(long, value_name = "OLD[=NEW]", value_parser = Replacement::parse, conflicts_with_all = ["restore", "put_back"])]
+    replace: Option<Replacement>,
+    /// Leaves out a machine that is down. Can be repeated.
+    #[arg(long, value_name = "HOST", value_parser = host::parse, conflicts_with_all = ["restore", "put_back", "new_store"])]
+    without: Vec<String>,
+    /// Founds an empty store. The first `apply` after `init` does so without this.
+    #[arg(long, conflicts_with_all = ["restore", "put_back"])]
+    new_store: bool,
+    /// How long a machine may take to serve again, before its old files are put back.
+    #[arg(long, value_name = "SECONDS", default_value_t = health::TIMEOUT_SECONDS)]
+    timeout: u64,
+    #[command(flatten)]
+    restore: Restore,
+    /// Undoes a restore: starts the store from the data that was set aside in this folder, such as before.2026-12-24T143000Z.
+    #[arg(long, value_name = "FOLDER", conflicts_with = "restore")]
+    put_back: Option<String>,
+}
+
+impl Apply {
+    pub fn run(&self, layout: &str) -> anyhow::Result<()> {
+        let loaded = Layout::load(layout)?;
+        let path = loaded.file.as_deref().context("an included layout has no machines: run cluster-config init")?;
+        ensure!(
+            !path.with_file_name(INSTALLED_BUNDLE).exists(),
+            "this is a machine's layout: run this in the operator's folder. If that is lost, see cluster-config pull --help"
+        );
+        let _lock = lock(path)?;
+        let hosts = bundle::hosts(&loaded);
+        if let Some(unknown) = self.without.iter().find(|host| !hosts.contains(host)) {
+            bail!("the layout has no machine {unknown}: name one of {}", hosts.join(", "));
+        }
+        let package = self.package.as_deref().map(|file| anyhow::Ok((kind_of(file)?, file))).transpose()?;
+        self.restore.url()?;
+
+        let (original, mut has_begun) = (fs::read_to_string(path)?, false);
+        let applied = self.survey(&loaded, path, package).and_then(|fleet| {
+            let applied = self.apply(&fleet, path, &mut has_begun);
+            for member in fleet.members.iter().filter(|_| package.is_some()) {
+                // The next upload removes what stays.
+                let _ = ssh::remove_upload(member.host());
+            }
+            applied
+        });
+        if let Some(replacement) = self.replace.as_ref().filter(|_| !has_begun)
+            && fs::read_to_string(path)? != original
+        {
+            edit::save(path, &original)?;
+            let bundles = path.with_file_name(bundle::MACHINES);
+            replacement.new.iter().for_each(|new| drop(fs::remove_file(bundles.join(bundle::file_name(new)))));
+            bundle::refresh(&loaded)?;
+        }
+        applied
+    }
+
+    fn survey(&self, layout: &Layout, path: &Path, package: Option<(Package, &Path)>) -> anyhow::Result<Fleet> {
+        let check = || Step::Check { may_set_aside: self.restore.set_aside, put_back: self.put_back.clone() };
+        let survey = || Fleet::survey(path, &self.without, package, check);
+        let Some(replacement) = &self.replace else { return survey() };
+        if replacement.new.is_none() {
+            replacement.ensure_known(layout)?;
+            let fleet = survey()?;
+            if !replacement.is_lost(&fleet) {
+                say!("{} is not an empty machine of a running store, so its replica keeps its id", replacement.old);
+                return Ok(fleet);
+            }
+        }
+        replacement.edit(path).and_then(|()| survey())
+    }
+
+    fn apply(&self, fleet: &Fleet, path: &Path, has_begun: &mut bool) -> anyhow::Result<()> {
+        if let Some((host, why)) = fleet.members.iter().find_map(|it| Some((it.host(), it.report.stale.as_ref()?))) {
+            bail!("{host}: {why}");
+        }
+        let (marker, aside) = (path.with_file_name(NEW_STORE), aside::new_name());
+        let checked = self.check(fleet, marker.exists()).and_then(|plan| {
+            let request = self
+                .restore
+                .restore
+                .as_ref()
+                .map(|_| restore::request(fleet, &self.restore, path.parent().unwrap_or(path)));
+            Ok((plan, request.transpose()?))
+        });
+        if let Ok((plan, _)) = &checked {
+            plan.print(fleet);
+            self.print_restore(fleet, &aside);
+        }
+        if self.dry_run {
+            return checked.map(|_| say!("nothing was changed, because of --dry-run"));
+        }
+        let revoked = self.revoke_tokens(fleet);
+        let (plan, request) = match (checked, &revoked) {
+            (Ok(checked), _) => checked,
+            (Err(error), Ok(false)) => bail!("{error:#}\nnothing was changed"),
+            (Err(error), Ok(true)) => bail!("{error:#}\nonly the removal of tokens was applied"),
+            (Err(error), Err(incomplete)) => bail!("{error:#}\n{incomplete:#}"),
+        };
+
+        *has_begun = true;
+        request.map(|request| restore::stage(fleet, request)).transpose()?;
+        self.put_back.as_ref().map(|name| restore::put_back(fleet, name, &aside)).transpose()?;
+        let changed = self.change(fleet, &plan, &aside);
+        if marker.exists() && (changed.is_ok() || fleet.has_data()) {
+            fs::remove_file(marker)?;
+        }
+        changed.map_err(|error| anyhow!("{error:#}\napply has stopped: correct the cause, and run it again"))?;
+        retire(fleet)?;
+        self.confirm(fleet)?;
+        revoked.map(drop)
+    }
+
+    fn check<'a>(&self, fleet: &'a Fleet, is_new: bool) -> anyhow::Result<Plan<'a>> {
+        let mut problems = Vec::new();
+        for (host, error) in &fleet.failed {
+            let advice = format!(". If the machine is down, add --without {host}; if it is lost, --replace {host}=NEW");
+            problems.push(format!("{error:#}{}", if error.is::<Unreachable>() { &advice } else { "" }));
+        }
+        problems.extend(
+            fleet.members.iter().filter_map(|it| Some(format!("{}: {}", it.host(), it.report.problem.as_ref()?))),
+        );
+        ensure!(problems.is_empty(), "{}", problems.join("\n"));
+        let wanted = match &self.restore.restore {
+            Some(_) => Start::Restore,
+            None if self.new_store || (is_new && self.without.is_empty()) => Start::NewStore,
+            None => Start::AsItIs,
+        };
+        Plan::of(fleet, wanted, self.restore.set_aside, wanted == Start::Restore || self.put_back.is_some())
+    }
+
+    fn print_restore(&self, fleet: &Fleet, aside: &str) {
+        let Some(source) = self.restore.restore.as_ref().or(self.put_back.as_ref()) else { return };
+        let until = self.restore.until.as_ref().map(|until| format!(", up to {until}")).unwrap_or_default();
+        say!("the store starts from {source}{until}, without any later order");
+        if fleet.has_data() {
+            say!("today's data is set aside, and this brings it back: cluster-config apply --put-back {aside}");
+        }
+    }
+
+    /// Returns whether a token was removed. Fails if a machine may still accept it.
+    fn revoke_tokens(&self, fleet: &Fleet) -> anyhow::Result<bool> {
+        let (mut missed, mut has_removed) = (self.without.clone(), false);
+        missed.extend(fleet.failed.iter().map(|(host, _)| host.clone()));
+        for member in fleet.members.iter().filter(|member| !member.report.removed_tokens.is_empty()) {
+            has_removed = true;
+            match member.run(Step::RevokeTokens) {
+                Ok(()) => say!("{} has dropped the tokens {}", member.host(), member.report.removed_tokens.join(", ")),
+                Err(error) => {
+                    note(format_args!("{error:#}"));
+                    missed.push(member.host().to_owned());
+                }
+            }
+        }
+        ensure!(
+            !has_removed || missed.is_empty(),
+            "the removed tokens may STILL BE ACCEPTED by {}: run cluster-config apply again as soon as that is back",
+            missed.join(", ")
+        );
+        Ok(has_removed)
+    }
+
+    fn change(&self, fleet: &Fleet, plan: &Plan<'_>, aside: &str) -> anyhow::Result<()> {
+        let install = |start, timeout_seconds| Step::Install { start, aside: aside.to_owned(), timeout_seconds };
+        for member in plan.rolling.iter().filter(|it| it.report.changes_firewall && plan.sets_members.is_some()) {
+            say!("opening the firewall of {}", member.host());
+            member.run(Step::OpenFirewall)?;
+        }
+        for (member, start) in &plan.together {
+            say!("installing {}", member.host());
+            member.run(install(*start, None))?;
+        }
+        if let Some(member) = plan.sets_members {
+            say!("changing the voters");
+            member.run(Step::Members)?;
+        }
+        for (done, member) in plan.rolling.iter().enumerate() {
+            say!("changing {} ({} of {})", member.host(), done + 1, plan.rolling.len());
+            member.run(install(Start::AsItIs, Some(self.timeout)))?;
+        }
+        fleet
+            .members
+            .iter()
+            .try_for_each(|member| member.run(Step::Confirm { timeout_seconds: self.timeout, is_archived: false }))
+    }
+
+    /// The last checks. They undo nothing, because the store sells.
+    fn confirm(&self, fleet: &Fleet) -> anyhow::Result<()> {
+        if let Some((host, why)) =
+            fleet.members.iter().find_map(|it| Some((it.host(), it.report.archive_problem.as_ref()?)))
+        {
+            bail!("the machines match the folder and serve, but {host} has a problem: {why}");
+        }
+        let archiving = fleet.members.iter().find(|member| member.replica.is_some() && fleet.layout.archive.is_some());
+        let confirmed =
+            archiving.map(|member| member.run(Step::Confirm { timeout_seconds: self.timeout, is_archived: true }));
+        confirmed.transpose().context("the machines match the folder and serve, but the store is not archived")?;
+        let hosts = Vec::from_iter(fleet.members.iter().map(|member| member.host())).join(", ");
+        say!(
+            "done: the folder is applied to {hosts}. The store sells{}",
+            if archiving.is_some() { " and is archived" } else { "" }
+        );
+        if !self.without.is_empty() {
+            say!("run this again when {} is back, because it has its old files", self.without.join(" and "));
+        }
+        Ok(())
+    }
+}
+
+/// Stops the servers of the machines that have left the layout. They would keep selling, with tokens that no later change reaches.
+fn retire(fleet: &Fleet) -> anyhow::Result<()> {
+    let request = Request::Retire { cluster: fleet.layout.cluster.clone(), hosts: bundle::hosts(&fleet.layout) };
+    for (host, bundle) in fleet.former() {
+        match ssh::ask(&host, &request, io::empty()) {
+            Ok(true) => {
+                say!("the servers of {host} are stopped and disabled. Its data and keys stay until you wipe it")
+            }
+            Ok(false) => {}
+            Err(error) => say!(
+                "WARNING: {host} was not stopped ({error:#}). If it returns, run there: sudo systemctl disable --now catalog-store"
+            ),
+        }
+        fs::remove_file(bundle)?;
+    }
+    Ok(())
+}
+
+fn lock(layout: &Path) -> anyhow::Result<File> {
+    let folder = layout.with_file_name(bundle::MACHINES);
+    let lock = File::open(&folder)
+        .with_context(|| format!("{} is missing: name the folder that cluster-config init wrote", folder.display()))?;
+    flock(&lock, FlockOperation::NonBlockingLockExclusive)
+        .context("another cluster-config apply runs in this folder: wait for it")?;
+    Ok(lock)
+}
+
+fn kind_of(file: &Path) -> anyhow::Result<Package> {
+    let mut start = Vec::new();
+    File::open(file)
+        .and_then(|file| file.take(8).read_to_end(&mut start))
+        .with_context(|| format!("cannot read {}", file.display()))?;
+    match &start[..] {
+        b"!<arch>\n" => Ok(Package::Debian),
+        [0x1f, 0x8b, ..] => Ok(Package::Tarball),
+        _ => bail!("{} is neither the Debian package nor the tarball of make dist", file.display()),
+    }
+}

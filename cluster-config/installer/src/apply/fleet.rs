@@ -1,0 +1,109 @@
+//! The machines of the operator's folder, each with its bundle and its report.
+
+use std::{
+    io::{self, Read},
+    path::{Path, PathBuf},
+};
+
+use anyhow::Context;
+use cluster_authority::Authority;
+use cluster_config::{CatalogNode, Layout};
+use serde::de::DeserializeOwned;
+use server_kit::say;
+
+use crate::{
+    bundle::{self, Bundle},
+    machine::package::Package,
+    ssh,
+    step::messages::{Report, Request, Step},
+};
+
+pub(super) struct Member {
+    pub bundle: Bundle,
+    pub package: Option<Package>,
+    /// Its replica in the layout.
+    pub replica: Option<CatalogNode>,
+    pub report: Report,
+}
+
+impl Member {
+    pub fn host(&self) -> &str {
+        &self.bundle.host
+    }
+
+    pub fn ask<T: DeserializeOwned>(&self, step: Step, rest: impl Read + Send) -> anyhow::Result<T> {
+        let request = Request::Step { bundle: self.bundle.clone(), package: self.package, step };
+        ssh::ask(self.host(), &request, rest).with_context(|| self.host().to_owned())
+    }
+
+    pub fn run(&self, step: Step) -> anyhow::Result<()> {
+        self.ask(step, io::empty())
+    }
+}
+
+pub(super) struct Fleet {
+    pub layout: Layout,
+    /// The folder of the bundles.
+    pub bundles: PathBuf,
+    /// Those that have been checked, in the layout's order.
+    pub members: Vec<Member>,
+    /// The others, with the reason.
+    pub failed: Vec<(String, anyhow::Error)>,
+}
+
+impl Fleet {
+    /// Writes the bundles, and has each machine but those of `without` check its own.
+    pub fn survey(
+        layout: &Path,
+        without: &[String],
+        package: Option<(Package, &Path)>,
+        check: impl Fn() -> Step,
+    ) -> anyhow::Result<Self> {
+        let layout = Layout::load(&layout.to_string_lossy())?;
+        let bundles = bundle::write_all(&layout, &Authority::open(&layout)?)?;
+        let (mut members, mut failed) = (Vec::new(), Vec::new());
+        for host in bundle::hosts(&layout).into_iter().filter(|host| !without.contains(host)) {
+            say!("{} {host}", if package.is_some() { "uploading the package, and checking" } else { "checking" });
+            let mut member = Member {
+                bundle: Bundle::read(&bundles.join(bundle::file_name(&host)))?,
+                package: package.map(|(kind, _)| kind),
+                replica: layout.catalogs.iter().find(|node| bundle::host_of(&layout, &node.name) == host).cloned(),
+                report: Report::default(),
+            };
+            let uploaded = package.map_or(Ok(()), |(kind, file)| ssh::upload(&host, kind, file).context(host.clone()));
+            match uploaded.and_then(|()| member.ask(check(), io::empty())) {
+                Ok(report) => {
+                    member.report = report;
+                    members.push(member);
+                }
+                Err(error) => failed.push((host, error)),
+            }
+        }
+        Ok(Self { layout, bundles, members, failed })
+    }
+
+    /// Whether the store sells.
+    pub fn has_quorum(&self) -> bool {
+        self.members.iter().any(|member| member.report.is_ready)
+    }
+
+    /// The group's voters, as the leader or else another running replica knows them.
+    pub fn voters(&self) -> &[u64] {
+        let reports = self.members.iter().map(|member| &member.report);
+        reports
+            .max_by_key(|it| (it.is_leader, it.is_ready, it.voters.iter().max().copied()))
+            .map_or(&[], |it| &it.voters)
+    }
+
+    pub fn has_data(&self) -> bool {
+        self.members.iter().any(|member| member.report.has_any_data)
+    }
+
+    /// The bundles of machines that the layout no longer has.
+    pub fn former(&self) -> Vec<(String, PathBuf)> {
+        let (hosts, files) = (bundle::hosts(&self.layout), self.bundles.read_dir().into_iter().flatten().flatten());
+        let files = files.map(|file| file.path()).filter(|path| path.extension().is_some_and(|it| it == "bundle"));
+        let all = files.filter_map(|path| Some((Bundle::read(&path).ok()?.host, path)));
+        all.filter(|(host, _)| !hosts.contains(host)).collect()
+    }
+}

@@ -1,0 +1,223 @@
+//! What is done on one machine, as root. A [`Machine`] compares a bundle with what is installed, and installs it.
+
+pub mod aside;
+pub mod checks;
+pub mod data;
+pub mod differences;
+pub mod files;
+pub mod firewall;
+pub mod health;
+pub mod package;
+pub mod plan;
+pub mod previous;
+pub mod record;
+pub mod recovery;
+pub mod system;
+pub mod units;
+
+use std::{
+    fs::{self, File, Permissions},
+    os::unix::fs::{PermissionsExt, chown, symlink},
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, ensure};
+use cluster_config::{CatalogNode, Layout};
+use cluster_tls::sha256;
+use server_kit::{
+    say,
+    security::token_file::{self, Token},
+};
+use tempfile::TempDir;
+
+use self::{
+    files::Edits,
+    plan::Start,
+    record::{Installed, TokenFile},
+    system::{DATA, ETC, User},
+};
+use crate::{
+    bundle::{self, ARCHIVE_CA, ARCHIVE_ENV, ARCHIVE_KEY, Bundle, FIREWALL, INSTALLED_LAYOUT},
+    host,
+};
+
+/// Bundles are unpacked into memory, in folders with this prefix.
+const UNPACKED: (&str, &str) = ("/run", "catalog-store.");
+
+pub struct Machine {
+    pub bundle: Bundle,
+    /// The bundle's, with its files in `unpacked`.
+    pub layout: Layout,
+    pub unpacked: TempDir,
+    /// The installed layout and its record, if they are of the same store.
+    pub before: Option<Layout>,
+    pub installed: Option<Installed>,
+    pub edits: Edits,
+}
+
+impl Machine {
+    /// The caller holds [`system::lock`].
+    pub fn open(bundle: Bundle, edits: Edits) -> anyhow::Result<Self> {
+        let host = &bundle.host;
+        ensure!(
+            host::is_this_machine(host)?,
+            "this is the bundle of {host}, and this machine does not have that address: install its own bundle. Behind NAT, give \
+             cluster-config init the private addresses"
+        );
+        files::remove_left(UNPACKED.0, UNPACKED.1)?;
+        let unpacked = files::private_folder(UNPACKED.0, UNPACKED.1)?;
+        unpack(&bundle, unpacked.path(), User::find().map_or(0, |user| user.gid))?;
+        let layout = Layout::load(&unpacked.path().join(bundle::LAYOUT).to_string_lossy())?;
+        let before = Layout::load(INSTALLED_LAYOUT).ok().filter(|before| before.cluster == layout.cluster);
+        let installed = Installed::read(ETC.as_ref())?.filter(|installed| installed.cluster == layout.cluster);
+        let machine = Self { bundle, layout, unpacked, before, installed, edits };
+        let nodes = machine.nodes();
+        ensure!(
+            machine.layout.catalogs.iter().filter(|node| nodes.contains(&node.name)).count() <= 1,
+            "the layout gives {} several replicas: a bundle is for a machine with one",
+            machine.host()
+        );
+        machine.link_own_files()?;
+        Ok(machine)
+    }
+
+    /// Lets the checks see the files that the servers need, and that are kept on this machine instead of in the bundle.
+    fn link_own_files(&self) -> anyhow::Result<()> {
+        let public = self.layout.frontends.iter().flat_map(|node| [&node.certificate, &node.key]).flatten();
+        let names = public.filter_map(|path| self.name_of(path)).chain([ARCHIVE_ENV, ARCHIVE_CA].map(PathBuf::from));
+        for name in names {
+            let (own, link) = (Path::new(ETC).join(&name), self.unpacked.path().join(&name));
+            if own.exists() && !link.exists() {
+                link.parent().map(fs::create_dir_all).transpose()?;
+                symlink(own, link)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The name in the bundle of a file of the layout.
+    pub fn name_of(&self, path: &Path) -> Option<PathBuf> {
+        path.strip_prefix(&self.unpacked).ok().filter(|name| bundle::is_inside(name)).map(Path::to_owned)
+    }
+
+    pub fn host(&self) -> &str {
+        &self.bundle.host
+    }
+
+    pub fn nodes(&self) -> Vec<String> {
+        bundle::nodes_on(&self.layout, self.host())
+    }
+
+    pub fn replica(&self) -> Option<&CatalogNode> {
+        self.layout.catalogs.iter().find(|node| bundle::host_of(&self.layout, &node.name) == self.host())
+    }
+
+    /// Whether the installation writes the bundle's file `name`.
+    pub fn changes(&self, name: impl AsRef<Path>) -> bool {
+        let name = name.as_ref();
+        let (Some(new), old) = (self.bundle.files.get(name), fs::read(Path::new(ETC).join(name))) else { return false };
+        let is_kept = self.edits == Edits::Keep
+            && self.installed.as_ref().is_some_and(|it| it.has_installed(name, new.as_bytes()));
+        old.ok().is_none_or(|old| old != new.as_bytes() && !is_kept)
+    }
+
+    /// The files that the installation removes, because they take effect by being there.
+    pub fn dropped(&self) -> Vec<&'static str> {
+        let is_dropped = |name: &&str| {
+            let (name, old) = (Path::new(name), fs::read(Path::new(ETC).join(name)).unwrap_or_default());
+            !self.bundle.files.contains_key(name)
+                && self.installed.as_ref().is_some_and(|it| it.has_installed(name, &old))
+        };
+        [ARCHIVE_KEY, FIREWALL].into_iter().filter(is_dropped).collect()
+    }
+
+    pub fn token_file(&self) -> Option<TokenFile> {
+        let path = &self.before.as_ref()?.roles.as_ref()?.tokens;
+        let bytes = fs::read(path).ok().filter(|bytes| !bytes.trim_ascii().is_empty())?;
+        Some(TokenFile {
+            name: path.strip_prefix(ETC).ok()?.into(),
+            hash: sha256(&bytes),
+            tokens: token_file::read(path).ok()?,
+        })
+    }
+
+    /// The tokens that this machine accepts after the installation.
+    pub fn wanted_tokens(&self) -> anyhow::Result<Vec<Token>> {
+        let Some(roles) = &self.layout.roles else { return Ok(Vec::new()) };
+        let unchanged = self.name_of(&roles.tokens).filter(|name| !self.changes(name));
+        token_file::read(&unchanged.map_or_else(|| roles.tokens.clone(), |name| Path::new(ETC).join(name)))
+    }
+
+    /// Refuses the bundle of another store, unless that one's data may be set aside.
+    pub fn ensure_same_store(&self, may_set_aside: bool) -> anyhow::Result<()> {
+        let is_same = self.installed.is_some() || self.before.is_some();
+        ensure!(
+            is_same || (!units::servers_run()? && (may_set_aside || data::folders()?.is_empty())),
+            "this machine has another store, and nothing was changed: install that store's bundle. To give it up, stop and disable \
+             its units, and move its folders out of {DATA}"
+        );
+        Ok(())
+    }
+
+    /// Refuses a bundle from an outdated folder.
+    pub fn ensure_current(&self) -> anyhow::Result<()> {
+        let Some(installed) = &self.installed else { return Ok(()) };
+        installed.admit(&self.bundle)?;
+        installed.admit_tokens(self.token_file().as_ref(), &self.wanted_tokens()?)
+    }
+
+    /// Removes the tokens that the bundle lacks, and changes nothing else.
+    pub fn revoke_tokens(&self) -> anyhow::Result<()> {
+        let (Some(mut record), Some(before)) = (self.installed.clone(), self.token_file()) else { return Ok(()) };
+        let (wanted, path) = (self.wanted_tokens()?, Path::new(ETC).join(&before.name));
+        let old = fs::read(&path)?;
+        if !record.has_installed(&before.name, &old) {
+            say!("this machine's version of {} is kept as {}", path.display(), files::keep_copy(&path, &old)?);
+        }
+        token_file::retain(&path, |hash| wanted.iter().any(|token| token.sha256 == hash))?;
+        record.note_tokens(Some(&before), &token_file::read(&path)?);
+        record.hashes.insert(before.name, sha256(&fs::read(&path)?));
+        record.write(ETC.as_ref())
+    }
+
+    /// Puts the files in place, and lets the replica begin as `start` says. A restore moves the old data into the folder `aside`.
+    /// Returns the installed layout. It starts nothing.
+    pub fn install(&self, user: User, start: Start, backup: Option<File>, aside: &str) -> anyhow::Result<Layout> {
+        let (before, after) = (self.token_file(), self.wanted_tokens()?);
+        if start != Start::AsItIs {
+            units::stop_all()?;
+        }
+        let has_moved = start == Start::Restore && aside::set_aside(aside)?;
+        if let Some(replica) = self.replica().filter(|_| start == Start::NewStore || backup.is_some()) {
+            // On a new machine, the user did not exist when the bundle was opened.
+            unpack(&self.bundle, self.unpacked.path(), user.gid)?;
+            let staged = data::stage(&self.layout, replica, backup, user);
+            if staged.is_err() && has_moved {
+                aside::move_back(aside).context("the backup could not be staged")?;
+                say!("the old data is back in its place");
+            }
+            staged?;
+        }
+        if has_moved {
+            say!("the old data is kept in {DATA}/{aside}: see \"Undo a restore\" in the manual");
+        }
+        files::place(&self.bundle.files, self.installed.as_ref(), self.edits, ETC.as_ref(), user.gid)?;
+        let dropped = self.dropped();
+        dropped.iter().try_for_each(|name| fs::remove_file(Path::new(ETC).join(name)))?;
+        if dropped.contains(&FIREWALL) || self.bundle.files.contains_key(Path::new(FIREWALL)) {
+            firewall::load()?;
+        }
+        let mut record = self.installed.clone().unwrap_or_default();
+        record.note_bundle(&self.bundle, &self.layout.cluster);
+        record.note_tokens(before.as_ref(), &after);
+        record.write(ETC.as_ref())?;
+        Ok(Layout::load(INSTALLED_LAYOUT)?)
+    }
+}
+
+/// The checks and the staging of data run as the servers' user, whose `group` must read these files.
+fn unpack(bundle: &Bundle, folder: &Path, group: u32) -> anyhow::Result<()> {
+    files::place(&bundle.files, None, Edits::Replace, folder, group)?;
+    chown(folder, None, Some(group))?;
+    Ok(fs::set_permissions(folder, Permissions::from_mode(0o750))?)
+}

@@ -1,0 +1,79 @@
+//! Data that a restore has replaced. It stays on its disk, in a folder with a date, because the data folder may be a mount point.
+
+use std::{
+    fs::{self, DirBuilder},
+    os::unix::fs::DirBuilderExt,
+    path::{Path, PathBuf},
+    time::SystemTime,
+};
+
+use anyhow::{Context, ensure};
+
+use super::{data, plan::Contents, system::DATA};
+
+const PREFIX: &str = "before.";
+
+/// As `before.2026-12-24T143000Z`. scp would take what precedes a colon for a host.
+pub fn new_name() -> String {
+    format!("{PREFIX}{}", humantime::format_rfc3339_seconds(SystemTime::now())).replace(':', "")
+}
+
+fn path(name: &str) -> anyhow::Result<PathBuf> {
+    ensure!(name.starts_with(PREFIX) && !name.contains('/'), "name a folder in {DATA}, such as {}", new_name());
+    Ok(Path::new(DATA).join(name))
+}
+
+fn move_into(folder: &Path, target: &Path) -> anyhow::Result<()> {
+    fs::rename(folder, target.join(folder.file_name().unwrap_or_default()))
+        .with_context(|| format!("cannot move {}: if it is a mount point, move its contents", folder.display()))
+}
+
+/// Moves the data of the stopped replicas into the folder `name`. Returns whether there was any.
+pub fn set_aside(name: &str) -> anyhow::Result<bool> {
+    let (folders, aside) = (data::folders()?, path(name)?);
+    for folder in &folders {
+        DirBuilder::new().recursive(true).mode(0o700).create(&aside)?;
+        move_into(folder, &aside)?;
+    }
+    Ok(!folders.is_empty())
+}
+
+/// The reverse of [`set_aside`]. The empty folder stays, and tells a repeated `--put-back` that this machine is done.
+pub fn move_back(name: &str) -> anyhow::Result<()> {
+    for entry in fs::read_dir(path(name)?)? {
+        let (entry, data) = (entry?, Path::new(DATA));
+        let unused = data.join(entry.file_name());
+        if unused.exists() && data::contents(&unused)? != Contents::Data {
+            fs::remove_dir_all(unused)?;
+        }
+        move_into(&entry.path(), data)?;
+    }
+    Ok(())
+}
+
+/// Whether the folder `name` still has to be moved back. Fails unless it has or had the data of `replica`.
+pub fn waits(name: &str, replica: &str) -> anyhow::Result<bool> {
+    let aside = path(name)?;
+    if fs::read_dir(&aside).is_ok_and(|mut entries| entries.next().is_none()) {
+        return Ok(false);
+    }
+    ensure!(
+        data::contents(&aside.join(replica))? == Contents::Data,
+        "{} has no data of {replica}; this machine has [{}]. If only some machines have the folder, make a backup from it with \
+         catalog-raft --rescue, and restore that",
+        aside.display(),
+        all().join(", ")
+    );
+    Ok(true)
+}
+
+fn all() -> Vec<String> {
+    let names =
+        fs::read_dir(DATA).into_iter().flatten().flatten().map(|it| it.file_name().to_string_lossy().into_owned());
+    names.filter(|name| name.starts_with(PREFIX)).collect()
+}
+
+pub fn remove_empty() {
+    // This succeeds only for an empty folder.
+    all().iter().for_each(|name| drop(fs::remove_dir(Path::new(DATA).join(name))));
+}

@@ -1,0 +1,56 @@
+//! What a replica's folder has, and what it begins with. `catalog-raft` does the work.
+
+use std::{
+    fs::{self, File},
+    path::{Path, PathBuf},
+    process::Command,
+};
+
+use anyhow::{Context, ensure};
+use cluster_config::{CatalogNode, Layout};
+
+use super::{
+    plan::Contents,
+    system::{DATA, User, output, program},
+};
+
+/// The program shows its progress, and can ask questions.
+pub(super) fn run(command: &mut Command) -> anyhow::Result<()> {
+    let status = command.status().with_context(|| format!("cannot run {}", command.get_program().display()))?;
+    ensure!(status.success(), "no data was moved or replaced: correct that, and run this again");
+    Ok(())
+}
+
+pub fn contents(folder: &Path) -> anyhow::Result<Contents> {
+    Ok(match output(Command::new(program("catalog-raft")?).arg("--inspect").arg(folder))?.as_str() {
+        "Empty" => Contents::Empty,
+        "Staged" => Contents::Staged,
+        _ => Contents::Data,
+    })
+}
+
+/// The folders of replicas that have data.
+pub fn folders() -> anyhow::Result<Vec<PathBuf>> {
+    let mut found = Vec::new();
+    if !Path::new(DATA).try_exists()? {
+        return Ok(found);
+    }
+    for entry in fs::read_dir(DATA)? {
+        let path = entry?.path();
+        let id = path.file_name().and_then(|name| name.to_str()?.strip_prefix("catalog-")?.parse::<u64>().ok());
+        if id.is_some() && contents(&path)? == Contents::Data {
+            found.push(path);
+        }
+    }
+    Ok(found)
+}
+
+/// Lets the replica's next start begin with `backup`, or else with a new store.
+pub fn stage(layout: &Layout, replica: &CatalogNode, backup: Option<File>, user: User) -> anyhow::Result<()> {
+    let mut command = user.command(program("catalog-raft")?);
+    command.arg("-c").args(&layout.file).args(["-i", &replica.id.to_string(), "--run-dir", DATA]);
+    run(match backup {
+        Some(backup) => command.args(["--restore", "-"]).stdin(backup),
+        None => command.arg("--new-store"),
+    })
+}

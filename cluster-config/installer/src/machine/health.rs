@@ -1,0 +1,162 @@
+//! Whether a machine serves, and whether the others can do without it.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{bail, ensure};
+use cluster_config::Layout;
+use futures::future::join_all;
+use server_kit::{
+    probe, say,
+    security::{inspect, report, token_file, transport},
+};
+use tokio::{
+    net::TcpStream,
+    time::{sleep, timeout},
+};
+
+use super::{Machine, units};
+use crate::bundle;
+
+pub const TIMEOUT_SECONDS: u64 = 300;
+const POLL: Duration = Duration::from_millis(300);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
+const LOG_INTERVAL: Duration = Duration::from_secs(5);
+/// An election or a slow response makes a healthy replica fail a single check.
+const ELECTION: Duration = Duration::from_secs(3);
+/// How long other replicas get to become ready before this one restarts.
+const OTHERS_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// Repeats `check` until it succeeds. Its error says what is awaited.
+pub async fn wait(
+    limit: Duration,
+    mut check: impl AsyncFnMut() -> anyhow::Result<Result<(), String>>,
+) -> anyhow::Result<()> {
+    let (began, mut said) = (Instant::now(), Instant::now());
+    while let Err(why) = check().await? {
+        ensure!(began.elapsed() < limit, "waited {} s for {why}", limit.as_secs());
+        if said.elapsed() >= LOG_INTERVAL {
+            say!("waiting for {why}");
+            said = Instant::now();
+        }
+        sleep(POLL).await;
+    }
+    Ok(())
+}
+
+/// Fails if a unit has ended. Otherwise it says which server is not ready, or does not use the installed tokens and certificates.
+pub async fn serves(layout: &Layout, host: &str) -> anyhow::Result<Result<(), String>> {
+    let checked = async {
+        for node in bundle::nodes_on(layout, host) {
+            probe::ready(layout, &node).await.map_err(|why| format!("{node}: {why}"))?;
+        }
+        has_reloaded(layout, host).await
+    };
+    let checked = checked.await;
+    units::ensure_running(&units::of_host(layout, host)).map(|()| checked)
+}
+
+/// Says which running server of `host` does not use the installed tokens and authorities. Only a replica's certificate may ask.
+pub async fn has_reloaded(layout: &Layout, host: &str) -> Result<(), String> {
+    let Ok(transport) = transport::of_tool(layout) else { return Ok(()) };
+    let nodes = bundle::nodes_on(layout, host);
+    let mut own = layout.clone();
+    own.catalogs.retain(|node| nodes.contains(&node.name));
+    [&mut own.orders, &mut own.frontends].into_iter().for_each(|all| all.retain(|node| nodes.contains(&node.name)));
+    let tokens = layout.roles.as_ref().map(|roles| token_file::read(&roles.tokens).map(|all| token_file::digest(&all)));
+    let (tokens, authorities) =
+        (tokens.transpose().map_err(|error| format!("{error:#}"))?, report::local_authorities(layout));
+    for (node, report) in inspect::reports(&own, &transport, None).await {
+        let report = match report {
+            Ok(report) => report,
+            Err(_) if !units::runs(&units::of_node(node)) => continue,
+            Err(error) => return Err(format!("{node}: {error:#}")),
+        };
+        let has_authorities = authorities.as_ref().is_none_or(|(_, all)| *all == report.authorities);
+        if report.tokens != tokens || !has_authorities || !report.failing.is_empty() {
+            return Err(format!("{node} to read its tokens and certificates"));
+        }
+    }
+    Ok(())
+}
+
+/// Says which server of another machine cannot open a connection to a running one of `host`, as after a mistake in its firewall.
+pub async fn is_reached(layout: &Layout, host: &str) -> Result<(), String> {
+    let Ok(transport) = transport::of_tool(layout) else { return Ok(()) };
+    let own =
+        Vec::from_iter(bundle::nodes_on(layout, host).into_iter().filter(|node| units::runs(&units::of_node(node))));
+    for (node, report) in inspect::fresh_reports(layout, &transport).await {
+        let peers = report.map(|report| report.peers).unwrap_or_default();
+        if let Some((peer, _)) = peers.iter().find(|(peer, is_reached)| !is_reached && own.contains(peer)) {
+            return Err(format!("{node} to reach {peer} through this machine's firewall"));
+        }
+    }
+    Ok(())
+}
+
+/// Says why the store is not archived, as the replica of `host` knows it.
+pub async fn is_archived(layout: &Layout, host: &str) -> Result<(), String> {
+    let replica = layout.catalogs.iter().find(|node| bundle::host_of(layout, &node.name) == host);
+    let Some(replica) = replica.filter(|_| layout.archive.is_some()) else { return Ok(()) };
+    let status = probe::status(layout, &replica.name).await.ok_or("the replica's status")?;
+    let archive = status.archive.ok_or("a restart of the replica")?;
+    let problem =
+        archive.problem.or_else(|| (archive.revision.unwrap_or(0) == 0).then(|| "it has no base yet".to_owned()));
+    problem.map_or(Ok(()), |problem| Err(format!("the archive: {problem}")))
+}
+
+/// Whether the replica `name` is ready. During a change, some replicas have the installed layout and others the new one.
+async fn is_ready(machine: &Machine, name: &str) -> bool {
+    let asked = machine.before.iter().chain([&machine.layout]).map(|layout| probe::ready(layout, name));
+    join_all(asked).await.iter().any(Result::is_ok)
+}
+
+pub async fn replica_is_ready(machine: &Machine) -> bool {
+    let Some(replica) = machine.replica().filter(|it| units::runs(&units::of_node(&it.name))) else { return false };
+    let check = async || Ok(if is_ready(machine, &replica.name).await { Ok(()) } else { Err(String::new()) });
+    wait(ELECTION, check).await.is_ok()
+}
+
+/// Fails if a restart of this machine's replica would stop the sales. With fewer than three replicas each restart does.
+pub async fn ensure_majority_without(machine: &Machine) -> anyhow::Result<()> {
+    let all = &machine.layout.catalogs;
+    if all.len() < 3 || !replica_is_ready(machine).await {
+        return Ok(());
+    }
+    let check = async || {
+        let others = all.iter().filter(|node| Some(*node) != machine.replica());
+        let asked = others.map(async |node| (!is_ready(machine, &node.name).await).then_some(node.name.as_str()));
+        let unready = Vec::from_iter(join_all(asked).await.into_iter().flatten());
+        Ok(if all.len() - unready.len() - 1 > all.len() / 2 { Ok(()) } else { Err(unready.join(" and ")) })
+    };
+    if let Err(error) = wait(OTHERS_TIMEOUT, check).await {
+        bail!(
+            "a restart of this machine would take the majority away, so it was not changed: {error}. Repair or replace that first"
+        );
+    }
+    Ok(())
+}
+
+async fn listens(address: &str) -> bool {
+    matches!(timeout(CONNECT_TIMEOUT, TcpStream::connect(address)).await, Ok(Ok(_)))
+}
+
+/// The machines whose replicas do not listen.
+pub async fn absent(layout: &Layout) -> Vec<&str> {
+    let tried = layout
+        .catalogs
+        .iter()
+        .map(async |node| (!listens(&node.peer).await).then(|| bundle::host_of(layout, &node.name)));
+    join_all(tried).await.into_iter().flatten().collect()
+}
+
+/// Whether the first replica has a backup, and waits for the others. Only then does it listen without responding.
+pub async fn founder_waits(layout: &Layout) -> bool {
+    let (founder, began) = (&layout.catalogs[0], Instant::now());
+    while listens(&founder.peer).await && probe::status(layout, &founder.name).await.is_none() {
+        if began.elapsed() >= ELECTION {
+            return true;
+        }
+        sleep(POLL).await;
+    }
+    false
+}

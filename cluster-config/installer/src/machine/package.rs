@@ -1,0 +1,73 @@
+//! A Debian package or a tarball that `apply` has uploaded and unpacked, so that its programs can check a bundle before it is installed.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    process::{Command, Stdio},
+};
+
+use anyhow::{Context, ensure};
+use serde::{Deserialize, Serialize};
+
+use super::system::output;
+
+/// Where the scripts of `ssh.rs` put it.
+const FOLDER: &str = "/var/cache/catalog-store/package";
+pub const PROGRAMS: [&str; 5] = ["catalog-raft", "order", "frontend", "cluster-config", "catalogctl"];
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Package {
+    Debian,
+    Tarball,
+}
+
+impl Package {
+    /// The folder of the unpacked programs.
+    pub fn unpacked(self) -> PathBuf {
+        Path::new(FOLDER).join(if self == Self::Debian { "root/usr/bin" } else { "root/bin" })
+    }
+
+    pub fn destination(self) -> &'static Path {
+        Path::new(if self == Self::Debian { "/usr/bin" } else { "/usr/local/bin" })
+    }
+
+    /// The version, unless this machine has these very programs. It compares their bytes, because a failed upgrade leaves the old
+    /// programs under the new package's name.
+    pub fn pending(self) -> anyhow::Result<Option<String>> {
+        let other = if self == Self::Debian { Self::Tarball } else { Self::Debian };
+        ensure!(
+            self == Self::Tarball || !other.destination().join(PROGRAMS[0]).exists(),
+            "this machine was installed from the tarball, whose programs would hide the package's: give --package a tarball"
+        );
+        let is_installed = |name: &&str| {
+            let [new, old] = [&self.unpacked(), self.destination()].map(|folder| fs::read(folder.join(name)).ok());
+            new.is_some() && new == old
+        };
+        if PROGRAMS.iter().all(is_installed) {
+            return Ok(None);
+        }
+        let version = output(Command::new(self.unpacked().join(PROGRAMS[0])).arg("--version"));
+        Ok(version.context("the package's programs do not run on this machine")?.rsplit(' ').next().map(str::to_owned))
+    }
+
+    /// It restarts nothing.
+    pub fn install(self) -> anyhow::Result<()> {
+        let mut command = match self {
+            Self::Debian => Command::new("apt-get"),
+            Self::Tarball => Command::new(Path::new(FOLDER).join("root/install")),
+        };
+        if self == Self::Debian {
+            command.args(["install", "--yes", "--reinstall", "--allow-downgrades", "-o", "DPkg::Lock::Timeout=300"]);
+            command.arg(Path::new(FOLDER).join("package.deb")).env("DEBIAN_FRONTEND", "noninteractive");
+            // An earlier package has no exception for its units.
+            command.env("NEEDRESTART_SUSPEND", "1");
+        }
+        output(command.stdin(Stdio::null()))?;
+        ensure!(
+            self.pending()?.is_none(),
+            "{} does not have the package's programs after its installation",
+            self.destination().display()
+        );
+        Ok(())
+    }
+}

@@ -1,0 +1,183 @@
+//! Makes `catalog-store.service` cover the units that the layout gives a host, and finds those that need a restart.
+
+use std::{
+    fs,
+    path::{Path, PathBuf},
+    process::Command,
+    time::{Duration, SystemTime},
+};
+
+use anyhow::{Context, bail, ensure};
+use cluster_config::{ArchiveUrl, Layout, file::replace};
+use http_api::hint::unit;
+use rustix::time::{ClockId, clock_gettime};
+use server_kit::{say, server::status_text};
+
+use super::system::{BACKUPS, ETC, output};
+use crate::bundle::{self, ARCHIVE_CA, ARCHIVE_ENV};
+
+const ALL: &str = "catalog-store.service";
+pub const ARCHIVER: &str = "catalog-store-archive.service";
+const TIMER: &str = "catalog-store-backup.timer";
+const DRILL_TIMER: &str = "catalog-store-verify.timer";
+const SERVERS: [&str; 3] = ["catalog-raft@*.service", "order@*.service", "frontend@*.service"];
+
+pub(super) fn systemctl<'a>(arguments: impl IntoIterator<Item = &'a str>) -> anyhow::Result<String> {
+    output(Command::new("systemctl").args(arguments))
+}
+
+pub fn servers_run() -> anyhow::Result<bool> {
+    Ok(!systemctl(["list-units", "--no-legend", "--state=active,activating"].into_iter().chain(SERVERS))?.is_empty())
+}
+
+pub fn stop_all() -> anyhow::Result<()> {
+    systemctl(["stop", ALL].into_iter().chain(SERVERS)).map(drop)
+}
+
+/// Ends sales, and leaves the archiver time for the last of them.
+pub fn stop_selling() -> anyhow::Result<()> {
+    systemctl(["stop"].into_iter().chain(SERVERS.into_iter().skip(1))).map(drop)
+}
+
+pub fn disable_all() -> anyhow::Result<()> {
+    stop_all().and_then(|()| systemctl(["disable", ALL]).map(drop))
+}
+
+pub fn runs(unit: &str) -> bool {
+    systemctl(["is-active", unit]).is_ok()
+}
+
+pub fn archiver_runs() -> bool {
+    runs(ARCHIVER)
+}
+
+pub fn of_node(node: &str) -> String {
+    unit(node) + ".service"
+}
+
+/// The units of `host`. That of a replica is the first.
+pub fn of_host(layout: &Layout, host: &str) -> Vec<String> {
+    let mut units = Vec::from_iter(bundle::nodes_on(layout, host).iter().map(|node| of_node(node)));
+    // Backups use the replica's certificate.
+    if units.first().is_some_and(|first| is_replica(first)) {
+        units.push(if layout.archive.is_some() { ARCHIVER } else { TIMER }.to_owned());
+    }
+    units.extend((bundle::drill_host(layout) == Some(host)).then(|| DRILL_TIMER.to_owned()));
+    units
+}
+
+pub fn is_replica(unit: &str) -> bool {
+    unit.starts_with("catalog-raft@")
+}
+
+pub fn shown(units: &[String]) -> String {
+    units.join(", ").replace(".service", "")
+}
+
+/// The files that the archiver reads at its start, beside the layout, by their names in a bundle. Unlike the servers, it reloads none.
+pub fn archivers_files(layout: &Layout, host: &str) -> Vec<PathBuf> {
+    let top = layout.file.as_deref().and_then(Path::parent).unwrap_or(Path::new(""));
+    let folder = layout.tls.as_ref().and_then(|tls| tls.folder.strip_prefix(top).ok()).unwrap_or(Path::new(""));
+    let own = bundle::nodes_on(layout, host).into_iter().next().unwrap_or_default();
+    let certificates = [cluster_tls::AUTHORITIES.to_owned(), format!("{own}.crt")].map(|name| folder.join(name));
+    certificates.into_iter().chain([ARCHIVE_ENV, ARCHIVE_CA].map(PathBuf::from)).collect()
+}
+
+/// The running units whose settings are not those of `layout`, or whose program was replaced. It asks the processes and not a record,
+/// so it is right after an interrupted change too.
+pub fn outdated(layout: &Layout, host: &str) -> anyhow::Result<Vec<String>> {
+    let servers = bundle::nodes_on(layout, host).into_iter().map(|node| (of_node(&node), node));
+    let archiver = layout.archive.as_ref().map(|_| (ARCHIVER.to_owned(), "archiver".to_owned()));
+    let mut found = Vec::new();
+    for (unit, node) in servers.chain(archiver).filter(|(unit, _)| runs(unit)) {
+        let property = |name| systemctl(["show", "--value", "--property", name, &unit]);
+        let program = fs::read_link(format!("/proc/{}/exe", property("MainPID")?)).unwrap_or_default();
+        let started = Duration::from_micros(property("ExecMainStartTimestampMonotonic")?.parse()?);
+        let started =
+            SystemTime::now() - Duration::try_from(clock_gettime(ClockId::Monotonic))?.saturating_sub(started);
+        let is_newer = |name: &PathBuf| {
+            fs::metadata(Path::new(ETC).join(name)).and_then(|it| it.modified()).is_ok_and(|at| at > started)
+        };
+        if property("StatusText")? != status_text(layout, &node)
+            || program.to_string_lossy().ends_with(" (deleted)")
+            || (unit == ARCHIVER && archivers_files(layout, host).iter().any(is_newer))
+        {
+            found.push(unit);
+        }
+    }
+    Ok(found)
+}
+
+/// Refuses a folder that the archiver's unit cannot use.
+pub fn check_archive_path(path: &Path) -> anyhow::Result<()> {
+    let is_hidden = ["/home", "/root", "/run/user", "/tmp", "/var/tmp"].iter().any(|top| path.starts_with(top));
+    ensure!(
+        !is_hidden,
+        "services cannot see temporary and home folders: put the archive elsewhere, as in file:///mnt/backups"
+    );
+    let is_special = |c: char| c.is_control() || "\"\\%".contains(c);
+    ensure!(
+        !path.to_string_lossy().contains(is_special),
+        "name the archive's folder without quotes, backslashes and %"
+    );
+    Ok(())
+}
+
+/// Starts what does not run, restarts the units `restarts`, and stops what the layout no longer has. Returns the units.
+pub fn start(layout: &Layout, host: &str, restarts: &[String]) -> anyhow::Result<Vec<String>> {
+    let (units, servers) =
+        (of_host(layout, host), Vec::from_iter(bundle::nodes_on(layout, host).iter().map(|node| of_node(node))));
+    if let Some((replica, others)) = servers.split_first().filter(|(first, _)| is_replica(first)) {
+        // Units stop in reverse order, so the last orders are archived.
+        let order = format!("[Unit]\nAfter={replica}\nBefore={}\n", others.join(" "));
+        let folder = match layout.archive.as_ref().map(|archive| &archive.url) {
+            Some(ArchiveUrl::Folder(path)) if !path.starts_with(BACKUPS) => {
+                format!("[Unit]\nRequiresMountsFor=\"{0}\"\n[Service]\nReadWritePaths=\"{0}\"\n", path.display())
+            }
+            _ => String::new(),
+        };
+        // Sales must not wait for a mount.
+        let first = if folder.is_empty() { &order } else { &format!("[Unit]\nAfter={replica}\n{folder}") };
+        configure(ARCHIVER, &format!("{first}[Service]\nEnvironment=CATALOG_STORE_TAKE_TURNS=true\n"))?;
+        configure("catalog-store-verify.service", &folder)?;
+    }
+    for old in systemctl(["show", "--value", "--property=Wants", ALL])?.split_whitespace() {
+        let is_ours = ["catalog-", "order@", "frontend@"].iter().any(|prefix| old.starts_with(prefix));
+        if is_ours && !units.iter().any(|unit| unit == old) {
+            systemctl(["disable", "--now", old])?;
+            let _ = systemctl(["reset-failed", old]);
+            say!("stopped {old}, which the layout no longer has");
+        }
+    }
+    configure(ALL, &format!("[Unit]\nWants={}\n", units.join(" ")))?;
+    systemctl(["daemon-reload"])?;
+    systemctl(["enable", ALL])?;
+    let restarts = Vec::from_iter(restarts.iter().filter(|unit| units.contains(unit)).map(String::as_str));
+    let restarted =
+        if restarts.is_empty() { Ok(String::new()) } else { systemctl(["restart"].into_iter().chain(restarts)) };
+    let started = restarted.and(systemctl(["start", ALL].into_iter().chain(units.iter().map(String::as_str))));
+    ensure_running(&units)?;
+    started?;
+    say!("{ALL} runs {}", shown(&units));
+    Ok(units)
+}
+
+fn configure(unit: &str, settings: &str) -> anyhow::Result<()> {
+    let folder = Path::new("/etc/systemd/system").join(format!("{unit}.d"));
+    let text =
+        format!("# cluster-config install rewrites this file. For your own settings, use systemctl edit.\n{settings}");
+    fs::create_dir_all(&folder)
+        .and_then(|()| replace(&folder.join("bundle.conf"), text, 0o644))
+        .with_context(|| format!("cannot write to {}", folder.display()))
+}
+
+/// Fails with the log of a unit that has ended.
+pub fn ensure_running(units: &[String]) -> anyhow::Result<()> {
+    for unit in units {
+        if !runs(unit) {
+            let log = output(Command::new("journalctl").args(["--output=cat", "--lines=8", "--unit", unit]))?;
+            bail!("{unit} does not run. Its log ends:\n{log}");
+        }
+    }
+    Ok(())
+}

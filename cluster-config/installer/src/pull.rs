@@ -1,0 +1,137 @@
+//! `pull`: brings the operator's folder up to date from the machines, or makes a new one if it is lost. The machines have everything
+//! but the authority's key and the archive's.
+
+use std::{
+    collections::BTreeMap,
+    fs::{self, DirBuilder},
+    io,
+    os::unix::fs::DirBuilderExt,
+    path::{Path, PathBuf},
+};
+
+use anyhow::{Context, ensure};
+use cluster_authority::Authority;
+use cluster_config::{Layout, file::replace};
+use cluster_tls::AUTHORITIES;
+use server_kit::{say, security::token_file};
+
+use crate::{
+    bundle::{self, ARCHIVE_KEY, LAYOUT, MACHINES, NEW_STORE},
+    host,
+    machine::files::{keep_copy, read},
+    ssh,
+    step::messages::{Export, Request},
+};
+
+#[derive(Debug, clap::Args)]
+pub struct Pull {
+    /// One of the machines, if the folder is lost or knows none of them.
+    #[arg(value_name = "HOST", value_parser = host::parse)]
+    host: Option<String>,
+}
+
+impl Pull {
+    /// `layout` need not exist.
+    pub fn run(&self, layout: &Path) -> anyhow::Result<()> {
+        let own = layout.exists().then(|| Layout::load(&layout.to_string_lossy())).transpose()?;
+        let hosts = self.host.iter().cloned().chain(own.iter().flat_map(bundle::hosts));
+        let mut exports = collect(hosts.collect(), layout)?;
+        if let Some(own) = &own {
+            exports.retain(|(_, its)| its.cluster == own.cluster);
+        }
+        // The newest is last, so that its files win.
+        exports.sort_by_key(|(export, _)| export.bundle.serial);
+        let (_, newest) = exports
+            .last()
+            .context("no machine of this store has responded: name one, as in cluster-config pull 10.1.0.11")?;
+        let (hosts, cluster, folder) =
+            (bundle::hosts(newest), newest.cluster.clone(), layout.parent().unwrap_or(Path::new("")));
+        let tls = newest.tls.as_ref().context("the machines' layout has no [tls]")?.folder.clone();
+        exports.retain(|(export, its)| hosts.contains(&export.bundle.host) && its.cluster == cluster);
+        let exports = Vec::from_iter(exports.into_iter().map(|(export, _)| export));
+        let files =
+            exports.iter().flat_map(|export| &export.bundle.files).map(|(name, text)| (folder.join(name), text));
+        let files = BTreeMap::<PathBuf, &String>::from_iter(files);
+
+        let authority =
+            own.as_ref().and_then(|own| Authority::open(own).ok()).map(|authority| authority.home().to_owned());
+        ensure!(
+            authority.is_none()
+                || read(&tls.join(AUTHORITIES))?.as_deref()
+                    == files.get(&tls.join(AUTHORITIES)).map(|text| text.as_bytes()),
+            "the machines trust another certificate authority than this folder has, so nothing was changed. Use the copy that \
+             exchanged it. If that is lost, move this folder away, and see \"The operator's folder\" in the manual"
+        );
+        let is_shared = |path: &Path| !path.starts_with(&tls) && path != folder.join(ARCHIVE_KEY);
+        for (path, text) in files.iter().filter(|(path, _)| is_shared(path)) {
+            update(if **path == folder.join(LAYOUT) { layout } else { path }, text)?;
+        }
+        keep_common_tokens(&exports, folder)?;
+        for Export { bundle, .. } in &exports {
+            bundle.write(&folder.join(MACHINES))?;
+            // Otherwise the next apply would undo a renewal.
+            let issued = authority.as_ref().map(|home| home.join("hosts").join(&bundle.host)).filter(|it| it.exists());
+            for (name, text) in bundle.files.iter().filter(|(name, _)| folder.join(name).starts_with(&tls)) {
+                issued
+                    .as_ref()
+                    .zip(name.file_name())
+                    .map(|(to, name)| replace(&to.join(name), text, 0o600))
+                    .transpose()?;
+            }
+        }
+        let _ = fs::remove_file(folder.join(NEW_STORE));
+        match authority {
+            Some(_) => say!("the folder is up to date. Make your change again, and run cluster-config apply"),
+            None => say!(
+                "the folder lacks the certificate authority and {ARCHIVE_KEY}: continue with \"The operator's folder\" in the manual"
+            ),
+        }
+        Ok(())
+    }
+}
+
+/// Asks `hosts`, and the other machines that their layouts name. Each layout is read as if it were at `path`.
+fn collect(mut hosts: Vec<String>, path: &Path) -> anyhow::Result<Vec<(Export, Layout)>> {
+    let (mut exports, mut asked) = (Vec::new(), Vec::new());
+    while let Some(host) = hosts.iter().find(|host| !asked.contains(*host)).cloned() {
+        say!("reading {host}");
+        match ssh::ask::<Option<Export>>(&host, &Request::Export, io::empty()) {
+            Ok(Some(export)) => {
+                ensure!(export.bundle.is_whole(), "{host} has sent a bundle that is not whole");
+                let layout = Layout::parse(&export.bundle.files[Path::new(LAYOUT)], path)?;
+                asked.push(export.bundle.host.clone());
+                hosts.extend(bundle::hosts(&layout));
+                exports.push((export, layout));
+            }
+            Ok(None) => say!("{host} has no bundle installed"),
+            Err(error) => say!("WARNING: {host} was not read, and may have a later change: {error:#}"),
+        }
+        asked.push(host);
+    }
+    Ok(exports)
+}
+
+fn update(path: &Path, text: &str) -> anyhow::Result<()> {
+    match read(path)? {
+        Some(old) if old == text.as_bytes() => return Ok(()),
+        Some(old) => say!("{} is the machines' now; yours is kept as {}", path.display(), keep_copy(path, &old)?),
+        None => say!("{} is new", path.display()),
+    }
+    path.parent().map(|folder| DirBuilder::new().recursive(true).mode(0o700).create(folder)).transpose()?;
+    replace(path, text, 0o600).with_context(|| format!("cannot write {}", path.display()))
+}
+
+/// A token that one machine lacks may have been removed there, and must not come back.
+fn keep_common_tokens(exports: &[Export], folder: &Path) -> anyhow::Result<()> {
+    let Some((name, _)) = exports.last().and_then(|newest| newest.tokens.as_ref()) else { return Ok(()) };
+    let is_common =
+        |hash: &str| exports.iter().filter_map(|it| it.tokens.as_ref()).all(|(_, all)| all.iter().any(|it| it == hash));
+    let path = folder.join(name);
+    let dropped =
+        Vec::from_iter(token_file::read(&path)?.into_iter().filter(|it| !is_common(&it.sha256)).map(|it| it.name));
+    if dropped.is_empty() {
+        return Ok(());
+    }
+    say!("these tokens are left out, because some machines lack them: {}", dropped.join(", "));
+    token_file::retain(&path, is_common)
+}

@@ -1,0 +1,143 @@
+//! `cluster-config machine`: does one step of `apply` or `pull` on this machine.
+//!
+//! A step that has begun runs to its end, also if the connection is lost: without a terminal it gets no signal, and its output is
+//! dropped. So an interrupted `apply` leaves each machine changed and healthy, or as it was. The next one waits for the lock.
+
+mod change;
+mod check;
+pub(crate) mod messages;
+mod recover;
+
+use std::{
+    fs,
+    io::{BufRead, stdin},
+    path::Path,
+    time::Duration,
+};
+
+use anyhow::{Context, ensure};
+use cluster_config::Layout;
+use serde_json::{Value, json};
+use server_kit::{say, security::token_file, text::shown_json};
+
+use self::messages::{Export, RESPONSE, Request, Step};
+use crate::{
+    bundle::{self, Bundle, INSTALLED_LAYOUT},
+    host,
+    machine::{
+        Machine, aside,
+        files::Edits,
+        health,
+        package::Package,
+        record::Installed,
+        system::{self, ETC},
+        units,
+    },
+};
+
+/// How long servers may take to read their tokens.
+const RELOAD_TIMEOUT: Duration = Duration::from_secs(15);
+
+/// `set_members` makes the replicas of a layout the voters of their group.
+pub async fn serve(set_members: impl AsyncFnOnce(Layout) -> anyhow::Result<()>) {
+    let response = respond(set_members).await.map_err(|error| format!("{error:#}"));
+    // A login script may have left a line unfinished.
+    say!("\n{RESPONSE}{}", shown_json(&json!(response).to_string()));
+}
+
+async fn respond(set_members: impl AsyncFnOnce(Layout) -> anyhow::Result<()>) -> anyhow::Result<Value> {
+    let mut line = String::new();
+    stdin().lock().read_line(&mut line)?;
+    // The parser's message could quote a key.
+    let request = serde_json::from_str(&line).ok();
+    let request =
+        request.context("this machine's release does not understand the request: upgrade it with --package")?;
+    let _lock = system::lock()?;
+    match request {
+        Request::Export => Ok(json!(export()?)),
+        Request::Retire { cluster, hosts } => Ok(json!(retire(&cluster, &hosts)?)),
+        Request::Step { bundle, package, step } => {
+            ensure!(bundle.is_whole(), "the bundle is not whole");
+            if let Some(package) = package {
+                system::PROGRAMS.get_or_init(|| package.unpacked());
+            }
+            run(&Machine::open(bundle, Edits::Replace)?, package, step, set_members).await
+        }
+    }
+}
+
+async fn run(
+    machine: &Machine,
+    package: Option<Package>,
+    step: Step,
+    set_members: impl AsyncFnOnce(Layout) -> anyhow::Result<()>,
+) -> anyhow::Result<Value> {
+    if !matches!(step, Step::Check { .. }) {
+        // Another operator may have been faster.
+        machine.ensure_current()?;
+    }
+    let host = machine.host();
+    match step {
+        Step::Check { may_set_aside, put_back } => {
+            return Ok(json!(check::report(machine, package, may_set_aside, put_back.as_deref()).await?));
+        }
+        Step::Recover(request) => return Ok(json!(recover::run(machine, *request).await?)),
+        Step::RevokeTokens => {
+            machine.revoke_tokens()?;
+            let layout = machine.before.as_ref().context("no layout is installed")?;
+            health::wait(RELOAD_TIMEOUT, async || Ok(health::has_reloaded(layout, host).await)).await?;
+        }
+        Step::OpenFirewall => change::open_firewall(machine).await?,
+        Step::Install { start, aside, timeout_seconds } => {
+            change::install(machine, package, start, &aside, timeout_seconds.map(Duration::from_secs)).await?;
+        }
+        Step::Members => set_members(machine.layout.clone()).await?,
+        Step::StopSelling if machine.before.is_some() => units::stop_selling()?,
+        Step::Stop if machine.before.is_some() => units::stop_all()?,
+        Step::StopSelling | Step::Stop => {}
+        Step::PutBack { name, aside } => {
+            if machine.replica().map(|replica| aside::waits(&name, &replica.name)).transpose()? == Some(true) {
+                aside::set_aside(&aside)?;
+                aside::move_back(&name)?;
+            }
+        }
+        Step::Confirm { timeout_seconds, is_archived } => {
+            let layout = &Layout::load(INSTALLED_LAYOUT)?;
+            let check = async || {
+                if is_archived {
+                    Ok(health::is_archived(layout, host).await)
+                } else {
+                    health::serves(layout, host).await
+                }
+            };
+            health::wait(Duration::from_secs(timeout_seconds), check).await?;
+        }
+    }
+    Ok(Value::Null)
+}
+
+fn export() -> anyhow::Result<Option<Export>> {
+    let Some(installed) = Installed::read(ETC.as_ref())? else { return Ok(None) };
+    let layout = Layout::load(INSTALLED_LAYOUT)?;
+    let host = bundle::hosts(&layout).into_iter().find(|host| host::is_this_machine(host).unwrap_or(false));
+    let host = host.context("this machine has none of its layout's addresses")?;
+    // A firewall that was made on the machine belongs in the folder too.
+    let names = installed.hashes.keys().cloned().chain([bundle::FIREWALL.into()]);
+    let files =
+        names.filter_map(|name| Some((name.clone(), fs::read_to_string(Path::new(ETC).join(name)).ok()?))).collect();
+    let tokens = layout.roles.map(|roles| {
+        let hashes = token_file::read(&roles.tokens)?.into_iter().map(|token| token.sha256).collect();
+        anyhow::Ok((roles.tokens.strip_prefix(ETC)?.to_owned(), hashes))
+    });
+    let bundle = Bundle { host, serial: installed.serial, ancestors: Some(vec![installed.id()]), files };
+    Ok(Some(Export { bundle, tokens: tokens.transpose()? }))
+}
+
+fn retire(cluster: &str, hosts: &[String]) -> anyhow::Result<bool> {
+    let is_needed = hosts.iter().any(|host| host::is_this_machine(host).unwrap_or(false));
+    let retires = !is_needed && Installed::read(ETC.as_ref())?.is_some_and(|installed| installed.cluster == cluster);
+    if retires {
+        units::disable_all()?;
+    }
+    Ok(retires)
+}

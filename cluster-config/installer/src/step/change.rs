@@ -1,0 +1,130 @@
+//! The steps of `apply` that change a machine. If the machine does not recover, they put its old files back.
+
+use std::{collections::BTreeMap, path::PathBuf, time::Duration};
+
+use anyhow::{Context, anyhow};
+use cluster_config::Layout;
+use server_kit::say;
+use tokio::time::sleep;
+
+use super::check::restarts;
+use crate::{
+    bundle::{self, FIREWALL, INSTALLED_LAYOUT},
+    machine::{
+        Machine, aside, checks,
+        files::{self, Edits},
+        firewall, health,
+        package::Package,
+        plan::Start,
+        previous::{self, Previous},
+        record::Installed,
+        recovery,
+        system::{self, ETC},
+        units,
+    },
+};
+
+/// Running servers read new certificates within this time. Before that, their health says nothing about them.
+const RELOAD: Duration = Duration::from_secs(1);
+/// How long the other machines may take to connect through a new firewall.
+const FIREWALL_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// Without a `timeout` it does not wait, and undoes nothing: the machine cannot serve before others are installed too.
+pub(super) async fn install(
+    machine: &Machine,
+    package: Option<Package>,
+    start: Start,
+    aside: &str,
+    timeout: Option<Duration>,
+) -> anyhow::Result<()> {
+    let (host, pending) = (machine.host(), package.map(Package::pending).transpose()?.flatten());
+    let (package, restarts) = (package.filter(|_| pending.is_some()), restarts(machine, pending.is_some())?);
+    if restarts.iter().any(|unit| units::is_replica(unit)) {
+        health::ensure_majority_without(machine).await?;
+    }
+    let is_founder = bundle::host_of(&machine.layout, &machine.layout.catalogs[0].name) == host;
+    let backup = (start == Start::Restore && is_founder).then(recovery::take).transpose()?;
+    let previous =
+        timeout.filter(|_| machine.before.is_some()).map(|_| Previous::save(machine, package)).transpose()?;
+    let changed = async {
+        if let Some((package, version)) = package.zip(pending) {
+            say!("installing version {version}");
+            package.install()?;
+        }
+        let user = system::prepare()?;
+        // A mount that has failed by itself does not hold up this change. The last step reports it.
+        checks::prepare_folder(machine, user).unwrap_or_else(|error| say!("WARNING: {error:#}"));
+        let layout = &machine.install(user, start, backup, aside)?;
+        aside::remove_empty();
+        if !restarts.is_empty() {
+            say!("restarting {}", units::shown(&restarts));
+        }
+        units::start(layout, host, &restarts)?;
+        let Some(timeout) = timeout else { return Ok(()) };
+        sleep(RELOAD).await;
+        health::wait(timeout, async || health::serves(layout, host).await).await?;
+        if previous.as_ref().is_some_and(|previous| previous.has(FIREWALL)) {
+            health::wait(FIREWALL_TIMEOUT, async || Ok(health::is_reached(layout, host).await)).await?;
+        }
+        anyhow::Ok(())
+    };
+    let changed = changed.await;
+    conclude(machine, changed, previous.zip(timeout)).await
+}
+
+pub(super) async fn open_firewall(machine: &Machine) -> anyhow::Result<()> {
+    let (before, user) = (machine.before.as_ref().context("no layout is installed")?, system::prepare()?);
+    let file = BTreeMap::from_iter(
+        machine.bundle.files.get_key_value(&PathBuf::from(FIREWALL)).map(|(name, text)| (name.clone(), text.clone())),
+    );
+    let previous = Previous::save(machine, None)?;
+    let changed = async {
+        files::place(&file, machine.installed.as_ref(), Edits::Replace, ETC.as_ref(), user.gid)?;
+        if let Some(mut record) = Installed::read(ETC.as_ref())? {
+            record.hashes.extend(machine.bundle.hashes().into_iter().filter(|(name, _)| file.contains_key(name)));
+            record.write(ETC.as_ref())?;
+        }
+        firewall::load()?;
+        // Only the machines that stay must get through.
+        let mut staying = before.clone();
+        let stays = |name: &str| machine.layout.hosts_of(name).eq(before.hosts_of(name));
+        staying.catalogs.retain(|node| stays(&node.name));
+        [&mut staying.orders, &mut staying.frontends].into_iter().for_each(|all| all.retain(|node| stays(&node.name)));
+        health::wait(FIREWALL_TIMEOUT, async || Ok(health::is_reached(&staying, machine.host()).await)).await
+    };
+    let changed = changed.await;
+    conclude(machine, changed, Some((previous, FIREWALL_TIMEOUT))).await
+}
+
+async fn conclude(
+    machine: &Machine,
+    changed: anyhow::Result<()>,
+    undo: Option<(Previous, Duration)>,
+) -> anyhow::Result<()> {
+    let (Err(error), Some((previous, timeout))) = (&changed, undo) else {
+        return changed.inspect(|()| previous::forget());
+    };
+    say!("the machine has not recovered: putting its old files back");
+    let outcome = match put_back(machine.host(), &previous, timeout).await {
+        Ok(()) if previous.package.is_some() => {
+            "Its old files and programs are back, and it serves. Its package manager still names the new version"
+                .to_owned()
+        }
+        Ok(()) => "Its old files are back, and it serves".to_owned(),
+        Err(other) => format!("It does not serve with its old files either: {other:#}"),
+    };
+    Err(anyhow!("{error:#}\n{outcome}"))
+}
+
+async fn put_back(host: &str, previous: &Previous, timeout: Duration) -> anyhow::Result<()> {
+    previous.put_back(system::prepare()?)?;
+    if previous.has(FIREWALL) {
+        firewall::load()?;
+    }
+    let layout = &Layout::load(INSTALLED_LAYOUT)?;
+    // A unit that keeps crashing would wait for its next turn.
+    let mut restarts = units::outdated(layout, host)?;
+    restarts.extend(units::of_host(layout, host).into_iter().filter(|unit| !units::runs(unit)));
+    units::start(layout, host, &restarts)?;
+    health::wait(timeout, async || health::serves(layout, host).await).await
+}

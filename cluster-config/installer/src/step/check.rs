@@ -1,0 +1,121 @@
+//! The first step of `apply`: what a bundle would change on this machine, and whether it would work.
+
+use std::path::Path;
+
+use anyhow::ensure;
+use cluster_config::Layout;
+use server_kit::{
+    probe,
+    security::{inspect, report::local_authorities, transport},
+};
+
+use super::messages::Report;
+use crate::{
+    bundle::FIREWALL,
+    machine::{
+        Machine, aside, checks, data, differences, health,
+        package::Package,
+        plan::Contents,
+        previous, recovery,
+        system::DATA,
+        units::{self, ARCHIVER},
+    },
+};
+
+pub(super) async fn report(
+    machine: &Machine,
+    package: Option<Package>,
+    may_set_aside: bool,
+    put_back: Option<&str>,
+) -> anyhow::Result<Report> {
+    let text = |error: anyhow::Error| format!("{error:#}");
+    recovery::clear()?;
+    let (wanted, accepted) =
+        (machine.wanted_tokens()?, machine.token_file().map(|file| file.tokens).unwrap_or_default());
+    let removed = accepted.into_iter().filter(|old| wanted.iter().all(|token| token.sha256 != old.sha256));
+    let mut report = Report {
+        stale: machine.ensure_current().err().map(text),
+        removed_tokens: removed.map(|token| token.name).collect(),
+        changes_firewall: machine.changes(FIREWALL),
+        was_installed: machine.installed.is_some(),
+        ..Report::default()
+    };
+    let checked = async {
+        machine.ensure_same_store(may_set_aside)?;
+        describe(machine, package, &mut report)?;
+        ensure_common_authority(machine)?;
+        put_back.zip(machine.replica()).map(|(name, replica)| aside::waits(name, &replica.name)).transpose()?;
+        report.archive_problem = checks::all(machine).await?;
+        look_at_replica(machine, &mut report).await
+    };
+    report.problem = checked.await.err().map(text);
+    Ok(report)
+}
+
+fn describe(machine: &Machine, package: Option<Package>, report: &mut Report) -> anyhow::Result<()> {
+    let version = package.map(Package::pending).transpose()?.flatten();
+    let restarts = restarts(machine, version.is_some())?;
+    let starts =
+        Vec::from_iter(units::of_host(&machine.layout, machine.host()).into_iter().filter(|unit| !units::runs(unit)));
+    report.changes.extend(version.map(|version| format!("gets version {version}")));
+    report.changes.extend(differences::describe(machine)?);
+    for (verb, units) in [("restarts", &restarts), ("starts", &starts)] {
+        report.changes.extend((!units.is_empty()).then(|| format!("{verb} {}", units::shown(units))));
+    }
+    report.restarts_replica = restarts.iter().any(|unit| units::is_replica(unit));
+    let is_recorded = machine.installed.as_ref().is_some_and(|it| machine.bundle.lineage().last() == Some(&it.id()));
+    report.is_current = report.changes.is_empty() && is_recorded && !previous::exists();
+    Ok(())
+}
+
+/// The units that must restart once the bundle, and perhaps a package, is installed.
+pub(super) fn restarts(machine: &Machine, has_new_programs: bool) -> anyhow::Result<Vec<String>> {
+    let (layout, host) = (&machine.layout, machine.host());
+    let outdated = units::outdated(layout, host)?;
+    let has_new_files = units::archivers_files(layout, host).iter().any(|name| machine.changes(name));
+    let restarts = |unit: &String| {
+        let is_due = has_new_programs || outdated.contains(unit) || (unit == ARCHIVER && has_new_files);
+        is_due && unit.ends_with(".service") && units::runs(unit)
+    };
+    Ok(units::of_host(layout, host).into_iter().filter(restarts).collect())
+}
+
+/// Servers reload certificates at once, and would be cut off from those of the other machines.
+fn ensure_common_authority(machine: &Machine) -> anyhow::Result<()> {
+    let Some(((_, old), (_, new))) =
+        machine.before.as_ref().and_then(local_authorities).zip(local_authorities(&machine.layout))
+    else {
+        return Ok(());
+    };
+    ensure!(
+        old.iter().any(|authority| new.contains(authority)) || !units::servers_run()?,
+        "the folder has another certificate authority than this machine. If the old one is lost, stop all machines first: sudo \
+         systemctl stop catalog-store"
+    );
+    Ok(())
+}
+
+async fn look_at_replica(machine: &Machine, report: &mut Report) -> anyhow::Result<()> {
+    report.has_any_data = !data::folders()?.is_empty();
+    let Some(replica) = machine.replica() else { return Ok(()) };
+    report.contents = Some(data::contents(&Path::new(DATA).join(&replica.name))?);
+    if report.contents == Some(Contents::Empty) && !report.was_installed {
+        report.not_new = checks::ensure_archive_is_empty(machine).await.err().map(|error| format!("{error:#}"));
+    }
+    report.is_ready = health::replica_is_ready(machine).await;
+    let Some(before) = machine.before.as_ref().filter(|_| units::runs(&units::of_node(&replica.name))) else {
+        return Ok(());
+    };
+    // A busy machine can miss the short timeout of one request.
+    for _ in 0..3 {
+        if let Some(status) = probe::status(before, &replica.name).await {
+            (report.is_leader, report.voters) = (status.role == "leader", status.voters);
+            let own =
+                Layout { catalogs: vec![replica.clone()], orders: Vec::new(), frontends: Vec::new(), ..before.clone() };
+            let reports = inspect::reports(&own, &transport::of_tool(before)?, None).await;
+            report.group = reports.into_iter().find_map(|(_, report)| report.ok()?.group);
+            break;
+        }
+    }
+    Ok(())
+}
