@@ -206,8 +206,8 @@ test-upgrade: tools ## tests a rolling upgrade from the real programs of an earl
 	@$(tests) upgrade '$(FROM)'
 
 .PHONY: test-systemd test-kubernetes
-test-systemd: $(if $(PROGRAMS),,build) ## tests the Debian package under a real systemd; needs root and micromamba [PROGRAMS=FOLDER ONLY=units|go-live]
-	@ONLY='$(ONLY)' tests/deploy/systemd '$(or $(PROGRAMS),$(BUILT))'
+test-systemd: $(if $(PROGRAMS),,build) ## tests the Debian package under a real systemd; needs root and micromamba [PROGRAMS=FOLDER ONLY=units,by-hand,go-live,recovery,upgrade,verdict SEED=1]
+	@ONLY='$(ONLY)' SEED='$(SEED)' tests/deploy/systemd '$(or $(PROGRAMS),$(BUILT))'
 
 test-kubernetes: $(if $(PROGRAMS),,build) ## tests the Helm chart on a real Kubernetes; needs root, Docker and micromamba [PROGRAMS=FOLDER]
 	@tests/deploy/kubernetes '$(or $(PROGRAMS),$(BUILT))'
