@@ -185,8 +185,10 @@ async fn nginx_sells_through_front_ends_with_tls() {
     }
     let paths =
         ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(|kind| format!("{kind}_temp_path {kind};")).concat();
-    let config =
-        format!("daemon off; master_process off; pid nginx.id; events {{}} http {{ access_log off; {paths} {site} }}");
+    let gzip = "gzip on; gzip_types *; gzip_min_length 1;";
+    let config = format!(
+        "daemon off; master_process off; pid nginx.id; events {{}} http {{ access_log off; {gzip} {paths} {site} }}"
+    );
     fs::write(folder.join("nginx.conf"), config).expect("a file");
     let mut nginx = Command::new(program);
     nginx.arg("-p").arg(folder).args(["-c", "nginx.conf", "-e", "stderr"]).kill_on_drop(true);
@@ -202,4 +204,14 @@ async fn nginx_sells_through_front_ends_with_tls() {
     }
     let metrics = http.get(format!("https://{address}/metrics")).send().await.expect("a response");
     assert_eq!(metrics.status(), 401, "the proxy's clients do not count as local");
+
+    let item = format!("https://{address}/v1/items/2");
+    let read = http.get(&item).header("Accept-Encoding", "gzip").send().await.expect("a response");
+    let etag = read.headers()["etag"].clone();
+    assert!(etag.as_bytes().starts_with(b"W/"), "{etag:?}");
+    for expected in [200, 412] {
+        let change = http.patch(&item).bearer_auth(cluster.token.as_ref().expect("a token")).header("If-Match", &etag);
+        let response = change.header("Content-Type", "application/json").body(r#"{"cost": 77}"#).send().await;
+        assert_eq!(response.expect("a response").status(), expected);
+    }
 }
