@@ -162,15 +162,17 @@ fn serve(mut input: impl BufRead) -> anyhow::Result<()> {
 
     let choices = Choices::parse(&job.query).map_err(anyhow::Error::msg)?;
     let mut file = Vec::new();
-    // The reader of tables makes a copy, and would report a lack of room for it as a fault of the file.
-    let length = usize::try_from(job.file_bytes)?;
-    file.try_reserve_exact(length).map_err(io::Error::from)?;
-    Vec::<u8>::new().try_reserve_exact(length.next_power_of_two()).map_err(io::Error::from)?;
+    file.try_reserve_exact(job.file_bytes.try_into()?).map_err(io::Error::from)?;
     input.by_ref().take(job.file_bytes).read_to_end(&mut file)?;
     let mut failure = None;
     let pages = std::iter::from_fn(|| next_line(&mut input).map_err(|error| failure = Some(error)).ok()?);
     let preview = import_plan::preview(&file[..], &choices, &job.store, pages);
     failure.map_or(Ok(()), Err)?;
+    // The reader of tables makes a copy, and reports a lack of room for it as a fault of the file.
+    let lack = io::Error::from(io::ErrorKind::OutOfMemory);
+    if preview.errors.first().is_some_and(|error| error.detail == format!("the file cannot be read: {lack}")) {
+        return Err(lack.into());
+    }
     Ok(io::stdout().write_all(&to_vec(&preview))?)
 }
 
