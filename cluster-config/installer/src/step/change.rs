@@ -2,10 +2,10 @@
 
 use std::{collections::BTreeMap, path::PathBuf, time::Duration};
 
-use anyhow::{Context, anyhow};
+use anyhow::{Context, anyhow, bail};
 use cluster_config::Layout;
-use server_kit::say;
-use tokio::time::sleep;
+use server_kit::{say, security::transport};
+use tokio::time::{Instant, sleep};
 
 use super::check::restarts;
 use crate::{
@@ -28,6 +28,7 @@ use crate::{
 const RELOAD: Duration = Duration::from_secs(1);
 /// How long the other machines may take to connect through a new firewall.
 const FIREWALL_TIMEOUT: Duration = Duration::from_secs(10);
+const HANDOVER_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Without a `timeout` it does not wait, and undoes nothing: the machine cannot serve before others are installed too.
 pub(super) async fn install(
@@ -77,6 +78,7 @@ pub(super) async fn open_firewall(machine: &Machine) -> anyhow::Result<()> {
     let file = BTreeMap::from_iter(
         machine.bundle.files.get_key_value(&PathBuf::from(FIREWALL)).map(|(name, text)| (name.clone(), text.clone())),
     );
+    take_over_from_leaving_leader(&machine.layout, before).await?;
     let previous = Previous::save(machine, None)?;
     let changed = async {
         files::place(&file, machine.installed.as_ref(), Edits::Replace, ETC.as_ref(), user.gid)?;
@@ -94,6 +96,28 @@ pub(super) async fn open_firewall(machine: &Machine) -> anyhow::Result<()> {
     };
     let changed = changed.await;
     conclude(machine, changed, Some((previous, FIREWALL_TIMEOUT))).await
+}
+
+/// The new rules may shut out a machine that leaves. As the leader, it could then not send its data to its successor.
+async fn take_over_from_leaving_leader(layout: &Layout, before: &Layout) -> anyhow::Result<()> {
+    let stays = |id| layout.catalogs.iter().any(|node| node.id == id);
+    let catalog = transport::catalog_client(before, "cluster-config", &transport::of_tool(before)?);
+    let members = catalog.members(Instant::now() + HANDOVER_TIMEOUT).await.context("the group has no leader")?;
+    if catalog.leader().is_none_or(stays) {
+        return Ok(());
+    }
+    let mut why = "none of them stays".to_owned();
+    for successor in members.voters.iter().copied().filter(|id| stays(*id)) {
+        why = match catalog.transfer_leader(Some(successor), Instant::now() + HANDOVER_TIMEOUT).await {
+            Ok(Ok(leader)) => {
+                say!("catalog-{leader} leads now, because the leader's machine leaves");
+                return Ok(());
+            }
+            Ok(Err(why)) => why,
+            Err(error) => error.to_string(),
+        };
+    }
+    bail!("the leader's machine leaves, and no other voter takes over: {why}")
 }
 
 async fn conclude(
