@@ -49,9 +49,10 @@ async fn a_server_notifies_when_it_listens_although_it_is_not_ready() {
     let systemd = UnixDatagram::bind(&path).unwrap();
     for (program, node) in [("catalog-raft", "catalog-1"), ("order", "order-1"), ("frontend", "frontend-1")] {
         let mut server = server(&cluster, program).env("NOTIFY_SOCKET", &path).spawn().unwrap();
-        let mut message = [0; 64];
+        let mut message = [0; 256];
         let length = timeout(tests::TIMEOUT, systemd.recv(&mut message)).await.expect(node).unwrap();
-        assert_eq!(&message[..length], b"READY=1");
+        let message = String::from_utf8_lossy(&message[..length]);
+        assert!(message.starts_with("READY=1\nSTATUS=settings "), "{message}");
         tests::Client::new().get(cluster.url(node) + "/readyz").await.expect(503);
         server.kill().await.unwrap();
     }
