@@ -196,6 +196,9 @@ impl MetricsPage {
         page.counter("catalog_holds_ended_total", help, self.metrics().ended_holds.get());
         page.gauge("catalog_places_waiting", "Places that wait, in all lists.", self.state.waiting_places());
         self.metrics().waiting.publish(page);
+        let [owed, promised] = self.state.absent_units();
+        page.gauge("catalog_units_owed", "Units that are sold and not there, of all items.", owed);
+        page.gauge("catalog_units_promised", "Units that have not arrived, of all items.", promised);
         page.gauge(
             "catalog_level",
             "The level of the group: the rules by which it applies entries.",

@@ -194,6 +194,11 @@ impl State {
         self.read_lock().waiting_places() as u64
     }
 
+    /// The owed and the promised units of all items.
+    pub fn absent_units(&self) -> [u64; 2] {
+        <[u128; 2]>::from(self.read_lock().absent_units()).map(|units| units.try_into().unwrap_or(u64::MAX))
+    }
+
     pub fn orders_placed(&self) -> u64 {
         self.read_lock().orders()
     }

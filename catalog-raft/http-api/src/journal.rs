@@ -5,6 +5,7 @@ use tokio::time::Instant;
 
 use crate::{
     backend::{Backend, Origin, Read, ReadOptions},
+    channels::channel_filter,
     json::schema::kind_names,
     locations::parse_code,
     page::{is_newest_first, parse_after, parse_limit, parse_number},
@@ -19,6 +20,7 @@ pub fn parse_query<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Result<Jo
     let mut query = JournalQuery::new(after, parse_limit(parameter("limit"))?, is_newest_first(parameter("order"))?);
     query.item = parameter("item").map(parse_number).transpose()?;
     query.location = parameter("location").map(parse_code).transpose().map_err(bad_request)?;
+    query.channel = channel_filter(parameter("channel"))?;
     let Period { from, to, .. } = Period::parse(parameter("from"), parameter("to"), parameter("zone"))?;
     (query.from_ms, query.to_ms) = (from.map(to_millis), to.map(to_millis));
     if let Some(list) = parameter("kind") {

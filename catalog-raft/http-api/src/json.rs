@@ -7,12 +7,14 @@
 
 mod access;
 mod changes;
+mod channels;
 mod corrections;
 mod customers;
 mod holds;
 mod items;
 mod journal;
 mod movements;
+mod order_batches;
 mod orders;
 mod preview;
 mod problem;
@@ -30,9 +32,9 @@ mod watch;
 mod webhooks;
 
 pub use self::{
-    access::*, changes::*, corrections::*, customers::*, holds::*, items::*, journal::*, movements::*, orders::*,
-    preview::*, problem::*, profile::Options, sales::*, shipments::*, shop::*, stock::*, summary::*, time::Time,
-    waiting::*, warehouse::*, watch::*, webhooks::*,
+    access::*, changes::*, channels::*, corrections::*, customers::*, holds::*, items::*, journal::*, movements::*,
+    order_batches::*, orders::*, preview::*, problem::*, profile::Options, sales::*, shipments::*, shop::*, stock::*,
+    summary::*, time::Time, waiting::*, warehouse::*, watch::*, webhooks::*,
 };
 pub use crate::number::Integer;
 

@@ -7,6 +7,7 @@ mod access;
 pub mod agreement;
 pub mod backend;
 pub mod body;
+pub mod channels;
 pub mod compat;
 mod decided;
 pub mod hint;

@@ -2,7 +2,7 @@
 
 use catalog_model::{
     Line,
-    v2::{Notes, Outcome},
+    v2::{Allocation, Notes, Outcome},
 };
 use serde_json::json;
 
@@ -38,12 +38,60 @@ pub(crate) fn with_notes(mut problem: Problem, outcome: &Outcome, notes: &Notes)
     }
 }
 
+pub(crate) fn notes_of(decided: &Decided) -> Option<&Notes> {
+    match decided.as_ref().map(|placed| &placed.answer.outcome) {
+        Ok(Outcome::Annotated(annotated)) => Some(&annotated.notes),
+        _ => None,
+    }
+}
+
 /// See [`Notes::committed`].
 pub(crate) fn committed(decided: &Decided) -> &[Line] {
-    match decided.as_ref().map(|placed| &placed.answer.outcome) {
-        Ok(Outcome::Annotated(annotated)) => &annotated.notes.committed,
-        _ => &[],
-    }
+    notes_of(decided).map_or(&[], |notes| &notes.committed)
+}
+
+/// Says that a refusal is the stored one of an earlier request. It reads like the present state, which may differ by now.
+pub(crate) fn as_replayed(mut problem: Problem) -> Problem {
+    problem
+        .detail
+        .push_str(" (this is the stored response to an earlier request with this key: to ask again, use a new key)");
+    problem
+}
+
+/// The warnings that any change of the stock can have.
+pub(crate) fn warnings(decided: &Decided) -> Vec<json::StockWarning> {
+    let Some(notes) = notes_of(decided) else { return Vec::new() };
+    let warning = |code: &str, detail| json::StockWarning { code: code.to_owned(), detail };
+    let arrived = notes.presumed_arrived.iter().map(|Line { item_number, quantity }| {
+        let detail = format!(
+            "item {item_number}: {quantity} count as promised units that have arrived, so they added nothing for sale; if the \
+             promised ones are still to come, promise them again, and send arrived next time"
+        );
+        warning("delivery-unclear", detail)
+    });
+    let shipped = notes.presumed_shipped.iter().map(|Line { item_number, quantity }| {
+        let detail = format!(
+            "item {item_number}: {quantity} count as shipped units that have come back, and the unshipped ones are still left to \
+             ship; if you meant those, count the shelf, and send unshipped next time"
+        );
+        warning("return-unclear", detail)
+    });
+    let withdrawn = notes.withdrawn_committed.iter().map(|Line { item_number, quantity }| {
+        let detail = format!(
+            "the withdrawn item {item_number} had the same SKU, and has {quantity} sold and not shipped: if the stock includes \
+             those, remove them with add_quantity, or they are sold twice"
+        );
+        warning("withdrawn-committed", detail)
+    });
+    arrived.chain(shipped).chain(withdrawn).collect()
+}
+
+pub(crate) fn counted_since(Allocation { item_number, location, quantity }: &Allocation) -> json::StockWarning {
+    let detail = format!(
+        "item {item_number} was counted at {location} after this shipment: if the count included its {quantity}, they are on sale \
+         twice, so count it again"
+    );
+    json::StockWarning { code: "counted-since".to_owned(), detail }
 }
 
 pub(crate) fn count_warnings(decided: &Decided) -> Vec<json::StockWarning> {
@@ -54,7 +102,7 @@ pub(crate) fn count_warnings(decided: &Decided) -> Vec<json::StockWarning> {
              repeat it as on_shelf"
         ),
     };
-    committed(decided).iter().map(warning).collect()
+    committed(decided).iter().map(warning).chain(warnings(decided)).collect()
 }
 
 pub(crate) fn cancellation_warnings(outcome: &Outcome) -> Vec<json::StockWarning> {

@@ -158,6 +158,7 @@ fn describe_access(access: Access) -> Option<&'static str> {
         Access::ReadById => "`read` or `buy`",
         Access::Buy | Access::UndoSale => "`buy`",
         Access::BuyAhead => "`buy` and `edit`",
+        Access::Report => "`buy`, and `stock` or `edit`",
         Access::Edit => "`edit`",
         Access::Stock => "`stock` or `edit`",
         Access::Operate => "`operate`",

@@ -7,6 +7,7 @@ use catalog_model::{
 
 use crate::{
     body::optional_text,
+    channels::channel_filter,
     locations::parse_code,
     problem::{Problem, bad_request},
     time::{Period, to_millis},
@@ -23,6 +24,9 @@ pub fn parse_order_search<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Re
     query.customer = parse_customer(parameter("customer"))?;
     query.reference = parse_reference(parameter("reference"))?;
     query.shipment_reference = parse_reference(parameter("shipment_reference"))?;
+    query.channel = channel_filter(parameter("channel"))?;
+    let unmatched = parameter("unmatched").map_or(Ok(false), str::parse);
+    query.unmatched = unmatched.map_err(|_| bad_request("unmatched must be true or false"))?;
     query.id_suffix = parameter("id_suffix").map(parse_id_suffix).transpose()?;
     query.item = parameter("item").map(parse_number).transpose()?;
     query.state = parameter("state").map(parse_order_state).transpose()?;

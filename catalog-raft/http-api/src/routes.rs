@@ -5,6 +5,7 @@
 
 mod access;
 mod changes;
+mod channels;
 mod customers;
 mod files;
 mod holds;
@@ -54,6 +55,7 @@ pub(crate) static ROUTES: LazyLock<Vec<Route>> = LazyLock::new(|| {
         stock::routes(),
         shop::routes(),
         orders::routes(),
+        channels::routes(),
         customers::routes(),
         holds::routes(),
         waiting::routes(),

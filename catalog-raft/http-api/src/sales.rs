@@ -9,6 +9,7 @@ use jiff::{SignedDuration, Timestamp, ToSpan, civil::Date, tz::TimeZone};
 use money::Currency;
 
 use crate::{
+    channels::channel_filter,
     json::{Options, SalesGrouping, SalesReport, SalesRow, SalesTotals},
     page::{digits, parse_limit},
     problem::{Problem, bad_request},
@@ -55,6 +56,7 @@ impl SalesRequest {
         };
         let code = |text| Currency::from_code(text).ok_or_else(|| bad_request("currency must be an ISO 4217 code"));
         query.currency = parameter("currency").map(code).transpose()?.map(|currency| currency.code().into());
+        query.channel = channel_filter(parameter("channel"))?;
         Ok(Self { query, by, days, zone })
     }
 

@@ -14,7 +14,10 @@ pub use self::{
     },
     waiting::waiting_list_json,
 };
-pub(crate) use self::{lines::unpriced_lines, parse::parse_optional};
+pub(crate) use self::{
+    lines::unpriced_lines,
+    parse::{parse_optional, parse_return_and_choice},
+};
 use crate::problem::Problem;
 
 fn invalid(detail: impl Into<String>) -> Problem {

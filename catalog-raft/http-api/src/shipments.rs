@@ -18,11 +18,12 @@ use crate::{
 };
 
 pub fn parse_shipment(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
-    let json::NewShipment { lines, location, reference } = parse_optional("a shipment", content_type, body)?;
+    let json::NewShipment { lines, location, reference, from } = parse_optional("a shipment", content_type, body)?;
     let mut shipment = Shipment::new(order, Vec::new());
     (shipment.lines, shipment.sku_lines) =
         lines.map(|lines| unpriced_lines("a shipment", lines)).transpose()?.unwrap_or_default();
     (shipment.location, shipment.reference) = (optional_code(location.as_deref())?, text("reference", reference)?);
+    shipment.from = optional_code(from.as_deref())?;
     Ok(Action::Ship(shipment))
 }
 

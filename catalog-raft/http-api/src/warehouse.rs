@@ -85,7 +85,8 @@ pub(crate) fn problem_of(refusal: &WarehouseRefusal) -> Problem {
             let example = item_number.map(|number| format!(", such as those of item {number}")).unwrap_or_default();
             (
                 format!(
-                    "{code} has free, held or committed units{example}, and nothing was done: move or ship them first"
+                    "{code} has free, held, committed, owed or promised units{example}, and nothing was done: move or \
+                 ship them first"
                 ),
                 &[],
             )
@@ -137,7 +138,7 @@ pub(crate) fn problem_of(refusal: &WarehouseRefusal) -> Problem {
         BelowCommitted => (
             format!(
                 "{item}: {on_shelf} counted, but {units} sold and not shipped, and nothing was done: record the shipments that have \
-                 left, or reallocate or take back the missing units without restocking them"
+                 left, or send accept_shortage to record the missing units as owed"
             ),
             &[("on_shelf", on_shelf), ("committed", units)],
         ),
@@ -145,6 +146,7 @@ pub(crate) fn problem_of(refusal: &WarehouseRefusal) -> Problem {
             format!("{item} has {on_hand} on hand and {on_shelf} on the shelf now, and nothing was done: count again"),
             &[("on_hand", on_hand), ("on_shelf", on_shelf)],
         ),
+        NotLeftToShip if item_number.is_none() => ("the order has nothing to ship".to_owned(), &[("left", units)]),
         NotLeftToShip => {
             (format!("{item}: {units} left of the order to ship, and nothing was done"), &[("left", units)])
         }
@@ -156,6 +158,53 @@ pub(crate) fn problem_of(refusal: &WarehouseRefusal) -> Problem {
                 "units that are sold and not shipped: {units}; ship or cancel their orders before you turn shipments off"
             ),
             &[("committed", units)],
+        ),
+        NotOnShelf => (
+            format!("{item}: only {units} can leave the shelf, because the others are promised or owed, and nothing was \
+                 done: record their delivery first"),
+            &[("left", units)],
+        ),
+        BelowPromised => (format!("{item}: only {units} promised, and nothing was done"), &[("promised", units)]),
+        PromiseSold => (
+            format!("{item}: only {units} of the promised units are unsold, and nothing was done: send accept_shortage \
+                 to record the others as owed"),
+            &[("left", units)],
+        ),
+        CannotPromise => (
+            format!("{item} cannot be promised, and nothing was done: turn shipments on, and let the item be tracked \
+                 and require shipping"),
+            &[],
+        ),
+        UnitsPromised => (
+            format!("promised units: {units}; they need shipments and a tracked item that ships, so record their \
+                 arrival or take the promise back first"),
+            &[("promised", units)],
+        ),
+        DeliveryUnclear => (
+            format!("{item} has {units} promised, and nothing was done: say in arrived whether this delivery is of those"),
+            &[("promised", units)],
+        ),
+        CountWithPromise => (
+            format!("{item} has {units} promised, which on_hand includes, and nothing was done: send what is really \
+                 there as on_shelf"),
+            &[("promised", units)],
+        ),
+        ReturnsChanged => (
+            format!("the order has {units} taken back by now, which is not if_returned, and nothing was done: read it again"),
+            &[("returned", units)],
+        ),
+        VersionConflict => (
+            format!("the store has version {units} of this order with other content, and nothing was done: send a higher version"),
+            &[("version", units)],
+        ),
+        OtherCurrency => (
+            "the order is recorded in another currency, and nothing was done: send its first currency, with \
+                 unit_cost on each line".to_owned(),
+            &[("version", units)],
+        ),
+        OrderOfChannel => (
+            "its channel reports this order, and nothing was done: return or cancel it there, or report a higher version".to_owned(),
+            &[],
         ),
         _ => ("the request does not fit the locations, and nothing was done".to_owned(), &[]),
     };

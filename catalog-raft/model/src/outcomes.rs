@@ -48,6 +48,8 @@ pub fn facts(outcome: &Outcome) -> Facts<'_> {
         Outcome::WarehouseCounted(ref count) => done("counted", ending(count.ended_holds)),
         Outcome::Transferred(_) => done("transferred", Named),
         Outcome::Shipped(ref details) => done("shipped", Lines(&details.order.lines)),
+        // An earlier version may have had other items.
+        Outcome::Reported(_) => done("reported", Unnamed),
         Outcome::Opened(_) => done("opened", Named),
         Outcome::ShopChanged(_) => done("shop-changed", Nothing),
         Outcome::Erased { .. } => done("erased", Nothing),
@@ -124,7 +126,7 @@ fn status_and_code(fault: WarehouseFault) -> (u16, &'static str) {
         WarehouseFault::NeverSells => (409, "never-sells"),
         WarehouseFault::LocationNeeded => (409, "location-needed"),
         WarehouseFault::CannotFill => (409, "cannot-fill"),
-        WarehouseFault::BelowZero => (409, "below-zero"),
+        WarehouseFault::BelowZero | WarehouseFault::PromiseSold => (409, "below-zero"),
         WarehouseFault::BelowHeld => (409, "below-held"),
         WarehouseFault::BelowCommitted => (409, "below-committed"),
         WarehouseFault::StockChanged => (409, "stock-changed"),
@@ -133,8 +135,16 @@ fn status_and_code(fault: WarehouseFault) -> (u16, &'static str) {
         WarehouseFault::UnitsCommitted => (409, "units-committed"),
         WarehouseFault::NoSuchShipment => (404, "no-such-shipment"),
         WarehouseFault::ShipmentReturned => (409, "shipment-returned"),
-        WarehouseFault::CountUnclear => (409, "count-unclear"),
+        WarehouseFault::CountUnclear | WarehouseFault::CountWithPromise => (409, "count-unclear"),
         WarehouseFault::CancellationUnclear => (409, "cancellation-unclear"),
+        WarehouseFault::NotOnShelf => (409, "not-on-shelf"),
+        WarehouseFault::BelowPromised => (409, "below-promised"),
+        WarehouseFault::CannotPromise => (409, "cannot-promise"),
+        WarehouseFault::UnitsPromised => (409, "units-promised"),
+        WarehouseFault::DeliveryUnclear => (409, "delivery-unclear"),
+        WarehouseFault::ReturnsChanged => (409, "returns-changed"),
+        WarehouseFault::VersionConflict | WarehouseFault::OtherCurrency => (409, "version-conflict"),
+        WarehouseFault::OrderOfChannel => (409, "order-of-channel"),
     }
 }
 

@@ -36,6 +36,7 @@ pub fn permitted_sender(action: &Action) -> Sender {
         | Action::Ship(_)
         | Action::ChangeShipment(_)
         | Action::Reallocate(_)
+        | Action::ReportOrder(_)
         | Action::Transfer(_)
         | Action::ChangeLocation(_)
         | Action::ChangeWebhook(_) => Sender::FrontEnd,

@@ -8,6 +8,7 @@
 
 mod action;
 mod changes;
+mod channels;
 mod corrections;
 mod journal;
 pub mod legacy;
@@ -30,6 +31,10 @@ mod webhooks;
 pub use self::{
     action::{Action, Command},
     changes::{ChangeCursor, ChangeQuery, InvalidChangeCursor},
+    channels::{
+        ChannelLine, ChannelOrder, ChannelReport, MAX_FOREIGN_CURRENCIES, MatchedLine, channel_order_id,
+        is_channel_order_id,
+    },
     corrections::{Reallocation, ShipmentChange},
     journal::{Cursor, EntryKind, InvalidCursor, JournalEntry, JournalLine, JournalPage, JournalQuery},
     locations::{

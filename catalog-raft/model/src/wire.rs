@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// The level that this program announces: it knows all variants up to that.
-pub const NEWEST_LEVEL: u8 = 8;
+pub const NEWEST_LEVEL: u8 = 9;
 /// The first level whose readers get lengths.
 pub const SIZED_LEVEL: u8 = 7;
 /// The kind of a frame with answers or journal entries that carry their lengths.
@@ -50,7 +50,9 @@ pub fn outcome_for_level(outcome: Outcome, level: u8) -> Option<Outcome> {
         {
             Some(Outcome::Loaded(0))
         }
-        Outcome::Annotated(mut annotated) if level < 8 => {
+        Outcome::Reported(_) if level < 7 => Some(Outcome::Loaded(0)),
+        Outcome::Reported(_) if level < 9 => Some(Outcome::Unrecognized(UnrecognizedOutcome::new(true))),
+        Outcome::Annotated(mut annotated) if level < 9 => {
             annotated.outcome = outcome_for_level(annotated.outcome, level)?;
             Some(Outcome::Annotated(annotated))
         }
@@ -61,6 +63,9 @@ pub fn outcome_for_level(outcome: Outcome, level: u8) -> Option<Outcome> {
                 }
                 _ => Outcome::Unrecognized(UnrecognizedOutcome::new(false)),
             })
+        }
+        Outcome::WarehouseRefused(refusal) if level < 9 && refusal.fault > WarehouseFault::LastLocation => {
+            Some(Outcome::Unrecognized(UnrecognizedOutcome::new(false)))
         }
         known => Some(known),
     }

@@ -291,6 +291,7 @@ impl Catalogue {
         }
         changes.rows.extend(changes.placed.iter().map(|order| rows::put_order_id(order)));
         self.orders += changes.placed.iter().filter(|order| !order.lines.is_empty()).count() as u64;
+        self.orders += changes.channel_orders;
         for (order, is_left) in &changes.unshipped {
             let key = rows::version_key(*order);
             changes.rows.push(if *is_left {

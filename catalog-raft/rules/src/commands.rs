@@ -4,15 +4,17 @@ use std::{io, sync::Arc};
 
 use catalog_model::v2::{
     Action, Cancellation, Command, ItemPatch, MAX_REASON, Opening, Outcome, Reallocation, Return, ShipmentChange,
-    StockCount, Transfer, Withdrawal,
+    StockCount, Transfer, Withdrawal, is_channel_order_id,
 };
 
 use crate::{
+    channels,
     context::{Context, Stop},
     erasure,
     holds::rules as holds,
     idempotency::body::Body,
     items::{count, import, profile_rules, rules as items},
+    level::Level,
     orders::{returns, rules as orders, supply::Supply},
     waiting::{ahead, rules as waiting},
     warehouse::{corrections, location_rules, shipments, transfers},
@@ -28,7 +30,9 @@ pub(super) fn execute(context: &mut Context<'_>, command: &Command, body: &Body)
     // No token has a longer name, and pages of the journal must fit into a frame.
     context.changes.by = command.by.clone().filter(|by| by.chars().count() <= MAX_REASON);
     context.changes.reason = reason.cloned();
-    match decide(context, command, body) {
+    let decided = decide(context, command, body);
+    context.pay_owed();
+    match decided {
         Ok(outcome) | Err(Stop::Refused(outcome)) => Ok(outcome),
         Err(Stop::Disk(error)) => Err(error),
     }
@@ -62,6 +66,9 @@ fn with_item_number(context: &Context<'_>, action: &Action) -> Result<Option<Act
 
 #[deny(clippy::wildcard_enum_match_arm)]
 fn decide(context: &mut Context<'_>, command: &Command, body: &Body) -> Result<Outcome, Stop> {
+    if is_channel_order_id(command.id) && context.changes.level >= Level::Nine {
+        return Err(Outcome::KeyReused.into());
+    }
     let resolved = with_item_number(context, &command.action)?;
     match resolved.as_ref().unwrap_or(&command.action) {
         Action::AddItem(item) => items::add(context, item),
@@ -85,6 +92,7 @@ fn decide(context: &mut Context<'_>, command: &Command, body: &Body) -> Result<O
         Action::Ship(shipment) => shipments::ship(context, shipment, body.lines()),
         Action::ChangeShipment(change) => corrections::change_shipment(context, change),
         Action::Reallocate(reallocation) => corrections::reallocate(context, reallocation),
+        Action::ReportOrder(report) => channels::report(context, report),
         Action::Transfer(transfer) => transfers::transfer(context, transfer),
         Action::ChangeLocation(change) => location_rules::change(context, change),
         Action::ChangeWebhook(change) => Ok(webhooks::change(context, command.id, change)?),

@@ -2,7 +2,10 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use catalog_model::{Item, ItemNumber, Line, Order, Revision, Version, v2::Notes};
+use catalog_model::{
+    Item, ItemNumber, Line, Order, Revision, Version,
+    v2::{LocationCode, Notes},
+};
 
 use crate::{
     level::Level,
@@ -34,8 +37,12 @@ pub(super) struct EntryChanges {
     /// The token's name and the reason of the command being executed.
     pub by: Option<Arc<str>>,
     pub reason: Option<Arc<str>>,
-    /// For its [`Notes::committed`].
-    pub committed: Vec<Line>,
+    /// What its rule has noted for the sender.
+    pub noted: Notes,
+    /// Where it may have freed units that are owed.
+    pub unsettled: Vec<(ItemNumber, LocationCode)>,
+    /// How many of `placed` are channels' orders, which have no lines there.
+    pub channel_orders: u64,
     pub journal: BTreeMap<Version, JournalRow>,
     /// The lists that have changed, as they were before the entry.
     pub lists: BTreeMap<ItemNumber, StoredList>,
@@ -67,7 +74,9 @@ impl EntryChanges {
             rewritten,
             placed,
             notes: Vec::new(),
-            committed: Vec::new(),
+            noted: Notes::default(),
+            unsettled: Vec::new(),
+            channel_orders: 0,
             others,
             idempotency_keys,
             rows,
@@ -86,7 +95,7 @@ impl EntryChanges {
 
     /// Tells the sender of the present command of committed units, if there are any.
     pub fn note_committed(&mut self, item_number: ItemNumber, quantity: u64) {
-        self.committed.extend((quantity > 0).then_some(Line { item_number, quantity }));
+        self.noted.committed.extend((quantity > 0).then_some(Line { item_number, quantity }));
     }
 
     /// Notes that an item was added.

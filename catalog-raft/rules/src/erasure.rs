@@ -31,6 +31,7 @@ pub(crate) fn erase(context: &mut Context<'_>, erasure: &Erasure) -> Result<Outc
 pub(crate) fn note_retry(context: &mut Context<'_>, command: &Command, outcome: &Outcome) -> io::Result<()> {
     let is_erased = match (&command.action, outcome) {
         (Action::Buy(_), Outcome::Placed(order)) => order.erased,
+        (Action::ReportOrder(report), Outcome::Reported(order)) => order.erased && report.customer.is_some(),
         (Action::Hold(new), Outcome::Held(hold)) => hold.buyer != new.purchase.buyer,
         (Action::Hold(_), Outcome::NoSuchHold(_)) => {
             context.selling.waiting.place(command.id).is_some_and(|place| place.erased)

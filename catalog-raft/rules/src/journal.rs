@@ -105,6 +105,11 @@ impl Context<'_> {
         }
     }
 
+    /// Rows keep it from level 9 on.
+    pub fn add_committed_change(&self, line: &mut JournalLine, change: i64) {
+        line.committed_change += if self.changes.level >= Level::Nine { change } else { 0 };
+    }
+
     /// A line about a live item, without a change.
     pub fn journal_line(&self, item_number: ItemNumber) -> JournalLine {
         let cost = self.view.item(item_number).expect("the item is live").cost;

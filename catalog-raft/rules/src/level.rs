@@ -35,18 +35,21 @@ pub enum Level {
     /// Shipments are records that can be corrected. Units that were sold untracked are ordinary ones once tracking starts. A return
     /// leaves unshipped units where they are. A stocked location can stop selling.
     Eight = 8,
+    /// Owed and promised units, and orders of other channels. The shelf stays right while an item is untracked. A hold can shrink
+    /// while others wait, and a place outlasts the closing of the location that holds its units.
+    Nine = 9,
 }
 
 const _: () = assert!(Level::NEWEST as u8 == catalog_model::wire::NEWEST_LEVEL);
 
 impl Level {
-    pub const NEWEST: Self = Self::Eight;
+    pub const NEWEST: Self = Self::Nine;
     /// The lowest level of new entries. All programs that can share a group know it.
     pub const LOWEST_WRITTEN: Self = Self::Four;
 
     /// The level with this number, if this program knows it.
     pub fn of(number: u8) -> Option<Self> {
-        [Self::One, Self::Two, Self::Three, Self::Four, Self::Five, Self::Six, Self::Seven, Self::Eight]
+        [Self::One, Self::Two, Self::Three, Self::Four, Self::Five, Self::Six, Self::Seven, Self::Eight, Self::Nine]
             .into_iter()
             .find(|level| *level as u8 == number)
     }
@@ -59,6 +62,7 @@ impl Level {
             Self::Six => 7,
             Self::Seven => 8,
             Self::Eight => 9,
+            Self::Nine => 10,
         }
     }
 
@@ -75,7 +79,7 @@ impl Level {
             Self::Two | Self::Three | Self::Four | Self::Five | Self::Six => {
                 (time_ms.wrapping_mul(SPREAD) >> 33) as u32
             }
-            Self::Seven | Self::Eight => (group >> 97) as u32,
+            Self::Seven | Self::Eight | Self::Nine => (group >> 97) as u32,
         }
     }
 }

@@ -5,10 +5,11 @@
 //! chance. So replicas that apply the same log give the same answers, rows and hashes.
 //!
 //! [`Restore`] makes a catalogue from stored rows. The rules are grouped by subject, in `items`, `orders`, `holds`, `waiting`,
-//! `warehouse`, `webhooks`, `journal` and `idempotency`.
+//! `warehouse`, `channels`, `webhooks`, `journal` and `idempotency`.
 //! `commands` picks the rule, each rule works on a `Context`, and [`rows`] knows how its results are stored.
 
 mod catalogue;
+mod channels;
 mod commands;
 mod context;
 mod currencies;

@@ -15,14 +15,12 @@ use crate::{
 };
 
 /// The other faults of a command that has just been refused for its first. It has changed nothing, so they can still be seen.
-pub(crate) fn further_faults(context: &Context<'_>, action: &Action, outcome: &Outcome) -> Notes {
-    let mut notes = Notes::default();
+pub(crate) fn note_further_faults(context: &Context<'_>, action: &Action, outcome: &Outcome, notes: &mut Notes) {
     match outcome {
         Outcome::OutOfStock { .. } => notes.short = several(short_lines(context, action)),
         Outcome::NoSuchSku { .. } => notes.unknown_skus = several(unknown_skus(context, action)),
         _ => {}
     }
-    notes
 }
 
 /// The SKU of the item that a refusal is about.

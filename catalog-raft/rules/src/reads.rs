@@ -12,7 +12,7 @@ use crate::{
     holds::set::as_answer,
     items::stock::stock_of,
     ledger::Ledger,
-    rows::{OrderExtras, StoredWebhook, Table, read_value, version_key},
+    rows::{OrderExtras, OrderSource, StoredWebhook, Table, read_value, version_key},
 };
 
 impl Catalogue {
@@ -35,7 +35,12 @@ impl Catalogue {
         details.stock = self.stock(details.item.item_number);
         let warehouse = self.selling.warehouse_stock(&self.view, details.item.item_number);
         details.warehouse = (warehouse != WarehouseStock::default()).then(|| Box::new(warehouse));
-        details
+        self.view.with_offer(details)
+    }
+
+    /// The owed and the promised units of all items.
+    pub fn absent_units(&self) -> (u128, u128) {
+        self.view.shelves.totals()
     }
 
     /// How far the waiting list of an item has come.
@@ -68,8 +73,10 @@ impl Catalogue {
     /// An order, or why there is none.
     pub fn order(&self, id: OrderId, ledger: &dyn Ledger) -> io::Result<Result<OrderDetails, Absence>> {
         Ok(match ledger.order(id)? {
-            Some(order) if order.lines.is_empty() => Err(Absence::Cancelled),
-            Some(order) => Ok(extras_of(&order, ledger)?.into_details(order, self.shop())),
+            Some(order) => match extras_of(&order, ledger)? {
+                extras if extras.source == OrderSource::Void => Err(Absence::Cancelled),
+                extras => Ok(extras.into_details(order, self.shop())),
+            },
             None => Err(Absence::Unknown),
         })
     }

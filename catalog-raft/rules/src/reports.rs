@@ -13,6 +13,7 @@
 //! - The result for a revision does not depend on how far the indexer has come.
 //! - The indexes are derived: not hashed, in no snapshot, and never read by `apply`.
 
+mod channels;
 mod indexer;
 mod journal;
 mod names;

@@ -156,7 +156,8 @@ impl Restore {
                 selling.limits.insert(rows::read_item_key(key)?, rows::read_value(value)?);
             }
             Table::OrderExtras => {
-                let (version, extras) = (rows::read_version_key(key)?, rows::read_value(value)?);
+                let (version, extras) = (rows::read_version_key(key)?, rows::read_value::<OrderExtras>(value)?);
+                self.catalogue.orders += u64::from(extras.source == OrderSource::Channel);
                 if version.revision >= self.horizon {
                     self.extras.insert(version, extras);
                 }
@@ -211,8 +212,8 @@ impl Restore {
                 self.placed.push((order.version, record));
             }
             OrderSource::EndedHold => self.catalogue.replay_order(order)?,
-            // The hold took the units, and wrote the items' rows.
-            OrderSource::Hold => {}
+            // The hold or the report took the units, and wrote the items' rows.
+            OrderSource::Hold | OrderSource::Channel => {}
             OrderSource::Void => self.catalogue.selling.voided.insert(order.id, order.version.revision),
         }
         Ok(())
@@ -251,6 +252,8 @@ impl Restore {
             )));
         }
         catalogue.idempotency_keys = meta.idempotency_keys;
+        let waiting = &catalogue.selling.waiting;
+        catalogue.view.awaited = waiting.lists.keys().copied().filter(|item| waiting.count(*item) > 0).collect();
         catalogue.selling.clock = meta.clock;
         (catalogue.selling.journal, catalogue.selling.erased_at) = (meta.journal, meta.erased_at);
         (catalogue.level, catalogue.group, catalogue.parent_group) = (meta.level, meta.group, meta.parent_group);

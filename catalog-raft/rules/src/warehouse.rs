@@ -1,7 +1,9 @@
 //! Locations and shipments: where units are, which of them an order gets, and when they leave.
 
 pub(crate) mod allocation;
+pub(crate) mod balances;
 pub(crate) mod corrections;
+pub(crate) mod deliveries;
 pub(crate) mod location_rules;
 pub(crate) mod locations;
 pub(crate) mod quantity_update;
@@ -11,6 +13,7 @@ pub(crate) mod shipment_records;
 pub(crate) mod shipments;
 pub(crate) mod sources;
 pub(crate) mod transfers;
+pub(crate) mod untracked;
 
 use catalog_model::{
     ItemNumber,

@@ -75,7 +75,12 @@ pub(crate) fn requests(
         (count.line, StockRow { if_on_shelf: count.if_on_shelf.map(Into::into), ..row })
     });
     let counted = batches(counts).map(|(lines, counts)| {
-        request("POST", "/v1/stock:batch", &StockBatch { counts, end_holds: None, reason: None }, lines)
+        request(
+            "POST",
+            "/v1/stock:batch",
+            &StockBatch { counts, end_holds: None, accept_shortage: None, reason: None },
+            lines,
+        )
     });
     // The plan has refused existing items already. With `keep`, a batch can be repeated at any time.
     let existing = if existing == Existing::Refuse { Existing::Keep } else { existing };

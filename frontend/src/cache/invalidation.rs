@@ -40,6 +40,7 @@ pub fn changes_unnamed(action: &Action) -> bool {
         Action::CountStock(count) => count.rows.iter().any(|row| row.sku.is_some()),
         Action::Transfer(transfer) => !transfer.sku_lines.is_empty(),
         Action::ChangeLocation(change) => change.sells.is_some(),
+        Action::ReportOrder(_) => true,
         _ => action.item_sku().is_some(),
     }
 }
@@ -91,6 +92,7 @@ pub fn items_in(action: &Action) -> Vec<ItemNumber> {
         Action::Ship(_)
         | Action::ChangeShipment(_)
         | Action::Reallocate(_)
+        | Action::ReportOrder(_)
         | Action::BuyHoldWith(_)
         | Action::ChangeLocation(_)
         | Action::ChangeWebhook(_)

@@ -329,6 +329,7 @@ impl Call {
 fn changes_only_stock(patch: &ItemPatch) -> bool {
     let mut rest = patch.clone();
     (rest.add_quantity, rest.location, rest.reason, rest.sku, rest.if_match) = Default::default();
+    (rest.promised, rest.arrived, rest.accept_shortage) = Default::default();
     rest == ItemPatch::new(patch.item_number)
 }
 

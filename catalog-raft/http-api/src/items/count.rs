@@ -8,7 +8,7 @@ use catalog_model::{
 use super::{
     import::{check_rows, of_row},
     invalid,
-    parse::in_range,
+    parse::{check_promise, in_range},
 };
 use crate::{
     body::{MAX_BATCH_BODY, MAX_BODY, check_identifier, optional_text, parse},
@@ -22,12 +22,23 @@ use crate::{
 /// # Errors
 /// 413 or 400 if the body is malformed, 422 if a value is out of range.
 pub fn parse_count(item_number: ItemNumber, body: &[u8]) -> Result<Action, Problem> {
-    let json::StockCount { on_hand, on_shelf, if_on_hand, if_on_shelf, location, end_holds, reason, without_committed } =
-        parse("a stock count", MAX_BODY, body)?;
+    let json::StockCount {
+        on_hand,
+        on_shelf,
+        if_on_hand,
+        if_on_shelf,
+        location,
+        end_holds,
+        reason,
+        without_committed,
+        accept_shortage,
+    } = parse("a stock count", MAX_BODY, body)?;
     let count = json::StockRow {
         item_number: None,
         sku: None,
         add_quantity: None,
+        promised: None,
+        arrived: None,
         on_hand,
         on_shelf,
         if_on_hand,
@@ -36,7 +47,7 @@ pub fn parse_count(item_number: ItemNumber, body: &[u8]) -> Result<Action, Probl
         without_committed,
     };
     check_shape(&count)?;
-    action(vec![row(item_number, count)?], end_holds, reason)
+    action(vec![row(item_number, count)?], [end_holds, accept_shortage], reason)
 }
 
 fn check_shape(count: &json::StockRow) -> Result<(), Problem> {
@@ -58,7 +69,8 @@ fn check_shape(count: &json::StockRow) -> Result<(), Problem> {
 /// # Errors
 /// As [`parse_import`](super::parse_import).
 pub fn parse_counts(body: &[u8]) -> Result<Action, Problem> {
-    let json::StockBatch { counts, end_holds, reason } = parse("a batch of stock counts", MAX_BATCH_BODY, body)?;
+    let json::StockBatch { counts, end_holds, reason, accept_shortage } =
+        parse("a batch of stock counts", MAX_BATCH_BODY, body)?;
     if let Some(index) = counts.iter().position(|count| count.item_number.is_some() == count.sku.is_some()) {
         return Err(of_row(index, bad_request("give either item_number or sku")));
     }
@@ -72,7 +84,7 @@ pub fn parse_counts(body: &[u8]) -> Result<Action, Problem> {
     };
     // An item may come once for each location. The store finds a pair that repeats.
     let unique = |count: &json::StockRow| count.item_number.clone().filter(|_| count.location.is_none());
-    action(check_rows(counts, MAX_COUNT_ROWS, unique, check)?, end_holds, reason)
+    action(check_rows(counts, MAX_COUNT_ROWS, unique, check)?, [end_holds, accept_shortage], reason)
 }
 
 fn row(item_number: ItemNumber, count: json::StockRow) -> Result<CountRow, Problem> {
@@ -86,12 +98,17 @@ fn row(item_number: ItemNumber, count: json::StockRow) -> Result<CountRow, Probl
     row.location = optional_code(count.location.as_deref())?;
     let out_of_range = || invalid(format!("add_quantity must be an integer from -{MAX_NUMBER} to {MAX_NUMBER}"));
     row.add_quantity = count.add_quantity.map(|change| change.signed().ok_or_else(out_of_range)).transpose()?;
+    (row.promised, row.arrived) = check_promise(row.add_quantity, count.promised, count.arrived)?;
     Ok(row)
 }
 
-fn action(rows: Vec<CountRow>, end_holds: Option<bool>, reason: Option<String>) -> Result<Action, Problem> {
+fn action(
+    rows: Vec<CountRow>,
+    [end_holds, accept_shortage]: [Option<bool>; 2],
+    reason: Option<String>,
+) -> Result<Action, Problem> {
     let mut count = StockCount::new(rows);
-    count.end_holds = end_holds.unwrap_or(false);
+    (count.end_holds, count.accept_shortage) = (end_holds == Some(true), accept_shortage == Some(true));
     count.reason = optional_text("reason", reason, MAX_REASON).map_err(invalid)?;
     Ok(Action::CountStock(count))
 }

@@ -69,11 +69,36 @@ pub fn parse_change(item_number: ItemNumber, if_match: Option<Version>, body: &[
     if patch.location.is_some() && patch.add_quantity.is_none() {
         return Err(invalid("location says where add_quantity applies: give that too, or leave it out".to_owned()));
     }
+    (patch.promised, patch.arrived) = check_promise(patch.add_quantity, body.promised, body.arrived)?;
+    patch.accept_shortage = body.accept_shortage == Some(true);
+    if patch.accept_shortage && !patch.promised {
+        return Err(invalid(
+            "accept_shortage takes a promise back: add promised, or count the shelf to record a shortage".to_owned(),
+        ));
+    }
     patch.if_match = if_match;
     patch.reason = optional_text("reason", body.reason, MAX_REASON).map_err(invalid)?;
     let seen = body.if_unchanged.map(|seen| item_values(*seen).map(Box::new)).transpose();
     patch.if_unchanged = seen.map_err(|problem| invalid(format!("if_unchanged: {}", problem.detail)))?;
     Ok(Action::ChangeItem(patch))
+}
+
+/// The fields `promised` and `arrived` beside `add_quantity`.
+pub(super) fn check_promise(
+    change: Option<i64>,
+    promised: Option<bool>,
+    arrived: Option<bool>,
+) -> Result<(bool, Option<bool>), Problem> {
+    let is_promised = promised == Some(true);
+    let detail = match (change, arrived == Some(true)) {
+        (None, has_arrived) if is_promised || has_arrived => {
+            "promised and arrived say what add_quantity is: give that too"
+        }
+        (_, true) if is_promised => "units are promised or have arrived: give only one of the two",
+        (Some(..0), true) => "arrived needs a positive add_quantity: to take a promise back, send promised",
+        _ => return Ok((is_promised, arrived.filter(|_| !is_promised && change.is_some_and(|change| change > 0)))),
+    };
+    Err(invalid(detail.to_owned()))
 }
 
 fn item_values(body: json::ItemValues) -> Result<ItemValues, Problem> {

@@ -57,6 +57,10 @@ pub struct NewHold {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Reference>)]
     pub reference: Option<String>,
+    /// The sales channel that it comes from. Orders, the journal and sales can be filtered by it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Channel>)]
+    pub channel: Option<String>,
 }
 
 /// An extension of a hold.
@@ -126,6 +130,10 @@ pub struct Hold {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Reference)]
     pub reference: Option<String>,
+    /// The sales channel that it comes from. Orders, the journal and sales can be filtered by it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Channel)]
+    pub channel: Option<String>,
 }
 
 /// `held` and `ended` are holds. `waiting` is a place in a waiting list, and the others are places that got no units.

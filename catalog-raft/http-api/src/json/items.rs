@@ -9,7 +9,7 @@ use catalog_model::{
 use serde::{Deserialize, Serialize};
 use utoipa::{ToSchema, openapi::ObjectBuilder};
 
-use super::{Integer, LocationStock, Options, Stock, Time, UnitsAt, profile::with_profile, schema};
+use super::{Integer, LocationStock, Options, Stock, StockWarning, Time, UnitsAt, profile::with_profile, schema};
 use crate::{
     object::{nullable, objects, optional_object, optional_objects},
     time::rfc3339,
@@ -91,7 +91,7 @@ pub struct Item {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub committed: Option<u64>,
-    /// With `stock=true`: `on_hand` plus `committed`.
+    /// With `stock=true`: `on_hand` plus `committed`, without `promised` and `owed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub on_shelf: Option<u64>,
@@ -102,6 +102,21 @@ pub struct Item {
     /// With `stock=true`: the stock at each of them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub locations: Vec<LocationStock>,
+    /// With `stock=true`: units that are sold and not there, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub owed: Option<u64>,
+    /// With `stock=true`: those of the free, held and committed units that have not arrived, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub promised: Option<u64>,
+    /// With `stock=true`, in the feed and in webhooks: what a stranger could buy now, or null if it never runs out.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub sellable: Option<Option<u64>>,
+    /// In the response to a write: what the request left open, and the store presumed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<StockWarning>,
 }
 
 /// A page of items.
@@ -189,6 +204,16 @@ with_profile! {
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::LocationCode>)]
         pub location: Option<String>,
+        /// The units of `add_quantity` will arrive later, and can be sold now. A negative number takes unsold ones back.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub promised: Option<bool>,
+        /// Whether the units of `add_quantity` are promised ones. Without it they are presumed to be, or with `strict_stock` it is refused.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        pub arrived: Option<bool>,
+        /// With `promised` and a negative `add_quantity`: takes sold and held units back too. They are `owed` then.
+        #[serde(skip_serializing_if = "Option::is_none")]
+        #[schema(default = false)]
+        pub accept_shortage: Option<bool>,
     }
 }
 
@@ -269,7 +294,7 @@ with_profile! {
 }
 
 /// The result of an import.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Imported {
     /// New items.
     #[schema(value_type = schema::Number)]
@@ -283,6 +308,9 @@ pub struct Imported {
     /// The revision of the import.
     #[schema(value_type = schema::Revision)]
     pub revision: u64,
+    /// In the response to a write: what the request left open, and the store presumed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<StockWarning>,
 }
 
 fn existing() -> ObjectBuilder {
@@ -305,9 +333,35 @@ impl Item {
     /// The item with this stock. Its quantity is replaced too, so that all units are from one moment.
     #[must_use]
     pub fn with_stock(self, stock: Stock) -> Self {
-        let Stock { available, held, on_hand, committed, on_shelf, set_aside, locations, per_customer, .. } = stock;
+        let Stock {
+            available,
+            held,
+            on_hand,
+            committed,
+            on_shelf,
+            set_aside,
+            locations,
+            per_customer,
+            owed,
+            promised,
+            sellable,
+            ..
+        } = stock;
         let (held, on_hand) = (Some(held), on_hand.or(Some(available + held)));
-        Self { quantity: available, held, on_hand, committed, on_shelf, set_aside, locations, per_customer, ..self }
+        Self {
+            quantity: available,
+            held,
+            on_hand,
+            committed,
+            on_shelf,
+            set_aside,
+            locations,
+            per_customer,
+            owed,
+            promised,
+            sellable,
+            ..self
+        }
     }
 
     /// Its profile, as the store has it.
@@ -342,7 +396,7 @@ impl From<&catalog_model::Item> for Item {
 }
 
 impl From<&ItemDetails> for Item {
-    fn from(ItemDetails { item, stock, profile, warehouse, .. }: &ItemDetails) -> Self {
+    fn from(ItemDetails { item, stock, profile, warehouse, sellable, .. }: &ItemDetails) -> Self {
         let none = Profile::default();
         let profile = profile.as_deref().unwrap_or(&none);
         let document = Self {
@@ -358,11 +412,12 @@ impl From<&ItemDetails> for Item {
             opens_at: profile.opens_at_ms.map(rfc3339),
             ..Self::from(item)
         };
-        match stock {
+        let document = match stock {
             Some(stock) => {
                 document.with_stock(Stock::new(*stock, warehouse.as_deref().unwrap_or(&Default::default()), 0))
             }
             None => document,
-        }
+        };
+        Self { sellable: *sellable, ..document }
     }
 }

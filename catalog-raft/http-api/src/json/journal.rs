@@ -70,6 +70,10 @@ pub struct JournalEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Revision)]
     pub revision: Option<u64>,
+    /// The channel of the order, if it has one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Channel)]
+    pub channel: Option<String>,
 }
 
 /// What an entry says of one item.
@@ -78,7 +82,7 @@ pub struct JournalLine {
     /// The item.
     #[schema(value_type = schema::ItemNumber)]
     pub item_number: u64,
-    /// The units that were sold, returned, shipped, moved, adjusted or withdrawn. For other kinds, the units on hand afterwards.
+    /// The units that were sold, returned, shipped, moved, adjusted, owed, promised or withdrawn. For other kinds, the units on hand afterwards.
     pub quantity: u64,
     /// The change of the units on hand, at all locations.
     pub on_hand_change: i64,
@@ -104,6 +108,18 @@ pub struct JournalLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub requires_shipping: Option<bool>,
+    /// The change of the units that are sold and not shipped, unless that is 0. Absent in entries from below level 9.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub committed_change: Option<i64>,
+    /// For `owed`: the change of the units that are sold and not there.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub owed_change: Option<i64>,
+    /// For `promised`: the change of the units that have not arrived.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub promised_change: Option<i64>,
 }
 
 /// How far a stream of the journal has come.
@@ -123,6 +139,9 @@ impl From<&v2::JournalEntry> for JournalEntry {
             unit_cost: line.unit_cost,
             previous_unit_cost: line.previous_unit_cost,
             list_cost: line.list_cost,
+            committed_change: (line.committed_change != 0).then_some(line.committed_change),
+            owed_change: (line.owed_change != 0).then_some(line.owed_change),
+            promised_change: (line.promised_change != 0).then_some(line.promised_change),
             requires_shipping: line.requires_shipping,
             locations: line
                 .locations
@@ -148,6 +167,7 @@ impl From<&v2::JournalEntry> for JournalEntry {
             reason: entry.reason.as_deref().map(Into::into),
             reference: entry.reference.as_deref().map(Into::into),
             shipment: entry.shipment,
+            channel: entry.channel.as_deref().map(Into::into),
             lines: entry.lines.iter().map(line).collect(),
             currency: entry.currency.as_deref().map(Into::into),
         }

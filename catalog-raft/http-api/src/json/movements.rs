@@ -58,4 +58,8 @@ pub struct NewShipment {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Reason>)]
     pub reference: Option<String>,
+    /// Only units that are committed here, as for the packer of one location.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::LocationCode>)]
+    pub from: Option<String>,
 }

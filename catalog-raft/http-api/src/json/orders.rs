@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{Fulfilment, Integer, Options, Problem, Shipment, StockWarning, UnitsAt, UnitsToShip, schema};
+use super::{Fulfilment, Integer, Options, ReportedOrder, Shipment, StockWarning, UnitsAt, UnitsToShip, schema};
 use crate::object::{objects, optional_objects};
 
 /// An order to place.
@@ -38,6 +38,10 @@ pub struct NewOrder {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Reference>)]
     pub reference: Option<String>,
+    /// The sales channel that it comes from. Orders, the journal and sales can be filtered by it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Channel>)]
+    pub channel: Option<String>,
 }
 
 /// A line of a new order or hold.
@@ -71,8 +75,8 @@ pub struct Order {
     /// Its id.
     #[schema(format = "uuid")]
     pub id: String,
-    /// Sorted by item number.
-    #[schema(min_items = 1, max_items = 100)]
+    /// Sorted by item number. Only an order that is `reported` can have none, or several for one item.
+    #[schema(max_items = 100)]
     pub lines: Vec<OrderLine>,
     /// The price of all lines.
     #[schema(value_type = schema::Number)]
@@ -129,6 +133,17 @@ pub struct Order {
     /// Its last 100 shipments, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub shipments: Vec<Shipment>,
+    /// The sales channel that it comes from. Orders, the journal and sales can be filtered by it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Channel)]
+    pub channel: Option<String>,
+    /// If its channel reports it: the newest version. `lines` then has those of its lines that have an item.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub reported: Option<Box<ReportedOrder>>,
+    /// In the response to a write: what the request left open, and the store presumed.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<StockWarning>,
 }
 
 /// A line of an order or hold.
@@ -208,10 +223,14 @@ pub struct NewReturn {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::LocationCode>)]
     pub location: Option<String>,
-    /// Takes only units that were not shipped. Otherwise shipped ones come first.
+    /// Takes only units that were not shipped. Otherwise shipped ones come first; send false to confirm that.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(default = false)]
     pub unshipped: Option<bool>,
+    /// Applies only if the quantities in the order's `returned` add up to this, so that a stale form returns nothing twice.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub if_returned: Option<Integer>,
 }
 
 /// A line of a return, a shipment or a transfer.
@@ -262,82 +281,6 @@ pub struct Cancelled {
     /// What the request left open, and the store presumed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<StockWarning>,
-}
-
-/// Independent orders.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct OrderBatch {
-    /// The orders.
-    #[serde(deserialize_with = "objects")]
-    #[schema(min_items = 1, max_items = 1000)]
-    pub orders: Vec<OrderBatchEntry>,
-}
-
-/// An order in a batch.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct OrderBatchEntry {
-    /// Lines for the same item are added up.
-    #[serde(deserialize_with = "objects")]
-    #[schema(min_items = 1, max_items = 100)]
-    pub lines: Vec<NewLine>,
-    /// Your id for the customer. Limits count by it, and compare it exactly.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::BuyerText>)]
-    pub customer: Option<String>,
-    /// Kept with the order.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::BuyerText>)]
-    pub note: Option<String>,
-    /// The default is derived from the request's `Idempotency-Key` and the order's position, or else a new UUID.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::Key>)]
-    pub idempotency_key: Option<String>,
-    /// The locations that may give the units, in order of preference. By default those that sell always, by priority.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<Vec<schema::LocationCode>>, min_items = 1, max_items = 100)]
-    pub locations: Option<Vec<String>>,
-    /// If false, all lines must come from one location.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(default = true)]
-    pub split: Option<bool>,
-    /// If true, the units leave at once, as at a till, and are not left to ship.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(default = false)]
-    pub shipped: Option<bool>,
-    /// Your own number for the order. Orders can be found by it.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<schema::Reference>)]
-    pub reference: Option<String>,
-}
-
-/// The results of a batch of orders.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct OrderBatchAnswer {
-    /// One for each order, in the order of the request.
-    pub orders: Vec<OrderBatchOutcome>,
-    /// The newest revision of an outcome; 0 if there is none.
-    #[schema(value_type = schema::Revision)]
-    pub revision: u64,
-}
-
-/// What `POST /v1/orders` would have answered.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-pub struct OrderBatchOutcome {
-    /// The HTTP status.
-    #[schema(minimum = 200, maximum = 599)]
-    pub status: u16,
-    /// The key with which to retry this order.
-    pub idempotency_key: String,
-    /// With status 201.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Order)]
-    pub order: Option<Order>,
-    /// With any other status.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Problem)]
-    pub problem: Option<serde_json::Value>,
 }
 
 /// What has become of an order.

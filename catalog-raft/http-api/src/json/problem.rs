@@ -150,6 +150,18 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub orders: Option<Vec<String>>,
+    /// Units that have not arrived.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub promised: Option<u64>,
+    /// With `returns-changed`: the units of the order that have been taken back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub returned: Option<u64>,
+    /// With `version-conflict`: the version of the channel's order that the store has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub version: Option<u64>,
 }
 
 /// A refused row of a batch.

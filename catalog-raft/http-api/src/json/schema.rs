@@ -58,6 +58,8 @@ schemas! {
     EntryKind = one_of(&kind_names());
     /// The code of a location: 1 to 64 small letters, digits, `-` and `_`.
     LocationCode = text(MAX_LOCATION_CODE).pattern(Some("^[a-z0-9][a-z0-9_-]*$"));
+    /// The code of a sales channel: 1 to 64 small letters, digits, `-` and `_`. It needs no registration.
+    Channel = text(MAX_LOCATION_CODE).pattern(Some("^[a-z0-9][a-z0-9_-]*$"));
     /// A comma-separated list of entity tags, or `*`.
     EntityTags = string().pattern(Some(r#"^(\*|(W/)?"[^"]*"( *, *(W/)?"[^"]*")*)$"#));
 }

@@ -1,16 +1,16 @@
 //! Documents of stock and stock counts.
 
-use catalog_model::v2::WarehouseStock;
+use catalog_model::v2::{self, WarehouseStock};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use super::{Integer, LocationStock, StockWarning, schema};
-use crate::object::objects;
+use crate::object::{nullable, objects};
 
 /// The stock of an item.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Stock {
-    /// Units that can be bought now.
+    /// Free units at the locations that sell always. To publish a stock, use `sellable`.
     #[schema(value_type = schema::Number)]
     pub available: u64,
     /// Units in holds.
@@ -24,7 +24,7 @@ pub struct Stock {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub committed: Option<u64>,
-    /// `on_hand` plus `committed`.
+    /// `on_hand` plus `committed`, without `promised` and `owed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub on_shelf: Option<u64>,
@@ -49,6 +49,18 @@ pub struct Stock {
     /// What the request left open, and the store presumed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<StockWarning>,
+    /// Units that are sold and not there, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub owed: Option<u64>,
+    /// Those of the free, held and committed units that have not arrived, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub promised: Option<u64>,
+    /// What a stranger could buy now: 0 while the item is off sale, not open or waited for, and null if it never runs out.
+    #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub sellable: Option<Option<u64>>,
 }
 
 impl Stock {
@@ -56,12 +68,20 @@ impl Stock {
     pub fn new(stock: catalog_model::Stock, warehouse: &WarehouseStock, revision: u64) -> Self {
         let catalog_model::Stock { available, held, per_customer } = stock;
         let on_hand = available + held + warehouse.set_aside;
+        // A location that owes more than it has takes nothing from the shelves of the others.
+        let on_shelf = |committed| match &warehouse.locations[..] {
+            [] => u64::saturating_sub(on_hand + committed, warehouse.owed + warehouse.promised),
+            all => all.iter().map(v2::LocationStock::on_shelf).sum(),
+        };
         Self {
+            owed: (warehouse.owed > 0).then_some(warehouse.owed),
+            promised: (warehouse.promised > 0).then_some(warehouse.promised),
+            sellable: None,
             available,
             held,
             on_hand: Some(on_hand),
             committed: warehouse.committed,
-            on_shelf: warehouse.committed.map(|committed| on_hand + committed),
+            on_shelf: warehouse.committed.map(on_shelf),
             set_aside: (warehouse.set_aside > 0 || !warehouse.locations.is_empty()).then_some(warehouse.set_aside),
             locations: LocationStock::all(warehouse),
             per_customer,
@@ -107,6 +127,10 @@ pub struct StockCount {
     /// Confirms that `on_hand` leaves out the units that are sold and not shipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub without_committed: Option<bool>,
+    /// Records sold or held units that are not there as `owed`, instead of refusing the request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = false)]
+    pub accept_shortage: Option<bool>,
 }
 
 /// Counts of many items.
@@ -125,6 +149,10 @@ pub struct StockBatch {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::BuyerText>)]
     pub reason: Option<String>,
+    /// Records sold or held units that are not there as `owed`, instead of refusing the request.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(default = false)]
+    pub accept_shortage: Option<bool>,
 }
 
 /// A row of a batch of counts.
@@ -166,6 +194,12 @@ pub struct StockRow {
     /// Confirms that `on_hand` leaves out the units that are sold and not shipped.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub without_committed: Option<bool>,
+    /// The units of `add_quantity` will arrive later, and can be sold now. A negative number takes unsold ones back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub promised: Option<bool>,
+    /// Whether the units of `add_quantity` are promised ones. Without it they are presumed to be, or with `strict_stock` it is refused.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub arrived: Option<bool>,
 }
 
 /// The result of a batch of counts.

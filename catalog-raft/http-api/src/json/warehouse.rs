@@ -93,10 +93,18 @@ pub struct LocationStock {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub committed: Option<u64>,
-    /// With shipments: `on_hand` plus `committed`.
+    /// With shipments: `on_hand` plus `committed`, without `promised` and `owed`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub on_shelf: Option<u64>,
+    /// Units that are sold and not there, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub owed: Option<u64>,
+    /// Those of the free, held and committed units that have not arrived, if there are any.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub promised: Option<u64>,
 }
 
 /// The part of a change that concerns one location.
@@ -127,10 +135,11 @@ pub struct UnitsToShip {
     pub location: String,
 }
 
-/// Something that a shop with `strict_stock` would have refused.
+/// Something that may have put units on sale which are not there, or have hidden some that are.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct StockWarning {
-    /// The code of that refusal: `count-unclear` or `cancellation-unclear`.
+    /// `count-unclear`, `cancellation-unclear` or `delivery-unclear`, which `strict_stock` refuses. Or `return-unclear`,
+    /// `counted-since` or `withdrawn-committed`.
     pub code: String,
     /// What was presumed, and how to correct it.
     pub detail: String,
@@ -195,10 +204,11 @@ impl From<&Location> for v2::Location {
 impl LocationStock {
     /// The documents of all locations.
     pub(super) fn all(stock: &v2::WarehouseStock) -> Vec<Self> {
-        let document = |&v2::LocationStock { ref location, available, held, committed, .. }| {
+        let document = |there @ &v2::LocationStock { ref location, available, held, committed, .. }| {
             let (on_hand, committed) = (available + held, stock.committed.map(|_| committed));
-            let on_shelf = committed.map(|committed| on_hand + committed);
-            Self { location: location.to_string(), available, held, on_hand, committed, on_shelf }
+            let on_shelf = committed.map(|_| there.on_shelf());
+            let [owed, promised] = [there.owed, there.promised].map(|units| (units > 0).then_some(units));
+            Self { location: location.to_string(), available, held, on_hand, committed, on_shelf, owed, promised }
         };
         stock.locations.iter().map(document).collect()
     }

@@ -45,6 +45,10 @@ parameters! {
     ShipmentId = Path("shipment", integer(1), 1);
     /// The location's code.
     LocationCode = Path("code", named("LocationCode"), "berlin");
+    /// The channel's code.
+    ChannelCode = Path("channel", named("Channel"), "etsy");
+    /// The order's number in the channel, percent-encoded.
+    OrderNumber = Path("number", named("Reference"), "1042");
 
     /// Makes `quantity`, and with `stock=true` the other figures, those of this location. `max_quantity` and `in_stock`
     /// are about it too. Such pages are not cached.
@@ -53,6 +57,14 @@ parameters! {
     AtLocation = Query("location", named("LocationCode"));
     /// `unshipped` lists all orders with something left to ship, also those that are partly shipped.
     InFulfilment = Query("fulfilment", named("Fulfilment"));
+    /// Only what concerns the orders of this channel.
+    OfChannel = Query("channel", named("Channel"));
+    /// Only channels' orders with a line that has no item.
+    Unmatched = Query("unmatched", flag());
+    /// Only items that owe units. Such pages are not cached.
+    Owing = Query("owed", flag());
+    /// Only items with promised units. Such pages are not cached.
+    Promising = Query("promised", flag());
     /// Only items of this topic. At most 256 bytes.
     Topic = Query("topic", string().max_length(Some(MAX_TOPIC)));
     /// Only titles in which each of these words begins a word. Case and accents do not matter. At most 256 bytes and
@@ -126,7 +138,7 @@ parameters! {
     AfterRevision = Query("after", named("Revision"));
     /// Which come first.
     SortOrder = Query("order", one_of(&["oldest", "newest"]).default(Some("oldest".into())));
-    /// Adds `held`, `on_hand` and `per_customer` to each item. Such pages are not cached.
+    /// Adds `held`, `on_hand`, `sellable` and the other figures of its stock to each item. Such pages are not cached.
     WithStock = Query("stock", flag());
     /// Takes free units although others wait for them, or the item is paused or not open yet. Needs the rights `buy` and `edit`.
     Ahead = Query("ahead", flag());

@@ -36,7 +36,8 @@ pub(crate) const ITEM_CONFLICT: &str = "`sku-taken`, `source-id-taken`: `item_nu
 pub(crate) const CHANGED_SINCE: &str = "`changed-since`: the condition does not hold. `etag` is the current tag.";
 pub(crate) const NOT_COUNTED: &str = "`below-held`: more units of `item_number` are `held` than were counted. \
     `stock-changed`: `on_hand` differs from `if_on_hand`, or `on_shelf` from `if_on_shelf`. `below-committed`: the `orders` have \
-    more units `committed` than were counted. `location-needed`: the item has units outside `main`. \
+    more units `committed` than were counted; `accept_shortage` records them as owed. \
+    `location-needed`: the item has units outside `main`. \
     `count-unclear`: with `strict_stock`, send `on_shelf`, or `on_hand` with `without_committed`. \
     `upgrade-required`: run `catalogctl upgrade finish` first.";
 pub(crate) const ALREADY_BOUGHT: &str = "`already-bought`: the hold has become `order`.";
@@ -49,3 +50,6 @@ pub(crate) const NOT_SOLD: &str = "Nothing was bought or held. `out-of-stock`: f
     `order`. `not-on-sale`: `item_number` is not on sale. `not-open`: its sale opens at `opens_at`. \
     `cannot-fill`: without `split`, no location has all lines. `never-sells`: the `location` does not sell. \
     `upgrade-required`: an option needs `catalogctl upgrade finish` first.";
+pub(crate) const NOT_PROMISED: &str = "`cannot-promise`: a promise needs shipments, and a tracked item that ships. \
+    `below-promised`: only so many units are `promised`. `units-promised`: they must arrive or be taken back first. \
+    `delivery-unclear`: with `strict_stock`, say in `arrived` whether these are the `promised` units.";

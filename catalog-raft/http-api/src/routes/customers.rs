@@ -1,4 +1,4 @@
-//! `/v1/customers:erase`: finds a customer's holds and orders, and erases them by id.
+//! `/v1/customers:erase`: finds a customer's holds and orders, and erases them by id. Or erases one order.
 
 use catalog_model::{
     MAX_BUYER_TEXT, OrderId,
@@ -9,11 +9,11 @@ use utoipa_axum::routes;
 use super::{Access, FRONTEND, Route, submit::ok};
 use crate::{
     backend::{ReadOptions, request::Call},
-    body::{MAX_BODY, parse},
+    body::{MAX_BODY, check_no_body, parse},
     json::{self, Erased},
-    openapi::problems::*,
+    openapi::{parameters, problems::*},
     problem::Problem,
-    refusals::refusal,
+    refusals::{absent_order, refusal},
     response::{Handled, Refused},
 };
 
@@ -21,7 +21,7 @@ use crate::{
 const PAGE: u32 = (MAX_ERASED_IDS / 2) as u32;
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![Route::new(Access::Edit, FRONTEND, routes!(erase))]
+    vec![Route::new(Access::Edit, FRONTEND, routes!(erase)), Route::new(Access::Edit, FRONTEND, routes!(erase_order))]
 }
 
 /// Erases a customer from orders, holds and waiting lists
@@ -46,9 +46,37 @@ async fn erase(mut call: Call) -> Handled {
     ids.extend(orders);
     ids.sort_unstable();
     ids.dedup();
+    submit(&call, ids, more_holds || more_orders).await
+}
+
+/// Erases the customer and the note of one order, or of the hold with its id
+///
+/// This reaches a note on an order without a `customer`. It is safe to retry.
+#[utoipa::path(
+    post, path = "/v1/orders/{id}/erase", operation_id = "eraseOrder", tag = "orders",
+    params(parameters::OrderId),
+    responses(
+        (status = 200, description = "What was erased. Both numbers are 0 if it had neither.", body = Erased),
+        (status = 404, description = NO_SUCH_ORDER),
+        (status = 409, description = UPGRADE_REQUIRED),
+    ),
+)]
+async fn erase_order(mut call: Call) -> Handled {
+    let id = call.id()?;
+    check_no_body(&call.body().await?)?;
+    // A mistyped id must not look like an erasure. The hold comes first, because it may be bought meanwhile.
+    if matches!(read_latest(&call, ReadScope::Hold(id)).await?, Data::Hold(Err(_)))
+        && let Data::Order(Err(absence)) = read_latest(&call, ReadScope::Order(id)).await?
+    {
+        return Err(absent_order(absence).into());
+    }
+    submit(&call, vec![id], false).await
+}
+
+async fn submit(call: &Call, ids: Vec<OrderId>, more: bool) -> Handled {
     call.write(Action::Erase(Erasure::new(ids)), None, |answer| {
         let Outcome::Erased { orders, holds } = answer.outcome else { return Err(refusal(&answer.outcome)) };
-        Ok(ok(&Erased { orders, holds, more: more_holds || more_orders, revision: answer.version.revision }))
+        Ok(ok(&Erased { orders, holds, more, revision: answer.version.revision }))
     })
     .await
 }

@@ -100,7 +100,7 @@ async fn get(call: Call) -> Handled {
     request_body(content = NewHold, example = json!({
         "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45}],
         "seconds": 600, "customer": "ada", "note": "A gift", "replaces": "ada-19", "grace_seconds": 3600,
-        "wait": false, "claim_seconds": 60, "wait_seconds": 3600, "locations": ["main"], "split": true, "reference": "SO-1042",
+        "wait": false, "claim_seconds": 60, "wait_seconds": 3600, "locations": ["main"], "split": true, "reference": "SO-1042", "channel": "web",
     })),
     responses(
         (status = 200, description = "For a retry with `wait`: the place has ended without units.", body = Hold),

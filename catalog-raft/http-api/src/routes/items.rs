@@ -18,7 +18,7 @@ use crate::{
     backend::{Read, request::Call},
     body::{MAX_BODY, MAX_IMPORT_BODY},
     items::{self, ItemName, keys_taken},
-    json::{ImportBatch, Imported, Item, ItemChange, ItemPage, ItemSummary, NewItem},
+    json::{ImportBatch, Imported, Item, ItemChange, ItemPage, ItemSummary, NewItem, StockWarning},
     openapi::{parameters::*, problems::*},
     problem::Problem,
     refusals::{import_refusal, item_refusal, refusal, upgrade_required},
@@ -44,7 +44,7 @@ pub(super) fn routes() -> Vec<Route> {
     get, path = "/v1/items", operation_id = "listItems", tag = "items",
     params(
         Topic, Search, Limit, AfterItem, Consistency, MinRevision, WithStock, Sku, Barcode, Product, Numbers, OnSale,
-        MaxQuantity, StockAt, WithAttributes, Matching, SortItems, InStock,
+        MaxQuantity, StockAt, WithAttributes, Matching, SortItems, InStock, Owing, Promising,
     ),
     responses(
         (status = 200, description = "The page.", body = ItemPage),
@@ -59,8 +59,9 @@ async fn list(call: Call) -> Handled {
     if let Some(code) = call.query("location") {
         return at_location::list(&call, query, code).await;
     }
-    let (sort, scope) = (query.sort, ReadScope::Items(query));
-    if !with_stock && let Some(cached) = call.backend.cached(&scope, call.read_options()?, call.deadline()) {
+    let (sort, is_cached) = (query.sort, !with_stock && !query.owed && !query.promised);
+    let scope = ReadScope::Items(query);
+    if is_cached && let Some(cached) = call.backend.cached(&scope, call.read_options()?, call.deadline()) {
         return cached.await;
     }
     let Read { data: Data::Items { items, more }, origin } = call.read(scope).await? else {
@@ -77,6 +78,7 @@ fn parse_query(call: &Call) -> Result<ItemQuery, Problem> {
     let mut query = items::parse_list(page, &call.query_all("sku"), call.query("attributes"))?;
     query.max_quantity = call.query("max_quantity").map(items::parse_max_quantity).transpose()?;
     query.in_stock = call.flag("in_stock")?;
+    (query.owed, query.promised) = (call.flag("owed")?, call.flag("promised")?);
     Ok(query)
 }
 
@@ -85,7 +87,7 @@ fn parse_query(call: &Call) -> Result<ItemQuery, Problem> {
 /// It reads every item that matches, and is not cached.
 #[utoipa::path(
     get, path = "/v1/items:summary", operation_id = "countItems", tag = "items",
-    params(Topic, Search, Matching, Product, OnSale, MaxQuantity, InStock, StockAt, Consistency, MinRevision),
+    params(Topic, Search, Matching, Product, OnSale, MaxQuantity, InStock, Owing, Promising, StockAt, Consistency, MinRevision),
     responses(
         (status = 200, description = "The numbers.", body = ItemSummary),
         (status = 404, description = NO_SUCH_LOCATION),
@@ -149,9 +151,9 @@ async fn get(call: Call) -> Handled {
 )]
 async fn add(mut call: Call) -> Handled {
     let action = items::parse_new_item(&call.json_body(MAX_BODY).await?)?;
-    call.write(action, Some(&call.key()?), |answer| {
+    call.write_with_warnings(action, Some(&call.key()?), |answer, warnings| {
         let Outcome::Added(added) = &answer.outcome else { return Err(item_refusal(&answer.outcome)) };
-        Ok(created(with_etag(added), &format!("/v1/items/{}", added.item.item_number)))
+        Ok(created(with_warnings(added, warnings), &format!("/v1/items/{}", added.item.item_number)))
     })
     .await
 }
@@ -175,9 +177,9 @@ async fn add(mut call: Call) -> Handled {
 async fn import(mut call: Call) -> Handled {
     let action = items::parse_import(&call.json_body(MAX_IMPORT_BODY).await?)?;
     let rows = if let Action::ImportItems { items, .. } = &action { items.clone() } else { Vec::new() };
-    call.write(action, Some(&call.key()?), |answer| match answer.outcome {
+    call.write_with_warnings(action, Some(&call.key()?), |answer, warnings| match answer.outcome {
         Outcome::Imported { added, updated, kept } => {
-            Ok(ok(&Imported { added, updated, kept, revision: answer.version.revision }))
+            Ok(ok(&Imported { added, updated, kept, revision: answer.version.revision, warnings }))
         }
         Outcome::RowsTaken { count, rows: ref taken } => Err(keys_taken(count, taken, &rows)),
         ref other => Err(import_refusal(other)),
@@ -187,7 +189,7 @@ async fn import(mut call: Call) -> Handled {
 
 /// Changes an item: all given fields or none
 ///
-/// The right `stock` is enough only for `add_quantity`, with `location` and `reason`.
+/// The right `stock` is enough only for `add_quantity`, with `location`, `reason`, `promised`, `arrived` and `accept_shortage`.
 #[utoipa::path(
     patch, path = "/v1/items/{n}", operation_id = "changeItem", tag = "items",
     params(ItemNumber, IfMatch, IfNoneMatch, IdempotencyKey),
@@ -196,12 +198,13 @@ async fn import(mut call: Call) -> Handled {
         "sku": "PAXOS-HC", "barcode": null, "product": "paxos", "options": {"Binding": "Hardcover"},
         "source_id": "4713", "attributes": {"vendor": "Ada", "image": null}, "tracked": true, "requires_shipping": true, "on_sale": true,
         "opens_at": null, "reason": "Water damage", "if_unchanged": {"barcode": null}, "location": "main",
+        "promised": false, "arrived": null, "accept_shortage": false,
     })),
     responses(
         (status = 200, description = "The item as it is now.", body = Item, headers(("ETag"))),
         (status = 404, description = NO_SUCH_ITEM),
         (status = 409, description = format!("`below-zero`: the change takes more from the stock than is `left`. \
-            `edit-conflict`: the item no longer has the values of `if_unchanged`. {ITEM_CONFLICT}")),
+            `edit-conflict`: the item no longer has the values of `if_unchanged`. {NOT_PROMISED} {ITEM_CONFLICT}")),
         (status = 412, description = CHANGED_SINCE),
     ),
 )]
@@ -209,9 +212,9 @@ async fn change(mut call: Call) -> Handled {
     let (name, conditions) = (call.item()?, call.conditions()?);
     let body = call.json_body(MAX_BODY).await?;
     let action = |if_match| Ok(name.apply_to(items::parse_change(name.number(), if_match, &body)?));
-    conditional::write(&call, &conditions, action, |answer| {
+    conditional::write(&call, &conditions, action, |answer, warnings| {
         let Outcome::Changed(changed) = &answer.outcome else { return Err(item_refusal(&answer.outcome)) };
-        Ok(with_etag(changed))
+        Ok(with_warnings(changed, warnings))
     })
     .await
 }
@@ -238,7 +241,7 @@ async fn withdraw(call: Call) -> Handled {
         withdrawal.end_holds = end_holds;
         Ok(name.apply_to(Action::WithdrawItem(withdrawal)))
     };
-    conditional::write(&call, &conditions, action, |answer| {
+    conditional::write(&call, &conditions, action, |answer, _| {
         let Outcome::Withdrawn { live_holds, ended_holds } = answer.outcome else {
             return Err(refusal(&answer.outcome));
         };
@@ -254,7 +257,11 @@ async fn withdraw(call: Call) -> Handled {
 }
 
 fn with_etag(details: &ItemDetails) -> Response {
-    let mut response = ok(&Item::from(details));
+    with_warnings(details, Vec::new())
+}
+
+fn with_warnings(details: &ItemDetails, warnings: Vec<StockWarning>) -> Response {
+    let mut response = ok(&Item { warnings, ..Item::from(details) });
     response::put(&mut response, ETAG, &items::etag(&details.item));
     response
 }

@@ -42,7 +42,7 @@ pub(super) fn routes() -> Vec<Route> {
     get, path = "/v1/orders", operation_id = "listOrders", tag = "orders",
     params(
         Limit, AfterOrder, SortOrder, Consistency, MinRevision, OrderCustomer, WithItem, InState, FromTime, ToTime, Zone,
-        InFulfilment, AtLocation, WithReference, IdSuffix, ShipmentReference,
+        InFulfilment, AtLocation, WithReference, IdSuffix, ShipmentReference, OfChannel, Unmatched,
     ),
     responses(
         (status = 200, description = "The page.", body = OrderPage),
@@ -85,7 +85,7 @@ async fn get(call: Call) -> Handled {
     params(IdempotencyKey, Ahead),
     request_body(content = NewOrder, example = json!({
         "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45}], "customer": "ada", "note": "A gift",
-        "locations": ["main"], "split": true, "shipped": false, "reference": "SO-1042",
+        "locations": ["main"], "split": true, "shipped": false, "reference": "SO-1042", "channel": "web",
     })),
     responses(
         (status = 201, description = "The order. A retry shows its current `state`.", body = Order),
@@ -116,7 +116,7 @@ pub(super) fn placed(answer: &Answer) -> Draft {
     params(IdempotencyKey),
     request_body(content = OrderBatch, example = json!({"orders": [{
         "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45}],
-        "customer": "ada", "note": "A gift", "idempotency_key": "ada-18", "locations": ["main"], "split": true, "shipped": false, "reference": "SO-1042",
+        "customer": "ada", "note": "A gift", "idempotency_key": "ada-18", "locations": ["main"], "split": true, "shipped": false, "reference": "SO-1042", "channel": "web",
     }]})),
     responses((status = 200, description = "The result of each order.", body = OrderBatchAnswer, headers(
         ("X-Revision" = u64, description = "The newest revision of an outcome, if there is one."),
@@ -156,19 +156,26 @@ async fn place_many(mut call: Call) -> Handled {
     params(OrderId, IdempotencyKey),
     request_body(content = Option<NewReturn>, example = json!({
         "lines": [{"item_number": 1, "quantity": 1}], "restock": true, "reason": "Too small",
-        "location": "main", "unshipped": false,
+        "location": "main", "unshipped": false, "if_returned": 0,
     })),
     responses(
         (status = 200, description = "The order as it is now.", body = Order),
         (status = 404, description = "`no-such-order`, `no-such-location`, or `no-such-item` for an unknown `sku`."),
         (status = 409, description = "`not-bought`: only so many units of `item_number` are `left` of the order. \
+            `returns-changed`: the order has `returned` another number than `if_returned`. `order-of-channel`: report it instead. \
             `upgrade-required`: `sku` and `reason` need `catalogctl upgrade finish` first."),
     ),
 )]
 async fn return_units(mut call: Call) -> Handled {
     let (id, key, body) = (call.id()?, call.key()?, call.body().await?);
-    let action = selling::parse_return(id, call.content_type(), &body)?;
-    call.write(action, Some(&key), |answer| Ok(ok(&selling::return_of(&answer.outcome)?))).await
+    let (action, is_clear) = selling::parse_return_and_choice(id, call.content_type(), &body)?;
+    call.write_with_warnings(action, Some(&key), |answer, warnings| {
+        Ok(ok(&Order {
+            warnings: if is_clear { Vec::new() } else { warnings },
+            ..selling::return_of(&answer.outcome)?
+        }))
+    })
+    .await
 }
 
 /// Cancels an order or a hold
@@ -181,7 +188,7 @@ async fn return_units(mut call: Call) -> Handled {
     request_body(content = Option<Cancellation>, example = json!({"unless_bought": false, "reason": "Ordered twice", "restock_shipped": true})),
     responses(
         (status = 200, description = "Cancelled.", body = Cancelled),
-        (status = 409, description = "`already-bought`: with `unless_bought`, the `order` stands. \
+        (status = 409, description = "`already-bought`: with `unless_bought`, the `order` stands. `order-of-channel`: report it instead. \
             `cancellation-unclear`: with `strict_stock`, say in `restock_shipped` whether the `shipped` units are back. `upgrade-required`: \
             the options need `catalogctl upgrade finish` first."),
     ),

@@ -35,7 +35,7 @@ pub(super) fn routes() -> Vec<Route> {
 /// about once a second when there is no `entry`. `problem` ends the stream, in place of a 409 or 410 that came too late.
 #[utoipa::path(
     get, path = "/v1/journal", operation_id = "readJournal", tag = "reports",
-    params(AfterCursor, Limit, WithItem, EntryKinds, SortOrder, Consistency, MinRevision, LastCursor, FromTime, ToTime, Zone, AtLocation),
+    params(AfterCursor, Limit, WithItem, EntryKinds, SortOrder, Consistency, MinRevision, LastCursor, FromTime, ToTime, Zone, AtLocation, OfChannel),
     responses(
         (status = 200, description = "The page, or the stream.", body = JournalPage, headers(
             ("Vary"),
@@ -75,7 +75,7 @@ async fn journal(call: Call) -> Handled {
 /// or cancellation counts on its own day, at the prices of its order. A report is of one currency.
 #[utoipa::path(
     get, path = "/v1/sales", operation_id = "getSales", tag = "reports",
-    params(FromTime, ToTime, Zone, GroupBy, Limit, Offset, Consistency, MinRevision, SalesCurrency),
+    params(FromTime, ToTime, Zone, GroupBy, Limit, Offset, Consistency, MinRevision, SalesCurrency, OfChannel),
     responses(
         (status = 200, description = "The report.", body = SalesReport),
         (status = 409, description = UPGRADE_REQUIRED),

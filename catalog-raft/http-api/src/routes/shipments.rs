@@ -8,9 +8,11 @@ use super::{
     submit::{Draft, ok},
 };
 use crate::{
-    backend::{Read, request::Call},
+    backend::{Read, ReadOptions, request::Call},
     body::MAX_BODY,
-    json::{NewReallocation, NewShipment, Order, ShipmentCancellation, ShipmentChange, ShipmentList},
+    journal::read_page,
+    json::{NewReallocation, NewShipment, Order, ShipmentCancellation, ShipmentChange, ShipmentList, StockWarning},
+    notes,
     openapi::{parameters::*, problems::*},
     page::digits,
     problem::Problem,
@@ -50,13 +52,14 @@ fn named(call: &Call) -> Result<v2::ShipmentChange, Problem> {
     post, path = "/v1/orders/{id}/shipments", operation_id = "shipUnits", tag = "warehouse",
     params(OrderId, IdempotencyKey),
     request_body(content = Option<NewShipment>, example = json!({
-        "lines": [{"item_number": 1, "quantity": 1}], "location": "main", "reference": "1Z999",
+        "lines": [{"item_number": 1, "quantity": 1}], "location": "main", "reference": "1Z999", "from": "main",
     })),
     responses(
         (status = 200, description = "The order as it is now.", body = Order),
         (status = 404, description = "`no-such-order`, `no-such-location`, or `no-such-item` for an unknown `sku`."),
         (status = 409, description = format!("`not-bought`: only so many units of `item_number` are `left` to ship. \
-            `below-zero`: the `location` has too few free ones. `shipments-off`: the shop has no shipments. {UPGRADE_REQUIRED}")),
+            `below-zero`: the `location` has too few free ones. `not-on-shelf`: the others are promised or owed. \
+            `shipments-off`: the shop has no shipments. {UPGRADE_REQUIRED}")),
     ),
 )]
 async fn ship(mut call: Call) -> Handled {
@@ -97,7 +100,8 @@ async fn change(mut call: Call) -> Handled {
 
 /// Cancels a shipment
 ///
-/// Its units are on the shelf that they left, and are left to ship again. Nothing goes on sale.
+/// Its units are on the shelf that they left, and are left to ship again. Nothing goes on sale. The warning `counted-since` says that
+/// a count has included them already.
 #[utoipa::path(
     post, path = "/v1/orders/{id}/shipments/{shipment}/cancel", operation_id = "cancelShipment", tag = "warehouse",
     params(OrderId, ShipmentId, IdempotencyKey),
@@ -111,7 +115,38 @@ async fn change(mut call: Call) -> Handled {
 )]
 async fn cancel(mut call: Call) -> Handled {
     let body = call.body().await?;
-    call.write(parse_cancellation(named(&call)?, call.content_type(), &body)?, Some(&call.key()?), order).await
+    let (change, key) = (named(&call)?, call.key()?);
+    let (id, action) = (change.shipment, parse_cancellation(change, call.content_type(), &body)?);
+    let decided = call.backend.write(action, &key, call.author(), call.deadline()).await;
+    let mut warnings = Vec::new();
+    if let Ok(placed) = &decided
+        && let Outcome::Shipped(order) = placed.answer.outcome.plain()
+        && let Some(record) =
+            order.shipping.iter().flat_map(|shipping| &shipping.shipments).find(|record| record.id == id)
+    {
+        warnings = counted_since(&call, record, placed.answer.version.revision).await;
+    }
+    Ok(call.write_response(decided, Some(&key), |answer| match &answer.outcome {
+        Outcome::Shipped(order) => Ok(ok(&Order { warnings, ..Order::from(order) })),
+        outcome => Err(refusal(outcome)),
+    }))
+}
+
+/// A warning for each shelf that was counted after a shipment, as far as the journal can be read.
+async fn counted_since(call: &Call, record: &v2::ShipmentRecord, min_revision: u64) -> Vec<StockWarning> {
+    let warning = async |units: &v2::Allocation| {
+        let mut query = v2::JournalQuery::new(None, 1, true);
+        (query.item, query.location, query.kinds) =
+            (Some(units.item_number), Some(units.location.clone()), vec![v2::EntryKind::Count]);
+        let options = ReadOptions { linearizable: false, min_revision };
+        let (page, _) = read_page(&*call.backend, &query, options, call.deadline()).await.ok()?;
+        (page.entries.first()?.time_ms >= record.time_ms?).then(|| notes::counted_since(units))
+    };
+    let mut warnings = Vec::new();
+    for units in &record.lines {
+        warnings.extend(warning(units).await);
+    }
+    warnings
 }
 
 /// Moves unshipped units of an order to another location: all that are named or none

@@ -13,7 +13,7 @@ use crate::{
     body::{MAX_BATCH_BODY, MAX_BODY},
     items::{ItemName, parse_count, parse_counts},
     json::{Counted, Stock, StockBatch, StockCount, StockWarning},
-    notes::count_warnings,
+    notes::{count_warnings, notes_of},
     openapi::{parameters::*, problems::*},
     refusals::refusal,
     response::{Handled, Refused},
@@ -46,7 +46,8 @@ async fn get(call: Call) -> Handled {
     let Read { data: Data::Items { mut items, .. }, mut origin } = read(ReadScope::Items(query)).await? else {
         return Err(Refused::unexpected_data());
     };
-    let (mut stock, warehouse) = items.pop().map(|item| (item.stock, item.warehouse)).unwrap_or_default();
+    let (mut stock, warehouse, sellable) =
+        items.pop().map(|item| (item.stock, item.warehouse, item.sellable)).unwrap_or_default();
     // A replica below level 6 has no stock in its lists.
     if let (None, ItemName::Number(number)) = (stock, &name) {
         let Read { data: Data::Stock(found), origin: later } = read(ReadScope::Stock(*number)).await? else {
@@ -54,15 +55,19 @@ async fn get(call: Call) -> Handled {
         };
         (stock, origin) = (found, later);
     }
-    let document = stock.map(|stock| Stock::new(stock, &warehouse.unwrap_or_default(), origin.revision));
+    let document =
+        stock.map(|stock| Stock { sellable, ..Stock::new(stock, &warehouse.unwrap_or_default(), origin.revision) });
     Ok(call.read_response(origin, document.as_ref().map(ok).ok_or_else(|| name.unknown())))
 }
+
+/// See [`Stock::sellable`].
+type Sellable = Option<Option<u64>>;
 
 /// Submits a count. `document` is its response.
 async fn submit(
     call: &Call,
     action: Action,
-    document: fn(WarehouseCount, Vec<StockWarning>, u64) -> Response,
+    document: fn(WarehouseCount, Sellable, Vec<StockWarning>, u64) -> Response,
 ) -> Handled {
     let key = call.key()?;
     let on_hand = match &action {
@@ -77,6 +82,8 @@ async fn submit(
         _ => None,
     };
     let warnings = count_warnings(&decided);
+    let (noted, sellable) =
+        notes_of(&decided).map(|notes| (notes.warehouse.clone(), notes.sellable)).unwrap_or_default();
     Ok(call.write_response(decided, Some(&key), |answer| {
         let count = match answer.outcome {
             Outcome::WarehouseCounted(ref count) => (**count).clone(),
@@ -84,13 +91,16 @@ async fn submit(
                 // This outcome lacks the free units of a `main` that does not sell always. They are the rest of the count.
                 let mut warehouse = WarehouseStock::default();
                 warehouse.set_aside = on_hand.saturating_sub(stock.available + stock.held);
+                if let Some(noted) = noted.filter(|noted| noted.owed + noted.promised > 0) {
+                    warehouse = *noted;
+                }
                 WarehouseCount::new(counted, changed, ended_holds, stock, warehouse)
             }
             ref other => {
                 return Err(orders.into_iter().fold(refusal(other), |problem, ids| problem.with("orders", ids)));
             }
         };
-        Ok(document(count, warnings, answer.version.revision))
+        Ok(document(count, sellable, warnings, answer.version.revision))
     }))
 }
 
@@ -119,7 +129,7 @@ async fn committed_orders(call: &Call, refusal: &WarehouseRefusal, min_revision:
     params(ItemNumber, IdempotencyKey),
     request_body(content = StockCount, example = json!({
         "on_hand": 98, "if_on_hand": 100, "if_on_shelf": 100, "end_holds": false, "reason": "Two were damaged", "location": "main",
-        "without_committed": true,
+        "without_committed": true, "accept_shortage": false,
     })),
     responses(
         (status = 200, description = "The stock after the count.", body = Stock),
@@ -130,9 +140,10 @@ async fn committed_orders(call: &Call, refusal: &WarehouseRefusal, min_revision:
 async fn count(mut call: Call) -> Handled {
     let name = call.item()?;
     let action = name.apply_to(parse_count(name.number(), &call.json_body(MAX_BODY).await?)?);
-    submit(&call, action, |count, warnings, revision| {
+    submit(&call, action, |count, sellable, warnings, revision| {
         ok(&Stock {
             ended_holds: Some(count.ended_holds),
+            sellable,
             warnings,
             ..Stock::new(count.stock, &count.warehouse, revision)
         })
@@ -145,18 +156,18 @@ async fn count(mut call: Call) -> Handled {
     post, path = "/v1/stock:batch", operation_id = "countStocks", tag = "items",
     params(IdempotencyKey),
     request_body(content = StockBatch, example = json!({
-        "counts": [{"item_number": 1, "on_hand": 98, "if_on_hand": 100, "if_on_shelf": 100, "location": "main", "without_committed": true}, {"item_number": 3, "add_quantity": 12}],
-        "end_holds": false, "reason": "Stocktake",
+        "counts": [{"item_number": 1, "on_hand": 98, "if_on_hand": 100, "if_on_shelf": 100, "location": "main", "without_committed": true}, {"item_number": 3, "add_quantity": 12, "promised": false, "arrived": false}],
+        "end_holds": false, "accept_shortage": false, "reason": "Stocktake",
     })),
     responses(
         (status = 200, description = "All rows were applied, at one revision.", body = Counted),
         (status = 404, description = NO_SUCH_ITEM),
-        (status = 409, description = format!("{NOT_COUNTED} `below-zero`: a row takes more units than are `left`.")),
+        (status = 409, description = format!("{NOT_COUNTED} `below-zero`: a row takes more units than are `left`. {NOT_PROMISED}")),
     ),
 )]
 async fn count_many(mut call: Call) -> Handled {
     let action = parse_counts(&call.json_body(MAX_BATCH_BODY).await?)?;
-    submit(&call, action, |WarehouseCount { counted, changed, ended_holds, .. }, warnings, revision| {
+    submit(&call, action, |WarehouseCount { counted, changed, ended_holds, .. }, _, warnings, revision| {
         ok(&Counted { counted, changed, ended_holds, revision, warnings })
     })
     .await

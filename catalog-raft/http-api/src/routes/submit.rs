@@ -19,7 +19,7 @@ use crate::{
     items::{ItemName, parse_content_type},
     json,
     key::Key,
-    notes::with_notes,
+    notes::{as_replayed, warnings, with_notes},
     problem::Problem,
     refusals::{not_placed, not_settled},
     response::{self, CACHE_STATUS, Handled, IDEMPOTENCY_KEY, NO_CACHE, NO_STORE, REPLAYED, Refused},
@@ -51,12 +51,22 @@ impl Call {
         key: Option<&Key>,
         draft: impl FnOnce(&Answer) -> Draft,
     ) -> Handled {
+        self.write_with_warnings(action, key, |answer, _| draft(answer)).await
+    }
+
+    pub(super) async fn write_with_warnings(
+        &self,
+        action: Action,
+        key: Option<&Key>,
+        draft: impl FnOnce(&Answer, Vec<json::StockWarning>) -> Draft,
+    ) -> Handled {
         self.check_right(&action)?;
         let decided = match key {
             Some(key) => self.backend.write(action, key, self.author(), self.deadline()).await,
             None => self.backend.write(action, &Key::made(), self.author(), self.deadline()).await,
         };
-        Ok(self.write_response(decided, key, draft))
+        let warnings = warnings(&decided);
+        Ok(self.write_response(decided, key, |answer| draft(answer, warnings)))
     }
 
     pub(super) fn write_response(
@@ -73,16 +83,24 @@ impl Call {
         {
             order.buyer = Buyer::default();
         }
+        // Under a key that this server has just made, only the store itself can have retried.
+        let is_replayed = notes.replayed && key.is_none_or(|key| key.origin == KeyOrigin::Client);
         let draft = match &decided {
-            Ok(Placed { answer, .. }) => draft(answer).map_err(|problem| with_notes(problem, &answer.outcome, &notes)),
+            Ok(Placed { answer, .. }) => draft(answer).map_err(|problem| {
+                let problem = with_notes(problem, &answer.outcome, &notes);
+                // A hold is reported as it is now.
+                let is_stored = is_replayed
+                    && key.is_some()
+                    && !matches!(answer.outcome, Outcome::NoSuchHold(_) | Outcome::AlreadyBought);
+                if is_stored { as_replayed(problem) } else { problem }
+            }),
             Err(why) => Err(key.map_or_else(|| not_settled(why), |key| not_placed(why, key))),
         };
         let mut response = draft.map_err(Refused::from).into_response();
         if let Some(key) = key {
             response::put(&mut response, IDEMPOTENCY_KEY, &key.text);
         }
-        // Under a key that this server has just made, only the store itself can have retried.
-        if notes.replayed && key.is_none_or(|key| key.origin == KeyOrigin::Client) {
+        if is_replayed {
             response::put(&mut response, REPLAYED, "true");
         }
         if let Ok(placed) = decided {

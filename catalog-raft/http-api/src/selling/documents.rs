@@ -107,6 +107,9 @@ impl From<&OrderDetails> for json::Order {
             id: order.id.to_string(),
             lines: lines_of(&order.lines, &details.skus, &details.options, &details.from, details.terms.as_deref()),
             reference: reference_of(details.terms.as_deref()),
+            channel: channel_of(details.terms.as_deref()),
+            reported: details.reported.as_deref().map(|order| Box::new(order.into())),
+            warnings: Vec::new(),
             currency: details.currency.as_deref().map(Into::into),
             total: order.total(),
             revision: order.version.revision,
@@ -131,6 +134,7 @@ impl From<&HoldDetails> for json::Hold {
             id: hold.id.to_string(),
             lines: lines_of(&hold.lines, &hold.skus, &hold.options, &hold.from, hold.terms.as_deref()),
             reference: reference_of(hold.terms.as_deref()),
+            channel: channel_of(hold.terms.as_deref()),
             currency: hold.currency.as_deref().map(Into::into),
             total: hold.total(),
             // Rounded up, because a hold with 0 seconds left has ended.
@@ -163,6 +167,10 @@ fn reference_of(terms: Option<&Terms>) -> Option<String> {
     terms?.reference.as_deref().map(Into::into)
 }
 
+fn channel_of(terms: Option<&Terms>) -> Option<String> {
+    terms?.channel.as_deref().map(Into::into)
+}
+
 fn lines_of(
     lines: &[OrderLine],
     skus: &LineSkus,
@@ -170,17 +178,22 @@ fn lines_of(
     from: &[Allocation],
     terms: Option<&Terms>,
 ) -> Vec<json::OrderLine> {
-    let document = |line: &OrderLine| {
+    let document = |(at, line): (usize, &OrderLine)| {
         let OrderLine { item_number, quantity, unit_cost, .. } = *line;
         let sku = skus.binary_search_by_key(&item_number, |(number, _)| *number).ok().map(|at| skus[at].1.to_string());
         let options = options.iter().find(|(number, _)| *number == item_number).map(|(_, texts)| texts.into());
         let (title, options) = ((*line.title).to_owned(), options.unwrap_or_default());
-        let from = from.iter().filter(|units| units.item_number == item_number);
-        let from = from
-            .map(|units| json::UnitsAt { location: units.location.to_string(), quantity: units.quantity })
-            .collect();
+        // The lines of one item in a channel's order share its allocations.
+        let earlier = lines[..at].iter().rev().take_while(|other| other.item_number == item_number);
+        let (mut skipped, mut left) = (earlier.map(|other| other.quantity).sum::<u64>(), quantity);
+        let from = from.iter().filter(|units| units.item_number == item_number).filter_map(|units| {
+            let quantity = units.quantity.saturating_sub(skipped).min(left);
+            (skipped, left) = (skipped.saturating_sub(units.quantity), left - quantity);
+            (quantity > 0).then(|| json::UnitsAt { location: units.location.to_string(), quantity })
+        });
+        let from = from.collect();
         let list_cost = terms.and_then(|terms| terms.list_cost(item_number));
         json::OrderLine { item_number, title, quantity, unit_cost, sku, options, from, list_cost }
     };
-    lines.iter().map(document).collect()
+    lines.iter().enumerate().map(document).collect()
 }

@@ -8,6 +8,7 @@ use catalog_model::{
 use super::invalid;
 use crate::{
     body::{check_identifier, optional_text},
+    channels::parse_channel,
     json::{NewLine, NewOrder, ReturnLine},
     locations::sourcing,
     problem::{Problem, bad_request},
@@ -15,7 +16,7 @@ use crate::{
 
 /// Checks what is bought or held, and for whom. `what` it is, is named when the number of lines is wrong.
 pub(super) fn purchase(what: &str, order: NewOrder) -> Result<Purchase, Problem> {
-    let NewOrder { mut lines, customer, note, locations, split, shipped, reference } = order;
+    let NewOrder { mut lines, customer, note, locations, split, shipped, reference, channel } = order;
     // The command has the lines by number first.
     lines.sort_by_key(|line| line.sku.is_some());
     let unit_costs = unit_costs(&lines)?;
@@ -26,6 +27,7 @@ pub(super) fn purchase(what: &str, order: NewOrder) -> Result<Purchase, Problem>
     (purchase.sku_lines, purchase.shipped) = (sku_lines, shipped == Some(true));
     purchase.sourcing = sourcing(locations, split).map_err(invalid)?;
     purchase.reference = optional_text("reference", reference, MAX_REASON).map_err(invalid)?;
+    purchase.channel = channel.as_deref().map(parse_channel).transpose().map_err(invalid)?;
     purchase.unit_costs = unit_costs;
     Ok(purchase)
 }

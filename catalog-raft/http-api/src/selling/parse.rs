@@ -5,7 +5,7 @@
 use std::ops::RangeInclusive;
 
 use catalog_model::{
-    Line, MAX_HOLD_SECONDS, OrderId,
+    Line, MAX_HOLD_SECONDS, MAX_NUMBER, OrderId,
     v2::{
         Action, Cancellation, DEFAULT_CLAIM_SECONDS, MAX_GRACE_SECONDS, MAX_REASON, MAX_WAIT_SECONDS, NewHold, Return,
         SkuLine, Wait,
@@ -57,6 +57,7 @@ pub fn parse_purchases(
                    split,
                    shipped,
                    reference,
+                   channel,
                }| {
         let key = idempotency_key.or_else(|| batch_key.map(|key| format!("{}.{index}", key.id)));
         let key = Key::of_header(key.as_deref().map(str::as_bytes)).map_err(|error| bad_request(error.to_string()))?;
@@ -64,7 +65,7 @@ pub fn parse_purchases(
             key,
             Action::Buy(purchase(
                 "an order",
-                json::NewOrder { lines, customer, note, locations, split, shipped, reference },
+                json::NewOrder { lines, customer, note, locations, split, shipped, reference, channel },
             )?),
         ))
     };
@@ -75,11 +76,25 @@ pub fn parse_purchases(
 pub fn parse_hold(content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
     let new = parse("a hold", content_type, body)?;
     let wait = wait_of(&new)?;
-    let json::NewHold { lines, seconds, customer, note, replaces, grace_seconds, locations, split, reference, .. } =
-        new;
+    let json::NewHold {
+        lines,
+        seconds,
+        customer,
+        note,
+        replaces,
+        grace_seconds,
+        locations,
+        split,
+        reference,
+        channel,
+        ..
+    } = new;
     let seconds = seconds.map_or(Ok(DEFAULT_SECONDS), |seconds| within("seconds", &seconds, 1..=MAX_HOLD_SECONDS))?;
     let mut hold = NewHold::new(
-        purchase("a hold", json::NewOrder { lines, customer, note, locations, split, shipped: None, reference })?,
+        purchase(
+            "a hold",
+            json::NewOrder { lines, customer, note, locations, split, shipped: None, reference, channel },
+        )?,
         seconds,
     );
     hold.replaces = replaces.as_deref().map(OrderId::from_key).transpose().map_err(|_| {
@@ -123,14 +138,25 @@ pub fn parse_extension(hold: OrderId, content_type: Option<&str>, body: &[u8]) -
 }
 
 pub fn parse_return(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
-    let json::NewReturn { lines, restock, reason, location, unshipped } =
+    parse_return_and_choice(order, content_type, body).map(|(action, _)| action)
+}
+
+/// Also returns whether the request says which units it means.
+pub(crate) fn parse_return_and_choice(
+    order: OrderId,
+    content_type: Option<&str>,
+    body: &[u8],
+) -> Result<(Action, bool), Problem> {
+    let json::NewReturn { lines, restock, reason, location, unshipped, if_returned } =
         parse_optional("a return", content_type, body)?;
     let (lines, sku_lines) = lines.map(returned_lines).transpose()?.unwrap_or_default();
     let mut units = Return::new(order, lines, restock.unwrap_or(true));
     (units.sku_lines, units.unshipped) = (sku_lines, unshipped == Some(true));
     units.location = optional_code(location.as_deref())?;
     units.reason = body::optional_text("reason", reason, MAX_REASON).map_err(invalid)?;
-    Ok(Action::Return(units))
+    let out_of_range = || invalid(format!("if_returned must be an integer from 0 to {MAX_NUMBER}"));
+    units.if_returned = if_returned.map(|units| units.at_least(0).ok_or_else(out_of_range)).transpose()?;
+    Ok((Action::Return(units), unshipped.is_some()))
 }
 
 fn returned_lines(lines: Vec<json::ReturnLine>) -> Result<(Vec<Line>, Vec<SkuLine>), Problem> {

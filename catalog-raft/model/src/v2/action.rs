@@ -5,6 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
+    channels::ChannelReport,
     corrections::{Reallocation, ShipmentChange},
     locations::LocationChange,
     profile::{ProfilePatch, ShopPatch},
@@ -114,6 +115,8 @@ pub enum Action {
     ChangeShipment(ShipmentChange),
     /// Has another location ship units of an order.
     Reallocate(Reallocation),
+    /// Records an order of another channel. It is never refused for a lack of stock.
+    ReportOrder(Box<ChannelReport>),
 }
 
 impl Action {
@@ -145,6 +148,9 @@ impl Action {
             Self::BuyHoldWith(purchase) => purchase.min_level().max(8),
             Self::ChangeShipment(change) => change.min_level().max(8),
             Self::Reallocate(reallocation) => reallocation.min_level().max(8),
+            Self::ReportOrder(report) => {
+                report.lines.iter().map(|line| line.min_level()).fold(report.min_level().max(9), u8::max)
+            }
             Self::ChangeWebhook(change) => change.min_level().max(change.types.as_deref().map_or(7, level_of_types)),
             Self::ReportWebhook(progress) => progress.min_level().max(7),
             Self::CountStock(count) => {
@@ -216,6 +222,8 @@ impl Action {
             }
             // Its outcome has the whole order.
             Self::Ship(_) | Self::ChangeShipment(_) | Self::Reallocate(_) => Shape::Edit { rows: MAX_LINES },
+            // Its outcome has each line twice.
+            Self::ReportOrder(_) => Shape::Edit { rows: 3 * MAX_LINES },
             Self::Transfer(transfer) => Shape::Edit { rows: transfer.lines.len() + transfer.sku_lines.len() },
             Self::Erase(erasure) => Shape::Edit { rows: erasure.ids.len() },
             Self::LoadItems { items } | Self::ImportItems { items, .. } => Shape::Edit {

@@ -85,6 +85,12 @@ pub enum EntryKind {
     PutOnSale,
     /// An item requires shipping now, or no longer does.
     ItemShipping,
+    /// More or fewer units are owed. Those that pay a debt are no longer on hand.
+    Owed,
+    /// Units were promised, have arrived, or were taken back.
+    Promised,
+    /// A channel has reported a version of its order. It follows the entries of what that version has sold or taken back.
+    ChannelOrder,
 }
 
 impl EntryKind {
@@ -107,6 +113,9 @@ impl EntryKind {
         Self::SetAside,
         Self::PutOnSale,
         Self::ItemShipping,
+        Self::Owed,
+        Self::Promised,
+        Self::ChannelOrder,
     ];
 
     /// The first level that knows it.
@@ -114,7 +123,8 @@ impl EntryKind {
         match self {
             _ if self <= Self::Withdrawn => 6,
             _ if self <= Self::Transfer => 7,
-            _ => 8,
+            _ if self <= Self::ItemShipping => 8,
+            _ => 9,
         }
     }
 
@@ -138,6 +148,9 @@ impl EntryKind {
             Self::SetAside => "set-aside",
             Self::PutOnSale => "put-on-sale",
             Self::ItemShipping => "item-shipping",
+            Self::Owed => "owed",
+            Self::Promised => "promised",
+            Self::ChannelOrder => "channel-order",
             Self::Unrecognized => "unrecognized",
         }
     }
@@ -171,6 +184,8 @@ record! {
         shipment: Option<u64> = (tag 6, level 8),
         /// The reference of the order, in an entry whose `reference` is a shipment's.
         order_reference: Option<Arc<str>> = (tag 7, level 8),
+        /// The channel of the order.
+        channel: Option<Arc<str>> = (tag 8, level 9),
     }
 }
 
@@ -200,6 +215,12 @@ record! {
         quantities: Vec<(LocationCode, u64)> = (tag 5, level 8),
         /// For [`EntryKind::ItemShipping`].
         requires_shipping: Option<bool> = (tag 6, level 8),
+        /// The change of the units that are sold and not shipped.
+        committed_change: i64 = (tag 7, level 9),
+        /// For [`EntryKind::Owed`].
+        owed_change: i64 = (tag 8, level 9),
+        /// For [`EntryKind::Promised`].
+        promised_change: i64 = (tag 9, level 9),
     }
 }
 
@@ -226,6 +247,8 @@ record! {
         to_ms: Option<u64> = (tag 4, level 7),
         /// Only entries with a line for this location.
         location: Option<LocationCode> = (tag 5, level 7),
+        /// Only entries about orders of this channel.
+        channel: Option<Arc<str>> = (tag 6, level 9),
     }
 }
 

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::warehouse::WarehouseStock;
 use crate::{ItemNumber, Line, record};
 
 record! {
@@ -22,6 +23,16 @@ record! {
         unknown_skus: Vec<Arc<str>> = (tag 4, level 7),
         /// The committed units that a count may have included, or that a withdrawn item has left to ship.
         committed: Vec<Line> = (tag 5, level 8),
+        /// Promised units that a delivery was presumed to be.
+        presumed_arrived: Vec<Line> = (tag 6, level 9),
+        /// Shipped units that a return took although it may have meant unshipped ones.
+        presumed_shipped: Vec<Line> = (tag 7, level 9),
+        /// The committed units of withdrawn items whose SKU an added or counted item has.
+        withdrawn_committed: Vec<Line> = (tag 8, level 9),
+        /// After the count of one item: the rest of its stock.
+        warehouse: Option<Box<WarehouseStock>> = (tag 9, level 9),
+        /// With `warehouse`: see [`ItemDetails::sellable`](super::ItemDetails::sellable).
+        sellable: Option<Option<u64>> = (tag 10, level 9),
     }
 }
 

@@ -253,6 +253,8 @@ pub enum Outcome {
     /// The command does not fit the subscriptions.
     #[doc(hidden)]
     WebhookRefused(WebhookRefusal),
+    /// A channel's order as it is now.
+    Reported(OrderDetails),
 }
 
 record! {

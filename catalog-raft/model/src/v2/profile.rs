@@ -151,6 +151,8 @@ record! {
         low_stock: Option<u64> = (tag 8, level 7),
         /// Refuses counts and cancellations that leave open where sold units are. It matters only with shipments.
         strict_stock: bool = (tag 9, level 8),
+        /// The other currencies in which channels have reported orders, by their first use.
+        foreign_currencies: Vec<Arc<str>> = (tag 10, level 9),
     }
 }
 

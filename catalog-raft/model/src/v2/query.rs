@@ -118,6 +118,10 @@ record! {
         by_relevance: bool = (tag 16, level 8),
         /// With `by_relevance` and `after`: the [rank](super::ItemDetails::rank) that this item had.
         after_rank: Option<u32> = (tag 17, level 8),
+        /// Only items that owe units.
+        owed: bool = (tag 18, level 9),
+        /// Only items with promised units.
+        promised: bool = (tag 19, level 9),
     }
 }
 
@@ -162,6 +166,10 @@ record! {
         id_suffix: Option<u32> = (tag 9, level 7),
         /// Only orders with a shipment that has this reference and is not cancelled.
         shipment_reference: Option<String> = (tag 10, level 8),
+        /// Only orders of this channel.
+        channel: Option<Arc<str>> = (tag 11, level 9),
+        /// Only channels' orders with a line that has no item.
+        unmatched: bool = (tag 12, level 9),
     }
 }
 

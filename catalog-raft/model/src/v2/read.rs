@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     changes::ChangeCursor,
+    channels::ChannelOrder,
     journal::{Cursor, JournalPage},
     profile::{NamedTexts, Profile, Shop},
     query::OrderState,
@@ -130,6 +131,8 @@ record! {
         reference: Option<Arc<str>> = (tag 1, level 7),
         /// The prices that the items had, for the lines with a price of their own. Sorted by item.
         list_costs: Vec<(ItemNumber, u64)> = (tag 2, level 7),
+        /// The channel that the order comes from.
+        channel: Option<Arc<str>> = (tag 3, level 9),
     }
 }
 
@@ -176,6 +179,8 @@ record! {
         warehouse: Option<Box<WarehouseStock>> = (tag 3, level 7),
         /// In a list [by relevance](super::ItemQuery::by_relevance): lower for a better match. Its scale may change between releases.
         rank: Option<u32> = (tag 4, level 8),
+        /// With `stock`, and in the feed: what a stranger could buy now. `Some(None)` if that has no limit.
+        sellable: Option<Option<u64>> = (tag 5, level 9),
     }
 }
 
@@ -207,6 +212,8 @@ record! {
         shipping: Option<Box<Shipping>> = (tag 7, level 7),
         /// Its reference and list prices, if it has any.
         terms: Option<Arc<Terms>> = (tag 8, level 7),
+        /// If a channel reports it. `order` then has the lines of its newest version: maybe none, or several for one item.
+        reported: Option<Box<ChannelOrder>> = (tag 9, level 9),
     }
 }
 
@@ -260,12 +267,12 @@ impl std::ops::Deref for HoldDetails {
 impl OrderDetails {
     /// What has become of it.
     pub fn state(&self) -> OrderState {
-        let bought = self.order.lines.iter().map(|line| (line.item_number, line.quantity));
+        let bought: u64 = self.order.lines.iter().map(|line| line.quantity).sum();
         if self.cancelled {
             OrderState::Cancelled
         } else if self.returned.is_empty() {
             OrderState::Placed
-        } else if bought.eq(self.returned.iter().map(|line| (line.item_number, line.quantity))) {
+        } else if bought == self.returned.iter().map(|line| line.quantity).sum::<u64>() {
             OrderState::Returned
         } else {
             OrderState::PartlyReturned

@@ -71,6 +71,12 @@ record! {
         location: Option<LocationCode> = (tag 10, level 7),
         /// Names the item in place of `item_number`, which is 0 then.
         sku: Option<Arc<str>> = (tag 11, level 7),
+        /// The units of `add_quantity` will arrive later, and can be sold now. A negative number takes such units back.
+        promised: bool = (tag 12, level 9),
+        /// Whether a delivery consists of promised units. `None` presumes so, unless the shop is strict.
+        arrived: Option<bool> = (tag 13, level 9),
+        /// Takes a promise back although its units are sold. They are owed then.
+        accept_shortage: bool = (tag 14, level 9),
     }
 }
 
@@ -132,6 +138,8 @@ record! {
         reference: Option<Arc<str>> = (tag 5, level 7),
         /// Empty, or for each of `lines` and then `sku_lines` the price that replaces the item's. Lines of one item must agree.
         unit_costs: Vec<Option<u64>> = (tag 6, level 7),
+        /// The channel that it comes from, in the form of a [location's code](super::is_location_code).
+        channel: Option<Arc<str>> = (tag 7, level 9),
     }
 }
 
@@ -187,6 +195,8 @@ record! {
         location: Option<LocationCode> = (tag 3, level 7),
         /// Takes only units that were not shipped. Otherwise shipped ones come first.
         unshipped: bool = (tag 4, level 7),
+        /// Applies only if so many units of the order, of all its items, have been taken back.
+        if_returned: Option<u64> = (tag 5, level 9),
     }
 }
 
@@ -219,6 +229,8 @@ record! {
         end_holds: bool = (tag 1, level 6),
         /// Why the stock was counted: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reason: Option<Arc<str>> = (tag 2, level 6),
+        /// Records sold or held units that are not there as owed, instead of refusing the count.
+        accept_shortage: bool = (tag 3, level 9),
     }
 }
 
@@ -246,6 +258,10 @@ record! {
         add_quantity: Option<i64> = (tag 6, level 7),
         /// Confirms that `on_hand` leaves out the committed units.
         without_committed: bool = (tag 7, level 8),
+        /// The units of `add_quantity` will arrive later, and can be sold now. A negative number takes such units back.
+        promised: bool = (tag 8, level 9),
+        /// Whether a delivery consists of promised units. `None` presumes so, unless the shop is strict.
+        arrived: Option<bool> = (tag 9, level 9),
     }
 }
 

@@ -26,6 +26,8 @@ record! {
         item_offset: u32 = (tag 2, level 6),
         /// The currency whose sales to sum. The default is the shop's, or, if that has none in the periods, the latest that has.
         currency: Option<Arc<str>> = (tag 3, level 7),
+        /// Only the orders of this channel.
+        channel: Option<Arc<str>> = (tag 4, level 9),
     }
 }
 

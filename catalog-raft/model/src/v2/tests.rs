@@ -46,7 +46,7 @@ fn actions_keep_their_bytes_and_their_levels() {
     let hold =
         NewHold { purchase: purchase.clone(), seconds: 5, replaces: Some(ID), grace_seconds: Some(0), wait: None };
     let rows = vec![CountRow { if_on_hand: Some(4), ..CountRow::new(7, 5) }];
-    let count = StockCount { rows, end_holds: true, reason: Some("a".into()) };
+    let count = StockCount { rows, end_holds: true, accept_shortage: false, reason: Some("a".into()) };
     let actions = [
         (Action::AddItem(row.clone()), "000107016101620102010103010105"),
         (Action::ChangeItem(patch), "010706010301016102030101620302010104020101050301030406020100"),

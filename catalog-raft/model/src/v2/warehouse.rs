@@ -37,6 +37,8 @@ record! {
         location: Option<LocationCode> = (tag 2, level 7),
         /// A tracking number or the like: 1 to [`MAX_REASON`](super::MAX_REASON) characters.
         reference: Option<Arc<str>> = (tag 3, level 7),
+        /// Only units that are committed here.
+        from: Option<LocationCode> = (tag 4, level 9),
     }
 }
 
@@ -124,7 +126,19 @@ record! {
         /// Units that are sold and not shipped.
         committed: u64,
     }
-    optional {}
+    optional {
+        /// Units that are sold and not there.
+        owed: u64 = (tag 1, level 9),
+        /// Those of the free, held and committed units that have not arrived yet.
+        promised: u64 = (tag 2, level 9),
+    }
+}
+
+impl LocationStock {
+    /// The units that a count of the shelf should find. A channel can ship more than the store knew of, so it stops at 0.
+    pub fn on_shelf(&self) -> u64 {
+        (self.available + self.held + self.committed).saturating_sub(self.promised + self.owed)
+    }
 }
 
 record! {
@@ -139,6 +153,10 @@ record! {
         set_aside: u64 = (tag 2, level 7),
         /// All locations, if the shop uses any.
         locations: Vec<LocationStock> = (tag 3, level 7),
+        /// Units that are sold and not there.
+        owed: u64 = (tag 4, level 9),
+        /// Those of the free, held and committed units that have not arrived yet.
+        promised: u64 = (tag 5, level 9),
     }
 }
 
@@ -204,6 +222,28 @@ pub enum WarehouseFault {
     LocationBusy,
     /// No other location sells always.
     LastLocation,
+    /// Only `units` are on the shelf. The others are promised or owed.
+    NotOnShelf,
+    /// Only `units` are promised.
+    BelowPromised,
+    /// Only `units` of the promised ones are neither sold nor held.
+    PromiseSold,
+    /// A promise needs shipments, and a tracked item that requires shipping.
+    CannotPromise,
+    /// The change would end one of those conditions while `units` are promised.
+    UnitsPromised,
+    /// With [`Shop::strict_stock`](super::Shop::strict_stock): a delivery does not say whether it is of the `units` promised ones.
+    DeliveryUnclear,
+    /// A count of the units on hand does not say whether it includes `units` promised ones.
+    CountWithPromise,
+    /// `units` of the order have been taken back, which is not what the return expects.
+    ReturnsChanged,
+    /// The store has version `units` of the channel's order, with other content.
+    VersionConflict,
+    /// The channel's order is recorded in another currency.
+    OtherCurrency,
+    /// Only its channel can take back units of the order.
+    OrderOfChannel,
 }
 
 record! {

@@ -42,6 +42,9 @@ pub const EVENT_TYPES: &[(EntryKind, &str)] = &[
     (EntryKind::SetAside, "stock.set_aside"),
     (EntryKind::PutOnSale, "stock.put_on_sale"),
     (EntryKind::ItemShipping, "item.shipping_changed"),
+    (EntryKind::Owed, "stock.owed"),
+    (EntryKind::Promised, "stock.promised"),
+    (EntryKind::ChannelOrder, "order.reported"),
 ];
 /// The most patterns that replicas of level 7 accept in a subscription.
 const MAX_TYPES_AT_LEVEL_7: usize = 22;

@@ -15,7 +15,7 @@ use crate::{
     items::stock::Cause,
     level::Level,
     orders::{rules as orders, supply::Supply},
-    rows::{OrderExtras, OrderSource, StoredHold, Table, id_key},
+    rows::{Claim, OrderExtras, OrderSource, StoredHold, Table, id_key},
     waiting::rules::join,
 };
 
@@ -49,6 +49,14 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
     let replaced = replaces.and_then(|old| holds.get(old)).filter(|old| !old.has_ended);
     let (lines, terms) = orders::check_purchase(context, purchase, body.lines(), Supply::Stock { replaced })?;
     let from = context.allocate(&lines, purchase.sourcing.as_deref(), Supply::Stock { replaced })?;
+    // Otherwise a hold from a list could outlast its claim by replacing itself, while others wait.
+    let awaited = lines.iter().find(|line| context.selling.waiting.count(line.item_number) > 0);
+    let mut claim = replaced
+        .and_then(|old| old.claim.clone())
+        .filter(|_| awaited.is_some() && context.changes.level >= Level::Nine);
+    if let Some(line) = awaited.filter(|_| claim.is_some() && lines.len() > 1) {
+        return Err(context.out_of_stock(line.item_number, line.quantity, 0).into());
+    }
     // No stock bounds the held units of an untracked item.
     let is_too_many = |line: &OrderLine| {
         holds.held(line.item_number) + line.quantity > MAX_NUMBER && !context.view.is_tracked(line.item_number)
@@ -67,6 +75,7 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
     context.forget_hold_if_full();
     context.take_stock(&lines, &from, Cause::Hold);
     context.add_units(purchase.buyer.customer.as_deref(), &lines)?;
+    let ends_ms = context.end_within(seconds, claim.as_deref_mut());
     let hold = StoredHold {
         version: context.changes.version,
         time_ms: context.changes.time_ms,
@@ -78,12 +87,12 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
         terms,
         lines,
         buyer: purchase.buyer.clone(),
-        ends_ms: context.end_after(seconds),
+        ends_ms,
         has_ended: false,
         fingerprint: body.fingerprint(),
         released: false,
         grace_seconds,
-        claim: None,
+        claim,
         erased: false,
     };
     context.put_hold(id, Some(hold));
@@ -114,6 +123,9 @@ pub(crate) fn buy(
             context.check_limits_with_places(customer, &hold.lines, supply)?;
         }
         from = context.allocate(&hold.lines, hold.sourcing.as_deref(), supply)?;
+        if is_shipped {
+            context.check_real_units(&hold.lines, &from, hold.sourcing.as_deref(), supply)?;
+        }
         context.take_stock(&hold.lines, &from, Cause::Sale);
         context.add_units(customer, &hold.lines)?;
         if matches!(supply, Supply::Ahead) {
@@ -121,6 +133,9 @@ pub(crate) fn buy(
         }
         source = OrderSource::EndedHold;
     } else if context.changes.level >= Level::Six {
+        if is_shipped {
+            context.check_held_on_shelf(&hold)?;
+        }
         context.add_missed_units(&hold)?;
         // The units on hand fall, although no item changes.
         for line in &hold.lines {
@@ -150,10 +165,7 @@ pub(crate) fn extend(context: &mut Context<'_>, id: OrderId, seconds: u32) -> Re
     let Some(mut hold) = context.selling.holds.get(id).filter(|hold| !hold.has_ended).cloned() else {
         return Err(context.no_such_hold(id)?.into());
     };
-    let mut ends_ms = context.end_after(seconds);
-    if let Some(claim) = &mut hold.claim {
-        ends_ms = ends_ms.min(*claim.latest_end_ms.get_or_insert(context.end_after(claim.seconds)));
-    }
+    let ends_ms = context.end_within(seconds, hold.claim.as_deref_mut());
     context.put_hold(id, Some(StoredHold { ends_ms, ..hold }));
     Ok(context.held(id).expect("it was just extended"))
 }
@@ -180,6 +192,7 @@ pub(crate) fn end_due(context: &mut Context<'_>) -> io::Result<()> {
         context.put_hold(id, hold.map(|hold| StoredHold { has_ended: true, ..hold }));
         context.changes.ended_holds += 1;
     }
+    context.pay_owed();
     let sooner_ms = if context.changes.level >= Level::Six { 0 } else { SOONER_BELOW_SIX_MS };
     for _ in 0..DUE_HOLDS {
         let Some((grace_ends_ms, id)) = context.selling.holds.next_to_forget() else { break };
@@ -274,6 +287,12 @@ impl Context<'_> {
         }
     }
 
+    /// As [`Context::end_after`], for a hold that may come from a list. Its claim begins to run if it has not.
+    fn end_within(&self, seconds: u32, claim: Option<&mut Claim>) -> u64 {
+        let latest_ms = claim.map(|claim| *claim.latest_end_ms.get_or_insert(self.end_after(claim.seconds)));
+        self.end_after(seconds).min(latest_ms.unwrap_or(u64::MAX))
+    }
+
     /// The store's time at which something ends that lasts `seconds` from now.
     pub fn end_after(&self, seconds: u32) -> u64 {
         self.selling.clock.now_ms + u64::from(seconds) * 1000 + SLACK_MS
@@ -286,7 +305,7 @@ impl OrderSource {
         match self {
             Self::Hold | Self::EndedHold => Absence::Bought,
             Self::Void => Absence::Cancelled,
-            Self::Stock => Absence::Unknown,
+            Self::Stock | Self::Channel => Absence::Unknown,
         }
     }
 }

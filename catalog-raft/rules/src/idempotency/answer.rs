@@ -15,7 +15,7 @@ use crate::{
     entry_changes::EntryChanges,
     ledger::Ledger,
     level::Level,
-    notes::{further_faults, sku_of_refusal},
+    notes::{note_further_faults, sku_of_refusal},
     rows::{DedupRecord, Remembered},
 };
 
@@ -40,9 +40,9 @@ impl Catalogue {
             return Ok((answer, notes));
         }
         let outcome = commands::execute(&mut context, command, &body)?;
-        let mut notes = further_faults(&context, &command.action, &outcome);
+        let mut notes = std::mem::take(&mut context.changes.noted);
+        note_further_faults(&context, &command.action, &outcome, &mut notes);
         let sku = sku_of_refusal(&context, &outcome);
-        notes.committed = std::mem::take(&mut changes.committed);
         let stored_since = if notes.committed.is_empty() { Level::Seven } else { Level::Eight };
         if notes != Notes::default() && changes.level >= stored_since {
             // The stock may have changed when a retry comes.
@@ -112,7 +112,7 @@ impl Catalogue {
             Outcome::TooManyHolds | Outcome::TooManyPlaces => return,
             Outcome::Placed(_) => Remembered::Placed,
             Outcome::Held(_) => Remembered::Held,
-            Outcome::Returned(_) | Outcome::Shipped(_) => Remembered::Returned,
+            Outcome::Returned(_) | Outcome::Shipped(_) | Outcome::Reported(_) => Remembered::Returned,
             _ => outcome.into(),
         };
         let record = DedupRecord { id: command.id, fingerprint: body.fingerprint(), outcome };

@@ -56,11 +56,14 @@ impl Body {
                     .with("reason", units.reason.as_ref())
                     .with("location", units.location.as_ref())
                     .with("unshipped", units.unshipped.then_some(()))
+                    .with("if_returned", units.if_returned)
             }
             Action::Ship(shipment) => {
                 let lines = merged(shipment.lines.clone());
                 let base = ("ship", shipment.order, &lines, &shipment.location, &shipment.reference);
-                Self::new(fingerprint(&base), Some(lines)).with_skus(&shipment.sku_lines)
+                Self::new(fingerprint(&base), Some(lines))
+                    .with_skus(&shipment.sku_lines)
+                    .with("from", shipment.from.as_ref())
             }
             // Each attempt has another seed.
             Action::Open(opening) => Self::new(fingerprint(&("open", opening.item_number, opening.if_due)), None)
@@ -94,7 +97,9 @@ impl Body {
         let by_number = purchase.lines.iter().map(|line| (line.item_number, None));
         let items = by_number.chain(purchase.sku_lines.iter().map(|line| (0, Some(&line.sku))));
         let costs = (!purchase.unit_costs.is_empty()).then(|| items.zip(&purchase.unit_costs).collect::<BTreeSet<_>>());
-        self.with("reference", purchase.reference.as_ref()).with("unit_costs", costs)
+        self.with("reference", purchase.reference.as_ref())
+            .with("unit_costs", costs)
+            .with("channel", purchase.channel.as_ref())
     }
 
     /// Whether `action`, whose body this is, is the one that placed `order`.

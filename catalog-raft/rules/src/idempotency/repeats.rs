@@ -6,7 +6,7 @@ use std::{io, sync::Arc};
 
 use catalog_model::{
     Buyer, Order, Version,
-    v2::{Action, Answer, Cancellation, Command, Outcome, Return},
+    v2::{Action, Answer, Cancellation, Command, Outcome, Return, channel_order_id},
 };
 
 use crate::{
@@ -64,6 +64,7 @@ pub(crate) fn answer(
                 Action::Ship(shipment) => (shipment.order, Outcome::Shipped),
                 Action::ChangeShipment(change) => (change.order, Outcome::Shipped),
                 Action::Reallocate(reallocation) => (reallocation.order, Outcome::Shipped),
+                Action::ReportOrder(report) => (channel_order_id(&report.channel, &report.number), Outcome::Reported),
                 _ => return Err(lacks(command, first)),
             };
             let order = context.order(order)?.ok_or_else(|| lacks(command, first))?;
@@ -86,7 +87,9 @@ pub(crate) fn of_ledger(context: &Context<'_>, command: &Command, body: &Body) -
             refuse(Outcome::AlreadyBought)
         }
         OrderSource::Stock if body.placed(&command.action, &order, &extras) => of_order(context, order).map(Some),
-        OrderSource::Stock | OrderSource::Hold | OrderSource::EndedHold => refuse(Outcome::KeyReused),
+        OrderSource::Stock | OrderSource::Hold | OrderSource::EndedHold | OrderSource::Channel => {
+            refuse(Outcome::KeyReused)
+        }
     }
 }
 

@@ -43,7 +43,7 @@ impl View {
         }
         let more = first.len() > limit;
         let changed = |(revision, item_number)| {
-            let details = self.details(item_number);
+            let details = self.details(item_number).map(|details| self.with_offer(details));
             let details = if query.without_attributes { details.map(strip_attributes) } else { details };
             ChangedItem { cursor: ChangeCursor { history, revision, item_number }, details }
         };

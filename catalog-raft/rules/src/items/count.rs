@@ -1,5 +1,7 @@
 //! The stock count. It sets the units on hand at a location. Held units are part of those, so they are not made available again; a
 //! count of the shelf includes committed units too. A row of a batch may add units instead, as a delivery does.
+//!
+//! A count of the shelf says what is owed. Any other count leaves out the sold units, so what it finds pays the debt.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,13 +13,11 @@ use catalog_model::{
     },
 };
 
-use super::{
-    rules::adjustment,
-    stock::{Cause, stock_of},
-};
+use super::stock::{Cause, stock_of};
 use crate::{
     context::{Context, Stop},
-    warehouse::{locations, refusal_of_units},
+    level::Level,
+    warehouse::{deliveries::Delivery, locations, refusal_of_units},
 };
 
 /// A row that was checked.
@@ -26,6 +26,7 @@ struct Counted<'a> {
     location: &'a LocationCode,
     on_hand: u64,
     change: i64,
+    owed_change: i64,
     /// Committed units of which the row does not say whether they were counted.
     unclear: u64,
 }
@@ -46,46 +47,56 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
         of_item.push((index, row));
         let change = if let Some(change) = row.add_quantity {
             let item = context.view.item(item_number).ok_or(Outcome::NoSuchItem { item_number })?;
-            adjustments.push((item_number, adjustment(context, item, change, row.location.as_ref())?));
+            let (promised, arrived, accept_shortage) = (row.promised, row.arrived, count.accept_shortage);
+            let delivery = Delivery { change, location: row.location.as_ref(), promised, arrived, accept_shortage };
+            adjustments.push(delivery.check(context, item)?);
             change
+        } else if row.promised || row.arrived.is_some() {
+            return Err(Outcome::Invalid.into());
         } else {
-            let counted = check(context, row, item_number, location_of(row), count.end_holds)?;
+            let counted = check(context, row, item_number, location_of(row), count)?;
             let change = counted.change;
             rows.push(counted);
             change
         };
         *totals.entry(item_number).or_insert_with(|| context.on_hand(item_number).cast_signed()) += change;
     }
-    if totals.values().any(|total| total.cast_unsigned() > MAX_NUMBER) {
+    if totals.values().any(|total| *total > MAX_NUMBER.cast_signed()) {
         return Err(Outcome::TooLarge.into());
     }
 
     let (ended_holds, mut changed) = (end_holds(context, &rows)?, 0);
     for row in &rows {
-        context.take_undeducted(row.item_number, row.location);
+        context.take_drift(row.item_number, row.location);
+        context.note_withdrawn_twin(row.item_number);
         context.changes.note_committed(row.item_number, row.unclear);
     }
     // Somebody has confirmed a single row. The unchanged rows of a batch, such as an hourly sync, would flood the journal.
-    for &Counted { item_number, location, change, .. } in
-        rows.iter().filter(|row| row.change != 0 || count.rows.len() == 1)
+    for &Counted { item_number, location, change, owed_change, .. } in
+        rows.iter().filter(|row| row.change != 0 || row.owed_change != 0 || count.rows.len() == 1)
     {
         context.ensure_opening(item_number);
         if change != 0 {
             context.move_stock_at(item_number, location, change, Cause::Count);
-            changed += 1;
         }
+        changed += u64::from(change != 0 || owed_change != 0);
         context.journal_stock_at(EntryKind::Count, item_number, &[(location.clone(), change)]);
-    }
-    for (item_number, moves) in adjustments.iter().filter(|(_, moves)| !moves.is_empty()) {
-        for (code, change) in moves {
-            context.move_stock_at(*item_number, code, *change, Cause::Adjustment);
+        if context.view.is_tracked(item_number) {
+            context.add_owed(item_number, location, owed_change, None);
+        } else {
+            context.add_drift(item_number, location, -owed_change);
         }
-        context.journal_stock_at(EntryKind::Adjustment, *item_number, moves);
-        changed += 1;
     }
+    changed += adjustments.iter().filter(|adjustment| adjustment.apply(context)).count() as u64;
+    context.pay_owed();
     let counted = count.rows.len() as u64;
     let (&first, _) = positions.iter().find(|(_, rows)| rows[0].0 == 0).expect("there is a first row");
     let stock = stock_of(context.view, context.selling, first).expect("it was just counted");
+    if counted == 1 && context.changes.level >= Level::Nine {
+        let noted = &mut context.changes.noted;
+        noted.warehouse = Some(Box::new(context.selling.warehouse_stock(context.view, first)));
+        noted.sellable = context.view.item(first).map(|item| context.view.offer(item));
+    }
     if !count.rows.iter().any(is_of_warehouse) {
         return Ok(Outcome::Counted { counted, changed, ended_holds, stock });
     }
@@ -113,7 +124,7 @@ fn check<'a>(
     row: &CountRow,
     item_number: ItemNumber,
     location: &'a LocationCode,
-    end_holds: bool,
+    &StockCount { end_holds, accept_shortage, .. }: &StockCount,
 ) -> Result<Counted<'a>, Outcome> {
     if row.on_hand > MAX_NUMBER {
         return Err(Outcome::TooLarge);
@@ -127,35 +138,52 @@ fn check<'a>(
         Outcome::WarehouseRefused(refusal)
     };
     let mut others = selling.stock_everywhere(context.view, item_number).filter(|stock| stock.location != *location);
-    if row.location.is_none() && others.any(|stock| stock.available + stock.held + stock.committed > 0) {
+    if row.location.is_none() && others.any(|stock| stock.available + stock.held + stock.committed + stock.owed > 0) {
         return Err(refusal(WarehouseFault::LocationNeeded, 0, 0, 0));
     }
     let stock = selling.stock_at(context.view, item_number, location);
     let (before, held, committed) = (stock.available + stock.held, stock.held, stock.committed);
-    if row.if_on_hand.is_some_and(|seen| seen != before)
-        || row.if_on_shelf.is_some_and(|seen| seen != before + committed)
+    if row.if_on_hand.is_some_and(|seen| seen != before) || row.if_on_shelf.is_some_and(|seen| seen != stock.on_shelf())
     {
         return Err(if is_of_warehouse(row) {
-            refusal(WarehouseFault::StockChanged, 0, before, before + committed)
+            refusal(WarehouseFault::StockChanged, 0, before, stock.on_shelf())
         } else {
             Outcome::StockChanged { item_number, on_hand: before }
         });
+    }
+    if stock.promised > 0 && !row.is_shelf {
+        return Err(refusal(WarehouseFault::CountWithPromise, stock.promised, 0, 0));
     }
     let unclear = if row.is_shelf || row.without_committed { 0 } else { committed };
     if unclear > 0 && selling.shop.strict_stock {
         return Err(refusal(WarehouseFault::CountUnclear, unclear, 0, 0));
     }
-    let Some(on_hand) = row.on_hand.checked_sub(if row.is_shelf { committed } else { 0 }) else {
-        return Err(refusal(WarehouseFault::BelowCommitted, committed, 0, row.on_hand));
-    };
-    if on_hand < held && !end_holds {
-        return Err(if is_of_warehouse(row) {
-            refusal(WarehouseFault::BelowHeld, held, on_hand, on_hand + committed)
+    let is_shelf = row.is_shelf && selling.shop.shipments;
+    let (supply, sold) = if is_shelf { (row.on_hand + stock.promised, committed) } else { (row.on_hand, 0) };
+    let (unsold, kept) = (supply.saturating_sub(sold), if end_holds { 0 } else { held });
+    let missing = (sold + kept).saturating_sub(supply);
+    // Only a count of the shelf can tell the missing units from those that are owed already.
+    let is_accepted = missing == 0
+        || if is_shelf { accept_shortage || missing <= stock.owed } else { accept_shortage && stock.owed == 0 };
+    if !is_accepted {
+        return Err(if supply < sold {
+            refusal(WarehouseFault::BelowCommitted, committed, 0, row.on_hand)
+        } else if is_of_warehouse(row) {
+            refusal(WarehouseFault::BelowHeld, held, unsold, (unsold + committed).saturating_sub(stock.promised))
         } else {
-            Outcome::BelowHeld { item_number, on_hand, held }
+            Outcome::BelowHeld { item_number, on_hand: unsold, held }
         });
     }
-    Ok(Counted { item_number, location, on_hand, change: on_hand.cast_signed() - before.cast_signed(), unclear })
+    let (on_hand, owed_change) =
+        (unsold.max(kept), missing.cast_signed() - if is_shelf { stock.owed.cast_signed() } else { 0 });
+    Ok(Counted {
+        item_number,
+        location,
+        on_hand,
+        change: on_hand.cast_signed() - before.cast_signed(),
+        owed_change,
+        unclear,
+    })
 }
 
 /// Releases the newest holds until the rest fit into what was counted. Returns how many.

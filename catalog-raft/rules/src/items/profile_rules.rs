@@ -17,9 +17,9 @@ use super::{profiles::Identifier, stock::Cause};
 use crate::{
     context::Context,
     level::Level,
-    rows::{Shelf, Table, item_key},
+    rows::{Table, item_key},
     waiting::set::List,
-    warehouse::locations::locations_of,
+    warehouse::{locations::locations_of, refusal_of_units},
 };
 
 /// The profile that a row of a command gives an item.
@@ -80,6 +80,15 @@ impl Context<'_> {
             {
                 return Err(Outcome::SaleRunning { item_number });
             }
+            let promised = self.view.shelves.promised(item_number);
+            if promised > 0 && (profile.untracked || profile.no_shipping) {
+                return Err(Outcome::WarehouseRefused(refusal_of_units(
+                    WarehouseFault::UnitsPromised,
+                    item_number,
+                    None,
+                    promised,
+                )));
+            }
             if !profile.untracked && !self.view.is_tracked(item_number) {
                 for Location { code, .. } in locations_of(&self.selling.shop) {
                     let moved = moves.iter().filter(|(other, _)| other == code).map(|(_, change)| change).sum();
@@ -103,6 +112,9 @@ impl Context<'_> {
             profile.opens_at_ms.get_or_insert(self.changes.time_ms);
         }
         let starts_tracking = is_live && !profile.untracked && !self.view.is_tracked(item_number);
+        if profile.untracked && self.view.is_tracked(item_number) {
+            self.suspend_debts(item_number);
+        }
         if profile.untracked == self.view.is_tracked(item_number) {
             // Holds take nothing from an untracked item. The units on hand stay the same across the switch.
             for Location { code, .. } in locations_of(&self.selling.shop).to_vec() {
@@ -119,22 +131,8 @@ impl Context<'_> {
         );
         self.view.set_profile(item_number, now);
         if starts_tracking {
-            self.deduct_committed(item_number);
+            self.start_tracking(item_number);
         }
-    }
-
-    /// Takes what was sold untracked, and is still on the shelf, out of the free units as far as they go.
-    fn deduct_committed(&mut self, item_number: ItemNumber) {
-        let mut changes = Vec::new();
-        for Shelf { location, .. } in self.view.shelves.of(item_number).to_vec() {
-            let units =
-                self.take_undeducted(item_number, &location).min(self.view.available_at(item_number, &location));
-            if units > 0 {
-                let change = self.move_stock_at(item_number, &location, -units.cast_signed(), Cause::Tracking);
-                changes.push((location, change));
-            }
-        }
-        self.journal_stock_at(EntryKind::Count, item_number, &changes);
     }
 
     /// Adds an entry to the journal if a profile is about to change whether an existing item requires shipping.
@@ -205,6 +203,10 @@ pub(crate) fn change_shop(context: &mut Context<'_>, patch: &ShopPatch) -> Outco
     if context.selling.shop.shipments && !shop.shipments {
         let mut refusal = WarehouseRefusal::new(WarehouseFault::UnitsCommitted);
         refusal.units = context.view.shelves.all_committed();
+        if refusal.units == 0 {
+            let promised = context.view.shelves.totals().1.try_into().unwrap_or(u64::MAX);
+            (refusal.fault, refusal.units) = (WarehouseFault::UnitsPromised, promised);
+        }
         if refusal.units > 0 {
             return Outcome::WarehouseRefused(refusal);
         }

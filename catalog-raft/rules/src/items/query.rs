@@ -148,10 +148,31 @@ impl View {
         let number = item.item_number;
         let text_of = |identifier: Identifier| Some(&**identifier.of(self.profiles.get(number)?)?);
         let free = || query.location.as_ref().map_or(item.quantity, |code| self.available_at(number, code));
+        let balances = || {
+            let all = self.shelves.balances(number).iter();
+            all.filter(|balance| query.location.as_ref().is_none_or(|code| balance.location == *code))
+        };
         query.max_quantity.is_none_or(|most| free() <= most && self.is_tracked(number))
             && (!query.in_stock || free() > 0 || !self.is_tracked(number))
             && (query.on_sale == SaleFilter::Any || self.is_paused(number) == (query.on_sale == SaleFilter::OffSale))
+            && (!query.owed || balances().any(|balance| balance.owed > 0))
+            && (!query.promised || balances().any(|balance| balance.promised > 0))
             && identifiers(query).all(|(identifier, text)| text_of(identifier) == Some(text))
+    }
+
+    /// Adds what a stranger could buy now.
+    pub(crate) fn with_offer(&self, mut details: ItemDetails) -> ItemDetails {
+        details.sellable = Some(self.offer(&details.item));
+        details
+    }
+
+    /// `None` stands for any number.
+    pub(crate) fn offer(&self, item: &Item) -> Option<u64> {
+        let number = item.item_number;
+        if self.is_paused(number) || self.opens_at_ms(number).is_some() || self.awaited.contains(&number) {
+            return Some(0);
+        }
+        self.is_tracked(number).then(|| self.sellable(item))
     }
 
     fn with_profile(&self, item: &Item) -> ItemDetails {

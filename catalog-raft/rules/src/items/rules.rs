@@ -6,7 +6,7 @@ use std::io;
 
 use catalog_model::{
     Item, ItemNumber, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, Version,
-    v2::{EntryKind, ItemPatch, ItemValues, LocationCode, MAIN, NewItem, Outcome, Profile, WarehouseFault, Withdrawal},
+    v2::{EntryKind, ItemPatch, ItemValues, MAIN, NewItem, Outcome, Profile, WarehouseFault, Withdrawal},
 };
 
 use super::{profile_rules::ProfileChange, stock::Cause, view::View};
@@ -14,7 +14,7 @@ use crate::{
     context::{Context, Stop},
     level::Level,
     rows::Row,
-    warehouse::{locations, refusal_of_units},
+    warehouse::{deliveries::Delivery, locations, refusal_of_units},
 };
 
 pub(crate) fn add(context: &mut Context<'_>, row: &NewItem) -> Result<Outcome, Stop> {
@@ -63,7 +63,8 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     let mut empty = ItemPatch::new(item_number);
     (empty.if_match, empty.reason, empty.if_unchanged) = (if_match, patch.reason.clone(), patch.if_unchanged.clone());
     if *patch == empty
-        || (patch.location.is_some() && add_quantity.is_none())
+        || ((patch.location.is_some() || patch.promised || patch.arrived.is_some()) && add_quantity.is_none())
+        || (patch.accept_shortage && !patch.promised)
         || !title.as_deref().is_none_or(is_title)
         || !topic.as_deref().is_none_or(is_topic)
     {
@@ -76,9 +77,23 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     if patch.if_unchanged.as_ref().is_some_and(|seen| !has_values(context, item, seen)) {
         return Err(Outcome::EditConflict { item_number }.into());
     }
-    let moves = adjustment(context, item, add_quantity.unwrap_or(0), patch.location.as_ref())?;
+    let ItemPatch { promised, arrived, accept_shortage, .. } = *patch;
+    let delivery = Delivery {
+        change: add_quantity.unwrap_or(0),
+        location: patch.location.as_ref(),
+        promised,
+        arrived,
+        accept_shortage,
+    };
+    let adjustment = delivery.check(context, item)?;
     let profile = context.patched_profile(item_number, patch.profile.as_deref());
-    let profile = profile.map(|profile| ProfileChange { index: 0, item_number, profile, moves: moves.clone() });
+    if promised && profile.as_ref().is_some_and(|profile| profile.untracked || profile.no_shipping) {
+        return Err(
+            Outcome::WarehouseRefused(refusal_of_units(WarehouseFault::CannotPromise, item_number, None, 0)).into()
+        );
+    }
+    let profile =
+        profile.map(|profile| ProfileChange { index: 0, item_number, profile, moves: adjustment.moves.clone() });
     context.check_profiles(profile.as_slice())?;
     let changed = Item {
         title: title.as_ref().unwrap_or(&item.title).clone(),
@@ -88,43 +103,14 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
         ..*item
     };
     replace(context, changed);
-    for (code, change) in &moves {
-        context.move_stock_at(item_number, code, *change, Cause::Adjustment);
-    }
-    if !moves.is_empty() {
-        context.journal_stock_at(EntryKind::Adjustment, item_number, &moves);
-    }
+    adjustment.apply(context);
+    context.pay_owed();
     if let Some(change) = profile {
         context.journal_item_shipping(&change);
         context.set_profile(item_number, change.profile);
     }
     context.set_limits(per_customer.map(|limit| (item_number, limit)))?;
     Ok(Outcome::Changed(context.view.details(item_number).expect("it was just changed")))
-}
-
-/// The changes at each location that add `change` to the stock of an item.
-pub(super) fn adjustment(
-    context: &Context<'_>,
-    item @ &Item { item_number, .. }: &Item,
-    change: i64,
-    location: Option<&LocationCode>,
-) -> Result<Vec<(LocationCode, i64)>, Outcome> {
-    location.map(|code| locations::find(&context.selling.shop, code)).transpose()?;
-    // Held units may all come back into stock.
-    if i128::from(context.most_on_hand(item_number)) + i128::from(change) > i128::from(MAX_NUMBER) {
-        return Err(Outcome::TooLarge);
-    }
-    let left =
-        location.map_or_else(|| context.view.sellable(item), |code| context.view.available_at(item_number, code));
-    match location {
-        _ if change == 0 => Ok(Vec::new()),
-        Some(_) if left.checked_add_signed(change).is_none() => {
-            Err(Outcome::WarehouseRefused(refusal_of_units(WarehouseFault::BelowZero, item_number, location, left)))
-        }
-        None if left.checked_add_signed(change).is_none() => Err(Outcome::BelowZero { item_number, left }),
-        None if change < 0 => Ok(context.removal(item_number, change.unsigned_abs())),
-        _ => Ok(vec![(location.unwrap_or(locations::main()).clone(), change)]),
-    }
 }
 
 fn has_values(context: &Context<'_>, item: &Item, seen: &ItemValues) -> bool {
@@ -150,6 +136,7 @@ pub(crate) fn withdraw(context: &mut Context<'_>, withdrawal: &Withdrawal) -> Re
     let Withdrawal { item_number, if_match, end_holds, .. } = *withdrawal;
     let item = matching(context.view, item_number, if_match)?.clone();
     context.ensure_opening(item_number);
+    context.clear_balances(item_number);
     let stocks =
         context.selling.stock_everywhere(context.view, item_number).filter(|stock| stock.available + stock.held > 0);
     let changes: Vec<_> = stocks.map(|stock| (stock.location, -(stock.available + stock.held).cast_signed())).collect();
@@ -217,6 +204,7 @@ pub(super) fn insert(
                 .push((code.clone(), context.move_stock_at(item_number, code, units.cast_signed(), Cause::Adjustment)));
         }
         context.journal_stock_at(EntryKind::Added, item_number, &changes);
+        context.note_withdrawn_twin(item_number);
     }
     context.set_limits(rows.iter().filter_map(|(number, row)| Some((*number, row.per_customer?))))
 }

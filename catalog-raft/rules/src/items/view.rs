@@ -25,6 +25,8 @@ pub struct View {
     pub(crate) index: IndexState,
     pub(crate) profiles: Profiles,
     pub(crate) shelves: Shelves,
+    /// The items for which places wait.
+    pub(crate) awaited: imbl::OrdSet<ItemNumber>,
     live: u64,
     /// How many numbers are taken without a gap at the end of the range, below and including [`MAX_NUMBER`].
     last_taken: u64,

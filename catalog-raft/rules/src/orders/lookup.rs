@@ -17,7 +17,7 @@ use crate::{
 pub(crate) fn find(context: &Context<'_>, id: OrderId) -> Result<Option<(Arc<Order>, OrderExtras)>, Stop> {
     let Some(order) = context.order(id)? else { return Ok(None) };
     let extras = context.extras(&order)?;
-    Ok((extras.source != OrderSource::Void).then_some((order, extras)))
+    Ok((extras.source != OrderSource::Void).then(|| (extras.with_reported_lines(order), extras)))
 }
 
 /// The lines of a request about an order, one for each item. A SKU is the one that the order has, or else today's.
@@ -39,8 +39,9 @@ pub(crate) fn lines_of(
 
 /// The journal's line for units of an order, without a change yet.
 pub(crate) fn journal_line_of(order: &Order, extras: &OrderExtras, units: &Line) -> JournalLine {
-    let bought = order.lines.iter().find(|line| line.item_number == units.item_number).expect("it is of the order");
-    let mut line = JournalLine::new(units.item_number, units.quantity, 0, bought.unit_cost);
+    // A channel may have removed a line that the store has shipped.
+    let cost = order.lines.iter().find(|line| line.item_number == units.item_number).map_or(0, |line| line.unit_cost);
+    let mut line = JournalLine::new(units.item_number, units.quantity, 0, cost);
     line.sku = extras.skus.iter().find(|(number, _)| *number == units.item_number).map(|(_, sku)| sku.clone());
     line
 }

@@ -4,7 +4,9 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use catalog_model::{
     ItemNumber, Line, MAX_NUMBER, Order,
-    v2::{Cancellation, EntryKind, LocationCode, Outcome, Return, WarehouseFault, WarehouseRefusal},
+    v2::{
+        Cancellation, EntryKind, LocationCode, Outcome, Return, WarehouseFault, WarehouseRefusal, is_channel_order_id,
+    },
 };
 
 use super::lookup::{find, journal_line_of, lines_of};
@@ -32,6 +34,13 @@ struct Terms<'a> {
 /// Takes back units of an order; without lines, all that are left. `lines` are those by number.
 pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line]) -> Result<Outcome, Stop> {
     let (order, extras) = find(context, units.order)?.ok_or(Outcome::NoSuchOrder)?;
+    check_own(&extras)?;
+    let returned = extras.returned.iter().map(|line| line.quantity).sum();
+    if units.if_returned.is_some_and(|seen| seen != returned) {
+        let mut refusal = WarehouseRefusal::new(WarehouseFault::ReturnsChanged);
+        refusal.units = returned;
+        return Err(Outcome::WarehouseRefused(refusal).into());
+    }
     let left = left_of(&order, &extras);
     let mut lines = lines_of(context, &extras, lines, &units.sku_lines)?;
     units.location.as_ref().map(|code| locations::find(&context.selling.shop, code)).transpose()?;
@@ -55,13 +64,37 @@ pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line
         location: units.location.as_ref(),
         presumed_back: 0,
     };
-    give_back(context, order, extras, &lines, &terms)
+    let is_unclear = !units.unshipped && context.changes.level >= Level::Nine;
+    let presumed = if is_unclear { presumed_shipped(&extras.sources, &lines) } else { Vec::new() };
+    let outcome = give_back(context, order, extras, &lines, &terms)?;
+    context.changes.noted.presumed_shipped = presumed;
+    Ok(outcome)
+}
+
+/// The channel's next version would undo a return that it does not know of.
+fn check_own(extras: &OrderExtras) -> Result<(), Outcome> {
+    match extras.report {
+        Some(_) => Err(Outcome::WarehouseRefused(WarehouseRefusal::new(WarehouseFault::OrderOfChannel))),
+        None => Ok(()),
+    }
+}
+
+/// The shipped units that a return takes where it could take unshipped ones instead.
+fn presumed_shipped(sources: &[Source], lines: &[Line]) -> Vec<Line> {
+    let presumed = |&Line { item_number, quantity }| {
+        let committed: u64 = sources.iter().filter(|one| one.item_number == item_number).map(|one| one.committed).sum();
+        let shipped = with_customer(sources, item_number);
+        (shipped > 0 && committed > 0 && quantity < shipped + committed)
+            .then(|| Line { item_number, quantity: quantity.min(shipped) })
+    };
+    lines.iter().filter_map(presumed).collect()
 }
 
 /// Takes back all that is left of an order. If there is none, its id becomes void.
 pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> Result<Outcome, Stop> {
     let id = cancellation.order;
     if let Some((order, extras)) = find(context, id)? {
+        check_own(&extras)?;
         if cancellation.unless_bought && !extras.cancelled {
             return Err(Outcome::OrderStands { order: id }.into());
         }
@@ -76,6 +109,9 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
             presumed_back: presumed_back(context, cancellation, &order, &extras)?,
         };
         return give_back(context, order, extras, &lines, &terms);
+    }
+    if is_channel_order_id(id) && context.changes.level >= Level::Nine {
+        return Err(Outcome::NoSuchOrder.into());
     }
     // A void id stays void, and has one row in the ledger.
     if context.order(id)?.is_none() {
@@ -170,6 +206,7 @@ fn give_back(
         }
     }
     let (mut journal, mut sources) = (Vec::with_capacity(lines.len()), extras.sources_of(&order));
+    let mut missing = Vec::new();
     for line @ &Line { item_number, .. } in lines {
         context.ensure_opening(item_number);
         let mut entry = journal_line_of(&order, &extras, line);
@@ -182,6 +219,12 @@ fn give_back(
                 0
             };
             add_change(&mut entry, code, change);
+            if !is_shipped {
+                context.add_committed_change(&mut entry, -units.cast_signed());
+                missing.extend((!terms.restock_committed).then(|| (item_number, code.clone(), units)));
+            } else if terms.restock_shipped {
+                context.move_untracked(item_number, code, units.cast_signed());
+            }
         }
         journal.push(entry);
     }
@@ -213,5 +256,6 @@ fn give_back(
         }
         context.put_extras(order.version, &extras, &now);
     }
+    missing.iter().for_each(|(item_number, code, units)| context.write_off(*item_number, code, *units, order.id));
     Ok(Outcome::Returned(OrderExtras { presumed_back, ..now }.into_details(order, &context.selling.shop)))
 }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use catalog_model::{
     Buyer, GuardedLine, Item, ItemNumber, Line, MAX_BUYER_TEXT, MAX_LINES, MAX_NUMBER, Order, OrderId, OrderLine,
-    v2::{MAX_REASON, OrderDetails, Outcome, Purchase, Sourcing, Terms},
+    v2::{MAX_REASON, OrderDetails, Outcome, Purchase, Sourcing, Terms, is_location_code},
 };
 
 use super::supply::Supply;
@@ -13,8 +13,8 @@ use crate::{
     idempotency::body::{Body, merged, unguarded},
     items::stock::Cause,
     level::Level,
-    rows::{OrderExtras, OrderSource, StoredHold},
-    warehouse::{allocation::named, locations::is_pooled},
+    rows::{OrderExtras, OrderSource},
+    warehouse::allocation::named,
 };
 
 pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, purchase: &Purchase, body: &Body) -> Result<Outcome, Stop> {
@@ -22,7 +22,9 @@ pub(crate) fn buy(context: &mut Context<'_>, id: OrderId, purchase: &Purchase, b
         (purchase.buyer.customer.as_deref(), if purchase.ahead { Supply::Ahead } else { Supply::FREE });
     let (lines, terms) = check_purchase(context, purchase, body.lines(), supply)?;
     let from = context.allocate(&lines, purchase.sourcing.as_deref(), supply)?;
-    if !purchase.shipped {
+    if purchase.shipped {
+        context.check_real_units(&lines, &from, purchase.sourcing.as_deref(), supply)?;
+    } else {
         context.check_commitment(&lines)?;
     }
     context.take_stock(&lines, &from, Cause::Sale);
@@ -51,7 +53,7 @@ pub(crate) fn check_purchase(
 ) -> Result<(Vec<OrderLine>, Option<Arc<Terms>>), Stop> {
     if !purchase.sku_lines.is_empty() {
         let mut resolved = Purchase::new(purchase.lines.clone(), purchase.buyer.clone());
-        resolved.sourcing.clone_from(&purchase.sourcing);
+        (resolved.sourcing, resolved.channel) = (purchase.sourcing.clone(), purchase.channel.clone());
         (resolved.reference, resolved.unit_costs) = (purchase.reference.clone(), purchase.unit_costs.clone());
         for line in &purchase.sku_lines {
             resolved.lines.push(GuardedLine {
@@ -78,17 +80,18 @@ pub(crate) fn check_purchase(
 
 /// Gives the lines the prices that the purchase has for them. All its lines are by number.
 fn apply_terms(purchase: &Purchase, lines: &mut [OrderLine]) -> Result<Option<Arc<Terms>>, Outcome> {
-    let Purchase { reference, unit_costs, .. } = purchase;
-    if reference.is_none() && unit_costs.is_empty() {
+    let Purchase { reference, unit_costs, channel, .. } = purchase;
+    if reference.is_none() && unit_costs.is_empty() && channel.is_none() {
         return Ok(None);
     }
     if reference.as_ref().is_some_and(|text| !(1..=MAX_REASON).contains(&text.chars().count()))
+        || !channel.as_deref().is_none_or(is_location_code)
         || ![0, purchase.lines.len()].contains(&unit_costs.len())
     {
         return Err(Outcome::Invalid);
     }
     let mut terms = Terms::new();
-    terms.reference.clone_from(reference);
+    (terms.reference, terms.channel) = (reference.clone(), channel.clone());
     let mut total = 0_u128;
     for line in lines {
         let of_item = purchase.lines.iter().zip(unit_costs).filter(|(asked, _)| asked.item_number == line.item_number);
@@ -127,6 +130,10 @@ pub(crate) fn record(
     }
     if changes.level >= Level::Eight && !extras.sources.is_empty() {
         extras.shipments = Some(Vec::new());
+    }
+    if changes.level >= Level::Nine && !lines.is_empty() {
+        extras.committed_items.extend(extras.sources.iter().filter(|one| one.committed > 0).map(|one| one.item_number));
+        extras.committed_items.dedup();
     }
     if extras != OrderExtras::default() {
         context.put_extras(context.changes.version, &OrderExtras::default(), &extras);
@@ -198,11 +205,13 @@ pub(crate) fn shortage(
         let waiting = selling.waiting.count(item_number);
         return (left < wanted).then_some(Outcome::OutOfStock { item_number, wanted, left, held, waiting });
     }
-    let left = if supply.waits_for(context, item_number) {
+    let left = if supply.replaced().is_some() {
+        let codes = context.candidates(None).into_iter();
+        codes.map(|code| context.free_at(item_number, code, supply)).fold(0, u64::saturating_add)
+    } else if supply.waits_for(context, item_number) {
         0
     } else if context.view.is_tracked(item_number) {
-        let freed = |hold: &StoredHold| hold.units_at(item_number, |code| is_pooled(&selling.shop, code));
-        context.view.sellable(item) + supply.replaced().map_or(0, freed)
+        context.view.sellable(item)
     } else {
         u64::MAX
     };

@@ -11,7 +11,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Reports,
-    periods::NewSales,
+    channels::{channel_of, channel_rows},
+    periods::{NewSales, Sale},
     postings::{ItemPosting, PROGRESS_KEY, Term, bucket_of, customer_key, reference_row},
     scan::Span,
 };
@@ -54,6 +55,8 @@ impl Reports<'_> {
     fn index(&self, span: Span) -> IndexBatch {
         let mut progress = Progress { watermark: span.end.revision, ..self.progress };
         let (mut postings, mut sales, mut returned) = (NewPostings::default(), NewSales::default(), BTreeSet::new());
+        let mut extras = BTreeMap::from_iter(self.values::<OrderExtras>(Table::OrderExtras, span));
+        let mut reported = BTreeSet::new();
         for (version, row, order) in span.join(self.journal_rows(span), self.orders(span)) {
             if let Some(row) = row {
                 for entry in &row.entries {
@@ -62,19 +65,27 @@ impl Reports<'_> {
                         postings.add_item(ItemPosting { version, item: line.item_number, kind: entry.kind });
                     }
                 }
-                self.returns_of(&row).for_each(|sale| sales.add(sale));
+                self.sales_in(&row).for_each(|sale| sales.add(sale));
                 returned.extend(self.returned_orders(&row));
+                reported.extend(self.reported_orders(&row));
             }
-            if let Some(order) = order.filter(|order| !order.lines.is_empty()) {
+            let (Some(order), extras) = (order, extras.get(&version)) else { continue };
+            if extras.is_some_and(|extras| extras.report.is_some()) {
                 progress.orders += 1;
-                for sale in self.sales_of(&order) {
-                    postings.add_item(ItemPosting { version, item: sale.item, kind: EntryKind::Order });
-                    sales.add(sale);
-                }
+                sales.add_order(order.time_ms, version);
+            }
+            progress.orders += u64::from(!order.lines.is_empty());
+            for sale in self.sales_of(&order) {
+                postings.add_item(ItemPosting { version, item: sale.item, kind: EntryKind::Order });
+                sales.add(Sale { channel: extras.and_then(channel_of).cloned(), ..sale });
             }
         }
+        extras.extend(
+            reported.into_iter().filter(|order| !span.contains(*order)).map(|order| (order, self.extras(order))),
+        );
         let (mut customers, mut references) = (Vec::new(), Vec::new());
-        for (version, extras) in self.values::<OrderExtras>(Table::OrderExtras, span) {
+        for (version, extras) in extras {
+            references.extend(channel_rows(&extras, version));
             customers.extend(extras.buyer.customer.map(|customer| customer_key(&customer, version)));
             references.extend(extras.terms.and_then(|terms| Some(reference_row(terms.reference.as_ref()?, version))));
             if !extras.returned.is_empty() {

@@ -3,11 +3,15 @@
 use catalog_model::{
     Order, OrderLine, Revision, Version,
     protocol::CHUNK,
-    v2::{Cursor, Data, EntryKind, JournalEntry, JournalLine, JournalPage, JournalQuery, LocationCode, MAIN},
+    v2::{
+        Cursor, Data, EntryKind, JournalEntry, JournalLine, JournalPage, JournalQuery, LocationCode, MAIN,
+        is_channel_order_id,
+    },
 };
 
 use super::{
     Reports,
+    channels::channel_of,
     orders::sku_of,
     postings::Term,
     scan::{Scan, Span},
@@ -67,10 +71,11 @@ impl Reports<'_> {
                     && (is_at_main || line.locations.iter().any(|(other, _)| other == code))
             };
             let found = matches.then(|| self.with_extras(entry)).filter(|entry| {
-                query
-                    .location
-                    .as_ref()
-                    .is_none_or(|code| has_stock(entry.kind) && entry.lines.iter().any(|line| is_there(line, code)))
+                (query.channel.is_none() || entry.channel == query.channel)
+                    && query
+                        .location
+                        .as_ref()
+                        .is_none_or(|code| has_stock(entry.kind) && entry.lines.iter().any(|line| is_there(line, code)))
             });
             if (found.is_some() && entries.len() == limit) || (next != start && self.is_page_spent()) {
                 return JournalPage::new(entries, next, true);
@@ -114,7 +119,8 @@ impl Reports<'_> {
     /// Completes an entry. For an order that takes a lookup, so it is left until the entry has passed the filters.
     fn with_extras(&self, mut entry: JournalEntry) -> JournalEntry {
         let mut mark = None;
-        if entry.kind == EntryKind::Order {
+        // The sales of a channel's order are stored entries, which are complete.
+        if entry.kind == EntryKind::Order && !entry.order.is_some_and(is_channel_order_id) {
             let extras = self.extras(entry.cursor.version);
             for line in &mut entry.lines {
                 line.sku = sku_of(&extras.skus, line.item_number);
@@ -122,16 +128,21 @@ impl Reports<'_> {
                 if extras.unstocked.contains(&line.item_number) {
                     line.on_hand_change = 0;
                 }
+                if extras.committed_items.contains(&line.item_number) {
+                    line.committed_change = line.quantity.cast_signed();
+                }
                 let sign = line.on_hand_change.signum();
                 let sources =
                     extras.sources.iter().filter(|one| one.item_number == line.item_number && one.ordered > 0);
                 line.locations = sources.map(|one| (one.location.clone(), sign * one.ordered.cast_signed())).collect();
             }
+            entry.channel = channel_of(&extras).cloned();
             (entry.by, mark) = (extras.by, extras.currency_era);
             entry.reference = extras.terms.and_then(|terms| terms.reference.clone());
         } else if let Some(order) = entry.order {
             mark = Some(self.era_of_id(order));
             let terms = self.get(Table::OrderIds, &id_key(order)).and_then(|version| self.extras(version).terms);
+            entry.channel = terms.as_ref().and_then(|terms| terms.channel.clone());
             let reference = terms.and_then(|terms| terms.reference.clone());
             if entry.kind == EntryKind::Shipment || entry.shipment.is_some() {
                 entry.order_reference = reference;
@@ -169,6 +180,10 @@ fn entries_of((version, row, order): Change) -> Vec<JournalEntry> {
             if stored.kind != EntryKind::Opening {
                 (entry.by, entry.reason, entry.reference) = (row.by.clone(), row.reason.clone(), row.reference.clone());
                 entry.shipment = row.shipment;
+            }
+            // They follow from the row's shipment, and are not about it.
+            if matches!(stored.kind, EntryKind::Owed | EntryKind::ChannelOrder) {
+                (entry.reference, entry.shipment) = (None, None);
             }
             entries.push(entry);
         }

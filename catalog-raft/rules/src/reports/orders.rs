@@ -5,11 +5,15 @@ use std::{collections::BTreeSet, sync::Arc};
 use catalog_model::{
     ItemNumber, Order, Version,
     protocol::CHUNK,
-    v2::{Allocation, Data, EntryKind, Fulfilment, LineSkus, OrderDetails, OrderQuery, OrderState, SALES_STEP_MS},
+    v2::{
+        Allocation, Data, EntryKind, Fulfilment, LineSkus, OrderDetails, OrderQuery, OrderState, SALES_STEP_MS,
+        is_channel_order_id,
+    },
 };
 
 use super::{
     Reports,
+    channels::ChannelTerm,
     postings::Term,
     scan::{Scan, Span},
     shipments::has_reference,
@@ -73,13 +77,22 @@ impl Reports<'_> {
     }
 
     fn matching(&self, order: Order, query: &OrderQuery) -> Option<OrderDetails> {
-        // A void id has no line.
-        let fits = order.lines.iter().any(|line| query.item.is_none_or(|item| line.item_number == item))
+        // A void id has no line, and a channel's order has its lines in its extras.
+        let has_item =
+            |order: &Order| order.lines.iter().any(|line| query.item.is_none_or(|item| line.item_number == item));
+        // Released programs expect a line, so an order without a known item is listed only for those who ask for it.
+        let is_asked_for = query.item.is_none()
+            && (query.channel.is_some() || query.unmatched || query.customer.is_some() || query.reference.is_some());
+        let fits = (has_item(&order) || is_channel_order_id(order.id))
             && query.id_suffix.is_none_or(|suffix| order.id.0 as u32 == suffix)
             && query.from_ms.is_none_or(|from_ms| from_ms <= order.time_ms)
             && query.to_ms.is_none_or(|to_ms| order.time_ms < to_ms);
         fits.then(|| self.extras(order.version).into_details(Arc::new(order), &self.shop)).filter(|details| {
-            query.customer.as_deref().is_none_or(|customer| details.buyer.customer.as_deref() == Some(customer))
+            (has_item(&details.order) || (is_asked_for && details.reported.is_some()))
+                && (query.channel.is_none()
+                    || details.terms.as_ref().is_some_and(|terms| terms.channel == query.channel))
+                && (!query.unmatched || details.reported.as_ref().is_some_and(|order| order.is_unmatched()))
+                && query.customer.as_deref().is_none_or(|customer| details.buyer.customer.as_deref() == Some(customer))
                 && query.state.is_none_or(|state| details.state() == state)
                 && query.reference.as_deref().is_none_or(|wanted| {
                     details.terms.as_ref().is_some_and(|terms| terms.reference.as_deref() == Some(wanted))
@@ -104,11 +117,17 @@ impl Reports<'_> {
         }
         let (indexed, tail) =
             (span.within(self.indexed_in_time(query.from_ms, query.to_ms)), scan(span.within(self.tail())));
-        let versions = match (&query.reference, &query.customer, query.state, query.item) {
+        let of_term = |term| self.versions_of_channel_term(term, indexed);
+        let versions = match (&query.reference, &query.customer, query.state, query.item, &query.channel) {
             (Some(reference), ..) => self.versions_of_reference(reference, indexed),
-            (_, Some(customer), ..) => self.versions_of_customer(customer, indexed),
-            (.., Some(state), _) if state != OrderState::Placed => self.versions_of_state(state, indexed),
-            (.., Some(item)) => self.versions_of_item(item, &[EntryKind::Order], indexed),
+            (_, Some(customer), ..) => self.with_reported(self.versions_of_customer(customer, indexed), indexed),
+            _ if query.unmatched => self.with_reported(of_term(ChannelTerm::Unmatched), indexed),
+            (_, _, Some(state), ..) if state != OrderState::Placed => self.versions_of_state(state, indexed),
+            (.., Some(item), _) => {
+                let own = self.versions_of_item(item, &[EntryKind::Order], indexed);
+                self.with_reported(indexed.union(own, of_term(ChannelTerm::Item(item))), indexed)
+            }
+            (.., Some(channel)) => of_term(ChannelTerm::Channel(channel)),
             _ => return span.chain(scan(indexed), tail),
         };
         let mut find = self.order_finder();
@@ -122,7 +141,7 @@ impl Reports<'_> {
         }
         let quarters = from_ms.unwrap_or(0) / SALES_STEP_MS..to_ms.unwrap_or(u64::MAX).div_ceil(SALES_STEP_MS);
         let eras: Vec<_> = (0..=present_era(&self.shop)).collect();
-        let orders = self.summary(&eras, quarters).orders;
+        let orders = self.summary(&eras, None, quarters).orders;
         orders.map_or(Span::of_revisions(0..0), |(first, last)| Span::inclusive(first, last))
     }
 
@@ -137,7 +156,10 @@ impl Reports<'_> {
     }
 
     pub(super) fn returned_orders(&self, row: &JournalRow) -> impl Iterator<Item = Version> {
-        let returns = row.entries.iter().filter(|entry| matches!(entry.kind, EntryKind::Return | EntryKind::Cancel));
+        let returns = row
+            .entries
+            .iter()
+            .filter(|entry| matches!(entry.kind, EntryKind::Return | EntryKind::Cancel | EntryKind::ChannelOrder));
         returns.filter_map(|entry| self.get(Table::OrderIds, &id_key(entry.order?)))
     }
 }

@@ -1,6 +1,7 @@
-//! [`Table::Sales`]: sums by quarter hour, rolled up into longer periods so that a long range reads few rows.
+//! [`Table::Sales`]: sums by quarter hour, rolled up into longer periods so that a long range reads few rows. Each channel has
+//! the same sums of its own orders, in [`Table::CustomerOrders`].
 
-use std::{collections::BTreeMap, ops::Range};
+use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
 use catalog_model::{
     ItemNumber, Version,
@@ -8,7 +9,7 @@ use catalog_model::{
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use super::{Reports, postings::bucket_of};
+use super::{Reports, channels::ChannelTerm, postings::bucket_of};
 use crate::{
     currencies::Era,
     rows::{RowWrite, Table, read_value},
@@ -21,7 +22,20 @@ const LENGTHS: [u64; 3] = [1, 96, 16 * 96];
 pub(super) type Quarters = Range<u64>;
 /// Sorted by item.
 pub(super) type ItemTotals = Vec<(ItemNumber, Totals)>;
-type Key = [u8; 11];
+type Key = (Table, Vec<u8>);
+
+/// Whose sums: those of one currency, of all orders or of a channel's.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Book {
+    era: Era,
+    channel: Option<[u8; 8]>,
+}
+
+impl Book {
+    pub fn new(era: Era, channel: Option<&str>) -> Self {
+        Self { era, channel: channel.map(|code| ChannelTerm::Sales(code).hash()) }
+    }
+}
 
 #[derive(Clone, Copy)]
 enum Part {
@@ -32,12 +46,13 @@ enum Part {
 }
 
 /// The number of a period takes less than six bytes, so the era of its currency has the two before it.
-fn key(part: Part, tier: usize, era: Era, quarter: u64, bucket: u8) -> Key {
+fn key(part: Part, tier: usize, Book { era, channel }: Book, quarter: u64, bucket: u8) -> Key {
     let mut key = [0; 11];
     (key[0], key[1], key[10]) = (part as u8, tier as u8, bucket);
     key[2..10].copy_from_slice(&(quarter / LENGTHS[tier]).to_be_bytes());
     key[2..4].copy_from_slice(&era.to_be_bytes());
-    key
+    channel
+        .map_or_else(|| (Table::Sales, key.to_vec()), |hash| (Table::CustomerOrders, [&hash[..], &key, &[0]].concat()))
 }
 
 /// Splits a range into runs of whole periods, as long ones as possible, each with its position in [`LENGTHS`].
@@ -65,6 +80,7 @@ pub(super) struct Sale {
     pub totals: Totals,
     /// The order, unless this is a return.
     pub placed: Option<Version>,
+    pub channel: Option<Arc<str>>,
 }
 
 #[derive(Debug, Clone, Copy, Default, Serialize, Deserialize)]
@@ -82,38 +98,47 @@ impl Summary {
     }
 }
 
-/// The sales of a batch, by era, quarter hour and bucket.
+/// The sales of a batch, by book, quarter hour and bucket.
 #[derive(Default)]
-pub(super) struct NewSales(BTreeMap<(Era, u64, u8), (Summary, ItemTotals)>);
+pub(super) struct NewSales(BTreeMap<(Book, u64, u8), (Summary, ItemTotals)>);
 
 impl NewSales {
-    pub fn add(&mut self, Sale { time_ms, era, item, totals, placed }: Sale) {
-        let (summary, items) = self.0.entry((era, time_ms / SALES_STEP_MS, bucket_of(item))).or_default();
-        *summary = summary.plus(Summary { totals, orders: placed.zip(placed) });
-        match items.last_mut() {
-            Some((last, sum)) if *last == item => *sum += totals,
-            _ => items.push((item, totals)),
+    pub fn add(&mut self, Sale { time_ms, era, item, totals, placed, channel }: Sale) {
+        for channel in std::iter::once(None).chain(channel.as_deref().map(Some)) {
+            let (summary, items) =
+                self.0.entry((Book::new(era, channel), time_ms / SALES_STEP_MS, bucket_of(item))).or_default();
+            *summary = summary.plus(Summary { totals, orders: placed.zip(placed) });
+            match items.last_mut() {
+                Some((last, sum)) if *last == item => *sum += totals,
+                _ => items.push((item, totals)),
+            }
         }
+    }
+
+    /// Lets a search by time find an order that has no lines in the ledger.
+    pub fn add_order(&mut self, time_ms: u64, order: Version) {
+        let (summary, _) = self.0.entry((Book::new(0, None), time_ms / SALES_STEP_MS, 0)).or_default();
+        *summary = summary.plus(Summary { totals: Totals::default(), orders: Some((order, order)) });
     }
 
     /// The stored rows with these sales added.
     pub fn into_rows(self, reports: &Reports<'_>) -> Vec<RowWrite> {
         let (mut summaries, mut lists) = (BTreeMap::<Key, Summary>::new(), BTreeMap::<Key, ItemTotals>::new());
-        for ((era, quarter, bucket), (summary, mut items)) in self.0 {
+        for ((book, quarter, bucket), (summary, mut items)) in self.0 {
             sum_by_item(&mut items);
             for tier in 0..LENGTHS.len() {
-                let sum = summaries.entry(key(Part::Summary, tier, era, quarter, 0)).or_default();
+                let sum = summaries.entry(key(Part::Summary, tier, book, quarter, 0)).or_default();
                 *sum = sum.plus(summary);
-                lists.entry(key(Part::Items, tier, era, quarter, bucket)).or_default().extend(&items);
+                lists.entry(key(Part::Items, tier, book, quarter, bucket)).or_default().extend(&items);
             }
         }
-        let summaries = summaries.into_iter().map(|(key, summary)| {
-            RowWrite::put(Table::Sales, &key, &summary.plus(reports.get(Table::Sales, &key).unwrap_or_default()), 64)
+        let summaries = summaries.into_iter().map(|((table, key), summary)| {
+            RowWrite::put(table, &key, &summary.plus(reports.get(table, &key).unwrap_or_default()), 64)
         });
-        let lists = lists.into_iter().map(|(key, mut items)| {
-            items.extend(reports.get::<ItemTotals>(Table::Sales, &key).unwrap_or_default());
+        let lists = lists.into_iter().map(|((table, key), mut items)| {
+            items.extend(reports.get::<ItemTotals>(table, &key).unwrap_or_default());
             sum_by_item(&mut items);
-            RowWrite::put(Table::Sales, &key, &items, 16 * (1 + items.len()))
+            RowWrite::put(table, &key, &items, 16 * (1 + items.len()))
         });
         summaries.chain(lists).collect()
     }
@@ -132,20 +157,21 @@ fn sum_by_item(items: &mut ItemTotals) {
 
 impl Reports<'_> {
     /// The indexed sales of a range, in the currencies of `eras`.
-    pub(super) fn summary(&self, eras: &[Era], quarters: Quarters) -> Summary {
-        let periods = eras.iter().flat_map(|era| self.periods(Part::Summary, *era, quarters.clone()));
+    pub(super) fn summary(&self, eras: &[Era], channel: Option<&str>, quarters: Quarters) -> Summary {
+        let periods =
+            eras.iter().flat_map(|era| self.periods(Part::Summary, Book::new(*era, channel), quarters.clone()));
         periods.fold(Summary::default(), Summary::plus)
     }
 
     /// The indexed sales of a range by item. An item may come several times.
-    pub(super) fn item_totals(&self, era: Era, quarters: Quarters) -> impl Iterator<Item = (ItemNumber, Totals)> {
-        self.periods::<ItemTotals>(Part::Items, era, quarters).flatten()
+    pub(super) fn item_totals(&self, book: Book, quarters: Quarters) -> impl Iterator<Item = (ItemNumber, Totals)> {
+        self.periods::<ItemTotals>(Part::Items, book, quarters).flatten()
     }
 
-    fn periods<T: DeserializeOwned>(&self, part: Part, era: Era, quarters: Quarters) -> impl Iterator<Item = T> {
+    fn periods<T: DeserializeOwned>(&self, part: Part, book: Book, quarters: Quarters) -> impl Iterator<Item = T> {
         cover(quarters).into_iter().flat_map(move |(tier, run)| {
-            let end = key(part, tier, era, run.end, 0);
-            self.tables.scan(Table::Sales, &key(part, tier, era, run.start, 0), false).map_while(move |row| {
+            let [(table, start), (_, end)] = [run.start, run.end].map(|quarter| key(part, tier, book, quarter, 0));
+            self.tables.scan(table, &start, false).map_while(move |row| {
                 let (_, value) = self.ok(row).filter(|(key, _)| key[..] < end[..])?;
                 self.ok(read_value(&value))
             })

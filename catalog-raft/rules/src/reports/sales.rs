@@ -11,10 +11,11 @@ use foldhash::HashMap;
 
 use super::{
     Reports,
-    periods::{ItemTotals, Sale},
+    channels::channel_of,
+    periods::{Book, ItemTotals, Sale},
 };
 use crate::{
-    currencies::{Era, code_of, era_at, present_era},
+    currencies::{Era, all_eras, code_of, era_at, present_era},
     items::view::View,
     rows::{JournalRow, Table, id_key},
 };
@@ -43,22 +44,39 @@ impl Reports<'_> {
 
     /// The same, by the order's id.
     pub(super) fn era_of_id(&self, order: OrderId) -> Era {
-        let version = (present_era(&self.shop) > 0).then(|| self.get(Table::OrderIds, &id_key(order)));
-        version.flatten().map_or(0, |version| self.era_of(version))
+        if present_era(&self.shop) == 0 && self.shop.foreign_currencies.is_empty() {
+            return 0;
+        }
+        let version = self.get(Table::OrderIds, &id_key(order));
+        version.map_or(0, |version| self.extras(version).currency_era.unwrap_or_else(|| era_at(&self.shop, version)))
     }
 
-    pub(super) fn returns_of(&self, row: &JournalRow) -> impl Iterator<Item = Sale> {
-        let returns = row.entries.iter().filter(|entry| matches!(entry.kind, EntryKind::Return | EntryKind::Cancel));
-        returns.flat_map(move |entry| {
+    /// The returns in a row, and what a channel's order sells in it.
+    pub(super) fn sales_in(&self, row: &JournalRow) -> impl Iterator<Item = Sale> {
+        let entries = row
+            .entries
+            .iter()
+            .filter(|entry| matches!(entry.kind, EntryKind::Order | EntryKind::Return | EntryKind::Cancel));
+        entries.flat_map(move |entry| {
             let era = entry.order.map_or(0, |order| self.era_of_id(order));
+            let channel = entry.order.and_then(|order| self.channel_of_id(order));
             entry.lines.iter().filter(|line| line.quantity > 0).map(move |line| {
-                let totals = Totals { returned: sum(line.quantity, line.unit_cost), ..Totals::default() };
-                Sale { time_ms: row.time_ms, era, item: line.item_number, totals, placed: None }
+                let mut totals = Totals::default();
+                *if entry.kind == EntryKind::Order { &mut totals.sold } else { &mut totals.returned } =
+                    sum(line.quantity, line.unit_cost);
+                Sale {
+                    time_ms: row.time_ms,
+                    era,
+                    item: line.item_number,
+                    totals,
+                    placed: None,
+                    channel: channel.clone(),
+                }
             })
         })
     }
 
-    /// Includes the returns from before the journal, which have no time of their own.
+    /// Includes the returns from before the journal, which have no time of their own. It leaves the channel to the caller.
     pub(super) fn sales_of(&self, order: &Order) -> impl Iterator<Item = Sale> {
         let extras = (order.version.revision < self.meta.journal.since).then(|| self.extras(order.version));
         let undated = extras.map(|extras| extras.undated_returns.unwrap_or(extras.returned)).unwrap_or_default();
@@ -67,7 +85,14 @@ impl Reports<'_> {
             let returned =
                 undated.iter().find(|back| back.item_number == line.item_number).map_or(0, |back| back.quantity);
             let totals = Totals { sold: sum(line.quantity, line.unit_cost), returned: sum(returned, line.unit_cost) };
-            Sale { time_ms: order.time_ms, era, item: line.item_number, totals, placed: Some(order.version) }
+            Sale {
+                time_ms: order.time_ms,
+                era,
+                item: line.item_number,
+                totals,
+                placed: Some(order.version),
+                channel: None,
+            }
         })
     }
 
@@ -75,25 +100,34 @@ impl Reports<'_> {
         let bounds: Vec<_> = query.bounds_ms.iter().map(|bound| bound / SALES_STEP_MS).collect();
         let whole = bounds[0]..bounds[bounds.len() - 1];
         let mut tail = Vec::new();
-        self.orders(self.tail()).for_each(|(_, order)| tail.extend(self.sales_of(&order)));
-        self.journal_rows(self.tail()).for_each(|(_, row)| tail.extend(self.returns_of(&row)));
+        let channel = query.channel.as_deref();
+        let is_wanted = |version| channel.is_none() || channel_of(&self.extras(version)) == query.channel.as_ref();
+        self.orders(self.tail())
+            .filter(|(version, _)| is_wanted(*version))
+            .for_each(|(_, order)| tail.extend(self.sales_of(&order)));
+        for (_, row) in self.journal_rows(self.tail()) {
+            tail.extend(self.sales_in(&row).filter(|sale| channel.is_none() || sale.channel == query.channel));
+        }
         tail.retain(|sale| whole.contains(&(sale.time_ms / SALES_STEP_MS)));
 
         let has_sales = |era: &Era| {
-            tail.iter().any(|sale| sale.era == *era) || self.summary(&[*era], whole.clone()).totals != Totals::default()
+            tail.iter().any(|sale| sale.era == *era)
+                || self.summary(&[*era], channel, whole.clone()).totals != Totals::default()
         };
         let code = |era: &Era| code_of(&self.shop, *era);
-        let mut eras: Vec<_> = (0..=present_era(&self.shop)).filter(has_sales).collect();
+        let mut eras: Vec<_> = all_eras(&self.shop).filter(has_sales).collect();
         let latest = eras.last().filter(|_| eras.iter().all(|era| code(era) != self.shop.currency));
         let currency = query.currency.clone().or_else(|| latest.map_or_else(|| self.shop.currency.clone(), code));
         let others: BTreeSet<_> =
             eras.extract_if(.., |era| code(era) != currency).filter_map(|era| code(&era)).collect();
 
-        let mut periods: Vec<_> = bounds.windows(2).map(|ends| self.summary(&eras, ends[0]..ends[1]).totals).collect();
+        let mut periods: Vec<_> =
+            bounds.windows(2).map(|ends| self.summary(&eras, channel, ends[0]..ends[1]).totals).collect();
         let mut by_item = HashMap::<ItemNumber, Totals>::default();
         let lists_items = query.item_limit > 0;
         for era in eras.iter().filter(|_| lists_items) {
-            self.item_totals(*era, whole.clone()).for_each(|(item, sums)| *by_item.entry(item).or_default() += sums);
+            self.item_totals(Book::new(*era, channel), whole.clone())
+                .for_each(|(item, sums)| *by_item.entry(item).or_default() += sums);
         }
         for sale in tail.iter().filter(|sale| eras.contains(&sale.era)) {
             periods[query.bounds_ms.partition_point(|bound| *bound <= sale.time_ms) - 1] += sale.totals;

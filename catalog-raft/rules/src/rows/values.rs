@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use super::{
     encoding::{decode, invalid},
     waiting::Claim,
-    warehouse::Source,
+    warehouse::{Source, StoredReport},
 };
 use crate::currencies::{Era, currency_of};
 
@@ -129,6 +129,8 @@ pub enum OrderSource {
     EndedHold,
     /// There are none: the order was cancelled before it was placed.
     Void,
+    /// From another channel. The ledger's order has no lines, because they change: see [`OrderExtras::report`].
+    Channel,
 }
 
 record! {
@@ -173,6 +175,10 @@ record! {
         tracked_later: Vec<ItemNumber> = (tag 14, level 8),
         /// See [`v2::Shipping::presumed_back`].
         presumed_back: u64 = (tag 15, level 8),
+        /// The items whose units were committed when it was placed. Sorted.
+        committed_items: Vec<ItemNumber> = (tag 16, level 9),
+        /// With [`OrderSource::Channel`].
+        report: Option<Box<StoredReport>> = (tag 17, level 9),
     }
 }
 
@@ -192,13 +198,22 @@ record! {
 }
 
 impl OrderExtras {
+    /// The ledger's order, with the lines that its channel has last reported if it has one.
+    pub(crate) fn with_reported_lines(&self, order: Arc<Order>) -> Arc<Order> {
+        let Some(report) = &self.report else { return order };
+        let matched = report.order.lines.iter().filter_map(|line| line.item.clone());
+        let mut lines: Vec<_> = matched.filter(|line| line.quantity > 0).collect();
+        lines.sort_by_key(|line| line.item_number);
+        Arc::new(Order { lines, ..*order })
+    }
+
     /// The order together with these extras.
     pub fn into_details(self, order: Arc<Order>, shop: &v2::Shop) -> v2::OrderDetails {
-        let currency = currency_of(shop, order.version, self.currency_era);
+        let (currency, order) = (currency_of(shop, order.version, self.currency_era), self.with_reported_lines(order));
         let (from, shipping) = self.origins_and_shipping(&order, shop);
         let mut details = v2::OrderDetails::new(order, self.buyer, self.returned);
         (details.from, details.shipping) = (from, shipping);
-        details.cancelled = self.cancelled;
+        (details.cancelled, details.reported) = (self.cancelled, self.report.map(|report| Box::new(report.order)));
         details.skus = self.skus;
         (details.erased, details.terms) = (self.erased, self.terms);
         (details.options, details.currency) = (self.options, currency);

@@ -1,6 +1,11 @@
 //! What is stored of locations and shipments. Units at main are what the totals leave, so a shop without either stores nothing.
 
-use catalog_model::{ItemNumber, record, v2::LocationCode};
+use std::sync::Arc;
+
+use catalog_model::{
+    ItemNumber, record,
+    v2::{Allocation, ChannelOrder, LocationCode},
+};
 use serde::{Deserialize, Serialize};
 
 record! {
@@ -14,6 +19,10 @@ record! {
         /// Committed units that were sold while the item was untracked, since the last count of their location. Its free units still
         /// include them.
         undeducted: Box<[(LocationCode, u64)]> = (tag 1, level 8),
+        /// Sorted by location. None is all zeros.
+        balances: Box<[Balance]> = (tag 2, level 9),
+        /// The SKU that a withdrawn item had.
+        former_sku: Option<Arc<str>> = (tag 3, level 9),
     }
 }
 
@@ -42,4 +51,31 @@ pub struct Source {
     pub returned: u64,
     /// Units that were taken back before they left.
     pub cancelled: u64,
+}
+
+/// By how much the shelf of a location differs from its free, held and committed units.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Balance {
+    pub location: LocationCode,
+    /// Units that are sold and not there.
+    pub owed: u64,
+    /// Units that have not arrived yet.
+    pub promised: u64,
+    /// While the item is untracked: what tracking it will add to its free units, besides deducting `undeducted`.
+    pub drift: i64,
+}
+
+record! {
+    /// What an order keeps of its channel's reports.
+    pub struct StoredReport: Row {
+        /// The newest.
+        order: ChannelOrder,
+        /// Those shipped units of its sources that are in no shipment of the store.
+        shipped_by_channel: Vec<Allocation>,
+        /// Whether the shop has had shipments at each version.
+        commits: bool,
+        /// Whether a version has sold anything, which has fixed the currency.
+        has_sales: bool,
+    }
+    optional {}
 }

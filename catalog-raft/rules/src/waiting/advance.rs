@@ -9,6 +9,7 @@ use crate::{
     context::Context,
     currencies::inherited_mark,
     items::stock::Cause,
+    level::Level,
     orders::supply::Supply,
     rows::{Claim, Draw, StoredHold, StoredList, StoredPlace, Table, Turn, item_key},
 };
@@ -155,9 +156,17 @@ impl Context<'_> {
     /// The units that a place could have now, and if all holds came back.
     pub(super) fn units_for_list(&self, item_number: ItemNumber) -> (u64, u64) {
         let Some(item) = self.view.item(item_number) else { return (0, 0) };
-        let held = self.selling.held_in_pool(item_number);
-        let available =
-            if self.view.is_tracked(item_number) { self.view.sellable(item) } else { MAX_NUMBER.saturating_sub(held) };
-        (if self.view.is_paused(item_number) { 0 } else { available }, available + held)
+        let mut held = self.selling.held_in_pool(item_number);
+        let (available, ever) = if self.view.is_tracked(item_number) {
+            if self.changes.level >= Level::Nine {
+                // Their location may sell again before the holds end.
+                held = self.selling.holds.held(item_number);
+            }
+            let ever = (self.view.pooled_free(item) + held).saturating_sub(self.view.shelves.owed_in_pool(item_number));
+            (self.view.sellable(item), ever)
+        } else {
+            (MAX_NUMBER.saturating_sub(held), MAX_NUMBER.max(held))
+        };
+        (if self.view.is_paused(item_number) { 0 } else { available }, ever)
     }
 }

@@ -25,6 +25,9 @@ pub(crate) fn buy_hold_or_place(context: &mut Context<'_>, id: OrderId, is_shipp
     orders::price(context, &unpriced(&lines), &[], None, Supply::Ahead)?;
     context.check_commitment(&lines)?;
     let from = context.allocate(&lines, None, Supply::Ahead)?;
+    if is_shipped {
+        context.check_real_units(&lines, &from, None, Supply::Ahead)?;
+    }
     if customer.is_some() {
         context.check_limits(customer, &lines, None)?;
     }

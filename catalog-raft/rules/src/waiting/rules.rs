@@ -161,8 +161,14 @@ impl Context<'_> {
     pub fn put_place(&mut self, id: OrderId, place: Option<StoredPlace>) -> Option<StoredPlace> {
         let before = self.selling.waiting.remove(id);
         self.changes.selling.change(Table::Places, &id_key(id), before.as_ref(), place.as_ref());
+        let item_number = place.as_ref().or(before.as_ref()).map(|place| place.line.item_number);
         if let Some(place) = place {
             self.selling.waiting.insert(id, place);
+        }
+        match item_number.map(|item_number| (item_number, self.selling.waiting.count(item_number))) {
+            Some((item_number, 0)) => drop(self.view.awaited.remove(&item_number)),
+            Some((item_number, 1)) => drop(self.view.awaited.insert(item_number)),
+            _ => {}
         }
         if let Some(before) = before.as_ref().filter(|before| before.state == HoldState::Waiting) {
             let list = self.change_list(before.line.item_number);

@@ -9,7 +9,7 @@ use super::{
     locations::{self, is_pooled, locations_of},
     refusal_at, refusal_of_units,
 };
-use crate::{context::Context, idempotency::body::unpriced, items::stock::Cause, orders::supply::Supply};
+use crate::{Level, context::Context, idempotency::body::unpriced, items::stock::Cause, orders::supply::Supply};
 
 /// Takes all lines from the first candidate that has them. Otherwise, with `split`, each line from the first that has it, or from each
 /// in turn. The candidates together must have every line.
@@ -74,14 +74,16 @@ impl Context<'_> {
 
     /// The units of an item that an order can have from a location.
     pub fn free_at(&self, item_number: ItemNumber, code: &LocationCode, supply: Supply<'_>) -> u64 {
-        if supply.waits_for(self, item_number) && is_pooled(&self.selling.shop, code) {
-            0
-        } else if self.view.is_tracked(item_number) {
-            let freed = supply.replaced().map_or(0, |hold| hold.units_at(item_number, |at| at == &**code));
-            self.view.available_at(item_number, code) + freed
-        } else {
-            u64::MAX
+        let free = || match self.view.is_tracked(item_number) {
+            true => self.unclaimed_at(item_number, code, supply.replaced()),
+            false => u64::MAX,
+        };
+        if !supply.waits_for(self, item_number) || !is_pooled(&self.selling.shop, code) {
+            return free();
         }
+        // A hold that replaces another keeps its units, and gets no others.
+        let replaced = supply.replaced().filter(|_| self.changes.level >= Level::Nine);
+        replaced.map_or(0, |hold| hold.units_at(item_number, |at| at == &**code).min(free()))
     }
 
     /// Where checked lines come from. Empty if all come from main.
@@ -96,13 +98,30 @@ impl Context<'_> {
         }
         let split = sourcing.is_none_or(|sourcing| !sourcing.no_split);
         let free = |item_number, code: &_| self.free_at(item_number, code, supply);
-        let from = allocate(&unpriced(lines), &self.candidates(sourcing), split, free)?;
+        let (lines, candidates) = (unpriced(lines), self.candidates(sourcing));
+        // The real units, and as many promised ones as those leave to be desired.
+        let preferred = |item_number, code: &LocationCode| {
+            let real = |code: &LocationCode| self.real_of(item_number, code, free(item_number, code));
+            let wanted = lines.iter().find(|line| line.item_number == item_number).map_or(0, |line| line.quantity);
+            let lacking = candidates.iter().fold(wanted, |left, code| left.saturating_sub(real(code)));
+            let earlier = candidates.iter().take_while(|other| **other != code);
+            let lacking = earlier.fold(lacking, |left, code| left.saturating_sub(free(item_number, code) - real(code)));
+            free(item_number, code).min(real(code).saturating_add(lacking))
+        };
+        let has_promise = lines.iter().any(|line| self.view.shelves.promised(line.item_number) > 0);
+        let from = has_promise.then(|| allocate(&lines, &candidates, split, preferred).ok()).flatten();
+        let from = from.map_or_else(|| allocate(&lines, &candidates, split, free), Ok)?;
         Ok(if from.iter().all(|units| *units.location == *MAIN) { Vec::new() } else { from })
     }
 
     /// The changes that remove units of an item's quantity as an order would.
-    pub fn removal(&self, item_number: ItemNumber, quantity: u64) -> Vec<(LocationCode, i64)> {
-        let free = |item_number, code: &LocationCode| self.view.available_at(item_number, code);
+    pub fn removal(
+        &self,
+        item_number: ItemNumber,
+        quantity: u64,
+        removable: impl Fn(&LocationCode) -> u64,
+    ) -> Vec<(LocationCode, i64)> {
+        let free = |_, code: &LocationCode| removable(code);
         let from = allocate(&[Line { item_number, quantity }], &self.candidates(None), true, free);
         from.into_iter().flatten().map(|units| (units.location, -units.quantity.cast_signed())).collect()
     }

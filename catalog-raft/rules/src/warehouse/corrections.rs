@@ -11,6 +11,7 @@ use super::{
     sources::{source_at, with_customer},
 };
 use crate::{
+    channels,
     context::{Context, Stop},
     idempotency::body::merged,
     items::stock::Cause,
@@ -43,10 +44,17 @@ pub(crate) fn change_shipment(context: &mut Context<'_>, change: &ShipmentChange
             record.lines.iter().for_each(|units| commit_again(context, &mut now.sources, units));
         }
         let kind = if change.cancel { EntryKind::ShipmentCancel } else { EntryKind::ShipmentChange };
-        let journal = lines.iter().map(|line| journal_line_of(&order, &extras, line)).collect();
+        let mut journal: Vec<_> = lines.iter().map(|line| journal_line_of(&order, &extras, line)).collect();
+        for line in journal.iter_mut().filter(|_| change.cancel) {
+            context.add_committed_change(line, line.quantity.cast_signed());
+        }
         context.journal_shipment(kind, order.id, &record, journal);
         now.keep_shipments(records);
         now.correct_references(&before, &record);
+        if change.cancel && now.report.is_some() {
+            // The channel may have reported the same parcel, or have cancelled the order since.
+            channels::reconcile(context, order.id, &mut now);
+        }
         context.put_extras(order.version, &extras, &now);
     }
     Ok(Outcome::Shipped(now.into_details(order, &context.selling.shop)))
@@ -85,6 +93,7 @@ fn commit_again(context: &mut Context<'_>, sources: &mut Vec<Source>, units: &Al
     let code = locations::or_main_if_gone(&context.selling.shop, location);
     source_at(sources, item_number, code).committed += quantity;
     context.change_shelf(item_number, code, 0, quantity.cast_signed());
+    context.move_untracked(item_number, code, quantity.cast_signed());
 }
 
 /// Moves all lines or none.
@@ -106,7 +115,7 @@ pub(crate) fn reallocate(context: &mut Context<'_>, reallocation: &Reallocation)
         check_free_units(context, &movable, line, to)?;
     }
 
-    let mut journal = Vec::with_capacity(lines.len());
+    let (mut journal, mut missing) = (Vec::with_capacity(lines.len()), Vec::new());
     for line @ &Line { item_number, quantity } in &lines {
         let (mut entry, is_stocked) = (journal_line_of(&order, &extras, line), context.view.is_stocked(item_number));
         entry.quantities.push((to.clone(), quantity));
@@ -118,10 +127,12 @@ pub(crate) fn reallocate(context: &mut Context<'_>, reallocation: &Reallocation)
             context.change_shelf(item_number, &code, 0, committed);
             let free = if is_stocked && moves_stock { -committed } else { 0 };
             add_change(&mut entry, &code, context.move_stock_at(item_number, &code, free, Cause::Adjustment));
+            missing.extend((!moves_stock).then_some((item_number, code, committed.unsigned_abs())));
         }
         journal.push(entry);
     }
     context.journal(EntryKind::Reallocation, Some(order.id), journal);
+    missing.iter().for_each(|(item_number, code, units)| context.write_off(*item_number, code, *units, order.id));
     context.put_extras(order.version, &extras, &now);
     Ok(Outcome::Shipped(now.into_details(order, &context.selling.shop)))
 }

@@ -39,6 +39,10 @@ fn step(context: &mut Context<'_>, at: usize) {
 
 fn update(context: &mut Context<'_>, item_number: ItemNumber, Location { code, sells, .. }: &Location) {
     let stock = context.selling.stock_at(context.view, item_number, code);
+    if stock.owed > 0 {
+        // Its debt claims the units of other locations, or no longer does.
+        context.renew_version(item_number);
+    }
     if stock.available + stock.held == 0 {
         return;
     }

@@ -6,16 +6,21 @@ use catalog_model::{
     ItemNumber,
     v2::{Location, LocationCode, Sells, Shop},
 };
-use imbl::OrdMap;
+use imbl::{OrdMap, OrdSet};
 
 use super::locations;
-use crate::rows::{Shelf, StoredShelves};
+use crate::rows::{Balance, Shelf, StoredShelves};
 
 /// The rows of [`Table::Shelves`](crate::rows::Table::Shelves). That of a withdrawn item stays until its committed units are gone.
 /// A clone takes constant time.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Shelves {
-    pub(super) rows: OrdMap<ItemNumber, StoredShelves>,
+    rows: OrdMap<ItemNumber, StoredShelves>,
+    /// The sums of all rows. Most shops have neither, and then need no lookup.
+    owed: u128,
+    promised: u128,
+    /// The withdrawn items with committed units, by the SKUs that they had.
+    withdrawn: OrdSet<(Arc<str>, ItemNumber)>,
     /// The shop's locations whose units are missing from the quantities of some or all items.
     apart: Arc<[Location]>,
 }
@@ -38,7 +43,77 @@ impl Shelves {
                 shelf.location = location.code.clone();
             }
         }
+        self.insert(item_number, row);
+    }
+
+    /// The item must have no row.
+    pub(super) fn insert(&mut self, item_number: ItemNumber, row: StoredShelves) {
+        for balance in &row.balances {
+            self.owed += u128::from(balance.owed);
+            self.promised += u128::from(balance.promised);
+        }
+        self.withdrawn.extend(row.former_sku.clone().map(|sku| (sku, item_number)));
         self.rows.insert(item_number, row);
+    }
+
+    pub(super) fn remove(&mut self, item_number: ItemNumber) -> Option<StoredShelves> {
+        let row = self.rows.remove(&item_number)?;
+        for balance in &row.balances {
+            self.owed -= u128::from(balance.owed);
+            self.promised -= u128::from(balance.promised);
+        }
+        if let Some(sku) = &row.former_sku {
+            self.withdrawn.remove(&(sku.clone(), item_number));
+        }
+        Some(row)
+    }
+
+    /// The owed and the promised units of all items.
+    pub fn totals(&self) -> (u128, u128) {
+        (self.owed, self.promised)
+    }
+
+    pub fn balances(&self, item_number: ItemNumber) -> &[Balance] {
+        self.rows.get(&item_number).map_or(&[], |row| &row.balances)
+    }
+
+    fn balance(&self, item_number: ItemNumber, code: &str) -> Option<&Balance> {
+        self.balances(item_number).iter().find(|balance| *balance.location == *code)
+    }
+
+    pub fn owed_at(&self, item_number: ItemNumber, code: &str) -> u64 {
+        if self.owed == 0 { 0 } else { self.balance(item_number, code).map_or(0, |balance| balance.owed) }
+    }
+
+    pub fn promised_at(&self, item_number: ItemNumber, code: &str) -> u64 {
+        if self.promised == 0 { 0 } else { self.balance(item_number, code).map_or(0, |balance| balance.promised) }
+    }
+
+    pub fn drift_at(&self, item_number: ItemNumber, code: &str) -> i64 {
+        self.balance(item_number, code).map_or(0, |balance| balance.drift)
+    }
+
+    pub fn owed(&self, item_number: ItemNumber) -> u64 {
+        if self.owed == 0 { 0 } else { self.balances(item_number).iter().map(|balance| balance.owed).sum() }
+    }
+
+    pub fn promised(&self, item_number: ItemNumber) -> u64 {
+        if self.promised == 0 { 0 } else { self.balances(item_number).iter().map(|balance| balance.promised).sum() }
+    }
+
+    /// What the locations that sell always owe of an item.
+    pub fn owed_in_pool(&self, item_number: ItemNumber) -> u64 {
+        if self.owed == 0 {
+            return 0;
+        }
+        let is_apart = |code| self.apart.iter().any(|one| one.code == code && one.sells != Sells::Always);
+        let pooled = self.balances(item_number).iter().filter(|balance| !is_apart(balance.location.clone()));
+        pooled.map(|balance| balance.owed).sum()
+    }
+
+    /// The withdrawn items that had this SKU, and still have committed units.
+    pub fn withdrawn_with(&self, sku: &Arc<str>) -> impl Iterator<Item = ItemNumber> {
+        self.withdrawn.range((sku.clone(), 0)..=(sku.clone(), ItemNumber::MAX)).map(|(_, item_number)| *item_number)
     }
 
     /// Whether an item's quantity includes its free units at a location.
@@ -58,9 +133,12 @@ impl Shelves {
         shelves.filter(|shelf| !self.is_in_quantity(item_number, &shelf.location)).map(|shelf| shelf.available).sum()
     }
 
-    /// The first item with a free or committed unit at a location. Only rare edits need this scan.
+    /// The first item with a free, committed, owed or promised unit at a location. Only rare edits need this scan.
     pub fn first_at(&self, code: &str) -> Option<ItemNumber> {
-        let found = self.rows.iter().find(|(_, row)| row.shelves.iter().any(|shelf| *shelf.location == *code));
+        let found = self.rows.iter().find(|(_, row)| {
+            row.shelves.iter().any(|shelf| *shelf.location == *code)
+                || row.balances.iter().any(|one| *one.location == *code && one.owed + one.promised > 0)
+        });
         found.map(|(item_number, _)| *item_number)
     }
 

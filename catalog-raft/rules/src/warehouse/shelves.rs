@@ -12,10 +12,10 @@
 //! # Invariants
 //!
 //! - An item's quantity is at least the sum of its pooled shelves, so `main` never has a negative stock.
-//! - An item that is only at `main`, with no committed units, needs no row here.
+//! - An item that is only at `main`, with no committed, owed or promised units, needs no row here.
 
 use catalog_model::{
-    Item, ItemNumber,
+    Item, ItemNumber, Line,
     v2::{LocationCode, LocationStock, MAIN, Sells, WarehouseStock},
 };
 
@@ -40,12 +40,17 @@ impl View {
     }
 
     /// The free units at the locations that sell always. That is the item's quantity, unless it lags behind a location's change.
-    pub(crate) fn sellable(&self, item: &Item) -> u64 {
+    pub(crate) fn pooled_free(&self, item: &Item) -> u64 {
         let changed = self.shelves.lagging(item.item_number);
         changed.fold(item.quantity, |sum, location| {
             let units = self.available_at(item.item_number, &location.code);
             if location.sells == Sells::Always { sum + units } else { sum - units }
         })
+    }
+
+    /// Those of them that are not kept for what one of these locations owes.
+    pub(crate) fn sellable(&self, item: &Item) -> u64 {
+        self.pooled_free(item).saturating_sub(self.shelves.owed_in_pool(item.item_number))
     }
 }
 
@@ -61,7 +66,10 @@ impl Selling {
         let held = if view.is_tracked(item_number) { self.holds.held_at(item_number, code) } else { 0 };
         let shelf = view.shelves.of(item_number).iter().find(|shelf| shelf.location == *code);
         let (available, committed) = (view.available_at(item_number, code), shelf.map_or(0, |shelf| shelf.committed));
-        LocationStock::new(code.clone(), available, held, committed)
+        let mut stock = LocationStock::new(code.clone(), available, held, committed);
+        (stock.owed, stock.promised) =
+            (view.shelves.owed_at(item_number, code), view.shelves.promised_at(item_number, code));
+        stock
     }
 
     /// The same at each location.
@@ -73,6 +81,7 @@ impl Selling {
     pub fn warehouse_stock(&self, view: &View, item_number: ItemNumber) -> WarehouseStock {
         let mut stock = WarehouseStock::default();
         stock.committed = self.shop.shipments.then(|| view.shelves.committed(item_number));
+        (stock.owed, stock.promised) = (view.shelves.owed(item_number), view.shelves.promised(item_number));
         if self.shop.locations_since.is_some() {
             stock.set_aside = view.shelves.set_aside(item_number);
             stock.locations = self.stock_everywhere(view, item_number).collect();
@@ -84,6 +93,9 @@ impl Selling {
 impl Context<'_> {
     /// As [`Context::move_stock`], at any location.
     pub fn move_stock_at(&mut self, item_number: ItemNumber, code: &LocationCode, change: i64, cause: Cause) -> i64 {
+        if change > 0 && self.view.shelves.owed_at(item_number, code) > 0 {
+            self.changes.unsettled.push((item_number, code.clone()));
+        }
         let is_in_quantity = self.view.shelves.is_in_quantity(item_number, code);
         if is_in_quantity && **code == *MAIN {
             return self.move_stock(item_number, change, cause);
@@ -106,7 +118,10 @@ impl Context<'_> {
     pub fn change_shelf(&mut self, item_number: ItemNumber, code: &LocationCode, available: i64, committed: i64) {
         let mut undeducted = self.view.shelves.undeducted(item_number, code);
         if self.changes.level >= Level::Eight && !self.view.is_tracked(item_number) {
+            // The rest was sold while the item was tracked, so the free units lack it.
+            let deducted = undeducted.cast_signed().saturating_add(committed).min(0);
             undeducted = undeducted.saturating_add_signed(committed);
+            self.add_drift(item_number, code, -deducted);
         }
         let mut shelves = self.view.shelves.of(item_number).to_vec();
         let at = shelves.binary_search_by(|shelf| shelf.location.cmp(code)).unwrap_or_else(|at| {
@@ -131,18 +146,57 @@ impl Context<'_> {
     }
 
     fn put_shelves(&mut self, item_number: ItemNumber, shelves: Box<[Shelf]>, (code, units): (&LocationCode, u64)) {
-        let before = self.view.shelves.rows.remove(&item_number);
-        let others = before.iter().flat_map(|row| &row.undeducted).filter(|(other, _)| other != code).cloned();
-        let undeducted = others.chain((units > 0).then(|| (code.clone(), units))).collect();
-        let now = (!shelves.is_empty()).then_some(StoredShelves { shelves, undeducted });
+        self.replace_shelves(item_number, |before| {
+            let others = before.undeducted.iter().filter(|(other, _)| other != code).cloned();
+            let undeducted = others.chain((units > 0).then(|| (code.clone(), units))).collect();
+            StoredShelves {
+                shelves,
+                undeducted,
+                balances: before.balances.clone(),
+                former_sku: before.former_sku.clone(),
+            }
+        });
+    }
+
+    /// Stores the row that `change` makes of the present one, or deletes it if nothing is left.
+    pub(super) fn replace_shelves(
+        &mut self,
+        item_number: ItemNumber,
+        change: impl FnOnce(&StoredShelves) -> StoredShelves,
+    ) {
+        let before = self.view.shelves.remove(item_number);
+        let now = change(before.as_ref().unwrap_or(&StoredShelves::default()));
+        let now = (!now.shelves.is_empty() || !now.balances.is_empty()).then_some(now);
         self.changes.selling.change(Table::Shelves, &item_key(item_number), before.as_ref(), now.as_ref());
-        self.view.shelves.rows.extend(now.map(|row| (item_number, row)));
+        if let Some(row) = now {
+            self.view.shelves.insert(item_number, row);
+        }
     }
 
     /// Removes the free units of a withdrawn item.
     pub fn clear_shelves(&mut self, item_number: ItemNumber) {
         for shelf in self.view.shelves.of(item_number).to_vec() {
             self.change_shelf(item_number, &shelf.location, -shelf.available.cast_signed(), 0);
+        }
+        if self.changes.level >= Level::Nine {
+            let former_sku = self.view.profiles.get(item_number).and_then(|profile| profile.sku.clone());
+            self.replace_shelves(item_number, |row| StoredShelves {
+                former_sku,
+                balances: Box::default(),
+                ..row.clone()
+            });
+        }
+    }
+
+    /// Tells the sender if a withdrawn item with the SKU of this one has committed units, which may lie on the same shelf.
+    pub fn note_withdrawn_twin(&mut self, item_number: ItemNumber) {
+        let Some(sku) = self.view.profiles.get(item_number).and_then(|profile| profile.sku.as_ref()) else { return };
+        for item_number in self.view.shelves.withdrawn_with(sku) {
+            let line = Line { item_number, quantity: self.view.shelves.committed(item_number) };
+            let noted = &mut self.changes.noted.withdrawn_committed;
+            if !noted.contains(&line) {
+                noted.push(line);
+            }
         }
     }
 }

@@ -27,11 +27,24 @@ pub(crate) fn ship(context: &mut Context<'_>, shipment: &Shipment, lines: &[Line
     let (order, extras) = find(context, shipment.order)?.ok_or(Outcome::NoSuchOrder)?;
     check_shipments_on(context)?;
     let target = shipment.location.as_ref();
-    target.map(|code| locations::find(&context.selling.shop, code)).transpose()?;
+    let origin = shipment.from.as_ref();
+    target.into_iter().chain(origin).try_for_each(|code| locations::find(&context.selling.shop, code).map(drop))?;
     let mut now = OrderExtras { sources: extras.sources_of(&order), ..extras.clone() };
-    let lines = left_to_ship(context, &extras, &now.sources, lines_of(context, &extras, lines, &shipment.sku_lines)?)?;
+    let mut shippable = now.sources.clone();
+    shippable
+        .iter_mut()
+        .filter(|one| origin.is_some_and(|code| one.location != *code))
+        .for_each(|one| one.committed = 0);
+    let lines = left_to_ship(context, &extras, &shippable, lines_of(context, &extras, lines, &shipment.sku_lines)?)?;
     for line in lines.iter().filter(|line| context.counts_committed(&extras, line.item_number)) {
-        target.map_or(Ok(()), |code| check_free_units(context, &now.sources, line, code))?;
+        target.map_or(Ok(()), |code| check_free_units(context, &shippable, line, code))?;
+    }
+    for &Line { item_number, quantity } in &lines {
+        let places = target.map_or_else(
+            || take_committed(&mut shippable, item_number, quantity, None),
+            |code| vec![(code.clone(), quantity)],
+        );
+        places.iter().try_for_each(|(code, units)| context.check_on_shelf(item_number, code, *units, u64::MAX))?;
     }
 
     let (mut journal, mut records) = (Vec::with_capacity(lines.len()), extras.shipment_records());
@@ -41,9 +54,10 @@ pub(crate) fn ship(context: &mut Context<'_>, shipment: &Shipment, lines: &[Line
         context.ensure_opening(item_number);
         let (mut entry, is_counted) =
             (journal_line_of(&order, &extras, line), context.counts_committed(&extras, item_number));
-        for (origin, units) in take_committed(&mut now.sources, item_number, quantity, target) {
+        for (origin, units) in take_committed(&mut now.sources, item_number, quantity, origin.or(target)) {
             context.change_shelf(item_number, &origin, 0, -units.cast_signed());
             let place = target.unwrap_or(&origin);
+            context.move_untracked(item_number, place, -units.cast_signed());
             source_at(&mut now.sources, item_number, place).shipped += units;
             match record.lines.last_mut().filter(|last| last.item_number == item_number && last.location == *place) {
                 Some(last) => last.quantity += units,
@@ -59,6 +73,7 @@ pub(crate) fn ship(context: &mut Context<'_>, shipment: &Shipment, lines: &[Line
         if is_counted && !context.counts_shipped(&now, item_number) {
             now.tracked_later.push(item_number);
         }
+        context.add_committed_change(&mut entry, -quantity.cast_signed());
         journal.push(entry);
     }
     context.journal_shipment(EntryKind::Shipment, order.id, &record, journal);
@@ -100,6 +115,11 @@ pub(crate) fn left_to_ship(
         lines = left.iter().filter(|line| line.quantity > 0).copied().collect();
     }
     let left_of = |item| left.iter().find(|line| line.item_number == item).map_or(0, |line| line.quantity);
+    if lines.is_empty() && left.is_empty() {
+        let mut refusal = WarehouseRefusal::new(WarehouseFault::NotLeftToShip);
+        refusal.is_cancelled = extras.cancelled;
+        return Err(Outcome::WarehouseRefused(refusal));
+    }
     let short = if lines.is_empty() {
         left.first()
     } else {

@@ -58,7 +58,11 @@ impl OrderExtras {
             let returned = returned.map_or(0, |line| line.quantity);
             Source { ordered: quantity, shipped: quantity, returned, ..Source::empty(item_number, main().clone()) }
         };
-        if self.sources.is_empty() { order.lines.iter().map(at_main).collect() } else { self.sources.clone() }
+        if self.sources.is_empty() && self.report.is_none() {
+            order.lines.iter().map(at_main).collect()
+        } else {
+            self.sources.clone()
+        }
     }
 
     /// What clients see of them.
@@ -107,6 +111,11 @@ impl Context<'_> {
 
     /// Commits the units of a new order if the shop has shipments, and returns the sources to store.
     pub fn commit(&mut self, lines: &[OrderLine], from: &[Allocation], is_shipped: bool) -> Vec<Source> {
+        if is_shipped && lines.iter().any(|line| !self.view.is_tracked(line.item_number)) {
+            for units in or_main(from, lines) {
+                self.move_untracked(units.item_number, &units.location, -units.quantity.cast_signed());
+            }
+        }
         let commits = self.selling.shop.shipments && !is_shipped;
         if !commits && from.is_empty() {
             return Vec::new();

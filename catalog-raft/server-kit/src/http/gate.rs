@@ -191,7 +191,10 @@ impl Gate {
         let is_foreign_batch = self.0.servers_route == Some(path)
             && !matches!(credential, Credential::Certificate(Principal::Frontend(_)));
         let is_audited = is_foreign_batch
-            || matches!(access, Access::Edit | Access::Stock | Access::Operate | Access::UndoSale | Access::BuyAhead)
+            || matches!(
+                access,
+                Access::Edit | Access::Stock | Access::Operate | Access::UndoSale | Access::BuyAhead | Access::Report
+            )
             || (access == Access::Webhooks && !request.method().is_safe());
         let line = is_audited.then(|| Box::new(credential.actor(caller.from).does(&what())));
         if let Some(tokens) = tokens {

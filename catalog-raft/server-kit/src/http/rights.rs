@@ -119,6 +119,8 @@ impl Credential {
             Access::Buy | Access::UndoSale => Right::Buy,
             Access::BuyAhead if has(Right::Edit) => Right::Buy,
             Access::BuyAhead => Right::Edit,
+            Access::Report if has(Right::Buy) => Right::Stock,
+            Access::Report => Right::Buy,
             Access::Stock if has(Right::Stock) => Right::Stock,
             // Released programs expect a refusal to name `edit`.
             Access::Stock | Access::Edit => Right::Edit,

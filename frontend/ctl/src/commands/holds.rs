@@ -25,6 +25,7 @@ pub async fn hold(tools: &mut Tools, hold: &cli::Hold) -> Result<(), Failure> {
     let key = hold.key.get();
     let (locations, split) = hold.source.fields();
     let body = body(&NewHold {
+        channel: None,
         locations,
         split,
         lines: orders::new_lines(&hold.lines)?,

@@ -121,7 +121,7 @@ async fn carry_out(
     let removed = run.tracker.remove();
     tools.has_written = true;
     removed.map_err(|error| source.not_saved(&error))?;
-    let Imported { added, updated, kept, revision } = planned.map_or(sum, |planned| planned.total(sum));
+    let Imported { added, updated, kept, revision, .. } = planned.map_or(sum.clone(), |planned| planned.total(sum));
     let unknown = planned.map(|planned| planned.unknown.clone()).unwrap_or_default();
     let summary = Summary { rows: added + updated + kept, added, updated, kept, revision, unknown, changed_prices };
     if tools.out.is_json() {

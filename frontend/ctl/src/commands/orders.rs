@@ -51,7 +51,16 @@ fn state(order: &Order) -> OrderState {
 pub async fn buy(tools: &mut Tools, args: &Buy) -> Result<(), Failure> {
     let (BuyerOptions { customer, note, reference }, key) = (args.buyer.clone(), &args.key.get());
     let ((locations, split), shipped) = (args.source.fields(), args.shipped.then_some(true));
-    let body = body(&NewOrder { lines: new_lines(&args.lines)?, customer, note, locations, split, shipped, reference });
+    let body = body(&NewOrder {
+        lines: new_lines(&args.lines)?,
+        customer,
+        note,
+        locations,
+        split,
+        shipped,
+        reference,
+        channel: None,
+    });
     let request =
         StoreRequest::post(path_with("/v1/orders", ahead_query(args.ahead)), body, &key.text).repeated(key.is_given);
     let answer = tools.write(&request).await.map_err(|error| not_bought(tools, error, key))?;

@@ -25,6 +25,7 @@ pub fn unpriced_lines(words: &[LineWord]) -> Result<Option<Vec<ReturnLine>>, Fai
 pub async fn take_back(tools: &mut Tools, units: &Return) -> Result<(), Failure> {
     let key = units.key.get();
     let body = body(&NewReturn {
+        if_returned: None,
         lines: unpriced_lines(&units.lines)?,
         restock: Some(!units.no_restock),
         reason: units.why.reason.clone(),

@@ -22,7 +22,7 @@ async fn send(tools: &mut Tools, request: StoreRequest, key: &Key) -> Result<(),
 
 pub async fn ship(tools: &mut Tools, args: Ship) -> Result<(), Failure> {
     let (key, lines) = (args.key.get(), unpriced_lines(&args.lines)?);
-    let body = body(&NewShipment { lines, location: args.location, reference: args.reference });
+    let body = body(&NewShipment { lines, location: args.location, from: None, reference: args.reference });
     send(tools, StoreRequest::post(path(&args.order), body, &key.text), &key).await
 }
 

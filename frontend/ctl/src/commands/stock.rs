@@ -22,6 +22,7 @@ pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure
     let (key, meaning) = (args.key.get(), includes_committed(tools, args).await?);
     let (is_shelf, is_clear) = (meaning == Some(true), meaning.is_some());
     let count = StockCount {
+        accept_shortage: None,
         on_hand: (!is_shelf).then(|| args.quantity.into()),
         without_committed: (meaning == Some(false) && tools.may_be_strict().await).then_some(true),
         on_shelf: is_shelf.then(|| args.quantity.into()),
@@ -70,8 +71,17 @@ pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure
 
 /// Sends the SKU itself, so that a retry is the same count even if the SKU has moved.
 async fn set_by_sku(tools: &mut Tools, sku: &str, count: StockCount, key: &key::Key) -> Result<Counted, Failure> {
-    let StockCount { on_hand, on_shelf, if_on_hand, if_on_shelf, location, end_holds, reason, without_committed } =
-        count;
+    let StockCount {
+        on_hand,
+        on_shelf,
+        if_on_hand,
+        if_on_shelf,
+        location,
+        end_holds,
+        accept_shortage,
+        reason,
+        without_committed,
+    } = count;
     let sku = Some(sku.to_owned());
     let row = StockRow {
         sku,
@@ -83,7 +93,7 @@ async fn set_by_sku(tools: &mut Tools, sku: &str, count: StockCount, key: &key::
         without_committed,
         ..StockRow::default()
     };
-    let body = body(&StockBatch { counts: vec![row], end_holds, reason });
+    let body = body(&StockBatch { counts: vec![row], end_holds, accept_shortage, reason });
     items::write(tools, StoreRequest::post("/v1/stock:batch", body, &key.text), key).await?.json()
 }
 

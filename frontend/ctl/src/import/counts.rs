@@ -177,6 +177,7 @@ async fn send(
         )
     };
     let body = StockBatch {
+        accept_shortage: None,
         counts: batch.counts.iter().map(row).collect(),
         end_holds: batch.options.end_holds.then_some(true),
         reason: batch.options.reason.clone(),

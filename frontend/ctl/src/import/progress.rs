@@ -156,7 +156,7 @@ impl Tracker {
 
     /// Sum of the results of all done batches.
     pub fn sum(&self) -> Imported {
-        self.progress.sum
+        self.progress.sum.clone()
     }
 
     /// Marks `batch` as in doubt. Call [`Tracker::save`] before sending it.
@@ -252,7 +252,7 @@ mod tests {
         }
         tracker.give_back(4);
         assert!(!tracker.may_be_done(2), "this run knows what it sends");
-        let one = |revision| Imported { added: 2, updated: 0, kept: 1, revision };
+        let one = |revision| Imported { added: 2, updated: 0, kept: 1, revision, warnings: Vec::new() };
         tracker.finish(2, &[8, 9], one(70));
         assert_eq!((tracker.line(), tracker.rows()), (1, 2));
         tracker.finish(0, &[2, 3], one(60));
@@ -267,7 +267,10 @@ mod tests {
             [(true, false), (false, true), (true, false), (false, true), (false, false)]
         );
         assert_eq!([0, 1, 2].map(|batch| next.key(batch)), [0, 1, 2].map(|batch| tracker.key(batch)));
-        assert_eq!((next.rows(), next.sum()), (4, Imported { added: 4, updated: 0, kept: 2, revision: 70 }));
+        assert_eq!(
+            (next.rows(), next.sum()),
+            (4, Imported { added: 4, updated: 0, kept: 2, revision: 70, warnings: Vec::new() })
+        );
         next.finish(1, &[4, 7], one(80));
         // The next run reads past a batch that is done.
         next.passed(2, &[8, 9]);

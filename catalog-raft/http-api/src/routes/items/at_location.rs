@@ -26,7 +26,8 @@ pub(super) async fn narrow(call: &Call, query: &mut ItemQuery, code: &str) -> Re
         return Err(no_such_location(&code).into());
     }
     // Replicas of release 1.1.0 can answer a query without it.
-    query.location = (query.max_quantity.is_some() || query.in_stock).then(|| code.clone());
+    query.location =
+        (query.max_quantity.is_some() || query.in_stock || query.owed || query.promised).then(|| code.clone());
     Ok(code)
 }
 
@@ -44,12 +45,14 @@ pub(super) async fn list(call: &Call, mut query: ItemQuery, code: &str) -> Handl
             && !warehouse.locations.is_empty()
         {
             let there = warehouse.locations.drain(..).find(|there| there.location == code);
+            (warehouse.owed, warehouse.promised) = there.as_ref().map_or((0, 0), |there| (there.owed, there.promised));
             let (available, held, committed) =
                 there.map_or((0, 0, 0), |there| (there.available, there.held, there.committed));
             (details.item.quantity, stock.available, stock.held) = (available, available, held);
             (warehouse.set_aside, warehouse.committed) = (0, warehouse.committed.map(|_| committed));
         }
-        details.stock = details.stock.filter(|_| with_stock);
+        (details.stock, details.sellable) =
+            (details.stock.filter(|_| with_stock), details.sellable.filter(|_| with_stock));
         details
     };
     call.page_response(origin, items.len(), move |revision| {

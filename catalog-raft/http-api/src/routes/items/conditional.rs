@@ -12,6 +12,7 @@ use catalog_model::{
 use crate::{
     backend::request::Call,
     items::{Conditions, parse_if_match},
+    json::StockWarning,
     notes,
     problem::Problem,
     refusals::refusal,
@@ -41,7 +42,7 @@ pub(super) async fn write(
     call: &Call,
     conditions: &Conditions,
     action: impl Fn(Option<Version>) -> Result<Action, Problem>,
-    draft: impl FnOnce(&Answer) -> Draft,
+    draft: impl FnOnce(&Answer, Vec<StockWarning>) -> Draft,
 ) -> Handled {
     let (mut key, mut if_match) = (call.key()?, conditions.first());
     loop {
@@ -56,7 +57,8 @@ pub(super) async fn write(
             if_match = Some(version);
         } else {
             let committed = notes::committed(&decided).first().map(|line| line.quantity);
-            let mut response = call.write_response(decided, Some(&key), draft);
+            let warnings = notes::warnings(&decided);
+            let mut response = call.write_response(decided, Some(&key), |answer| draft(answer, warnings));
             if let Some(units) = committed {
                 response.headers_mut().insert("committed-units", units.into());
             }

@@ -63,6 +63,8 @@ impl ReadScope {
                 location: _,
                 by_relevance: _,
                 after_rank: _,
+                owed: _,
+                promised: _,
             }) => {
                 let (after, limit) = if sku.or(barcode).or(product).is_some()
                     || on_sale == SaleFilter::OffSale
@@ -107,6 +109,7 @@ impl ReadScope {
             (Self::Items(query), _) if query.fuzzy || query.by_relevance || query.sort.is_some() || query.in_stock => {
                 Data::UpgradeRequired
             }
+            (Self::Items(query), _) if query.owed || query.promised => Data::UpgradeRequired,
             (Self::Orders(query), _) if query.min_level() > 0 => Data::UpgradeRequired,
             (Self::Holds(query), _) if query.min_level() > 0 => Data::UpgradeRequired,
             (Self::WaitingList(number), Data::Item(item)) => {

@@ -1,0 +1,80 @@
+//! The indexes of orders by channel, and of what a channel's later versions change: items, the customer, and unmatched lines.
+//!
+//! The rows share the table of customers, under hashes of their own. One stays when a version outdates it, so queries check.
+
+use std::{collections::BTreeSet, sync::Arc};
+
+use catalog_model::{ItemNumber, OrderId, Version, v2::EntryKind};
+use xxhash_rust::xxh3::xxh3_64_with_seed;
+
+use super::{
+    Reports,
+    postings::key_of,
+    scan::{Scan, Span},
+};
+use crate::{
+    level::Level,
+    rows::{JournalRow, OrderExtras, RowWrite, Table, id_key},
+};
+
+#[derive(Clone, Copy)]
+pub(super) enum ChannelTerm<'a> {
+    Channel(&'a str),
+    /// Only for the orders that channels report.
+    Item(ItemNumber),
+    Unmatched,
+    /// The prefix of a channel's sums of sales.
+    Sales(&'a str),
+}
+
+impl ChannelTerm<'_> {
+    pub fn hash(self) -> [u8; 8] {
+        let hash = match self {
+            Self::Channel(code) => xxh3_64_with_seed(code.as_bytes(), 3),
+            Self::Item(item_number) => xxh3_64_with_seed(&item_number.to_be_bytes(), 4),
+            Self::Unmatched => xxh3_64_with_seed(&[], 5),
+            Self::Sales(code) => xxh3_64_with_seed(code.as_bytes(), 6),
+        };
+        hash.to_be_bytes()
+    }
+}
+
+pub(super) fn channel_of(extras: &OrderExtras) -> Option<&Arc<str>> {
+    extras.terms.as_ref()?.channel.as_ref()
+}
+
+/// The rows for an order as it is now.
+pub(super) fn channel_rows(extras: &OrderExtras, order: Version) -> impl Iterator<Item = RowWrite> {
+    let reported = extras.report.as_ref().map(|report| &report.order);
+    let items = reported.into_iter().flat_map(|order| &order.lines).filter_map(|line| line.item.as_ref());
+    let terms = channel_of(extras).map(|code| ChannelTerm::Channel(code)).into_iter();
+    let terms = terms.chain(items.map(|line| ChannelTerm::Item(line.item_number)));
+    let terms = terms.chain(reported.filter(|order| order.is_unmatched()).map(|_| ChannelTerm::Unmatched));
+    terms.map(move |term| RowWrite::put(Table::CustomerOrders, &key_of(term.hash(), order), &(), 24))
+}
+
+impl Reports<'_> {
+    /// The orders of which a row records a version.
+    pub(super) fn reported_orders(&self, row: &JournalRow) -> impl Iterator<Item = Version> {
+        let reports = row.entries.iter().filter(|entry| entry.kind == EntryKind::ChannelOrder);
+        reports.filter_map(|entry| self.get(Table::OrderIds, &id_key(entry.order?)))
+    }
+
+    pub(super) fn channel_of_id(&self, order: OrderId) -> Option<Arc<str>> {
+        let version = (self.meta.level >= Level::Nine).then(|| self.get(Table::OrderIds, &id_key(order)))??;
+        channel_of(&self.extras(version)).cloned()
+    }
+
+    pub(super) fn versions_of_channel_term(&self, term: ChannelTerm<'_>, span: Span) -> Scan<'_, Version> {
+        Box::new(self.rows(Table::CustomerOrders, &term.hash(), span).map(|(version, _)| version))
+    }
+
+    /// Adds the orders in `span` that a version in the tail has changed.
+    pub(super) fn with_reported<'s>(&'s self, versions: Scan<'s, Version>, span: Span) -> Scan<'s, Version> {
+        let mut changed = BTreeSet::new();
+        for (_, row) in self.journal_rows(self.tail()) {
+            changed.extend(self.reported_orders(&row).filter(|version| span.contains(*version)));
+        }
+        span.union(versions, Box::new(span.directed(Vec::from_iter(changed)).into_iter()))
+    }
+}
