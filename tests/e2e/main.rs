@@ -4,6 +4,7 @@
 
 mod backup;
 mod caching;
+mod channels;
 mod crash;
 mod csrf;
 mod disk;

@@ -9,19 +9,24 @@ use tests::{Options, TestCluster};
 use crate::stranger::{client, edit_layout, status, token};
 
 /// Each single right, and the pairs that some requests need.
-const TOKENS: [&str; 8] = ["browse", "read", "buy", "stock", "edit", "operate", "buy,edit", "operate,read"];
+const TOKENS: [&str; 9] =
+    ["browse", "read", "buy", "stock", "edit", "operate", "buy,edit", "buy,stock", "operate,read"];
 /// A space in the rights means "or", and a comma "and".
-const OPERATIONS: [(&str, &str); 9] = [
+const OPERATIONS: [(&str, &str); 10] = [
     ("", "describeProblem getAccess isAlive isReady getDescription"),
     ("browse read", "listItems countItems getItem getStock getShop getWaitingList listLocations watchItems"),
     ("read", "listChangedItems exportItems listOrders listHolds readJournal getSales"),
-    ("read buy", "getOrder getHold listShipments"),
+    ("read buy", "getOrder getHold listShipments getChannelOrder"),
+    ("buy,stock buy,edit", "reportOrder"),
     ("buy", "placeOrder placeOrders returnUnits cancelOrder holdUnits releaseHold extendHold buyHold"),
     (
         "stock edit",
         "changeItem previewImport countStock countStocks transferUnits shipUnits changeShipment cancelShipment reallocateUnits",
     ),
-    ("edit", "addItem importItems withdrawItem changeShop eraseCustomer openSale putLocation removeLocation"),
+    (
+        "edit",
+        "addItem importItems withdrawItem changeShop eraseCustomer eraseOrder openSale putLocation removeLocation",
+    ),
     ("operate", "getCluster getMetrics"),
     (
         "operate,read",
@@ -45,7 +50,9 @@ fn rights_for_query(operation: &str, query: &str) -> &'static str {
 
 /// The rights that a body needs besides, at the servers that read it.
 fn rights_for_body(operation: &str, body: &Value, node: &str) -> &'static str {
-    let is_about_stock = |name: &String| ["add_quantity", "location", "reason"].contains(&name.as_str());
+    let is_about_stock = |name: &String| {
+        ["add_quantity", "location", "reason", "promised", "arrived", "accept_shortage"].contains(&name.as_str())
+    };
     let needs_edit = match (operation, node) {
         ("placeOrder" | "holdUnits", "frontend-1" | "order-1") | ("placeOrders", "frontend-1") => {
             body.to_string().contains("\"unit_cost\"")
