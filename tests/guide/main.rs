@@ -13,6 +13,7 @@ mod examples;
 mod import;
 mod journal;
 mod links;
+mod marketplace;
 mod matching;
 mod mock_server;
 mod operating;

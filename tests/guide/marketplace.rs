@@ -1,0 +1,32 @@
+//! Runs the connector of `docs/guides/marketplace.md` through a random history, which is in `marketplace_history.py`.
+
+use std::process::Stdio;
+
+use tests::{Options, TestCluster};
+use tokio::process::Command;
+
+use crate::{file, python::python_path, read};
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_connector_keeps_the_true_stock_of_every_sku() {
+    let program = format!("```python\n{}```", read("docs/marketplace/connector.py"));
+    assert!(read("docs/guides/marketplace.md").contains(&program), "the page shows another program");
+    let Some(path) = python_path(&["python-clients"]) else { return };
+    let cluster = TestCluster::start("marketplace", Options::new().quiet()).await;
+    // So that `cluster-config` can kill and restart its servers.
+    local_cluster::run_folder::remember(&cluster.cluster).expect("a file");
+    let programs = std::path::absolute(tests::cluster::binaries().expect("built programs")).expect("a path");
+    let folders = ["tests/clients", "docs/marketplace"].map(|name| file(name).display().to_string()).join(":");
+    let status = Command::new("python3")
+        .arg("-B")
+        .arg(file("tests/guide/marketplace_history.py"))
+        .env("PYTHONPATH", format!("{path}:{folders}"))
+        .env("STORE_BIN", programs)
+        .env("STORE_LAYOUT", &cluster.cluster.selector)
+        .env("STORE_RUN_DIR", &cluster.cluster.run_dir)
+        .env("STORE_URLS", cluster.front())
+        .stdin(Stdio::null())
+        .kill_on_drop(true)
+        .status();
+    assert!(status.await.expect("Python runs").success(), "the history has failed: see its output");
+}
