@@ -153,11 +153,14 @@ def only_what_can_be_bought_is_offered(world: World) -> None:
     world.sync()
     assert world.market.listings[paused] > 0 and world.market.listings[withdrawn] > 0
     world.store.items.update(paused, on_sale=False)
-    world.store.items.withdraw(withdrawn)
     world.store.items.update(untracked, tracked=False)
     world.sync()
-    offered = [world.market.listings[sku] for sku in (paused, withdrawn, untracked)]
-    assert offered == [0, 0, connector.PLENTY], offered
+    offered = [world.market.listings[sku] for sku in (paused, untracked)]
+    assert offered == [0, connector.PLENTY], offered
+    # Apart from those, because a withdrawal makes the connector look up every listing.
+    world.store.items.withdraw(withdrawn)
+    world.sync()
+    assert world.market.listings[withdrawn] == 0
 
 
 def main() -> None:
