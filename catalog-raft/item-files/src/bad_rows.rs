@@ -34,6 +34,10 @@ impl BadRows {
         true
     }
 
+    pub(crate) fn are_skipped(&self) -> bool {
+        self.are_skipped
+    }
+
     pub(crate) fn has(&self, line: u64) -> bool {
         self.rows.contains_key(&line)
     }

@@ -7,6 +7,9 @@ pub const COLUMNS: [&str; 5] = ["item_number", "title", "topic", "cost", "quanti
 pub const PROFILE_COLUMNS: [&str; 9] =
     ["sku", "barcode", "product", "options", "source_id", "attributes", "tracked", "on_sale", "opens_at"];
 
+/// The last columns of an export, if an item has such units. They are no goods, so no other column includes them.
+pub(crate) const BALANCE_COLUMNS: [&str; 2] = ["promised", "owed"];
+
 /// A column that the reader knows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Column {

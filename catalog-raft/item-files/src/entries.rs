@@ -99,6 +99,10 @@ pub struct Entries {
     pub notes: Vec<String>,
     /// The rows that were skipped.
     pub bad_rows: BadRows,
+    /// Whether the counts will record missing units as owed. Otherwise a row that lacks some is one to skip.
+    pub accepts_shortage: bool,
+    /// Whether the counts will end the holds that they leave no units for.
+    pub ends_holds: bool,
     /// What was read of them. Their keys still count, or another row with the same SKU would take over their item.
     pub(crate) skipped: Vec<Entry>,
     pub(crate) is_partial: bool,
@@ -194,6 +198,8 @@ impl Sheet {
         let notes = warning?.into_iter().chain(reader.notes.sentences()).chain(reader.remarks.sentences()).collect();
         Ok(Entries {
             bad_rows,
+            accepts_shortage: false,
+            ends_holds: false,
             skipped,
             entries,
             notes,
@@ -332,6 +338,20 @@ impl Reader<'_> {
             return Ok(entry);
         }
         self.describe(variant, &mut entry)?;
+        for (field, what) in [
+            (
+                Field::Promised,
+                "rows with promised units, which are not imported (add-stock --promised offers them in a new store)",
+            ),
+            (
+                Field::Owed,
+                "rows with owed units, which are not imported (their orders wait for them in the store that was exported)",
+            ),
+        ] {
+            if mapping.text(line, field).contains(|digit| matches!(digit, '1'..='9')) {
+                self.notes.warn_of(what, line.number, entry.label());
+            }
+        }
         if mapping.has(Field::PerCustomer) {
             entry.per_customer = Some(values::limit(mapping.text(line, Field::PerCustomer).as_bytes())?);
         }

@@ -8,7 +8,7 @@ use money::{Currency, Decimal};
 
 use crate::{
     COLUMNS, For,
-    columns::PROFILE_COLUMNS,
+    columns::{BALANCE_COLUMNS, PROFILE_COLUMNS},
     values,
     write::{use_semicolons, write_cells, write_names, write_text},
 };
@@ -32,17 +32,29 @@ pub struct StoredItem {
     pub committed: u64,
     /// Its stock at each location, if the store has any.
     pub locations: Vec<LocationStock>,
+    /// Units that are sold and not there.
+    pub owed: u64,
+    /// Those of the free, held and committed units that have not arrived.
+    pub promised: u64,
 }
 
 impl StoredItem {
-    /// Its units on hand, or on the shelf, at one location or at all.
+    /// Its units on hand, or on the shelf, at one location or at all. Promised and owed units are neither.
     pub fn units(&self, location: Option<&str>, is_shelf: bool) -> u64 {
-        let sum = |free: u64, held: u64, committed: u64| free + held + if is_shelf { committed } else { 0 };
-        if self.locations.is_empty() && location.is_none_or(|code| code == MAIN) {
-            return sum(self.quantity, self.held, self.committed);
+        let goods = |there: &LocationStock| (there.available + there.held).saturating_sub(there.promised + there.owed);
+        self.stock(location).iter().map(|there| if is_shelf { there.on_shelf() } else { goods(there) }).sum()
+    }
+
+    /// Its stock at one location or at each.
+    pub(crate) fn stock(&self, location: Option<&str>) -> Vec<LocationStock> {
+        let mut all = self.locations.clone();
+        if all.is_empty() {
+            let mut main = LocationStock::new(MAIN.into(), self.quantity, self.held, self.committed);
+            (main.owed, main.promised) = (self.owed, self.promised);
+            all.push(main);
         }
-        let there = self.locations.iter().filter(|there| location.is_none_or(|code| *there.location == *code));
-        there.map(|there| sum(there.available, there.held, there.committed)).sum()
+        all.retain(|there| location.is_none_or(|code| *there.location == *code));
+        all
     }
 }
 
@@ -52,6 +64,7 @@ pub struct ExportColumns {
     stock: bool,
     profile: [bool; PROFILE_COLUMNS.len()],
     requires_shipping: bool,
+    balances: bool,
     currency: Option<Currency>,
     locations: Vec<Location>,
     prices: Option<Decimal>,
@@ -69,6 +82,7 @@ impl ExportColumns {
             stock: true,
             profile: [true; PROFILE_COLUMNS.len()],
             requires_shipping: true,
+            balances: false,
             currency,
             locations: Vec::new(),
             prices: None,
@@ -81,12 +95,18 @@ impl ExportColumns {
         Self { locations: if locations.len() > 1 { locations } else { Vec::new() }, ..self }
     }
 
+    /// Adds the columns `promised` and `owed`, for a writer that cannot see the items first.
+    #[must_use]
+    pub fn with_balances(self, balances: bool) -> Self {
+        Self { balances, ..self }
+    }
+
     /// Writes prices as people do, if there is a currency. Spreadsheets that use a decimal comma expect semicolons.
     #[must_use]
     pub fn with_prices(self, prices: Option<Decimal>) -> Self {
         // The reader knows such a file by having all columns.
         if self.currency.and(prices).is_some() {
-            Self { prices, locations: self.locations, ..Self::all(self.currency) }
+            Self { prices, balances: self.balances, locations: self.locations, ..Self::all(self.currency) }
         } else {
             self
         }
@@ -99,7 +119,8 @@ impl ExportColumns {
     }
 
     /// Adds the columns that this item needs.
-    pub fn include(&mut self, StoredItem { held, per_customer, profile, .. }: &StoredItem) {
+    pub fn include(&mut self, StoredItem { held, per_customer, profile, owed, promised, .. }: &StoredItem) {
+        self.balances |= *owed > 0 || *promised > 0;
         self.stock |= *held > 0 || per_customer.is_some();
         self.requires_shipping |= profile.no_shipping;
         let needed = [
@@ -127,6 +148,7 @@ impl ExportColumns {
         let mut locations: Vec<_> = self.locations.iter().map(name).chain(priorities).collect();
         // It comes last, so that the columns of release 1.1.0 keep their positions.
         locations.extend(self.requires_shipping.then(|| "requires_shipping".to_owned()));
+        locations.extend(BALANCE_COLUMNS.into_iter().filter(|_| self.balances).map(Into::into));
         let first = COLUMNS.map(|name| if name == "cost" && self.prices.is_some() { "price" } else { name });
         let names = first.into_iter().chain(stock).chain(self.in_use(PROFILE_COLUMNS)).chain(currency);
         let names: Vec<_> = names.chain(locations.iter().map(String::as_str)).collect();
@@ -145,10 +167,11 @@ impl ExportColumns {
             None => item.cost.to_string(),
         };
         let start = to.len();
-        let mut rest = format!("{price},{}", item.quantity).into_bytes();
+        let (quantity, held) = self.goods(item);
+        let mut rest = format!("{price},{quantity}").into_bytes();
         if self.stock {
             let limit = item.per_customer.map(|units| units.to_string()).unwrap_or_default();
-            rest.extend(format!(",{},{limit}", item.held).bytes());
+            rest.extend(format!(",{held},{limit}").bytes());
         }
         if self.profile.contains(&true) {
             for cell in self.in_use(cells(&item.profile, reader)) {
@@ -168,8 +191,25 @@ impl ExportColumns {
         if self.requires_shipping {
             rest.extend(format!(",{}", !item.profile.no_shipping).bytes());
         }
+        if self.balances {
+            rest.extend(format!(",{},{}", item.promised, item.owed).bytes());
+        }
         write_cells(to, reader, item.item_number, [&item.title, &item.topic], &String::from_utf8_lossy(&rest));
         self.separate(to, start);
+    }
+
+    /// The available and the held units that exist. An import adds both to the shelf.
+    fn goods(&self, item: &StoredItem) -> (u64, u64) {
+        let (mut quantity, mut held) = (item.quantity, item.held);
+        for there in item.stock(None) {
+            let absent = there.promised + there.owed;
+            let free = absent.min(there.available);
+            if self.locations.iter().all(|one| one.code != there.location || one.sells == Sells::Always) {
+                quantity = quantity.saturating_sub(free);
+            }
+            held = held.saturating_sub((absent - free).min(there.held));
+        }
+        (quantity, held)
     }
 
     fn with_own_priority(&self) -> impl Iterator<Item = &Location> {

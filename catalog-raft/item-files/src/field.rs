@@ -82,6 +82,10 @@ pub enum Field {
     OpenPrice,
     /// Whether the shop stocks the item, only sells it, or only buys it.
     Purpose,
+    /// Units that have not arrived. An import only warns of them.
+    Promised,
+    /// Units that are sold and not there. Likewise.
+    Owed,
 }
 
 /// The fields that `--column` can name.

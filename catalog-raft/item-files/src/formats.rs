@@ -75,6 +75,8 @@ const OWN_FIELDS: &[(Field, &str)] = &[
     (OnSale, "on_sale"),
     (OpensAt, "opens_at"),
     (RequiresShipping, "requires_shipping"),
+    (Promised, "promised"),
+    (Owed, "owed"),
     (Currency, "currency"),
     (Price, "price"),
 ];

@@ -14,6 +14,24 @@ impl Entries {
         self.entries.iter().any(|entry| !entry.locations.is_empty())
     }
 
+    /// The store's `main` with the file's settings, if only the file has it closed. A store without items can take those.
+    pub fn closed_main(&self, store: &[Location]) -> Option<Location> {
+        let &(sells, priority) = self.settings.get(MAIN).filter(|(sells, _)| *sells != Sells::Always)?;
+        let mut main = store.iter().find(|one| *one.code == *MAIN && one.sells == Sells::Always)?.clone();
+        (main.sells, main.priority) = (sells, priority.unwrap_or(main.priority));
+        Some(main)
+    }
+
+    /// As [`Entries::place`], in a store that gets this `main`. It comes last, because another location must sell before it closes.
+    ///
+    /// # Errors
+    /// As [`Entries::place`].
+    pub fn place_with(&mut self, store: &[Location], main: Option<Location>) -> Result<Vec<Location>, Faults> {
+        let changed = |one: &Location| main.clone().filter(|main| main.code == one.code).unwrap_or_else(|| one.clone());
+        let missing = self.place(&store.iter().map(changed).collect::<Vec<_>>())?;
+        Ok(missing.into_iter().chain(main).collect())
+    }
+
     /// Gives each location of the file the code of the store's with that code or name. Returns those that the store lacks.
     ///
     /// # Errors

@@ -87,7 +87,12 @@ impl<'a> Plan<'a> {
                     if sets_stock && !file.is_partial && entry.on_hand.is_some() {
                         entry.profile.tracked.get_or_insert(true);
                     }
-                    plan.counts.extend(counter.count(&entry, item, &mut notes));
+                    let counts = counter.count(&entry, item, &mut notes);
+                    if let Some(why) = counter.shortage(&counts).filter(|_| plan.bad_rows.are_skipped()) {
+                        plan.bad_rows.add(line, &item.title, why);
+                        continue;
+                    }
+                    plan.counts.extend(counts);
                     update(entry, item, &mut notes)
                 }
             };

@@ -6,7 +6,7 @@ use catalog_model::{MAX_NUMBER, MAX_TITLE, MAX_TOPIC};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    columns::{Column, PROFILE_COLUMNS},
+    columns::{BALANCE_COLUMNS, Column, PROFILE_COLUMNS},
     faults::Unreadable,
     header::{self, Header},
     record::Record,
@@ -82,6 +82,7 @@ impl<R: Read> Rows<R> {
         self.header.others.iter().any(|name| {
             known.contains(&header::plain(name))
                 || matches!(&*header::plain(name), "location" | "requiresshipping")
+                || BALANCE_COLUMNS.contains(&&**name)
                 || name.starts_with("on_hand:")
                 || name.starts_with("on_shelf")
         })

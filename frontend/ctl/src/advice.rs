@@ -5,7 +5,7 @@ use std::fmt::Display;
 use catalog_model::v2::Cursor;
 use serde_json::Value;
 
-use crate::{cli::Units, output::local_time, problem::Problem};
+use crate::{cli::Units, output::local_time, problem::Problem, warnings::with_options};
 
 /// What is wrong, and the next step.
 pub fn of(problem: &Problem) -> String {
@@ -37,7 +37,7 @@ pub fn of(problem: &Problem) -> String {
         "cancelled" => "it was cancelled before it arrived, and nothing was done: use a new --key".to_owned(),
         "below-held" => format!(
             "item {item}: {} units are held, more than the {} counted: wait for the holds to end, or end the newest ones \
-             with --end-holds, and with a new --key if you gave one",
+             with --end-holds, and with a new --key if you gave one; --accept-shortage records the missing units as owed",
             field("held"),
             field("on_hand")
         ),
@@ -45,6 +45,20 @@ pub fn of(problem: &Problem) -> String {
         "location-needed" => format!(
             "item {item} has units outside main, and nothing was done: say with --location where you counted"
         ),
+        "delivery-unclear" => format!(
+            "item {item} has {} promised, and nothing was done: say with --arrived yes or no whether this delivery is of those, \
+             and use a new --key if you gave one",
+            field("promised")
+        ),
+        "count-unclear" if problem.fields["promised"].is_u64() => format!(
+            "item {item} has {} promised, and nothing was done: count the shelf, with set-stock --on-shelf or import --count on-shelf",
+            field("promised")
+        ),
+        "returns-changed" => format!(
+            "the order has {} taken back, which differs from --if-returned, and nothing was done: see catalogctl orders",
+            field("returned")
+        ),
+        "order-of-channel" => format!("{detail} with catalogctl channel report"),
         "count-unclear" => format!(
             "item {item} has {} sold and not shipped, and nothing was done: say whether your count includes them, with set-stock \
              --on-shelf or --without-committed, or import --count, and with a new --key if you gave one",
@@ -57,7 +71,7 @@ pub fn of(problem: &Problem) -> String {
         "no-such-shipment" => "the order has no such shipment: see catalogctl shipment list ORDER".to_owned(),
         "below-committed" => {
             let orders: Vec<_> = problem.fields["orders"].as_array().into_iter().flatten().map(plain).collect();
-            format!("{detail}; see catalogctl orders --fulfilment unshipped --item {item}\n{}", orders.join("\n"))
+            format!("{}; see catalogctl orders --fulfilment unshipped --item {item}\n{}", with_options(detail), orders.join("\n"))
         }
         "no-such-location" => format!("there is no location {}: see catalogctl location", field("location")),
         "cannot-fill" => "no single location has all lines: leave out --no-split, and use a new --key if you gave one".to_owned(),
@@ -107,6 +121,7 @@ pub fn of(problem: &Problem) -> String {
         _ if problem.is_from_old_server() => format!(
             "the front end is too old for this request ({detail}): upgrade the servers, then run catalogctl upgrade finish"
         ),
+        _ if problem.status == 409 => with_options(detail),
         _ => detail.clone(),
     }
 }

@@ -3,6 +3,7 @@
 mod archive;
 mod arguments;
 mod backup;
+mod channels;
 mod checks;
 mod help;
 mod holds;
@@ -18,15 +19,15 @@ mod webhooks;
 
 use std::{fmt::Write, path::PathBuf, sync::LazyLock};
 
-use catalog_model::MAX_NUMBER;
 use clap::{Parser, Subcommand, value_parser};
 use clap_complete::Shell;
 
 pub use self::arguments::{Add, Bench, Buy, BuyerOptions, Hold, HoldSeconds, ListOptions, Return, SetStock};
-use self::values::{count, location_code, topic};
+use self::values::{count, topic};
 pub use self::{
     archive::*,
     backup::*,
+    channels::*,
     holds::*,
     import::*,
     items::*,
@@ -157,6 +158,15 @@ pub enum Command {
         #[arg(value_name = "ID")]
         customer: String,
     },
+    /// Remove the customer's id and the note from one order or hold, for good
+    EraseOrder {
+        /// Id of the order or hold, or the key under which it was sent
+        #[arg(value_parser = key::parse)]
+        order: String,
+    },
+    /// Record and show the orders that another sales channel has taken
+    #[command(subcommand)]
+    Channel(ChannelAction),
     /// Cancel an order, whether it was placed or not
     #[command(long_about = help::CANCEL)]
     Cancel {
@@ -225,22 +235,11 @@ pub enum Command {
         key: KeyOption,
     },
     /// Add units to the stock of an item, or remove some
-    AddStock {
-        /// Number of the item, or sku:TEXT
-        item: ItemRef,
-        /// How many units to add. A negative number removes units
-        #[arg(allow_negative_numbers = true, value_parser = value_parser!(i64).range(-(MAX_NUMBER as i64)..=MAX_NUMBER as i64))]
-        delta: i64,
-        /// Where. Without it, units come to main, and go as they would for an order
-        #[arg(long, value_name = "CODE", value_parser = location_code)]
-        location: Option<String>,
-        /// The reason.
-        #[command(flatten)]
-        why: ReasonOption,
-        /// The key of this change.
-        #[command(flatten)]
-        key: KeyOption,
-    },
+    #[command(after_help = "Examples:\n  \
+                            catalogctl add-stock 7 20 --promised       offer 20 units that will arrive\n  \
+                            catalogctl add-stock 7 20 --arrived yes    they are here\n  \
+                            catalogctl add-stock 7 -5 --promised       take back 5 that are not sold")]
+    AddStock(AddStock),
     /// Show or set how many units of an item one customer can have
     #[command(long_about = help::LIMIT)]
     Limit {

@@ -4,6 +4,8 @@ pub mod archive;
 pub mod backup;
 pub mod bench;
 pub mod cert;
+pub mod channels;
+pub mod deliveries;
 pub mod edits;
 pub mod effects;
 pub mod erase;
@@ -41,6 +43,7 @@ use crate::{
     http::{Answer, RequestError, Store, StoreRequest},
     key::{self, Key},
     output::Output,
+    warnings,
 };
 
 #[derive(Debug)]
@@ -75,6 +78,7 @@ impl Tools {
             other => other,
         })?;
         self.has_written = true;
+        warnings::print(&answer);
         Ok(answer)
     }
 
@@ -131,9 +135,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::SetCost { item, cost, price, why, key } => {
             items::set_cost(&mut tools, &item, cost, price.as_deref(), why.reason, &key.get()).await
         }
-        Command::AddStock { item, delta, location, why, key } => {
-            items::add_stock(&mut tools, &item, delta, location, why.reason, &key.get()).await
-        }
+        Command::AddStock(args) => deliveries::add_stock(&mut tools, args).await,
         Command::Limit { item, units: None, .. } => limits::show(&mut tools, &item).await,
         Command::Limit { item, units: Some(limit), key } => limits::set(&mut tools, &item, limit, &key.get()).await,
         Command::SetStock(count) => stock::set_stock(&mut tools, &count).await,
@@ -169,6 +171,8 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Journal(args) => journal::journal(&mut tools, &args).await,
         Command::Sales(args) => sales::sales(&mut tools, &args).await,
         Command::EraseCustomer { customer } => erase::erase_customer(&mut tools, customer).await,
+        Command::EraseOrder { order } => erase::erase_order(&mut tools, &order).await,
+        Command::Channel(action) => channels::channel(&mut tools, action).await,
         Command::Watch { after, count } => watch::watch(&mut tools, after, count).await,
         Command::Webhook { action } => webhooks::webhook(&mut tools, action.unwrap_or(WebhookAction::List)).await,
         Command::Status { watch, production } => status::status(&mut tools, watch, production).await,

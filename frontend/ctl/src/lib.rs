@@ -19,3 +19,4 @@ mod prompt;
 mod signals;
 pub mod sse;
 pub mod stock;
+mod warnings;

@@ -9,12 +9,30 @@ use item_files::{Entry, StoredItem, loose_key};
 /// An item as item files know it.
 pub fn stored(item: Item) -> StoredItem {
     let (profile, held) = (item.profile(), item.held.unwrap_or(0));
-    let Item { item_number, title, topic, cost, quantity, per_customer, committed, locations, .. } = item;
+    let Item { item_number, title, topic, cost, quantity, per_customer, committed, locations, owed, promised, .. } =
+        item;
     let stock = |there: LocationStock| {
-        v2::LocationStock::new(there.location.into(), there.available, there.held, there.committed.unwrap_or(0))
+        let mut stock =
+            v2::LocationStock::new(there.location.into(), there.available, there.held, there.committed.unwrap_or(0));
+        (stock.owed, stock.promised) = (there.owed.unwrap_or(0), there.promised.unwrap_or(0));
+        stock
     };
     let (committed, locations) = (committed.unwrap_or(0), locations.into_iter().map(stock).collect());
-    StoredItem { item_number, title, topic, cost, quantity, held, per_customer, profile, committed, locations }
+    let (owed, promised) = (owed.unwrap_or(0), promised.unwrap_or(0));
+    StoredItem {
+        item_number,
+        title,
+        topic,
+        cost,
+        quantity,
+        held,
+        per_customer,
+        profile,
+        committed,
+        locations,
+        owed,
+        promised,
+    }
 }
 
 /// The keys of the entries of a file.

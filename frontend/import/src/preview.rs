@@ -37,12 +37,12 @@ pub fn preview(
     store: &StoreFacts,
     pages: impl Iterator<Item = Vec<Item>>,
 ) -> ImportPreview {
-    let (mut inquiry, mut items, mut pages) = (Inquiry::new(choices.clone()), Vec::new(), pages.fuse());
+    let (mut inquiry, mut seen, mut pages) = (Inquiry::new(choices.clone()), Seen::default(), pages.fuse());
     let mut read = || {
         let (mut outline, mut preview, choices) = (Outline::default(), ImportPreview::default(), &inquiry.choices);
         let planned = RawSheet::read(file, &choices.reading)
             .and_then(|raw| raw.recognise(&choices.reading, &store.known_locations(), &mut outline))
-            .and_then(|sheet| plan(sheet, choices, store, &mut pages, &mut items, &mut preview));
+            .and_then(|sheet| plan(sheet, choices, store, &mut pages, &mut seen, &mut preview));
         (planned.is_err_and(|faults| inquiry.presume(faults, outline.is_translated)), outline, preview)
     };
     // Only the first reading is the user's. The others find further questions.
@@ -67,13 +67,19 @@ pub fn preview(
     preview
 }
 
-/// `items` keeps what the `pages` gave, for later readings.
+/// What the pages gave, for later readings.
+#[derive(Default)]
+struct Seen {
+    items: Vec<StoredItem>,
+    has_any: bool,
+}
+
 fn plan(
     sheet: Sheet,
     choices: &Choices,
     store: &StoreFacts,
     pages: impl Iterator<Item = Vec<Item>>,
-    items: &mut Vec<StoredItem>,
+    Seen { items, has_any }: &mut Seen,
     preview: &mut ImportPreview,
 ) -> Result<(), Faults> {
     let (shape, columns, titles) = (Shape::of(&sheet, store.strict_stock), sheet.columns(), sheet.title_choices());
@@ -81,12 +87,16 @@ fn plan(
     preview.notes.extend_from_slice(sheet.notes());
     let mut file = sheet.entries(Pricing::Store(currency))?;
     preview.image_origins = file.image_origins();
-    let new_locations = if file.has_locations() { file.place(&store.known_locations())? } else { Vec::new() };
+    let (keys, known) = (Keys::of(&file.entries), store.known_locations());
+    for page in pages {
+        *has_any |= !page.is_empty();
+        items.extend(keys.related(page));
+    }
+    let main = file.closed_main(&known).filter(|_| !*has_any);
+    let new_locations = if file.has_locations() { file.place_with(&known, main)? } else { Vec::new() };
     preview.notes.append(&mut file.notes);
     preview.notes.extend(new_locations.iter().map(words::note_of_location));
 
-    let keys = Keys::of(&file.entries);
-    items.extend(pages.flat_map(|page| keys.related(page)));
     let ((existing, sets_stock), rows) = (shape.modes(choices.existing, choices.sets_stock), file.entries.len());
     let plan = Plan::new(file, items, existing, sets_stock)?;
     words::check_useful(&plan, rows, &columns, titles)?;

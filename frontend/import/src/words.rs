@@ -33,8 +33,11 @@ pub fn note_of_price_changes(count: u64) -> Option<String> {
     (count > 0).then(|| format!("{WARNING}prices of existing items that change: {count}"))
 }
 
-/// The note for a location that an import adds.
+/// The note for a location that an import adds, or for `main` if it closes that.
 pub fn note_of_location(Location { code, name, sells, .. }: &Location) -> String {
+    if **code == *catalog_model::v2::MAIN {
+        return format!("{WARNING}main sells {} from now on, as in the file", sells.name());
+    }
     format!("new location: {code} ({name:?}), which sells {}", sells.name())
 }
 

@@ -1,6 +1,6 @@
 //! Decides which quantities of a file become counts of existing items.
 
-use catalog_model::v2::LocationCode;
+use catalog_model::v2::{LocationCode, MAIN};
 
 use crate::{Entries, Entry, Faults, Remedy, StoredItem, notes::Notes};
 
@@ -21,7 +21,7 @@ pub struct Count<'a> {
 
 impl Count<'_> {
     fn committed(&self) -> u64 {
-        self.before.units(self.location.as_deref(), true) - self.before.units(self.location.as_deref(), false)
+        self.before.stock(self.location.as_deref()).iter().map(|there| there.committed).sum()
     }
 }
 
@@ -31,14 +31,26 @@ pub(super) struct Counter {
     /// Whether the file says if its quantities include committed units.
     is_clear: bool,
     is_own_format: bool,
+    accepts_shortage: bool,
+    ends_holds: bool,
     unclear: Option<Faults>,
     outdated: Faults,
 }
 
 impl Counter {
-    pub fn new(&Entries { is_shelf, is_without_committed, is_own_format, .. }: &Entries, sets_stock: bool) -> Self {
+    pub fn new(file: &Entries, sets_stock: bool) -> Self {
+        let &Entries { is_shelf, is_without_committed, is_own_format, accepts_shortage, ends_holds, .. } = file;
         let is_clear = is_shelf || is_without_committed;
-        Self { sets_stock, is_shelf, is_clear, is_own_format, unclear: None, outdated: Faults::default() }
+        Self {
+            sets_stock,
+            is_shelf,
+            is_clear,
+            is_own_format,
+            accepts_shortage,
+            ends_holds,
+            unclear: None,
+            outdated: Faults::default(),
+        }
     }
 
     /// The question about committed units, if one is open.
@@ -88,6 +100,21 @@ impl Counter {
             notes.warn("counted items that stay untracked, so they never run out", line);
         }
         counts
+    }
+
+    /// Why the store would refuse these counts for lack of sold or held units.
+    pub fn shortage(&self, counts: &[Count<'_>]) -> Option<String> {
+        counts.iter().filter(|_| !self.accepts_shortage).find_map(|Count { before, on_hand, location, .. }| {
+            let there = before.stock(Some(location.as_deref().unwrap_or(MAIN))).pop()?;
+            let (sold, absent) = if self.is_shelf { (there.committed, there.promised + there.owed) } else { (0, 0) };
+            let needed = (sold + if self.ends_holds { 0 } else { there.held }).saturating_sub(absent);
+            (*on_hand < needed).then(|| {
+                format!(
+                    "{on_hand} counted, but {needed} sold or held, so the old stock stays on sale: count again, or record the \
+                     missing units as owed with --accept-shortage"
+                )
+            })
+        })
     }
 
     /// A row of a count sheet must not undo what has arrived or left since the sheet was made.

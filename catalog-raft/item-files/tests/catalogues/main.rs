@@ -86,6 +86,8 @@ impl Shop {
             quantity: details.item.quantity,
             held: 0,
             committed: 0,
+            owed: 0,
+            promised: 0,
             locations: Vec::new(),
             per_customer: catalogue.stock(details.item.item_number).unwrap().per_customer,
             profile: details.profile.as_deref().cloned().unwrap_or_default(),

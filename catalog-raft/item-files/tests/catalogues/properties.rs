@@ -59,6 +59,8 @@ fn items() -> impl Strategy<Value = Vec<StoredItem>> {
                 quantity: cost / 2,
                 held: 0,
                 committed: 0,
+                owed: 0,
+                promised: 0,
                 locations: Vec::new(),
                 per_customer,
                 profile,

@@ -6,7 +6,10 @@ use clap::{Args, value_parser};
 use super::{
     ItemFilter, ItemRef, LineWord, ProfileOptions, SourceOptions, WaitOptions,
     lines::returned_word,
-    values::{CountOptions, KeyOption, ReasonOption, buyer_text, count, item_number, location_code, title, topic},
+    values::{
+        CountOptions, KeyOption, ReasonOption, buyer_text, channel_code, count, item_number, location_code, title,
+        topic,
+    },
 };
 use crate::key;
 
@@ -46,7 +49,7 @@ pub struct Buy {
     #[arg(required_unless_present = "hold", value_name = "ITEM[xQUANTITY][@COST]")]
     pub lines: Vec<LineWord>,
     /// Buy the units of this hold, at its prices. However often you run it, they are bought once
-    #[arg(long, value_name = "HOLD", value_parser = key::parse, conflicts_with_all = ["lines", "customer", "note", "reference", "key", "location", "no_split"])]
+    #[arg(long, value_name = "HOLD", value_parser = key::parse, conflicts_with_all = ["lines", "customer", "note", "reference", "channel", "key", "location", "no_split"])]
     pub hold: Option<String>,
     /// Take free units although others wait for them, or the item is paused or not open yet. With --hold, a place in a waiting
     /// list can be bought too. Needs the right edit
@@ -117,6 +120,9 @@ pub struct BuyerOptions {
     /// Your own number for the order. It is kept for ever, so leave personal data out
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub reference: Option<String>,
+    /// The sales channel that it comes from, such as web
+    #[arg(long, value_name = "CODE", value_parser = channel_code)]
+    pub channel: Option<String>,
 }
 
 /// Arguments of `return`.
@@ -132,9 +138,15 @@ pub struct Return {
     /// Do not put the units back into stock
     #[arg(long)]
     pub no_restock: bool,
-    /// Take only units that were not shipped. Otherwise shipped ones come first
+    /// Take only units that were not shipped
     #[arg(long)]
     pub unshipped: bool,
+    /// Take shipped units first. That is the default, but a terminal asks if it matters
+    #[arg(long, conflicts_with = "unshipped")]
+    pub shipped: bool,
+    /// Only if this many units of the order have been taken back so far
+    #[arg(long, value_name = "UNITS", value_parser = count())]
+    pub if_returned: Option<u64>,
     /// Where shipped units go. By default where they came from. Unshipped ones stay where they are
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Option<String>,

@@ -32,6 +32,6 @@ held units is refused, unless you give --end-holds. What was sold between your c
 --if-on-hand refuses the count in that case.
 
 In a shop with shipments, count the shelf and give --on-shelf: units that are sold and not shipped are subtracted too. If you \
-left those out, give --without-committed.
+left those out, give --without-committed. If sold or held units are missing, --accept-shortage records them as owed.
 
 Until the store is at level 6 (see catalogctl upgrade), items with holds are refused.";

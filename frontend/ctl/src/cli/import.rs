@@ -179,7 +179,9 @@ impl Import {
             Err(
                 "--stock set needs a file: an import of standard input cannot continue after an interruption, and would set stock twice",
             )
-        } else if !sets_stock && self.count != CountOptions::default() {
+        } else if self.count.accept_shortage && self.stock == Some(Stock::Keep) {
+            Err("--accept-shortage belongs to a stock count: leave out --stock keep")
+        } else if !sets_stock && (self.count.end_holds || self.count.reason.is_some()) {
             Err("--end-holds and --reason belong to a stock count: add --existing update --stock set")
         } else if self.restart && is_piped {
             Err("an import of standard input always starts from the beginning: leave out --restart")

@@ -165,7 +165,7 @@ pub struct ItemFilter {
     #[arg(long, value_name = "HANDLE", value_parser = identifier)]
     product: Option<String>,
     /// List the items that are on sale, the others, or both
-    #[arg(long, default_value = "yes")]
+    #[arg(long, default_value = "yes", default_value_ifs = [("owed", "true", "any"), ("promised", "true", "any")])]
     on_sale: OnSale,
     /// Show the quantities at this location
     #[arg(long, value_name = "CODE", value_parser = location_code)]
@@ -176,12 +176,18 @@ pub struct ItemFilter {
     /// Only items that have units available, or are not tracked
     #[arg(long)]
     in_stock: bool,
+    /// Only items with units that are sold and not there, whether they are on sale or not
+    #[arg(long)]
+    owed: bool,
+    /// Only items with promised units, whether they are on sale or not
+    #[arg(long)]
+    promised: bool,
 }
 
 impl ItemFilter {
     /// The parameters of the request. Defaults are `None`, because older servers know none of them.
-    pub fn query(&self) -> [(&'static str, Option<String>); 7] {
-        let Self { sku, barcode, product, on_sale, location, max_quantity, in_stock } = self.clone();
+    pub fn query(&self) -> [(&'static str, Option<String>); 10] {
+        let Self { sku, barcode, product, on_sale, location, max_quantity, in_stock, owed, promised } = self.clone();
         let on_sale = match on_sale {
             OnSale::Yes => None,
             OnSale::No => Some("false".to_owned()),
@@ -195,6 +201,9 @@ impl ItemFilter {
             ("location", location),
             ("max_quantity", max_quantity.map(|units| units.to_string())),
             ("in_stock", in_stock.then(|| "true".to_owned())),
+            ("owed", owed.then(|| "true".to_owned())),
+            ("promised", promised.then(|| "true".to_owned())),
+            ("stock", (owed || promised).then(|| "true".to_owned())),
         ]
     }
 }

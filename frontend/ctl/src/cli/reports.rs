@@ -11,7 +11,7 @@ use money::Currency;
 
 use super::{
     ItemRef,
-    values::{buyer_text, location_code},
+    values::{buyer_text, channel_code, location_code},
 };
 use crate::{failure::Failure, output::note};
 
@@ -19,7 +19,7 @@ use crate::{failure::Failure, output::note};
 #[derive(Debug, Args)]
 pub struct Orders {
     /// Id of the order to show, or the key under which it was sent
-    #[arg(conflicts_with_all = ["limit", "after", "newest", "customer", "reference", "shipment_reference", "item", "state", "fulfilment", "location", "from", "to", "zone"])]
+    #[arg(conflicts_with_all = ["limit", "after", "newest", "customer", "reference", "shipment_reference", "item", "state", "fulfilment", "location", "channel", "unmatched", "from", "to", "zone"])]
     pub id: Option<String>,
     /// List at most this many orders
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u64).range(1..))]
@@ -51,6 +51,12 @@ pub struct Orders {
     /// Only orders with units from this location
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Option<String>,
+    /// Only orders of this sales channel
+    #[arg(long, value_name = "CODE", value_parser = channel_code)]
+    pub channel: Option<String>,
+    /// Only orders of other channels that have a line without a known item
+    #[arg(long)]
+    pub unmatched: bool,
     /// When they were placed.
     #[command(flatten)]
     pub period: PeriodOptions,
@@ -71,6 +77,9 @@ pub struct Journal {
     /// Only what concerns this location
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Option<String>,
+    /// Only what concerns the orders of this sales channel
+    #[arg(long, value_name = "CODE", value_parser = channel_code)]
+    pub channel: Option<String>,
     /// Continue behind the entry with this cursor. now is the newest entry
     #[arg(long, value_name = "CURSOR|now", value_parser = cursor)]
     pub after: Option<String>,
@@ -97,6 +106,9 @@ pub struct Sales {
     /// Only the sales in this currency. If none is given, each currency with sales gets a report
     #[arg(long, value_name = "CODE")]
     pub currency: Option<Currency>,
+    /// Only the sales of this channel
+    #[arg(long, value_name = "CODE", value_parser = channel_code)]
+    pub channel: Option<String>,
     /// The period.
     #[command(flatten)]
     pub period: PeriodOptions,

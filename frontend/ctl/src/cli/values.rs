@@ -60,6 +60,10 @@ pub(super) fn location_code(text: &str) -> Result<String, String> {
     http_api::locations::parse_code(text).map(|code| code.to_string())
 }
 
+pub(super) fn channel_code(text: &str) -> Result<String, String> {
+    http_api::channels::parse_channel(text).map(|code| code.to_string())
+}
+
 pub(super) fn identifier(text: &str) -> Result<String, String> {
     check_length(text, MAX_IDENTIFIER)
 }
@@ -70,6 +74,10 @@ pub struct CountOptions {
     /// If more units are held than counted, end the newest holds until the rest fit
     #[arg(long)]
     pub end_holds: bool,
+    /// If fewer units are counted than are sold or held, record the missing ones as owed
+    #[arg(long)]
+    #[serde(default)]
+    pub accept_shortage: bool,
     /// Why the stock is set, such as "annual inventory"
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub reason: Option<String>,

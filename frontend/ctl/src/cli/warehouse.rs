@@ -1,10 +1,10 @@
 //! Arguments about locations, transfers and shipments.
 
-use catalog_model::v2::Sells;
+use catalog_model::{MAX_NUMBER, v2::Sells};
 use clap::{Args, Subcommand, value_parser};
 
 use super::{
-    KeyOption, LineWord,
+    ItemRef, KeyOption, LineWord,
     lines::returned_word,
     values::{ReasonOption, buyer_text, identifier, location_code},
 };
@@ -71,6 +71,34 @@ impl SourceOptions {
     }
 }
 
+/// Arguments of `add-stock`.
+#[derive(Debug, Args)]
+pub struct AddStock {
+    /// Number of the item, or sku:TEXT
+    pub item: ItemRef,
+    /// How many units to add. A negative number removes units
+    #[arg(allow_negative_numbers = true, value_parser = value_parser!(i64).range(-(MAX_NUMBER as i64)..=MAX_NUMBER as i64))]
+    pub delta: i64,
+    /// Where. Without it, units come to main, and go as they would for an order
+    #[arg(long, value_name = "CODE", value_parser = location_code)]
+    pub location: Option<String>,
+    /// The units will arrive later, and can be sold now. A negative number takes unsold ones back
+    #[arg(long)]
+    pub promised: bool,
+    /// Whether the units are promised ones that have arrived. At a terminal you are asked
+    #[arg(long, value_name = "yes|no", conflicts_with = "promised", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
+    pub arrived: Option<bool>,
+    /// Take back promised units that are sold or held too. They are owed then
+    #[arg(long, requires = "promised")]
+    pub accept_shortage: bool,
+    /// The reason.
+    #[command(flatten)]
+    pub why: ReasonOption,
+    /// The key of this change.
+    #[command(flatten)]
+    pub key: KeyOption,
+}
+
 /// Arguments of `ship`.
 #[derive(Debug, Args)]
 pub struct Ship {
@@ -83,6 +111,9 @@ pub struct Ship {
     /// Where they leave from. Units that are committed elsewhere are exchanged for free ones there
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Option<String>,
+    /// Only units that are committed here, as for the packer of one location
+    #[arg(long, value_name = "CODE", value_parser = location_code)]
+    pub from: Option<String>,
     /// A tracking number or the like. It is kept for ever
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub reference: Option<String>,

@@ -1,4 +1,4 @@
-//! `erase-customer`.
+//! `erase-customer` and `erase-order`.
 
 use http_api::json::{Erased, Erasure};
 use server_kit::table::table;
@@ -10,6 +10,8 @@ use crate::{
     key,
     output::{note, spinner},
 };
+
+const COPIES: &str = "replicas start to rewrite their files within 10 minutes; existing backups keep the customer";
 
 /// Erases in rounds until one finds nothing, so that orders and holds made meanwhile are covered too.
 ///
@@ -48,7 +50,16 @@ pub async fn erase_customer(tools: &mut Tools, customer: String) -> Result<(), F
     if total.orders + total.holds == 0 && !may_be_more {
         tools.out.line("no order or hold has this customer: it was erased before, or is spelled differently")?;
     }
-    tools.out.line("replicas start to rewrite their files within 10 minutes; existing backups keep the customer")
+    tools.out.line(COPIES)
+}
+
+pub async fn erase_order(tools: &mut Tools, order: &str) -> Result<(), Failure> {
+    let request = StoreRequest::post(key::path("/v1/orders", order) + "/erase", Vec::new(), &key::fresh());
+    let erased: Erased = tools.write(&request).await.map_err(|error| tools.repeatable_failed(error))?.json()?;
+    if tools.out.is_json() {
+        return tools.out.json(&erased);
+    }
+    tools.out.line(format_args!("{} has no customer and no note now\n{COPIES}", key::order_id(order)))
 }
 
 /// The failure of a later round. Its exit status must not say that nothing was done.

@@ -25,7 +25,7 @@ pub async fn hold(tools: &mut Tools, hold: &cli::Hold) -> Result<(), Failure> {
     let key = hold.key.get();
     let (locations, split) = hold.source.fields();
     let body = body(&NewHold {
-        channel: None,
+        channel: hold.buyer.channel.clone(),
         locations,
         split,
         lines: orders::new_lines(&hold.lines)?,
@@ -139,7 +139,7 @@ async fn print(tools: &mut Tools, hold: &Hold) -> Result<(), Failure> {
     let prices = tools.prices().await.of_record(hold.currency.as_deref());
     tools.out.line(format_args!("{kind} {}, {status}, total {}", hold.id, prices.format(hold.total)))?;
     orders::print_lines(tools, &hold.lines, prices)?;
-    orders::print_texts(tools, [&hold.reference, &hold.customer, &hold.note])
+    orders::print_texts(tools, [&hold.channel, &hold.reference, &hold.customer, &hold.note])
 }
 
 pub async fn list(tools: &mut Tools, args: cli::Holds) -> Result<(), Failure> {

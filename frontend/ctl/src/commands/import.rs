@@ -202,7 +202,7 @@ impl Run<'_> {
                 Stopped::Held(why) => Failure::refused(self.so_far(&why)),
                 Stopped::BelowHeld(rows) => Failure::refused(format_args!(
                     "more units are held than counted, so no stock of this part was set:\n{}\n{}; to continue, run this again \
-                     when the holds have ended, or with --end-holds, which ends the newest ones",
+                     when the holds have ended, or with --end-holds, which ends the newest ones; --accept-shortage records the missing units as owed",
                     rows.lines(&source.name),
                     self.progress()
                 )),
@@ -210,6 +210,10 @@ impl Run<'_> {
                 Stopped::Failed(RequestError::Refused { problem, .. }) if problem.code == "stock-changed" => {
                     let (why, progress) = (advice::of(&problem), self.progress());
                     Failure::refused(format_args!("{why}\n{progress}; --restart lists the rows to count again"))
+                }
+                Stopped::Failed(RequestError::Refused { problem, .. }) if problem.code == "below-committed" => {
+                    let (why, progress) = (advice::of(&problem), self.progress());
+                    Failure::refused(format_args!("{why}\n{progress}; --restart --bad-rows skip leaves such rows out"))
                 }
                 Stopped::Failed(RequestError::Refused { problem, .. }) => {
                     Failure::refused(self.so_far(&advice::of(&problem)))

@@ -1,4 +1,4 @@
-//! The commands about items: list, search, show, add, set-cost, add-stock.
+//! The commands about items: list, search, show, add, set-cost.
 
 use std::time::Duration;
 
@@ -39,6 +39,9 @@ fn row(item: &Item, prices: Prices) -> [String; 5] {
     let mut title = item.options.added_to(&item.title);
     if !item.is_on_sale() {
         title += " (not on sale)";
+    }
+    for (name, units) in [("promised", item.promised), ("owed", item.owed)] {
+        title.extend(units.map(|units| format!(" ({units} {name})")));
     }
     [item.item_number.to_string(), prices.format(item.cost), quantity, item.topic.clone(), title]
 }
@@ -138,6 +141,9 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
         ("set aside", item.set_aside.map(|units| units.to_string())),
         ("committed", item.committed.map(|units| units.to_string())),
         ("on shelf", item.on_shelf.map(|units| units.to_string())),
+        ("promised", item.promised.map(|units| units.to_string())),
+        ("owed", item.owed.map(|units| units.to_string())),
+        ("sellable", item.sellable.flatten().filter(|units| *units != item.quantity).map(|units| units.to_string())),
         ("limit", item.per_customer.map(|units| format!("{units} for each customer"))),
         ("tracked", (!item.is_tracked()).then(|| "no: it never runs out".to_owned())),
         ("on sale", (!item.is_on_sale()).then(|| "no".to_owned())),
@@ -171,18 +177,6 @@ pub async fn set_cost(
     patch(tools, item, &ItemChange { cost: cost.map(Into::into), reason, ..ItemChange::default() }, key).await
 }
 
-pub async fn add_stock(
-    tools: &mut Tools,
-    item: &ItemRef,
-    delta: i64,
-    location: Option<String>,
-    reason: Option<String>,
-    key: &Key,
-) -> Result<(), Failure> {
-    patch(tools, item, &ItemChange { add_quantity: Some(delta.into()), location, reason, ..ItemChange::default() }, key)
-        .await
-}
-
 /// Says that the stock of an item has no effect, if that is so.
 pub fn warn_if_untracked(item: &Item) {
     if !item.is_tracked() {
@@ -197,9 +191,7 @@ async fn patch(tools: &mut Tools, item: &ItemRef, change: &ItemChange, key: &Key
     let item_number = tools.number_to_change(item, key).await?;
     let request = StoreRequest::patch(format!("/v1/items/{item_number}"), body(change), &key.text);
     let item: Item = write(tools, request, key).await?.json()?;
-    if change.add_quantity.is_some() {
-        warn_if_untracked(&item);
-    }
+
     print(tools, &item).await
 }
 
@@ -242,5 +234,11 @@ fn print_locations(tools: &mut Tools, locations: &[LocationStock]) -> Result<(),
     let mut columns =
         ["LOCATION", "AVAILABLE", "HELD", "ON HAND", "COMMITTED", "ON SHELF"].map(|heading| (heading, Align::Right));
     columns[0].1 = Align::Left;
-    tools.out.line(Columns::new(columns).part(&locations.iter().map(row).collect::<Vec<_>>()))
+    tools.out.line(Columns::new(columns).part(&locations.iter().map(row).collect::<Vec<_>>()))?;
+    for there in locations {
+        for (name, units) in [("promised", there.promised), ("owed", there.owed)] {
+            units.map_or(Ok(()), |units| tools.out.line(format_args!("{name} at {}: {units}", there.location)))?;
+        }
+    }
+    Ok(())
 }

@@ -29,6 +29,7 @@ pub async fn journal(tools: &mut Tools, args: &Journal) -> Result<(), Failure> {
         ("item", item.map(|number| number.to_string())),
         ("kind", (!args.kind.is_empty()).then(|| args.kind.join(","))),
         ("location", args.location.clone()),
+        ("channel", args.channel.clone()),
         ("order", args.newest.then(|| "newest".to_owned())),
     ];
     filters.extend(args.period.filters()?);
@@ -70,6 +71,11 @@ fn locations(line: &JournalLine) -> Option<String> {
     (!line.locations.is_empty()).then(|| line.locations.iter().map(part).collect::<Vec<_>>().join(" "))
 }
 
+/// What a line changes besides the units on hand.
+fn changes(line: &JournalLine) -> [(&'static str, Option<i64>); 3] {
+    [("committed", line.committed_change), ("owed", line.owed_change), ("promised", line.promised_change)]
+}
+
 impl Listed<9> for JournalEntry {
     const COLUMNS: [(&'static str, Align); 9] = [
         ("CURSOR", Align::Left),
@@ -83,6 +89,13 @@ impl Listed<9> for JournalEntry {
         ("DETAILS", Align::Left),
     ];
     const CSV_HEADER: &'static str = "cursor,time,kind,item_number,sku,quantity,on_hand_change,unit_price,previous_unit_price,currency,order,by,reason,locations,reference";
+
+    const CSV_LATER: &'static str = ",channel,committed_change,owed_change,promised_change";
+
+    fn csv_later(&self, at: usize, row: CsvRow) -> CsvRow {
+        let row = row.text(self.channel.as_deref());
+        changes(&self.lines[at]).into_iter().fold(row, |row, (_, change)| row.number(change.unwrap_or(0)))
+    }
 
     fn time_and_currency(&self) -> (&str, Option<&str>) {
         (&self.time, self.currency.as_deref())
@@ -102,11 +115,13 @@ impl Listed<9> for JournalEntry {
                 previous,
                 setting,
                 split.or_else(|| locations(line)),
+                self.channel.as_ref().map(|code| format!("channel {code}")),
                 self.reference.clone(),
                 self.reason.clone(),
             ]
             .into_iter()
             .flatten()
+            .chain(changes(line).into_iter().filter_map(|(name, change)| Some(format!("{name} {:+}", change?))))
             .collect();
             [
                 self.cursor.clone(),

@@ -22,8 +22,10 @@ pub type Query = Vec<(&'static str, Option<String>)>;
 pub trait Listed<const N: usize>: Serialize {
     /// The columns of the table.
     const COLUMNS: [(&'static str, Align); N];
-    /// The first row of the CSV, without its last column, `day`.
+    /// The columns of the CSV before `day`.
     const CSV_HEADER: &'static str;
+    /// Those after it, each with its comma. Released columns keep their positions.
+    const CSV_LATER: &'static str = "";
 
     /// When it was made, in RFC 3339, and the currency of its prices.
     fn time_and_currency(&self) -> (&str, Option<&str>);
@@ -31,6 +33,10 @@ pub trait Listed<const N: usize>: Serialize {
     fn table_rows(&self, prices: Prices) -> Vec<[String; N]>;
     /// Its rows of the CSV.
     fn csv_rows(&self, prices: Prices) -> Vec<CsvRow>;
+    /// Adds the cells of [`Listed::CSV_LATER`] to its row at this position.
+    fn csv_later(&self, _at: usize, row: CsvRow) -> CsvRow {
+        row
+    }
 }
 
 /// A list that is being printed.
@@ -63,7 +69,7 @@ impl<const N: usize> Listing<N> {
 
     pub async fn print<T: Listed<N>>(&mut self, tools: &mut Tools, records: &[T]) -> Result<(), Failure> {
         if self.columns.is_none() && tools.out.format == Format::Csv {
-            tools.out.csv(CsvRow::header(&format!("{},day", T::CSV_HEADER)))?;
+            tools.out.csv(CsvRow::header(&format!("{},day{}", T::CSV_HEADER, T::CSV_LATER)))?;
         }
         let columns = self.columns.get_or_insert_with(|| Columns::new(T::COLUMNS));
         self.count += records.len() as u64;
@@ -73,7 +79,8 @@ impl<const N: usize> Listing<N> {
             let csv_rows = |record: &T| {
                 let time = record.time_and_currency().0.parse::<Timestamp>().ok();
                 let day = time.map(|time| self.zone.to_datetime(time).date().to_string());
-                record.csv_rows(prices(record)).into_iter().map(move |row| row.text(day.as_deref()))
+                let rows = record.csv_rows(prices(record)).into_iter().enumerate();
+                rows.map(|(at, row)| record.csv_later(at, row.text(day.as_deref()))).collect::<Vec<_>>()
             };
             match tools.out.format {
                 Format::Json => records.try_for_each(|record| tools.out.json(record))?,

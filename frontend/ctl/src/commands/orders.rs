@@ -1,6 +1,6 @@
 //! `buy` and `orders`.
 
-use http_api::json::{NewLine, NewOrder, Order, OrderLine, OrderPage, OrderState, Shipment, UnitsToShip};
+use http_api::json::{NewLine, NewOrder, Order, OrderLine, OrderPage, OrderState, ReportedLine, Shipment, UnitsToShip};
 use server_kit::{
     table::{Align, Columns},
     text::shown,
@@ -49,7 +49,7 @@ fn state(order: &Order) -> OrderState {
 
 /// `buy`, unless a hold is bought.
 pub async fn buy(tools: &mut Tools, args: &Buy) -> Result<(), Failure> {
-    let (BuyerOptions { customer, note, reference }, key) = (args.buyer.clone(), &args.key.get());
+    let (BuyerOptions { customer, note, reference, channel }, key) = (args.buyer.clone(), &args.key.get());
     let ((locations, split), shipped) = (args.source.fields(), args.shipped.then_some(true));
     let body = body(&NewOrder {
         lines: new_lines(&args.lines)?,
@@ -59,7 +59,7 @@ pub async fn buy(tools: &mut Tools, args: &Buy) -> Result<(), Failure> {
         split,
         shipped,
         reference,
-        channel: None,
+        channel,
     });
     let request =
         StoreRequest::post(path_with("/v1/orders", ahead_query(args.ahead)), body, &key.text).repeated(key.is_given);
@@ -114,7 +114,22 @@ pub async fn print(tools: &mut Tools, order: &Order) -> Result<(), Failure> {
     if order.erased == Some(true) {
         tools.out.line("customer and note: erased")?;
     }
-    print_texts(tools, [&order.reference, &order.customer, &order.note])
+    if let Some(reported) = &order.reported {
+        tools.out.line(format_args!("version: {}", reported.version))?;
+    }
+    for line in unmatched(order) {
+        let number = line.item_number.map(|number| format!("item {number}"));
+        let names = [("sku:", &line.sku), ("source id ", &line.source_id), ("", &line.title), ("", &number)];
+        let names: Vec<_> =
+            names.iter().filter_map(|(kind, text)| Some(format!("{kind}{}", shown(text.as_ref()?)))).collect();
+        tools.out.line(format_args!("unmatched: {} of {}", line.quantity, names.join(", ")))?;
+    }
+    print_texts(tools, [&order.channel, &order.reference, &order.customer, &order.note])
+}
+
+/// The lines of a channel's order that have no item.
+fn unmatched(order: &Order) -> impl Iterator<Item = &ReportedLine> {
+    order.reported.iter().flat_map(|reported| &reported.lines).filter(|line| line.unmatched)
 }
 
 /// What is left to ship: `1x1 4x2`, or `1x1 at main, 4x2 at berlin` in a shop with locations.
@@ -168,9 +183,9 @@ pub fn print_lines(tools: &mut Tools, lines: &[OrderLine], prices: Prices) -> Re
     tools.out.line(Columns::new([item, quantity, cost, title]).part(&rows.collect::<Vec<_>>()))
 }
 
-/// Prints the reference, who bought, and the note, where there are any.
-pub fn print_texts(tools: &mut Tools, texts: [&Option<String>; 3]) -> Result<(), Failure> {
-    for (name, text) in ["reference", "customer", "note"].into_iter().zip(texts) {
+/// Prints the channel, the reference, who bought, and the note, where there are any.
+pub fn print_texts(tools: &mut Tools, texts: [&Option<String>; 4]) -> Result<(), Failure> {
+    for (name, text) in ["channel", "reference", "customer", "note"].into_iter().zip(texts) {
         if let Some(text) = text {
             tools.out.line(format_args!("{name}: {}", shown(text)))?;
         }
@@ -193,6 +208,8 @@ pub async fn list(tools: &mut Tools, args: &Orders) -> Result<(), Failure> {
         ("state", args.state.clone()),
         ("fulfilment", args.fulfilment.clone()),
         ("location", args.location.clone()),
+        ("channel", args.channel.clone()),
+        ("unmatched", args.unmatched.then(|| "true".to_owned())),
     ];
     filters.extend(args.period.filters()?);
     let (mut listing, mut after) = (Listing::new(args.limit, args.period.time_zone()?), args.after.clone());
@@ -216,24 +233,40 @@ impl Listed<5> for Order {
     ];
     const CSV_HEADER: &'static str = "order,time,state,customer,note,item_number,sku,title,quantity,unit_price,amount,currency,returned,options,to_ship,reference,list_price";
 
+    const CSV_LATER: &'static str = ",channel";
+
+    fn csv_later(&self, _at: usize, row: CsvRow) -> CsvRow {
+        row.text(self.channel.as_deref())
+    }
+
     fn time_and_currency(&self) -> (&str, Option<&str>) {
         (&self.time, self.currency.as_deref())
     }
 
     fn table_rows(&self, prices: Prices) -> Vec<[String; 5]> {
         let items = in_short(self.lines.iter().map(|line| (line.item_number, line.quantity)));
-        let state = Some(to_ship(self))
+        let mut state = Some(to_ship(self))
             .filter(|units| !units.is_empty())
             .map_or_else(|| state(self).to_string(), |units| format!("{}; to ship: {units}", state(self)));
+        if let Some(channel) = &self.channel {
+            state += format!("; {channel} {}", shown(self.reference.as_deref().unwrap_or_default())).trim_end();
+        }
+        if let lines @ 1.. = unmatched(self).count() {
+            state += &format!("; unmatched lines: {lines}");
+        }
         vec![[self.id.clone(), self.time.clone(), prices.format(self.total), items, state]]
     }
 
     fn csv_rows(&self, prices: Prices) -> Vec<CsvRow> {
         let order = CsvRow::default().text(&*self.id).text(&*self.time).text(&*state(self).to_string());
         let order = order.text(self.customer.as_deref()).text(self.note.as_deref());
-        let row = |line: &OrderLine| {
-            let returned = self.returned.iter().find(|units| units.item_number == line.item_number);
-            let of_line = |units: &UnitsToShip| if units.item_number == line.item_number { units.quantity } else { 0 };
+        let row = |(at, line): (usize, &OrderLine)| {
+            // A channel's order can have an item on several lines, and a sum of the column must count its units once.
+            let is_first = self.lines[..at].iter().all(|earlier| earlier.item_number != line.item_number);
+            let returned = self.returned.iter().find(|units| is_first && units.item_number == line.item_number);
+            let of_line = |units: &UnitsToShip| {
+                if is_first && units.item_number == line.item_number { units.quantity } else { 0 }
+            };
             let to_ship: Option<u64> = self.to_ship.as_ref().map(|all| all.iter().map(of_line).sum());
             with_line(order.clone(), line, prices)
                 .number(returned.map_or(0, |units| units.quantity))
@@ -242,7 +275,7 @@ impl Listed<5> for Order {
                 .text(self.reference.as_deref())
                 .number(line.list_cost.map(|cost| prices.decimal(cost)).unwrap_or_default())
         };
-        self.lines.iter().map(row).collect()
+        self.lines.iter().enumerate().map(row).collect()
     }
 }
 

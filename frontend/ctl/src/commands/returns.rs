@@ -5,7 +5,7 @@ use http_api::json::{Cancellation, Cancelled, NewReturn, Order, ReturnLine};
 
 use super::{Tools, body, orders};
 use crate::{
-    cli::{LineWord, Return, lines_of},
+    cli::{ItemRef, LineWord, Return, lines_of},
     failure::Failure,
     http::{RequestError, StoreRequest},
     key,
@@ -24,13 +24,17 @@ pub fn unpriced_lines(words: &[LineWord]) -> Result<Option<Vec<ReturnLine>>, Fai
 
 pub async fn take_back(tools: &mut Tools, units: &Return) -> Result<(), Failure> {
     let key = units.key.get();
+    let mut unshipped = (units.unshipped || units.shipped).then_some(units.unshipped);
+    if unshipped.is_none() && prompt::can_ask() {
+        unshipped = ask_which_units(tools, units).await?;
+    }
     let body = body(&NewReturn {
-        if_returned: None,
+        if_returned: units.if_returned.map(Into::into),
         lines: unpriced_lines(&units.lines)?,
         restock: Some(!units.no_restock),
         reason: units.why.reason.clone(),
         location: units.location.clone(),
-        unshipped: units.unshipped.then_some(true),
+        unshipped,
     });
     let path = key::path("/v1/orders", &units.order) + "/returns";
     let request = StoreRequest::post(path, body, &key.text).repeated(key.is_given);
@@ -93,14 +97,40 @@ pub async fn cancel(
     }
 }
 
+/// `None` if there is no such order, or the token may not read it.
+pub(super) async fn read_order(tools: &Tools, key: &str) -> Result<Option<Order>, Failure> {
+    match tools.store.send(&StoreRequest::get(key::path("/v1/orders", key) + "?read=linearizable")).await {
+        Ok(answer) => answer.json().map(Some),
+        Err(RequestError::Refused { .. }) => Ok(None),
+        Err(error) => Err(tools.store.failed(error, None)),
+    }
+}
+
+/// Whether a return is of unshipped units. `None` if it makes no difference.
+async fn ask_which_units(tools: &mut Tools, args: &Return) -> Result<Option<bool>, Failure> {
+    let Some(order) = read_order(tools, &args.order).await? else { return Ok(None) };
+    let unclear = lines_of(&args.lines)?.into_iter().find_map(|(item, units)| {
+        let line = order.lines.iter().find(|line| match item {
+            ItemRef::Number(number) => line.item_number == *number,
+            ItemRef::Sku(sku) => line.sku.as_ref() == Some(sku),
+        })?;
+        let to_ship = order.to_ship.iter().flatten().filter(|units| units.item_number == line.item_number);
+        let here: u64 = to_ship.map(|units| units.quantity).sum();
+        let returned = order.returned.iter().find(|units| units.item_number == line.item_number);
+        let out = line.quantity.saturating_sub(here + returned.map_or(0, |units| units.quantity));
+        (out > 0 && here > 0 && units.quantity < out + here).then_some((line.item_number, out, here))
+    });
+    let Some((item_number, out, here)) = unclear.filter(|_| order.reported.is_none()) else { return Ok(None) };
+    let shipped = prompt::yes_or_no(format_args!(
+        "item {item_number} has {out} shipped and {here} left to ship: is this a return of shipped units?"
+    ))?;
+    tools.arguments.push(if shipped { "--shipped" } else { "--unshipped" }.to_owned());
+    Ok(Some(!shipped))
+}
+
 /// `None` if no unit of the order is with its customer.
 async fn ask_about_shipped(tools: &Tools, key: &str) -> Result<Option<bool>, Failure> {
-    let order: Order =
-        match tools.store.send(&StoreRequest::get(key::path("/v1/orders", key) + "?read=linearizable")).await {
-            Ok(answer) => answer.json()?,
-            Err(RequestError::Refused { .. }) => return Ok(None),
-            Err(error) => return Err(tools.store.failed(error, None)),
-        };
+    let Some(order) = read_order(tools, key).await? else { return Ok(None) };
     let Some(to_ship) = &order.to_ship else { return Ok(None) };
     let here = to_ship.iter().map(|units| units.quantity).chain(order.returned.iter().map(|units| units.quantity));
     let out = here.fold(order.lines.iter().map(|line| line.quantity).sum(), u64::saturating_sub);

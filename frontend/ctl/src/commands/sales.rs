@@ -46,16 +46,17 @@ pub async fn sales(tools: &mut Tools, args: &Sales) -> Result<(), Failure> {
 
 /// The report of one currency.
 async fn read(tools: &Tools, args: &Sales, currency: Option<String>) -> Result<SalesReport, Failure> {
-    let query = args.period.query()?.into_iter().chain([("currency", currency)]).collect();
+    let query =
+        args.period.query()?.into_iter().chain([("currency", currency), ("channel", args.channel.clone())]).collect();
     match (args.by.as_str(), args.limit) {
-        ("item", limit) => read_by_item(tools, query, limit.unwrap_or(u64::MAX)).await,
+        ("item", limit) => read_by_item(tools, query, args.channel.as_deref(), limit.unwrap_or(u64::MAX)).await,
         (_, Some(_)) => Err(Failure::usage("--limit needs --by item: choose days with --from and --to")),
         (_, None) => tools.query("/v1/sales", query).await,
     }
 }
 
 /// Joins the pages of a report.
-async fn read_by_item(tools: &Tools, period: Query, limit: u64) -> Result<SalesReport, Failure> {
+async fn read_by_item(tools: &Tools, period: Query, channel: Option<&str>, limit: u64) -> Result<SalesReport, Failure> {
     let read = |mut query: Query, offset: u64| {
         let limit = (limit - offset).min(MAX_PAGE.into());
         query.extend([
@@ -72,7 +73,10 @@ async fn read_by_item(tools: &Tools, period: Query, limit: u64) -> Result<SalesR
         // A default period would move at midnight.
         let period = [("from", &report.from), ("to", &report.to), ("zone", &report.zone)];
         let currency = ("currency", report.currency.clone().filter(|_| !report.other_currencies.is_empty()));
-        let query = period.into_iter().map(|(name, value)| (name, Some(value.clone()))).chain([currency]);
+        let query = period
+            .into_iter()
+            .map(|(name, value)| (name, Some(value.clone())))
+            .chain([currency, ("channel", channel.map(Into::into))]);
         let page = read(query.collect(), report.rows.len() as u64).await?;
         has_changed |= page.total != report.total;
         report.more = page.more;

@@ -1,14 +1,27 @@
 //! `ship`, `shipment` and `reallocate`.
 
-use http_api::json::{NewReallocation, NewShipment, ShipmentCancellation, ShipmentChange, ShipmentList};
+use http_api::{
+    json::{
+        JournalPage, NewReallocation, NewShipment, Order, ShipmentCancellation, ShipmentChange, ShipmentList,
+        UnitsToShip,
+    },
+    response::REPLAYED,
+};
+use jiff::Timestamp;
 
-use super::{Tools, body, items::write, orders, returns::unpriced_lines};
+use super::{
+    Tools, body,
+    items::write,
+    orders,
+    returns::{read_order, unpriced_lines},
+};
 use crate::{
     cli::{Correction, Reallocate, Ship, ShipmentAction},
     failure::Failure,
     http::StoreRequest,
     key::{self, Key},
-    output::note,
+    output::{note, warn},
+    prompt,
 };
 
 fn path(order: &str) -> String {
@@ -22,8 +35,42 @@ async fn send(tools: &mut Tools, request: StoreRequest, key: &Key) -> Result<(),
 
 pub async fn ship(tools: &mut Tools, args: Ship) -> Result<(), Failure> {
     let (key, lines) = (args.key.get(), unpriced_lines(&args.lines)?);
-    let body = body(&NewShipment { lines, location: args.location, from: None, reference: args.reference });
-    send(tools, StoreRequest::post(path(&args.order), body, &key.text), &key).await
+    let body = body(&NewShipment { lines, location: args.location, from: args.from, reference: args.reference });
+    let answer = write(tools, StoreRequest::post(path(&args.order), body, &key.text), &key).await?;
+    let order: Order = answer.json()?;
+    let cancelled: Vec<_> =
+        order.shipments.iter().filter(|one| one.cancelled.is_some()).map(|one| one.id.to_string()).collect();
+    // The response is the order as it is now, and does not say which shipment the key has made.
+    if key.is_given && answer.headers.contains_key(REPLAYED) && !cancelled.is_empty() {
+        warn(format_args!(
+            "this key has made a shipment before, so no further one was made, and the order has cancelled shipments ({}): to ship \
+             their units again, use a new --key",
+            cancelled.join(", ")
+        ));
+    }
+    orders::print(tools, &order).await
+}
+
+/// Asks before a cancellation puts units on a shelf whose count may have included them.
+async fn confirm_if_counted(tools: &Tools, order: &str, id: u64) -> Result<(), Failure> {
+    let mut shipments = read_order(tools, order).await?.into_iter().flat_map(|order| order.shipments);
+    let Some(shipment) = shipments.find(|one| one.id == id && one.cancelled.is_none()) else { return Ok(()) };
+    let time = |text: &str| text.parse::<Timestamp>().ok();
+    let Some(shipped_at) = shipment.time.as_deref().and_then(time) else { return Ok(()) };
+    for UnitsToShip { item_number, quantity, location } in &shipment.lines {
+        let path = format!(
+            "/v1/journal?item={item_number}&location={location}&kind=count&order=newest&limit=1&read=linearizable"
+        );
+        // A token may ship without the right to read the journal.
+        let Ok(page) = tools.store.read::<JournalPage>(StoreRequest::get(path)).await else { return Ok(()) };
+        if page.entries.first().and_then(|entry| time(&entry.time)) >= Some(shipped_at) {
+            return prompt::confirm(format_args!(
+                "item {item_number} was counted at {location} after this shipment: if the count included its {quantity}, they will be \
+                 in stock twice until you count again; cancel the shipment?"
+            ));
+        }
+    }
+    Ok(())
 }
 
 pub async fn shipment(tools: &mut Tools, action: ShipmentAction) -> Result<(), Failure> {
@@ -46,6 +93,9 @@ pub async fn shipment(tools: &mut Tools, action: ShipmentAction) -> Result<(), F
             send(tools, StoreRequest::patch(path, body(&change), &key.text), &key).await
         }
         ShipmentAction::Cancel(Correction { order, shipment, why, key }) => {
+            if prompt::can_ask() {
+                confirm_if_counted(tools, &order, shipment).await?;
+            }
             let (key, path) = (key.get(), format!("{}/{shipment}/cancel", path(&order)));
             send(tools, StoreRequest::post(path, body(&ShipmentCancellation { reason: why.reason }), &key.text), &key)
                 .await?;

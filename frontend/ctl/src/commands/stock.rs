@@ -1,6 +1,6 @@
 //! `set-stock`: sets the units on hand to what was counted.
 
-use http_api::json::{Counted, Item, ItemPage, Stock, StockBatch, StockCount, StockRow};
+use http_api::json::{Counted, Item, ItemPage, Stock, StockBatch, StockCount, StockRow, StockWarning};
 use serde::{Serialize, de::DeserializeOwned};
 use tokio::time::Instant;
 
@@ -22,7 +22,7 @@ pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure
     let (key, meaning) = (args.key.get(), includes_committed(tools, args).await?);
     let (is_shelf, is_clear) = (meaning == Some(true), meaning.is_some());
     let count = StockCount {
-        accept_shortage: None,
+        accept_shortage: args.options.accept_shortage.then_some(true),
         on_hand: (!is_shelf).then(|| args.quantity.into()),
         without_committed: (meaning == Some(false) && tools.may_be_strict().await).then_some(true),
         on_shelf: is_shelf.then(|| args.quantity.into()),
@@ -32,13 +32,14 @@ pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure
         end_holds: args.options.end_holds.then_some(true),
         reason: args.options.reason.clone(),
     };
-    let is_of_warehouse = is_shelf || args.if_on_shelf.is_some() || args.location.is_some();
+    let is_of_warehouse =
+        is_shelf || args.options.accept_shortage || args.if_on_shelf.is_some() || args.location.is_some();
     let item_number = match &args.item {
         ItemRef::Number(number) => *number,
         ItemRef::Sku(sku) => {
             let counted = set_by_sku(tools, sku, count, &key).await?;
             let Some(item) = read_item(tools, &args.item).await? else {
-                return print_unread(tools, &counted, is_clear || counted.warnings.is_empty());
+                return print_unread(tools, &counted, is_clear || !is_unclear(&counted.warnings));
             };
             warn_if_committed(&item, args, is_clear);
             return print(tools, &item, counted.ended_holds).await;
@@ -59,7 +60,7 @@ pub async fn set_stock(tools: &mut Tools, args: &SetStock) -> Result<(), Failure
         Err(error) => return Err(tools.write_failed(error, &key)),
     };
     let Some(item) = read_if_permitted(tools, StoreRequest::get(path).not_before(counted.revision)).await? else {
-        return print_unread(tools, &counted, is_clear || counted.warnings.is_empty());
+        return print_unread(tools, &counted, is_clear || !is_unclear(&counted.warnings));
     };
     let mut item = stock::merge(item, &counted);
     if counted.committed.is_none() && tools.shop(false).await.is_ok_and(|shop| shop.shipments.is_some()) {
@@ -143,6 +144,10 @@ fn warn_if_committed(item: &Item, args: &SetStock, is_clear: bool) {
     if let Some(units) = committed(item, args).filter(|_| !is_clear) {
         warn(format_args!("units that are sold and not shipped: {units}; {COUNT_AGAIN}"));
     }
+}
+
+fn is_unclear(warnings: &[StockWarning]) -> bool {
+    warnings.iter().any(|warning| warning.code == "count-unclear")
 }
 
 /// Reports a count by its response alone.

@@ -29,7 +29,7 @@ use crate::{
     key, legacy_stock,
     output::note,
     problem::Problem,
-    stock,
+    stock, warnings,
 };
 
 /// The store remembers a key for 24 hours. The margin covers `--timeout` and clock drift.
@@ -177,7 +177,7 @@ async fn send(
         )
     };
     let body = StockBatch {
-        accept_shortage: None,
+        accept_shortage: batch.options.accept_shortage.then_some(true),
         counts: batch.counts.iter().map(row).collect(),
         end_holds: batch.options.end_holds.then_some(true),
         reason: batch.options.reason.clone(),
@@ -190,6 +190,7 @@ async fn send(
     let not_done = match store.send(&request).await {
         Ok(answer) => {
             let counted: Counted = answer.json().map_err(|_| unknown("the response has an unknown form".to_owned()))?;
+            warnings::print(&answer);
             tracker.stock_progress().set += counted.changed;
             tracker.stock_progress().ended_holds += counted.ended_holds;
             return Ok(Ok(()));

@@ -27,6 +27,7 @@ use crate::{
 };
 
 const SHOP: &str = "/v1/shop?read=linearizable";
+const ANY_ITEM: &str = "/v1/items?limit=1&on_sale=any&read=linearizable";
 /// The most rows that an import names for one reason. A preview names all.
 const MAX_NAMED: usize = 100;
 
@@ -185,10 +186,15 @@ impl File {
         let currency =
             if sheet.has_prices() || sheet.has_currency() || args.preview { currency(store).await? } else { None };
         let (columns, mut entries) = (sheet.columns(), entries(source, sheet, Pricing::Store(currency))?);
+        (entries.accepts_shortage, entries.ends_holds) = (args.count.accept_shortage, args.count.end_holds);
         let mut new_locations = Vec::new();
         if entries.has_locations() {
             entries.notes.clear();
-            for location in entries.place(&known)? {
+            let mut main = entries.closed_main(&known);
+            if main.is_some() && !store.read::<ItemPage>(StoreRequest::get(ANY_ITEM)).await?.items.is_empty() {
+                main = None;
+            }
+            for location in entries.place_with(&known, main)? {
                 source.tell(&[words::note_of_location(&location)]);
                 new_locations.push((&location).into());
             }

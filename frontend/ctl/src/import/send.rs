@@ -24,7 +24,7 @@ use crate::{
     advice,
     http::{RequestError, Store, StoreRequest},
     problem::Problem,
-    stock,
+    stock, warnings,
 };
 
 /// Items that are compared at the same time.
@@ -131,6 +131,7 @@ async fn send_whole(
     }
     match result {
         Ok(answer) => {
+            warnings::print(&answer);
             // The batch was done, but its result cannot be read.
             answer.json().map_err(|_| NotDone::Unknown("the response has an unknown form".to_owned()))
         }

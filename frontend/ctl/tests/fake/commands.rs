@@ -60,7 +60,7 @@ fn json_output_has_the_member_names_of_http() {
     let shown = ctl(&store, &["show", "1", "-o", "json"]).expect(0);
     assert_eq!(
         shown.out,
-        "{\"item_number\":1,\"title\":\"Title 1\",\"topic\":\"t\",\"cost\":5,\"quantity\":100,\"revision\":10,\"held\":0,\"on_hand\":100}\n"
+        "{\"item_number\":1,\"title\":\"Title 1\",\"topic\":\"t\",\"cost\":5,\"quantity\":100,\"revision\":10,\"held\":0,\"on_hand\":100,\"sellable\":100}\n"
     );
     let set = ctl(&store, &["set-cost", "1", "7", "-o", "json"]).expect(0).json();
     assert_eq!(set[0]["cost"], 7);

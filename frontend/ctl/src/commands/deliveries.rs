@@ -1,0 +1,47 @@
+//! `add-stock`: deliveries, removals and promises.
+
+use catalog_model::v2::MAIN;
+use http_api::json::{Item, ItemChange};
+
+use super::{Tools, body, items};
+use crate::{cli::AddStock, failure::Failure, http::StoreRequest, prompt, stock};
+
+pub async fn add_stock(tools: &mut Tools, args: AddStock) -> Result<(), Failure> {
+    let key = args.key.get();
+    let item_number = tools.number_to_change(&args.item, &key).await?;
+    let is_open = args.arrived.is_none() && !args.promised && args.delta > 0;
+    let arrived = if is_open && prompt::can_ask() {
+        ask_about_promised(tools, item_number, args.location.as_deref().unwrap_or(MAIN)).await?
+    } else {
+        args.arrived
+    };
+    let change = ItemChange {
+        add_quantity: Some(args.delta.into()),
+        location: args.location,
+        promised: args.promised.then_some(true),
+        arrived,
+        accept_shortage: args.accept_shortage.then_some(true),
+        reason: args.why.reason,
+        ..ItemChange::default()
+    };
+    let request = StoreRequest::patch(format!("/v1/items/{item_number}"), body(&change), &key.text);
+    let mut item: Item = items::write(tools, request, &key).await?.json()?;
+    items::warn_if_untracked(&item);
+    // The quantity alone does not show what these have done. A token may lack the right to read more.
+    if (args.promised || arrived.is_some())
+        && let Ok(Some(now)) = stock::read(&tools.store, item_number).await
+    {
+        item = stock::merge(item, &now);
+    }
+    items::print(tools, &item).await
+}
+
+/// `None` if nothing is promised there, as far as the stock can be read.
+async fn ask_about_promised(tools: &mut Tools, item_number: u64, location: &str) -> Result<Option<bool>, Failure> {
+    let Ok(Some(stock)) = stock::read(&tools.store, item_number).await else { return Ok(None) };
+    let there = stock.locations.iter().find(|there| there.location == location);
+    let Some(units) = there.map_or(stock.promised, |there| there.promised) else { return Ok(None) };
+    let answer = prompt::yes_or_no(format_args!("{units} are promised: is this delivery of those?"))?;
+    tools.arguments.extend(["--arrived", if answer { "yes" } else { "no" }].map(Into::into));
+    Ok(Some(answer))
+}

@@ -1,0 +1,34 @@
+//! Prints what the store has presumed about a write.
+
+use http_api::json::StockWarning;
+use serde::Deserialize;
+
+use crate::{http::Answer, output::warn};
+
+/// The commands have their own words for these, because servers of earlier releases do not send them.
+const TOLD_BY_COMMANDS: [&str; 2] = ["count-unclear", "cancellation-unclear"];
+
+/// The store's advice names fields of requests.
+const OPTIONS: [(&str, &str); 4] = [
+    ("send arrived", "give --arrived"),
+    ("send unshipped", "give --shipped or --unshipped"),
+    ("send accept_shortage", "give --accept-shortage"),
+    ("with add_quantity", "with catalogctl add-stock"),
+];
+
+#[derive(Deserialize)]
+struct Warned {
+    warnings: Vec<StockWarning>,
+}
+
+pub fn print(answer: &Answer) {
+    let warnings = answer.json::<Warned>().map(|body| body.warnings).unwrap_or_default();
+    for warning in warnings.iter().filter(|warning| !TOLD_BY_COMMANDS.contains(&&*warning.code)) {
+        warn(with_options(&warning.detail));
+    }
+}
+
+/// A sentence of the store, with the options of this program.
+pub fn with_options(detail: &str) -> String {
+    OPTIONS.iter().fold(detail.to_owned(), |text, (field, option)| text.replace(field, option))
+}
