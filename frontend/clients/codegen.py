@@ -27,11 +27,13 @@ RENAMED = {"Cancelled": "CancelResult"}  # `Cancelled` is an error.
 ITEM_EXTRAS = ["tracked", "on_sale", "in_stock"]  # The libraries set these in every item.
 BODIES = "Cancellation ItemChange LocationChange NewItem NewReturn NewShipment ShopChange StockCount".split()
 BODIES += "ImportRow NewLine NewReallocation OrderBatchEntry ReturnLine StockRow NewWebhook WebhookChange".split()
+BODIES += ["ReportLine"]
 # Bodies without the member that a method takes by position.
 OPTIONS = {
     "HoldOptions": ("NewHold", "lines"),
     "ImportOptions": ("ImportBatch", "items"),
     "OrderOptions": ("NewOrder", "lines"),
+    "ReportOptions": ("OrderReport", "lines"),
     "StockOptions": ("StockBatch", "counts"),
     "TransferOptions": ("NewTransfer", "lines"),
 }
@@ -114,7 +116,7 @@ class Types:
     def field(self, name: str, schema: Json) -> str:
         if self.is_result:
             return self.spell(schema)
-        more = {"opens_at": "date", "idempotency_key": "uuid", "replaces": "uuid"}.get(name)
+        more = {"opens_at": "date", "sold_at": "date", "idempotency_key": "uuid", "replaces": "uuid"}.get(name)
         spelt = self.spell({"oneOf": [{"type": more}, schema]} if more else schema).replace("string | string", "string")
         return re.sub(r" \| (None|null)$", "", spelt) if name in BODY_SELECTORS else spelt
 

@@ -52,6 +52,22 @@ const silent = new Store([url, url], {
 equal(await errorOf(silent.orders.create(lines, { key: "hedged", signal: both.signal })), "OutcomeUnknown");
 equal(sent.map((request) => request.signal?.aborted).join(), "true,true");
 
+// Next.js leaves prerendering by an error of `fetch`.
+const [bailout, reset] = [Object.assign(new Error("dynamic"), { digest: "DYNAMIC_SERVER_USAGE" }), new Error("reset")];
+/** @param {Error[]} errors of the attempts; the last one repeats */
+const failing = (errors, timeout = 60) => new Store(url, { timeout, fetch: () => Promise.reject(errors.length > 1 ? errors.shift() : errors[0]) });
+/** @param {Promise<unknown>} call @returns {Promise<any>} */
+const thrown = (call) => call.catch((error) => error);
+equal(await thrown(failing([bailout, reset], 1).items.get(7)), bailout);
+equal(await thrown(failing([bailout, reset], 1).items.watch().next()), bailout);
+equal(await thrown(failing([bailout, reset], 1).orders.create(lines, { key: "prerendered" })), bailout);
+const doubt = await thrown(failing([reset, bailout]).orders.create(lines, { key: "prerendered" }));
+equal(doubt.name, "OutcomeUnknown");
+equal(doubt.cause, bailout);
+equal((await thrown(failing([reset], 0.01).items.get(7))).cause, reset);
+equal((await thrown(failing([reset], 0.01).orders.cancel("reset"))).cause, reset);
+equal(await errorOf(store.channels.get("etsy", 2 ** 53)), "TypeError");
+
 // The policy of hedges, on the test's clock.
 const waiting = { index: 0, began: 0, halfway: 10 };
 /** @type {(hedging: Hedging, times: number[], facts?: object) => string} How many of 100 waiting calls may hedge at each time. */

@@ -10,7 +10,7 @@ use python::{file, has, python_path};
 use tests::{Options, TestCluster};
 use tokio::process::Command;
 
-const SCENARIOS: [&str; 3] = ["scenarios_faults", "scenarios_routes", "scenarios_reads"];
+const SCENARIOS: [&str; 4] = ["scenarios_faults", "scenarios_routes", "scenarios_reads", "scenarios_channels"];
 const NAMES: &str = "tests/released-api/names.py";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

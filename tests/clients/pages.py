@@ -41,6 +41,8 @@ class Pages(unittest.TestCase):
         cursor = update_copy(session.globs["cursor"])
         restore()
         update_copy(cursor)
+        for item in session.globs["copy"].values():
+            del item["sellable"]  # A plain list lacks it.
         self.assertEqual(session.globs["copy"], {item.item_number: item for item in store.items.list(on_sale="any")})
         self.assertEqual([item.quantity for item in session.globs["copy"].values() if item.sku], [11])
 

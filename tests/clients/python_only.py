@@ -63,6 +63,17 @@ class Python(unittest.TestCase):
         body, secret = bytearray(b'{"type":"item.changed","data":{"item_number":1,"withdrawn":true}}'), "whsec_AAAA"
         self.assertIsInstance(verify_webhook(body, sign_webhook(body, secret), secret)[0].data, types.WithdrawnItem)
 
+    def test_a_channels_order_and_its_events_have_types(self) -> None:
+        sold_at = datetime(2020, 1, 1, tzinfo=timezone.utc)
+        order = self.store.channels.report("till", self.sku, [{"quantity": 1, "sku": "?"}], version=1, sold_at=sold_at)
+        assert order.reported
+        self.assertTrue(order.reported.lines[0].unmatched)
+        self.assertIn("2020-01-01T00:00:00", order.reported.sold_at or "")
+        for name, kind in [("order.reported", "Order"), ("stock.owed", "Journal"), ("stock.promised", "Journal")]:
+            body, secret = json.dumps({"type": name, "data": {}}), "whsec_AAAA"
+            [event] = verify_webhook(body, sign_webhook(body, secret), secret)
+            self.assertEqual(type(event).__name__, f"{kind}Event")
+
     def test_the_callers_http_client_is_used_and_left_open(self) -> None:
         hook = mock.Mock()
         with httpx.Client(verify=ssl.create_default_context(cafile=cluster.CA), trust_env=False) as own:

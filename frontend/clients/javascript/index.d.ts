@@ -108,6 +108,14 @@ export class Store {
     cancelShipment(id: string, shipment: number, options?: { reason?: string } & Key): Promise<T.Order>;
     /** Has the location `to` ship `lines`, or all that is left. */
     reallocate(id: string, options: T.NewReallocation & Key): Promise<T.Order>;
+    /** Removes `customer` and `note` from one order or hold. Safe to repeat. */
+    erase(id: string, options?: CallOptions): Promise<void>;
+  };
+
+  channels: {
+    /** Says how a channel's order looks now, and returns its newest version. Safe to repeat, in any order. */
+    report(channel: string, number: string | number | bigint, lines: T.ReportLine[], options: T.ReportOptions & CallOptions): Promise<T.Order>;
+    get(channel: string, number: string | number | bigint, options?: Read): Promise<T.Order>;
   };
 
   holds: {

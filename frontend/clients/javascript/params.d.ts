@@ -29,6 +29,7 @@ export interface HoldOptions {
   locations?: Array<string>;
   split?: boolean | null;
   reference?: string | null;
+  channel?: string | null;
 }
 
 export interface ImportOptions {
@@ -64,6 +65,9 @@ export interface ItemChange {
   reason?: string | null;
   if_unchanged?: ItemValues | null;
   location?: string;
+  promised?: boolean | null;
+  arrived?: boolean | null;
+  accept_shortage?: boolean | null;
   sku?: string | null;
   barcode?: string | null;
   product?: string | null;
@@ -94,6 +98,8 @@ export interface ItemFilter {
   match?: "prefix" | "fuzzy";
   sort?: "title" | "-title" | "cost" | "-cost" | "quantity" | "-quantity" | "relevance";
   in_stock?: boolean;
+  owed?: boolean;
+  promised?: boolean;
   min_revision?: number | null;
 }
 
@@ -125,6 +131,7 @@ export interface JournalFilter {
   to?: string | Date;
   zone?: string;
   location?: string;
+  channel?: string;
   min_revision?: number | null;
 }
 
@@ -176,12 +183,14 @@ export interface NewReturn {
   reason?: string | null;
   location?: string;
   unshipped?: boolean | null;
+  if_returned?: number | null;
 }
 
 export interface NewShipment {
   lines?: Array<ReturnLine>;
   location?: string;
   reference?: string | null;
+  from?: string;
 }
 
 export interface NewWebhook {
@@ -201,6 +210,7 @@ export interface OrderBatchEntry {
   split?: boolean | null;
   shipped?: boolean | null;
   reference?: string | null;
+  channel?: string | null;
 }
 
 export interface OrderFilter {
@@ -219,6 +229,8 @@ export interface OrderFilter {
   reference?: string;
   id_suffix?: string;
   shipment_reference?: string;
+  channel?: string;
+  unmatched?: boolean;
   min_revision?: number | null;
 }
 
@@ -229,6 +241,27 @@ export interface OrderOptions {
   split?: boolean | null;
   shipped?: boolean | null;
   reference?: string | null;
+  channel?: string | null;
+}
+
+export interface ReportLine {
+  item_number?: number | null;
+  sku?: string | null;
+  source_id?: string | null;
+  title?: string | null;
+  quantity: number;
+  unit_cost?: number | null;
+  shipped?: number | null;
+  returned?: number | null;
+}
+
+export interface ReportOptions {
+  version: number;
+  cancelled?: boolean | null;
+  customer?: string | null;
+  locations?: Array<string>;
+  sold_at?: Date | string | null;
+  currency?: string | null;
 }
 
 export interface ReturnLine {
@@ -246,6 +279,7 @@ export interface SalesFilter {
   offset?: number;
   read?: "linearizable";
   currency?: string;
+  channel?: string;
   min_revision?: number | null;
 }
 
@@ -266,11 +300,13 @@ export interface StockCount {
   end_holds?: boolean | null;
   reason?: string | null;
   without_committed?: boolean | null;
+  accept_shortage?: boolean | null;
 }
 
 export interface StockOptions {
   end_holds?: boolean | null;
   reason?: string | null;
+  accept_shortage?: boolean | null;
 }
 
 export interface StockRow {
@@ -283,6 +319,8 @@ export interface StockRow {
   if_on_hand?: number | null;
   add_quantity?: number | null;
   without_committed?: boolean | null;
+  promised?: boolean | null;
+  arrived?: boolean | null;
 }
 
 export interface SummaryFilter {
@@ -293,6 +331,8 @@ export interface SummaryFilter {
   on_sale?: boolean | "any";
   max_quantity?: number;
   in_stock?: boolean;
+  owed?: boolean;
+  promised?: boolean;
   location?: string;
   read?: "linearizable";
   min_revision?: number | null;

@@ -9,10 +9,12 @@ export class AlreadyWaiting extends Refused {}
 export class BadRequest extends Refused {}
 export class BelowCommitted extends Refused {}
 export class BelowHeld extends Refused {}
+export class BelowPromised extends Refused {}
 export class BelowZero extends Refused {}
 export class CancellationUnclear extends Refused {}
 export class Cancelled extends Refused {}
 export class CannotFill extends Refused {}
+export class CannotPromise extends Refused {}
 export class ChangedSince extends Refused {}
 export class CodeUsed extends Refused {}
 export class Compacted extends Refused {}
@@ -20,6 +22,7 @@ export class ContentTooLarge extends Refused {}
 export class CountUnclear extends Refused {}
 export class CursorGone extends Refused {}
 export class CustomerNeeded extends Refused {}
+export class DeliveryUnclear extends Refused {}
 export class EditConflict extends Refused {}
 export class Expired extends Refused {}
 export class FetchedAhead extends Refused {}
@@ -43,12 +46,15 @@ export class NoSuchWebhook extends Refused {}
 export class NotBought extends Refused {}
 export class NotFound extends Refused {}
 export class NotOnSale extends Refused {}
+export class NotOnShelf extends Refused {}
 export class NotOpen extends Refused {}
 export class NotPermitted extends Refused {}
 export class NotServed extends Refused {}
 export class NumberTaken extends Refused {}
+export class OrderOfChannel extends Refused {}
 export class OutOfStock extends Refused { lines: NonNullable<Problem["lines"]>; }
 export class PriceChanged extends Refused {}
+export class ReturnsChanged extends Refused {}
 export class SaleRunning extends Refused {}
 export class ShipmentReturned extends Refused {}
 export class ShipmentsOff extends Refused {}
@@ -62,6 +68,8 @@ export class TooLarge extends Refused {}
 export class TooManyLocations extends Refused {}
 export class TooManyWebhooks extends Refused {}
 export class UnitsCommitted extends Refused {}
+export class UnitsPromised extends Refused {}
 export class UnsupportedMediaType extends Refused {}
 export class UpgradeRequired extends Refused {}
 export class UriTooLong extends Refused {}
+export class VersionConflict extends Refused {}

@@ -4,7 +4,7 @@ import { OutcomeUnknown, refusalOf } from "./errors.js";
 import { NoSuchHold } from "./refusals.js";
 import { hasMore } from "./transport.js";
 import { verifyWebhook } from "./webhooks.js";
-import { checked, checkedKey, itemOf, itemPath, matchesNothing, members, queryString, segment, skuGroups } from "./wire.js";
+import { channelOrderPath, checked, checkedKey, itemOf, itemPath, matchesNothing, members, named, queryString, segment, skuGroups } from "./wire.js";
 
 /** @typedef {import("./index.js").Store} Declared */
 /** @typedef {import("./types.js").Order} Order */
@@ -86,11 +86,22 @@ export function resources(http) {
       const { key, ...rest } = keyed(options);
       return http.write("POST", `/orders/${segment(id)}/returns`, members(rest), key);
     },
-    ship: async (id, { key, ...options } = {}) => http.write("POST", `/orders/${segment(id)}/shipments`, members(options), key),
+    async ship(id, options = {}) {
+      const { key, ...rest } = named(options);
+      return http.write("POST", `/orders/${segment(id)}/shipments`, members(rest), key);
+    },
     shipments: async (id, query = {}) => (await http.read(`/orders/${segment(id)}/shipments`, query)).shipments,
     updateShipment: async (id, shipment, { key, ...change }) => http.write("PATCH", shipmentPath(id, shipment), change, key),
     cancelShipment: async (id, shipment, { key, ...options } = {}) => http.write("POST", `${shipmentPath(id, shipment)}/cancel`, members(options), key),
     reallocate: async (id, { key, ...options }) => http.write("POST", `/orders/${segment(id)}/reallocations`, members(options), key),
+    erase: async (id) => void (await http.write("POST", `/orders/${segment(id)}/erase`, null, null, id)),
+  };
+
+  /** @type {Declared["channels"]} */
+  const channels = {
+    report: async (channel, number, lines, options) =>
+      http.write("PUT", channelOrderPath(channel, number), members({ ...options, lines }), null, `${channel}/${number}`),
+    get: async (channel, number, query = {}) => http.read(channelOrderPath(channel, number), query),
   };
 
   /** @type {Declared["holds"]} */
@@ -154,7 +165,7 @@ export function resources(http) {
     remove: async (id, { key } = {}) => void (await http.write("DELETE", `/webhooks/${segment(id)}`, null, key)),
   };
 
-  return { items, stock, orders, holds, journal, sales, locations, shop, customers, webhooks };
+  return { items, stock, orders, channels, holds, journal, sales, locations, shop, customers, webhooks };
 }
 
 /** @type {(order: string, shipment: number) => string} */

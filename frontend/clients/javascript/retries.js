@@ -149,8 +149,14 @@ export class Attempts {
 
   /** @param {Attempt} attempt @param {any} error from `fetch` */
   broke(attempt, error) {
+    // Next.js throws such errors to leave prerendering, and must get them back. But they must not hide that a write may have happened.
+    if (error.digest !== undefined) {
+      if (this.key && this.running.length > 1) this.mayHaveHappened = true;
+      throw this.mayHaveHappened ? this.error("fetch has ended the call", error) : error;
+    }
     const cause = error.cause ?? error;
-    this.failed(attempt, cause.message || cause.code, cause.syscall === "connect" || NEVER_SENT.test(cause.code) || NEVER_SENT_TEXT.test(cause.message));
+    const didNothing = cause.syscall === "connect" || NEVER_SENT.test(cause.code) || NEVER_SENT_TEXT.test(cause.message);
+    this.failed(attempt, cause.message || cause.code, didNothing, undefined, error);
   }
 
   /**
@@ -176,9 +182,9 @@ export class Attempts {
 
   /**
    * Plans a retry at the next front end, unless this one has asked to wait. Throws if the call is over.
-   * @param {Attempt} attempt @param {string} why @param {boolean} didNothing @param {number} [wait]
+   * @param {Attempt} attempt @param {string} why @param {boolean} didNothing @param {number} [wait] @param {Error} [cause]
    */
-  failed(attempt, why, didNothing, wait) {
+  failed(attempt, why, didNothing, wait, cause) {
     const { frontEnds, failures } = this;
     this.running = this.running.filter((other) => other !== attempt);
     if (this.key && !didNothing) this.mayHaveHappened = true;
@@ -201,7 +207,7 @@ export class Attempts {
     }
     this.due = Math.max(now() + pause, this.notBefore);
     // An attempt without time to finish could only turn "nothing was done" into "unknown".
-    if (this.refusal || this.due + FIRST_PAUSE >= this.end) this.giveUp(`${this.url(attempt)}: ${why}`);
+    if (this.refusal || this.due + FIRST_PAUSE >= this.end) this.giveUp(`${this.url(attempt)}: ${why}`, cause);
   }
 
   /** @param {Attempt} attempt */
@@ -241,20 +247,20 @@ export class Attempts {
 
   /**
    * Begins no more attempts. Throws once none is running, because until then one can still succeed.
-   * @param {string} why
+   * @param {string} why @param {Error} [cause]
    */
-  giveUp(why) {
+  giveUp(why, cause) {
     this.due = null;
     this.mayHedge = false;
     if (this.running.length > 0) return;
-    if (!this.refusal) throw this.error(`no final response within ${this.limits.timeout} s; the last attempt: ${why}`);
+    if (!this.refusal) throw this.error(`no final response within ${this.limits.timeout} s; the last attempt: ${why}`, cause);
     throw this.mayHaveHappened ? this.error(`an attempt had no answer, and another got ${this.refusal.message}`, this.refusal) : this.refusal;
   }
 
   /** @param {string} why @param {Error} [cause] */
   error(why, cause) {
     const message = `${this.what}: ${why}`;
-    const error = this.key && this.mayHaveHappened ? new OutcomeUnknown(message, this.key, cause && { cause }) : new Unavailable(message);
+    const error = this.key && this.mayHaveHappened ? new OutcomeUnknown(message, this.key, cause && { cause }) : new Unavailable(message, cause && { cause });
     return Object.assign(error, this.trace);
   }
 }

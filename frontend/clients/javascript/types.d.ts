@@ -39,6 +39,7 @@ export interface Hold {
   ticket?: number;
   currency?: string;
   reference?: string;
+  channel?: string;
 }
 
 export interface Imported {
@@ -46,6 +47,7 @@ export interface Imported {
   updated: number;
   kept: number;
   revision: number;
+  warnings?: Array<StockWarning>;
 }
 
 export interface Item {
@@ -72,6 +74,10 @@ export interface Item {
   on_shelf?: number;
   set_aside?: number;
   locations?: Array<LocationStock>;
+  owed?: number;
+  promised?: number;
+  sellable?: number | null;
+  warnings?: Array<StockWarning>;
   in_stock: boolean;
 }
 
@@ -120,10 +126,11 @@ export interface JournalEntry {
   shipment?: number;
   order_reference?: string;
   revision?: number;
+  channel?: string;
 }
 
 export interface JournalEvent {
-  type: "stock.opened" | "stock.adjusted" | "stock.counted" | "stock.transferred" | "item.added" | "item.priced" | "item.withdrawn" | "stock.set_aside" | "stock.put_on_sale" | "item.shipping_changed";
+  type: "stock.opened" | "stock.adjusted" | "stock.counted" | "stock.transferred" | "item.added" | "item.priced" | "item.withdrawn" | "stock.set_aside" | "stock.put_on_sale" | "item.shipping_changed" | "stock.owed" | "stock.promised";
   id: string;
   timestamp: string;
   data: JournalEntry;
@@ -140,6 +147,9 @@ export interface JournalLine {
   locations?: Array<ChangeAt>;
   list_cost?: number;
   requires_shipping?: boolean;
+  committed_change?: number;
+  owed_change?: number;
+  promised_change?: number;
 }
 
 export interface Location {
@@ -157,6 +167,8 @@ export interface LocationStock {
   on_hand: number;
   committed?: number;
   on_shelf?: number;
+  owed?: number;
+  promised?: number;
 }
 
 export interface Order {
@@ -177,6 +189,9 @@ export interface Order {
   references?: Array<string>;
   reference?: string;
   shipments?: Array<Shipment>;
+  channel?: string;
+  reported?: ReportedOrder;
+  warnings?: Array<StockWarning>;
 }
 
 export interface OrderEntry {
@@ -192,10 +207,11 @@ export interface OrderEntry {
   shipment?: number;
   order_reference?: string;
   revision?: number;
+  channel?: string;
 }
 
 export interface OrderEvent {
-  type: "order.placed" | "order.returned" | "order.cancelled" | "order.shipped" | "order.shipment_changed" | "order.shipment_cancelled" | "order.reallocated";
+  type: "order.placed" | "order.returned" | "order.cancelled" | "order.shipped" | "order.shipment_changed" | "order.shipment_cancelled" | "order.reallocated" | "order.reported";
   id: string;
   timestamp: string;
   data: OrderEntry;
@@ -258,12 +274,35 @@ export interface Problem {
   shipped?: number;
   on_shelf?: number;
   orders?: Array<string>;
+  promised?: number;
+  returned?: number;
+  version?: number;
 }
 
 export interface ProblemRow {
   index: number;
   item_number: number;
   why: string;
+}
+
+export interface ReportedLine {
+  item_number?: number;
+  sku?: string;
+  source_id?: string;
+  title?: string;
+  quantity: number;
+  unit_cost?: number;
+  shipped: number;
+  returned: number;
+  unmatched: boolean;
+}
+
+export interface ReportedOrder {
+  version: number;
+  lines: Array<ReportedLine>;
+  unmatched: boolean;
+  locations?: Array<string>;
+  sold_at?: string;
 }
 
 export interface RestoreEvent {
@@ -351,6 +390,9 @@ export interface Stock {
   ended_holds?: number;
   revision: number;
   warnings?: Array<StockWarning>;
+  owed?: number;
+  promised?: number;
+  sellable?: number | null;
 }
 
 export interface StockWarning {

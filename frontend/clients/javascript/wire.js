@@ -5,7 +5,7 @@ const MAX_QUERY_BYTES = 7000; // Proxies such as nginx refuse a request line of 
 // These choose what is changed or read, so a missing value must not pass for an absent argument.
 const BODY_SELECTORS = ["from", "lines", "location", "locations"];
 const FILTERS = ["barcode", "currency", "customer", "fulfilment", "id_suffix", "in_stock", "item", "kind", "max_quantity",
-  "numbers", "product", "q", "reference", "shipment_reference", "sku", "state", "to", "topic"];
+  "numbers", "product", "q", "reference", "shipment_reference", "sku", "state", "to", "topic", "channel", "owed", "promised", "unmatched"];
 
 /** Node 18 has no global `crypto`. The name is a variable, so that bundlers for other runtimes leave it alone. */
 export async function webCrypto(name = "node:crypto") {
@@ -34,9 +34,31 @@ export function itemPath(item) {
   return `/items/${item}`;
 }
 
+/**
+ * A channel chooses its numbers, so they can be any text that a URL can have as a segment.
+ * @param {string} channel @param {string | number | bigint} number
+ */
+export function channelOrderPath(channel, number) {
+  // A larger number has lost digits, and would name another order.
+  const text = typeof number === "bigint" || Number.isSafeInteger(number) ? String(number) : number;
+  if ([channel, text].some((part) => typeof part !== "string" || ["", ".", ".."].includes(part))) {
+    throw new TypeError(`a channel's order needs a code, and a number as text or a safe integer, not ${channel} and ${number}`);
+  }
+  return `/channels/${encodeURIComponent(channel)}/orders/${encodeURIComponent(text)}`;
+}
+
+/**
+ * A list or a number in place of the options would read as none, which means all lines or no filter.
+ * @type {<T>(options: T) => T}
+ */
+export function named(options) {
+  if (typeof options !== "object" || Symbol.iterator in Object(options)) throw new TypeError("options must be an object with names, such as { lines }");
+  return options;
+}
+
 /** @param {object} options */
 export function checked(options, selectors = BODY_SELECTORS) {
-  for (const [name, value] of Object.entries(options)) {
+  for (const [name, value] of Object.entries(named(options))) {
     if (value == null && selectors.includes(name)) throw new TypeError(`${name} is ${value}: give it a value, or leave it out if you mean all or the default`);
     if (["counts", "items", "orders"].includes(name) && Array.isArray(value)) value.forEach((row) => checked(row));
   }

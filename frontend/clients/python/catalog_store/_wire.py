@@ -19,6 +19,7 @@ MAX_QUERY_BYTES = 7000
 BODY_SELECTORS = {"from", "lines", "location", "locations"}
 FILTERS = {"barcode", "currency", "customer", "fulfilment", "id_suffix", "in_stock", "item", "kind", "max_quantity"}
 FILTERS |= {"numbers", "product", "q", "reference", "shipment_reference", "sku", "state", "to", "topic"}
+FILTERS |= {"channel", "owed", "promised", "unmatched"}
 
 
 def checked_key(key: Key) -> str:
@@ -36,6 +37,14 @@ def segment(key: Key) -> str:
 def item_path(item: int | str) -> str:
     """A number is an item's number, and text is its SKU."""
     return f"/items/sku:{quote(item, safe='')}" if isinstance(item, str) else f"/items/{item:d}"
+
+
+def channel_order_path(channel: str, number: str | int) -> str:
+    """A channel chooses its numbers, so they can be any text that a URL can have as a segment."""
+    parts = [channel, str(number) if type(number) is int else number]
+    if not all(isinstance(part, str) and part not in ("", ".", "..") for part in parts):
+        raise ValueError(f"a channel's order needs a code and a number, not {channel!r} and {number!r}")
+    return "/channels/{}/orders/{}".format(*(quote(str(part), safe="") for part in parts))
 
 
 def checked(options: Mapping[str, Any], selectors: set[str] = BODY_SELECTORS) -> Mapping[str, Any]:

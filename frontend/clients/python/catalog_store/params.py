@@ -39,6 +39,7 @@ class HoldOptions(TypedDict, total=False):
     locations: Sequence[str]
     split: bool | None
     reference: str | None
+    channel: str | None
 
 
 class ImportOptions(TypedDict, total=False):
@@ -74,6 +75,9 @@ class ItemChange(TypedDict, total=False):
     reason: str | None
     if_unchanged: ItemValues | None
     location: str
+    promised: bool | None
+    arrived: bool | None
+    accept_shortage: bool | None
     sku: str | None
     barcode: str | None
     product: str | None
@@ -104,6 +108,8 @@ class ItemFilter(TypedDict, total=False):
     match: Literal["prefix", "fuzzy"]
     sort: Literal["title", "-title", "cost", "-cost", "quantity", "-quantity", "relevance"]
     in_stock: bool
+    owed: bool
+    promised: bool
     min_revision: int | None
 
 
@@ -135,6 +141,7 @@ class JournalFilter(TypedDict, total=False):
     to: str | date
     zone: str
     location: str
+    channel: str
     min_revision: int | None
 
 
@@ -186,12 +193,14 @@ class NewReturn(TypedDict, total=False):
     reason: str | None
     location: str
     unshipped: bool | None
+    if_returned: int | None
 
 
 class NewShipment(TypedDict, total=False):
     lines: Sequence[ReturnLine]
     location: str
     reference: str | None
+    from_: str
 
 
 class NewWebhook(TypedDict, total=False):
@@ -211,6 +220,7 @@ class OrderBatchEntry(TypedDict, total=False):
     split: bool | None
     shipped: bool | None
     reference: str | None
+    channel: str | None
 
 
 class OrderFilter(TypedDict, total=False):
@@ -229,6 +239,8 @@ class OrderFilter(TypedDict, total=False):
     reference: str
     id_suffix: str
     shipment_reference: str
+    channel: str
+    unmatched: bool
     min_revision: int | None
 
 
@@ -239,6 +251,27 @@ class OrderOptions(TypedDict, total=False):
     split: bool | None
     shipped: bool | None
     reference: str | None
+    channel: str | None
+
+
+class ReportLine(TypedDict, total=False):
+    item_number: int | None
+    sku: str | None
+    source_id: str | None
+    title: str | None
+    quantity: Required[int]
+    unit_cost: int | None
+    shipped: int | None
+    returned: int | None
+
+
+class ReportOptions(TypedDict, total=False):
+    version: Required[int]
+    cancelled: bool | None
+    customer: str | None
+    locations: Sequence[str]
+    sold_at: date | str | None
+    currency: str | None
 
 
 class ReturnLine(TypedDict, total=False):
@@ -256,6 +289,7 @@ class SalesFilter(TypedDict, total=False):
     offset: int
     read: Literal["linearizable"]
     currency: str
+    channel: str
     min_revision: int | None
 
 
@@ -276,11 +310,13 @@ class StockCount(TypedDict, total=False):
     end_holds: bool | None
     reason: str | None
     without_committed: bool | None
+    accept_shortage: bool | None
 
 
 class StockOptions(TypedDict, total=False):
     end_holds: bool | None
     reason: str | None
+    accept_shortage: bool | None
 
 
 class StockRow(TypedDict, total=False):
@@ -293,6 +329,8 @@ class StockRow(TypedDict, total=False):
     if_on_hand: int | None
     add_quantity: int | None
     without_committed: bool | None
+    promised: bool | None
+    arrived: bool | None
 
 
 class SummaryFilter(TypedDict, total=False):
@@ -303,6 +341,8 @@ class SummaryFilter(TypedDict, total=False):
     on_sale: bool | Literal["any"]
     max_quantity: int
     in_stock: bool
+    owed: bool
+    promised: bool
     location: str
     read: Literal["linearizable"]
     min_revision: int | None

@@ -42,6 +42,7 @@ class Hold(Document):
     ticket: int | None
     currency: str | None
     reference: str | None
+    channel: str | None
 
 
 class Imported(Document):
@@ -49,6 +50,7 @@ class Imported(Document):
     updated: int
     kept: int
     revision: int
+    warnings: list[StockWarning] | None
 
 
 class Item(Document):
@@ -75,6 +77,10 @@ class Item(Document):
     on_shelf: int | None
     set_aside: int | None
     locations: list[LocationStock] | None
+    owed: int | None
+    promised: int | None
+    sellable: int | None
+    warnings: list[StockWarning] | None
     in_stock: bool
 
 
@@ -123,10 +129,11 @@ class JournalEntry(Document):
     shipment: int | None
     order_reference: str | None
     revision: int | None
+    channel: str | None
 
 
 class JournalEvent(WebhookEvent):
-    type: Literal["stock.opened", "stock.adjusted", "stock.counted", "stock.transferred", "item.added", "item.priced", "item.withdrawn", "stock.set_aside", "stock.put_on_sale", "item.shipping_changed"]  # noqa: E501
+    type: Literal["stock.opened", "stock.adjusted", "stock.counted", "stock.transferred", "item.added", "item.priced", "item.withdrawn", "stock.set_aside", "stock.put_on_sale", "item.shipping_changed", "stock.owed", "stock.promised"]  # noqa: E501
     id: str
     timestamp: str
     data: JournalEntry
@@ -143,6 +150,9 @@ class JournalLine(Document):
     locations: list[ChangeAt] | None
     list_cost: int | None
     requires_shipping: bool | None
+    committed_change: int | None
+    owed_change: int | None
+    promised_change: int | None
 
 
 class Location(Document):
@@ -160,6 +170,8 @@ class LocationStock(Document):
     on_hand: int
     committed: int | None
     on_shelf: int | None
+    owed: int | None
+    promised: int | None
 
 
 class Order(Document):
@@ -180,6 +192,9 @@ class Order(Document):
     references: list[str] | None
     reference: str | None
     shipments: list[Shipment] | None
+    channel: str | None
+    reported: ReportedOrder | None
+    warnings: list[StockWarning] | None
 
 
 class OrderEntry(Document):
@@ -195,10 +210,11 @@ class OrderEntry(Document):
     shipment: int | None
     order_reference: str | None
     revision: int | None
+    channel: str | None
 
 
 class OrderEvent(WebhookEvent):
-    type: Literal["order.placed", "order.returned", "order.cancelled", "order.shipped", "order.shipment_changed", "order.shipment_cancelled", "order.reallocated"]  # noqa: E501
+    type: Literal["order.placed", "order.returned", "order.cancelled", "order.shipped", "order.shipment_changed", "order.shipment_cancelled", "order.reallocated", "order.reported"]  # noqa: E501
     id: str
     timestamp: str
     data: OrderEntry
@@ -261,12 +277,35 @@ class Problem(Document):
     shipped: int | None
     on_shelf: int | None
     orders: list[str] | None
+    promised: int | None
+    returned: int | None
+    version: int | None
 
 
 class ProblemRow(Document):
     index: int
     item_number: float
     why: str
+
+
+class ReportedLine(Document):
+    item_number: int | None
+    sku: str | None
+    source_id: str | None
+    title: str | None
+    quantity: int
+    unit_cost: int | None
+    shipped: int
+    returned: int
+    unmatched: bool
+
+
+class ReportedOrder(Document):
+    version: int
+    lines: list[ReportedLine]
+    unmatched: bool
+    locations: list[str] | None
+    sold_at: str | None
 
 
 class RestoreEvent(WebhookEvent):
@@ -354,6 +393,9 @@ class Stock(Document):
     ended_holds: int | None
     revision: int
     warnings: list[StockWarning] | None
+    owed: int | None
+    promised: int | None
+    sellable: int | None
 
 
 class StockWarning(Document):

@@ -10,7 +10,18 @@ from .. import params, types
 from .._errors import StoreError
 from .._refusals import NoSuchHold
 from .._results import Changes, Page, batch_outcome, changes_of, item_of, placed
-from .._wire import Key, checked, checked_key, item_path, matches_nothing, members, query_string, segment, sku_groups
+from .._wire import (
+    Key,
+    channel_order_path,
+    checked,
+    checked_key,
+    item_path,
+    matches_nothing,
+    members,
+    query_string,
+    segment,
+    sku_groups,
+)
 from .transport import Transport
 
 
@@ -176,6 +187,26 @@ class Orders(Resource):
         """Has the location `to` ship `lines`, or all that is left."""
         path = f"/orders/{segment(id)}/reallocations"
         return types.Order(await self._http.write("POST", path, members(options), key))
+
+    async def erase(self, id: Key) -> None:
+        """Removes `customer` and `note` from one order or hold. Safe to repeat."""
+        await self._http.write("POST", f"/orders/{segment(id)}/erase", id=id)
+
+
+class Channels(Resource):
+    async def report(
+        self,
+        channel: str,
+        number: str | int,
+        lines: Sequence[params.ReportLine],
+        **options: Unpack[params.ReportOptions],
+    ) -> types.Order:
+        """Says how a channel's order looks now, and returns its newest version. Safe to repeat, in any order."""
+        path, body = channel_order_path(channel, number), members(options, lines=lines)
+        return types.Order(await self._http.write("PUT", path, body, id=f"{channel}/{number}"))
+
+    async def get(self, channel: str, number: str | int, **recency: Unpack[Recency]) -> types.Order:
+        return types.Order(await self._http.read(channel_order_path(channel, number), recency))
 
 
 class Holds(Resource):

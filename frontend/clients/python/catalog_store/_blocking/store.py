@@ -52,6 +52,7 @@ class Store:
         self.items = resources.Items(self._http)
         self.stock = resources.Stock(self._http)
         self.orders = resources.Orders(self._http)
+        self.channels = resources.Channels(self._http)
         self.holds = resources.Holds(self._http)
         self.journal = resources.Journal(self._http)
         self.sales = resources.Sales(self._http)
