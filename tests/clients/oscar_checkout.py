@@ -114,6 +114,15 @@ class Shop(unittest.TestCase):
         call_command("sync_store", stdout=(printed := io.StringIO()))
         return printed.getvalue()
 
+    def change_item(self, **change: Any) -> None:
+        self.assertIn("revision", cluster.send("PATCH", f"/v1/items/{self.item['item_number']}", change))
+
+    def synced_figure(self) -> int:
+        for url in cluster.URLS:
+            cluster.send("GET", "/v1/shop?read=linearizable", url=url)
+        self.sync()
+        return int(self.product.stockrecords.get().num_in_stock)
+
 
 class Checkout(Shop):
     def test_a_checkout_sells_once_if_each_write_is_hedged(self) -> None:
@@ -238,6 +247,46 @@ class Checkout(Shop):
         self.set_status(order, "Cancelled")
         self.assert_stock(3)
         self.assertIn("place a new order", self.set_status(order, "Pending"))
+
+    def test_a_cancellation_does_not_restock_what_the_store_has_shipped(self) -> None:
+        self.addCleanup(cluster.send, "PATCH", "/v1/shop", {"strict_stock": False})
+        for is_strict, in_oscar, in_store in [(False, 0, 1), (True, 0, 1), (True, 1, 1)]:
+            cluster.send("PATCH", "/v1/shop", {"strict_stock": is_strict})
+            self.sell(2 + in_oscar)
+            order = self.bought(self.at_preview(2 + in_oscar))
+            if in_oscar:
+                self.ship(order, in_oscar)
+            parcel = {"lines": [{"sku": self.item["sku"], "quantity": in_store}]}
+            cluster.send("POST", f"/v1/orders/{self.in_store(order)[0]['id']}/shipments", parcel)
+            self.set_status(order, "Cancelled")
+            self.sync()
+            self.assert_stock(1)
+            self.assertIn("place a new order", self.set_status(order, "Pending"))
+
+    def test_a_cancellation_restocks_what_needs_no_shipping(self) -> None:
+        self.sell(1)
+        self.change_item(requires_shipping=False)
+        self.set_status(self.bought(self.at_preview()), "Cancelled")
+        self.assert_stock(1)
+
+    def test_a_preorder_that_oscar_ships_early_is_sent_after_the_delivery(self) -> None:
+        self.sell(0)
+        self.change_item(add_quantity=3, promised=True)
+        self.assertEqual(self.synced_figure(), 3)
+        order = self.bought(self.at_preview(2))
+        with self.assertLogs(level="ERROR"):
+            self.ship(order, 2)
+            self.assertRaises(CommandError, self.sync)
+        self.change_item(add_quantity=3, arrived=True)
+        self.assertEqual(self.synced_figure(), 1)
+        self.assert_stock(1)
+
+    def test_the_copied_figure_leaves_out_what_another_location_owes(self) -> None:
+        self.sell(3)
+        cluster.send("PUT", "/v1/locations/stall", {})
+        report = {"version": 1, "lines": [{"sku": self.item["sku"], "quantity": 2}], "locations": ["stall"]}
+        cluster.send("PUT", "/v1/channels/market/orders/1", report)
+        self.assertEqual((cluster.stock(self.item)["owed"], self.synced_figure()), (2, 1))
 
     def test_the_store_records_the_price_after_a_discount(self) -> None:
         self.sell(2)

@@ -4,7 +4,7 @@ from collections.abc import Iterable
 
 from oscar.core.loading import get_model
 
-from catalog_store import Changes, CursorGone
+from catalog_store import Changes, CursorGone, types
 
 from .conf import store
 from .models import FeedPosition
@@ -24,10 +24,15 @@ def is_restored() -> bool:
     return False
 
 
+def _for_sale(item: types.Item) -> int:
+    """`quantity` includes units that another location owes. A store of an earlier release has only that."""
+    return item.quantity if item.sellable is None else item.sellable
+
+
 def copy(pages: Iterable[Changes]) -> None:
     records = get_model("partner", "StockRecord").objects
     for page in pages:
-        available = {item.sku: item.quantity for item in page.items if item.sku and item.tracked}
+        available = {item.sku: _for_sale(item) for item in page.items if item.sku and item.tracked}
         for record in records.filter(partner_sku__in=list(available)):
             # Oscar subtracts what it has allocated to orders from before the app. A database may ignore case.
             quantity = available.get(record.partner_sku)

@@ -16,6 +16,8 @@ if TYPE_CHECKING:
 else:
     Base = object
 
+SHIPPED = "some of this order was shipped: place a new order for the rest"
+
 
 class CannotReopen(PaymentError):
     """A `PaymentError`, because that is what all of the dashboard's views show to the staff."""
@@ -62,10 +64,12 @@ class EventHandlerMixin(Base):
 def _hold_again(order: Any, old: Attempt) -> Attempt:
     """A cancelled key stays cancelled, and its units may have been sold since."""
     if sales.shipped_units(order):
-        raise CannotReopen("some of this order was shipped: place a new order for the rest")
+        raise CannotReopen(SHIPPED)
     if why := sales.sync(order.number):
         raise CannotReopen(f"the store does not have the cancellation yet: {why}")
     try:
+        if sales.has_parcels(old):
+            raise CannotReopen(SHIPPED)
         new = sales.hold(order.number, sales.ordered_lines(order, old), order.currency, order.user)
     except StoreError as error:
         sales.abandon(order.number)

@@ -16,7 +16,7 @@ from typing import Any, NamedTuple
 from django.db import transaction
 from oscar.core.loading import get_model
 
-from catalog_store import Cancelled, NoSuchHold, Refused, StoreError, params, types
+from catalog_store import Cancelled, NoSuchHold, NoSuchOrder, NotOnShelf, Refused, StoreError, params, types
 
 from . import feed
 from .conf import setting, store
@@ -127,6 +127,15 @@ def shipped_units(order: Any) -> Counter[str]:
     return +units
 
 
+def has_parcels(attempt: Attempt) -> bool:
+    """Whether the store has a shipment of an order that stands. Its packers do not tell Oscar."""
+    try:
+        sold = store().orders.get(attempt.key, read="linearizable")
+    except NoSuchOrder:
+        return False
+    return sold.state != "cancelled" and any(not parcel.cancelled for parcel in sold.shipments or [])
+
+
 def _buy(attempt: Attempt, order: Any) -> types.Order:
     """Buys the hold, or places the order again if a restore has lost it."""
     try:
@@ -154,7 +163,7 @@ def _send(attempt: Attempt, order: Any) -> None:
     """Compares states, and so can be repeated from any point."""
     key, units = str(attempt.key), Counter[str](attempt.units)
     shipped, is_cancelled = shipped_units(order) & units, order.status in setting("CANCELLED_STATUSES")
-    if is_cancelled and not shipped:
+    if is_cancelled and not shipped and not has_parcels(attempt):
         store().orders.cancel(key)
         return
     sold = _buy(attempt, order)
@@ -164,12 +173,27 @@ def _send(attempt: Attempt, order: Any) -> None:
         if parcel := shipped - known:
             # The same state gives the same key, so a shipment that is still on its way counts once.
             # A shipment that was cancelled in the store has used its key.
-            state = hashlib.sha256(json.dumps(known, sort_keys=True).encode()).hexdigest()[:16]
+            state = _digest(known)
             state += "".join([f".{one.id}" for one in sold.shipments or [] if one.cancelled][-1:])
-            store().orders.ship(key, lines=_lines(parcel), key=f"{key}.shipment.{state}")
-    if is_cancelled and (rest := units - shipped):
-        # A cancellation would put the shipped units back into stock too.
-        store().orders.take_back(key, lines=_lines(rest), unshipped=bool(sold.fulfilment) or None, key=f"{key}.rest")
+            sold = _ship(key, parcel, f"{key}.shipment.{state}")
+    # A cancellation would put the shipped units back into stock too.
+    if is_cancelled and sold.to_ship:
+        store().orders.take_back(key, unshipped=True, key=f"{key}.rest.{_digest([sold.to_ship, sold.returned])}")
+    elif is_cancelled and not sold.fulfilment and (rest := units - shipped):
+        store().orders.take_back(key, lines=_lines(rest), key=f"{key}.rest")
+
+
+def _ship(order: str, parcel: Counter[str], key: str) -> types.Order:
+    try:
+        return store().orders.ship(order, lines=_lines(parcel), key=key)
+    except NotOnShelf:
+        # A refused key stays refused, so each delivery of promised or owed units gives a new one.
+        missing = [(stock.owed, stock.promised) for stock in map(store().stock.get, sorted(parcel))]
+        return store().orders.ship(order, lines=_lines(parcel), key=f"{key}.{_digest(missing)}")
+
+
+def _digest(state: object) -> str:
+    return hashlib.sha256(json.dumps(state, sort_keys=True).encode()).hexdigest()[:16]
 
 
 def _lines(units: Counter[str]) -> list[params.ReturnLine]:
