@@ -3,6 +3,7 @@
 import { h } from "../dom.js";
 import { askForToken, authorization, signIn, signOut } from "../token.js";
 import { Problem, get } from "./requests.js";
+import { forgetWarnings } from "./warnings.js";
 import { button } from "./widgets.js";
 import { forgetUnconfirmed } from "./writes.js";
 
@@ -31,6 +32,7 @@ export async function loadAccess(signal) {
 export function account() {
   const leave = () => {
     forgetUnconfirmed();
+    forgetWarnings();
     signOut();
   };
   const content = access.name ? [h("p", {}, "Signed in as ", h("b", {}, access.name)), button("Sign out", leave)] : [button("Sign in", signIn)];

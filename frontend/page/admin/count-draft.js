@@ -3,10 +3,9 @@
 import { count, h, many } from "../dom.js";
 import { fullTitle } from "../variants.js";
 import { openForm } from "./dialogs.js";
-import { invalid, reasonField, valuesOf } from "./fields.js";
+import { MAX_UNITS, invalid, reasonField, shortageField, valuesOf } from "./fields.js";
 import { parseAmount, signed } from "./format.js";
 import { getItems } from "./item-search.js";
-import { MAX_UNITS } from "./stock.js";
 import { muted, table } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
@@ -42,6 +41,13 @@ export function difference(row) {
 /** @type {(row: Count) => string} */
 const nameOf = ({ item, location }) => `“${fullTitle(item)}”${location ? ` at ${location.name}` : ""}`;
 
+/** @type {(row: Count) => number} The sold and held units that a count does not find, beyond those that are owed already. */
+function shortfall(row) {
+  const stock = row.location ? row.item.locations?.find(({ location }) => location === row.location?.code) : row.item;
+  const { held = 0, committed = 0, promised = 0, owed = 0 } = stock ?? {};
+  return held + committed - promised - (memberOf(row.item) === "on_shelf" ? owed : 0) - (counted(row) ?? Infinity);
+}
+
 /** @type {(rows: Count[]) => HTMLElement} */
 const reviewTable = (rows) => table("Counts to save", [
   ["Item", ({ item, location }) => [fullTitle(item), location && h("div", {}, muted(location.name))], "text"],
@@ -72,7 +78,8 @@ async function catchUp(rows) {
 /** @param {() => void} onSaved */
 export function reviewCounts(onSaved) {
   const rows = () => [...draft.values()];
-  const fields = [reasonField("year-end count")];
+  const shortage = shortageField();
+  const fields = [reasonField("year-end count"), shortage];
   const preview = h("div", { class: "count-review" }, reviewTable(rows()));
   openForm({
     title: "Save these counts?",
@@ -92,11 +99,15 @@ export function reviewCounts(onSaved) {
     onDone: onSaved,
     explain: async ({ code, facts }) => {
       const row = rows().find(({ item, location }) => item.item_number === facts.item_number && (!facts.location || !location || facts.location === location.code));
-      if (row && (code === "below-held" || code === "below-committed")) {
-        return `Nothing was saved: more units of ${nameOf(row)} are held or still to ship than you counted. Count those too, or clear this row and count it on the item’s page.`;
-      }
       const changes = await catchUp(rows()).catch(() => []);
       preview.replaceChildren(reviewTable(rows()));
+      if (row && (code === "below-held" || code === "below-committed")) {
+        // The consent covers the whole batch, so every short row is named, and not only the one that was refused.
+        const short = rows().filter((one) => one === row || shortfall(one) > 0).map((one) => `${nameOf(one)}${shortfall(one) > 0 ? ` (${count(shortfall(one))} missing)` : ""}`);
+        shortage.ask();
+        const advice = "Count those too, or record the missing units as owed.";
+        return [`Nothing was saved: more units of ${short.join(", ")} are held or still to ship than you counted.`, ...changes, advice].join(" ");
+      }
       return changes.length ? `Nothing was saved. ${changes.join(" ")} Check these, then save again.` : undefined;
     },
   });

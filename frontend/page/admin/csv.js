@@ -5,7 +5,7 @@ import { currency } from "../settings.js";
 import { closeDialog, openDialog } from "./dialogs.js";
 import { saveCsv } from "./files.js";
 import { daysAgo, decimal, localTime } from "./format.js";
-import { linesOf, unitsIn } from "./purchases.js";
+import { pricedLinesOf, unitsIn } from "./purchases.js";
 import { Problem, get, retrying } from "./requests.js";
 import { actions, button, toast } from "./widgets.js";
 
@@ -25,12 +25,15 @@ const textCell = (text = "") => text && `"${text.replace(/(^|[;\t\r\n])(?=[\s"]*
 function rowsOf(order) {
   const { code, decimals } = currency(order.currency);
   const day = localTime(new Date(order.time)).slice(0, 10);
-  return linesOf(order).map((line) => `${[
+  const lines = pricedLinesOf(order);
+  const toShip = (/** @type {(typeof lines)[number]} */ line) =>
+    (line === lines.find((one) => one.item_number === line.item_number) ? unitsIn(order.to_ship, line.item_number) : 0);
+  return lines.map((line) => `${[
     order.id, order.time, order.state, textCell(order.customer), textCell(order.note),
     line.item_number, textCell(line.sku), textCell(line.title), line.quantity, line.returned,
     decimal(line.unit_cost, decimals), decimal(BigInt(line.unit_cost) * BigInt(line.quantity), decimals), code,
     textCell(Object.entries(line.options ?? {}).map(([name, value]) => `${name}: ${value}`).join(", ")), day,
-    order.to_ship ? unitsIn(order.to_ship, line.item_number) : "",
+    order.to_ship ? toShip(line) : "",
     textCell(order.reference), line.list_cost === undefined ? "" : decimal(line.list_cost, decimals),
   ].join(",")}\r\n`);
 }

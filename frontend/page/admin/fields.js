@@ -18,6 +18,9 @@ import { button } from "./widgets.js";
 /** The store's limits, in bytes of UTF-8. */
 export const MAX_BYTES = { title: 1024, topic: 256, identifier: 255, options: 512, attributes: 4096 };
 
+/** Keeps a barcode that is scanned into the wrong field from becoming a quantity. */
+export const MAX_UNITS = 9_999_999;
+
 /** @type {(text: string) => number} */
 const bytesOf = (text) => new TextEncoder().encode(text).length;
 
@@ -85,6 +88,23 @@ export const reasonField = (example) =>
 /** @type {(name: string, label: string, checked: boolean, hint?: string) => Field} */
 export const checkField = (name, label, checked, hint) =>
   field(name, label, { type: "checkbox", checked, hint }, (_, input) => input.checked, (value) => (value ? "on" : "off"));
+
+/** @returns {Field & {ask: () => void, dependsOn: (fields: Field[]) => void}} Hidden until the store has found a shortage. */
+export function shortageField() {
+  const box = checkField("accept_shortage", "Record the missing units as owed", false, "Their orders and holds stay, and the next units that become free go to them.");
+  box.element.hidden = true;
+  const withdraw = () => {
+    box.element.hidden = true;
+    box.element.querySelectorAll("input").forEach((input) => (input.checked = false));
+  };
+  return {
+    ...box,
+    read: () => box.read() || null,
+    ask: () => (box.element.hidden = false),
+    // The consent is to one shortage, and not to whatever is typed next.
+    dependsOn: (fields) => fields.filter(({ element }) => element.querySelector("select, [inputmode=numeric]")).forEach(({ element }) => element.addEventListener("input", withdraw)),
+  };
+}
 
 /** @type {(name: string, label: string, options: {value?: number, min?: number, max?: number, required?: boolean, hint?: string}) => Field} */
 export const unitsField = (name, label, { min = 0, max = Infinity, ...attributes }) =>

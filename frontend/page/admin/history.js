@@ -11,7 +11,8 @@ import { card, link, muted, table } from "./widgets.js";
 /** @typedef {import("./types.js").Movement} Movement */
 
 const ROWS = 20;
-const KINDS = [["", "Everything"], ["order", "Orders"], ["return,cancel", "Returns"], ["opening,added,adjustment,count", "Stock changes"], ["price", "Prices"]];
+const KINDS = [["", "Everything"], ["order", "Orders"], ["return,cancel", "Returns"], ["opening,added,adjustment,count", "Stock changes"], ["price", "Prices"],
+  ["owed,promised", "Owed and promised"]];
 
 /** @type {Record<string, (line: Movement) => string>} */
 const EVENTS = {
@@ -31,8 +32,24 @@ const EVENTS = {
   reallocation: ({ quantity }) => `${count(quantity)} to ship from another location`,
   "set-aside": ({ quantity }) => `Set aside ${count(quantity)}`,
   "put-on-sale": ({ quantity }) => `Made ${count(quantity)} available`,
+  owed: ({ quantity, owed_change = 0, on_hand_change }) => `${count(quantity)} ${owed_change > 0 ? "sold and not there" : on_hand_change ? "given to waiting orders" : "no longer owed"}`,
+  promised: ({ quantity, promised_change = 0, on_hand_change }) =>
+    (promised_change > 0 ? `Promised ${count(quantity)}` : `${count(quantity)} promised: ${on_hand_change ? "taken back" : "arrived or taken back"}`),
+  "channel-order": () => "Order reported",
   "item-shipping": ({ requires_shipping }) => (requires_shipping ? "Needs shipping" : "Needs no shipping"),
 };
+
+/** @type {[keyof import("./types.js").Changes, string][]} */
+const CHANGES = [["committed_change", "to ship"], ["owed_change", "owed"], ["promised_change", "promised"]];
+
+/** @type {(entry: Entry, number: number) => import("./types.js").Child[]} That of the units on hand, and below it the others. */
+function changes(entry, number) {
+  const lines = entry.lines.filter((line) => line.item_number === number);
+  return [signed(movementOf(entry, number).on_hand_change), ...CHANGES.map(([member, name]) => {
+    const change = lines.reduce((sum, line) => sum + (line[member] ?? 0), 0);
+    return change !== 0 && h("div", { class: "hint" }, `${signed(change)} ${name}`);
+  })];
+}
 
 /** @type {(line: Movement) => string} " (main −2, berlin +2)" */
 function places({ locations = [] }) {
@@ -49,7 +66,7 @@ const movementOf = (entry, number) => entry.lines.filter((line) => line.item_num
 export function historyCard(page, number) {
   const event = (/** @type {Entry} */ entry) => {
     const line = { ...movementOf(entry, number), currency: entry.currency };
-    const text = `${EVENTS[entry.kind]?.(line) ?? entry.kind}${places(line)}`;
+    const text = `${EVENTS[entry.kind]?.(line) ?? entry.kind}${places(line)}${entry.channel ? ` · ${entry.channel}` : ""}`;
     const details = [dateTime(entry.time), entry.by, entry.reason ?? entry.reference].flatMap((part) => (part ? [isolated(part)] : [])).join(" · ");
     return [entry.order ? link(text, `orders/${entry.order}`) : text, h("div", { class: "on-phone muted" }, details)];
   };
@@ -59,13 +76,14 @@ export function historyCard(page, number) {
     ["Event", event, "text"],
     ["Reason", (entry) => entry.reason ?? entry.reference ?? muted("–"), "text extra"],
     ["By", (entry) => entry.by ?? muted("–"), "extra"],
-    ["Change", (entry) => signed(movementOf(entry, number).on_hand_change), "number"],
+    ["Change", (entry) => changes(entry, number), "number"],
   ];
   const list = pagedList(page, {
-    load: (signal) => getRows("journal", { item: number, kind: page.query.kind, order: "newest", after: page.query.after, limit: ROWS }, signal),
+    load: (signal) => getRows("journal", { item: number, kind: page.query.kind, channel: page.query.channel?.toLowerCase(), order: "newest", after: page.query.after, limit: ROWS }, signal),
     draw: (entries) => table("History", columns, entries, (entry) => entry.cursor),
     empty: () => "Nothing has been recorded.",
     noun: "event",
   });
-  return card("History", h("div", { class: "filters inline" }, new Filters(page, list).select("kind", "Show", KINDS)), list.element);
+  const filters = new Filters(page, list);
+  return card("History", h("div", { class: "filters inline" }, filters.select("kind", "Show", KINDS), filters.channel()), list.element);
 }

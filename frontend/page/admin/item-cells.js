@@ -3,7 +3,9 @@
 import { count, h } from "../dom.js";
 import { pictureFrame, pictureOf, showPicture } from "../pictures.js";
 import { lowStock, money } from "../settings.js";
+import { may } from "./access.js";
 import { icon } from "./icons.js";
+import { waitingOrdersLink } from "./owed.js";
 import { badge, muted } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
@@ -41,10 +43,14 @@ export function stockOf(items) {
   const tracked = items.filter((item) => item.tracked !== false);
   if (tracked.length === 0) return [muted("Not tracked")];
   const sum = (/** @type {(item: Item) => number} */ units) => tracked.reduce((total, item) => total + units(item), 0);
-  const held = sum((item) => item.held);
+  const [held, promised] = [sum((item) => item.held), sum((item) => item.promised ?? 0)];
+  const owing = tracked.filter((item) => item.owed);
+  const owed = `${count(sum((item) => item.owed ?? 0))} owed`;
   return [
     h("span", {}, count(sum((item) => item.quantity))),
     held > 0 && h("div", { class: "hint" }, `+ ${count(held)} held`),
+    owing.length > 0 && h("div", { class: "hint" }, owing.length === 1 && may("read") ? waitingOrdersLink(owed, owing[0]) : owed),
+    promised > 0 && h("div", { class: "hint" }, `${count(promised)} promised`),
     tracked.length < items.length && h("div", { class: "hint" }, "Partly tracked"),
   ];
 }

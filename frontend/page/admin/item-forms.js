@@ -122,10 +122,11 @@ export const editSale = (item, waiting) => openEditor(item, {
 export async function withdrawItem(item) {
   const { waiting } = await get(`/v1/items/${item.item_number}/waiting-list`).catch(() => ({}));
   const toShip = item.committed ? ` You still have ${many(item.committed, "unit")} to ship.` : "";
+  const absent = item.owed || item.promised ? " Its owed and promised units are forgotten." : "";
   const endHolds = checkField("end_holds", `Release its holds (${many(item.held, "unit")})`, false, "Otherwise they can still be bought.");
   openForm({
     title: "Withdraw this item?",
-    intro: `“${item.title}” leaves the shop for good, and its waiting list ends${waiting ? ` (${many(waiting, "place")})` : ""}. Its orders and history stay.${toShip} To hide it for a while, edit it and turn off “Active”.`,
+    intro: `“${item.title}” leaves the shop for good, and its waiting list ends${waiting ? ` (${many(waiting, "place")})` : ""}. Its orders and history stay.${toShip}${absent} To hide it for a while, edit it and turn off “Active”.`,
     fields: item.held ? [endHolds] : [],
     submit: "Withdraw",
     isDestructive: true,

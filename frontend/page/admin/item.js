@@ -13,6 +13,7 @@ import { getItems, itemSearch } from "./item-search.js";
 import { Filters } from "./lists.js";
 import { Panel, patch } from "./live.js";
 import { loadLocations } from "./locations.js";
+import { waitingOrdersCard } from "./owed.js";
 import { get, unlessMissing } from "./requests.js";
 import { saleCard } from "./sale.js";
 import { stockCard } from "./stock.js";
@@ -96,12 +97,12 @@ export function itemPage(page, number) {
       drawControls(false);
       return [h("p", { class: "card blank" }, item ? "This item was withdrawn." : "This item was withdrawn, or never existed.")];
     }
-    const [locations, variants] = await Promise.all([loadLocations(found[0].locations, signal), variantsCard(found[0], signal)]);
+    const [locations, variants, orders] = await Promise.all([loadLocations(found[0].locations, signal), variantsCard(found[0], signal), waitingOrdersCard(found[0], signal)]);
     [item, list] = found;
     page.title(fullTitle(item));
     drawControls(may("edit"));
     return [h("div", { class: "columns item-page" },
-      h("div", { class: "stack" }, aboutCard(item), stockCard(latest, locations), saleCard(latest, list), variants),
+      h("div", { class: "stack" }, aboutCard(item), stockCard(latest, locations), orders, saleCard(latest, list), variants),
       h("div", { class: "stack" }, detailCards(item)))];
   }, INTERVAL_MS);
   return [search, titleBar(page.title(`Item #${number}`), controls), panel.element, may("read") && historyCard(page, Number(number))];

@@ -21,6 +21,8 @@ const VIEWS = [
   { value: "", label: "All products", right: "browse", query: () => ({}) },
   { value: "low", label: "Low or sold out", right: "browse", query: () => ({ max_quantity: lowStock(), on_sale: "true" }) },
   { value: "out", label: "None available", right: "browse", query: () => ({ max_quantity: 0, on_sale: "true" }) },
+  { value: "owed", label: "With owed units", right: "browse", query: () => ({ owed: true }) },
+  { value: "promised", label: "With promised units", right: "browse", query: () => ({ promised: true }) },
   { value: "on", label: "Active", right: "read", query: () => ({ on_sale: "true" }) },
   { value: "off", label: "Hidden", right: "read", query: () => ({ on_sale: "false" }) },
 ];

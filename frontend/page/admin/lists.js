@@ -66,6 +66,11 @@ export class Filters {
     return h("label", {}, label, this.#bind(name, h("input", { autocomplete: "off", ...attributes })));
   }
 
+  /** @returns {HTMLElement} Channels need no registration, so there is no list to choose from. */
+  channel() {
+    return this.input("channel", "Channel", { placeholder: "All", size: 10, maxlength: 64, autocapitalize: "off", spellcheck: "false" });
+  }
+
   /** @type {(name: string, label: string, choices: string[][]) => HTMLElement} `choices`: values and their labels */
   select(name, label, choices) {
     return h("label", {}, label, this.#bind(name, h("select", {}, choices.map(([value, text]) => h("option", { value, dir: "auto" }, text)))));

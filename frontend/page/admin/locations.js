@@ -1,6 +1,7 @@
 //! The shop's locations, and an item's stock at each.
 
 import { count, h, isolated } from "../dom.js";
+import { choiceField } from "./fields.js";
 import { get } from "./requests.js";
 import { muted, table } from "./widgets.js";
 
@@ -21,6 +22,9 @@ export const locationName = (locations, code) => locations.find((one) => one.cod
 
 /** @type {(locations: Location[]) => string[][]} For a `selectField`. */
 export const locationChoices = (locations) => locations.map(({ code, name }) => [code, name]);
+
+/** @type {(locations: Location[]) => import("./fields.js").Field[]} None if there is nothing to choose from. */
+export const locationFields = (locations) => (locations.length ? [choiceField("location", "Location", locationChoices(locations), "Choose a location.")] : []);
 
 /** @type {(filters: import("./lists.js").Filters, none?: string) => HTMLElement} It appears once the shop is known to have several. */
 export function locationFilter(filters, none = "All locations") {
@@ -45,6 +49,8 @@ export function stockTable(item, locations) {
     ? [["On hand", (row) => count(row.on_hand), "number"]]
     : [["On shelf", (row) => count(row.on_shelf ?? 0), "number"], ["To ship", (row) => count(row.committed ?? 0), "number extra"]];
   if (item.held > 0) first.push(["Held", (row) => count(row.held), "number extra"]);
+  if (item.owed) first.push(["Owed", (row) => count(row.owed ?? 0), "number"]);
+  if (item.promised) first.push(["Promised", (row) => count(row.promised ?? 0), "number extra"]);
   return table("Stock by location", [
     ["Location", name, "text"],
     ...first,

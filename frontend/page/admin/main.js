@@ -17,6 +17,7 @@ import { ordersPage } from "./orders.js";
 import { overviewPage } from "./overview.js";
 import { Problem } from "./requests.js";
 import { settingsPage } from "./settings.js";
+import { warningNotices } from "./warnings.js";
 import { webhooksPage } from "./webhooks.js";
 import { blank, link, toast, toasts } from "./widgets.js";
 import { unconfirmedNotices } from "./writes.js";
@@ -70,7 +71,7 @@ export class Admin {
     this.onState = onState;
     this.onTitle = onTitle;
     root.className = "admin";
-    root.append(this.#sidebar, h("div", {}, unconfirmedNotices, this.#content), toasts);
+    root.append(this.#sidebar, h("div", {}, unconfirmedNotices, warningNotices, this.#content), toasts);
     onToken(() => this.#restart());
     onSettings(refreshPanels);
     addEventListener("keydown", typeToSearch);

@@ -60,6 +60,6 @@ export function orderTimeline() {
       if (!(error instanceof Problem)) throw error;
       gap = `The times of returns are missing. ${error.message}`;
     }
-    return card("Timeline", null, eventList(order, last.returns), !areAll(order, last.returns) && h("p", { class: "hint" }, gap));
+    return card("Timeline", null, eventList(order, last.returns), !order.reported && !areAll(order, last.returns) && h("p", { class: "hint" }, gap));
   };
 }

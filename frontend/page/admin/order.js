@@ -4,6 +4,7 @@ import { count, h, many } from "../dom.js";
 import { money } from "../settings.js";
 import { lineTitle } from "../variants.js";
 import { may } from "./access.js";
+import { channelFacts, reportedLines } from "./channel-order.js";
 import { openForm } from "./dialogs.js";
 import { checkField, choiceField, invalid, reasonField, selectField, unitsField, valuesOf } from "./fields.js";
 import { balance } from "./format.js";
@@ -12,7 +13,7 @@ import { Panel } from "./live.js";
 import { loadLocations, locationChoices, origins } from "./locations.js";
 import { orderTimeline } from "./order-timeline.js";
 import { orderSearch } from "./orders.js";
-import { customerOf, linesOf, orderStatus, shortId, unitsIn } from "./purchases.js";
+import { customerOf, linesOf, orderName, orderStatus, pricedLinesOf, shortId, unitsIn } from "./purchases.js";
 import { get, unlessMissing } from "./requests.js";
 import { shipmentCards } from "./shipments.js";
 import { reallocate, shipOrder } from "./shipping.js";
@@ -23,7 +24,7 @@ import { actions, button, card, facts, link, table, titleBar, toast, variantLink
 /** @typedef {import("./types.js").Location} Location */
 
 /** @type {(order: Order) => Line[]} What the customer still has. */
-const remaining = (order) => linesOf(order).map((line) => ({ ...line, quantity: line.quantity - line.returned })).filter((line) => line.quantity > 0);
+const remaining = (order) => pricedLinesOf(order).map((line) => ({ ...line, quantity: line.quantity - line.returned })).filter((line) => line.quantity > 0);
 
 /** @type {(lines: Line[]) => number} */
 const worth = (lines) => lines.reduce((sum, line) => sum + line.quantity * line.unit_cost, 0);
@@ -37,8 +38,9 @@ function returnItems(order, locations) {
   const quantities = open.map((line) => unitsField(`item-${line.item_number}`, lineTitle(line),
     { value: open.length === 1 ? 1 : 0, max: line.quantity, hint: `Up to ${count(line.quantity)}, at ${money(line.unit_cost, order.currency)} each.` }));
   const isMixed = order.to_ship?.length && order.shipped?.length;
+  const which = choiceField("unshipped", "These units", [["no", "Were shipped, and have come back"], ["yes", "Were not shipped"]], "Say whether these units were shipped.");
   const options = [
-    ...(isMixed ? [checkField("unshipped", "These units were not shipped", false, "Otherwise shipped units come back first.")] : []),
+    ...(isMixed ? [{ ...which, read: () => which.read() === "yes" }] : []),
     checkField("restock", "Put back into stock", true, "Turn this off for damaged or missing goods."),
     ...(locations.length && order.fulfilment !== "unshipped" ? [selectField("location", isMixed ? "Location of shipped units" : "Location", [["", "Where they came from"], ...locationChoices(locations)])] : []),
     reasonField("too small"),
@@ -52,7 +54,8 @@ function returnItems(order, locations) {
       const chosen = open.map((line, index) => ({ ...line, quantity: quantities[index].read() })).filter((line) => line.quantity);
       if (chosen.length === 0) invalid("Enter how many units come back.");
       const body = { lines: chosen.map(({ item_number, quantity }) => ({ item_number, quantity })), ...valuesOf(options) };
-      return { method: "POST", path: `/v1/orders/${order.id}/returns`, body, done: `Returned ${summary(chosen, order)} from order ${shortId(order.id)}.` };
+      const done = `Returned ${summary(chosen, order)} from order ${shortId(order.id)}.`;
+      return { method: "POST", path: `/v1/orders/${order.id}/returns`, body: { ...body, if_returned: unitsIn(order.returned) }, olderBody: body, done };
     },
     explain: ({ code }) => (code === "not-bought" ? `Not saved: some of these units were returned${isMixed ? " or shipped" : ""} in the meantime. Close this form and check the order.` : undefined),
   });
@@ -78,6 +81,15 @@ async function cancelOrder(order) {
     onDone: ({ warnings }) => warnings && !out && toast("Cancelled, but units were shipped in the meantime, and count as back in stock. Count them."),
   });
 }
+
+/** @param {Order} order */
+const eraseOrder = (order) => openForm({
+  title: "Erase the customer and the note?",
+  intro: "This removes both from this order, and cannot be undone. Its items and amounts stay, and so do the customer’s other orders.",
+  submit: "Erase",
+  isDestructive: true,
+  write: () => ({ method: "POST", path: `/v1/orders/${order.id}/erase`, done: `Erased the customer and the note of order ${orderName(order)}.` }),
+});
 
 /** @type {(order: Order, line: import("./purchases.js").OrderLine, locations: Location[]) => string} */
 function remarks(order, { item_number, sku, returned, from }, locations) {
@@ -106,25 +118,27 @@ export function orderPage(page, id) {
     // Browsers read a backslash as a slash, which would let a link choose another route.
     order = await get(`/v1/orders/${id.replace(/[\\#]/g, encodeURIComponent)}`, {}, signal).catch(unlessMissing);
     if (!order) return [h("p", { class: "card blank" }, "There is no order with this id.")];
-    page.title(`Order ${shortId(order.id)}`);
-    const locations = await loadLocations(may("browse") && (order.fulfilment || order.lines[0].from), signal);
+    page.title(`Order ${orderName(order)}`);
+    const locations = await loadLocations(may("browse") && (order.fulfilment || order.lines[0]?.from), signal);
     const events = await timeline(order, signal);
     const left = remaining(order);
-    const ship = may("stock") && unitsIn(order.to_ship) > 0 && button("Ship", () => shipOrder(order, locations), "primary");
+    const ship = may("stock") && unitsIn(order.to_ship) > 0 && button("Ship", () => shipOrder(order, locations, page.query.location), "primary");
     const move = ship && locations.length > 0 && button("Change location", () => reallocate(order, locations));
-    const takeBack = may("buy") && left.length > 0
+    const takeBack = may("buy") && !order.reported && left.length > 0
       ? [button("Return items", () => returnItems(order, locations)), button("Cancel order", () => cancelOrder(order), "danger")]
       : [];
     const buttons = (ship || takeBack.length > 0) && actions(ship, move, ...takeBack);
     const returns = order.returned?.length ? [["Returned", balance(worth(left) - order.total, order.currency)], ["Net", money(worth(left), order.currency)]] : [];
+    const lines = order.reported ? reportedLines(order, order.reported, locations) : [table("Items", columnsOf(order, locations), linesOf(order), (line) => line.item_number)];
+    const erase = may("edit") && Boolean(order.customer || order.note) && button("Erase", () => eraseOrder(order), "danger");
     return [h("div", { class: "columns" },
       h("div", { class: "stack" },
-        card("Items", buttons, table("Items", columnsOf(order, locations), linesOf(order), (line) => line.item_number), facts(["Total", money(order.total, order.currency)], ...returns)),
+        card("Items", buttons, ...lines, facts(["Total", money(order.total, order.currency)], ...returns)),
         shipmentCards(() => order, locations)),
-      h("div", { class: "stack" }, card("Details", null, facts(
+      h("div", { class: "stack" }, card("Details", erase, facts(
         ["Status", orderStatus(order)],
         ["Customer", order.customer && may("read") ? link(order.customer, "orders", { q: order.customer }) : customerOf(order)],
-        ["Your number", order.reference],
+        ...channelFacts(order, may("read")),
         ["Note", order.note],
         ["References", order.references?.join(", ")],
         ["Id", h("code", {}, order.id)])), events))];

@@ -8,15 +8,15 @@ import { ZONE, dateTime } from "./format.js";
 import { itemFilter } from "./item-search.js";
 import { Filters, PAGE_SIZE, pagedList } from "./lists.js";
 import { locationFilter } from "./locations.js";
-import { ORDER_STATES, contents, customerOf, orderStatus, shortId } from "./purchases.js";
+import { ORDER_STATES, contents, customerOf, orderLink, orderStatus } from "./purchases.js";
 import { get, getRows, unlessMissing } from "./requests.js";
-import { address, button, link, muted, table, titleBar } from "./widgets.js";
+import { address, button, muted, table, titleBar } from "./widgets.js";
 
 const FULFILMENTS = [["", "Any"], ["unshipped", "To ship"], ["partly-shipped", "Partly shipped"], ["shipped", "Shipped"]];
 
-/** @type {import("./widgets.js").Column<import("./types.js").Order>[]} */
-const COLUMNS = [
-  ["Order", ({ id, time }) => [link(h("code", {}, shortId(id)), `orders/${id}`), h("div", { class: "on-phone muted" }, dateTime(time))]],
+/** @type {(location?: string) => import("./widgets.js").Column<import("./types.js").Order>[]} A packer's location goes along to the order. */
+const columnsOf = (location) => [
+  ["Order", (order) => [orderLink(order, { location }), h("div", { class: "on-phone muted" }, dateTime(order.time))], "order-name"],
   ["Time", ({ time }) => muted(dateTime(time)), "extra"],
   ["Customer", (order) => [customerOf(order), h("div", { class: "on-phone" }, orderStatus(order))], "clip"],
   ["Items", contents, "clip extra"],
@@ -55,10 +55,13 @@ export function ordersPage(page) {
   if (!may("read")) return [orderSearch(new Filters(page)), titleBar(page.title("Orders")), locked("read", "all orders")];
   const { query } = page;
   const selection = async (/** @type {AbortSignal} */ signal) => {
-    const { q, reference, shipment_reference, location, item, state, fulfilment, from, to } = query;
+    const { q, reference, shipment_reference, location, item, state, fulfilment, from, to, channel, unmatched } = query;
     // What has waited longest is shipped first.
     const order = fulfilment === "unshipped" ? "oldest" : "newest";
-    return { customer: q, reference, shipment_reference, location, item: await itemFilter(item, signal), state, fulfilment, from, to, zone: (from || to) && ZONE, order };
+    return {
+      customer: q, reference, shipment_reference, location, item: await itemFilter(item, signal), state, fulfilment,
+      from, to, zone: (from || to) && ZONE, channel: channel?.toLowerCase(), unmatched, order,
+    };
   };
   const list = pagedList(page, {
     load: async (signal) => {
@@ -66,7 +69,7 @@ export function ordersPage(page) {
       const found = await getRows("orders", { ...filter, limit: PAGE_SIZE }, signal);
       return found.rows.length === 0 && suffixIn(query.q) ? byShortId(filter, query.q, signal) : found;
     },
-    draw: (orders) => table("Orders", COLUMNS, orders, (order) => order.id),
+    draw: (orders) => table("Orders", columnsOf(query.location), orders, (order) => order.id),
     empty: () => {
       if (query.q) return "No orders match. A customer must match exactly. For an order, enter its id as the list shows it. For its whole id, your own number or a tracking number, press Enter too.";
       return Object.values(query).some(Boolean) ? "No orders match these filters." : "No orders yet.";
@@ -85,7 +88,9 @@ export function ordersPage(page) {
         hasShipments() && filters.select("fulfilment", "Shipping", FULFILMENTS),
         locationFilter(filters),
         filters.input("from", "From", date),
-        filters.input("to", "To", date)),
+        filters.input("to", "To", date),
+        filters.channel(),
+        filters.select("unmatched", "Lines", [["", "Any"], ["true", "Unmatched"]])),
       list.element),
   ];
 }

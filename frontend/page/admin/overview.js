@@ -9,6 +9,7 @@ import { ZONE, balance, dayName, daysAgo } from "./format.js";
 import { itemSearch } from "./item-search.js";
 import { Filters } from "./lists.js";
 import { Panel } from "./live.js";
+import { owedItems } from "./owed.js";
 import { get, getRows } from "./requests.js";
 import { webhookNotice } from "./webhooks.js";
 import { badge, blank, card, link, muted, stats, table, titleBar, variantLink } from "./widgets.js";
@@ -25,7 +26,7 @@ const withSku = (item) => [variantLink(item), item.sku && h("div", { class: "hin
 /** @param {Page} page */
 function period({ query }) {
   const days = Number(PERIODS.find(([value]) => value === query.days)?.[0]) || 30;
-  return { from: daysAgo(days - 1), to: daysAgo(0), zone: ZONE, currency: query.currency };
+  return { from: daysAgo(days - 1), to: daysAgo(0), zone: ZONE, currency: query.currency, channel: query.channel?.toLowerCase() };
 }
 
 /** @type {(page: Page, currency?: string, others?: string[]) => HTMLElement[]} A report never adds two currencies. */
@@ -34,9 +35,9 @@ function otherCurrencies({ query }, currency, others) {
   return links ? [h("p", { class: "muted" }, `These are the sales in ${currency ?? "no currency"}. There are others in this period.`, links)] : [];
 }
 
-/** @type {(currency?: string) => import("./widgets.js").Column<import("./types.js").DaySales>[]} */
-const dayColumns = (currency) => [
-  ["Day", ({ day }) => link(dayName(day), "orders", { from: day, to: day })],
+/** @type {(currency?: string, channel?: string) => import("./widgets.js").Column<import("./types.js").DaySales>[]} */
+const dayColumns = (currency, channel) => [
+  ["Day", ({ day }) => link(dayName(day), "orders", { from: day, to: day, channel })],
   ["Net units", ({ net }) => count(net.units), "number extra"],
   ["Sold", ({ sold }) => money(sold.amount, currency), "number"],
   ["Returned", ({ returned }) => money(returned.amount, currency), "number"],
@@ -50,7 +51,7 @@ const salesByDay = (page) => new Panel(page, async (signal) => {
     ["Returned", money(total.returned.amount, currency)], ["Net units", count(total.net.units)]);
   const others = otherCurrencies(page, currency, other_currencies);
   if (!total.sold.units && !total.returned.units) return [...others, blank("No sales in this period.")];
-  return [totals, ...others, page.query.as === "table" ? table("Sales by day", dayColumns(currency), rows.reverse(), ({ day }) => day) : salesChart(rows, currency)];
+  return [totals, ...others, page.query.as === "table" ? table("Sales by day", dayColumns(currency, page.query.channel), rows.reverse(), ({ day }) => day) : salesChart(rows, currency)];
 }, INTERVAL_MS);
 
 /** @type {(page: Page) => Panel} */
@@ -83,12 +84,12 @@ const lowItems = (page) => new Panel(page, async (signal) => {
 
 /** @param {Page} page */
 export function overviewPage(page) {
-  const top = [itemSearch(new Filters(page)), titleBar(page.title("Overview"), hasShipments() && may("read") && link("Orders to ship", "orders", { fulfilment: "unshipped" })), webhookNotice(page)];
+  const top = [itemSearch(new Filters(page)), titleBar(page.title("Overview"), hasShipments() && may("read") && link("Orders to ship", "orders", { fulfilment: "unshipped" })), webhookNotice(page), owedItems(page)];
   const low = card("Low or sold out", link("View all", "items", { show: "low" }), lowItems(page).element);
   if (!may("read")) return [...top, ...firstStepsOr(page, locked("read", "sales"), low)];
   const [days, best] = [salesByDay(page), bestSellers(page)];
   const filters = new Filters(page, days, best);
   const controls = h("div", { class: "filters inline" },
-    filters.select("days", "Period", PERIODS), filters.select("as", "View", [["", "Chart"], ["table", "Table"]]));
+    filters.select("days", "Period", PERIODS), filters.select("as", "View", [["", "Chart"], ["table", "Table"]]), filters.channel());
   return [...top, ...firstStepsOr(page, card("Sales by day", controls, days.element), h("div", { class: "columns" }, card("Best sellers", null, best.element), low))];
 }

@@ -2,7 +2,7 @@
 
 import { count, h, isolated } from "../dom.js";
 import { fullTitle } from "../variants.js";
-import { badge, muted } from "./widgets.js";
+import { badge, link, muted } from "./widgets.js";
 
 /** @typedef {import("./types.js").Purchase} Purchase */
 /** @typedef {import("./types.js").Line & {returned: number}} OrderLine */
@@ -23,7 +23,8 @@ function shippingStatus({ to_ship, shipped }) {
 
 /** @type {(order: import("./types.js").Order) => HTMLElement} */
 export const orderStatus = (order) =>
-  h("span", {}, badge(ORDER_STATES[order.state]?.label ?? order.state, ORDER_STATES[order.state]?.tone), order.fulfilment && " ", shippingStatus(order));
+  h("span", {}, badge(ORDER_STATES[order.state]?.label ?? order.state, ORDER_STATES[order.state]?.tone), order.fulfilment && " ", shippingStatus(order),
+    order.reported?.unmatched && [" ", badge("Unmatched", "warn")]);
 
 /** @type {(lines: import("./types.js").Units[] | undefined, number?: number) => number} Those of one item, or of all. */
 export const unitsIn = (lines = [], number = undefined) =>
@@ -32,12 +33,18 @@ export const unitsIn = (lines = [], number = undefined) =>
 /** @type {(id: string) => string} The end of an id, because ids made at about the same time begin alike. */
 export const shortId = (id) => `…${id.slice(-8)}`;
 
+/** @type {(order: import("./types.js").Order) => string} Packers know a channel's order by the channel's number. */
+export const orderName = ({ id, channel, reference = "", reported }) => (reported ? `${channel} ${isolated(reference)}` : shortId(id));
+
+/** @type {(order: import("./types.js").Order, query?: import("./types.js").Query) => HTMLElement} */
+export const orderLink = (order, query) => link(order.reported ? orderName(order) : h("code", {}, orderName(order)), `orders/${order.id}`, query);
+
 /** @type {(purchase: Purchase) => string | HTMLElement} */
 export const customerOf = ({ customer, erased }) => customer ?? muted(erased ? "Erased" : "No customer");
 
 /** @type {(purchase: Purchase) => string} "2 × Shirt and 3 more" */
 export const contents = ({ lines: [first, ...others] }) =>
-  `${count(first.quantity)} × ${isolated(fullTitle(first))}${others.length ? ` and ${others.length} more` : ""}`;
+  (first ? `${count(first.quantity)} × ${isolated(fullTitle(first))}${others.length ? ` and ${others.length} more` : ""}` : "No known item");
 
 /** @type {(order: import("./types.js").Order) => OrderLine[]} One line for each item, because returns count by item. */
 export function linesOf(order) {
@@ -48,4 +55,12 @@ export function linesOf(order) {
     lines.set(line.item_number, { ...line, returned, quantity: line.quantity + (lines.get(line.item_number)?.quantity ?? 0) });
   }
   return [...lines.values()];
+}
+
+/** @type {(order: import("./types.js").Order) => OrderLine[]} As `linesOf`, but a channel can sell one item at several prices. */
+export function pricedLinesOf(order) {
+  return order.reported?.lines.flatMap(({ item_number, quantity, unit_cost = 0, returned, unmatched }) => {
+    const line = quantity > 0 && !unmatched && order.lines.find((one) => one.item_number === item_number);
+    return line ? [{ ...line, quantity, unit_cost, returned: order.state === "cancelled" ? quantity : returned }] : [];
+  }) ?? linesOf(order);
 }

@@ -4,12 +4,15 @@ import { count, h, isolated, many } from "../dom.js";
 import { lineTitle } from "../variants.js";
 import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
-import { reasonField, valuesOf } from "./fields.js";
+import { choiceField, reasonField, valuesOf } from "./fields.js";
 import { dateTime } from "./format.js";
 import { locationName } from "./locations.js";
-import { shortId, unitsIn } from "./purchases.js";
+import { orderName, unitsIn } from "./purchases.js";
+import { Problem, getRows } from "./requests.js";
 import { referenceField } from "./shipping.js";
-import { actions, badge, button, card, facts, muted } from "./widgets.js";
+import { forgetWarnings } from "./warnings.js";
+import { actions, badge, button, card, facts, muted, toast } from "./widgets.js";
+import { Unconfirmed, send } from "./writes.js";
 
 /** @typedef {import("./types.js").Order} Order */
 /** @typedef {import("./types.js").Shipment} Shipment */
@@ -25,31 +28,68 @@ function editReference(order, id) {
   });
 }
 
-/** @type {(order: Order, shipment: Shipment) => void} */
-function cancel(order, { id, lines }) {
-  const fields = [reasonField("wrong order")];
+/** @type {(order: Order, number: number) => string} A channel can have dropped the line since it was shipped. */
+const titleOf = (order, number) => lineTitle(order.lines.find((line) => line.item_number === number) ?? { title: `Item #${number}` });
+
+/** @type {(shipment: Shipment) => Promise<Shipment["lines"]>} Those whose shelf was counted after it. If the journal cannot be read, the store warns afterwards. */
+async function countedSince({ lines, time }) {
+  if (!time || !may("read")) return [];
+  const newest = await Promise.all(lines.map(({ item_number, location }) =>
+    getRows("journal", { item: item_number, location, kind: "count", order: "newest", limit: 1 }).then(({ rows }) => rows[0], () => undefined)));
+  return lines.filter((_, index) => newest[index] && Date.parse(newest[index].time) >= Date.parse(time));
+}
+
+/** @type {(lines: Shipment["lines"], id: number) => Promise<unknown>} Removes units that a count has put on sale, and that are to ship again. */
+function removeCounted(lines, id) {
+  const counts = lines.map(({ item_number, location, quantity }) => ({ item_number, location, add_quantity: -quantity }));
+  const done = `Removed ${many(unitsIn(lines), "unit")} that cancelling shipment ${id} had counted twice.`;
+  return send({ method: "POST", path: "/v1/stock:batch", body: { counts, reason: "counted before a shipment was cancelled" }, done });
+}
+
+/** @type {(order: Order, shipment: Shipment, locations: import("./types.js").Location[]) => Promise<void>} */
+async function cancel(order, shipment, locations) {
+  const { id, lines } = shipment;
+  const counted = await countedSince(shipment);
+  const questions = counted.map(({ item_number, quantity, location }, index) => choiceField(`counted-${index}`,
+    `${count(quantity)} × ${isolated(titleOf(order, item_number))}${locations.length ? ` at ${isolated(locationName(locations, location))}` : ""}`,
+    [["yes", "Were on the shelf, and were counted"], ["no", "Were not counted"]], "Say whether the count included these units."));
+  const reason = reasonField("wrong order");
+  /** @type {Shipment["lines"]} */
+  let included = [];
+  const advice = counted.length ? "The shelf was counted after this shipment. Did that count include them?" : "If a count since the shipment has included them, count that shelf again.";
   openForm({
     title: "Cancel this shipment?",
-    intro: `This puts ${many(unitsIn(lines), "unit")} back on the shelf, to be shipped again. If a count since the shipment has included them, count that shelf again.`,
-    fields,
+    intro: `This puts ${many(unitsIn(lines), "unit")} back on the shelf, to be shipped again. ${advice}`,
+    fields: [...questions, reason],
     submit: "Cancel shipment",
     dismiss: "Keep shipment",
     isDestructive: true,
-    write: () => ({ method: "POST", path: `/v1/orders/${order.id}/shipments/${id}/cancel`, body: valuesOf(fields), done: `Cancelled shipment ${id} of order ${shortId(order.id)}.` }),
+    write: () => {
+      included = counted.filter((_, index) => questions[index].read() === "yes");
+      return { method: "POST", path: `/v1/orders/${order.id}/shipments/${id}/cancel`, body: valuesOf([reason]), done: `Cancelled shipment ${id} of order ${orderName(order)}.` };
+    },
+    onDone: async ({ warnings = [] }) => {
+      try {
+        if (included.length) await removeCounted(included, id);
+        // Any further warning is about a count that the form has not asked about.
+        if (warnings.length === counted.length) forgetWarnings(warnings);
+      } catch (error) {
+        if (!(error instanceof Problem || error instanceof Unconfirmed)) throw error;
+        toast(`The shipment is cancelled, but its units may count twice. ${error instanceof Problem ? "Count that shelf again." : error.message}`);
+      }
+    },
   });
 }
 
 /** @type {(latest: () => Order, locations: import("./types.js").Location[]) => HTMLElement[]} */
 export function shipmentCards(latest, locations) {
   const order = latest();
-  const describe = (/** @type {Shipment["lines"][number]} */ { item_number, quantity, location }) => {
-    const [title] = order.lines.filter((line) => line.item_number === item_number).map((line) => lineTitle(line));
-    return h("div", {}, `${count(quantity)} × `, h("bdi", {}, title), locations.length > 0 && muted(` from ${isolated(locationName(locations, location))}`));
-  };
+  const describe = (/** @type {Shipment["lines"][number]} */ { item_number, quantity, location }) =>
+    h("div", {}, `${count(quantity)} × `, h("bdi", {}, titleOf(order, item_number)), locations.length > 0 && muted(` from ${isolated(locationName(locations, location))}`));
   return (order.shipments ?? []).map((shipment) => {
     const buttons = may("stock") && actions(
       button("Edit reference", () => editReference(latest(), shipment.id)),
-      order.state !== "cancelled" && order.state !== "returned" && button("Cancel shipment", () => cancel(order, shipment), "danger"));
+      order.state !== "cancelled" && order.state !== "returned" && button("Cancel shipment", () => cancel(order, shipment, locations), "danger"));
     return card(`Shipment ${shipment.id}`, shipment.cancelled ? badge("Cancelled") : buttons, facts(
       ["Shipped", shipment.time ? dateTime(shipment.time) : "Before the store’s upgrade"],
       ["Items", h("div", {}, shipment.lines.map(describe))],

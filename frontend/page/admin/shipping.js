@@ -5,7 +5,7 @@ import { lineTitle } from "../variants.js";
 import { openForm } from "./dialogs.js";
 import { choiceField, invalid, reasonField, selectField, textField, unitsField, valuesOf } from "./fields.js";
 import { locationChoices, locationName, origins } from "./locations.js";
-import { linesOf, shortId, unitsIn } from "./purchases.js";
+import { linesOf, orderName, unitsIn } from "./purchases.js";
 
 /** @typedef {import("./types.js").Order} Order */
 /** @typedef {import("./types.js").Location} Location */
@@ -15,7 +15,7 @@ import { linesOf, shortId, unitsIn } from "./purchases.js";
 export const referenceField = (value) =>
   textField("reference", "Reference", value, { maxlength: 255, "data-scanned": true, hint: "Optional, such as a tracking number. It stays for good, so leave out customers’ names." });
 
-/** @type {(order: Order, locations: Location[], verb: string) => {fields: Field[], read: () => import("./types.js").Units[]}} */
+/** @type {(order: Order, locations: Location[], verb: string) => {fields: Field[], read: () => import("./types.js").Units[], limitTo: (code?: string) => void}} */
 function quantities(order, locations, verb) {
   const toShip = order.to_ship ?? [];
   const open = linesOf(order).filter((line) => unitsIn(toShip, line.item_number) > 0);
@@ -24,19 +24,39 @@ function quantities(order, locations, verb) {
     const where = locations.length ? `: ${origins(locations, toShip.filter((units) => units.item_number === line.item_number))}` : "";
     return unitsField(`item-${line.item_number}`, lineTitle(line), { value: max, max, hint: `Up to ${count(max)}${where}.` });
   });
+  let part = toShip;
+  const limitTo = (/** @type {string | undefined} */ code) => {
+    part = toShip.filter(({ location }) => !code || location === code);
+    open.forEach((line, index) => fields[index].element.querySelectorAll("input").forEach((input) => (input.value = String(unitsIn(part, line.item_number)))));
+  };
   const read = () => {
     const lines = open.map(({ item_number }, index) => ({ item_number, quantity: fields[index].read() })).filter((line) => line.quantity);
+    const excess = lines.find((line) => line.quantity > unitsIn(part, line.item_number));
+    if (excess) invalid(`This location’s part has only ${many(unitsIn(part, excess.item_number), "unit")} of item #${excess.item_number}.`);
     return lines.length ? lines : invalid(`Enter how many units ${verb}.`);
   };
-  return { fields, read };
+  return { fields, read, limitTo };
 }
 
 /** @type {(locations: Location[], facts: any) => string} */
 const tooFew = (locations, facts) => `Not saved: ${locationName(locations, facts.location)} has only ${many(facts.left, "free unit")} of item #${facts.item_number}.`;
 
-/** @type {(order: Order, locations: Location[]) => void} */
-export function shipOrder(order, locations) {
+/** @type {(order: Order, locations: Location[]) => Location[]} */
+const sourcesOf = (order, locations) => locations.filter(({ code }) => order.to_ship?.some(({ location }) => location === code));
+
+/** No location has this code. */
+const ALL_PARTS = "*";
+
+/** @type {(order: Order, locations: Location[], packersLocation?: string) => void} */
+export function shipOrder(order, locations, packersLocation) {
   const units = quantities(order, locations, "leave");
+  const sources = sourcesOf(order, locations);
+  const isSplit = sources.length > 1;
+  const start = sources.find(({ code }) => code === packersLocation)?.code ?? "";
+  const part = selectField("from", "Part to ship", [["", "Choose…"], ...locationChoices(sources), [ALL_PARTS, "All locations"]], start);
+  const origin = () => (isSplit && part.read() !== ALL_PARTS && part.read()) || undefined;
+  part.element.addEventListener("change", () => units.limitTo(origin()));
+  units.limitTo(origin());
   const options = [
     ...(locations.length ? [selectField("location", "Leaves from", [["", "Where the units are"], ...locationChoices(locations)])] : []),
     referenceField(),
@@ -44,12 +64,14 @@ export function shipOrder(order, locations) {
   openForm({
     title: "Ship items",
     intro: "Records that these units have left the shop.",
-    fields: [...units.fields, ...options],
+    fields: [...(isSplit ? [part] : []), ...units.fields, ...options],
     submit: "Ship",
     write: () => {
+      if (isSplit && !part.read()) invalid("Choose which location’s part you ship.");
       const lines = units.read();
-      const done = `Shipped ${many(unitsIn(lines), "unit")} of order ${shortId(order.id)}.`;
-      return { method: "POST", path: `/v1/orders/${order.id}/shipments`, body: { lines, ...valuesOf(options) }, done };
+      const done = `Shipped ${many(unitsIn(lines), "unit")} of order ${orderName(order)}.`;
+      const [body, from] = [{ lines, ...valuesOf(options) }, origin()];
+      return { method: "POST", path: `/v1/orders/${order.id}/shipments`, body: { ...body, from }, olderBody: from ? { location: from, ...body } : undefined, done };
     },
     explain: ({ code, facts }) => {
       if (code === "below-zero") return tooFew(locations, facts);
@@ -61,7 +83,7 @@ export function shipOrder(order, locations) {
 /** @type {(order: Order, locations: Location[]) => void} */
 export function reallocate(order, locations) {
   const units = quantities(order, locations, "move");
-  const sources = locations.filter(({ code }) => order.to_ship?.some(({ location }) => location === code));
+  const sources = sourcesOf(order, locations);
   const targets = locations.filter((one) => one.sells !== "never" && (sources.length > 1 || one !== sources[0]));
   const options = [
     ...(sources.length > 1 ? [choiceField("from", "Old location", locationChoices(sources), "Choose the old location.")] : []),
@@ -76,7 +98,7 @@ export function reallocate(order, locations) {
     submit: "Change location",
     write: () => {
       const [lines, values] = [units.read(), valuesOf(options)];
-      const done = `${locationName(locations, values.to)} now ships ${many(unitsIn(lines), "unit")} of order ${shortId(order.id)}.`;
+      const done = `${locationName(locations, values.to)} now ships ${many(unitsIn(lines), "unit")} of order ${orderName(order)}.`;
       return { method: "POST", path: `/v1/orders/${order.id}/reallocations`, body: { ...values, lines, restock: values.restock === "yes" }, done };
     },
     explain: ({ code, facts }) => (code === "below-zero" ? tooFew(locations, facts) : undefined),

@@ -3,8 +3,9 @@
 import { count, h, many } from "../dom.js";
 import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
-import { checkField, choiceField, invalid, reasonField, selectField, unitsField, valuesOf } from "./fields.js";
-import { locationChoices, locationName, stockTable } from "./locations.js";
+import { MAX_UNITS, checkField, choiceField, invalid, reasonField, selectField, shortageField, unitsField, valuesOf } from "./fields.js";
+import { locationChoices, locationFields, locationName, stockTable } from "./locations.js";
+import { canBePromised, promiseUnits, takePromiseBack } from "./promises.js";
 import { shortId } from "./purchases.js";
 import { actions, button, card, stats, toast } from "./widgets.js";
 import { send } from "./writes.js";
@@ -12,24 +13,26 @@ import { send } from "./writes.js";
 /** @typedef {import("./types.js").Item} Item */
 /** @typedef {import("./types.js").Location} Location */
 
-/** Keeps a barcode that is scanned into the wrong field from becoming a quantity. */
-export const MAX_UNITS = 9_999_999;
-
-/** @type {(locations: Location[]) => import("./fields.js").Field[]} */
-const locationFields = (locations) => (locations.length ? [choiceField("location", "Location", locationChoices(locations), "Choose a location.")] : []);
-
 /** @type {(item: Item, locations: Location[]) => void} */
 function receive(item, locations) {
   const units = unitsField("add_quantity", "Units received", { min: 1, max: MAX_UNITS, required: true });
-  const fields = [...locationFields(locations), units, reasonField("delivery 1042")];
+  const choice = choiceField("arrived", "This delivery", [["yes", "Is the arrival of promised units"], ["no", "Comes on top of the promised units"]], "Say whether these are the promised units.");
+  choice.element.hidden = !item.promised;
+  const arrived = { ...choice, read: () => (choice.element.hidden ? null : choice.read() === "yes") };
+  const fields = [...locationFields(locations), units, arrived, reasonField("delivery 1042")];
   openForm({
     title: "Receive stock",
-    intro: `Adds units to “${item.title}”.`,
+    intro: `Adds units to “${item.title}”.${item.promised ? ` Promised: ${count(item.promised)}.` : ""}${item.owed ? ` They first cover the ${many(item.owed, "owed unit")}.` : ""}`,
     fields,
     submit: "Receive",
     write: () => {
       const body = valuesOf(fields);
       return { method: "PATCH", path: `/v1/items/${item.item_number}`, body, done: `Received ${many(body.add_quantity, "unit")} of “${item.title}”.` };
+    },
+    explain: ({ code, facts }) => {
+      if (code !== "delivery-unclear") return undefined;
+      choice.element.hidden = false;
+      return `Not saved: this item now has ${many(facts.promised, "promised unit")}. Say whether these are the ones.`;
     },
   });
 }
@@ -48,11 +51,14 @@ function recount(item, locations) {
   endHolds.element.hidden = true;
   const track = checkField("tracked", "Track stock from now on", may("edit"), "It is not tracked now, so it never runs out, whatever you count.");
   const units = unitsField(member, "Units counted", { max: Math.max(MAX_UNITS, expected[""]), required: true });
-  const fields = [...locationFields(locations), units, reasonField("water damage"), endHolds];
+  const shortage = shortageField();
+  const fields = [...locationFields(locations), units, reasonField("water damage"), endHolds, shortage];
+  shortage.dependsOn(fields);
   const what = member === "on_hand" ? `unsold units of “${item.title}”, including held ones` : `units of “${item.title}” on the shelf, including held ones and those to ship`;
+  const debt = item.owed && member === "on_hand" ? ` Include those for the ${many(item.owed, "owed unit")}.` : "";
   openForm({
     title: "Count stock",
-    intro: `Count all ${what}. ${locations.length ? "Each location is counted by itself." : `The store had ${count(expected[""])} when you began.`}`,
+    intro: `Count all ${what}.${debt} ${locations.length ? "Each location is counted by itself." : `The store had ${count(expected[""])} when you began.`}`,
     fields: item.tracked || !may("edit") ? fields : [...fields, track],
     submit: "Save count",
     write: () => {
@@ -64,14 +70,15 @@ function recount(item, locations) {
     },
     onDone: () => !item.tracked && track.read() && startTracking(item),
     explain: ({ code, facts }) => {
+      if (code === "below-held" || code === "below-committed") shortage.ask();
       if (code === "below-held") {
         endHolds.element.hidden = false;
         const counted = member === "on_hand" ? "you counted" : "your count leaves after the units to ship";
-        return `Not saved: customers hold ${many(facts.held, "unit")}, more than ${counted}. Count those too, or release holds.`;
+        return `Not saved: customers hold ${many(facts.held, "unit")}, more than ${counted}. Count those too, release holds, or record the missing units as owed.`;
       }
       if (code === "below-committed") {
         const orders = facts.orders?.length ? ` (orders ${facts.orders.map(shortId).join(", ")})` : "";
-        return `Not saved: you counted fewer than the ${many(facts.committed, "unit")} to ship${orders}. Record what has left, or open those orders, and move or return the missing units.`;
+        return `Not saved: you counted fewer than the ${many(facts.committed, "unit")} to ship${orders}. If some have left, record their shipments first. If the count is right, record the missing units as owed.`;
       }
       if (code !== "stock-changed") return undefined;
       const before = expected[location] ?? 0;
@@ -107,9 +114,11 @@ function transfer(item, locations) {
 }
 
 /** @type {(item: Item) => HTMLElement} */
-function totals({ on_hand, on_shelf, committed = 0, held, set_aside, quantity }) {
+function totals({ on_hand, on_shelf, committed = 0, held, set_aside, quantity, owed, promised, sellable }) {
   const first = on_shelf === undefined ? [["On hand", count(on_hand)]] : [["On shelf", count(on_shelf)], ["To ship", count(committed)]];
-  return stats(...first, ["Held", count(held)], ["Set aside", set_aside ? count(set_aside) : null], ["Available", count(quantity)]);
+  const ifAny = (/** @type {number | undefined} */ units) => (units ? count(units) : null);
+  return stats(...first, ["Held", count(held)], ["Set aside", ifAny(set_aside)], ["Available", count(quantity)], ["Owed", ifAny(owed)], ["Promised", ifAny(promised)],
+    ["Sellable now", typeof sellable === "number" && (sellable !== quantity || owed || promised) ? count(sellable) : null]);
 }
 
 /** @type {(latest: () => Item, locations: Location[]) => HTMLElement} */
@@ -117,7 +126,8 @@ export function stockCard(latest, locations) {
   const item = latest();
   const form = (/** @type {string} */ label, /** @type {typeof receive} */ open) => button(label, () => open(latest(), locations));
   const isSpread = item.tracked && locations.length > 0;
-  const buttons = may("stock") && actions(item.tracked && form("Receive", receive), form("Count", recount), isSpread && form("Transfer", transfer));
+  const buttons = may("stock") && actions(item.tracked && form("Receive", receive), form("Count", recount), isSpread && form("Transfer", transfer),
+    canBePromised(item) && form("Promise", promiseUnits), Boolean(item.promised) && form("Take promise back", takePromiseBack));
   return card("Stock", buttons,
     item.tracked ? totals(item) : h("p", { class: "muted" }, `Not tracked: this item never runs out.${item.held ? ` Customers hold ${many(item.held, "unit")}.` : ""}`),
     isSpread && stockTable(item, locations));

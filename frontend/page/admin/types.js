@@ -11,6 +11,9 @@
  * @property {number} on_hand
  * @property {number} [committed] this and `on_shelf` in a shop with shipments
  * @property {number} [on_shelf]
+ * @property {number} [owed] sold and not there
+ * @property {number} [promised] not arrived yet
+ * @property {number | null} [sellable] what a stranger could buy now
  * @property {number} [set_aside] this and `locations` in a shop with locations
  * @property {LocationStock[]} [locations]
  * @property {string} [sku]
@@ -48,20 +51,23 @@
  * @property {{method: string, path: string, body: any, lines: number[]}[]} requests
  */
 
-/** @typedef {{location: string, available: number, held: number, on_hand: number, committed?: number, on_shelf?: number}} LocationStock */
+/** @typedef {{location: string, available: number, held: number, on_hand: number, committed?: number, on_shelf?: number, owed?: number, promised?: number}} LocationStock */
 /** @typedef {{code: string, name: string, priority: number, sells: string, updating?: boolean}} Location */
 /** @typedef {{item_number: number, quantity: number}} Units */
 /** @typedef {{location: string, quantity: number}} UnitsAt */
 
 /** @typedef {Units & {title: string, unit_cost: number, list_cost?: number, sku?: string, options?: Record<string, string>, from?: UnitsAt[]}} Line */
-/** @typedef {{id: string, lines: Line[], total: number, currency?: string, time: string, state: string, customer?: string, note?: string, reference?: string, erased?: boolean}} Purchase */
-/** @typedef {Purchase & {returned?: Units[], fulfilment?: string, shipped?: Units[], to_ship?: (Units & UnitsAt)[], references?: string[], shipments?: Shipment[]}} Order */
+/** @typedef {{id: string, lines: Line[], total: number, currency?: string, time: string, state: string, customer?: string, note?: string, reference?: string, channel?: string, erased?: boolean}} Purchase */
+/** @typedef {Purchase & {returned?: Units[], fulfilment?: string, shipped?: Units[], to_ship?: (Units & UnitsAt)[], references?: string[], shipments?: Shipment[], reported?: Report}} Order */
+/** @typedef {{lines: ReportedLine[], unmatched: boolean, sold_at?: string}} Report */
+/** @typedef {{item_number?: number, sku?: string, source_id?: string, title?: string, quantity: number, unit_cost?: number, shipped: number, returned: number, unmatched: boolean}} ReportedLine */
 /** @typedef {{id: number, lines: (Units & UnitsAt)[], time?: string, reference?: string, cancelled?: boolean}} Shipment */
 /** @typedef {Purchase & {seconds_left: number, position?: number}} Hold */
 
 /** @typedef {{location: string, on_hand_change: number, quantity?: number}} ChangeAt */
-/** @typedef {Units & {on_hand_change: number, unit_cost: number, previous_unit_cost?: number, currency?: string, locations?: ChangeAt[], requires_shipping?: boolean}} Movement */
-/** @typedef {{cursor: string, time: string, kind: string, order?: string, by?: string, reason?: string, reference?: string, currency?: string, lines: Movement[]}} Entry */
+/** @typedef {{committed_change?: number, owed_change?: number, promised_change?: number}} Changes */
+/** @typedef {Units & Changes & {on_hand_change: number, unit_cost: number, previous_unit_cost?: number, currency?: string, locations?: ChangeAt[], requires_shipping?: boolean}} Movement */
+/** @typedef {{cursor: string, time: string, kind: string, order?: string, by?: string, reason?: string, reference?: string, channel?: string, currency?: string, lines: Movement[]}} Entry */
 
 /** @typedef {Record<"sold" | "returned" | "net", {units: number, amount: number}>} Sales */
 /** @typedef {Sales & {day: string}} DaySales */

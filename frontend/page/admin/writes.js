@@ -7,9 +7,18 @@ import { tokenForClick } from "../token.js";
 import { isolateQuoted } from "./format.js";
 import { patch, refreshPanels } from "./live.js";
 import { Problem, readFrom, retrying } from "./requests.js";
+import { showWarnings } from "./warnings.js";
 import { button, toast } from "./widgets.js";
 
-/** @typedef {{method: string, path: string, body?: object, done: string}} Write `done` tells the user its effect. */
+/**
+ * @typedef {object} Write
+ * @property {string} method
+ * @property {string} path
+ * @property {object} [body]
+ * @property {object} [olderBody] what to send instead while an unfinished upgrade refuses `body`
+ * @property {string} done tells the user its effect
+ */
+
 /** @typedef {{write: Write, key: string, at: number}} Pending */
 
 const STORAGE_KEY = "admin-writes";
@@ -61,15 +70,20 @@ function draw() {
 export const isUncertain = ({ isTransient, code }) => isTransient || NOT_FINAL.includes(code);
 
 /** @type {(write: Omit<Write, "done">, key: string) => Promise<any>} Sends once. Throws a `Problem`. */
-export async function attempt({ method, path, body }, key) {
+export async function attempt({ method, path, body, olderBody }, key) {
   for (;;) {
     const answer = await tryOnce(path, { method, body, key }).catch((error) => (error instanceof TokenNeeded ? error : null));
     if (answer instanceof TokenNeeded) {
       if (await tokenForClick(answer)) continue;
       throw new Problem({ status: answer.problem.status, data: answer.problem });
     }
-    if (!answer || answer.status >= 300) throw new Problem(answer);
+    if (!answer || answer.status >= 300) {
+      const problem = new Problem(answer);
+      if (olderBody && problem.code === "upgrade-required") return attempt({ method, path, body: olderBody }, key);
+      throw problem;
+    }
     readFrom(answer.revision ?? 0);
+    showWarnings(answer.data?.warnings);
     return answer.data;
   }
 }

@@ -69,7 +69,8 @@ async fn orders_are_shipped_and_locations_are_counted() {
     admin.choose("Keep order").await;
     admin.choose("Return items").await;
     admin.fill("item-1", "1").await;
-    admin.click("[name=unshipped]").await;
+    admin.is_refused("Say whether these units were shipped").await;
+    admin.select("unshipped", "yes").await;
     admin.save().await;
     admin.sees(VIEW, "1 to ship · 1 returned").await;
     admin.choose("Ship").await;
