@@ -3,6 +3,7 @@
 mod access;
 mod bulk;
 mod bulk_pairs;
+mod channels;
 mod counting;
 mod import;
 mod items;
