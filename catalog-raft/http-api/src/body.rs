@@ -17,7 +17,7 @@ pub const MAX_BATCH_BODY: usize = 1 << 20;
 /// The same for a batch of items with profiles: room for a thousand rows with the longest texts.
 pub const MAX_IMPORT_BODY: usize = 8 << 20;
 /// The maximum length of an error about a body, which may quote it, in characters.
-const MAX_MESSAGE: usize = 300;
+const MAX_MESSAGE: usize = 400;
 
 /// Deserializes a JSON object of at most `limit` bytes. `what` names it in errors.
 pub(crate) fn parse<T: DeserializeOwned>(what: &str, limit: usize, body: &[u8]) -> Result<T, Problem> {

@@ -34,6 +34,7 @@ fn the_audit_log_has_every_field_of_a_change() {
         "if_on_hand",
         "if_on_shelf",
         "max_unit_cost",
+        "if_returned",
         // An import only names its rows, and a change its attributes, because they can be long.
         "items",
         "attributes.1",
@@ -45,6 +46,10 @@ fn the_audit_log_has_every_field_of_a_change() {
         "secret",
         "headers.1",
         "Erase.ids",
+        "ReportOrder.customer",
+        // These are only shown to people, and change nothing.
+        "ReportOrder.lines.title",
+        "ReportOrder.sold_at_ms",
         // The store sets these.
         "Open.seed",
         "Open.if_due",
@@ -62,10 +67,10 @@ fn the_json_of_an_item_has_every_field() {
 
 #[test]
 fn the_json_of_an_order_has_every_field() {
-    // The first goes into cursors, and the second into a warning.
+    // The first goes into cursors, and the second into a warning. The order's own `lines` show the others.
     assert_uses_all_fields(
         |order: &OrderDetails| json::to_vec(&json::Order::from(order)),
-        &["version.n", "presumed_back"],
+        &["version.n", "presumed_back", "reported.lines.item.quantity", "reported.lines.item.title"],
     );
 }
 
@@ -87,7 +92,7 @@ fn the_json_of_the_shop_has_every_field() {
     // The rules' own bookkeeping.
     assert_uses_all_fields(
         |shop| json::to_vec(&documents(shop)),
-        &["former_currencies.0", "former_locations", "locations_since", "locations.updating"],
+        &["former_currencies.0", "foreign_currencies", "former_locations", "locations_since", "locations.updating"],
     );
 }
 
@@ -101,8 +106,8 @@ fn an_export_has_every_field_of_an_item() {
         columns.write_row(&mut row, For::Spreadsheets, &item);
         row
     };
-    // Another store has other versions and orders, and the locations' columns include what is set aside.
-    assert_uses_all_fields(export, &["version", "rank", "committed", "set_aside"]);
+    // Another store has other versions and orders, and the locations' columns include what is set aside. The rest gives `sellable`.
+    assert_uses_all_fields(export, &["version", "rank", "committed", "set_aside", "sellable"]);
 }
 
 #[test]

@@ -1,6 +1,8 @@
 //! Tests of the front end with a fake catalog, which lets them force every race.
 
+mod absent_units;
 mod agreed;
+mod channels;
 mod coherence;
 mod conditions;
 mod described;
@@ -13,11 +15,13 @@ mod journal;
 mod openapi;
 mod page;
 mod pages;
+mod pairs;
 mod profiles;
 mod proxies;
 mod released;
 mod sales;
 mod schema;
+mod script;
 mod selling;
 mod shop;
 mod skus;

@@ -150,11 +150,11 @@ async fn the_described_bodies_are_accepted() {
             let mut named: BTreeSet<&str> = refused.body.split('`').skip(1).step_by(2).collect();
             assert!(named.remove("foreign"), "{refused:?}");
             assert_eq!(named, properties.keys().map(String::as_str).collect(), "{path} {at}: {refused:?}");
-            // A line has either a number or a SKU, and a count one of two figures.
+            // A line has either a number or a SKU, and a count one of two figures. A row's promise goes with `add_quantity`.
             let is_line = properties.contains_key("sku") && !properties.contains_key("title");
             let is_either = |name: &str| {
                 ["on_hand", "on_shelf", "add_quantity"].contains(&name)
-                    || is_line && ["sku", "item_number"].contains(&name)
+                    || is_line && ["sku", "item_number", "promised", "arrived"].contains(&name)
             };
             for name in properties.keys().filter(|name| !is_either(name)) {
                 let without =
@@ -168,7 +168,7 @@ async fn the_described_bodies_are_accepted() {
         }
         bodies += 1;
     }
-    assert_eq!(bodies, 23);
+    assert_eq!(bodies, 24);
 }
 
 #[tokio::test]
@@ -344,6 +344,9 @@ async fn answers_have_the_described_form() {
 
     let webhook = described.subscribe_example().await;
     for (request, body, status) in [
+        ("PUT /v1/channels/etsy/orders/1".to_owned(), json!({"version": 1, "lines": line(3, 9)}), 200),
+        ("GET /v1/channels/etsy/orders/1".to_owned(), Value::Null, 200),
+        (format!("POST {}/erase", placed.header("location")), Value::Null, 200),
         ("GET /v1/webhooks".to_owned(), Value::Null, 200),
         (format!("GET {webhook}"), Value::Null, 200),
         (format!("PATCH {webhook}"), json!({"paused": true}), 200),

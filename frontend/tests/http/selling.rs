@@ -79,7 +79,7 @@ async fn stock_is_never_cached() {
         assert_eq!(stock.source, "frontend-1; fwd=bypass");
         assert_eq!(
             value(&stock),
-            json!({"available": 3, "held": 2, "on_hand": 5, "per_customer": 4, "revision": stock.revision})
+            json!({"available": 3, "held": 2, "on_hand": 5, "per_customer": 4, "sellable": 3, "revision": stock.revision})
         );
     }
     frontend.json(Method::PATCH, "/v1/items/3", r#"{"per_customer": null}"#).await;

@@ -26,6 +26,10 @@ const MORE_REQUESTS: &str = r#"
     POST /v1/transfers {"from": "main", "to": "north", "lines": [{"sku": "A", "quantity": 1}]}
     POST /v1/stock:batch {"counts": [{"sku": "A", "on_shelf": 1}]}
     PATCH /v1/items/sku:A {"cost": 1, "attributes": null, "if_unchanged": {"title": "a", "topic": "b", "cost": 1, "per_customer": 1, "sku": "A"}}
+    POST /v1/stock:batch {"counts": [{"sku": "A", "add_quantity": 1, "promised": true}]}
+    PATCH /v1/items/1 {"add_quantity": -1, "promised": true, "accept_shortage": true}
+    PATCH /v1/items/1 {"add_quantity": 1, "arrived": true}
+    PUT /v1/channels/ebay/orders/7 {"version": 1, "lines": [{"quantity": 1}]}
     DELETE /v1/items/sku:A?end_holds=true
     POST /v1/items/sku:A/open
     DELETE /v1/locations/north

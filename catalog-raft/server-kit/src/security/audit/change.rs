@@ -4,7 +4,7 @@
 
 use std::cell::RefCell;
 
-use catalog_model::v2::{Action, Answer, Command, CountRow, NewItem, ProfilePatch, Sells, SkuLine};
+use catalog_model::v2::{Action, Answer, ChannelLine, Command, CountRow, NewItem, ProfilePatch, Sells, SkuLine};
 use http_api::json::{ItemChange, ShopChange};
 use serde_json::{Value, json};
 
@@ -78,6 +78,7 @@ pub fn describe(action: &Action) -> Option<Value> {
             json!({
                 "item_number": patch.item_number, "title": patch.title, "topic": patch.topic, "cost": patch.cost,
                 "add_quantity": patch.add_quantity, "location": patch.location, "reason": patch.reason,
+                "promised": patch.promised.then_some(true), "arrived": patch.arrived, "accept_shortage": patch.accept_shortage.then_some(true),
             })
         }
         Action::WithdrawItem(item) => {
@@ -90,7 +91,10 @@ pub fn describe(action: &Action) -> Option<Value> {
         }),
         Action::CountStock(count) => {
             let counts: Value = count.rows.iter().map(describe_count).collect();
-            json!({"counts": counts, "end_holds": count.end_holds.then_some(true), "reason": count.reason})
+            json!({
+                "counts": counts, "end_holds": count.end_holds.then_some(true), "reason": count.reason,
+                "accept_shortage": count.accept_shortage.then_some(true),
+            })
         }
         Action::Return(units) => json!({
             "order": units.order.to_string(), "returned": describe_lines(&units.lines, &units.sku_lines), "restock": units.restock,
@@ -98,7 +102,12 @@ pub fn describe(action: &Action) -> Option<Value> {
         }),
         Action::Ship(shipment) => json!({
             "order": shipment.order.to_string(), "shipped": describe_lines(&shipment.lines, &shipment.sku_lines),
-            "location": shipment.location, "reference": shipment.reference,
+            "location": shipment.location, "reference": shipment.reference, "from": shipment.from,
+        }),
+        Action::ReportOrder(report) => json!({
+            "channel": report.channel, "number": report.number, "version": report.version, "cancelled": report.cancelled.then_some(true),
+            "lines": Value::from_iter(report.lines.iter().map(describe_reported)), "currency": report.currency,
+            "locations": (!report.locations.is_empty()).then_some(&report.locations),
         }),
         Action::ChangeShipment(change) => {
             reference = change.reference.as_ref();
@@ -180,6 +189,17 @@ fn describe_lines(lines: &[catalog_model::Line], sku_lines: &[SkuLine]) -> Value
     if lines.is_empty() { json!("all") } else { json!(lines) }
 }
 
+fn describe_reported(line: &ChannelLine) -> Value {
+    let mut fields = json!({
+        "item_number": line.item_number, "sku": line.sku, "source_id": line.source_id, "quantity": line.quantity,
+        "unit_cost": line.unit_cost, "shipped": line.shipped, "returned": line.returned,
+    });
+    if let Some(fields) = fields.as_object_mut() {
+        fields.retain(|_, value| !value.is_null());
+    }
+    fields
+}
+
 fn describe_count(row: &CountRow) -> Value {
     let mut count = row.sku.as_ref().map_or_else(|| json!({"item_number": row.item_number}), |sku| json!({"sku": sku}));
     match row.add_quantity {
@@ -188,6 +208,12 @@ fn describe_count(row: &CountRow) -> Value {
     }
     if row.without_committed {
         count["without_committed"] = true.into();
+    }
+    if row.promised {
+        count["promised"] = true.into();
+    }
+    if let Some(arrived) = row.arrived {
+        count["arrived"] = arrived.into();
     }
     if let Some(code) = &row.location {
         count["location"] = json!(code);

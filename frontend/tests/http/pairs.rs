@@ -1,0 +1,128 @@
+//! Requests in which two features meet.
+
+use crate::script::play;
+
+#[tokio::test]
+async fn a_place_outlasts_the_closing_of_a_location() {
+    play(
+        r#"
+        PUT /v1/locations/north {} => 200
+        PATCH /v1/items/1 {"add_quantity": 1, "location": "north"} => 200
+        POST /v1/holds ada {"lines": [{"item_number": 1, "quantity": 1}]} => 201
+        POST /v1/holds bob {"lines": [{"item_number": 1, "quantity": 1}], "customer": "bob", "wait": true} => 202
+        PUT /v1/locations/north {"sells": "never"} => 200
+        PUT /v1/locations/north {"sells": "always"} => 200
+        DELETE /v1/holds/ada => 204
+        GET /v1/holds/bob => 200 {"state": "held"}
+    "#,
+    )
+    .await;
+}
+
+#[tokio::test]
+async fn a_hold_shrinks_while_others_wait() {
+    play(r#"
+        POST /v1/holds ada {"lines": [{"item_number": 3, "quantity": 5}]} => 201
+        POST /v1/holds bob {"lines": [{"item_number": 3, "quantity": 2}], "customer": "bob", "wait": true} => 202
+        POST /v1/holds less {"lines": [{"item_number": 3, "quantity": 4}], "replaces": "ada"} => 201
+        POST /v1/holds more {"lines": [{"item_number": 3, "quantity": 5}], "replaces": "less"} => 409 {"type": "/problems/out-of-stock"}
+        POST /v1/holds least {"lines": [{"item_number": 3, "quantity": 3}], "replaces": "less"} => 201
+        GET /v1/holds/bob => 200 {"state": "held"}
+    "#)
+    .await;
+}
+
+#[tokio::test]
+async fn the_journal_says_which_units_are_left_to_ship() {
+    play(r#"
+        POST /v1/orders o {"lines": [{"sku": "B", "quantity": 5}]} => 201
+        POST /v1/orders/o/shipments {"lines": [{"sku": "B", "quantity": 3}]} => 200
+        POST /v1/orders/o/returns {"lines": [{"sku": "B", "quantity": 1}]} => 200 {"warnings": [{"code": "return-unclear"}]}
+        POST /v1/orders/o/returns {"lines": [{"sku": "B", "quantity": 1}], "unshipped": false} => 200 {"warnings": null}
+        POST /v1/orders/o/returns {"lines": [{"sku": "B", "quantity": 2}], "unshipped": true} => 200 {"warnings": null}
+        POST /v1/orders {"lines": [{"sku": "B", "quantity": 1}], "shipped": true} => 201
+        GET /v1/journal?kind=order => 200 {"entries": [{"lines": [{"committed_change": 5}]}, {"lines": [{"committed_change": null}]}]}
+        GET /v1/journal?kind=shipment => 200 {"entries": [{"lines": [{"committed_change": -3}]}]}
+        GET /v1/journal?kind=return => 200 {"entries": [{"lines": [{"committed_change": null}]}, {}, {"lines": [{"committed_change": -2}]}]}
+    "#)
+    .await;
+}
+
+#[tokio::test]
+async fn cancelling_a_shipment_warns_only_of_a_later_count() {
+    play(
+        r#"
+        PUT /v1/items/3/stock {"on_shelf": 6} => 200
+        POST /v1/orders o {"lines": [{"sku": "B", "quantity": 2}]} => 201
+        POST /v1/orders/o/shipments => 200
+        POST /v1/orders/o/shipments/1/cancel => 200 {"warnings": null}
+        POST /v1/orders/o/shipments => 200
+        PUT /v1/items/3/stock {"on_shelf": 6} => 200
+        POST /v1/orders/o/shipments/2/cancel => 200 {"warnings": [{"code": "counted-since"}]}
+    "#,
+    )
+    .await;
+}
+
+#[tokio::test]
+async fn a_packer_ships_only_the_part_of_one_location() {
+    play(r#"
+        PUT /v1/locations/north {} => 200
+        PATCH /v1/items/1 {"add_quantity": 2, "location": "north"} => 200
+        POST /v1/orders o {"lines": [{"sku": "A", "quantity": 1}, {"sku": "B", "quantity": 1}]} => 201
+        PATCH /v1/items/3 {"add_quantity": 9, "location": "north"} => 200
+        POST /v1/orders/o/shipments {"from": "moon"} => 404 {"type": "/problems/no-such-location"}
+        POST /v1/orders/o/shipments {"from": "north"} => 200 {"shipped": [{"item_number": 1}], "to_ship": [{"item_number": 3, "location": "main"}]}
+        POST /v1/orders/o/shipments {"from": "north"} => 409 {"type": "/problems/not-bought"}
+    "#)
+    .await;
+}
+
+#[tokio::test]
+async fn a_sku_warns_while_its_withdrawn_item_has_units_to_ship() {
+    play(r#"
+        POST /v1/orders o {"lines": [{"sku": "B", "quantity": 3}]} => 201
+        DELETE /v1/items/3 => 204
+        POST /v1/items {"title": "B", "topic": "x", "cost": 1, "quantity": 0, "sku": "B"} => 201 {"warnings": [{"code": "withdrawn-committed"}]}
+        PUT /v1/items/sku:B/stock {"on_shelf": 5} => 200 {"warnings": [{"code": "withdrawn-committed"}]}
+        POST /v1/orders/o/shipments => 200
+        PUT /v1/items/sku:B/stock {"on_shelf": 2} => 200 {"warnings": null}
+    "#)
+    .await;
+}
+
+#[tokio::test]
+async fn a_stale_return_is_refused() {
+    play(r#"
+        POST /v1/orders o {"lines": [{"sku": "B", "quantity": 2}]} => 201
+        POST /v1/orders/o/returns {"lines": [{"sku": "B", "quantity": 1}], "if_returned": 0} => 200
+        POST /v1/orders/o/returns {"lines": [{"sku": "B", "quantity": 1}], "if_returned": 0} => 409 {"type": "/problems/returns-changed", "returned": 1}
+        GET /v1/items/3/stock => 200 {"available": 4}
+    "#)
+    .await;
+}
+
+#[tokio::test]
+async fn a_replayed_refusal_says_that_it_is_old() {
+    let (shop, early) = (play("").await, "POST /v1/orders/o/returns r => 404");
+    let is_old = async || shop.play(early).await["detail"].as_str().unwrap().contains("earlier request");
+    assert!(!is_old().await);
+    shop.play(r#"POST /v1/orders o {"lines": [{"sku": "B", "quantity": 2}]} => 201"#).await;
+    assert!(is_old().await);
+}
+
+#[tokio::test]
+async fn a_note_without_a_customer_is_erased_by_its_order() {
+    play(
+        r#"
+        POST /v1/orders o {"lines": [{"sku": "B", "quantity": 1}], "note": "For Ada"} => 201
+        POST /v1/holds h {"lines": [{"sku": "B", "quantity": 1}], "note": "For Bob"} => 201
+        POST /v1/orders/o/erase => 200 {"orders": 1, "holds": 0}
+        GET /v1/orders/o => 200 {"note": null, "erased": true}
+        GET /v1/holds/h => 200 {"note": "For Bob"}
+        POST /v1/orders/h/erase => 200 {"orders": 0, "holds": 1}
+        POST /v1/orders/typo/erase => 404 {"type": "/problems/no-such-order"}
+    "#,
+    )
+    .await;
+}
