@@ -3,6 +3,7 @@
 //!
 //! `frontend/ctl/tests` has the tests that need a simulated store.
 
+mod channels;
 mod corrections;
 mod counting;
 mod empty_store;
@@ -15,6 +16,7 @@ mod previews;
 mod searching;
 mod selling;
 mod shop;
+mod shortages;
 mod warehouse;
 mod watching;
 

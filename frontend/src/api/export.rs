@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use catalog_model::v2::Shop;
+use catalog_model::v2::{Data, ItemQuery, ReadScope, SaleFilter, Shop};
 use futures::{StreamExt, TryStreamExt, stream};
 use http_api::{
-    backend::request::Call,
+    backend::{Backend, ReadOptions, request::Call},
     locations::{of_shop, parse_code},
     response::{Handled, Refused},
     warehouse::no_such_location,
@@ -33,8 +33,11 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
     let currency = shop.currency.as_deref().and_then(Currency::from_code);
     let sheet = call.query("location").map(|code| count_sheet(&shop, code)).transpose()?;
     let name = sheet.as_ref().map_or_else(|| "items".to_owned(), |CountSheet(code)| format!("count-{code}"));
-    let (columns, mut header) =
-        (ExportColumns::all(currency).with_prices(prices).with_locations(shop.locations), Vec::new());
+    let balances = sheet.is_none() && has_balances(&front, origin.revision).await?;
+    let (columns, mut header) = (
+        ExportColumns::all(currency).with_prices(prices).with_locations(shop.locations).with_balances(balances),
+        Vec::new(),
+    );
     match &sheet {
         Some(sheet) => sheet.write_header(&mut header, reader),
         None => columns.write_header(&mut header, reader),
@@ -55,6 +58,22 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
     reply::put(&mut response, CONTENT_DISPOSITION, &format!("attachment; filename=\"{name}.csv\""));
     response.headers_mut().extend(origin.cache_status.clone().map(|status| (reply::CACHE_STATUS, status)));
     Ok(with_origin(&front, origin, response))
+}
+
+/// Whether any item has promised or owed units. The header is sent before the items are read.
+async fn has_balances(front: &Front, min_revision: u64) -> Result<bool, Refused> {
+    for owed in [true, false] {
+        let mut query = ItemQuery::new(None, None, None, Some(1));
+        (query.on_sale, query.owed, query.promised) = (SaleFilter::Any, owed, !owed);
+        let options = ReadOptions { linearizable: false, min_revision };
+        match front.read(ReadScope::Items(query), options, front.deadline()).await?.data {
+            Data::Items { items, .. } if items.is_empty() => {}
+            Data::Items { .. } => return Ok(true),
+            Data::UpgradeRequired => return Ok(false),
+            _ => return Err(Refused::unexpected_data()),
+        }
+    }
+    Ok(false)
 }
 
 fn count_sheet(shop: &Shop, code: &str) -> Result<CountSheet, Refused> {
