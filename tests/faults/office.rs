@@ -57,7 +57,7 @@ async fn the_warehouse_survives_restarts() {
     trial.cluster.ctl(&["snapshot"]).await;
     trial.cluster.kill_at_once(&trial.cluster.catalogs());
     trial.cluster.start_all().await.expect("all replicas start again");
-    wait_until(&trial, "400 steps", |seen| steps(seen) >= 400 && seen.chores.len() >= 300).await;
+    wait_until(&trial, "400 steps", |seen| steps(seen) >= 400 && seen.chores.len().min(seen.trades.len()) >= 300).await;
     trial.faults_ended().await;
     let (_, _, report) = trial.judge().await.expect("a cluster at rest can be read");
     let violations: Vec<String> = report.violations.iter().map(ToString::to_string).collect();

@@ -20,6 +20,7 @@ mod consumer;
 mod customer;
 mod eraser;
 mod follow_up;
+mod merchant;
 mod partner;
 pub mod restore;
 mod seller;
@@ -49,9 +50,10 @@ impl Office {
         Self { caller, tasks, partner: None }
     }
 
-    /// Turns on shipments and locations for the whole shop, and starts the clerks and the storekeeper.
+    /// Turns on shipments and locations for the whole shop, and starts the clerks, the storekeeper and the merchant.
     pub fn open_warehouse(&mut self) {
         self.tasks.spawn(storekeeper::run(self.caller.fork()));
+        self.tasks.spawn(merchant::run(self.caller.fork()));
         for items in STORED {
             self.tasks.spawn(clerk::run(self.caller.fork(), items));
         }

@@ -36,8 +36,9 @@ pub fn judge(history: &OfficeHistory, replicas: &[Reports]) -> Findings {
         };
         replicas.iter().try_fold(0, |_, reports| of_replica(reports))
     };
-    let physical =
-        (!history.chores.is_empty()).then(|| finding("physical_units", physical_units::check(&history.chores)));
+    let physical = || Ok(physical_units::check(&history.chores)? + physical_units::check(&history.trades)?);
+    let has_chores = !history.chores.is_empty() || !history.trades.is_empty();
+    let physical = has_chores.then(|| finding("physical_units", physical()));
     ALL.into_iter()
         .filter(|_| !history.shifts.is_empty())
         .map(|(name, check)| finding(name, each(check)))

@@ -25,6 +25,9 @@ pub const STORED: [[Item; 2]; 2] = [[8001, 8002], [8003, 8004]];
 /// The item of the storekeeper.
 pub const KEPT: Item = 8005;
 
+/// The item of the merchant.
+pub const TRADED: Item = 8006;
+
 /// Whether only [`crate::office`] uses an item.
 pub fn is_office_item(item: Item) -> bool {
     item >= PLENTIFUL
@@ -88,6 +91,8 @@ pub struct OfficeHistory {
     pub shifts: BTreeMap<Item, Shift>,
     /// What the storekeeper did.
     pub chores: Vec<Chore>,
+    /// The merchant's chores.
+    pub trades: Vec<Chore>,
     /// If another system was connected.
     pub integration: Option<Integration>,
 }

@@ -17,6 +17,10 @@ pub struct Shelf {
     pub held: i64,
     /// Units that are sold and not shipped.
     pub committed: i64,
+    #[serde(default)]
+    pub owed: i64,
+    #[serde(default)]
+    pub promised: i64,
 }
 
 /// The stock of a clerk's items.
@@ -83,8 +87,12 @@ pub struct Chore {
     pub what: Vec<String>,
     /// The units that were carried from one spot to another.
     pub carried: Vec<(Spot, Spot, i64)>,
-    /// The units on each shelf that are promised to orders, by the storekeeper's own notes.
-    pub promised: BTreeMap<&'static str, i64>,
+    /// The units that each shelf has yet to ship, by the storekeeper's own notes.
+    pub sold: BTreeMap<&'static str, i64>,
+    /// The units that a supplier has promised to each.
+    pub incoming: BTreeMap<&'static str, i64>,
+    /// Whether the store has granted an order in it.
+    pub is_granted: bool,
     /// The location that has stopped selling, if any.
     pub closed: Option<&'static str>,
     /// The item's quantity.

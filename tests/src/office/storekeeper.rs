@@ -110,7 +110,7 @@ impl Storekeeper {
                 .insert(serde_json::from_value(shelf["location"].clone())?, serde_json::from_value(shelf.clone())?);
         }
         chore.on_sale = serde_json::from_value(stock["available"].clone())?;
-        chore.promised = SHELVES.map(|shelf| (shelf, self.promised(shelf))).into();
+        chore.sold = SHELVES.map(|shelf| (shelf, self.promised(shelf))).into();
         chore.closed = self.is_cellar_closed.then_some(CELLAR);
         self.caller.history().chores.push(chore);
         Ok(())

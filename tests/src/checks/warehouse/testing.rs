@@ -14,7 +14,7 @@ fn at(code: &str) -> Place {
 
 /// The free and the committed units at main, and the free ones in the north.
 fn stocks(available: i64, committed: i64, north: i64) -> Stocks {
-    let shelf = |available, committed| Shelf { available, held: 0, committed };
+    let shelf = |available, committed| Shelf { available, committed, ..Shelf::default() };
     Stocks::from([(at("main"), shelf(available, committed)), (at("north"), shelf(north, 0))])
 }
 
