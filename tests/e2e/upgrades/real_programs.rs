@@ -3,6 +3,7 @@
 //! `make test-full` runs these with 1.0.0, and those named `from_1_1_0` or `from_1_2_0` with that release. `make test-upgrade` runs the
 //! others with any release. A release may already have today's level: then there is nothing to finish, and a rollback is always possible.
 
+mod channels;
 mod mixed_group;
 mod operator_folder;
 
