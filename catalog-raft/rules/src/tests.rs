@@ -1,5 +1,9 @@
 //! Tests of the catalogue, and what they share: a store in memory, and a replica made of a catalogue and a store.
 
+mod absent_random;
+mod absent_units;
+mod channel_versions;
+mod channels;
 mod corrections;
 mod counts;
 mod dedup;
@@ -19,6 +23,7 @@ mod pauses;
 mod physical;
 mod profiles;
 mod random;
+mod released_hashes;
 mod reports;
 mod restore;
 mod rules;

@@ -68,9 +68,9 @@ fn search(shop: &Shop, reference: &str) -> Vec<OrderId> {
     orders.iter().map(|details| details.order.id).collect()
 }
 
-fn index(shop: &mut Shop) {
+pub(super) fn index(shop: &mut Shop) {
     while let Some(batch) = reports(&shop.replica).next_batch().unwrap() {
-        for row in batch.rows {
+        for row in batch.rows.into_iter().chain(batch.customers) {
             shop.replica
                 .store
                 .tables

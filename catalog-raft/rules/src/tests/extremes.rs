@@ -60,7 +60,7 @@ impl Run {
         for answer in &answers {
             match &answer.outcome {
                 Outcome::Held(details) => self.holds.push(details.hold.id),
-                Outcome::Placed(details) => self.orders.push(details.order.id),
+                Outcome::Placed(details) | Outcome::Reported(details) => self.orders.push(details.order.id),
                 Outcome::Shipped(details) => self.shipped.push(details.order.id),
                 _ => {}
             }
@@ -98,6 +98,9 @@ impl Run {
             {
                 // A customer has only one place in a list.
                 hold.purchase.buyer.customer = Some(round.to_string().into());
+            }
+            if let Action::ReportOrder(report) = &mut action {
+                report.number = round.to_string().into();
             }
             actions.push(action);
             let id = CommandId(self.last_id + actions.len() as u128);
@@ -142,6 +145,8 @@ impl Choices for Run {
             "item_number" if path[0] == "LoadItems" => self.pick(&[9, MAX_NUMBER]),
             "item_number" | "item" | "numbers" | "Item" | "Stock" | "WaitingList" => self.pick(&[1, 1, 2, 2, 3, 4, 5]),
             "shipment" => 1,
+            "version" if path[0] == "ReportOrder" => self.last_id as u64,
+            "shipped" | "returned" | "unit_cost" if self.below(3) > 0 => 0,
             "add_quantity" if self.below(2) == 0 => self.pick(&VALID).wrapping_neg(),
             "opens_at_ms" => self.now_ms + 5_000,
             "limit" | "item_limit" => self.pick(&[1, 1_000]),
@@ -173,7 +178,8 @@ impl Choices for Run {
     }
 
     fn flag(&mut self, path: &Path) -> bool {
-        self.below(if ["cancel", "restock", "tracked", "on_sale"].contains(&field(path)) { 2 } else { 5 }) == 0
+        let is_common = ["cancel", "restock", "tracked", "on_sale", "accept_shortage"].contains(&field(path));
+        self.below(if is_common { 2 } else { 5 }) == 0
     }
 
     fn is_some(&mut self, path: &Path) -> bool {
@@ -196,7 +202,7 @@ impl Choices for Run {
         let weight = |name: &str| match name {
             "WithdrawItem" => 1,
             "Buy" | "Hold" => 80,
-            "ChangeItem" | "CountStock" => 40,
+            "ChangeItem" | "CountStock" | "ReportOrder" => 40,
             "Ship" | "ChangeShipment" | "Reallocate" | "Return" | "Transfer" => 20,
             _ => 8,
         };

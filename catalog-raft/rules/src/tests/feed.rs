@@ -37,7 +37,8 @@ impl Mirror {
         }
         self.after = Some(page.next);
         if !page.more {
-            let stored = ITEMS.iter().filter_map(|number| Some((*number, catalogue.items().details(*number)?)));
+            let view = catalogue.items();
+            let stored = ITEMS.iter().filter_map(|number| Some((*number, view.with_offer(view.details(*number)?))));
             assert_eq!(self.items, stored.collect());
         }
         page.items.iter().map(|item| item.cursor.item_number).collect()

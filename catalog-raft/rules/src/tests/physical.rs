@@ -22,12 +22,22 @@ fn figures(order: &OrderDetails, item: u64) -> [i64; 3] {
     [shipped, to_ship, of_lines(&order.returned)].map(u64::cast_signed)
 }
 
-/// `earlier` has all orders as they were before the command.
-pub(super) fn check(action: &Action, outcome: &Outcome, earlier: &[OrderDetails], item: u64, changes: &Changes) {
+/// `earlier` has all orders as they were before the command, and `owed` what the item owed then.
+pub(super) fn check(
+    action: &Action,
+    outcome: &Outcome,
+    earlier: &[OrderDetails],
+    (item, owed): (u64, i64),
+    changes: &Changes,
+) {
     let context = || format!("item {item} changed by {changes:?} in {action:?}");
+    // `channel_versions` has the model of a channel's units.
+    if matches!(outcome, Outcome::Reported(_)) {
+        return;
+    }
     let (Outcome::Placed(order) | Outcome::Shipped(order) | Outcome::Returned(order)) = outcome else {
         let carries = matches!(action, Action::CountStock(_) | Action::Transfer(_))
-            || matches!(action, Action::ChangeItem(patch) if patch.add_quantity.is_some());
+            || matches!(action, Action::ChangeItem(patch) if patch.add_quantity.is_some() && !patch.promised);
         return assert!(changes.is_empty() || carries && outcome.took_effect(), "{}", context());
     };
     let before = earlier.iter().find(|other| other.order.id == order.order.id).map_or([0; 3], |it| figures(it, item));
@@ -38,7 +48,10 @@ pub(super) fn check(action: &Action, outcome: &Outcome, earlier: &[OrderDetails]
         Action::Ship(shipment) => total == -shipped && is_only_at(shipment.location.as_deref()),
         Action::Reallocate(units) if units.restock => changes.is_empty(),
         Action::Reallocate(units) => changes.iter().all(|(code, change)| *change < 0 && **code != *units.to),
-        Action::Return(units) if !units.restock => total == to_ship,
+        // Units that were owed never lay there.
+        Action::Return(units) if !units.restock => (to_ship..=(to_ship + owed).min(0)).contains(&total),
+        // The channel may have reported the same parcel.
+        Action::ChangeShipment(_) if order.reported.is_some() => (0..=-shipped).contains(&total),
         // Units that left while the item was untracked bring none back.
         Action::Return(units) => [0, from_customer].contains(&total) && is_only_at(units.location.as_deref()),
         Action::Cancel(how) => changes.is_empty() || total == from_customer && how.restock_shipped != Some(false),

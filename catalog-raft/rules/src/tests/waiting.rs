@@ -39,8 +39,9 @@ fn the_head_waits_for_all_its_units_and_nothing_takes_the_free_ones() {
     let [first, large, small] = [("a", 1), ("b", 3), ("c", 1)].map(|(name, units)| shop.ok(wait(name, units)));
     assert_eq!(states(&shop, [first, large, small]), [Held, Waiting, Waiting]);
     assert_eq!(shop.hold(small).unwrap().position, Some(2));
-    let replace = hold_with(&[(1, 1)], |hold| hold.replaces = Some(first));
-    for action in [buy(&[(2, 1), (1, 1)]), hold(&[(1, 1)]), replace, Action::BuyHold { hold: ended }] {
+    let grow = hold_with(&[(1, 2)], |hold| hold.replaces = Some(first));
+    assert_eq!(shop.act(grow), Outcome::OutOfStock { item_number: 1, wanted: 2, left: 1, held: 1, waiting: 2 });
+    for action in [buy(&[(2, 1), (1, 1)]), hold(&[(1, 1)]), Action::BuyHold { hold: ended }] {
         assert_eq!(shop.act(action), Outcome::OutOfStock { item_number: 1, wanted: 1, left: 0, held: 1, waiting: 2 });
     }
     assert_eq!(shop.act(wait("c", 1)), Outcome::AlreadyWaiting { item_number: 1 });

@@ -14,7 +14,7 @@ use catalog_model::{
 use proptest::{collection::vec, prelude::*, test_runner::RngSeed};
 
 use super::{
-    Level, Limits, Replica, add,
+    Level, Limits, Replica, absent_random, add,
     corrections::{correct, read, reallocate},
     feed::Mirror,
     physical,
@@ -26,18 +26,18 @@ use super::{
 use crate::warehouse::locations::{locations_of, or_main};
 
 /// The kind of command, its item, a number, two locations, and how far back the command is that it refers to.
-type Step = (u8, u64, u64, [usize; 2], usize);
+pub(super) type Step = (u8, u64, u64, [usize; 2], usize);
 /// Units by item and location.
-type Units = BTreeMap<(u64, String), i64>;
+pub(super) type Units = BTreeMap<(u64, String), i64>;
 
-const ITEMS: [u64; 2] = [1, 2];
-const CODES: [&str; 4] = [MAIN, "north", "till", "van"];
-const SELLS: [Sells; 4] = [Sells::Always, Sells::Always, Sells::WhenNamed, Sells::Never];
-const REPEAT: u8 = 60;
-const RESTORE: u8 = 63;
-const KINDS: u8 = RESTORE + 40;
+pub(super) const ITEMS: [u64; 2] = [1, 2];
+pub(super) const CODES: [&str; 4] = [MAIN, "north", "till", "van"];
+pub(super) const SELLS: [Sells; 4] = [Sells::Always, Sells::Always, Sells::WhenNamed, Sells::Never];
+pub(super) const REPEAT: u8 = 60;
+pub(super) const RESTORE: u8 = 63;
+pub(super) const KINDS: u8 = RESTORE + 40;
 
-fn action((kind, item, number, [one, other], _): Step, earlier: CommandId) -> Action {
+pub(super) fn action((kind, item, number, [one, other], _): Step, earlier: CommandId) -> Action {
     let (flag, code) = (number > 2, CODES[one]);
     let units = &[(item, 1 + number % 4), (3 - item, 1)][..=usize::from(other == 1)];
     let codes = &[code, CODES[other]][..if one == other { 0 } else { 1 + usize::from(flag) }];
@@ -86,7 +86,7 @@ fn action((kind, item, number, [one, other], _): Step, earlier: CommandId) -> Ac
 }
 
 /// The commands of level 8, and more shipments and stock for them to work on.
-fn correction((kind, item, number, [one, other], _): Step, earlier: CommandId, order: CommandId) -> Action {
+pub(super) fn correction((kind, item, number, [one, other], _): Step, earlier: CommandId, order: CommandId) -> Action {
     let (flag, code) = (number > 2, CODES[one]);
     let some = &[(item, 1)][..usize::from(other < 2)];
     match kind - RESTORE {
@@ -111,7 +111,7 @@ fn orders(replica: &Replica, fulfilment: Option<Fulfilment>) -> Vec<OrderDetails
     orders
 }
 
-fn sum(units: impl IntoIterator<Item = (u64, impl AsRef<str>, i64)>) -> Units {
+pub(super) fn sum(units: impl IntoIterator<Item = (u64, impl AsRef<str>, i64)>) -> Units {
     let mut sums = Units::new();
     units.into_iter().for_each(|(item, code, units)| *sums.entry((item, code.as_ref().into())).or_default() += units);
     sums.retain(|_, units| *units != 0);
@@ -122,7 +122,7 @@ fn allocated(all: impl Iterator<Item = Allocation>) -> Units {
     sum(all.map(|units| (units.item_number, units.location, units.quantity.cast_signed())))
 }
 
-fn stock(replica: &Replica, of: fn(&LocationStock) -> u64) -> Units {
+pub(super) fn stock(replica: &Replica, of: fn(&LocationStock) -> u64) -> Units {
     let (selling, view) = (&replica.catalogue.selling, &replica.catalogue.view);
     let everywhere = |item| selling.stock_everywhere(view, item).map(move |stock| (item, stock));
     // The holds of a withdrawn item can still be bought, but are not on hand.
@@ -135,7 +135,9 @@ fn stock(replica: &Replica, of: fn(&LocationStock) -> u64) -> Units {
 
 /// `None` unless the item is tracked.
 fn on_shelves(replica: &Replica, item: u64) -> Option<physical::Changes> {
-    let all = stock(replica, |stock| stock.available + stock.held + stock.committed).into_iter();
+    let absent = stock(replica, |stock| stock.owed + stock.promised).into_iter().map(|(key, units)| (key, -units));
+    let all = stock(replica, |stock| stock.available + stock.held + stock.committed).into_iter().chain(absent);
+    let all = sum(all.map(|((item, code), units)| (item, code, units))).into_iter();
     let of_item = all.filter_map(|((other, code), units)| (other == item).then_some((code, units)));
     replica.catalogue.view.is_stocked(item).then(|| of_item.collect())
 }
@@ -145,11 +147,14 @@ fn check_quantities(replica: &Replica) {
     for item in ITEMS.into_iter().filter_map(|item| view.item(item)) {
         let pooled = locations_of(shop).iter().filter(|location| location.sells == Sells::Always);
         let free = pooled.map(|location| view.available_at(item.item_number, &location.code)).sum();
-        assert!(view.sellable(item) == free && (item.quantity == free || replica.catalogue.has_backlog()), "{item:?}");
+        assert!(
+            view.pooled_free(item) == free && (item.quantity == free || replica.catalogue.has_backlog()),
+            "{item:?}"
+        );
     }
 }
 
-fn check_journal(replica: &Replica) {
+fn check_journal(replica: &Replica, has_commitments: bool) {
     let Data::Journal(page) = read(replica, &ReadScope::Journal(JournalQuery::new(None, 1000, false))) else {
         panic!()
     };
@@ -162,6 +167,7 @@ fn check_journal(replica: &Replica) {
         changes.extend(parts.iter().map(|(code, change)| (line.item_number, code.clone(), *change)));
     }
     assert_eq!(sum(changes), stock(replica, |stock| stock.available + stock.held), "{:#?}", page.entries);
+    absent_random::check_journal(replica, &page.entries, has_commitments);
 }
 
 fn check_orders(replica: &Replica) {
@@ -170,7 +176,8 @@ fn check_orders(replica: &Replica) {
     assert_eq!(allocated(all.iter().flat_map(to_ship)), stock(replica, |stock| stock.committed));
     let open: Vec<_> = all.iter().filter(|order| !to_ship(order).is_empty()).cloned().collect();
     assert_eq!(orders(replica, Some(Fulfilment::Unshipped)), open);
-    for (order, line) in all.iter().flat_map(|order| order.order.lines.iter().map(move |line| (order, line))) {
+    let own = all.iter().filter(|order| order.reported.is_none());
+    for (order, line) in own.flat_map(|order| order.order.lines.iter().map(move |line| (order, line))) {
         let of_item = |all: Vec<Allocation>| -> u64 {
             all.iter().filter(|units| units.item_number == line.item_number).map(|units| units.quantity).sum()
         };
@@ -199,11 +206,11 @@ fn check_holds(replica: &Replica, sent: &[Command]) {
     for first in holds.values().filter(|place| place.position == Some(1) && !catalogue.has_backlog()) {
         let (item, wanted) = (first.lines[0].item_number, first.lines[0].quantity);
         let is_paused = catalogue.waiting_list(item).unwrap().paused;
-        assert!(is_paused || catalogue.stock(item).unwrap().available < wanted, "a unit is idle");
+        assert!(is_paused || catalogue.view.sellable(catalogue.view.item(item).unwrap()) < wanted, "a unit is idle");
     }
 }
 
-/// The free units of each line at each candidate of an order, unless others wait for one of its items.
+/// The free units of each line at each candidate of an order, unless one of its items is awaited, owed or promised.
 fn supply(replica: &Replica, purchase: &Purchase) -> Option<Vec<(String, Vec<u64>)>> {
     let (selling, view) = (&replica.catalogue.selling, &replica.catalogue.view);
     let mut codes = purchase.sourcing.as_ref().map_or_else(Vec::new, |sourcing| sourcing.locations.clone());
@@ -213,7 +220,9 @@ fn supply(replica: &Replica, purchase: &Purchase) -> Option<Vec<(String, Vec<u64
     }
     let free = |code: &str, item| if view.is_tracked(item) { view.available_at(item, code) } else { 99 };
     let row = |code: &str| (code.to_owned(), purchase.lines.iter().map(|line| free(code, line.item_number)).collect());
-    let is_quiet = purchase.lines.iter().all(|line| selling.waiting.count(line.item_number) == 0);
+    let is_plain =
+        |item| selling.waiting.count(item) == 0 && view.shelves.owed(item) + view.shelves.promised(item) == 0;
+    let is_quiet = purchase.lines.iter().all(|line| is_plain(line.item_number));
     (is_quiet && !replica.catalogue.has_backlog()).then(|| codes.iter().map(|code| row(code)).collect())
 }
 
@@ -240,14 +249,14 @@ fn check_allocation(purchase: &Purchase, supply: &[(String, Vec<u64>)], outcome:
     }
 }
 
-fn run(opens_at: usize, upgrades_at: usize, entries: &[Vec<Step>]) {
+pub(super) fn run(levels: [Level; 2], opens_at: usize, upgrades_at: usize, entries: &[Vec<Step>]) {
     let limits = Limits { revisions: 10, records: 100, steps: 1, places: 12, ..Limits::default() };
     let mut replicas = [(); 2].map(|()| Replica::new(limits));
     let (mut sent, mut now_ms) = (Vec::<Command>::new(), 0);
     let mut mirror = Mirror::default();
     for (at, steps) in entries.iter().enumerate() {
         let (first, placed) = (sent.len(), orders(&replicas[0], None));
-        let level = if at < upgrades_at { Level::Seven } else { Level::Eight };
+        let level = levels[usize::from(at >= upgrades_at)];
         replicas.iter_mut().for_each(|replica| replica.newest = level);
         let mut actions: Vec<Action> = (0..if at == 0 { 2 } else { 0 }).map(|_| add(None, "t").into()).collect();
         if at == opens_at {
@@ -265,7 +274,11 @@ fn run(opens_at: usize, upgrades_at: usize, entries: &[Vec<Step>]) {
             let repeated = sent.get(earlier).filter(|_| (REPEAT..=RESTORE).contains(&step.0)).cloned();
             let earlier = CommandId(earlier as u128);
             let order = placed.get(placed.len().saturating_sub(1 + step.4 % 3)).map_or(earlier, |it| it.order.id);
-            let action = if step.0 > RESTORE { correction(step, earlier, order) } else { action(step, earlier) };
+            let action = match step.0 {
+                KINDS.. => absent_random::action(step, sent.len() as u64, order),
+                ..=RESTORE => action(step, earlier),
+                _ => correction(step, earlier, order),
+            };
             if action.min_level() <= level as u8 {
                 sent.push(repeated.unwrap_or_else(|| new(&sent, action)));
             }
@@ -278,22 +291,26 @@ fn run(opens_at: usize, upgrades_at: usize, entries: &[Vec<Step>]) {
             _ => None,
         });
         let before = ITEMS.map(|item| on_shelves(&replicas[0], item));
+        let owed = stock(&replicas[0], |stock| stock.owed);
         let [one, other] = replicas.each_mut().map(|replica| replica.apply(now_ms, &sent[first..]));
+        absent_random::check_entry(&replicas[0], &sent[first..], &one.answers, &owed);
         assert_eq!((&one.answers, one.rows, one.event), (&other.answers, other.rows, other.event));
         if let Some((purchase, supply)) = order {
             check_allocation(purchase, &supply, &one.answers[0].outcome);
         }
-        for (item, before) in ITEMS.into_iter().zip(before).filter(|_| level == Level::Eight) {
+        for (item, before) in ITEMS.into_iter().zip(before).filter(|_| level >= Level::Eight) {
             if let ([command], Some(before), Some(mut changes)) =
                 (&sent[first..], before, on_shelves(&replicas[0], item))
             {
                 before.into_iter().for_each(|(code, units)| *changes.entry(code).or_default() -= units);
                 changes.retain(|_, change| *change != 0);
-                physical::check(&command.action, &one.answers[0].outcome, &placed, item, &changes);
+                let owed = owed.iter().filter(|((other, _), _)| *other == item).map(|(_, units)| units).sum();
+                physical::check(&command.action, &one.answers[0].outcome, &placed, (item, owed), &changes);
             }
         }
         check_quantities(&replicas[0]);
-        check_journal(&replicas[0]);
+        check_journal(&replicas[0], levels[1] == Level::Nine && upgrades_at == 0);
+        absent_random::check_debts(&replicas[0]);
         check_orders(&replicas[0]);
         check_holds(&replicas[0], &sent);
         // It changes replicas, and often stops within a revision.
@@ -321,36 +338,6 @@ proptest! {
         upgrades_at in 0..15_usize,
         entries in vec(vec((0..KINDS, 1..3_u64, 0..9_u64, [0..4_usize, 0..4_usize], 1..9_usize), 0..4), 10..80),
     ) {
-        run(opens_at, upgrades_at, &entries);
+        run([Level::Seven, Level::Eight], opens_at, upgrades_at, &entries);
     }
-}
-
-/// A digest of all states that fixed histories of level 7 go through.
-fn digest_at_level_7() -> u128 {
-    let mut draws = (0_u64..).map(|n| xxhash_rust::xxh3::xxh3_64(&n.to_le_bytes()));
-    let mut below = |bound: u64| draws.next().unwrap() % bound;
-    let mut digest = 0_u128;
-    for _ in 0..200 {
-        let mut replica = Replica::new(Limits::default());
-        replica.newest = Level::Seven;
-        let mut actions: Vec<Action> = vec![add(None, "t").into(), add(None, "t").into(), shipments(true)];
-        actions.extend((1..4).map(|one| location(CODES[one], Some(SELLS[one]), 2)));
-        let mut orders = vec![CommandId(0)];
-        for at in 0..100 {
-            let step = (below(REPEAT.into()) as u8, 1 + below(2), below(9), [(); 2].map(|()| below(4) as usize), 0);
-            let earlier = orders[orders.len().saturating_sub(1 + below(3) as usize)];
-            let action = actions.get(at).cloned().unwrap_or_else(|| action(step, earlier));
-            let command = Command::new(CommandId(at as u128), KeyOrigin::Client, replica.next() - 1, action);
-            let outcome = replica.apply(1 + 500 * at as u64, std::slice::from_ref(&command)).answers.remove(0).outcome;
-            orders.extend((command.action.takes_units() && outcome.took_effect()).then_some(command.id));
-            digest = digest.rotate_left(1) ^ replica.catalogue.hash();
-        }
-    }
-    digest
-}
-
-/// The digest is the one that the rules of release 1.1.0 give.
-#[test]
-fn histories_of_level_7_keep_their_hashes() {
-    assert_eq!(format!("{:032x}", digest_at_level_7()), "60ca05ab129cc1e2f8274af89a483a9b");
 }
