@@ -91,11 +91,15 @@ fn actions_keep_their_bytes_and_their_levels() {
         (Action::BuyHoldWith(HoldPurchase { hold: ID, shipped: true }), "160901010101"),
         (Action::ChangeShipment(ShipmentChange { cancel: true, ..ShipmentChange::new(ID, 3) }), "17090301020101"),
         (Action::Reallocate(Reallocation::new(ID, "a".into(), vec![], true)), "18090161000100"),
+        (
+            Action::ReportOrder(Box::new(ChannelReport::new("a".into(), "b".into(), 3, vec![ChannelLine::new(2)]))),
+            "19016101620301020000",
+        ),
     ];
     variants_keep(&actions);
     assert_eq!(
         actions.each_ref().map(|(action, _)| action.min_level()),
-        [6, 4, 6, 1, 6, 1, 6, 4, 4, 4, 4, 6, 6, 6, 6, 6, 7, 7, 7, 7, 7, 7, 8, 8, 8]
+        [6, 4, 6, 1, 6, 1, 6, 4, 4, 4, 4, 6, 6, 6, 6, 6, 7, 7, 7, 7, 7, 7, 8, 8, 8, 9]
     );
     for (action, _) in actions {
         let back = action.to_legacy().map(Action::from);
@@ -173,6 +177,7 @@ fn outcomes_keep_their_bytes() {
         (Outcome::Annotated(Box::new(Annotated::new(Outcome::Invalid, Notes::default()))), "320b0000"),
         (Outcome::WebhookChanged(WebhookChanged::new()), "3300"),
         (Outcome::WebhookRefused(WebhookRefusal::new(WebhookFault::TooMany)), "340100"),
+        (Outcome::Reported(cancelled()), "35090304050000000001010101"),
     ];
     variants_keep(&outcomes);
     for (outcome, _) in outcomes {
@@ -301,8 +306,10 @@ fn profiles_keep_their_bytes() {
 
 #[test]
 fn the_journal_and_waiting_lists_keep_their_bytes() {
-    let tags =
-        ["00", "01", "02", "03", "04", "05", "06", "07", "08", "09", "0a", "0b", "0c", "0d", "0e", "0f", "10", "11"];
+    let tags = [
+        "00", "01", "02", "03", "04", "05", "06", "07", "08", "09", "0a", "0b", "0c", "0d", "0e", "0f", "10", "11",
+        "12", "13", "14",
+    ];
     let mut kinds = [EntryKind::ALL, &[EntryKind::Unrecognized]].concat();
     kinds[9..].rotate_right(1);
     variants_keep(&kinds.into_iter().zip(tags).collect::<Vec<_>>());
