@@ -200,15 +200,12 @@ impl Partner {
         let deadline = Instant::now() + TIMEOUT;
         loop {
             while self.read_feed(caller, "limit=1000&read=linearizable").await? {}
-            let mut page = caller.get("/v1/items?limit=1000&on_sale=any&read=linearizable").await?.success()?.body;
-            ensure!(page["next"].is_null(), "there are more items than one page has");
+            let items = all_items(caller).await?;
             let newest = caller.get("/v1/journal?order=newest&limit=1").await?.success()?.body;
             {
                 let seen = &mut self.state().seen;
                 seen.items.clear();
-                serde_json::from_value::<Vec<Value>>(page["items"].take())?
-                    .into_iter()
-                    .for_each(|item| keep(&mut seen.items, item));
+                items.into_iter().for_each(|item| keep(&mut seen.items, item));
                 let has_all = seen.delivered.iter().rev().any(|entry| newest["entries"][0]["cursor"] == entry.cursor);
                 if (has_all && seen.pulled_items == seen.items && seen.pushed_items == seen.items)
                     || Instant::now() > deadline
@@ -224,6 +221,19 @@ impl Partner {
         }
         Ok(Some(seen))
     }
+}
+
+/// The items with the fields that the feed has: those of a plain list, and `sellable`.
+async fn all_items(caller: &mut Caller) -> anyhow::Result<Vec<Value>> {
+    const LIST: &str = "/v1/items?limit=1000&on_sale=any&read=linearizable";
+    let mut page = caller.get(LIST).await?.success()?.body;
+    ensure!(page["next"].is_null(), "there are more items than one page has");
+    let with_stock = caller.get(&format!("{LIST}&stock=true")).await?.success()?.body;
+    let mut items: Vec<Value> = serde_json::from_value(page["items"].take())?;
+    for (at, item) in items.iter_mut().enumerate() {
+        item["sellable"] = with_stock["items"][at]["sellable"].clone();
+    }
+    Ok(items)
 }
 
 #[cfg(test)]
