@@ -20,6 +20,13 @@ const PIECE: usize = 16 << 10;
 /// Most pieces in flight. Beyond that the sender waits, as for a full TCP window.
 const IN_FLIGHT: usize = 64;
 
+struct Piece {
+    bytes: Bytes,
+    due: Instant,
+    /// Whether a narrow link has set `due`. Its queue drains at once when it widens, like a router's.
+    is_throttled: bool,
+}
+
 /// One direction of a connection.
 #[derive(Debug, Clone)]
 pub(super) struct Direction {
@@ -38,6 +45,11 @@ impl Direction {
         self.open_for(0).await;
     }
 
+    async fn widened(&mut self) {
+        let (from, to) = (self.from.clone(), self.to.clone());
+        let _ = self.rules.wait_for(|rules| rules.link(&from, &to).rate.is_none()).await;
+    }
+
     async fn open_for(&mut self, bytes: usize) {
         let (from, to) = (self.from.clone(), self.to.clone());
         let _ = self.rules.wait_for(|rules| rules.link(&from, &to).carries(bytes)).await;
@@ -52,15 +64,18 @@ pub(super) async fn pump(
     mut to: OwnedWriteHalf,
     carried: &AtomicU64,
 ) -> io::Result<()> {
-    let (pieces, mut arriving) = mpsc::channel::<(Instant, Bytes)>(IN_FLIGHT);
+    let (pieces, mut arriving) = mpsc::channel(IN_FLIGHT);
     let mut gate = direction.clone();
     let sending = send(direction, first, from, pieces);
     let receiving = async move {
-        while let Some((due, piece)) = arriving.recv().await {
-            sleep_until(due).await;
-            gate.open_for(piece.len()).await;
-            to.write_all(&piece).await?;
-            carried.fetch_add(piece.len() as u64, Relaxed);
+        while let Some(Piece { bytes, due, is_throttled }) = arriving.recv().await {
+            tokio::select! {
+                () = sleep_until(due) => {}
+                () = gate.widened(), if is_throttled => {}
+            }
+            gate.open_for(bytes.len()).await;
+            to.write_all(&bytes).await?;
+            carried.fetch_add(bytes.len() as u64, Relaxed);
         }
         // The end of the stream travels like its bytes.
         gate.open().await;
@@ -73,15 +88,18 @@ async fn send(
     direction: Direction,
     first: BytesMut,
     mut from: OwnedReadHalf,
-    pieces: mpsc::Sender<(Instant, Bytes)>,
+    pieces: mpsc::Sender<Piece>,
 ) -> io::Result<()> {
-    let mut last = Instant::now();
+    let (mut last, mut is_throttled) = (Instant::now(), false);
     let mut next = first;
     loop {
         if !next.is_empty() {
-            let now = Instant::now();
-            last = now + direction.link().transit(next.len(), last - now);
-            if pieces.send((last, next.split().freeze())).await.is_err() {
+            let (now, link) = (Instant::now(), direction.link());
+            if is_throttled && link.rate.is_none() {
+                last = now;
+            }
+            (last, is_throttled) = (now + link.transit(next.len(), last - now), link.rate.is_some());
+            if pieces.send(Piece { bytes: next.split().freeze(), due: last, is_throttled }).await.is_err() {
                 return Ok(());
             }
         }
