@@ -27,7 +27,7 @@ async fn facts_wait_for_the_end_of_an_upgrade_from_1_2_0() {
     ];
     let shop = Shop::new(&cluster);
     let read = async |node, path: &str| shop.get_at(node, path).await.expect(200).json();
-    let stock = async |node| read(node, "/v1/items/101/stock?read=linearizable").await;
+    let stock = async |node| read(node, "/v1/items/101/stock").await;
     for node in ["frontend-1", "order-1", "catalog-1"] {
         cluster.stop(node).await;
         start_from(&cluster, node, &new).await;
