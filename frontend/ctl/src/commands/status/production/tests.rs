@@ -1,3 +1,5 @@
+//! Tests that the production verdict finds each gap, and never counts what was not checked as fit.
+
 use std::time::Duration;
 
 use server_kit::security::report::Report;
