@@ -26,110 +26,11 @@ const HEADERS: [(&str, &str); 4] = [
 macro_rules! files {
     ($($name:literal),* $(,)?) => {
         /// Name and content of each file.
-        const FILES: &[(&str, &str)] = &[$(($name, include_str!(concat!("../page/", $name)))),*];
+        const FILES: &[(&str, &str)] = &[$(($name, include_str!(concat!(env!("CARGO_MANIFEST_DIR"), "/page/", $name)))),*];
     };
 }
 
-files![
-    "admin/access.js",
-    "admin/admin.css",
-    "admin/bulk-forms.js",
-    "admin/bulk-job.js",
-    "admin/bulk-preview.js",
-    "admin/bulk-status.js",
-    "admin/channel-order.js",
-    "admin/chart.js",
-    "admin/count-draft.js",
-    "admin/counting.js",
-    "admin/csv.js",
-    "admin/dialogs.js",
-    "admin/export.js",
-    "admin/fields.js",
-    "admin/files.js",
-    "admin/first-steps.js",
-    "admin/format.js",
-    "admin/icons.js",
-    "admin/history.js",
-    "admin/holds.js",
-    "admin/import-options.js",
-    "admin/import-preview.js",
-    "admin/import.js",
-    "admin/item-forms.js",
-    "admin/item-cells.js",
-    "admin/item-search.js",
-    "admin/item.js",
-    "admin/items.js",
-    "admin/job.js",
-    "admin/lists.js",
-    "admin/live.js",
-    "admin/location-settings.js",
-    "admin/locations.js",
-    "admin/main.js",
-    "admin/order-timeline.js",
-    "admin/order.js",
-    "admin/orders.js",
-    "admin/overview.js",
-    "admin/owed.js",
-    "admin/product-table.js",
-    "admin/products.js",
-    "admin/promises.js",
-    "admin/purchases.js",
-    "admin/requests.js",
-    "admin/sale.js",
-    "admin/selection.js",
-    "admin/settings.js",
-    "admin/shipments.js",
-    "admin/shipping.js",
-    "admin/stock.js",
-    "admin/topics.js",
-    "admin/types.js",
-    "admin/warnings.js",
-    "admin/webhooks.js",
-    "admin/widgets.js",
-    "admin/writes.js",
-    "index.html",
-    "style.css",
-    "shop.css",
-    "cluster.css",
-    "bag.svg",
-    "icon.svg",
-    "errors.js",
-    "app.js",
-    "api.js",
-    "availability.js",
-    "basket.js",
-    "book.js",
-    "books.js",
-    "catalogue.js",
-    "charts.js",
-    "cluster.js",
-    "dom.js",
-    "health.js",
-    "hold-box.js",
-    "hold.js",
-    "join-dialog.js",
-    "lines.js",
-    "notices.js",
-    "order-row.js",
-    "orders.js",
-    "pictures.js",
-    "place.js",
-    "plain-text.js",
-    "purchase.js",
-    "refresher.js",
-    "replica.js",
-    "saved.js",
-    "search.js",
-    "sending.js",
-    "settings.js",
-    "store-clock.js",
-    "stream.js",
-    "timeline.js",
-    "token.js",
-    "topics.js",
-    "variants.js",
-    "waiting.js",
-];
+include!(concat!(env!("OUT_DIR"), "/page_files.rs"));
 
 /// Whether the page has a file of this name.
 pub fn has(name: &str) -> bool {
@@ -200,18 +101,12 @@ fn etags() -> &'static [HeaderValue] {
 mod tests {
     use super::*;
 
-    /// All files of the folder are built in, have a content type, and are loaded by another file.
     #[test]
-    fn the_page_has_all_of_its_files() {
-        for folder in ["", "admin/"] {
-            for entry in std::fs::read_dir(format!("{}/page/{folder}", env!("CARGO_MANIFEST_DIR"))).unwrap() {
-                let name = format!("{folder}{}", entry.unwrap().file_name().display());
-                assert!(name == "admin" || has(&name), "{name} is not built in");
-            }
-        }
+    fn each_file_has_a_content_type_and_is_loaded_by_another() {
+        assert!(has("index.html") && has("admin/main.js"));
         for (name, _) in FILES {
             assert_ne!(content_type(name), "application/octet-stream", "{name}");
-            let file = name.trim_start_matches("admin");
+            let file = &name[name.rfind('/').unwrap_or(0)..];
             let loaded = *name == "index.html" || FILES.iter().any(|(_, content)| content.contains(file));
             assert!(loaded, "nothing loads {name}");
         }

@@ -10,7 +10,10 @@ mod items;
 mod large;
 mod looks;
 mod orders;
+mod packing;
+mod product_form;
 mod products;
+mod scan;
 mod warehouse;
 mod webhooks;
 

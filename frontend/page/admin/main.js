@@ -38,9 +38,10 @@ const SECTIONS = [
 ];
 const RETRY_MS = 2000;
 
-const stylesLoaded = new Promise((resolve) => {
-  document.head.append(h("link", { rel: "stylesheet", href: "/page/admin/admin.css", onload: resolve, onerror: resolve }));
-});
+const STYLES = ["/page/admin/admin.css", "/page/admin/scan/scan.css", "/page/admin/product-form/product-form.css", "/page/admin/packing/packing.css"];
+const stylesLoaded = Promise.all(
+  STYLES.map((href) => new Promise((resolve) => document.head.append(h("link", { rel: "stylesheet", href, onload: resolve, onerror: resolve })))),
+);
 
 /**
  * Sends typing outside of fields to the search. Otherwise a scanner's Enter would press the focused button, such as
