@@ -10,7 +10,7 @@ import { Problem, get, retrying } from "./requests.js";
 import { actions, button, toast } from "./widgets.js";
 
 /** Without the byte order mark, Excel does not read the file as UTF-8. */
-const HEADER = "\uFEFForder,time,state,customer,note,item_number,sku,title,quantity,returned,unit_price,amount,currency,options,day,to_ship,reference,list_price\r\n";
+const HEADER = "\uFEFForder,time,state,customer,note,item_number,sku,title,quantity,returned,unit_price,amount,currency,options,day,to_ship,reference,list_price,channel\r\n";
 const PAGE_SIZE = 1000;
 /** Enough to outlast an election. */
 const RETRIES = 6;
@@ -34,7 +34,7 @@ function rowsOf(order) {
     decimal(line.unit_cost, decimals), decimal(BigInt(line.unit_cost) * BigInt(line.quantity), decimals), code,
     textCell(Object.entries(line.options ?? {}).map(([name, value]) => `${name}: ${value}`).join(", ")), day,
     order.to_ship ? toShip(line) : "",
-    textCell(order.reference), line.list_cost === undefined ? "" : decimal(line.list_cost, decimals),
+    textCell(order.reference), line.list_cost === undefined ? "" : decimal(line.list_cost, decimals), textCell(order.channel),
   ].join(",")}\r\n`);
 }
 

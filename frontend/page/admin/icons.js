@@ -7,6 +7,7 @@ const PATHS = {
   tag: "M3 3h7l7.5 7.5-7 7L3 10zM6.5 6.5h.5V7h-.5z",
   checklist: "M7 4H4v13h12V4h-3M7 3h6v3H7zM7 11l2 2 4-4",
   tray: "M3 11l2-7h10l2 7v5H3zM3 11h4l1 2h4l1-2h4",
+  parcel: "M10 2.5l7 3.5v8l-7 3.5L3 14V6zM3 6l7 3.5L17 6M10 9.5v8M6.5 4.3l7 3.5",
   clock: "M10 3a7 7 0 100 14 7 7 0 000-14zM10 6v4l3 2",
   upload: "M3 13v4h14v-4M10 13V3M6 7l4-4 4 4",
   bolt: "M11 2l-7 9h5v7l7-9h-5z",

@@ -1,10 +1,9 @@
 //! The Admin view: its frame, and the page for each address.
 
 import { byId, h, setAttr, setText } from "../dom.js";
-import { loadSettings, onSettings, refreshSettings } from "../settings.js";
+import { hasShipments, loadSettings, onSettings, refreshSettings } from "../settings.js";
 import { onToken } from "../token.js";
 import { account, loadAccess, locked, may } from "./access.js";
-import { countingPage } from "./counting.js";
 import { closeDialog } from "./dialogs.js";
 import { holdsPage } from "./holds.js";
 import { icon } from "./icons.js";
@@ -15,27 +14,32 @@ import { refreshPanels } from "./live.js";
 import { orderPage } from "./order.js";
 import { ordersPage } from "./orders.js";
 import { overviewPage } from "./overview.js";
+import { isPacker, packingPage, toShipPage } from "./packing/to-ship.js";
 import { Problem } from "./requests.js";
+import { scanPage } from "./scan/page.js";
 import { settingsPage } from "./settings.js";
 import { warningNotices } from "./warnings.js";
 import { webhooksPage } from "./webhooks.js";
-import { blank, link, toast, toasts } from "./widgets.js";
+import { address, blank, link, toast, toasts } from "./widgets.js";
 import { unconfirmedNotices } from "./writes.js";
 
 /** @typedef {import("./types.js").Page} Page */
 /** @typedef {(page: Page, id: string) => import("./types.js").Child[]} Render */
 
-/** @type {{path: string, name: string, symbol: import("./icons.js").Icon, rights: string[], list: Render, detail?: Render}[]} One of the rights is enough. */
+/** @type {{path: string, name: string, symbol: import("./icons.js").Icon, rights: string[], list: Render, detail?: Render, isOffered?: () => boolean}[]} One of the rights is enough. */
 const SECTIONS = [
   { path: "", name: "Overview", symbol: "home", rights: ["browse"], list: overviewPage },
   { path: "items", name: "Products", symbol: "tag", rights: ["browse"], list: itemsPage, detail: itemPage },
-  { path: "count", name: "Count stock", symbol: "checklist", rights: ["stock"], list: countingPage },
+  { path: "count", name: "Stockroom", symbol: "checklist", rights: ["stock"], list: scanPage },
   { path: "orders", name: "Orders", symbol: "tray", rights: ["read", "buy"], list: ordersPage, detail: orderPage },
+  { path: "pack", name: "To ship", symbol: "parcel", rights: ["read"], list: toShipPage, detail: packingPage, isOffered: hasShipments },
   { path: "holds", name: "Holds", symbol: "clock", rights: ["read"], list: holdsPage },
   { path: "import", name: "Import", symbol: "upload", rights: ["edit", "stock"], list: importPage },
   { path: "webhooks", name: "Webhooks", symbol: "bolt", rights: ["operate"], list: webhooksPage },
   { path: "settings", name: "Settings", symbol: "sliders", rights: ["browse"], list: settingsPage },
 ];
+/** A packer's admin opens on the orders to ship, so the overview has a second address. */
+const OVERVIEW = "overview";
 const RETRY_MS = 2000;
 
 const STYLES = ["/page/admin/admin.css", "/page/admin/scan/scan.css", "/page/admin/product-form/product-form.css", "/page/admin/packing/packing.css"];
@@ -61,6 +65,7 @@ export class Admin {
   #content = h("div", { class: "stack" });
   #visit = new AbortController();
   #address = "";
+  #section = "";
   #hasAccess = false;
 
   /**
@@ -74,7 +79,10 @@ export class Admin {
     root.className = "admin";
     root.append(this.#sidebar, h("div", {}, unconfirmedNotices, warningNotices, this.#content), toasts);
     onToken(() => this.#restart());
-    onSettings(refreshPanels);
+    onSettings(() => {
+      refreshPanels();
+      if (this.#hasAccess) this.#drawSidebar();
+    });
     addEventListener("keydown", typeToSearch);
   }
 
@@ -134,10 +142,12 @@ export class Admin {
   }
 
   #route() {
+    if (/^#admin\/?$/.test(location.hash) && isPacker()) history.replaceState(null, "", address("pack"));
     const signal = this.#newVisit();
     const [path, ...query] = this.#address.split("?");
     const [first, id] = path.split("/");
-    const section = SECTIONS.find((one) => one.path === first);
+    this.#section = first === OVERVIEW ? "" : first;
+    const section = SECTIONS.find((one) => one.path === this.#section);
     const render = id ? section?.detail : section?.list;
     const heading = h("h1", { id: "admin-title", dir: "auto", tabindex: -1 });
     /** @type {Page} */
@@ -161,16 +171,15 @@ export class Admin {
     else if (section.rights.some(may)) content = render(page, id);
     else content = [page.title(section.name), locked(section.rights[0], "this page")];
     this.#content.replaceChildren(...content.filter(Boolean));
-    this.#drawSidebar(first);
+    this.#drawSidebar();
     heading.focus({ preventScroll: true });
   }
 
-  /** @param {string} current */
-  #drawSidebar(current) {
-    const links = SECTIONS.filter(({ rights }) => rights.some(may)).map(({ path, name, symbol }) => {
-      const element = link(name, path);
+  #drawSidebar() {
+    const links = SECTIONS.filter(({ rights, isOffered }) => rights.some(may) && (isOffered?.() ?? true)).map(({ path, name, symbol }) => {
+      const element = link(name, !path && isPacker() ? OVERVIEW : path);
       element.prepend(icon(symbol));
-      setAttr(element, "aria-current", path === current && "page");
+      setAttr(element, "aria-current", path === this.#section && "page");
       return element;
     });
     this.#sidebar.replaceChildren(h("nav", { "aria-label": "Admin" }, links), account());

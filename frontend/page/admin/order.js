@@ -9,11 +9,11 @@ import { openForm } from "./dialogs.js";
 import { checkField, choiceField, invalid, reasonField, selectField, unitsField, valuesOf } from "./fields.js";
 import { balance } from "./format.js";
 import { Filters } from "./lists.js";
-import { Panel } from "./live.js";
+import { Panel, patch } from "./live.js";
 import { loadLocations, locationChoices, origins } from "./locations.js";
 import { orderTimeline } from "./order-timeline.js";
 import { orderSearch } from "./orders.js";
-import { customerOf, linesOf, orderName, orderStatus, pricedLinesOf, shortId, unitsIn } from "./purchases.js";
+import { customerOf, linesOf, orderName, orderStatus, pricedLinesOf, unitsIn } from "./purchases.js";
 import { get, unlessMissing } from "./requests.js";
 import { shipmentCards } from "./shipments.js";
 import { reallocate, shipOrder } from "./shipping.js";
@@ -46,7 +46,7 @@ function returnItems(order, locations) {
     reasonField("too small"),
   ];
   openForm({
-    title: "Return items",
+    title: `Return items of order ${orderName(order)}`,
     intro: "The store records the return. Refund the money with your payment provider.",
     fields: [...quantities, ...options],
     submit: "Return",
@@ -54,7 +54,7 @@ function returnItems(order, locations) {
       const chosen = open.map((line, index) => ({ ...line, quantity: quantities[index].read() })).filter((line) => line.quantity);
       if (chosen.length === 0) invalid("Enter how many units come back.");
       const body = { lines: chosen.map(({ item_number, quantity }) => ({ item_number, quantity })), ...valuesOf(options) };
-      const done = `Returned ${summary(chosen, order)} from order ${shortId(order.id)}.`;
+      const done = `Returned ${summary(chosen, order)} from order ${orderName(order)}.`;
       return { method: "POST", path: `/v1/orders/${order.id}/returns`, body: { ...body, if_returned: unitsIn(order.returned) }, olderBody: body, done };
     },
     explain: ({ code }) => (code === "not-bought" ? `Not saved: some of these units were returned${isMixed ? " or shipped" : ""} in the meantime. Close this form and check the order.` : undefined),
@@ -70,22 +70,22 @@ async function cancelOrder(order) {
   const isStrict = out > 0 && (await get("/v1/shop").then((shop) => shop.strict_stock, () => true));
   const answer = () => (shipped.read() === "no" ? { restock_shipped: false } : isStrict && { restock_shipped: true });
   openForm({
-    title: "Cancel this order?",
+    title: `Cancel order ${orderName(order)}?`,
     intro: `This ${out ? "cancels" : "puts"} ${summary(remaining(order), order)}${out ? "" : " back into stock"}, and cannot be undone. Refund the money with your payment provider.`,
     fields: out ? [shipped, reason] : [reason],
     submit: "Cancel order",
     dismiss: "Keep order",
     isDestructive: true,
-    write: () => ({ method: "POST", path: `/v1/orders/${order.id}/cancel`, body: { ...valuesOf([reason]), ...(out && answer()) }, done: `Cancelled order ${shortId(order.id)}.` }),
+    write: () => ({ method: "POST", path: `/v1/orders/${order.id}/cancel`, body: { ...valuesOf([reason]), ...(out && answer()) }, done: `Cancelled order ${orderName(order)}.` }),
     explain: ({ code }) => (code === "cancellation-unclear" ? "Not saved: units were shipped in the meantime. Close this form and check the order." : undefined),
-    onDone: ({ warnings }) => warnings && !out && toast("Cancelled, but units were shipped in the meantime, and count as back in stock. Count them."),
+    onDone: ({ warnings }) => warnings && !out && toast(`Cancelled order ${orderName(order)}, but units were shipped in the meantime, and count as back in stock. Count them.`),
   });
 }
 
 /** @param {Order} order */
 const eraseOrder = (order) => openForm({
   title: "Erase the customer and the note?",
-  intro: "This removes both from this order, and cannot be undone. Its items and amounts stay, and so do the customer’s other orders.",
+  intro: `This removes both from order ${orderName(order)}, and cannot be undone. Its number, items and amounts stay, and so do the customer’s other orders.`,
   submit: "Erase",
   isDestructive: true,
   write: () => ({ method: "POST", path: `/v1/orders/${order.id}/erase`, done: `Erased the customer and the note of order ${orderName(order)}.` }),
@@ -114,6 +114,7 @@ export function orderPage(page, id) {
   /** @type {Order} */
   let order;
   const timeline = orderTimeline();
+  const links = actions();
   const panel = new Panel(page, async (signal) => {
     // Browsers read a backslash as a slash, which would let a link choose another route.
     order = await get(`/v1/orders/${id.replace(/[\\#]/g, encodeURIComponent)}`, {}, signal).catch(unlessMissing);
@@ -122,7 +123,12 @@ export function orderPage(page, id) {
     const locations = await loadLocations(may("browse") && (order.fulfilment || order.lines[0]?.from), signal);
     const events = await timeline(order, signal);
     const left = remaining(order);
-    const ship = may("stock") && unitsIn(order.to_ship) > 0 && button("Ship", () => shipOrder(order, locations, page.query.location), "primary");
+    const { location } = page.query;
+    patch(links, !may("read") ? [] : [
+      (left.length > 0 || order.reported?.unmatched) && order.state !== "cancelled" && link("Packing slip", "pack/slips", { order: order.id, location }),
+      may("stock") && unitsIn(order.to_ship) > 0 && link("Pack this order", `pack/${order.id}`, { location }),
+    ]);
+    const ship = may("stock") && unitsIn(order.to_ship) > 0 && button("Ship", () => shipOrder(order, locations, location), "primary");
     const move = ship && locations.length > 0 && button("Change location", () => reallocate(order, locations));
     const takeBack = may("buy") && !order.reported && left.length > 0
       ? [button("Return items", () => returnItems(order, locations)), button("Cancel order", () => cancelOrder(order), "danger")]
@@ -143,5 +149,5 @@ export function orderPage(page, id) {
         ["References", order.references?.join(", ")],
         ["Id", h("code", {}, order.id)])), events))];
   });
-  return [orderSearch(new Filters(page)), titleBar(page.title("Order")), panel.element];
+  return [orderSearch(new Filters(page)), titleBar(page.title("Order"), links), panel.element];
 }

@@ -8,9 +8,10 @@ import { ZONE, dateTime } from "./format.js";
 import { itemFilter } from "./item-search.js";
 import { Filters, PAGE_SIZE, pagedList } from "./lists.js";
 import { locationFilter } from "./locations.js";
+import { byNumber, suffixIn } from "./order-numbers.js";
 import { ORDER_STATES, contents, customerOf, orderLink, orderStatus } from "./purchases.js";
 import { get, getRows, unlessMissing } from "./requests.js";
-import { address, button, muted, table, titleBar } from "./widgets.js";
+import { actions, address, button, link, muted, table, titleBar } from "./widgets.js";
 
 const FULFILMENTS = [["", "Any"], ["unshipped", "To ship"], ["partly-shipped", "Partly shipped"], ["shipped", "Shipped"]];
 
@@ -24,29 +25,34 @@ const columnsOf = (location) => [
   ["Total", ({ total, currency }) => money(total, currency), "number"],
 ];
 
-/** @type {(text?: string) => string | undefined} The digits of an id as the list shows it. */
-const suffixIn = (text = "") => /^(?:…|\.{3}|#)?\s*([\da-f]{8})$/i.exec(text)?.[1];
-
 /**
  * The newest order that ends in a short id. There is no index for that, so the scan stops at the first.
  * @type {(query: import("./types.js").Query, text: string, signal?: AbortSignal) => ReturnType<typeof getRows>}
  */
 const byShortId = (query, text, signal) => getRows("orders", { order: "newest", ...query, customer: undefined, id_suffix: suffixIn(text), limit: 1 }, signal);
 
-/** @type {(filters: Filters) => HTMLElement} Enter opens the order with that id, idempotency key, reference or tracking number, unless a customer has that name. */
-export const orderSearch = (filters) => filters.search(may("read") ? "Search by customer or order id" : "Open an order by its id", async (text) => {
+/** @type {(customer: string, signal?: AbortSignal) => Promise<boolean>} Ids and numbers work even while the index of customers does not. */
+const isCustomer = (customer, signal = undefined) => getRows("orders", { customer, limit: 1 }, signal).then(({ rows }) => rows.length > 0, () => false);
+
+/** @type {(text: string | undefined, signal: AbortSignal) => Promise<import("./types.js").Query>} A customer's orders, or else those with that number. */
+const searchFilter = async (text, signal) =>
+  (text && !(await isCustomer(text, signal)) && (await byNumber(text, signal).catch(() => null))?.filter) || { customer: text };
+
+/** @type {(filters: Filters) => HTMLElement} Enter opens the order with that number. Unless a customer has that name, an id, idempotency key or tracking number does too. */
+export const orderSearch = (filters) => filters.search(may("read") ? "Search by order number or customer" : "Open an order by its id", async (text) => {
   const path = `orders/${encodeURIComponent(text)}`;
   if (!may("read")) return address(path);
-  // Ids work even while the index of customers does not.
-  const byCustomer = await getRows("orders", { customer: text, limit: 1 }).catch(() => null);
-  const order = !byCustomer?.rows.length && /^[!-~]+$/.test(text) && (await get(`/v1/${path}`).catch(unlessMissing));
-  if (order) return address(`orders/${order.id}`);
-  for (const name of byCustomer?.rows.length ? [] : ["reference", "shipment_reference"]) {
-    const rows = (await getRows("orders", { [name]: text, limit: 2 }).catch(() => null))?.rows ?? [];
-    if (rows.length) return rows.length === 1 ? address(`orders/${rows[0].id}`) : address("orders", { [name]: text });
+  const open = (/** @type {{id: string}[]} */ rows, /** @type {import("./types.js").Query} */ filter) => (rows.length === 1 ? address(`orders/${rows[0].id}`) : address("orders", filter));
+  const [numbered, hasCustomer] = await Promise.all([byNumber(text).catch(() => null), isCustomer(text)]);
+  if (numbered) return open(numbered.rows, hasCustomer ? numbered.filter : { q: text });
+  if (!hasCustomer) {
+    const order = /^[!-~]+$/.test(text) && (await get(`/v1/${path}`).catch(unlessMissing));
+    if (order) return address(`orders/${order.id}`);
+    const labelled = (await getRows("orders", { shipment_reference: text, limit: 2 }).catch(() => null))?.rows;
+    if (labelled?.length) return open(labelled, { shipment_reference: text });
+    const [short] = suffixIn(text) ? (await byShortId({}, text)).rows : [];
+    if (short) return address(`orders/${short.id}`);
   }
-  const [short] = !byCustomer?.rows.length && suffixIn(text) ? (await byShortId({}, text)).rows : [];
-  if (short) return address(`orders/${short.id}`);
   return filters.page.path === "orders" ? null : address("orders", { q: text });
 });
 
@@ -58,9 +64,10 @@ export function ordersPage(page) {
     const { q, reference, shipment_reference, location, item, state, fulfilment, from, to, channel, unmatched } = query;
     // What has waited longest is shipped first.
     const order = fulfilment === "unshipped" ? "oldest" : "newest";
+    const found = await searchFilter(q, signal);
     return {
-      customer: q, reference, shipment_reference, location, item: await itemFilter(item, signal), state, fulfilment,
-      from, to, zone: (from || to) && ZONE, channel: channel?.toLowerCase(), unmatched, order,
+      reference, ...found, shipment_reference, location, item: await itemFilter(item, signal), state, fulfilment,
+      from, to, zone: (from || to) && ZONE, channel: found.channel ?? channel?.toLowerCase(), unmatched, order,
     };
   };
   const list = pagedList(page, {
@@ -71,7 +78,7 @@ export function ordersPage(page) {
     },
     draw: (orders) => table("Orders", columnsOf(query.location), orders, (order) => order.id),
     empty: () => {
-      if (query.q) return "No orders match. A customer must match exactly. For an order, enter its id as the list shows it. For its whole id, your own number or a tracking number, press Enter too.";
+      if (query.q) return "No orders match. Enter a customer or an order’s number exactly as the list shows it. For a whole id or a tracking number, press Enter too.";
       return Object.values(query).some(Boolean) ? "No orders match these filters." : "No orders yet.";
     },
     noun: "order",
@@ -80,9 +87,9 @@ export function ordersPage(page) {
   const date = { type: "date", max: "9999-12-31" };
   return [
     orderSearch(filters),
-    titleBar(page.title("Orders"), button("Download CSV", () => downloadOrders(selection))),
+    titleBar(page.title("Orders"), actions(hasShipments() && link("Orders to ship", "pack"), button("Download CSV", () => downloadOrders(selection)))),
     h("div", { class: "card" },
-      h("div", { class: "filters" },
+      filters.folded(
         filters.input("item", "Item", { placeholder: "SKU or #number" }),
         filters.select("state", "Status", [["", "Any"], ...Object.entries(ORDER_STATES).map(([state, { label }]) => [state, label])]),
         hasShipments() && filters.select("fulfilment", "Shipping", FULFILMENTS),

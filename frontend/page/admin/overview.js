@@ -84,7 +84,7 @@ const lowItems = (page) => new Panel(page, async (signal) => {
 
 /** @param {Page} page */
 export function overviewPage(page) {
-  const top = [itemSearch(new Filters(page)), titleBar(page.title("Overview"), hasShipments() && may("read") && link("Orders to ship", "orders", { fulfilment: "unshipped" })), webhookNotice(page), owedItems(page)];
+  const top = [itemSearch(new Filters(page)), titleBar(page.title("Overview"), hasShipments() && may("read") && link("Orders to ship", "pack")), webhookNotice(page), owedItems(page)];
   const low = card("Low or sold out", link("View all", "items", { show: "low" }), lowItems(page).element);
   if (!may("read")) return [...top, ...firstStepsOr(page, locked("read", "sales"), low)];
   const [days, best] = [salesByDay(page), bestSellers(page)];

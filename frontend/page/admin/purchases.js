@@ -33,16 +33,16 @@ export const unitsIn = (lines = [], number = undefined) =>
 /** @type {(id: string) => string} The end of an id, because ids made at about the same time begin alike. */
 export const shortId = (id) => `…${id.slice(-8)}`;
 
-/** @type {(order: import("./types.js").Order) => string} Packers know a channel's order by the channel's number. */
-export const orderName = ({ id, channel, reference = "", reported }) => (reported ? `${channel} ${isolated(reference)}` : shortId(id));
+/** @type {(order: import("./types.js").Order) => string} The shop's own number, or a channel's. Only an order with neither goes by its id. */
+export const orderName = ({ id, channel, reference, reported }) => (reference?.trim() ? `${reported ? `${channel} ` : ""}${isolated(reference)}` : shortId(id));
 
-/** @type {(order: import("./types.js").Order, query?: import("./types.js").Query) => HTMLElement} */
-export const orderLink = (order, query) => link(order.reported ? orderName(order) : h("code", {}, orderName(order)), `orders/${order.id}`, query);
+/** @type {(order: import("./types.js").Order, query?: import("./types.js").Query, section?: string) => HTMLElement} */
+export const orderLink = (order, query, section = "orders") => link(order.reference ? orderName(order) : h("code", {}, orderName(order)), `${section}/${order.id}`, query);
 
 /** @type {(purchase: Purchase) => string | HTMLElement} */
 export const customerOf = ({ customer, erased }) => customer ?? muted(erased ? "Erased" : "No customer");
 
-/** @type {(purchase: Purchase) => string} "2 × Shirt and 3 more" */
+/** @type {(purchase: {lines: (import("../variants.js").Named & {quantity: number})[]}) => string} "2 × Shirt and 3 more" */
 export const contents = ({ lines: [first, ...others] }) =>
   (first ? `${count(first.quantity)} × ${isolated(fullTitle(first))}${others.length ? ` and ${others.length} more` : ""}` : "No known item");
 

@@ -7,11 +7,12 @@ import { openForm } from "./dialogs.js";
 import { choiceField, reasonField, valuesOf } from "./fields.js";
 import { dateTime } from "./format.js";
 import { locationName } from "./locations.js";
+import { lineOf } from "./packing/parcels.js";
 import { orderName, unitsIn } from "./purchases.js";
 import { Problem, getRows } from "./requests.js";
 import { referenceField } from "./shipping.js";
 import { forgetWarnings } from "./warnings.js";
-import { actions, badge, button, card, facts, muted, toast } from "./widgets.js";
+import { actions, badge, button, card, facts, link, muted, toast } from "./widgets.js";
 import { Unconfirmed, send } from "./writes.js";
 
 /** @typedef {import("./types.js").Order} Order */
@@ -21,15 +22,15 @@ import { Unconfirmed, send } from "./writes.js";
 function editReference(order, id) {
   const field = referenceField(order.shipments?.find((one) => one.id === id)?.reference);
   openForm({
-    title: `Shipment ${id}`,
+    title: `Shipment ${id} of order ${orderName(order)}`,
     fields: [field],
     submit: "Save",
-    write: () => ({ method: "PATCH", path: `/v1/orders/${order.id}/shipments/${id}`, body: { reference: field.read() }, done: `Saved the reference of shipment ${id}.` }),
+    write: () => ({ method: "PATCH", path: `/v1/orders/${order.id}/shipments/${id}`, body: { reference: field.read() }, done: `Saved the reference of shipment ${id} of order ${orderName(order)}.` }),
   });
 }
 
-/** @type {(order: Order, number: number) => string} A channel can have dropped the line since it was shipped. */
-const titleOf = (order, number) => lineTitle(order.lines.find((line) => line.item_number === number) ?? { title: `Item #${number}` });
+/** @type {(order: Order, number: number) => string} */
+const titleOf = (order, number) => lineTitle(lineOf(order, number));
 
 /** @type {(shipment: Shipment) => Promise<Shipment["lines"]>} Those whose shelf was counted after it. If the journal cannot be read, the store warns afterwards. */
 async function countedSince({ lines, time }) {
@@ -58,7 +59,7 @@ async function cancel(order, shipment, locations) {
   let included = [];
   const advice = counted.length ? "The shelf was counted after this shipment. Did that count include them?" : "If a count since the shipment has included them, count that shelf again.";
   openForm({
-    title: "Cancel this shipment?",
+    title: `Cancel shipment ${id} of order ${orderName(order)}?`,
     intro: `This puts ${many(unitsIn(lines), "unit")} back on the shelf, to be shipped again. ${advice}`,
     fields: [...questions, reason],
     submit: "Cancel shipment",
@@ -87,9 +88,11 @@ export function shipmentCards(latest, locations) {
   const describe = (/** @type {Shipment["lines"][number]} */ { item_number, quantity, location }) =>
     h("div", {}, `${count(quantity)} × `, h("bdi", {}, titleOf(order, item_number)), locations.length > 0 && muted(` from ${isolated(locationName(locations, location))}`));
   return (order.shipments ?? []).map((shipment) => {
-    const buttons = may("stock") && actions(
-      button("Edit reference", () => editReference(latest(), shipment.id)),
-      order.state !== "cancelled" && order.state !== "returned" && button("Cancel shipment", () => cancel(order, shipment, locations), "danger"));
+    const isOpen = order.state !== "cancelled" && order.state !== "returned";
+    const buttons = actions(
+      may("read") && isOpen && link("Packing slip", "pack/slips", { order: order.id, shipment: shipment.id }),
+      may("stock") && button("Edit reference", () => editReference(latest(), shipment.id)),
+      may("stock") && isOpen && button("Cancel shipment", () => cancel(order, shipment, locations), "danger"));
     return card(`Shipment ${shipment.id}`, shipment.cancelled ? badge("Cancelled") : buttons, facts(
       ["Shipped", shipment.time ? dateTime(shipment.time) : "Before the store’s upgrade"],
       ["Items", h("div", {}, shipment.lines.map(describe))],

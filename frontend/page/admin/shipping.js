@@ -5,15 +5,21 @@ import { lineTitle } from "../variants.js";
 import { openForm } from "./dialogs.js";
 import { choiceField, invalid, reasonField, selectField, textField, unitsField, valuesOf } from "./fields.js";
 import { locationChoices, locationName, origins } from "./locations.js";
+import { packingState } from "./packing/parcels.js";
+import { guardQuantity, typeToTracking } from "./packing/tracking.js";
 import { linesOf, orderName, unitsIn } from "./purchases.js";
+import { get } from "./requests.js";
 
 /** @typedef {import("./types.js").Order} Order */
 /** @typedef {import("./types.js").Location} Location */
 /** @typedef {import("./fields.js").Field} Field */
 
+/** @type {(event: KeyboardEvent & {target: HTMLInputElement}) => unknown} A second scan then replaces the first, instead of being appended. */
+const selectAtEnter = ({ key, target }) => key === "Enter" && target.select();
+
 /** @type {(value?: string) => Field} */
 export const referenceField = (value) =>
-  textField("reference", "Reference", value, { maxlength: 255, "data-scanned": true, hint: "Optional, such as a tracking number. It stays for good, so leave out customers’ names." });
+  textField("reference", "Reference", value, { maxlength: 255, "data-scanned": true, onkeydown: selectAtEnter, hint: "Optional, such as a tracking number. It stays for good, so leave out customers’ names." });
 
 /** @type {(order: Order, locations: Location[], verb: string) => {fields: Field[], read: () => import("./types.js").Units[], limitTo: (code?: string) => void}} */
 function quantities(order, locations, verb) {
@@ -47,6 +53,24 @@ const sourcesOf = (order, locations) => locations.filter(({ code }) => order.to_
 /** No location has this code. */
 const ALL_PARTS = "*";
 
+/**
+ * @param {Order} order
+ * @param {{lines: import("./types.js").Units[], reference?: string, location?: string}} body
+ * @param {string} [from] ships only the units that are committed at this location
+ * @returns {import("./writes.js").Write}
+ */
+export function shipmentWrite(order, body, from) {
+  const isSplit = order.to_ship?.some(({ location }) => location !== from);
+  const olderBody = from ? { ...(isSplit && { location: from }), ...body } : undefined;
+  const done = `Shipped ${many(unitsIn(body.lines), "unit")} of order ${orderName(order)}.`;
+  return { method: "POST", path: `/v1/orders/${order.id}/shipments`, body: { ...body, from }, olderBody, done };
+}
+
+const CHANGED = "Not saved: some of these units were shipped or taken back in the meantime. Close this form and check the order.";
+
+/** @type {(field: Field) => HTMLInputElement} */
+const inputOf = ({ element }) => /** @type {HTMLInputElement} */ (element.querySelector("input"));
+
 /** @type {(order: Order, locations: Location[], packersLocation?: string) => void} */
 export function shipOrder(order, locations, packersLocation) {
   const units = quantities(order, locations, "leave");
@@ -57,27 +81,27 @@ export function shipOrder(order, locations, packersLocation) {
   const origin = () => (isSplit && part.read() !== ALL_PARTS && part.read()) || undefined;
   part.element.addEventListener("change", () => units.limitTo(origin()));
   units.limitTo(origin());
-  const options = [
-    ...(locations.length ? [selectField("location", "Leaves from", [["", "Where the units are"], ...locationChoices(locations)])] : []),
-    referenceField(),
-  ];
+  const reference = referenceField();
+  const options = locations.length ? [selectField("location", "Leaves from", [["", "Where the units are"], ...locationChoices(locations)])] : [];
   openForm({
-    title: "Ship items",
+    title: `Ship order ${orderName(order)}`,
     intro: "Records that these units have left the shop.",
-    fields: [...(isSplit ? [part] : []), ...units.fields, ...options],
+    fields: [reference, ...(isSplit ? [part] : []), ...units.fields, ...options],
     submit: "Ship",
     write: () => {
       if (isSplit && !part.read()) invalid("Choose which location’s part you ship.");
-      const lines = units.read();
-      const done = `Shipped ${many(unitsIn(lines), "unit")} of order ${orderName(order)}.`;
-      const [body, from] = [{ lines, ...valuesOf(options) }, origin()];
-      return { method: "POST", path: `/v1/orders/${order.id}/shipments`, body: { ...body, from }, olderBody: from ? { location: from, ...body } : undefined, done };
+      const write = shipmentWrite(order, { lines: units.read(), ...valuesOf([...options, reference]) }, origin());
+      // The store refuses units that have left, but would take a second partial shipment.
+      return get(`/v1/orders/${order.id}`, { read: "linearizable" }).then((now) => (packingState(now) === packingState(order) ? write : invalid(CHANGED)));
     },
     explain: ({ code, facts }) => {
       if (code === "below-zero") return tooFew(locations, facts);
-      return code === "not-bought" && !facts.cancelled ? "Not saved: some of these units were shipped or taken back in the meantime. Close this form and check the order." : undefined;
+      return code === "not-bought" && !facts.cancelled ? CHANGED : undefined;
     },
   });
+  const tracking = inputOf(reference);
+  units.fields.forEach((field) => guardQuantity(inputOf(field), unitsIn(order.to_ship), tracking));
+  tracking.form?.addEventListener("keydown", (event) => typeToTracking(event, tracking));
 }
 
 /** @type {(order: Order, locations: Location[]) => void} */
@@ -92,7 +116,7 @@ export function reallocate(order, locations) {
     reasonField("not found on the shelf"),
   ];
   openForm({
-    title: "Change location",
+    title: `Change the location of order ${orderName(order)}`,
     intro: "Another location ships these units, from its own stock.",
     fields: [...units.fields, ...options],
     submit: "Change location",

@@ -67,7 +67,7 @@
 /** @typedef {{location: string, on_hand_change: number, quantity?: number}} ChangeAt */
 /** @typedef {{committed_change?: number, owed_change?: number, promised_change?: number}} Changes */
 /** @typedef {Units & Changes & {on_hand_change: number, unit_cost: number, previous_unit_cost?: number, currency?: string, locations?: ChangeAt[], requires_shipping?: boolean}} Movement */
-/** @typedef {{cursor: string, time: string, kind: string, order?: string, by?: string, reason?: string, reference?: string, channel?: string, currency?: string, lines: Movement[]}} Entry */
+/** @typedef {{cursor: string, time: string, kind: string, order?: string, by?: string, reason?: string, reference?: string, order_reference?: string, channel?: string, currency?: string, lines: Movement[]}} Entry */
 
 /** @typedef {Record<"sold" | "returned" | "net", {units: number, amount: number}>} Sales */
 /** @typedef {Sales & {day: string}} DaySales */
@@ -75,7 +75,7 @@
 
 /** @typedef {{state: string, opens_at?: string, opened_at?: string, waiting: number, joined: number, served: number, sold_out: number}} WaitingList */
 
-/** @typedef {Record<string, string | number | boolean | null | undefined>} Query Empty values are left out. */
+/** @typedef {Record<string, string | string[] | number | boolean | null | undefined>} Query Empty values are left out, and a list repeats its parameter. */
 /** @typedef {Node | string | false | null | undefined} Child */
 
 /**

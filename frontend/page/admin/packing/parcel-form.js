@@ -1,0 +1,96 @@
+//! One order as the packer sees it: its note, and the units that go into the parcel. It never changes by itself.
+
+import { count, h, isolated } from "../../dom.js";
+import { fullTitle } from "../../variants.js";
+import { invalid } from "../fields.js";
+import { dateTime, parseAmount } from "../format.js";
+import { locationName } from "../locations.js";
+import { customerOf, orderStatus, unitsIn } from "../purchases.js";
+import { actions, button, card, facts, link, table } from "../widgets.js";
+import { itemCell } from "./paper.js";
+import { Shelves, dueAt, lineOf, sourcesOf, unmatchedOf, without } from "./parcels.js";
+import { guardQuantity } from "./tracking.js";
+
+/** @typedef {import("../types.js").Units} Units */
+
+export class ParcelForm {
+  /** Whether the packer has scanned this order's number, and so has it in hand. */
+  isInHand = false;
+  /** Whether a shipment of it was sent, and its answer lost. */
+  isUnconfirmed = false;
+  /** @type {(Units & {input: HTMLInputElement})[]} */
+  #rows = [];
+
+  /**
+   * @param {import("../types.js").Order} order
+   * @param {string | undefined} chosen the location whose part is packed. A split order has no default
+   * @param {object} context
+   * @param {import("../types.js").Item[]} context.items
+   * @param {import("../types.js").Location[]} context.locations
+   * @param {HTMLInputElement} context.tracking
+   * @param {(location: string) => void} context.onChoose
+   */
+  constructor(order, chosen, { items, locations, tracking, onChoose }) {
+    const sources = sourcesOf(order, chosen);
+    this.order = order;
+    this.location = sources.length === 1 ? sources[0] : undefined;
+    this.hasUnits = sources.length > 0;
+    const name = (/** @type {string} */ code) => isolated(locationName(locations, code));
+    const describe = (/** @type {Units[]} */ lines) => lines.map(({ item_number, quantity }) => `${count(quantity)} × ${isolated(fullTitle(lineOf(order, item_number)))}`).join(", ");
+    const notice = (/** @type {string} */ title, /** @type {string | undefined} */ text) => text && h("p", { class: "notice" }, h("b", {}, title), " ", h("bdi", {}, text));
+    let content;
+    if (this.location) content = this.#table(this.location, new Shelves(items), tracking);
+    else if (this.hasUnits) content = [h("p", {}, "This order is split between locations. Which part do you pack?"), actions(...sources.map((code) => button(name(code), () => onChoose(code))))];
+    else content = h("p", { class: "blank" }, `This order has nothing to ship${chosen && locations.length ? ` at ${name(chosen)}` : ""}.`);
+    const elsewhere = this.location || !this.hasUnits ? without(dueAt(order), this.location ? dueAt(order, this.location) : []) : [];
+    this.contents = card(this.location && locations.length ? `Parcel from ${name(this.location)}` : "Parcel", null,
+      notice("Note:", order.note) || null,
+      notice("Unmatched, so not in the list below:", unmatchedOf(order).map(({ quantity, title }) => `${count(quantity)} × ${isolated(title)}`).join(", ")) || null,
+      ...[content].flat(),
+      elsewhere.length > 0 && h("p", { class: "hint" }, `Another location ships ${describe(elsewhere)}.`));
+    this.details = card("Details", link("View order", `orders/${order.id}`, { location: chosen }),
+      facts(["Status", orderStatus(order)], ["Customer", customerOf(order)], ["Placed", dateTime(order.time)], ["Tracking", order.references?.join(", ")]));
+  }
+
+  /** @type {(location: string, shelves: Shelves, tracking: HTMLInputElement) => HTMLElement} */
+  #table(location, shelves, tracking) {
+    const { order } = this;
+    const packed = shelves.pack(order, location).lines;
+    this.#rows = dueAt(order, location).map(({ item_number, quantity }) => {
+      const label = `Units of ${fullTitle(lineOf(order, item_number))}`;
+      const input = h("input", { name: `item-${item_number}`, value: unitsIn(packed, item_number), inputmode: "numeric", autocomplete: "off", "aria-label": label });
+      guardQuantity(input, quantity, tracking);
+      return { item_number, quantity, input };
+    });
+    const shortage = (/** @type {Units} */ { item_number, quantity }) => {
+      const { on_shelf = 0, committed = 0 } = shelves.stockAt(item_number, location);
+      const [why, missing] = [shelves.shortage(item_number, location), quantity - unitsIn(packed, item_number)];
+      if (missing) return h("div", { class: "missing" }, `${count(missing)} not on the shelf: ${why}`);
+      return Boolean(why) && on_shelf < committed && h("div", { class: "missing" }, `The shelf has only ${count(on_shelf)} of the ${count(committed)} that orders wait for.`);
+    };
+    return table("Items to pack", [
+      ["Item", (row) => {
+        const line = shelves.items.get(row.item_number) ?? lineOf(order, row.item_number);
+        return [...itemCell(line), line.sku && h("div", { class: "muted" }, h("bdi", {}, line.sku)), shortage(row)];
+      }, "text stretch"],
+      ["Units", ({ input, quantity }) => h("span", { class: "packed" }, input, `of ${count(quantity)}`), "number"],
+    ], this.#rows, (row) => row.item_number);
+  }
+
+  /** @type {(number: number) => boolean} */
+  has(number) {
+    return this.#rows.some((row) => row.item_number === number);
+  }
+
+  /** @returns {import("./parcels.js").Parcel} Throws `Invalid` unless the form describes one. */
+  read() {
+    const { order, location } = this;
+    if (!location) invalid(this.hasUnits ? "Choose which location’s part you pack." : "This order has nothing to ship here. Go on to the next one.");
+    const lines = this.#rows.map(({ item_number, quantity, input }) => {
+      const units = parseAmount(input.value.trim() || "0", 0);
+      if (units === null || units > quantity) invalid(`Enter from 0 to ${count(quantity)} units of “${fullTitle(lineOf(order, item_number))}”.`);
+      return { item_number, quantity: units };
+    }).filter(({ quantity }) => quantity > 0);
+    return lines.length ? { order, location, lines } : invalid("The parcel is empty. Enter its units, or skip this order.");
+  }
+}

@@ -1,0 +1,77 @@
+//! Works out what goes into a parcel, and what follows later.
+
+import { unitsIn } from "../purchases.js";
+
+/** @typedef {import("../types.js").Order} Order */
+/** @typedef {import("../types.js").Item} Item */
+/** @typedef {import("../types.js").Units} Units */
+
+/**
+ * @typedef {object} Parcel The part of an order that leaves one location.
+ * @property {Order} order
+ * @property {string} [location]
+ * @property {Units[]} lines what is in it
+ * @property {import("../types.js").Shipment} [shipment] if it has left
+ */
+
+/** @type {(order: Order, only?: string) => string[]} The locations that have something of it to ship. */
+export const sourcesOf = ({ to_ship = [] }, only) => [...new Set(to_ship.map(({ location }) => location))].filter((code) => !only || code === only);
+
+/** @type {(order: Order, location?: string) => Units[]} What is left to ship there, or anywhere, with one line for each item. */
+export function dueAt({ to_ship = [] }, location = undefined) {
+  const there = to_ship.filter((units) => !location || units.location === location);
+  return [...new Set(there.map(({ item_number }) => item_number))].map((item_number) => ({ item_number, quantity: unitsIn(there, item_number) }));
+}
+
+/** @type {(lines: Units[], taken: Units[]) => Units[]} */
+export const without = (lines, taken) =>
+  lines.map(({ item_number, quantity }) => ({ item_number, quantity: quantity - unitsIn(taken, item_number) })).filter(({ quantity }) => quantity > 0);
+
+/** @type {(order: Order, number: number) => Pick<import("../types.js").Line, "title" | "sku" | "options">} A channel can have dropped the line since it was shipped. */
+export const lineOf = (order, number) => order.lines.find((line) => line.item_number === number) ?? { title: `Item #${number}` };
+
+/** @type {(order: Order) => {title: string, sku?: string, quantity: number}[]} A channel's lines that have no item here, and have not left. */
+export const unmatchedOf = ({ reported, state }) => (state === "cancelled" ? [] : reported?.lines ?? [])
+  .filter((line) => line.unmatched)
+  .map((line) => ({ title: line.title ?? "No title", sku: line.sku ?? line.source_id, quantity: line.quantity - Math.max(line.shipped, line.returned) }))
+  .filter(({ quantity }) => quantity > 0);
+
+/** @type {(order: Order) => string} Differs whenever a packer would have to pack something else. */
+export const packingState = (order) => JSON.stringify([order.to_ship, order.shipments?.map(({ id, cancelled }) => [id, cancelled]), unmatchedOf(order)]);
+
+/** Hands out the units that are really on the shelves, so that two parcels never count on the same one. */
+export class Shelves {
+  /** @type {Map<string, number>} */
+  #taken = new Map();
+
+  /** @param {Item[]} items with their stock. A withdrawn one is missing, and has no limit */
+  constructor(items) {
+    this.items = new Map(items.map((item) => [item.item_number, item]));
+  }
+
+  /** @type {(number: number, location: string) => {on_shelf?: number, committed?: number, owed?: number, promised?: number}} */
+  stockAt(number, location) {
+    const item = this.items.get(number);
+    return (item?.locations ? item.locations.find((one) => one.location === location) : item) ?? {};
+  }
+
+  /** @type {(number: number, location: string) => string} Why sold units are missing there. */
+  shortage(number, location) {
+    const { owed, promised } = this.stockAt(number, location);
+    return [owed && "owed", promised && "promised"].filter(Boolean).join(" or ");
+  }
+
+  /** @type {(order: Order, location: string) => Parcel} Takes as much of an order as the shelves there still have. */
+  pack(order, location) {
+    const lines = dueAt(order, location).map(({ item_number, quantity }) => {
+      const key = `${item_number} ${location}`;
+      const taken = this.#taken.get(key) ?? 0;
+      // The store limits a shipment by the same rule.
+      const there = this.shortage(item_number, location) ? this.stockAt(item_number, location).on_shelf ?? 0 : Infinity;
+      const units = Math.min(quantity, there - taken);
+      this.#taken.set(key, taken + units);
+      return { item_number, quantity: units };
+    });
+    return { order, location, lines: lines.filter(({ quantity }) => quantity > 0) };
+  }
+}

@@ -1,0 +1,81 @@
+//! The pick list: all units that the orders to ship need, summed by location and item.
+
+import { count, h, isolated, many } from "../../dom.js";
+import { shopName } from "../../settings.js";
+import { dateTime } from "../format.js";
+import { loadLocations, locationName } from "../locations.js";
+import { orderName, unitsIn } from "../purchases.js";
+import { link } from "../widgets.js";
+import { itemCell, paperPage, paperTable, tickBox } from "./paper.js";
+import { Shelves, dueAt, lineOf, sourcesOf, unmatchedOf } from "./parcels.js";
+import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries, withUnmatchedLines } from "./queue.js";
+
+/** @typedef {import("../types.js").Order} Order */
+/** @typedef {{order: Order, quantity: number, missing?: number}} Need */
+/** @typedef {import("../../variants.js").Named & {location?: string, quantity: number, missing?: number, shortage?: string, needs: Need[]}} Pick `quantity` is what the shelf has of it. */
+
+const MAX_ORDERS = 5000;
+const { compare } = new Intl.Collator("en", { numeric: true });
+
+/** @type {(orders: Order[], shelves: Shelves, only?: string) => Pick[]} By SKU, which often follows the shelves. */
+function picksOf(orders, shelves, only) {
+  /** @type {Map<string, Pick & {missing: number}>} */
+  const picks = new Map();
+  for (const order of orders) {
+    for (const location of sourcesOf(order, only)) {
+      const parcel = shelves.pack(order, location);
+      for (const { item_number, quantity } of dueAt(order, location)) {
+        // The shelf has today's name and SKU. Only a withdrawn item goes by those in the order.
+        const { title, sku, options } = shelves.items.get(item_number) ?? lineOf(order, item_number);
+        const key = `${item_number} ${location}`;
+        const pick = picks.get(key) ?? { title, sku, options, location, quantity: 0, missing: 0, shortage: shelves.shortage(item_number, location), needs: [] };
+        const missing = quantity - unitsIn(parcel.lines, item_number);
+        pick.quantity += quantity - missing;
+        pick.missing += missing;
+        pick.needs.push({ order, quantity, missing });
+        picks.set(key, pick);
+      }
+    }
+  }
+  return [...picks.values()].sort((a, b) => compare(a.sku ?? a.title, b.sku ?? b.title));
+}
+
+/** @type {(need: Need) => string} */
+const describeNeed = ({ order, quantity, missing }) => `${orderName(order)}\u00a0×\u00a0${count(quantity)}${missing ? ` (${count(missing)} missing)` : ""}`;
+
+/** @type {import("../widgets.js").Column<Pick>[]} */
+const COLUMNS = [
+  ["Item", (pick) => [
+    ...itemCell(pick),
+    Boolean(pick.missing) && h("div", { class: "missing" }, `${count(pick.missing ?? 0)} more not on the shelf: ${pick.shortage}`),
+    h("div", { class: "needs" }, `For ${pick.needs.map(describeNeed).join(", ")}`),
+  ]],
+  ["SKU", ({ sku }) => h("bdi", {}, sku), "sku"],
+  ["Pick", ({ quantity }) => h("b", {}, count(quantity)), "number"],
+  ["Done", tickBox, "box"],
+];
+
+/** @type {(page: import("../types.js").Page) => import("../types.js").Child[]} */
+export function pickListPage(page) {
+  const { signal } = page;
+  const scope = scopeOf(page.query);
+  return paperPage(page, "Pick list", link("Back to the list", "pack", scope), async () => {
+    const [locations, { orders, hasMore }, unmatched] = await Promise.all([
+      withRetries(() => loadLocations(true, signal)), oldestToShip(scope, MAX_ORDERS, signal), withUnmatchedLines(scope, signal),
+    ]);
+    if (orders.length + unmatched.length === 0) return { sheets: [], remarks: [`No orders to ship${describeScope(scope, locations)}.`] };
+    const picks = picksOf(orders, new Shelves(await itemsOf(orders, signal)), scope.location);
+    const [units, missing] = [picks.reduce((sum, pick) => sum + pick.quantity, 0), picks.reduce((sum, pick) => sum + (pick.missing ?? 0), 0)];
+    const codes = [...new Set(picks.map(({ location = "" }) => location))].sort(compare);
+    const unknown = unmatched.flatMap((order) => unmatchedOf(order).map((line) => ({ ...line, needs: [{ order, quantity: line.quantity }] })));
+    const sheet = h("article", { class: "sheet" },
+      h("div", { class: "sheet-head" },
+        h("div", {}, h("p", { class: "shop-name" }, h("bdi", {}, shopName())), h("h2", {}, `Pick list${describeScope(scope, locations)}`)),
+        h("p", {}, `As of ${dateTime(new Date().toISOString())}`)),
+      h("p", {}, `${many(units, "unit")} for ${many(orders.length, "order")}.`, missing > 0 && ` Not on the shelf: ${many(missing, "more unit")}.`),
+      hasMore && h("p", { class: "missing" }, `These are only the oldest ${count(MAX_ORDERS)} orders. Ship them, and then print the next list.`),
+      codes.map((code) => paperTable(locations.length ? `Location: ${isolated(locationName(locations, code))}` : "Items", COLUMNS, picks.filter(({ location }) => location === code))),
+      paperTable("Unmatched lines: sold by a channel, with no item or location here", COLUMNS, unknown));
+    return { sheets: [sheet], remarks: [] };
+  });
+}

@@ -1,0 +1,69 @@
+//! Reads the orders to ship, oldest first, and the stock of their items.
+
+import { isolated } from "../../dom.js";
+import { getItems, itemFilter } from "../item-search.js";
+import { locationName } from "../locations.js";
+import { noneIfTooOld } from "../order-numbers.js";
+import { getRows, retrying } from "../requests.js";
+import { dueAt, unmatchedOf } from "./parcels.js";
+
+/** @typedef {import("../types.js").Order} Order */
+/** @typedef {import("../types.js").Query} Query */
+/** @typedef {{location?: string, channel?: string, item?: string}} Scope The filters that go along from page to page. */
+
+const PAGE_SIZE = 1000;
+/** Keeps the address short enough for any proxy. */
+const ITEMS_PER_REQUEST = 200;
+/** Enough to outlast a change of leader. */
+const RETRIES = 3;
+
+/** @type {<T>(read: () => Promise<T>) => Promise<T>} */
+export const withRetries = (read) => retrying(RETRIES, read);
+
+/** @type {(query: Record<string, string>) => Scope} */
+export const scopeOf = ({ location, channel, item }) => ({ location, channel, item });
+
+/** @type {(scope: Scope, locations: import("../types.js").Location[]) => string} " at North of the channel etsy" */
+export const describeScope = ({ location, channel, item }, locations) =>
+  [location && ` at ${isolated(locationName(locations, location))}`, channel && ` in the channel ${isolated(channel)}`, item && ` with the item ${isolated(item)}`].filter(Boolean).join("");
+
+/** @type {(scope: Scope, signal: AbortSignal) => Promise<Query>} */
+export const toShipFilter = async ({ location, channel, item }, signal) =>
+  ({ fulfilment: "unshipped", order: "oldest", location, channel: channel?.toLowerCase(), item: await itemFilter(item, signal) });
+
+/** @type {(scope: Scope, most: number, signal: AbortSignal) => Promise<{orders: Order[], hasMore: boolean}>} */
+export async function oldestToShip(scope, most, signal) {
+  const filter = await withRetries(() => toShipFilter(scope, signal));
+  /** @type {Order[]} */
+  const orders = [];
+  /** @type {string | null} */
+  let after = null;
+  do {
+    // A cursor does not prove that another order follows, so one more is read.
+    /** @type {Query & {limit: number}} */
+    const query = { ...filter, after, limit: Math.min(PAGE_SIZE, most + 1 - orders.length) };
+    const { rows, next } = await withRetries(() => getRows("orders", query, signal));
+    orders.push(...rows);
+    after = next;
+  } while (after && orders.length <= most);
+  return { orders: orders.slice(0, most), hasMore: orders.length > most };
+}
+
+/** @type {(scope: Scope, signal: AbortSignal) => Promise<Order[]>} The latest orders with a line that has no item. Such a line is at no location, and never to ship. */
+export async function withUnmatchedLines({ channel, item }, signal) {
+  if (item) return [];
+  const query = { unmatched: true, channel: channel?.toLowerCase(), order: "newest", limit: PAGE_SIZE };
+  const { rows } = await withRetries(() => getRows("orders", query, signal)).catch(noneIfTooOld);
+  return rows.filter((order) => unmatchedOf(order).length > 0).reverse();
+}
+
+/** @type {(orders: Order[], signal: AbortSignal) => Promise<import("../types.js").Item[]>} Those that are left to ship. */
+export async function itemsOf(orders, signal) {
+  const all = [...new Set(orders.flatMap((order) => dueAt(order).map(({ item_number }) => item_number)))];
+  const items = [];
+  for (let start = 0; start < all.length; start += ITEMS_PER_REQUEST) {
+    const numbers = all.slice(start, start + ITEMS_PER_REQUEST).join(",");
+    items.push(...(await withRetries(() => getItems({ numbers, attributes: "false", limit: ITEMS_PER_REQUEST }, signal))).rows);
+  }
+  return items;
+}

@@ -1,0 +1,35 @@
+//! Tells what a packer has scanned: an order, an item, a label that is used already, or a new label.
+
+import { byCode } from "../item-search.js";
+import { byNumber, noneIfTooOld, suffixIn } from "../order-numbers.js";
+import { orderName } from "../purchases.js";
+import { get, getRows, unlessMissing } from "../requests.js";
+import { withRetries } from "./queue.js";
+
+/** @typedef {import("../types.js").Order} Order */
+
+const ID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/i;
+
+/** @type {(code: string, signal: AbortSignal) => Promise<Order[]>} */
+async function ordersWith(code, signal) {
+  const byId = ID.test(code) && (await get(`/v1/orders/${code}`, {}, signal).catch(unlessMissing));
+  if (byId) return [byId];
+  const rows = (await byNumber(code, signal))?.rows ?? [];
+  if (!rows.length && suffixIn(code)) return (await getRows("orders", { fulfilment: "unshipped", id_suffix: suffixIn(code), limit: 2 }, signal).catch(noneIfTooOld)).rows;
+  // The shop's own "1042" is not "etsy 1042".
+  const exact = rows.filter((order) => orderName(order) === code);
+  return exact.length ? exact : rows;
+}
+
+/**
+ * All three lists are empty for a new label.
+ * @type {(code: string, signal: AbortSignal) => Promise<{orders: Order[], items: import("../types.js").Item[], labelled: Order[]}>}
+ */
+export async function identify(code, signal) {
+  const [orders, items, { rows: labelled }] = await Promise.all([
+    withRetries(() => ordersWith(code, signal)),
+    withRetries(() => byCode(code, {}, signal)),
+    withRetries(() => getRows("orders", { shipment_reference: code, limit: 1 }, signal)).catch(noneIfTooOld),
+  ]);
+  return { orders, items, labelled };
+}

@@ -1,0 +1,109 @@
+//! Packing slips, one sheet for each parcel. They have no prices, so that they suit a gift.
+
+import { count, h, isolated, many } from "../../dom.js";
+import { shopName } from "../../settings.js";
+import { dateTime } from "../format.js";
+import { loadLocations, locationName } from "../locations.js";
+import { linesOf, orderName } from "../purchases.js";
+import { get, unlessMissing } from "../requests.js";
+import { barcode } from "../scan/code128.js";
+import { link } from "../widgets.js";
+import { itemCell, paperPage, paperTable, tickBox } from "./paper.js";
+import { Shelves, dueAt, lineOf, sourcesOf, unmatchedOf, without } from "./parcels.js";
+import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries } from "./queue.js";
+
+/** @typedef {import("../types.js").Order} Order */
+/** @typedef {import("../types.js").Location} Location */
+/** @typedef {import("../types.js").Units} Units */
+/** @typedef {import("./parcels.js").Parcel} Parcel */
+
+/** A ream of paper. */
+const MAX_ORDERS = 500;
+const MAX_WIDE_CODE = 12;
+
+/** @type {import("../widgets.js").Column<import("../../variants.js").Named & {quantity: number}>[]} */
+const COLUMNS = [["Item", itemCell], ["SKU", ({ sku }) => h("bdi", {}, sku), "sku"], ["Units", ({ quantity }) => count(quantity), "number"]];
+
+/** @type {(order: Order) => SVGElement} Its name, or its id if Code 128 lacks a character or the sheet is too narrow. */
+function orderBarcode(order) {
+  const text = /^[!-~]([ -~]{0,34}[!-~])?$/.test(orderName(order)) ? orderName(order) : order.id;
+  const code = /** @type {SVGSVGElement} */ (barcode(text));
+  // A bar of one CSS pixel is 0.26 mm on paper. Short codes have room for twice that, which suits coarse printers.
+  code.style.width = `${code.viewBox.baseVal.width * (text.length > MAX_WIDE_CODE ? 1 : 2)}px`;
+  return code;
+}
+
+/** @type {(parcel: Parcel, locations: Location[]) => HTMLElement} */
+export function slip({ order, location, lines, shipment }, locations) {
+  const name = orderName(order);
+  const section = (/** @type {string} */ title, /** @type {Units[]} */ units) =>
+    paperTable(title, COLUMNS, units.map(({ item_number, quantity }) => ({ ...lineOf(order, item_number), quantity })));
+  const details = [
+    ["Ordered", dateTime(order.reported?.sold_at ?? order.time)],
+    ["Customer", order.customer],
+    ["Ships from", location && locations.length > 0 && locationName(locations, location)],
+    ["Tracking number", shipment?.reference],
+  ].filter(([, value]) => value);
+  const isToShip = Boolean(location) && !shipment;
+  return h("article", { class: "sheet" },
+    h("div", { class: "sheet-head" },
+      h("div", {}, h("p", { class: "shop-name" }, h("bdi", {}, shopName())), h("h2", {}, `Packing slip for order ${name}`)),
+      orderBarcode(order)),
+    h("dl", {}, details.map(([term, value]) => h("div", {}, h("dt", {}, term), h("dd", {}, h("bdi", {}, value))))),
+    section(`In this parcel of order ${name}`, lines),
+    paperTable("Also ordered: in this parcel if ticked", [...COLUMNS, ["Packed", tickBox, "box"]], unmatchedOf(order)),
+    section("Follows later", isToShip ? without(dueAt(order, location), lines) : dueAt(order)),
+    isToShip && section("Comes in another parcel", without(dueAt(order), dueAt(order, location))),
+    location && section("Sent separately", without(order.shipped ?? [], shipment?.lines ?? [])),
+    order.note && h("div", { class: "note" }, h("h3", {}, "Note"), h("p", { dir: "auto" }, order.note)));
+}
+
+/** @type {(orders: Order[], only: string | undefined, signal: AbortSignal) => Promise<Parcel[]>} The oldest orders get the units that are there. */
+async function parcelsToShip(orders, only, signal) {
+  const shelves = new Shelves(await itemsOf(orders, signal));
+  return orders.flatMap((order) => sourcesOf(order, only).map((location) => shelves.pack(order, location)));
+}
+
+/** @type {(order: Order, query: Record<string, string>, signal: AbortSignal) => Promise<Parcel[]>} Those to ship, or else those that have left. */
+async function parcelsOf(order, query, signal) {
+  if (order.to_ship?.length && !query.shipment) return parcelsToShip([order], query.location, signal);
+  if (order.state === "cancelled" || order.state === "returned") return [];
+  const shipments = (order.shipments ?? []).filter(({ id, cancelled }) => !cancelled && (!query.shipment || String(id) === query.shipment));
+  if (shipments.length || query.shipment) return shipments.map((shipment) => ({ order, shipment, location: shipment.lines[0]?.location, lines: dueAt({ ...order, to_ship: shipment.lines }) }));
+  // Without a record of shipments, the order is one parcel.
+  return [{ order, lines: without(linesOf(order), order.returned ?? []) }];
+}
+
+/** @type {(parcel: Parcel) => boolean} */
+const hasContent = ({ order, lines }) => lines.length > 0 || (order.lines.length === 0 && unmatchedOf(order).length > 0);
+
+/** @type {(page: import("../types.js").Page) => import("../types.js").Child[]} Those of `order`, or of all orders to ship. */
+export function slipsPage(page) {
+  const { query, signal } = page;
+  const scope = scopeOf(query);
+  const path = `orders/${encodeURIComponent(query.order)}`;
+  const back = query.order ? link("Back to the order", path, { location: query.location }) : link("Back to the list", "pack", scope);
+  const find = async (/** @type {Location[]} */ locations) => {
+    if (!query.order) {
+      const { orders, hasMore } = await oldestToShip(scope, MAX_ORDERS, signal);
+      const remark = hasMore ? `These are the slips of the oldest ${count(MAX_ORDERS)} orders. Ship them, and then print the next.` : !orders.length && `No orders to ship${describeScope(scope, locations)}.`;
+      return { parcels: await parcelsToShip(orders, scope.location, signal), remark };
+    }
+    /** @type {Order | null} */
+    const order = await withRetries(() => get(`/v1/${path}`, {}, signal)).catch(unlessMissing);
+    if (!order) return { parcels: [], remark: "There is no order with this id." };
+    const parcels = await parcelsOf(order, query, signal);
+    const reason = order.state === "cancelled" || order.state === "returned" ? `is ${order.state}` : `has no such parcel${describeScope(scope, locations)}`;
+    return { parcels, remark: !parcels.length && `Order ${orderName(order)} ${reason}, so it has no packing slip.` };
+  };
+  return paperPage(page, query.order ? "Packing slip" : "Packing slips", back, async () => {
+    const locations = await withRetries(() => loadLocations(true, signal));
+    const { parcels, remark } = await find(locations);
+    const empty = parcels.filter((parcel) => !hasContent(parcel))
+      .map(({ order, location }) => `${orderName(order)}${location && locations.length ? ` at ${isolated(locationName(locations, location))}` : ""}`);
+    return {
+      sheets: parcels.filter(hasContent).map((parcel) => slip(parcel, locations)),
+      remarks: [remark, empty.length > 0 && `No slip for ${many(empty.length, "parcel")} with nothing on the shelf: ${empty.join(", ")}.`],
+    };
+  });
+}

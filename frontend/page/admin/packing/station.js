@@ -1,0 +1,311 @@
+//! The packing screen: one order after another, by scanner or keyboard.
+//!
+//! Scans and presses are carried out in turn, so none is lost while the store is slow. Each remembers the form that was on the
+//! screen when it was made, and can ship only that one. A label by itself ships nothing: it needs the order's number before
+//! it, or Enter after it.
+
+import { h, many, setAttr, setText } from "../../dom.js";
+import { fullTitle } from "../../variants.js";
+import { Invalid, invalid } from "../fields.js";
+import { isolateQuoted } from "../format.js";
+import { Panel } from "../live.js";
+import { loadLocations } from "../locations.js";
+import { orderName, unitsIn } from "../purchases.js";
+import { Problem, get, unlessMissing } from "../requests.js";
+import { shipmentWrite } from "../shipping.js";
+import { actions, address, button, link, titleBar } from "../widgets.js";
+import { Unconfirmed, send } from "../writes.js";
+import { ParcelForm } from "./parcel-form.js";
+import { dueAt, packingState, sourcesOf } from "./parcels.js";
+import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries } from "./queue.js";
+import { ScanField } from "./scan-field.js";
+import { identify } from "./scans.js";
+import { slip } from "./slips.js";
+
+/** @typedef {import("../types.js").Order} Order */
+/** @typedef {import("../types.js").Child} Child */
+/** @typedef {import("./parcels.js").Parcel} Parcel */
+/** @typedef {{form: ParcelForm | null, parcel: Parcel | Invalid}} Screen What the packer saw when they scanned or pressed. */
+
+const WATCH_INTERVAL_MS = 4000;
+const HINT = "Scan the label, then press Enter. If you scan the packing slip first, the label alone ships the order.";
+
+export class Station {
+  /** @type {ParcelForm | null} */
+  #form = null;
+  /** @type {import("../types.js").Location[]} */
+  #locations = [];
+  /** The tracking number that the next shipment gets. */
+  #label = "";
+  /** Whether the last code was no label, so that an Enter which was meant for it ships nothing. */
+  #wasRefused = false;
+  /** @type {Set<string>} The orders that were skipped or shipped in part, which "next" does not return to. */
+  #passed = new Set();
+  #shipped = 0;
+  #steps = Promise.resolve();
+  #waiting = 0;
+
+  #message = h("p", { class: "verdict", role: "status" });
+  #contents = h("div", { class: "stack" }, h("p", { class: "card blank" }, "Loading…"));
+  #details = h("div", { class: "stack" });
+  #paper = h("div", { class: "papers print-only" });
+  #caption = h("label", { for: "field-reference" }, "Tracking number");
+  #hint = h("p", { id: "field-reference-note", class: "hint" }, HINT);
+  #shipButton = button("Ship and next", () => this.#press(), "primary");
+  #printButton = button("Print slip", () => this.#print());
+  #skipButton = button("Skip", () => this.#skip());
+  #element = h("div", { class: "station columns" });
+  #field;
+  #watcher;
+
+  /**
+   * @param {import("../types.js").Page} page
+   * @param {string} id that of an order, or "next"
+   */
+  constructor(page, id) {
+    this.page = page;
+    this.scope = scopeOf(page.query);
+    this.#field = new ScanField(page.signal, (code) => this.#scan(code), () => this.#enter());
+    this.#watcher = new Panel(page, () => this.#watch(), WATCH_INTERVAL_MS);
+    this.#element.append(this.#contents, h("div", { class: "stack" },
+      h("div", { class: "card" }, h("div", { class: "field" }, this.#caption, this.#field.input, this.#hint), this.#message,
+        actions(this.#shipButton, this.#printButton, this.#skipButton)),
+      this.#details));
+    /** @type {Child[]} */
+    this.content = [titleBar(page.title("Pack orders"), link("Back to the list", "pack", this.scope)), h("div", { class: "aside" }, this.#watcher.element), this.#element, this.#paper];
+    addEventListener("beforeprint", () => this.#drawSlip(), { signal: page.signal });
+    // After the router has put the focus on the heading.
+    queueMicrotask(() => this.#field.focus());
+    this.#inTurn(async () => {
+      this.#locations = await withRetries(() => loadLocations(true, page.signal));
+      if (id !== "next") return this.#open(await this.#read(id));
+      if (!page.query.number) return this.#next();
+      this.#show(null, h("p", { class: "card blank" }, "Scan or type an order’s number, or go on to the oldest order."));
+      return this.#take(page.query.number, this.#screen());
+    });
+  }
+
+  /** @param {() => Promise<unknown>} step */
+  #inTurn(step) {
+    this.#waiting += 1;
+    setAttr(this.#element, "aria-busy", "true");
+    this.#steps = this.#steps.then(() => this.page.signal.aborted || step()).catch((error) => {
+      if (this.page.signal.aborted) return;
+      if (!(error instanceof Invalid || error instanceof Problem || error instanceof Unconfirmed)) return reportError(error);
+      this.#say(error.message, "bad");
+      if (!this.#form) this.#show(null, h("p", { class: "card blank" }, "No order is open."));
+    }).then(() => {
+      this.#waiting -= 1;
+      if (this.#waiting > 0) return;
+      setAttr(this.#element, "aria-busy", false);
+      this.#field.show(this.#label);
+    });
+  }
+
+  /** @type {(text: string, tone?: string) => void} */
+  #say(text, tone = "info") {
+    setText(this.#message, isolateQuoted(text));
+    setAttr(this.#message, "data-tone", tone);
+    if (tone === "bad") this.#message.scrollIntoView({ block: "nearest" });
+  }
+
+  /** @returns {Screen} */
+  #screen() {
+    try {
+      return { form: this.#form, parcel: this.#form?.read() ?? invalid("No order is open.") };
+    } catch (error) {
+      if (!(error instanceof Invalid)) throw error;
+      return { form: this.#form, parcel: error };
+    }
+  }
+
+  /** @type {(id: string) => Promise<Order>} Another packer may have shipped it through another front end a moment ago. */
+  async #read(id) {
+    const order = await withRetries(() => get(`/v1/orders/${encodeURIComponent(id)}`, { read: "linearizable" }, this.page.signal)).catch(unlessMissing);
+    return order ?? invalid("There is no order with this id.");
+  }
+
+  /** @type {(order: Order, location?: string) => Promise<ParcelForm>} */
+  async #open(order, location = this.scope.location) {
+    const items = await itemsOf([order], this.page.signal);
+    const onChoose = (/** @type {string} */ code) => this.#inTurn(async () => {
+      if (this.#form === form) (await this.#open(order, code)).isInHand = form.isInHand;
+    });
+    /** @type {ParcelForm} */
+    const form = new ParcelForm(order, location || undefined, { items, locations: this.#locations, tracking: this.#field.input, onChoose });
+    this.#show(form, form.contents);
+    return form;
+  }
+
+  /** @type {(form: ParcelForm | null, contents: HTMLElement) => void} */
+  #show(form, contents) {
+    if (this.page.signal.aborted) return;
+    this.#form = form;
+    this.#contents.replaceChildren(contents);
+    this.#details.replaceChildren(form?.details ?? "");
+    this.page.title(form ? `Pack order ${orderName(form.order)}` : "Pack orders");
+    history.replaceState(null, "", address(`pack/${form?.order.id ?? "next"}`, this.scope));
+    for (const element of [this.#shipButton, this.#printButton, this.#hint]) element.hidden = !form?.hasUnits;
+    setText(this.#caption, form?.hasUnits ? "Tracking number" : "Order number");
+    setText(this.#skipButton, form?.hasUnits ? "Skip" : "Next order");
+    this.#field.focus();
+    this.#watcher.refresh();
+  }
+
+  async #next() {
+    const { orders } = await oldestToShip(this.scope, this.#passed.size + 1, this.page.signal);
+    const order = orders.find(({ id }) => !this.#passed.has(id));
+    if (order) return void (await this.#open(order));
+    const where = describeScope(this.scope, this.#locations);
+    this.#show(null, h("div", { class: "card blank" },
+      h("h2", {}, orders.length ? "That was the last order" : `No more orders to ship${where}`),
+      this.#shipped > 0 && h("p", {}, `You shipped ${many(this.#shipped, "parcel")}.`),
+      orders.length > 0 && h("p", {}, `Still to ship${where}, because you skipped them or shipped a part: ${orders.map(orderName).join(", ")}.`)));
+    // "Next order" then begins another round.
+    this.#passed.clear();
+  }
+
+  #skip() {
+    const form = this.#form;
+    this.#field.endCode();
+    this.#inTurn(async () => {
+      if (form !== this.#form) return;
+      if (form) this.#passed.add(form.order.id);
+      this.#label = "";
+      await this.#next();
+      this.#say(form?.hasUnits ? `Skipped order ${orderName(form.order)}.` : "");
+    });
+  }
+
+  /** @param {string} code */
+  #scan(code) {
+    const screen = this.#screen();
+    this.#inTurn(() => this.#take(code, screen));
+  }
+
+  /** @type {(code: string, screen: Screen) => Promise<void>} */
+  async #take(code, screen) {
+    this.#wasRefused = Boolean(code);
+    if (!code) {
+      this.#label = "";
+      return this.#say("");
+    }
+    const { orders, items, labelled } = await identify(code, this.page.signal).catch((error) => {
+      // It may have been the slip of another order.
+      if (this.#form) this.#form.isInHand = false;
+      throw error instanceof Problem ? new Invalid(`${error.message} Scan “${code}” again.`) : error;
+    });
+    if (orders.length) return this.#takeUp(orders, code);
+    if (labelled.length) invalid(`The tracking number “${code}” is already on order ${orderName(labelled[0])}, so it was not used again.`);
+    const form = this.#form;
+    if (!form?.hasUnits) invalid(`No order has the number “${code}”.`);
+    if (items.length) {
+      const item = items.find(({ item_number }) => form.has(item_number));
+      return item ? this.#say(`“${fullTitle(item)}” belongs in this parcel.`, "good") : invalid(`“${fullTitle(items[0])}” does not belong in this parcel.`);
+    }
+    this.#label = code;
+    this.#wasRefused = false;
+    if (form.isInHand && form === screen.form) return this.#ship(screen);
+    return this.#say(`Press Enter to ship order ${orderName(form.order)} with the tracking number “${code}”.`);
+  }
+
+  /** @type {(orders: Order[], code: string) => Promise<void>} Opens the order whose number was scanned. */
+  async #takeUp(orders, code) {
+    // Whatever follows, the packer now holds another slip, and its label must not ship the order on the screen.
+    if (this.#form) this.#form.isInHand = false;
+    const open = orders.filter((order) => sourcesOf(order, this.scope.location).length > 0);
+    if (open.length > 1) invalid(`${many(open.length, "order")} to ship have the number “${code}”. Choose yours from the list.`);
+    const [order] = open;
+    if (!order) {
+      const reason = orders[0].state === "cancelled" ? "is cancelled" : `has nothing left to ship${describeScope({ location: this.scope.location }, this.#locations)}`;
+      invalid(`Order ${orderName(orders[0])} ${reason}.`);
+    }
+    const isShown = order.id === this.#form?.order.id;
+    if (!isShown) this.#label = "";
+    const form = isShown && this.#form && packingState(order) === packingState(this.#form.order) ? this.#form : await this.#open(order);
+    form.isInHand = true;
+    this.#say(`Pack order ${orderName(order)}, then scan its label to ship it.`);
+  }
+
+  #press() {
+    const screen = this.#screen();
+    const isForCode = this.#field.endCode();
+    this.#inTurn(async () => (isForCode && this.#wasRefused) || this.#ship(screen));
+  }
+
+  #enter() {
+    const screen = this.#screen();
+    const isEarly = this.#waiting > 0;
+    this.#inTurn(async () => {
+      if (screen.form !== this.#form || !screen.form?.hasUnits || (isEarly && this.#wasRefused)) return;
+      if (this.#label) await this.#ship(screen);
+      else this.#say("Scan the label first. To ship without a tracking number, choose “Ship and next”.");
+    });
+  }
+
+  /** @param {Screen} screen */
+  async #ship({ form, parcel }) {
+    if (!form || form !== this.#form) return;
+    if (parcel instanceof Invalid) throw parcel;
+    const { order, location, lines } = parcel;
+    this.#say(`Shipping order ${orderName(order)}…`);
+    // The store refuses units that have left, but would take a second partial shipment.
+    await this.#refuseIfChanged(form);
+    const write = shipmentWrite(order, { lines, reference: this.#label || undefined }, this.#locations.length ? location : undefined);
+    /** @type {Order} */
+    const answer = await send(write).catch(async (error) => {
+      if (error instanceof Unconfirmed) form.isUnconfirmed = true;
+      else if (error instanceof Problem && error.code === "not-bought") await this.#refuseIfChanged(form);
+      throw error;
+    });
+    this.#label = "";
+    this.#shipped += 1;
+    if (sourcesOf(answer, this.scope.location).length) this.#passed.add(order.id);
+    this.#show(null, h("p", { class: "card blank" }, "Looking for the next order…"));
+    if (unitsIn(dueAt(answer, location)) !== unitsIn(dueAt(order, location)) - unitsIn(lines)) {
+      await this.#open(answer, location);
+      invalid(`${write.done} Somebody else changed it at the same moment, so check its shipments under “View order” before the parcel leaves.`);
+    }
+    this.#say(write.done, "good");
+    await this.#next().catch((error) => {
+      throw error instanceof Problem ? new Invalid(`${write.done} The next order could not be read. ${error.message}`) : error;
+    });
+  }
+
+  /** @param {ParcelForm} form */
+  async #refuseIfChanged(form) {
+    const order = await this.#read(form.order.id);
+    if (packingState(order) === packingState(form.order)) return;
+    this.#label = "";
+    await this.#open(order, form.location);
+    const change = order.state === "cancelled" ? "was cancelled" : "was shipped or changed";
+    invalid(form.isUnconfirmed
+      ? `Order ${orderName(order)} ${change}, perhaps by your attempt that was not confirmed. It was not shipped again. This is what is left of it.`
+      : `Not shipped: order ${orderName(order)} ${change} by somebody else after you opened it. This is what is left of it.`);
+  }
+
+  /** @returns {Promise<Child[]>} Warns early, so that the packer does not fill a box in vain. */
+  async #watch() {
+    const form = this.#form;
+    if (!form || this.#waiting > 0) return [];
+    const order = await get(`/v1/orders/${form.order.id}`, {}, this.page.signal).catch(unlessMissing);
+    if (form !== this.#form || this.#waiting > 0 || (order && packingState(order) === packingState(form.order))) return [];
+    const reopen = () => this.#inTurn(async () => form === this.#form && this.#open(await this.#read(form.order.id), form.location));
+    return [h("div", { class: "notice", role: "alert", "data-key": `${form.order.id} ${packingState(form.order)}` },
+      h("p", {}, `Order ${orderName(form.order)} was shipped, changed or cancelled after you opened it.`), button("Show what is left", reopen))];
+  }
+
+  /** @returns {Parcel | Invalid} The slip has the units as they are entered. */
+  #drawSlip() {
+    const { parcel } = this.#screen();
+    this.#paper.replaceChildren(parcel instanceof Invalid ? "" : slip(parcel, this.#locations));
+    return parcel;
+  }
+
+  #print() {
+    const parcel = this.#drawSlip();
+    this.#field.focus();
+    if (parcel instanceof Invalid) this.#say(parcel.message, "bad");
+    else window.print();
+  }
+}
