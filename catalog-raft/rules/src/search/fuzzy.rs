@@ -46,7 +46,8 @@ impl<'a> Fuzzy<'a> {
         let lengths = (0..).zip(LENGTHS).filter_map(|(at, term)| Some((at, Matches::union(&[lengths.get(term)?]))));
         let barcode = Criterion::new([(0, self.barcodes(query, &words))], 2 * CORRECTED * MAX_QUERY_WORDS as u32);
         let others = [barcode, Criterion::new(lengths, FILLER - 1)];
-        Some(Ranking { matches, criteria: words.iter().map(|word| self.criterion(word)).chain(others).collect() })
+        let criteria = words.iter().map(|word| self.criterion(word, &words)).chain(others).collect();
+        Some(Ranking { matches, criteria })
     }
 
     /// SKUs and tags are full of abbreviations and typos that no buyer sees, so a match there does not prove a word right.
@@ -70,18 +71,35 @@ impl<'a> Fuzzy<'a> {
         (!words.is_empty()).then(|| self.in_topic(Matches::any([Matches::all(needed), self.barcodes(query, words)])))
     }
 
-    fn criterion(&self, word: &Word) -> Criterion<'a> {
+    fn criterion(&self, word: &Word, all: &[Word]) -> Criterion<'a> {
         let (title, anywhere) = (self.up_to(Field::Title), self.up_to(Field::Label));
         let mut tiers = vec![(0, title.find(word, Extent::Whole))];
         if word.is_filler {
             return Criterion::new(tiers, FILLER);
         }
-        tiers.extend([(STEP, title.find(word, Extent::Beginning)), (2 * STEP, anywhere.find(word, Extent::Whole))]);
+        tiers.push((STEP, title.find(word, Extent::Beginning)));
         if word.corrections.is_empty() {
+            tiers.push((2 * STEP, anywhere.find(word, Extent::Whole)));
             return Criterion::new(tiers, 3 * STEP);
         }
-        tiers.extend([(3 * STEP, anywhere.find(word, Extent::Beginning)), (CORRECTED, title.whole(&word.corrections))]);
+        tiers.extend([
+            (2 * STEP, self.without_sku_typos(anywhere.find(word, Extent::Whole), word, all)),
+            (3 * STEP, self.without_sku_typos(anywhere.find(word, Extent::Beginning), word, all)),
+            (CORRECTED, title.whole(&word.corrections)),
+            (CORRECTED + STEP, anywhere.find(word, Extent::Beginning)),
+        ]);
         Criterion::new(tiers, CORRECTED + 2 * STEP)
+    }
+
+    /// Leaves out the items that have a doubtful word in their SKU, where it may be the same typo: `earings` and `EARING-HORSE`.
+    /// An item stays if the query is its SKU, or several parts of it in a row.
+    fn without_sku_typos(&self, matches: Matches<'a>, word: &Word, all: &[Word]) -> Matches<'a> {
+        let (items, forms, has_parts) = (self.items, word.forms.concat(), all.len() > 1);
+        let query: String = all.iter().map(|word| &*word.plain).collect();
+        matches.filter(move |number| {
+            let sku = items.described(number).map(Described::joined_sku).unwrap_or_default();
+            sku == query || (has_parts && sku.contains(&query)) || !forms.iter().any(|form| sku.contains(form))
+        })
     }
 
     /// A barcode may have letters and hyphens, and is printed with spaces.

@@ -48,7 +48,7 @@ fn everyday_searches_find_their_items() {
         ("earrings with hearts", &[2]),
         ("valentine", &[2]),
         ("valentin earrings", &[2]),
-        ("earings", &[1, 2, 3]),
+        ("earings", &[2, 3, 1]),
         ("ph meter", &[5, 4]),
         ("6 inch fan", &[6, 7]),
         ("6inch inline", &[6]),
@@ -75,6 +75,20 @@ fn titles_come_before_other_texts_and_whole_words_before_beginnings_and_correcti
         ["Long wick", "Garden", "", "lamp, lamb"],
     ];
     check(&rows, &[("lamp", &[5, 4, 3, 2, 6, 1]), ("lamb", &[6, 5, 4, 2]), ("99005", &[5, 1])]);
+}
+
+#[test]
+fn a_typo_in_a_sku_comes_after_the_corrected_titles_unless_that_sku_was_typed() {
+    let rows = [
+        ["Horse", "Pendants", "EARING-HORSE-2", ""],
+        ["Horse earrings", "Jewellery", "", ""],
+        ["Stud", "Earrings", "", ""],
+        ["Sofa", "Furniture", "", ""],
+        ["Calibration solution", "Supplies", "SOLA", ""],
+    ];
+    let cases: &[(&str, &[ItemNumber])] =
+        &[("earings", &[2, 1, 3]), ("earing", &[2, 1, 3]), ("EARING-HORSE", &[1, 2]), ("sola", &[5, 4])];
+    check(&rows, cases);
 }
 
 proptest! {

@@ -82,6 +82,12 @@ impl<'a> Described<'a> {
         terms
     }
 
+    /// The words of the SKU, without what stands between them.
+    pub(super) fn joined_sku(self) -> String {
+        let sku = self.profile.and_then(|profile| profile.sku.as_deref()).unwrap_or_default();
+        words(sku).map(|word| transliterated(&word).into_owned()).collect()
+    }
+
     /// Whether a text of the fields up to `last` has `joined`, if what stands between its words is left out.
     pub(super) fn contains(self, joined: &str, last: Field) -> bool {
         let mut all = String::new();
