@@ -51,6 +51,7 @@ PARAMETERS: dict[str, Json] = {
     "to": {"type": ["string", "date"]},
     "item": {"type": ["integer", "string"]},
     "sku": {"type": ["string", "array"], "items": {"type": "string"}},
+    "product": {"type": ["string", "array"], "items": {"type": "string"}},
     "kind": {"oneOf": [{"type": "string"}, {"type": "array", "items": {"type": "string"}}]},
     "numbers": {"type": "array", "items": {"type": "integer"}},
     "on_sale": {"oneOf": [{"type": "boolean"}, {"enum": ["any"]}]},

@@ -25,9 +25,8 @@ pub(crate) use import::{keys_taken, row_fault, row_refused, rows_taken};
 pub use name::no_such_item;
 pub(crate) use name::{ItemName, no_such_sku};
 pub use parse::{check_encoding, parse_change, parse_content_type, parse_if_match, parse_new_item, tags_match};
-pub(crate) use query::parse_attributes;
-pub(crate) use query::parse_max_quantity;
 pub use query::{ItemPage, MAX_SKUS, parse_list, parse_page};
+pub(crate) use query::{MAX_PRODUCTS, parse_attributes, parse_max_quantity, set_products};
 
 pub use crate::{
     body::MAX_IMPORT_BODY,

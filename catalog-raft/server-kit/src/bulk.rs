@@ -39,7 +39,7 @@ const RATE_WINDOW: Duration = Duration::from_millis(100);
 /// orders, the journal and sales, which come from the disk. So is the feed of changed items, which may scan them all.
 pub fn is_bulk(scope: &ReadScope) -> bool {
     match scope {
-        ReadScope::Items(query) if query.fuzzy => true,
+        ReadScope::Items(query) if query.fuzzy || query.products.is_some() => true,
         ReadScope::Items(query) => match &query.numbers {
             Some(numbers) => numbers.len() > SHORT_PAGE,
             None if query.sku.is_some() || query.skus.is_some() => false,

@@ -89,7 +89,7 @@ export interface ItemFilter {
   stock?: boolean;
   sku?: string | Array<string>;
   barcode?: string;
-  product?: string;
+  product?: string | Array<string>;
   numbers?: Array<number>;
   on_sale?: boolean | "any";
   max_quantity?: number;
@@ -327,7 +327,7 @@ export interface SummaryFilter {
   topic?: string;
   q?: string;
   match?: "prefix" | "fuzzy";
-  product?: string;
+  product?: string | Array<string>;
   on_sale?: boolean | "any";
   max_quantity?: number;
   in_stock?: boolean;

@@ -97,7 +97,7 @@ export function queryString(query) {
   const filters = filtersOf(query);
   if (matchesNothing(filters)) throw new TypeError("a filter is empty: leave it out if you mean all");
   const pairs = Object.entries(filters).flatMap(([name, value]) =>
-    (name === "sku" ? [value].flat() : [value]).map((one) => [name, asText(one)]));
+    (name === "sku" || name === "product" ? [value].flat() : [value]).map((one) => [name, asText(one)]));
   return pairs.length > 0 ? `?${new URLSearchParams(pairs)}` : "";
 }
 

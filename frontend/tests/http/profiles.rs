@@ -71,6 +71,30 @@ async fn texts_beyond_their_limits_are_refused_by_name() {
 }
 
 #[tokio::test]
+async fn one_list_has_the_variants_of_several_products() {
+    let shop = Described::open("").await;
+    shop.change(1, json!({"sku": "A", "product": "shirt", "cost": 1})).await;
+    shop.change(3, json!({"sku": "B", "product": "coat, long", "cost": 2})).await;
+    let both = "product=shirt&product=coat%2C+long&product=unknown&product=shirt";
+    for (more, expected) in [
+        ("", &[1, 3][..]),
+        ("&after=1", &[3]),
+        ("&sort=-cost", &[3, 1]),
+        ("&numbers=3", &[3]),
+        ("&sku=A", &[1]),
+        ("&q=book+3&match=fuzzy&sort=relevance", &[3]),
+    ] {
+        assert_eq!(shop.listed(&format!("{both}{more}")).await, expected, "{more}");
+    }
+    shop.change(1, json!({"product": "hat"})).await;
+    assert_eq!(shop.listed(both).await, [3]);
+    shop.expect(&format!("GET /v1/items:summary?{both}"), NONE, 200, json!({"total": 1})).await;
+    for wrong in ["product=a&product=".to_owned(), ["product=a"; 201].join("&")] {
+        assert_eq!(shop.frontend.get(&format!("/v1/items?{wrong}")).await.status, 400);
+    }
+}
+
+#[tokio::test]
 async fn lists_filter_by_identifiers_and_leave_out_what_is_not_on_sale() {
     let shop = Described::open("").await;
     shop.change(1, json!({"sku": "A/1 +", "barcode": "007", "product": "shirt"})).await;

@@ -111,7 +111,7 @@ impl Call {
                 // Released versions of catalogctl recognise this refusal by its first words.
                 return Err(bad_request(format!("there is no argument {name:?} here; known are: {known}")));
             }
-            let may_repeat = server == Server::Replica || name == "sku" || name == "column";
+            let may_repeat = server == Server::Replica || ["sku", "product", "column"].contains(&name.as_str());
             if !may_repeat && self.query[..index].iter().any(|(earlier, _)| earlier == name) {
                 return Err(bad_request(format!("duplicate parameter {name}")));
             }

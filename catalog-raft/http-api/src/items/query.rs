@@ -1,5 +1,7 @@
 //! Validates the query of `GET /v1/items`.
 
+use std::collections::BTreeSet;
+
 use catalog_model::{
     ItemNumber, MAX_NUMBER, MAX_TOPIC, check_query,
     v2::{ItemQuery, SaleFilter},
@@ -17,6 +19,8 @@ use crate::{
 
 /// The most SKUs in one query.
 pub const MAX_SKUS: usize = 200;
+/// The most products in one query.
+pub(crate) const MAX_PRODUCTS: usize = 200;
 
 /// The query parameters of `GET /v1/items`, as text.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -122,6 +126,20 @@ pub fn parse_list(page: ItemPage<'_>, skus: &[&str], attributes: Option<&str>) -
         query.skus = Some(skus.into_iter().map(Into::into).collect());
     }
     Ok(query)
+}
+
+/// Gives `query` all values of `product`. One stays the filter that replicas of every release know.
+pub(crate) fn set_products(query: &mut ItemQuery, products: &[&str]) -> Result<(), Problem> {
+    if products.len() > MAX_PRODUCTS {
+        let detail = format!("product can be given at most {MAX_PRODUCTS} times: ask for the rest separately");
+        return Err(bad_request(detail));
+    }
+    if products.len() > 1 {
+        products.iter().try_for_each(|product| check_identifier("product", product)).map_err(bad_request)?;
+        let distinct: BTreeSet<&str> = products.iter().copied().collect();
+        (query.product, query.products) = (None, Some(distinct.into_iter().map(Into::into).collect()));
+    }
+    Ok(())
 }
 
 /// Whether items are to have their attributes.

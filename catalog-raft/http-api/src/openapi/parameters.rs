@@ -11,7 +11,7 @@ use utoipa::{
 };
 
 use crate::{
-    items::{MAX_PAGE, MAX_SKUS},
+    items::{MAX_PAGE, MAX_PRODUCTS, MAX_SKUS},
     json::schema::{integer, one_of, string},
 };
 
@@ -91,8 +91,8 @@ parameters! {
     AfterChange = Query("after", string());
     /// Only items with this barcode.
     Barcode = Query("barcode", named("Identifier"));
-    /// Only the variants of this product.
-    Product = Query("product", named("Identifier"));
+    /// Only the variants of these products: repeat it for up to 200. Pages of several products are not cached.
+    Product = Query("product", ArrayBuilder::new().items(named("Identifier")).max_items(Some(MAX_PRODUCTS)));
     /// Only these items: up to 1,000 numbers, separated by commas. Without `limit` all are in one page, of one revision.
     Numbers = Query("numbers", string().pattern(Some("^[1-9][0-9]*(,[1-9][0-9]*)*$")));
     /// Lists the items that are on sale, the others, or both. `false` and `any` need the right `read`.

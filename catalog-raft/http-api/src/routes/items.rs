@@ -59,7 +59,7 @@ async fn list(call: Call) -> Handled {
     if let Some(code) = call.query("location") {
         return at_location::list(&call, query, code).await;
     }
-    let (sort, is_cached) = (query.sort, !with_stock && !query.owed && !query.promised);
+    let (sort, is_cached) = (query.sort, !with_stock && !query.owed && !query.promised && query.products.is_none());
     let scope = ReadScope::Items(query);
     if is_cached && let Some(cached) = call.backend.cached(&scope, call.read_options()?, call.deadline()) {
         return cached.await;
@@ -76,6 +76,7 @@ async fn list(call: Call) -> Handled {
 fn parse_query(call: &Call) -> Result<ItemQuery, Problem> {
     let page = items::ItemPage::new(items::ItemPage::NAMES.map(|name| call.query(name)));
     let mut query = items::parse_list(page, &call.query_all("sku"), call.query("attributes"))?;
+    items::set_products(&mut query, &call.query_all("product"))?;
     query.max_quantity = call.query("max_quantity").map(items::parse_max_quantity).transpose()?;
     query.in_stock = call.flag("in_stock")?;
     (query.owed, query.promised) = (call.flag("owed")?, call.flag("promised")?);

@@ -122,6 +122,8 @@ record! {
         owed: bool = (tag 18, level 9),
         /// Only items with promised units.
         promised: bool = (tag 19, level 9),
+        /// Only the variants of these products.
+        products: Option<Vec<Arc<str>>> = (tag 20, level 9),
     }
 }
 

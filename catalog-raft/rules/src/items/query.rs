@@ -132,11 +132,11 @@ impl View {
             .as_ref()
             .map(|skus| skus.iter().filter_map(|sku| self.profiles.find(Identifier::Sku, sku)).collect());
         let numbers: Option<BTreeSet<_>> = query.numbers.as_ref().map(|numbers| numbers.iter().copied().collect());
-        let numbers = match (numbers, of_skus) {
-            (Some(numbers), Some(of_skus)) => Some(&numbers & &of_skus),
-            (numbers, of_skus) => numbers.or(of_skus),
-        };
-        if let Some(numbers) = numbers {
+        let variants_of = |product: &Arc<str>| self.profiles.all_with(Identifier::Product, product.clone(), after);
+        let of_products: Option<BTreeSet<_>> =
+            query.products.as_ref().map(|products| products.iter().flat_map(variants_of).collect());
+        let sets = [numbers, of_skus, of_products].into_iter().flatten();
+        if let Some(numbers) = sets.reduce(|one, other| &one & &other) {
             return Some(Box::new(numbers.into_iter().filter(move |number| *number > after)));
         }
         let (identifier, text) = identifiers(query).next()?;

@@ -96,8 +96,10 @@ def query_string(query: Mapping[str, Any]) -> str:
     query = filters_of(query)
     if matches_nothing(query):
         raise ValueError("a filter is empty: leave it out if you mean all")
-    skus = query.pop("sku", [])
-    pairs = [*query.items(), *(("sku", sku) for sku in (skus if isinstance(skus, list) else [skus]))]
+    repeated = {name: query.pop(name, []) for name in ("product", "sku")}
+    pairs = [*query.items()]
+    for name, values in repeated.items():
+        pairs += [(name, value) for value in (values if isinstance(values, list) else [values])]
     return f"?{urlencode([(name, text(value)) for name, value in pairs])}" if pairs else ""
 
 

@@ -99,7 +99,7 @@ class ItemFilter(TypedDict, total=False):
     stock: bool
     sku: str | Sequence[str]
     barcode: str
-    product: str
+    product: str | Sequence[str]
     numbers: Sequence[int]
     on_sale: bool | Literal["any"]
     max_quantity: int
@@ -337,7 +337,7 @@ class SummaryFilter(TypedDict, total=False):
     topic: str
     q: str
     match: Literal["prefix", "fuzzy"]
-    product: str
+    product: str | Sequence[str]
     on_sale: bool | Literal["any"]
     max_quantity: int
     in_stock: bool

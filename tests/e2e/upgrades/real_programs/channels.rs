@@ -35,6 +35,9 @@ async fn facts_wait_for_the_end_of_an_upgrade_from_1_2_0() {
             let refusal = write("frontend-1", &format!("fact-{at}"), route, body).await.expect(409).json();
             assert_eq!(refusal["type"], "/problems/upgrade-required", "{node}: {route}");
         }
+        if node == "frontend-1" {
+            shop.get_at(node, "/v1/items?product=a&product=b").await.expect(409);
+        }
         let now = stock("frontend-1").await;
         assert_eq!((&now["available"], &now["on_shelf"]), (&json!(1), &json!(3)), "{node}");
         assert!(now.get("sellable").is_none_or(|units| *units == 1), "{node}: {now}");

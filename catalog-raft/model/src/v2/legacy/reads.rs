@@ -65,6 +65,7 @@ impl ReadScope {
                 after_rank: _,
                 owed: _,
                 promised: _,
+                products: _,
             }) => {
                 let (after, limit) = if sku.or(barcode).or(product).is_some()
                     || on_sale == SaleFilter::OffSale
@@ -109,7 +110,9 @@ impl ReadScope {
             (Self::Items(query), _) if query.fuzzy || query.by_relevance || query.sort.is_some() || query.in_stock => {
                 Data::UpgradeRequired
             }
-            (Self::Items(query), _) if query.owed || query.promised => Data::UpgradeRequired,
+            (Self::Items(query), _) if query.owed || query.promised || query.products.is_some() => {
+                Data::UpgradeRequired
+            }
             (Self::Orders(query), _) if query.min_level() > 0 => Data::UpgradeRequired,
             (Self::Holds(query), _) if query.min_level() > 0 => Data::UpgradeRequired,
             (Self::WaitingList(number), Data::Item(item)) => {
