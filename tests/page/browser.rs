@@ -1,5 +1,7 @@
 //! A browser, controlled through fantoccini and ChromeDriver. No browser process outlives the test.
 
+mod scanner;
+
 use std::{
     io::{BufRead, BufReader},
     net::SocketAddr,
@@ -284,7 +286,7 @@ impl Browser {
     }
 
     /// A command of the browser's own protocol (CDP).
-    async fn own(&self, command: &str, parameters: Value) -> Value {
+    pub async fn own(&self, command: &str, parameters: Value) -> Value {
         let body = json!({"cmd": command, "params": parameters});
         must(command, self.client.issue_cmd(Extension { path: "goog/cdp/execute", body })).await
     }

@@ -2,6 +2,7 @@
 
 import { count, h, isolated } from "../dom.js";
 import { hasShipments, money } from "../settings.js";
+import { Balances } from "./balances.js";
 import { dateTime, signed } from "./format.js";
 import { Filters, pagedList } from "./lists.js";
 import { getRows } from "./requests.js";
@@ -21,7 +22,7 @@ const EVENTS = {
   order: ({ quantity }) => `Sold ${count(quantity)}`,
   return: ({ quantity, on_hand_change }) => `Returned ${count(quantity)}${on_hand_change ? "" : ", not restocked"}`,
   cancel: () => "Order cancelled",
-  adjustment: ({ quantity, on_hand_change }) => `${on_hand_change > 0 ? "Received" : "Adjusted by"} ${count(quantity)}`,
+  adjustment: ({ quantity, on_hand_change }) => `${on_hand_change > 0 ? "Received" : on_hand_change < 0 ? "Removed" : "Adjusted by"} ${count(quantity)}`,
   count: ({ quantity, locations }) => (locations ? `Counted, ${count(quantity)} on hand in all` : `Counted ${count(quantity)}${hasShipments() ? " unsold" : ""}`),
   price: ({ unit_cost, previous_unit_cost = 0, currency }) => `Price from ${money(previous_unit_cost, currency)} to ${money(unit_cost, currency)}`,
   withdrawn: () => "Item withdrawn",
@@ -62,28 +63,44 @@ function places({ locations = [] }) {
 const movementOf = (entry, number) => entry.lines.filter((line) => line.item_number === number)
   .reduce((a, b) => ({ ...a, quantity: a.quantity + b.quantity, on_hand_change: a.on_hand_change + b.on_hand_change }));
 
+/** @type {(entry: Entry) => string | undefined} The event names the order already. */
+const reasonOf = ({ reason, reference, order_reference }) => reason ?? (reference === order_reference ? undefined : reference);
+
 /** @type {(page: import("./types.js").Page, number: number) => HTMLElement} */
 export function historyCard(page, number) {
   const event = (/** @type {Entry} */ entry) => {
     const line = { ...movementOf(entry, number), currency: entry.currency };
-    const text = `${EVENTS[entry.kind]?.(line) ?? entry.kind}${places(line)}${entry.channel ? ` · ${entry.channel}` : ""}`;
-    const details = [dateTime(entry.time), entry.by, entry.reason ?? entry.reference].flatMap((part) => (part ? [isolated(part)] : [])).join(" · ");
+    const order = [entry.channel, entry.order_reference && isolated(entry.order_reference)].filter(Boolean).join(" ");
+    const text = `${EVENTS[entry.kind]?.(line) ?? entry.kind}${places(line)}${order && ` · ${order}`}`;
+    const details = [dateTime(entry.time), entry.by, reasonOf(entry)].flatMap((part) => (part ? [isolated(part)] : [])).join(" · ");
     return [entry.order ? link(text, `orders/${entry.order}`) : text, h("div", { class: "on-phone muted" }, details)];
+  };
+  const balances = new Balances(number);
+  const balance = (/** @type {Entry} */ entry) => {
+    const units = balances.after(entry);
+    return units === undefined ? muted("–") : h("b", {}, count(units));
   };
   /** @type {import("./widgets.js").Column<Entry>[]} */
   const columns = [
     ["Time", (entry) => muted(dateTime(entry.time)), "extra"],
     ["Event", event, "text"],
-    ["Reason", (entry) => entry.reason ?? entry.reference ?? muted("–"), "text extra"],
+    ["Reason", (entry) => reasonOf(entry) ?? muted("–"), "text extra"],
     ["By", (entry) => entry.by ?? muted("–"), "extra"],
     ["Change", (entry) => changes(entry, number), "number"],
+    ["Balance", balance, "number"],
   ];
   const list = pagedList(page, {
-    load: (signal) => getRows("journal", { item: number, kind: page.query.kind, channel: page.query.channel?.toLowerCase(), order: "newest", after: page.query.after, limit: ROWS }, signal),
+    load: async (signal) => {
+      const { kind, channel, after } = page.query;
+      const found = await getRows("journal", { item: number, kind, channel: channel?.toLowerCase(), order: "newest", after, limit: ROWS }, signal);
+      await balances.cover(found.rows, signal);
+      return found;
+    },
     draw: (entries) => table("History", columns, entries, (entry) => entry.cursor),
     empty: () => "Nothing has been recorded.",
     noun: "event",
   });
   const filters = new Filters(page, list);
-  return card("History", h("div", { class: "filters inline" }, filters.select("kind", "Show", KINDS), filters.channel()), list.element);
+  return card("History", h("div", { class: "filters inline" }, filters.select("kind", "Show", KINDS), filters.channel()), list.element,
+    h("p", { class: "hint" }, `The balance is the units on hand after each event, at all locations${hasShipments() ? ": with promised units, and without those to ship" : ""}.`));
 }

@@ -4,6 +4,7 @@ import { count, many } from "../dom.js";
 import { openForm } from "./dialogs.js";
 import { MAX_UNITS, reasonField, shortageField, unitsField, valuesOf } from "./fields.js";
 import { locationFields } from "./locations.js";
+import { askingFirst } from "./scan/units.js";
 
 /** @typedef {import("./types.js").Item} Item */
 /** @typedef {import("./types.js").Location} Location */
@@ -13,7 +14,8 @@ export const canBePromised = (item) => Boolean(item.tracked) && item.on_shelf !=
 
 /** @type {(item: Item, locations: Location[]) => void} */
 export function promiseUnits(item, locations) {
-  const fields = [...locationFields(locations), unitsField("add_quantity", "Units that will arrive", { min: 1, max: MAX_UNITS, required: true }), reasonField("supplier’s order 77")];
+  const units = unitsField("add_quantity", "Units that will arrive", { min: 1, max: MAX_UNITS, required: true });
+  const fields = [...locationFields(locations), ...askingFirst(units, (more) => [item.on_hand, item.on_hand + more]), reasonField("supplier’s order 77")];
   openForm({
     title: "Promise units",
     intro: `Offers units of “${item.title}” before they arrive, as for a preorder. They can be shipped once you receive them.`,

@@ -1,17 +1,22 @@
-//! An item's stock, and the forms to receive, count and transfer it.
+//! An item's stock, and the forms to receive, count, write off and transfer it.
 
 import { count, h, many } from "../dom.js";
 import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
-import { MAX_UNITS, checkField, choiceField, invalid, reasonField, selectField, shortageField, unitsField, valuesOf } from "./fields.js";
+import { MAX_UNITS, checkField, choiceField, invalid, reasonField, selectField, shortageField, textField, unitsField, valuesOf } from "./fields.js";
+import { signed } from "./format.js";
 import { locationChoices, locationFields, locationName, stockTable } from "./locations.js";
+import { waitingOrderNames } from "./order-numbers.js";
 import { canBePromised, promiseUnits, takePromiseBack } from "./promises.js";
-import { shortId } from "./purchases.js";
+import { askingFirst, measureOf, recorded } from "./scan/units.js";
 import { actions, button, card, stats, toast } from "./widgets.js";
 import { send } from "./writes.js";
 
 /** @typedef {import("./types.js").Item} Item */
 /** @typedef {import("./types.js").Location} Location */
+
+/** @type {(item: Item, sign: number) => (units: number) => [number, number]} */
+const adding = (item, sign) => (units) => [item[measureOf(item)] ?? 0, (item[measureOf(item)] ?? 0) + sign * units];
 
 /** @type {(item: Item, locations: Location[]) => void} */
 function receive(item, locations) {
@@ -19,7 +24,7 @@ function receive(item, locations) {
   const choice = choiceField("arrived", "This delivery", [["yes", "Is the arrival of promised units"], ["no", "Comes on top of the promised units"]], "Say whether these are the promised units.");
   choice.element.hidden = !item.promised;
   const arrived = { ...choice, read: () => (choice.element.hidden ? null : choice.read() === "yes") };
-  const fields = [...locationFields(locations), units, arrived, reasonField("delivery 1042")];
+  const fields = [...locationFields(locations), ...askingFirst(units, adding(item, 1)), arrived, reasonField("delivery 1042")];
   openForm({
     title: "Receive stock",
     intro: `Adds units to “${item.title}”.${item.promised ? ` Promised: ${count(item.promised)}.` : ""}${item.owed ? ` They first cover the ${many(item.owed, "owed unit")}.` : ""}`,
@@ -37,53 +42,99 @@ function receive(item, locations) {
   });
 }
 
+/** @type {(item: Item, locations: Location[]) => void} */
+function writeOff(item, locations) {
+  const units = unitsField("add_quantity", "Units to write off", { min: 1, max: MAX_UNITS, required: true });
+  const reason = textField("reason", "Reason", "", { required: true, maxlength: 255, hint: "Such as “broken”. It stays in the history, so leave out customers’ names." });
+  const fields = [...locationFields(locations), ...askingFirst(units, adding(item, -1)), reason];
+  openForm({
+    title: "Write off stock",
+    intro: `Takes damaged or lost units of “${item.title}” from the free stock.`,
+    fields,
+    submit: "Write off",
+    write: () => {
+      const values = valuesOf(fields);
+      const done = `Wrote off ${many(values.add_quantity, "unit")} of “${item.title}”.`;
+      return { method: "PATCH", path: `/v1/items/${item.item_number}`, body: { ...values, add_quantity: -values.add_quantity }, done };
+    },
+    explain: ({ code, facts }) => (code === "below-zero"
+      ? `Not saved: the shelf has only ${many(facts.left, "free unit")}. If held or sold ones are gone too, count the item instead: that records them as owed.`
+      : undefined),
+  });
+}
+
 /** @type {(item: Item) => Promise<unknown>} */
 const startTracking = ({ item_number, title }) => send({ method: "PATCH", path: `/v1/items/${item_number}`, body: { tracked: true }, done: `“${title}” is tracked now.` })
   .catch((error) => toast(`“${title}” is still not tracked: ${error.message}`));
 
 /** @type {(item: Item, locations: Location[]) => void} */
 function recount(item, locations) {
-  const member = item.on_shelf === undefined ? "on_hand" : "on_shelf";
-  /** @type {Record<string, number>} What the store had when the count began, by location. */
-  const expected = { "": item[member] ?? 0, ...Object.fromEntries((item.locations ?? []).map((row) => [row.location, row[member]])) };
-  let location = "";
+  const member = measureOf(item);
+  const total = item[member] ?? 0;
+  /** @type {(code: string) => number} What the store had when the count began. */
+  const expected = (code) => (code ? recorded(item, code) : total);
+  /** @type {Map<string, number>} What it has had since, by location. */
+  const latest = new Map();
+  let [location, counted, races] = ["", 0, 0];
+  const choice = choiceField("changed", "The stock has changed", [["difference", "Apply my difference"], ["count", "Keep my count"]], "Choose whether to apply your difference or to keep your count.");
+  choice.element.hidden = true;
+  const place = locationFields(locations);
   const endHolds = checkField("end_holds", "Release the newest holds until the rest fit", false);
   endHolds.element.hidden = true;
   const track = checkField("tracked", "Track stock from now on", may("edit"), "It is not tracked now, so it never runs out, whatever you count.");
-  const units = unitsField(member, "Units counted", { max: Math.max(MAX_UNITS, expected[""]), required: true });
+  const units = unitsField(member, "Units counted", { max: Math.max(MAX_UNITS, total), required: true });
   const shortage = shortageField();
-  const fields = [...locationFields(locations), units, reasonField("water damage"), endHolds, shortage];
+  const checked = askingFirst(units, (value) => [expected(place[0]?.read() ?? ""), value]);
+  const fields = [...place, ...checked, reasonField("year-end count"), { ...choice, read: () => null }, endHolds, shortage];
   shortage.dependsOn(fields);
   const what = member === "on_hand" ? `unsold units of “${item.title}”, including held ones` : `units of “${item.title}” on the shelf, including held ones and those to ship`;
   const debt = item.owed && member === "on_hand" ? ` Include those for the ${many(item.owed, "owed unit")}.` : "";
   openForm({
     title: "Count stock",
-    intro: `Count all ${what}.${debt} ${locations.length ? "Each location is counted by itself." : `The store had ${count(expected[""])} when you began.`}`,
+    intro: `Count all ${what}.${debt} ${locations.length ? "Each location is counted by itself." : `The store had ${count(total)} when you began.`}`,
     fields: item.tracked || !may("edit") ? fields : [...fields, track],
     submit: "Save count",
     write: () => {
       const values = valuesOf(fields);
-      location = values.location ?? "";
+      [location, counted] = [values.location ?? "", values[member]];
+      const now = latest.get(location) ?? expected(location);
+      const isDifference = latest.has(location) && choice.read() === "difference";
+      const difference = counted - expected(location);
       const remark = item.tracked || track.read() ? "" : " It is not tracked, so it still never runs out.";
-      const done = `Counted ${many(values[member], "unit")} of “${item.title}”${location && ` at ${locationName(locations, location)}`}.${remark}`;
-      return { method: "PUT", path: `/v1/items/${item.item_number}/stock`, body: { ...values, [`if_${member}`]: expected[location] ?? 0 }, done };
+      const name = `“${item.title}”${location && ` at ${locationName(locations, location)}`}`;
+      const done = `${isDifference ? `Applied your difference of ${signed(difference)} to` : `Counted ${many(counted, "unit")} of`} ${name}.${remark}`;
+      const path = `/v1/items/${item.item_number}`;
+      // A count is refused after each sale, so a busy till could hold it up for ever. An adjustment is not.
+      if (isDifference && races > 1) {
+        const body = { add_quantity: difference, location: values.location, reason: values.reason ?? "Stock count", arrived: difference > 0 && item.promised ? false : undefined };
+        return { method: "PATCH", path, body, done };
+      }
+      return { method: "PUT", path: `${path}/stock`, body: { ...values, [member]: isDifference ? Math.max(now + difference, 0) : counted, [`if_${member}`]: now }, done };
     },
     onDone: () => !item.tracked && track.read() && startTracking(item),
-    explain: ({ code, facts }) => {
+    explain: async ({ code, facts }) => {
       if (code === "below-held" || code === "below-committed") shortage.ask();
       if (code === "below-held") {
         endHolds.element.hidden = false;
-        const counted = member === "on_hand" ? "you counted" : "your count leaves after the units to ship";
-        return `Not saved: customers hold ${many(facts.held, "unit")}, more than ${counted}. Count those too, release holds, or record the missing units as owed.`;
+        const found = member === "on_hand" ? "you counted" : "your count leaves after the units to ship";
+        return `Not saved: customers hold ${many(facts.held, "unit")}, more than ${found}. Count those too, release holds, or record the missing units as owed.`;
       }
       if (code === "below-committed") {
-        const orders = facts.orders?.length ? ` (orders ${facts.orders.map(shortId).join(", ")})` : "";
+        const orders = facts.orders?.length ? ` (orders ${(await waitingOrderNames(facts.orders, item.item_number)).join(", ")})` : "";
         return `Not saved: you counted fewer than the ${many(facts.committed, "unit")} to ship${orders}. If some have left, record their shipments first. If the count is right, record the missing units as owed.`;
       }
+      if (code === "below-zero") {
+        races = 0;
+        return "Not saved: your difference is more than the free units. Save again to record it as a count.";
+      }
       if (code !== "stock-changed") return undefined;
-      const before = expected[location] ?? 0;
-      expected[location] = facts[member];
-      return `Not saved: the stock went from ${count(before)} to ${count(facts[member])} while you counted. Check your count, then save again.`;
+      races += 1;
+      latest.set(location, facts[member]);
+      choice.element.hidden = false;
+      // Keeping the count was an answer to the earlier change only.
+      choice.element.querySelectorAll("select").forEach((select) => select.value === "count" && (select.value = ""));
+      const result = Math.max(counted + facts[member] - expected(location), 0);
+      return `Not saved: the stock went from ${count(expected(location))} to ${count(facts[member])} while you counted. “Apply my difference” saves ${count(result)}, so that units sold meanwhile stay sold. Keep your count only if it already allows for this change.`;
     },
   });
 }
@@ -95,7 +146,7 @@ function transfer(item, locations) {
   const fields = [
     selectField("from", "From", choices, source),
     selectField("to", "To", choices, choices.find(([code]) => code !== source)?.[0]),
-    unitsField("quantity", "Units", { min: 1, max: MAX_UNITS, required: true }),
+    ...askingFirst(unitsField("quantity", "Units", { min: 1, max: MAX_UNITS, required: true }), () => [0, 0]),
     reasonField("van 3"),
   ];
   openForm({
@@ -126,7 +177,8 @@ export function stockCard(latest, locations) {
   const item = latest();
   const form = (/** @type {string} */ label, /** @type {typeof receive} */ open) => button(label, () => open(latest(), locations));
   const isSpread = item.tracked && locations.length > 0;
-  const buttons = may("stock") && actions(item.tracked && form("Receive", receive), form("Count", recount), isSpread && form("Transfer", transfer),
+  const buttons = may("stock") && actions(item.tracked && form("Receive", receive), form("Count", recount), item.tracked && form("Write off", writeOff),
+    isSpread && form("Transfer", transfer),
     canBePromised(item) && form("Promise", promiseUnits), Boolean(item.promised) && form("Take promise back", takePromiseBack));
   return card("Stock", buttons,
     item.tracked ? totals(item) : h("p", { class: "muted" }, `Not tracked: this item never runs out.${item.held ? ` Customers hold ${many(item.held, "unit")}.` : ""}`),

@@ -4,7 +4,7 @@ use reqwest::Method;
 use serde_json::json;
 use tests::Options;
 
-use super::{Admin, DIALOG, ENTER, HISTORY, VIEW, basket, button};
+use super::{Admin, DIALOG, HISTORY, VIEW, basket, button, scan::QUESTION};
 
 const STOCK: &str = "[data-key=Stock]";
 const WARNINGS: &str = ".warnings";
@@ -36,7 +36,7 @@ async fn shortages_are_owed_and_promises_are_kept() {
     admin.sees(HISTORY, "+1 owed").await;
 
     admin.choose("Promise").await;
-    admin.fill("add_quantity", &format!("6{ENTER}")).await;
+    admin.type_slowly("6\r").await;
     admin.sees(STOCK, "Available 5 Promised 6 Sellable now 5").await;
     admin.choose("Take promise back").await;
     admin.fill("add_quantity", "6").await;
@@ -65,11 +65,12 @@ async fn shortages_are_owed_and_promises_are_kept() {
     admin.visit("count", "Expected").await;
     admin.fill("count-2", "1").await;
     admin.fill("count-3", "0").await;
-    admin.choose("Review and save").await;
-    admin.is_refused("(1 missing), ").await;
-    admin.sees(DIALOG, "(3 missing) are held or still to ship").await;
+    admin.choose("Save").await;
+    admin.sees(QUESTION, ": 1 missing").await;
+    admin.sees(QUESTION, ": 3 missing").await;
     admin.looks_right("shortage").await;
-    admin.accept_shortage().await;
+    admin.choose("Record them as owed").await;
+    admin.sees(VIEW, "Saved.").await;
     admin.visit("", "3 owed").await;
     admin.looks_right("owed").await;
     admin.visit("items?show=owed", "2 items").await;

@@ -1,4 +1,4 @@
-//! Counts of many items at once.
+//! Counts of many items at once, typed down the list.
 
 use cluster_config::Right;
 use reqwest::Method;
@@ -6,38 +6,35 @@ use serde_json::json;
 use server_kit::security::token_file;
 use tests::{Options, TestCluster};
 
-use super::{Admin, DIALOG, ENTER, VIEW, basket};
+use super::{
+    Admin, VIEW, basket,
+    scan::{QUESTION, RESULT},
+};
 use crate::browser::browser;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn many_counts_are_saved_together_and_undo_no_sale() {
     let Some(admin) = Admin::start("admin-counting", Options::single()).await else { return };
     let stock = async |item: u64| admin.get(&format!("/v1/items/{item}/stock")).await;
-    admin.patch("/v1/items/4", json!({"barcode": "9780000000040"})).await;
     admin.patch("/v1/items/5", json!({"tracked": false})).await;
     admin.create("/v1/holds", basket("bob", 4, 3)).await;
     admin.visit("count", "Not tracked").await;
     admin.create("/v1/orders", basket("ada", 1, 1)).await;
-    admin.fill("count-1", &format!("90{ENTER}0")).await;
-    admin.looks_right("counting").await;
-    admin.search("9780000000040").await;
-    admin.until("document.activeElement.name === 'count-4'").await;
-    admin.press('5').await;
-    admin.choose("Review and save").await;
-    admin.is_refused("went from 100 to 99").await;
-    admin.sees(DIALOG, "99 → 90 −9").await;
-    admin.looks_right("counts").await;
-    for (text, refusal) in [("9780000000040", "Enter a whole number"), ("2", "are held or still to ship")] {
-        admin.choose("Keep counting").await;
-        admin.fill("count-4", text).await;
-        admin.choose("Review and save").await;
-        admin.is_refused(refusal).await;
-    }
+    admin.click("[name=count-1]").await;
+    admin.type_slowly("90\r0\r").await;
+    admin.fill("count-4", "2").await;
+    admin.choose("Save").await;
+    admin.sees(QUESTION, "from 101 to 0").await;
+    admin.choose("Yes, save").await;
+    admin.sees(QUESTION, "went from 100 to 99").await;
+    admin.choose("Keep my count").await;
+    admin.sees(QUESTION, "are held or still to ship").await;
     assert_eq!(stock(1).await["on_hand"], 99);
-    admin.choose("Keep counting").await;
     admin.fill("count-4", "").await;
-    admin.choose("Review and save").await;
-    admin.save().await;
+    admin.choose("Save").await;
+    admin.sees(QUESTION, "from 101 to 0").await;
+    admin.choose("Yes, save").await;
+    admin.sees(RESULT, "Saved.").await;
     for (item, units) in [(1, 90), (2, 0), (4, 10)] {
         assert_eq!(stock(item).await["on_hand"], units, "item {item}");
     }
@@ -45,15 +42,14 @@ async fn many_counts_are_saved_together_and_undo_no_sale() {
     admin.patch("/v1/shop", json!({"shipments": true})).await;
     admin.write(Method::PUT, "/v1/locations/north", json!({})).await;
     admin.create("/v1/orders", basket("ada", 1, 2)).await;
-    admin.visit("count", "Choose the location").await;
+    admin.visit("count?location=north", "Expected").await;
     for (location, units) in [("main", "12"), ("north", "7")] {
         admin.select("location", location).await;
-        admin.until(&format!("document.querySelector('tr[data-key=\"1 {location}\"]')")).await;
+        admin.until(&format!("document.querySelector('.scan-items tr[data-key=\"count {location} 1\"]')")).await;
         admin.fill("count-1", units).await;
     }
-    admin.choose("Review and save").await;
-    admin.save().await;
-    admin.sees(VIEW, "Saved 2 counts").await;
+    admin.choose("Save").await;
+    admin.sees(RESULT, "Saved. Counted 19 units").await;
     assert_eq!(stock(1).await["available"], 17);
 
     admin.visit("settings", "north").await;
@@ -83,9 +79,9 @@ async fn the_right_stock_is_enough_to_count_what_one_may_browse() {
     admin.sees_rows(7).await;
     admin.fill("count-1", "90").await;
     admin.create("/v1/orders", basket("ada", 1, 1)).await;
-    admin.choose("Review and save").await;
-    admin.is_refused("went from 100 to 99").await;
-    admin.save().await;
-    assert_eq!(admin.get("/v1/items/1/stock").await["on_hand"], 90);
+    admin.choose("Save").await;
+    admin.choose("Apply my difference").await;
+    admin.sees(RESULT, "Saved.").await;
+    assert_eq!(admin.get("/v1/items/1/stock").await["on_hand"], 89);
     admin.has_no_errors().await;
 }

@@ -41,6 +41,7 @@ async fn orders_are_shipped_and_locations_are_counted() {
     admin.patch("/v1/items/1", json!({"add_quantity": 1})).await;
     admin.fill("on_shelf", "10").await;
     admin.is_refused("from 93 to 94").await;
+    admin.pick("changed", "count").await;
     admin.save().await;
     admin.sees(STOCK, "main 10 3 7").await;
     admin.choose("Receive").await;

@@ -1,0 +1,42 @@
+//! The codes with which a scanner works the screen, and the sheet on which they are printed.
+
+import { h } from "../../dom.js";
+import { Panel } from "../live.js";
+import { loadLocations } from "../locations.js";
+import { actions, button, link, titleBar } from "../widgets.js";
+import { barcode } from "./code128.js";
+import { MODES } from "./draft.js";
+
+/** Scanners type a full stop correctly in more keyboard layouts than other signs. */
+const PREFIX = "CMD.";
+const ANSWERS = 6;
+
+/** @type {(code: string) => string | undefined} "save" for "CMD.SAVE". Caps Lock does not matter. */
+export const commandIn = (code) => (code.toUpperCase().startsWith(PREFIX) ? code.slice(PREFIX.length).toLowerCase() : undefined);
+
+/** @type {(mode: string) => string} */
+export const modeCommand = (mode) => mode.replace("-", "");
+
+/** @type {(title: string, commands: string[][]) => HTMLElement} `commands`: each with its label */
+const group = (title, commands) => h("section", { class: "card", "data-key": title }, h("h2", {}, title),
+  h("ul", { class: "commands" }, commands.map(([command, label]) => {
+    const code = `${PREFIX}${command.toUpperCase()}`;
+    return h("li", { "data-key": code }, h("b", { dir: "auto" }, label), barcode(code), h("code", {}, code));
+  })));
+
+/** @param {import("../types.js").Page} page */
+export function commandSheet(page) {
+  const panel = new Panel(page, async (signal) => {
+    const locations = await loadLocations(true, signal);
+    return [
+      group("What to do", Object.entries(MODES).map(([mode, { name }]) => [modeCommand(mode), name])),
+      group("The list", [["undo", "Undo the last scan"], ["save", "Save"]]),
+      group("Answers to a question", Array.from({ length: ANSWERS }, (_, index) => [String(index + 1), `Answer ${index + 1}`])),
+      locations.length > 0 && group("Locations", locations.map(({ code, name }) => [`at.${code}`, name])),
+    ];
+  }, 30_000);
+  return [h("div", { class: "stack command-sheet" },
+    titleBar(page.title("Command codes"), actions(link("Back to scanning", "count", { ...page.query, sheet: "" }), button("Print", () => print(), "primary"))),
+    h("p", { class: "muted" }, "Scan these in the Stockroom to work without a mouse or a keyboard."),
+    panel.element)];
+}

@@ -1,0 +1,88 @@
+//! The questions about scans that name no item, or more than one.
+
+import { newKey } from "../../api.js";
+import { count, many } from "../../dom.js";
+import { may } from "../access.js";
+import { MAX_UNITS } from "../fields.js";
+import { parseAmount } from "../format.js";
+import { assign, doubtsOf, draft, keyOf, scanBefore, update, useAsQuantity } from "./draft.js";
+import { describe } from "./queue.js";
+import { say } from "./signals.js";
+
+/** @typedef {import("./draft.js").Entry} Entry */
+/** @typedef {import("./draft.js").Draft} Draft */
+/** @typedef {import("./signals.js").Question["choices"]} Choices */
+
+/** @type {(seen: import("./draft.js").Seen) => string} */
+const labelOf = ({ title, sku, number }) => `${title} (${sku ?? `#${number}`})`;
+
+/** @type {(id: string, change: (next: Draft, entry: Entry) => Entry | undefined) => void} Another tab may have answered already. */
+function resolve(id, change) {
+  /** @type {Entry | undefined} */
+  let changed;
+  update((next) => {
+    const entry = next.entries.find((one) => one.id === id && one.doubt);
+    changed = entry && change(next, entry);
+  });
+  if (changed) say(describe(changed));
+}
+
+/** @type {(entry: Entry) => Choices} None unless the code can be a quantity, and there is an item for it. */
+function asQuantity(entry) {
+  const units = parseAmount(entry.code, 0);
+  const last = scanBefore(draft(), entry);
+  const name = entry.target?.title ?? (last && (draft().seen[keyOf(last)]?.title ?? last.code));
+  if (units === null || units > MAX_UNITS || !name) return [];
+  return [[`It is a quantity: ${count(units)} of ${name}`, () => resolve(entry.id, (next, own) => useAsQuantity(next, own, own.units ?? units))]];
+}
+
+/** @type {(ids: string[], text: string) => void} */
+export function removeScans(ids, text) {
+  update((next) => (next.entries = next.entries.filter(({ id }) => !ids.includes(id))));
+  say({ tone: "good", text });
+}
+
+/** @param {Entry[]} scans They go through the queue again, with the quantities that were typed for them. */
+export function lookAgain(scans) {
+  update((next) => {
+    const open = next.entries.filter(({ id }) => scans.some((scan) => scan.id === id));
+    next.entries = next.entries.filter((entry) => !open.includes(entry));
+    for (const { mode, at, code, units, time = 0 } of open) {
+      next.queue.push({ id: newKey(), time, mode, at, kind: "code", text: code });
+      if (units !== undefined) next.queue.push({ id: newKey(), time, mode, at, kind: "number", text: String(units), isSure: true });
+    }
+  });
+}
+
+/** @type {(mode: import("./draft.js").Mode) => import("./signals.js").Question | null} The latest, whose item may still be in the user's hand. */
+export function doubtQuestion(mode) {
+  const open = doubtsOf(mode).filter(({ isParked }) => !isParked);
+  const entry = open.at(-1);
+  if (!entry) return null;
+  const { code, doubt, choices = [] } = entry;
+  const isNamed = doubt === "shared" || doubt === "number";
+  // Each scan of a shared barcode may be another item.
+  const scans = isNamed ? [entry] : open.filter((one) => one.code === code && one.doubt === doubt);
+  const ids = scans.map(({ id }) => id);
+  const details = open.length > scans.length ? [`${many(open.length - scans.length, "earlier scan")} to answer after this.`] : [];
+  /** @type {Choices[number]} */
+  const remove = [scans.length > 1 ? `Remove these ${count(scans.length)} scans` : "Remove this scan", () => removeScans(ids, `Removed “${code}”.`)];
+  if (isNamed) {
+    /** @type {Choices} */
+    const items = choices.map((seen) => [labelOf(seen), () => resolve(entry.id, (next, own) => {
+      assign(next, Object.assign(own, { code: seen.isTracked ? "" : `#${seen.number}` }), seen);
+      return own;
+    })]);
+    return doubt === "shared"
+      ? { text: `${count(choices.length)} items have the code “${code}”. Which is this?`, details, choices: [...items, remove] }
+      : { text: `“${code}” is the code of an item. Did you mean that item, or a quantity?`, details, choices: [...asQuantity(entry), ...items, remove] };
+  }
+  const park = () => {
+    update((next) => next.entries.filter(({ id }) => ids.includes(id)).forEach((one) => (one.isParked = true)));
+    say({ tone: "good", text: `“${code}” stays in the list, and is not saved.` });
+  };
+  const text = doubt === "untracked"
+    ? `“${choices[0].title}” is not tracked, so it has no stock. To track it, count it on its own page.`
+    : `No item has the SKU or barcode “${code}”.${may("read") ? "" : " Your token finds hidden items only by their SKU."}`;
+  return { text, details, choices: [remove, ["Keep it for later", park], ["Look it up again", () => lookAgain(scans)], ...(doubt === "unknown" ? asQuantity(entry) : [])] };
+}

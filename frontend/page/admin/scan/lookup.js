@@ -1,0 +1,73 @@
+//! Reads the items that scanned codes and the lines of a draft name, with their latest stock.
+
+import { fullTitle } from "../../variants.js";
+import { may } from "../access.js";
+import { getItems } from "../item-search.js";
+import { Problem, get, retrying, unlessMissing } from "../requests.js";
+import { recorded } from "./units.js";
+
+/** @typedef {import("../types.js").Item} Item */
+/** @typedef {{items: Item[], revision: number}} Found */
+
+const RETRIES = 3;
+/** Keeps the address of a read short. */
+const NUMBERS_PER_READ = 200;
+/** A stock that is a second old could lack a sale. */
+const LATEST = { read: "linearizable", attributes: "false", limit: NUMBERS_PER_READ };
+
+/** @type {(query: import("../types.js").Query) => Promise<Found>} */
+async function list(query) {
+  const { rows, revision = 0 } = await retrying(RETRIES, () => getItems({ ...LATEST, ...query }));
+  return { items: rows, revision };
+}
+
+/** @type {(name: string | number) => Promise<Item[]>} Without the right `read`, lists leave hidden items out. */
+async function hidden(name) {
+  if (may("read")) return [];
+  const read = (/** @type {string} */ path) => retrying(RETRIES, () => get(path)).catch(unlessMissing);
+  const item = await read(`/v1/items/${name}`);
+  const stock = item && (await read(`/v1/items/${item.item_number}/stock`));
+  return stock ? [{ ...item, ...stock, quantity: stock.available }] : [];
+}
+
+/** @type {(code: string) => string[]} Scanners send a UPC-A with or without the zero that makes it an EAN-13. */
+function barcodesFor(code) {
+  if (/^\d{12}$/.test(code)) return [code, `0${code}`];
+  return /^0\d{12}$/.test(code) ? [code, code.slice(1)] : [code];
+}
+
+/** @type {(code: string) => Promise<Found>} Exact matches of a SKU, a barcode or "#12". */
+export async function findByCode(code) {
+  const numbers = /^#([1-9]\d{0,14})$/.exec(code)?.[1];
+  try {
+    const queries = [{ sku: code }, ...barcodesFor(code).map((barcode) => ({ barcode })), ...(numbers ? [{ numbers }] : [])];
+    const found = await Promise.all(queries.map(list));
+    const items = [...new Map(found.flatMap((one) => one.items).map((item) => [item.item_number, item])).values()];
+    return { items: items.length ? items : await hidden(numbers ?? `sku:${encodeURIComponent(code)}`), revision: found[0].revision };
+  } catch (error) {
+    // No item can have a code that the store refuses, such as the long text of a QR code.
+    if (error instanceof Problem && [400, 414, 422, 431].includes(error.status)) return { items: [], revision: 0 };
+    throw error;
+  }
+}
+
+/** @type {(numbers: number[]) => Promise<Found>} Withdrawn items are missing. */
+export async function findByNumbers(numbers) {
+  /** @type {Found} */
+  const all = { items: [], revision: 0 };
+  for (let start = 0; start < numbers.length; start += NUMBERS_PER_READ) {
+    const part = numbers.slice(start, start + NUMBERS_PER_READ);
+    const { items, revision } = await list({ numbers: part.join() });
+    for (const number of part.filter((one) => items.every((item) => item.item_number !== one))) items.push(...(await hidden(number)));
+    all.items.push(...items);
+    all.revision = revision;
+  }
+  return all;
+}
+
+/** @returns {Promise<number>} */
+export const latestRevision = async () => (await list({ limit: 1 })).revision;
+
+/** @type {(item: Item, at: string, revision: number) => import("./draft.js").Seen} */
+export const seenAs = (item, at, revision) =>
+  ({ number: item.item_number, title: fullTitle(item), sku: item.sku, isTracked: item.tracked !== false, stock: recorded(item, at), revision });

@@ -1,0 +1,249 @@
+//! The scan screen, on which stock is counted, received and written off.
+
+import { count, h, many, setAttr, setText } from "../../dom.js";
+import { hasShipments } from "../../settings.js";
+import { locked, may } from "../access.js";
+import { parseAmount } from "../format.js";
+import { Filters } from "../lists.js";
+import { Panel, patch } from "../live.js";
+import { loadLocations, locationChoices, locationName } from "../locations.js";
+import { topicFilter } from "../topics.js";
+import { actions, address, button, link, titleBar } from "../widgets.js";
+import { commandIn, commandSheet, modeCommand } from "./commands.js";
+import { MODES, changes, doubtsOf, draft, keyOf, linesOf, sizeOf, takeOver, update } from "./draft.js";
+import { answer, feedback } from "./feedback.js";
+import { showText, takeKeys } from "./keys.js";
+import { record, work } from "./queue.js";
+import { ask, say, screen } from "./signals.js";
+import { itemList, linesTable, nothingScanned, parkedTable, totalsOf } from "./tables.js";
+import { MAIN } from "./units.js";
+
+/** @typedef {import("./draft.js").Mode} Mode */
+/** @typedef {import("./draft.js").Place} Place */
+/** @typedef {import("./keys.js").Keys} Keys */
+
+/** A longer number is more likely a code that somebody has typed from a label. */
+const MAX_TYPED = 9999;
+const SHOWN_LINES = 50;
+const LOCATIONS_INTERVAL_MS = 30_000;
+const ALL_MODES = /** @type {Mode[]} */ (Object.keys(MODES));
+const PLAIN = { autocomplete: "off", autocapitalize: "off", autocorrect: "off", spellcheck: "false", dir: "auto" };
+
+/** @type {(text: string) => boolean} */
+const isQuantity = (text) => !/^0\d/.test(text) && (parseAmount(text, 0) ?? Infinity) <= MAX_TYPED;
+
+/** @type {(mode: Mode) => string} */
+const advice = (mode) => ({
+  count: `Count ${hasShipments() ? "everything on the shelf, including held units and those to ship" : "all unsold units, including held ones"}. Items that you leave out stay as they are.`,
+  receive: "These units are added to the stock.",
+  "write-off": "These units are taken from the free stock.",
+})[mode];
+
+/** @param {Mode} mode */
+function confirmDiscard(mode) {
+  const discard = () => update((next) => {
+    if (next.sent) return;
+    next.entries = next.entries.filter((entry) => entry.mode !== mode);
+    next.queue = next.queue.filter((input) => input.mode !== mode);
+    delete next.reasons[mode];
+  });
+  if (draft().sent) say({ tone: "bad", text: "A save is under way. Discard the rest when it is confirmed." });
+  else ask({ text: `Discard all that is not saved under “${MODES[mode].name}”?`, choices: [["Keep the list", () => {}], ["Discard the list", discard]] });
+}
+
+class ScanScreen {
+  /** @type {import("../types.js").Location[] | undefined} Empty if there is nothing to choose from. */
+  #locations;
+  #shownLines = SHOWN_LINES;
+  #wasSending = false;
+  /** @type {Map<string, string>} */
+  #totals = new Map();
+  #code = h("input", { id: "admin-search", name: "code", enterkeyhint: "enter", "aria-keyshortcuts": "/", placeholder: "SKU or barcode", ...PLAIN });
+  #quantity = h("input", { name: "quantity", inputmode: "numeric", enterkeyhint: "enter", ...PLAIN });
+  #reason = h("input", { name: "reason", ...PLAIN });
+  #location = h("select", { name: "location", onchange: () => this.#choose({ location: this.#location.value }) });
+  #modes = h("div", { class: "scan-modes", role: "group", "aria-label": "What to do" });
+  #advice = h("p", { class: "muted" });
+  #lines = h("div", { class: "stack" });
+  #total = h("p");
+  #discard = button("Discard", () => confirmDiscard(this.#place().mode));
+  #feedback = feedback(() => this.#place().mode);
+
+  /** @param {import("../types.js").Page} page */
+  constructor(page) {
+    this.page = page;
+    this.items = itemList(page, () => this.#place(), (...parts) => this.#totalField(...parts));
+    const filters = new Filters(page, this.items.list);
+    const search = filters.input("q", "Find", { type: "search", placeholder: "Title or SKU", ...PLAIN });
+    this.#listen(search.querySelector("input") ?? h("input"));
+    const locations = new Panel(page, async (signal) => {
+      const before = this.#place().at;
+      this.#locations = await loadLocations(true, signal);
+      patch(this.#location, [["", "Choose…"], ...locationChoices(this.#locations)].map(([value, name]) => h("option", { value, "data-key": value }, name)));
+      if (before === this.#place().at) this.#draw();
+      else this.#arrive();
+      return [];
+    }, LOCATIONS_INTERVAL_MS);
+    const order = (/** @type {"undo" | "save"} */ kind) => () => {
+      if (document.activeElement instanceof HTMLInputElement) document.activeElement.blur();
+      record(this.#place(), { kind });
+    };
+    // A field hands its number over when it loses the focus. The new line would move the button away in the middle of the click.
+    const onmousedown = (/** @type {Event} */ event) => event.preventDefault();
+    this.element = h("div", { class: "stack scan" },
+      titleBar(page.title("Stockroom"), link("Command codes", "count", { sheet: "commands", location: page.query.location })),
+      h("section", { class: "card scan-desk", "aria-label": "Scanner" },
+        h("div", { class: "scan-place" }, this.#modes, h("label", { hidden: true }, "Location", this.#location)),
+        h("div", { class: "scan-fields" }, h("label", {}, "Scan or type a code", this.#code), h("label", {}, "Quantity", this.#quantity)),
+        this.#feedback.element, locations.element),
+      h("div", { class: "scan-lists" },
+        h("section", { class: "card scan-draft" }, titleBar(h("h2", {}, "Not saved yet"), this.#discard),
+          this.#advice, this.#lines, h("label", {}, "Reason", this.#reason)),
+        h("section", { class: "card scan-items" },
+          titleBar(h("h2", {}, "Items"), page.query.product && link("Show all products", "count", { location: page.query.location })),
+          h("div", { class: "filters" }, search, topicFilter(filters)), this.items.list.element)),
+      h("div", { class: "scan-bar", onmousedown }, this.#total, actions(button("Undo", order("undo")), button("Save", order("save"), "primary"))));
+    [screen.message, screen.question] = [null, null];
+    this.#draw();
+    work();
+  }
+
+  /** @returns {Place} */
+  #place() {
+    const { mode, location } = this.page.query;
+    const at = this.#locations?.length === 0 ? MAIN : this.#locations?.find(({ code }) => code === location)?.code;
+    return { mode: ALL_MODES.find((one) => one === mode) ?? "count", at: at ?? "" };
+  }
+
+  /** @param {HTMLInputElement} search No field keeps a scan, wherever the focus is. */
+  #listen(search) {
+    const { signal } = this.page;
+    changes.addEventListener("change", () => this.#draw(), { signal });
+    // A tab that was closed may have left scans in the queue.
+    addEventListener("focus", work, { signal });
+    addEventListener("keydown", ({ key, ctrlKey, metaKey, altKey, target }) => {
+      const isTyping = target instanceof Element && target.closest("input, dialog");
+      if (/^\S$/u.test(key) && !ctrlKey && !metaKey && !altKey && !isTyping) this.#code.focus();
+    }, { signal, capture: true });
+    takeKeys(this.#code, ({ typed, scanned }) => {
+      this.#code.value = "";
+      // Only a quantity is typed before a scan. Anything else is one code, with a hitch in the middle.
+      if (scanned && !isQuantity(typed)) this.#scan(typed + scanned);
+      else this.#enter(this.#place(), { typed, scanned, isSlow: false });
+    });
+    takeKeys(this.#quantity, (keys) => {
+      this.#quantity.value = "";
+      this.#enter(this.#place(), keys);
+    }, () => this.#code.focus());
+    takeKeys(this.#reason, ({ typed, scanned }) => {
+      takeOver();
+      const { mode } = this.#place();
+      if (typed || !scanned) update(({ reasons }) => (reasons[mode] = [...typed].slice(0, 255).join("")));
+      if (scanned) this.#scan(scanned);
+    }, () => this.#code.focus());
+    takeKeys(search, ({ typed, scanned }) => {
+      if (!scanned) return;
+      search.value = typed;
+      search.dispatchEvent(new Event("change"));
+      this.#scan(scanned);
+    });
+  }
+
+  /** @type {(place: Place, keys: Keys, target?: import("./draft.js").Seen) => void} */
+  #enter(place, { typed, scanned, isSlow }, target = undefined) {
+    if (commandIn(typed) !== undefined) this.#scan(typed);
+    else if (typed) record(place, isQuantity(typed) ? { kind: "number", text: typed, isSure: isSlow, target } : { kind: "code", text: typed, target });
+    else if (target && !scanned) record(place, { kind: "remove", target });
+    if (scanned) this.#scan(scanned);
+  }
+
+  /** @param {string} code */
+  #scan(code) {
+    this.#code.focus();
+    const [place, command] = [this.#place(), commandIn(code)];
+    const mode = ALL_MODES.find((one) => modeCommand(one) === command);
+    const location = this.#locations?.find((one) => `at.${one.code}` === command);
+    if (command === "undo" || command === "save") record(place, { kind: command });
+    else if (command && /^[1-9]$/.test(command)) answer(place.mode, Number(command) - 1);
+    else if (mode) this.#choose({ mode });
+    else if (location || (command?.startsWith("at.") && !this.#locations)) this.#choose({ location: command?.slice("at.".length) ?? "" });
+    else record(place, { kind: "code", text: code });
+    this.#draw();
+  }
+
+  /** @param {Record<string, string>} change of the mode or the location. The page stays, so that no key is lost */
+  #choose(change) {
+    Object.assign(this.page.query, change);
+    history.replaceState(history.state, "", address(this.page.path, this.page.query));
+    const { mode, at } = this.#place();
+    if (!draft().sent) screen.question = null;
+    say({ tone: "good", text: [MODES[mode].name, this.#placeName(at)].filter(Boolean).join(" at "), detail: advice(mode) });
+    this.#arrive();
+  }
+
+  /** Gives the location to what was scanned before it was known. */
+  #arrive() {
+    const { at } = this.#place();
+    takeOver();
+    update(({ queue }) => queue.forEach((input) => (input.at ||= at)));
+    this.items.forget();
+    work();
+  }
+
+  /** @type {(code: string) => string} Empty in a shop with one location. */
+  #placeName(code) {
+    return this.#locations?.length ? locationName(this.#locations, code) : "";
+  }
+
+  /** @type {import("./tables.js").TotalField} Enter leads to the next row, and from the last to the scan field. */
+  #totalField(place, target, name, label) {
+    const key = keyOf({ ...place, item: target().number });
+    const input = h("input", { name, "data-line": key, inputmode: "numeric", enterkeyhint: "next", "aria-label": label.trim(), ...PLAIN, onfocus: () => input.select() });
+    showText(input, this.#totals.get(key) ?? "");
+    return takeKeys(input, (keys) => this.#enter(place, keys, target()), () => {
+      const inputs = [...(input.closest("table")?.querySelectorAll("input") ?? []), this.#code];
+      inputs[inputs.indexOf(input) + 1].focus();
+    });
+  }
+
+  #draw() {
+    const [{ mode, at }, { reasons, sent }] = [this.#place(), draft()];
+    const lines = linesOf(mode).reverse();
+    this.#totals = totalsOf(mode);
+    patch(this.#modes, ALL_MODES.map((one) => {
+      const [tab, open] = [button(MODES[one].name, () => this.#choose({ mode: one })), linesOf(one).length + doubtsOf(one).length];
+      setAttr(tab, "aria-pressed", String(one === mode));
+      if (open > 0 && one !== mode) tab.append(" ", h("span", { class: "count" }, count(open), h("span", { class: "unseen" }, " not saved")));
+      return tab;
+    }));
+    const needsLocation = Boolean(this.#locations?.length) && !at;
+    this.#location.parentElement.hidden = !this.#locations?.length;
+    this.#location.value = at;
+    setAttr(this.#location, "aria-invalid", needsLocation && "true");
+    this.#feedback.draw(needsLocation);
+    this.#discard.hidden = ![...draft().entries, ...draft().queue].some((one) => one.mode === mode);
+    setText(this.#advice, advice(mode));
+    const showAll = () => {
+      this.#shownLines = Infinity;
+      this.#draw();
+    };
+    patch(this.#lines, [
+      lines.length ? linesTable(lines.slice(0, this.#shownLines), (...parts) => this.#totalField(...parts), (code) => this.#placeName(code)) : nothingScanned(),
+      lines.length > this.#shownLines && button("Show all lines", showAll),
+      parkedTable(mode),
+    ]);
+    for (const input of this.element.querySelectorAll("[data-line]")) showText(input, this.#totals.get(input.dataset.line) ?? "");
+    showText(this.#reason, reasons[mode] ?? "");
+    this.#reason.placeholder = { count: "Optional, such as “year-end count”", receive: "Optional, such as “delivery 1042”", "write-off": "Such as “water damage”" }[mode];
+    const [units, items] = sizeOf(lines);
+    setText(this.#total, `${MODES[mode].name}: ${many(units, "unit")} of ${many(items, "item")}`);
+    if (this.#wasSending && !sent) this.items.forget();
+    this.#wasSending = Boolean(sent);
+  }
+}
+
+/** @param {import("../types.js").Page} page */
+export function scanPage(page) {
+  if (!may("browse")) return [page.title("Stockroom"), locked("browse", "the items to count")];
+  return page.query.sheet ? commandSheet(page) : [new ScanScreen(page).element];
+}

@@ -1,0 +1,153 @@
+//! Compares the lines of a draft with the store's latest stock, and finds what to ask before they are saved.
+
+import { count, many } from "../../dom.js";
+import { removeLines, resultOf, update } from "./draft.js";
+import { seenAs } from "./lookup.js";
+import { MAIN, isHuge, measureOf, recorded, stockAt } from "./units.js";
+
+/** @typedef {import("./draft.js").Line} Line */
+/** @typedef {import("./draft.js").Consent} Consent */
+/** @typedef {import("./signals.js").Question} Question */
+/** @typedef {Line & {item: import("../types.js").Item, now: number}} Row `now`: what a count should find now */
+/** @typedef {(consent?: Consent) => void} GoOn saves again, with a further answer */
+
+/** Sales do not raise the revision this far during the life of a draft, and a restore does. */
+const RESTORE_JUMP = 1e9;
+const REASONS = ["Damaged", "Lost or stolen", "Expired", "Own use"];
+
+/** @type {[string, () => void]} */
+export const NOT_NOW = ["Do not save yet", () => {}];
+
+/** @type {(then: number, now: number) => boolean} Whether the store was restored or replaced between two revisions. */
+export const isOtherHistory = (then, now) => now < then || now - then > RESTORE_JUMP;
+
+/** @type {(line: Line) => string} */
+export const nameOf = ({ seen, at }) => `“${seen.title}”${at === MAIN ? "" : ` at ${at}`}`;
+
+/** @type {(row: Row) => number} The count, with what has come or gone since. */
+const countedNow = ({ units, now, seen }) => units + now - seen.stock;
+
+/** @type {(row: Row) => number} The sold and held units that a count does not find, beyond those that are owed already. */
+export function shortfall(row) {
+  const { held = 0, committed = 0, promised = 0, owed = 0 } = stockAt(row.item, row.at);
+  return held + committed - promised - (measureOf(row.item) === "on_shelf" ? owed : 0) - Math.max(countedNow(row), 0);
+}
+
+/** @type {(row: Row) => number} The units that can be removed without taking a customer's. */
+const removable = ({ item, at, now }) => Math.min(stockAt(item, at).available ?? 0, now);
+
+/** @type {(lines: Line[], found: import("./lookup.js").Found) => Row[]} Without the lines whose item can no longer be counted. */
+export function rowsOf(lines, { items, revision }) {
+  const byNumber = new Map(items.map((item) => [item.item_number, item]));
+  return lines.flatMap((line) => {
+    const item = byNumber.get(line.seen.number);
+    if (!item || item.tracked === false) return [];
+    // After a restore, a number may have gone to another item.
+    const { sku, title } = seenAs(item, line.at, revision);
+    if (isOtherHistory(line.seen.revision, revision) && (sku ? sku !== line.seen.sku : title !== line.seen.title)) return [];
+    return [{ ...line, item, now: recorded(item, line.at) }];
+  });
+}
+
+/** @type {(rows: Row[], revision: number) => void} Takes the latest stock as that which was there during the count. */
+const startFromNow = (rows, revision) => update(({ seen }) => rows.forEach((row) => (seen[row.key] = seenAs(row.item, row.at, revision))));
+
+/** @type {(lines: Line[], rows: Row[], revision: number, goOn: GoOn) => Question | undefined} */
+export function aboutItems(lines, rows, revision, goOn) {
+  const kept = new Set(rows.map(({ key }) => key));
+  const gone = lines.filter(({ key }) => !kept.has(key));
+  if (gone.length) {
+    const leaveOut = () => {
+      update((draft) => removeLines(draft, gone.map(({ key }) => key)));
+      goOn();
+    };
+    return { text: "These items were withdrawn, or are no longer tracked.", details: gone.map(nameOf), choices: [["Remove them and save", leaveOut], NOT_NOW] };
+  }
+  const old = rows.filter(({ seen }) => isOtherHistory(seen.revision, revision));
+  if (old.length === 0) return undefined;
+  const accept = () => {
+    startFromNow(old, revision);
+    goOn();
+  };
+  return {
+    text: "The store was restored from a backup after these were scanned. Save only if they still apply.",
+    details: old.map((row) => `${nameOf(row)}: ${count(row.units)} scanned, and the store now has ${count(row.now)}`),
+    choices: [["They still apply", accept], NOT_NOW],
+  };
+}
+
+/** @type {(rows: Row[], consent: Consent, goOn: GoOn) => Question | undefined} */
+export function aboutSize(rows, consent, goOn) {
+  const huge = rows.filter((row) => isHuge(row.seen.stock, resultOf(row)));
+  if (consent.huge || huge.length === 0) return undefined;
+  return {
+    text: `${huge.length === 1 ? "This is a very large change. Is it" : "These are very large changes. Are they"} right?`,
+    details: huge.map((row) => `${nameOf(row)}: from ${count(row.seen.stock)} to ${count(resultOf(row))}`),
+    choices: [["Yes, save", () => goOn({ huge: true })], NOT_NOW],
+  };
+}
+
+/** @type {(rows: Row[], revision: number, consent: Consent, goOn: GoOn) => Question | undefined} */
+export function aboutCounts(rows, revision, consent, goOn) {
+  const late = rows.filter(({ seen }) => seen.isLate);
+  if (late.length && !consent.late) {
+    return {
+      text: "These were looked up long after they were scanned. If some were sold in between, your count would put them back.",
+      details: late.map((row) => `${nameOf(row)}: you counted ${count(row.units)}, and the store had ${count(row.seen.stock)}`),
+      choices: [["None were sold: save", () => goOn({ late: true })], NOT_NOW],
+    };
+  }
+  const changed = rows.filter(({ seen, now }) => seen.stock !== now);
+  if (changed.length === 0 || consent.difference) return undefined;
+  const outcome = (/** @type {Row} */ row) => (countedNow(row) < 0 ? `0, although ${count(-countedNow(row))} more left than you counted` : count(countedNow(row)));
+  const keepCounts = () => {
+    startFromNow(changed, revision);
+    goOn({ difference: true, huge: true });
+  };
+  return {
+    text: "The stock changed while you counted. Apply your difference, so that units sold meanwhile stay sold. Keep your count only if it already allows for these changes.",
+    details: changed.map((row) => `${nameOf(row)} went from ${count(row.seen.stock)} to ${count(row.now)}. You counted ${count(row.units)}, so your difference gives ${outcome(row)}.`),
+    choices: [["Apply my difference", () => goOn({ difference: true })], ["Keep my count", keepCounts], NOT_NOW],
+  };
+}
+
+/** @type {(rows: Row[], consent: Consent, goOn: GoOn) => Question | undefined} */
+export function aboutDelivery(rows, consent, goOn) {
+  const promised = (/** @type {Row} */ { item, at }) => stockAt(item, at).promised ?? 0;
+  const row = rows.find((one) => one.units > 0 && promised(one) > 0 && consent.arrived?.[one.key] === undefined);
+  if (!row) return undefined;
+  const answer = (/** @type {boolean} */ hasArrived) => () => goOn({ arrived: { ...consent.arrived, [row.key]: hasArrived } });
+  return {
+    text: `${nameOf(row)} has ${many(promised(row), "promised unit")}. Is this delivery their arrival?`,
+    choices: [["These are the promised units", answer(true)], ["They come on top", answer(false)], NOT_NOW],
+  };
+}
+
+/** @type {(rows: Row[], reason: string, goOn: GoOn) => Question | undefined} */
+export function aboutWriteOff(rows, reason, goOn) {
+  const short = rows.filter((row) => row.units > removable(row));
+  if (short.length) {
+    return {
+      text: "Only free units can be written off. If held or sold ones are gone too, count the item instead: that records them as owed.",
+      details: short.map((row) => `${nameOf(row)}: ${count(row.units)} to write off, ${count(removable(row))} free`),
+      choices: [NOT_NOW],
+    };
+  }
+  const give = (/** @type {string} */ text) => () => {
+    update(({ reasons }) => (reasons["write-off"] = text));
+    goOn();
+  };
+  return reason ? undefined : { text: "Why are these written off? Choose a reason, or type your own under Reason and save again.", choices: REASONS.map((text) => [text, give(text)]) };
+}
+
+/** @type {(row: Row, consent: Consent) => object} A row of `/v1/stock:batch`. */
+export function requestRow(row, { arrived, races, difference: isAllowed }) {
+  const { mode, item, at, units, now, seen, key } = row;
+  const place = { item_number: item.item_number, location: item.locations || at !== MAIN ? at : undefined };
+  if (mode === "receive") return { ...place, add_quantity: units, arrived: arrived?.[key] };
+  if (mode === "write-off") return { ...place, add_quantity: -units };
+  const difference = units - seen.stock;
+  // A count is refused if a sale comes between the read and the write, so a busy till could hold it up for ever. An adjustment is not.
+  if (isAllowed && races && -difference <= removable(row)) return { ...place, add_quantity: difference, arrived: difference > 0 && stockAt(item, at).promised ? false : undefined };
+  return { ...place, [measureOf(item)]: Math.max(countedNow(row), 0), [`if_${measureOf(item)}`]: now };
+}

@@ -1,0 +1,121 @@
+//! Saves the lines of one mode exactly once: a write is stored with its idempotency key before it is sent.
+
+import { newKey } from "../../api.js";
+import { count, many } from "../../dom.js";
+import { refreshPanels } from "../live.js";
+import { Problem } from "../requests.js";
+import { RETRY_WITHIN_MS, attempt, isUncertain } from "../writes.js";
+import { MODES, doubtsOf, draft, isInCharge, linesOf, removeLines, sizeOf, update } from "./draft.js";
+import { findByNumbers, latestRevision } from "./lookup.js";
+import { NOT_NOW, aboutCounts, aboutDelivery, aboutItems, aboutSize, aboutWriteOff, isOtherHistory, nameOf, requestRow, rowsOf, shortfall } from "./review.js";
+import { ask, say } from "./signals.js";
+
+/** @typedef {import("./draft.js").Input} Input */
+/** @typedef {import("./draft.js").Sent} Sent */
+
+/** The store's limit for one batch. */
+const MAX_ROWS = 1000;
+/** Refusals that another look at the stock explains, or gets past. */
+const RACES = ["stock-changed", "below-zero", "delivery-unclear", "no-such-item"];
+const MAX_RACES = 5;
+
+/** The key that this tab has just made. The store was read a moment before, so it needs no check for a restore. */
+let freshKey = "";
+
+/** @type {(input: Input) => import("./review.js").GoOn} The save goes before whatever was scanned after it. */
+const againWith = (input) => (consent) => update(({ queue }) => queue.unshift({ ...input, id: newKey(), consent: { ...input.consent, ...consent } }));
+
+/** @type {(mode: import("./draft.js").Mode) => Promise<import("./lookup.js").Found>} */
+export const readLines = (mode) => findByNumbers([...new Set(linesOf(mode).map(({ seen }) => seen.number))]);
+
+/** @type {(input: Input, found: import("./lookup.js").Found) => void} Takes a save off the queue, and either asks or stores the write. */
+export function beginSave(input, found) {
+  const { mode, consent = {} } = input;
+  const [lines, reason, goOn] = [linesOf(mode), draft().reasons[mode] ?? "", againWith(input)];
+  const hasDoubts = doubtsOf(mode).some(({ isParked }) => !isParked);
+  const rows = rowsOf(lines, found);
+  const question = aboutItems(lines, rows, found.revision, goOn) ?? aboutSize(rows, consent, goOn) ?? {
+    count: () => aboutCounts(rows, found.revision, consent, goOn),
+    receive: () => aboutDelivery(rows, consent, goOn),
+    "write-off": () => aboutWriteOff(rows, reason, goOn),
+  }[mode]();
+  if (hasDoubts || lines.length === 0 || question) {
+    update(({ queue }) => queue.shift());
+    if (hasDoubts) say({ tone: "bad", text: "Not saved. Answer the question below, then save again." });
+    else if (question) ask(question);
+    else say({ tone: "warn", text: "There is nothing to save." });
+    return;
+  }
+  const batch = rows.slice(0, MAX_ROWS);
+  const body = { counts: batch.map((row) => requestRow(row, consent)), reason: reason || (mode === "count" && consent.races && consent.difference ? "Stock count" : undefined), accept_shortage: consent.shortage };
+  freshKey = newKey();
+  update((next) => {
+    next.queue.shift();
+    next.sent = { key: freshKey, body, lines: batch.map(({ key }) => key), time: Date.now(), revision: found.revision, input };
+  });
+}
+
+/** @param {Sent} sent */
+function finish({ lines, input }) {
+  const { mode } = input;
+  const saved = new Set(lines);
+  const earlier = input.consent?.saved ?? [0, 0];
+  const [units, items] = sizeOf(linesOf(mode).filter(({ key }) => saved.has(key))).map((size, index) => size + earlier[index]);
+  const left = linesOf(mode).length - lines.length;
+  update((next) => {
+    removeLines(next, lines);
+    next.sent = null;
+    if (left > 0) next.queue.unshift({ ...input, id: newKey(), consent: { ...input.consent, saved: [units, items] } });
+    else delete next.reasons[mode];
+  });
+  const done = `${MODES[mode].done} ${many(units, "unit")} of ${many(items, "item")}.`;
+  say({ tone: "good", text: left > 0 ? `Saved a part. ${done} ${count(left)} more to save.` : `Saved. ${done}` });
+  refreshPanels();
+}
+
+/** @type {(sent: Sent, why: string) => false} Sending again could count twice, and only a person can find out. */
+function askWhetherSaved(sent, why) {
+  const ifOpen = (/** @type {() => void} */ act) => () => draft().sent?.key === sent.key && act();
+  ask({
+    text: `A save was never confirmed, and ${why}. Look at the History of one of its items: is it there?`,
+    choices: [["It was saved", ifOpen(() => finish(sent))], ["It was not saved", ifOpen(() => update((next) => (next.sent = null)))]],
+  });
+  return false;
+}
+
+/** @type {(sent: Sent, problem: Problem) => Promise<() => void>} Returns how to go on after a refusal. */
+async function afterRefusal({ input }, { code, facts, message }) {
+  const { races = 0 } = input.consent ?? {};
+  const goOn = againWith(input);
+  if (RACES.includes(code) && races < MAX_RACES) return () => goOn({ races: races + 1 });
+  if ((code !== "below-held" && code !== "below-committed") || input.consent?.shortage) return () => say({ tone: "bad", text: `Not saved. ${message}` });
+  const found = await readLines(input.mode);
+  // The consent covers all rows, so every short one is named, and not only the one that was refused.
+  const short = rowsOf(linesOf(input.mode), found).filter((row) => shortfall(row) > 0 || (row.seen.number === facts.item_number && row.at === (facts.location ?? row.at)));
+  return () => ask({
+    text: "More units are held or still to ship than you counted. Count those too, or record the missing units as owed.",
+    details: short.map((row) => `${nameOf(row)}${shortfall(row) > 0 ? `: ${count(shortfall(row))} missing` : ""}`),
+    choices: [["Record them as owed", () => goOn({ shortage: true })], NOT_NOW],
+  });
+}
+
+/** @type {(sent: Sent) => Promise<boolean>} Sends the stored write. `false` if only the user can settle it. Throws a `Problem` without a final answer. */
+export async function settle(sent) {
+  const isFresh = sent.key === freshKey;
+  freshKey = "";
+  if (Date.now() - sent.time > RETRY_WITHIN_MS) return askWhetherSaved(sent, "is too old to repeat safely");
+  if (!isFresh && isOtherHistory(sent.revision, await latestRevision())) return askWhetherSaved(sent, "the store has been restored since");
+  const isOpen = () => isInCharge() && draft().sent?.key === sent.key;
+  try {
+    await attempt({ method: "POST", path: "/v1/stock:batch", body: sent.body }, sent.key);
+    if (isOpen()) finish(sent);
+  } catch (error) {
+    if (!(error instanceof Problem) || (isUncertain(error) && error.code !== "upgrade-required")) throw error;
+    if (error.code === "expired") return askWhetherSaved(sent, "the store cannot tell whether it arrived");
+    const goOn = await afterRefusal(sent, error);
+    if (!isOpen()) return true;
+    update((next) => (next.sent = null));
+    goOn();
+  }
+  return true;
+}

@@ -1,0 +1,109 @@
+//! The scan screen's two tables: the lines that are not saved yet, and the items to go down.
+
+import { count, h, many } from "../../dom.js";
+import { signed } from "../format.js";
+import { pictured, thumbnail } from "../item-cells.js";
+import { findItems } from "../item-search.js";
+import { pagedList } from "../lists.js";
+import { badge, blank, button, muted, table } from "../widgets.js";
+import { lookAgain, removeScans } from "./doubts.js";
+import { doubtsOf, draft, keyOf, linesOf, resultOf } from "./draft.js";
+import { seenAs } from "./lookup.js";
+import { record, work } from "./queue.js";
+import { isHuge } from "./units.js";
+
+/** @typedef {import("./draft.js").Place} Place */
+/** @typedef {import("./draft.js").Seen} Seen */
+/** @typedef {import("./draft.js").Line} Line */
+/** @typedef {(place: Place, target: () => Seen, name: string, label: string) => HTMLElement} TotalField */
+
+const HEADINGS = { count: ["Expected", "Counted"], receive: ["In stock", "Received"], "write-off": ["In stock", "Write off"] };
+
+/** @type {(mode: import("./draft.js").Mode) => Map<string, string>} The text of each line's field, with the totals that are still in the queue. */
+export function totalsOf(mode) {
+  const totals = new Map(linesOf(mode).map(({ key, units }) => [key, String(units)]));
+  for (const { target, text = "", ...place } of draft().queue) {
+    if (target && place.kind !== "code") totals.set(keyOf({ ...place, item: target.number }), text);
+  }
+  return totals;
+}
+
+/** @type {(text: string) => HTMLElement} */
+const unseen = (text) => h("span", { class: "unseen" }, text);
+
+/** @type {(name: string, onClick: () => void) => HTMLElement} */
+function removeButton(name, onClick) {
+  const element = button("×", onClick, "remove");
+  element.setAttribute("aria-label", `Remove ${name}`);
+  return element;
+}
+
+/** @type {(lines: Line[], field: TotalField, placeName: (code: string) => string) => HTMLElement} */
+export function linesTable(lines, field, placeName) {
+  const [before, heading] = HEADINGS[lines[0].mode];
+  const change = (/** @type {Line} */ line) => {
+    const text = signed(resultOf(line) - line.seen.stock);
+    return isHuge(line.seen.stock, resultOf(line)) ? badge(text, "warn") : text;
+  };
+  const about = (/** @type {Line} */ { seen, at }) => [seen.sku, placeName(at)].filter(Boolean).join(" · ");
+  return table("Lines that are not saved", [
+    ["Item", (line) => [line.seen.title, h("div", { class: "hint", dir: "auto" }, about(line)), h("div", { class: "on-phone muted" }, `${before} ${count(line.seen.stock)}`)], "text stretch"],
+    [before, ({ seen }) => count(seen.stock), "number extra"],
+    [heading, ({ mode, at, seen }) => field({ mode, at }, () => seen, `line-${seen.number}`, `${heading}: ${seen.title} ${placeName(at)}`), "number counted"],
+    ["Change", change, "number"],
+    [unseen("Remove"), ({ mode, at, seen }) => removeButton(seen.title, () => record({ mode, at }, { kind: "remove", target: seen }))],
+  ], lines, ({ key }) => key);
+}
+
+/** @type {(mode: import("./draft.js").Mode) => HTMLElement | false} The scans that were kept for later. */
+export function parkedTable(mode) {
+  const parked = doubtsOf(mode).filter(({ isParked }) => isParked);
+  const scansOf = (/** @type {string} */ code) => doubtsOf(mode).filter((entry) => entry.isParked && entry.code === code);
+  const retry = (/** @type {string} */ code) => {
+    lookAgain(scansOf(code));
+    work();
+  };
+  return parked.length > 0 && table("Codes kept for later", [
+    ["Kept for later", (code) => [code, h("div", { class: "hint" }, many(scansOf(code).reduce((sum, { units = 1 }) => sum + units, 0), "unit"))], "text stretch"],
+    [unseen("Look up"), (code) => button("Look up again", () => retry(code))],
+    [unseen("Remove"), (code) => removeButton(code, () => removeScans(scansOf(code).map(({ id }) => id), `Removed “${code}”.`))],
+  ], [...new Set(parked.map(({ code }) => code))], (code) => `${mode} ${code}`);
+}
+
+export const nothingScanned = () => blank("Scan an item, or type its units in the list of items.");
+
+/** @type {(page: import("../types.js").Page, place: () => Place, field: TotalField) => {list: import("../live.js").Panel, forget: () => void}} */
+export function itemList(page, place, field) {
+  /** @type {Map<string, Seen>} In a count, a row keeps the stock with which it appeared, so that a sale during the count is noticed. */
+  let shown = new Map();
+  const list = pagedList(page, {
+    load: async (signal) => {
+      const [{ mode, at }, { q, topic, product, after }] = [place(), page.query];
+      if (!at) return { rows: [], next: null };
+      const found = await findItems({ q, topic, product, after }, signal);
+      const rows = found.rows.map((item) => {
+        const [key, latest] = [keyOf({ mode, at, item: item.item_number }), seenAs(item, at, found.revision ?? 0)];
+        const first = mode === "count" && shown.get(key)?.isTracked ? shown.get(key) : undefined;
+        return { key, item, mode, at, seen: draft().seen[key] ?? first ?? latest };
+      });
+      if (!signal.aborted) shown = new Map(rows.map(({ key, seen }) => [key, seen]));
+      return { ...found, rows };
+    },
+    draw: (rows) => {
+      const [before, heading] = HEADINGS[rows[0].mode];
+      return table("Items", [
+        ["Item", ({ item, seen }) => pictured(thumbnail(item), h("bdi", {}, seen.title), item.sku && h("div", { class: "hint" }, muted(item.sku))), "text stretch"],
+        [before, ({ seen }) => (seen.isTracked ? count(seen.stock) : muted("–")), "number"],
+        [heading, ({ key, mode, at, seen }) =>
+          (seen.isTracked ? field({ mode, at }, () => shown.get(key) ?? seen, `count-${seen.number}`, `${heading}: ${seen.title} ${seen.sku ?? ""}`) : muted("Not tracked")), "number counted"],
+      ], rows, ({ key }) => key);
+    },
+    empty: () => (place().at ? "No items here." : "Choose the location first."),
+    noun: "item",
+  });
+  const forget = () => {
+    shown.clear();
+    list.reload();
+  };
+  return { list, forget };
+}

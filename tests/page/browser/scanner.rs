@@ -1,0 +1,62 @@
+//! A barcode scanner, a person at the keyboard, and a slow connection.
+
+use std::time::{Duration, SystemTime};
+
+use serde_json::json;
+use tokio::time::sleep;
+
+use super::Browser;
+
+const SCANNER_GAP: Duration = Duration::from_millis(8);
+const PERSON_GAP: Duration = Duration::from_millis(200);
+
+fn now() -> Duration {
+    SystemTime::UNIX_EPOCH.elapsed().expect("the clock is set")
+}
+
+impl Browser {
+    /// Sends a code and Enter to whatever has the focus, as a scanner does.
+    pub async fn scan(&self, code: &str) {
+        self.keys(&format!("{code}\r"), SCANNER_GAP).await;
+    }
+
+    /// Types at a person's speed into whatever has the focus. `\r` is Enter.
+    pub async fn type_slowly(&self, text: &str) {
+        self.keys(text, PERSON_GAP).await;
+        // Nobody picks up a scanner faster.
+        sleep(PERSON_GAP).await;
+    }
+
+    /// Each event carries its own time, as those of a device do, so a busy machine does not make a scanner look like a person.
+    async fn keys(&self, text: &str, gap: Duration) {
+        let mut time = now();
+        for letter in text.chars() {
+            let (key, code) = if letter == '\r' { ("Enter".to_owned(), 13) } else { (letter.to_string(), 0) };
+            for kind in ["keyDown", "keyUp"] {
+                let event = json!({
+                    "type": kind, "key": key, "text": letter, "windowsVirtualKeyCode": code, "timestamp": time.as_secs_f64(),
+                });
+                self.own("Input.dispatchKeyEvent", event).await;
+            }
+            time += gap;
+            sleep(time.saturating_sub(now())).await;
+        }
+    }
+
+    /// Delays each response to this tab.
+    pub async fn set_latency(&self, milliseconds: u32) {
+        self.set_network(milliseconds, false).await;
+    }
+
+    /// Makes this tab's requests fail, until [`Browser::set_latency`].
+    pub async fn go_offline(&self) {
+        self.set_network(0, true).await;
+    }
+
+    async fn set_network(&self, latency: u32, offline: bool) {
+        self.own("Network.enable", json!({})).await;
+        let conditions =
+            json!({"offline": offline, "latency": latency, "downloadThroughput": -1, "uploadThroughput": -1});
+        self.own("Network.emulateNetworkConditions", conditions).await;
+    }
+}
