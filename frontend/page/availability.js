@@ -10,6 +10,22 @@ import { available } from "./variants.js";
 
 /** Buying a hold sends no event, so held units are counted again this often while their item is shown. */
 const RECOUNT_MS = 3000;
+/** A longer list is an expensive read. */
+const BATCH = 100;
+
+/** @type {(numbers: number[]) => Promise<Map<number, number>>} The units that are available or held. Items that cannot be read are missing. */
+async function readUnsold(numbers) {
+  const list = await ask(`/v1/items?numbers=${numbers}&stock=true&attributes=false`).catch(() => null);
+  /** @type {(Item & {held: number})[]} */
+  const items = list?.status === 200 ? list.data.items : [];
+  const unsold = new Map(items.map((item) => [item.item_number, item.quantity + item.held]));
+  // During an upgrade, older servers refuse that list.
+  for (const number of list?.status === 400 || list?.status === 409 ? numbers : []) {
+    const answer = await ask(`/v1/items/${number}/stock`).catch(() => null);
+    if (answer?.status === 200) unsold.set(number, answer.data.available + answer.data.held);
+  }
+  return unsold;
+}
 
 export class Availability {
   /** @type {Map<number, {unsold: number | null, revision: number, at: number}>} `unsold` is null if the read failed. */
@@ -51,15 +67,18 @@ export class Availability {
     return this.#ownUnits(number) > 0 ? "mine" : "held";
   }
 
-  /** One at a time, because a browser has six connections. The newest first, because the others may have scrolled away. */
+  /** One request at a time, because a browser has six connections. The newest first, because the others may have scrolled away. */
   async #readAll() {
     this.#isReading = true;
+    // The other rows that are being drawn join the first request.
+    await Promise.resolve();
     while (this.#pending.size > 0) {
-      const [number, revision] = [...this.#pending][this.#pending.size - 1];
-      const answer = await ask(`/v1/items/${number}/stock`).catch(() => null);
-      const unsold = answer?.status === 200 ? answer.data.available + answer.data.held : null;
-      this.#counts.set(number, { unsold, revision, at: performance.now() });
-      this.#pending.delete(number);
+      const batch = [...this.#pending].slice(-BATCH);
+      const unsold = await readUnsold(batch.map(([number]) => number));
+      for (const [number, revision] of batch) {
+        this.#counts.set(number, { unsold: unsold.get(number) ?? null, revision, at: performance.now() });
+        this.#pending.delete(number);
+      }
       this.#onChange();
     }
     this.#isReading = false;

@@ -7,7 +7,7 @@ import { address } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
 /** @typedef {import("./types.js").Query} Query */
-/** @typedef {{rows: Item[], next: string | null, revision?: number, total?: number}} Items */
+/** @typedef {{rows: Item[], next: string | null, revision?: number, total?: number, exact?: Item[]}} Items */
 
 /** @type {(query: Query, signal?: AbortSignal) => Promise<Items>} */
 export async function getItems({ attributes, ...filter }, signal = undefined) {
@@ -36,20 +36,23 @@ function unlessTooOld(error) {
   throw error;
 }
 
-/** @type {(query: Query, signal: AbortSignal) => Promise<Items>} Exact matches of `q` come first. */
-export async function findItems({ q, after, sort, attributes, limit = PAGE_SIZE, ...filter }, signal) {
+/**
+ * Exact matches of `q` come first.
+ * @type {(query: Query, signal: AbortSignal, earlier?: Items) => Promise<Items>} `earlier`: a page with the same filters, which has the count and the exact matches
+ */
+export async function findItems({ q, after, sort, attributes, limit = PAGE_SIZE, ...filter }, signal, earlier = undefined) {
   const text = String(q ?? "");
   const query = { ...filter, q, after, sort, attributes, limit };
   const [exact, summary, fuzzy] = await Promise.all([
-    text ? byCode(text, filter, signal) : [],
-    get("/v1/items:summary", { on_sale: may("read") && "any", ...filter, q, match: "fuzzy" }, signal).catch(unlessTooOld),
+    earlier?.exact ?? (text ? byCode(text, filter, signal) : []),
+    earlier ?? get("/v1/items:summary", { on_sale: may("read") && "any", ...filter, q, match: "fuzzy" }, signal).catch(unlessTooOld),
     text ? getItems({ ...query, match: "fuzzy" }, signal).catch(unlessTooOld) : null,
   ]);
   const { rows, next, revision } = fuzzy ?? (await getItems(query, signal));
   // "#12" is no search, so the count would lack it.
-  if (text && numberIn(text) && exact.length) return { rows: exact, next: null, revision, total: exact.length };
+  if (text && numberIn(text) && exact.length) return { rows: exact, next: null, revision, total: exact.length, exact };
   const others = rows.filter((row) => exact.every((item) => item.item_number !== row.item_number));
-  return { rows: after ? others : [...exact, ...others], next, revision, total: summary?.total };
+  return { rows: after ? others : [...exact, ...others], next, revision, total: summary?.total, exact };
 }
 
 /**

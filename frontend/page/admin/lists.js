@@ -1,6 +1,7 @@
 //! Search, filters and paging. Their state is in the address, so that Back, reloading and bookmarks keep it.
 
-import { count, h, many } from "../dom.js";
+import { count, h, many, setAttr, setText } from "../dom.js";
+import { icon } from "./icons.js";
 import { Panel } from "./live.js";
 import { Problem } from "./requests.js";
 import { actions, address, blank, button, toast } from "./widgets.js";
@@ -26,6 +27,7 @@ export class Filters {
   #timer = 0;
   /** @type {Record<string, string>} */
   #typed = {};
+  #drawCount = () => {};
 
   /**
    * @param {Page} page
@@ -42,7 +44,24 @@ export class Filters {
     if (Object.keys(this.#typed).length === 0) return;
     setQuery(this.page, { ...this.#typed, after: "" });
     this.#typed = {};
+    this.#drawCount();
     this.panels.forEach((panel) => panel.reload());
+  }
+
+  /** @type {(...controls: import("./types.js").Child[]) => HTMLElement} On a phone, they fold away behind a button that counts the active ones. */
+  folded(...controls) {
+    const all = h("div", { id: "admin-filters", class: "filters" }, controls);
+    const active = h("span", { class: "count" });
+    const onclick = () => setAttr(toggle, "aria-expanded", String(toggle.getAttribute("aria-expanded") === "false"));
+    const toggle = h("button", { type: "button", "aria-expanded": "false", "aria-controls": all.id, onclick }, "Filters", active, icon("chevron"));
+    this.#drawCount = () => {
+      const { length } = [...all.querySelectorAll("[name]")].filter(({ name }) => this.page.query[name]);
+      setText(active, count(length));
+      active.hidden = length === 0;
+      setAttr(toggle, "aria-label", length > 0 && `Filters, ${count(length)} active`);
+    };
+    this.#drawCount();
+    return h("div", { class: "fold" }, toggle, all);
   }
 
   /** @type {(name: string, control: HTMLInputElement) => HTMLInputElement} */

@@ -2,8 +2,10 @@
 
 import { findItems, getItems } from "./item-search.js";
 import { PAGE_SIZE } from "./lists.js";
+import { Problem, withQuery } from "./requests.js";
 
 /** @typedef {import("./types.js").Item} Item */
+/** @typedef {import("./item-search.js").Items} Items */
 /** @typedef {import("./types.js").Query} Query */
 
 /**
@@ -17,6 +19,10 @@ import { PAGE_SIZE } from "./lists.js";
 /** @typedef {{rows: Product[], next: string | null, total?: number}} Products `total` counts items. */
 
 const MAX_VARIANTS = 3000;
+/** Products that have more variants together are read one by one, so that each gets its share. */
+const MAX_SHARED_READ = 10_000;
+/** Proxies such as nginx refuse a request line of more than 8 KiB. */
+const MAX_QUERY_BYTES = 6000;
 /** The most items that are read at once to fill a page, and how often. */
 const WINDOW = 1000;
 const MAX_WINDOWS = 4;
@@ -33,54 +39,95 @@ function grouped(items) {
   return [...groups.values()];
 }
 
+/** @type {(handles: string[]) => string[][]} As many in each batch as fit in an address. */
+function batches(handles) {
+  /** @type {string[][]} */
+  const all = [];
+  for (const handle of handles) {
+    const last = all.at(-1);
+    if (last && withQuery("", { product: [...last, handle] }).length <= MAX_QUERY_BYTES) last.push(handle);
+    else all.push([handle]);
+  }
+  return all;
+}
+
+/** @type {(error: unknown) => null} For `catch`: servers of 1.2.0 take one product at a time. */
+function unlessTooOld(error) {
+  if (error instanceof Problem && ["upgrade-required", "bad-request"].includes(error.code)) return null;
+  throw error;
+}
+
+/**
+ * The variants of some products that match a query, by handle.
+ * @type {(handles: string[], query: Query, signal: AbortSignal) => Promise<Map<string, {rows: Item[], next?: string | null}>>}
+ */
+async function readVariants(handles, query, signal) {
+  const read = (/** @type {string[]} */ product, /** @type {number} */ limit) => getItems({ ...query, product, attributes: "false", limit }, signal);
+  const found = new Map();
+  for (const batch of batches(handles)) {
+    const all = batch.length > 1 ? await read(batch, MAX_SHARED_READ).catch(unlessTooOld) : null;
+    if (all && !all.next) {
+      grouped(all.rows).forEach((rows) => found.set(rows[0].product, { rows }));
+      continue;
+    }
+    while (batch.length > 0) {
+      await Promise.all(batch.splice(0, PARALLEL_READS).map(async (handle) => found.set(handle, await read([handle], MAX_VARIANTS))));
+    }
+  }
+  return found;
+}
+
 /**
  * Adds the variants that lie outside a page.
- * @param {Item[]} seen those on the page
+ * @param {Item[][]} groups the items on the page, by product
  * @param {Query} query that of the page
  * @param {boolean} isOnlyPage
  * @param {AbortSignal} signal
- * @returns {Promise<Product[]>} none if the product began on an earlier page
+ * @returns {Promise<Product[]>} without the products that began on an earlier page
  */
-async function completed(seen, { after, sort, location, ...filter }, isOnlyPage, signal) {
-  const [{ product }] = seen;
+async function completed(groups, { after, sort, location, ...filter }, isOnlyPage, signal) {
   const isFiltered = Object.values(filter).some((value) => value || value === 0);
-  if (!product || (isOnlyPage && !isFiltered)) return [{ variants: seen, matches: seen, isWhole: true }];
-  const read = (/** @type {Query} */ query) => getItems({ ...query, product, location, attributes: "false", limit: MAX_VARIANTS }, signal);
-  const all = await read({ sort: !isFiltered && sort });
-  let found = all.rows;
-  if (isFiltered) found = isOnlyPage || found.length === seen.length ? seen : (await read({ ...filter, sort, match: filter.q && "fuzzy" })).rows;
-  // Its variants may have changed between the reads.
-  if (all.rows.length === 0) return [];
-  const matches = found.length ? found : seen;
-  if (after && seen.every((item) => item.item_number !== matches[0].item_number)) return [];
-  return [{ variants: all.rows, matches, isWhole: !all.next }];
+  const handlesOf = (/** @type {Item[][]} */ some) => some.flatMap(([{ product }]) => product ?? []);
+  const isComplete = isOnlyPage && !isFiltered;
+  const all = await readVariants(isComplete ? [] : handlesOf(groups), { location, sort: !isFiltered && sort }, signal);
+  const partial = isFiltered && !isOnlyPage ? groups.filter((seen) => all.get(seen[0].product ?? "")?.rows.length !== seen.length) : [];
+  const matching = await readVariants(handlesOf(partial), { ...filter, location, sort, match: filter.q && "fuzzy" }, signal);
+  return groups.flatMap((seen) => {
+    const [{ product }] = seen;
+    if (!product || isComplete) return [{ variants: seen, matches: seen, isWhole: true }];
+    const { rows: variants, next } = all.get(product) ?? { rows: [], next: null };
+    // Its variants may have changed between the reads.
+    if (variants.length === 0) return [];
+    const found = isFiltered ? matching.get(product)?.rows : variants;
+    const matches = found?.length ? found : seen;
+    if (after && seen.every((item) => item.item_number !== matches[0].item_number)) return [];
+    return [{ variants, matches, isWhole: !next }];
+  });
 }
 
-/** @type {(query: Query, most: number, size: number, signal: AbortSignal) => ReturnType<typeof findItems>} The next items, of about `most` products. */
-async function readWindow(query, most, size, signal) {
-  const read = (/** @type {number} */ limit) => findItems({ ...query, attributes: "false", limit }, signal);
+/** @type {(query: Query, first: Items, most: number, size: number, signal: AbortSignal) => Promise<Items>} The next items, of about `most` products. */
+async function readWindow(query, first, most, size, signal) {
+  const read = (/** @type {number} */ limit) => findItems({ ...query, attributes: "false", limit }, signal, first);
   const wide = await read(size);
   const surplus = grouped(wide.rows)[most];
   // Only the store can make the cursor at which the page ends.
   return surplus ? read(wide.rows.indexOf(surplus[0])) : wide;
 }
 
-/** @type {(query: Query, first: Awaited<ReturnType<typeof findItems>>, signal: AbortSignal) => Promise<Products>} */
+/** @type {(query: Query, first: Items, signal: AbortSignal) => Promise<Products>} */
 async function fillPage(query, first, signal) {
   /** @type {Map<string, Product>} */
   const products = new Map();
   const variantsEach = first.rows.length / grouped(first.rows).length;
   const size = Math.min(WINDOW, Math.ceil(2 * PAGE_SIZE * variantsEach));
-  let page = first.next && variantsEach > 1 ? await readWindow(query, PAGE_SIZE, size, signal) : first;
+  let page = first.next && variantsEach > 1 ? await readWindow(query, first, PAGE_SIZE, size, signal) : first;
   for (let windows = 1, { after } = query; ; windows += 1) {
     const groups = grouped(page.rows).filter(([item]) => !products.has(productKey(item)));
-    while (groups.length > 0) {
-      const found = await Promise.all(groups.splice(0, PARALLEL_READS).map((seen) => completed(seen, { ...query, after }, !after && !page.next, signal)));
-      found.flat().forEach((product) => products.set(productKey(product.matches[0]), product));
-    }
+    const found = await completed(groups, { ...query, after }, !after && !page.next, signal);
+    found.forEach((product) => products.set(productKey(product.matches[0]), product));
     if (!page.next || products.size >= PAGE_SIZE / 2 || windows === MAX_WINDOWS) break;
     after = page.next;
-    page = await readWindow({ ...query, after }, PAGE_SIZE - products.size, WINDOW, signal);
+    page = await readWindow({ ...query, after }, first, PAGE_SIZE - products.size, WINDOW, signal);
   }
   const rows = [...products.values()];
   const numbers = rows.map(({ matches }) => matches[0].item_number);

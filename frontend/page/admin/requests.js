@@ -7,6 +7,9 @@ import { ask } from "../api.js";
 /** Behind a load balancer, another front end may lack a write for a moment. */
 const READ_OWN_WRITE_MS = 5000;
 const MAX_PAGE = 1000;
+/** A token's rate is per second. */
+const RATE_PAUSE_MS = 1000;
+const RATE_RETRIES = 5;
 let lastWrite = { revision: 0, at: 0 };
 
 /** @type {Record<string, (facts: any) => string>} */
@@ -47,7 +50,7 @@ export class Problem extends Error {
 /** @type {(path: string, query: Query) => string} */
 export function withQuery(path, query) {
   const pairs = Object.entries(query).filter(([, value]) => value || value === 0);
-  return pairs.length ? `${path}?${new URLSearchParams(pairs.map(([name, value]) => [name, String(value)]))}` : path;
+  return pairs.length ? `${path}?${new URLSearchParams(pairs.flatMap(([name, value]) => [value].flat().map((one) => [name, String(one)])))}` : path;
 }
 
 /** @param {number} revision of a write that the next reads must show */
@@ -55,13 +58,21 @@ export function readFrom(revision) {
   lastWrite = { revision, at: performance.now() };
 }
 
-/** @type {(path: string, query?: Query, signal?: AbortSignal) => Promise<any>} Throws a `Problem` unless the status is 200. */
+/**
+ * Throws a `Problem` unless the status is 200. A request beyond the token's rate is repeated here: a page that began all its
+ * reads again would exceed the rate again.
+ * @type {(path: string, query?: Query, signal?: AbortSignal) => Promise<any>}
+ */
 export async function get(path, query = {}, signal = undefined) {
   const minRevision = performance.now() - lastWrite.at < READ_OWN_WRITE_MS ? lastWrite.revision : 0;
-  const answer = await ask(withQuery(path, query), { signal, minRevision, isOptional: true }).catch(() => null);
-  if (signal?.aborted) throw signal.reason;
-  if (answer?.status !== 200) throw new Problem(answer);
-  return answer.data;
+  for (let retries = 0; ; retries += 1) {
+    const answer = await ask(withQuery(path, query), { signal, minRevision, isOptional: true }).catch(() => null);
+    if (signal?.aborted) throw signal.reason;
+    if (answer?.status === 200) return answer.data;
+    const problem = new Problem(answer);
+    if (problem.code !== "rate-exceeded" || retries === RATE_RETRIES) throw problem;
+    await new Promise((resolve) => setTimeout(resolve, RATE_PAUSE_MS));
+  }
 }
 
 /** @type {(error: unknown) => null} For `catch`: turns a 404 into `null`. */
