@@ -43,13 +43,14 @@ export function openDialog(title, ...content) {
  * @param {string} form.title
  * @param {string} [form.intro]
  * @param {HTMLElement} [form.preview] what will be saved
- * @param {import("./fields.js").Field[]} [form.fields]
+ * @param {{element: HTMLElement}[]} [form.fields]
  * @param {string} form.submit the label of its main button
  * @param {string} [form.dismiss] the label of the other one
  * @param {boolean} [form.isDestructive]
- * @param {() => Write | null} form.write `null` if there is nothing to do. May throw `Invalid`
+ * @param {() => Write | Promise<Write> | null} form.write `null` if there is nothing to do, or a promise if it has to read first. May throw `Invalid`
  * @param {(problem: Problem) => string | undefined | Promise<string | undefined>} [form.explain] a better message for a refusal
  * @param {(answer: any) => void} [form.onDone]
+ * @returns {HTMLDialogElement}
  */
 export function openForm({ title, intro, preview, fields = [], submit, dismiss = "Cancel", isDestructive, write, explain, onDone }) {
   const inputs = h("fieldset", { class: "fields", hidden: fields.length === 0 }, fields.map(({ element }) => element));
@@ -61,7 +62,7 @@ export function openForm({ title, intro, preview, fields = [], submit, dismiss =
   let isSending = false;
 
   const draw = () => {
-    inputs.disabled = open !== null;
+    inputs.disabled = isSending || open !== null;
     setAttr(main, "aria-disabled", isSending && "true");
     setText(main, isSending ? "Saving…" : open ? "Try again" : submit);
     setText(other, open ? "Close" : dismiss);
@@ -71,10 +72,13 @@ export function openForm({ title, intro, preview, fields = [], submit, dismiss =
     if (isSending) return;
     setText(alert, "");
     try {
-      open = open ?? write();
-      if (!open) return dialog.close();
+      const next = open ?? write();
+      if (!next) return dialog.close();
       isSending = true;
       main.focus();
+      draw();
+      open = await next;
+      if (!dialog.open) return;
       draw();
       const answer = await send(open);
       if (dialog.open) onDone?.(answer);
@@ -94,4 +98,5 @@ export function openForm({ title, intro, preview, fields = [], submit, dismiss =
   setAttr(dialog, "aria-describedby", intro && "admin-dialog-intro");
   if (isDestructive) other.focus();
   else inputs.querySelector("[inputmode=numeric]:focus")?.select();
+  return dialog;
 }

@@ -22,10 +22,10 @@ export const MAX_BYTES = { title: 1024, topic: 256, identifier: 255, options: 51
 export const MAX_UNITS = 9_999_999;
 
 /** @type {(text: string) => number} */
-const bytesOf = (text) => new TextEncoder().encode(text).length;
+export const bytesOf = (text) => new TextEncoder().encode(text).length;
 
 /** @type {(what: string, excess: number) => string} */
-const tooLong = (what, excess) => `${what} is too long by ${many(excess, "byte")}. Most characters are one byte, some up to four.`;
+export const tooLong = (what, excess) => `${what} is too long by ${many(excess, "byte")}. Most characters are one byte, some up to four.`;
 
 /** Input that cannot be sent. Without a message, the field itself says why. */
 export class Invalid extends Error {}
@@ -38,13 +38,12 @@ export function invalid(message) {
 /**
  * @param {string} name
  * @param {string} label
- * @param {{hint?: string} & Record<string, unknown>} attributes of the input
+ * @param {{hint?: string, id?: string} & Record<string, unknown>} attributes of the input
  * @param {(text: string, input: HTMLInputElement) => unknown} parse
  * @param {(value: any) => string} [describe]
  * @returns {Field}
  */
-function field(name, label, { hint = "", ...attributes }, parse, describe = (value) => `“${value}”`) {
-  const id = `field-${name}`;
+function field(name, label, { hint = "", id = `field-${name}`, ...attributes }, parse, describe = (value) => `“${value}”`) {
   const note = h("p", { id: `${id}-note`, class: "hint" }, hint);
   const mark = (/** @type {string} */ error) => {
     setText(note, error || hint);
@@ -66,6 +65,9 @@ function field(name, label, { hint = "", ...attributes }, parse, describe = (val
   const element = h("div", { class: "field", "data-field": name }, h("label", { for: id }, h("bdi", {}, label)), input, note);
   return { name, label, element, read, isChanged, describe };
 }
+
+/** @type {(field: Field) => HTMLInputElement} */
+export const inputOf = ({ element }) => element.getElementsByTagName("input")[0];
 
 /** @type {(name: string, label: string, value?: string, attributes?: Record<string, any>) => Field} */
 export const textField = (name, label, value, { maxBytes = Infinity, ...attributes } = {}) => field(name, label, { value, ...attributes }, (text) => {
@@ -106,7 +108,7 @@ export function shortageField() {
   };
 }
 
-/** @type {(name: string, label: string, options: {value?: number, min?: number, max?: number, required?: boolean, hint?: string}) => Field} */
+/** @type {(name: string, label: string, options: {value?: number, min?: number, max?: number, required?: boolean, hint?: string, id?: string}) => Field} */
 export const unitsField = (name, label, { min = 0, max = Infinity, ...attributes }) =>
   field(name, label, { inputmode: "numeric", ...attributes }, (text) => {
     if (!text && !attributes.required) return null;
@@ -129,13 +131,13 @@ export function choiceField(name, label, choices, missing) {
   return { ...field, read: () => field.read() ?? invalid(missing) };
 }
 
-/** @type {(cost?: number) => Field} */
-export function priceField(cost) {
+/** @type {(cost?: number, attributes?: Record<string, unknown>) => Field} */
+export function priceField(cost, attributes = {}) {
   const { code, decimals } = currency();
   const symbol = money(0).replace(/[\d.\s]/g, "");
   const value = cost === undefined ? "" : decimal(cost, decimals);
   const help = code ? `Enter a price such as ${decimal(1250 * 10 ** Math.max(decimals - 2, 0), decimals)}.` : "Enter a whole number: the shop has no currency.";
-  return field("cost", code ? `Price (${code})` : "Price", { value, inputmode: "decimal", required: true }, (text) => {
+  return field("cost", code ? `Price (${code})` : "Price", { value, inputmode: "decimal", required: true, ...attributes }, (text) => {
     const typed = text.toUpperCase();
     // Canadians type "$" for "CA$".
     const sign = [code, symbol, symbol.replace(/[A-Z]/g, "")].find((one) => typed.startsWith(one) || typed.endsWith(one));

@@ -3,9 +3,9 @@
 import { h } from "../dom.js";
 import { currency, hasShipments } from "../settings.js";
 import { may } from "./access.js";
-import { addItem } from "./item-forms.js";
 import { getItems } from "./item-search.js";
 import { Panel } from "./live.js";
+import { addProduct } from "./product-form/form.js";
 import { getRows } from "./requests.js";
 import { editSettings } from "./settings.js";
 import { actions, badge, button, card, link } from "./widgets.js";
@@ -20,7 +20,7 @@ function stepsCard() {
     step("Choose a name and a currency", "Do this first: prices are not converted when the currency changes.", hasCurrency,
       button("Name and currency", () => editSettings(), hasCurrency ? "" : "primary")),
     step("Add your products", "Bring a spreadsheet or the export of your old shop or till, or type in the first one.", false,
-      link("Import a file", "import"), button("Add product", addItem, hasCurrency ? "primary" : "")),
+      link("Import a file", "import"), button("Add product", addProduct, hasCurrency ? "primary" : "")),
     step("Set up shipping and locations", "Optional: record parcels, and keep stock in more than one place.", hasShipments(), link("Open settings", "settings"))));
 }
 

@@ -1,66 +1,34 @@
-//! Adds, edits and withdraws items.
+//! Edits and withdraws single items.
 
 import { many } from "../dom.js";
-import { hasShipments } from "../settings.js";
-import { productTitle } from "../variants.js";
 import { openForm } from "./dialogs.js";
-import { MAX_BYTES, checkField, futureTimeField, invalid, pairsField, priceField, textField, unitsField, valuesOf } from "./fields.js";
+import { MAX_BYTES, checkField, futureTimeField, invalid, pairsField, priceField, textField, unitsField } from "./fields.js";
+import { getItems } from "./item-search.js";
+import { checkNoTwin } from "./product-form/changes.js";
+import { retitled } from "./product-form/naming.js";
+import { attributeChanges, attributesField, groupField, pick, switchFields } from "./product-form/shared-fields.js";
 import { get } from "./requests.js";
 import { topicField } from "./topics.js";
-import { address } from "./widgets.js";
 
 /** @typedef {import("./types.js").Item} Item */
 /** @typedef {import("./fields.js").Field} Field */
+
+/** Responses leave these out. */
+const DEFAULTS = { tracked: true, on_sale: true, requires_shipping: true };
+const MAX_COMPARED = 10_000;
+export const NO_PRICE = "Not saved yet: this item has no price, so anybody could buy it for nothing. Give it a price, or save again if it is free.";
 
 /** @type {(number: number | string, signal?: AbortSignal) => Promise<Item>} The latest state of an item, with its stock. */
 export async function getItem(number, signal = undefined) {
   const path = `/v1/items/${number}`;
   const [item, stock] = await Promise.all([get(path, { read: "linearizable" }, signal), get(`${path}/stock`, {}, signal)]);
-  return { tracked: true, on_sale: true, requires_shipping: true, ...item, ...stock, quantity: stock.available };
+  return { ...DEFAULTS, ...item, ...stock, quantity: stock.available };
 }
 
-/** @type {(item: Partial<Item>, ...more: Field[]) => Field[]} */
-const itemFields = (item, ...more) => [
-  textField("title", "Title", item.title, { required: true, maxBytes: MAX_BYTES.title }),
-  priceField(item.cost),
-  topicField(item.topic ?? "Other"),
-  textField("sku", "SKU", item.sku, { "data-scanned": true, maxBytes: MAX_BYTES.identifier }),
-  textField("barcode", "Barcode", item.barcode, { "data-scanned": true, maxBytes: MAX_BYTES.identifier }),
-  ...more,
-  checkField("on_sale", "Active", item.on_sale !== false, "If off, it is hidden from the shop."),
-  checkField("tracked", "Track stock", item.tracked !== false, "If off, it never runs out."),
-  ...(hasShipments() ? [checkField("requires_shipping", "Needs shipping", item.requires_shipping !== false, "Turn this off for gift cards and downloads.")] : []),
-  textField("product", "Variant group", item.product, { hint: "Items with the same group, such as “linen-shirt”, are variants of one product.", maxBytes: MAX_BYTES.identifier }),
-  pairsField("options", "Options", "Add option", item.options),
-  pairsField("attributes", "More details", "Add attribute", item.attributes, { description: "Description", image: "Picture address" }),
-];
-
-/** @param {Item} [sibling] a variant to start from */
-export function addItem(sibling) {
-  const action = sibling ? "Add variant" : "Add product";
-  const options = Object.fromEntries(Object.keys(sibling?.options ?? {}).map((name) => [name, ""]));
-  const start = sibling ? { ...sibling, title: productTitle(sibling), sku: undefined, barcode: undefined, options } : {};
-  const fields = itemFields(start, unitsField("quantity", "Units on hand", { value: 0, required: true }));
-  openForm({
-    title: action,
-    fields,
-    submit: action,
-    write: () => {
-      // Until an upgrade is finished, the store refuses even the default.
-      const body = valuesOf(fields.filter((field) => field.name !== "requires_shipping" || !field.read()));
-      for (const [name, value] of Object.entries(body.options ?? {})) if (!value) invalid(`Enter a value for the option “${name}”.`);
-      return { method: "POST", path: "/v1/items", body, done: `Added “${body.title}”.` };
-    },
-    onDone: (item) => location.assign(address(`items/${item.item_number}`)),
-  });
-}
-
-/** @type {(values: Record<string, unknown>, names: string[]) => object} Absent values become `null`. */
-const pick = (values, names) => Object.fromEntries(names.map((name) => [name, Object.hasOwn(values, name) ? values[name] ?? null : null]));
-
-/** @type {(before: Record<string, string>, after: Record<string, string>) => object} The store merges attributes by name. */
-function attributeChanges(before, after) {
-  return pick(after, Object.keys({ ...before, ...after }).filter((name) => before[name] !== after[name]));
+/** @type {(product: string, query: import("./types.js").Query) => Promise<Item[]>} */
+export async function latestVariants(product, query) {
+  const { rows } = await getItems({ ...query, product, read: "linearizable" });
+  return rows.map((item) => ({ ...DEFAULTS, ...item }));
 }
 
 /**
@@ -68,34 +36,41 @@ function attributeChanges(before, after) {
  * after every sale.
  * @param {Item} item
  * @param {{title: string, intro?: string, fields: Field[]}} form
+ * @param {(body: Record<string, any>) => Promise<void>} [review] may add to the edits, or throw `Invalid`
  */
-function openEditor(item, form) {
+function openEditor(item, form, review = undefined) {
   /** @type {Record<string, any>} The values that the user has been shown. */
   const seen = { ...item };
   const edited = () => form.fields.filter((field) => field.isChanged());
   let isWarned = false;
+  /** @type {Record<string, any>} */
+  let body = {};
+  const request = async () => {
+    await review?.(body);
+    body.if_unchanged = pick(seen, Object.keys(body));
+    if ("attributes" in body) {
+      body.attributes = attributeChanges(item.attributes ?? {}, body.attributes ?? {});
+      body.if_unchanged.attributes = pick(seen.attributes ?? {}, Object.keys(body.attributes));
+    }
+    return { method: "PATCH", path: `/v1/items/${item.item_number}`, body, done: `Saved “${body.title ?? item.title}”.` };
+  };
   openForm({
     ...form,
     submit: "Save",
     write: () => {
       if (edited().length === 0) return null;
-      const body = Object.fromEntries(edited().map(({ name, read }) => [name, read()]));
+      body = Object.fromEntries(edited().map(({ name, read }) => [name, read()]));
       if (body.on_sale && (body.cost ?? item.cost) === 0 && !isWarned) {
         isWarned = true;
-        invalid("Not saved yet: this item has no price, so anybody could buy it for nothing. Give it a price, or save again if it is free.");
+        invalid(NO_PRICE);
       }
-      body.if_unchanged = pick(seen, Object.keys(body));
-      if ("attributes" in body) {
-        body.attributes = attributeChanges(item.attributes ?? {}, body.attributes ?? {});
-        body.if_unchanged.attributes = pick(seen.attributes ?? {}, Object.keys(body.attributes));
-      }
-      return { method: "PATCH", path: `/v1/items/${item.item_number}`, body, done: `Saved “${body.title ?? item.title}”.` };
+      return request();
     },
     explain: async ({ code }) => {
       if (code !== "edit-conflict") return undefined;
       /** @type {Record<string, any>} */
       const now = await getItem(item.item_number).catch(() => seen);
-      const conflicts = edited().filter(({ name }) => JSON.stringify(now[name]) !== JSON.stringify(seen[name]));
+      const conflicts = form.fields.filter(({ name }) => name in body && JSON.stringify(now[name]) !== JSON.stringify(seen[name]));
       for (const { name } of conflicts) seen[name] = now[name];
       const values = conflicts.map(({ name, label, describe }) => `${label} is now ${now[name] === undefined ? "empty" : describe(now[name])}. `);
       return `Not saved: this item changed while you were editing. ${values.join("")}Save again to replace that, or cancel to keep it.`;
@@ -103,8 +78,30 @@ function openEditor(item, form) {
   });
 }
 
-/** @param {Item} item */
-export const editItem = (item) => openEditor(item, { title: "Edit item", fields: itemFields(item) });
+/** @type {(item: Item, intro?: string) => void} Gives one variant values of its own. */
+export function editVariant(item, intro = "This changes only this variant.") {
+  const code = { "data-scanned": true, maxBytes: MAX_BYTES.identifier };
+  const fields = [
+    textField("title", "Title", item.title, { required: true, maxBytes: MAX_BYTES.title }),
+    priceField(item.cost),
+    topicField(item.topic),
+    textField("sku", "SKU", item.sku, code),
+    textField("barcode", "Barcode", item.barcode, code),
+    ...switchFields(item),
+    groupField(item.product),
+    pairsField("options", "Options", "Add option", item.options),
+    attributesField(item.attributes),
+  ];
+  openEditor(item, { title: "Edit variant", intro, fields }, async (body) => {
+    if (!("options" in body || "product" in body)) return;
+    const { product, options } = { ...item, ...body };
+    for (const [name, value] of Object.entries(body.options ?? {})) if (!value.trim()) invalid(`Enter a value for the option “${name}”.`);
+    const variants = product ? await latestVariants(product, { attributes: "false", limit: MAX_COMPARED }) : [];
+    checkNoTwin(options, variants.filter((other) => other.item_number !== item.item_number));
+    const title = retitled(item, options ?? {});
+    if (title !== item.title) body.title ??= title;
+  });
+}
 
 /** @type {(item: Item, waiting: number) => void} */
 export const editSale = (item, waiting) => openEditor(item, {

@@ -8,12 +8,13 @@ import { fullTitle, variantName } from "../variants.js";
 import { may } from "./access.js";
 import { historyCard } from "./history.js";
 import { statusOf, stockOf, thumbnail } from "./item-cells.js";
-import { addItem, editItem, editSale, getItem, withdrawItem } from "./item-forms.js";
+import { editSale, editVariant, getItem, withdrawItem } from "./item-forms.js";
 import { getItems, itemSearch } from "./item-search.js";
 import { Filters } from "./lists.js";
 import { Panel, patch } from "./live.js";
 import { loadLocations } from "./locations.js";
 import { waitingOrdersCard } from "./owed.js";
+import { editProduct } from "./product-form/form.js";
 import { get, unlessMissing } from "./requests.js";
 import { saleCard } from "./sale.js";
 import { stockCard } from "./stock.js";
@@ -86,10 +87,11 @@ export function itemPage(page, number) {
   const drawControls = (/** @type {boolean} */ mayEdit) => patch(controls, [
     menu("More actions",
       ...["orders", "holds"].map((path) => may("read") && link(`View ${path}`, path, { item: `#${number}` })),
-      mayEdit && item.product && button("Add variant", () => addItem(item)),
+      mayEdit && item.product && button("Add variant", () => editProduct(item, true)),
+      mayEdit && (item.product || item.options) && button("Edit variant", () => editVariant(item)),
       mayEdit && button("Limited sale", () => editSale(item, list.waiting)),
       mayEdit && button("Withdraw", () => withdrawItem(item), "danger")),
-    mayEdit && button("Edit", () => editItem(item), "primary"),
+    mayEdit && button("Edit", () => editProduct(item), "primary"),
   ]);
   const panel = new Panel(page, async (signal) => {
     const found = await Promise.all([getItem(number, signal), get(`/v1/items/${number}/waiting-list`, {}, signal)]).catch(unlessMissing);

@@ -4,10 +4,10 @@ import { count, h, many } from "../dom.js";
 import { lowStock } from "../settings.js";
 import { may } from "./access.js";
 import { downloadItems } from "./export.js";
-import { addItem } from "./item-forms.js";
 import { itemSearch } from "./item-search.js";
 import { Filters, pagedList } from "./lists.js";
 import { locationFilter } from "./locations.js";
+import { addProduct } from "./product-form/form.js";
 import { productTable } from "./product-table.js";
 import { productReader } from "./products.js";
 import { Problem } from "./requests.js";
@@ -15,7 +15,7 @@ import { Selection } from "./selection.js";
 import { topicFilter } from "./topics.js";
 import { actions, button, link, titleBar } from "./widgets.js";
 
-/** A page can take a request for each product. */
+/** A page can have thousands of variants. */
 const INTERVAL_MS = 5000;
 const VIEWS = [
   { value: "", label: "All products", right: "browse", query: () => ({}) },
@@ -72,10 +72,10 @@ export function itemsPage(page) {
     titleBar(page.title("Products"), actions(
       query.product && link("Show all products", "items"),
       may("read") && button("Export", downloadItems),
-      may("edit") && button("Add product", addItem, "primary"))),
+      may("edit") && button("Add product", addProduct, "primary"))),
     h("div", { class: "card" },
       h("div", { class: "list-tools" },
-        h("div", { class: "filters" },
+        filters.folded(
           filters.select("show", "Show", views.map(({ value, label }) => [value, label])), topicFilter(filters), locationFilter(filters), filters.select("sort", "Sort by", SORTS)),
         may("edit") && selection.buttons),
       list.element,

@@ -2,18 +2,23 @@
 
 use std::sync::Arc;
 
+use cluster_config::Right;
 use serde_json::json;
 use tests::{
     Options,
     receiver::{Reaction, Receiver},
 };
 
-use super::{Admin, DIALOG, ENTER, VIEW, basket};
-use crate::products::picture_server;
+use super::{Admin, DIALOG, ENTER, VIEW, basket, product_form::with_token};
+use crate::{
+    browser::{PHONE, Screen},
+    products::picture_server,
+    rules,
+};
 
 const SHIRT: &str = "tr[data-key='product shirt']";
 
-fn empty_store() -> Options {
+pub(super) fn empty_store() -> Options {
     Options::single().items_csv("item_number,title,topic,cost,quantity\n")
 }
 
@@ -57,8 +62,11 @@ async fn a_product_is_listed_once_with_its_variants_of_all_pages() {
     admin.type_into("[data-key=Variants] [data-key='99'] a", &ENTER.to_string()).await;
     admin.sees("#admin-title", "Shirt - L").await;
     admin.choose_more("Add variant").await;
-    admin.is_refused("Enter a value for the option “Size”").await;
-    admin.type_into("[data-field=options] textarea", "XL").await;
+    admin.until("document.activeElement.name === 'values'").await;
+    admin.type_into("[name=values]", &format!("XL{ENTER}")).await;
+    // The variants differ in price, so the form does not guess one.
+    admin.is_refused("Enter a price").await;
+    admin.type_into("[data-variant=XL] [name=variant_cost]", "30").await;
     admin.save().await;
     admin.sees("[data-key=Variants]", "XL Sold out €30.00 0").await;
     admin.has_no_errors().await;
@@ -89,5 +97,91 @@ async fn an_empty_store_gets_a_product_with_a_hebrew_title_and_a_dead_picture() 
     admin.until("document.querySelector('.thumbnail:not(:has(img)) .icon')").await;
     admin.visit("", "No sales in this period").await;
     assert!(!admin.text(VIEW).await.contains("Set up your shop"));
+    admin.has_no_errors().await;
+}
+
+/// Opens a list, and returns the status and address of each request for items until its rows appear. `refuse` is a JavaScript
+/// function that may give a request the status and the type of a problem.
+async fn requests_of(admin: &Admin, address: &str, refuse: &str) -> Vec<String> {
+    admin.visit("settings", "Low stock").await;
+    let script = format!(
+        "window.realFetch ??= fetch;
+         const [log, refuse] = [[], {refuse}];
+         window.shown = null;
+         window.fetch = async (url, options) => {{
+           const [status, type] = refuse(url) || [];
+           const response = status ? Response.json({{type: `/problems/${{type}}`}}, {{status}}) : await realFetch(url, options);
+           if (url.startsWith('/v1/items')) log.push(`${{response.status}} ${{url}}`);
+           return response;
+         }};
+         new MutationObserver((_, observer) => {{
+           if (!document.querySelector('.disclosure')) return;
+           observer.disconnect();
+           window.shown = [...log];
+         }}).observe(document.body, {{childList: true, subtree: true}});
+         location.hash = '#admin/{address}';"
+    );
+    admin.script(&script).await;
+    admin.until("window.shown").await;
+    serde_json::from_value(admin.value("window.shown").await).unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn sixty_products_load_with_a_few_requests_and_fit_on_a_phone() {
+    let Some(admin) = with_token("admin-product-requests", &[Right::Read, Right::Edit], 20).await else { return };
+    // The variants of a product lie far apart, and the first of each is sold out.
+    let variant = |n: usize| {
+        let (product, size) = (n % 60, ["S", "M", "L"][n / 60]);
+        json!({"item_number": n + 1, "title": format!("Shirt {product} - {size}"), "cost": 1000, "quantity": n / 60 * 9,
+               "product": format!("shirt-{product}"), "options": {"Size": size}})
+    };
+    admin.post("/v1/items:batch", json!({"items": (0..180).map(variant).collect::<Vec<_>>()})).await;
+    let answered = |log: &[String]| log.iter().filter(|line| line.starts_with("200")).count();
+
+    for (address, most) in [("items", 5), ("items?sort=title", 7), ("items?q=shirt", 10), ("items?show=out", 6)] {
+        let log = requests_of(&admin, address, "() => null").await;
+        assert!(answered(&log) <= most, "{address}: {log:#?}");
+        admin
+            .sees(VIEW, if address.ends_with("out") { "50 of 60 items" } else { "50 products · 150 of 180 items" })
+            .await;
+    }
+    let once =
+        "(url) => url.includes('product=') && !window.wasRefused && (window.wasRefused = [429, 'rate-exceeded'])";
+    let log = requests_of(&admin, "items", once).await;
+    assert!(log.iter().any(|line| line.starts_with("429")) && answered(&log) <= 5, "{log:#?}");
+    // During an upgrade each product takes a request, which may exceed the rate. None is answered twice.
+    let old = "(url) => url.split('product=').length > 2 && [409, 'upgrade-required']";
+    let log = requests_of(&admin, "items", old).await;
+    assert_eq!(answered(&log), 54, "{log:#?}");
+    admin.sees(VIEW, "50 products · 150 of 180 items").await;
+
+    admin.script("window.fetch = realFetch").await;
+    admin.set_screen(Screen { width: 375, ..PHONE }).await;
+    admin.visit("items?topic=Other", "Filters 1").await;
+    let whole_rows = "[...document.querySelectorAll('.admin tbody tr')]
+        .filter((row) => row.getBoundingClientRect().bottom + scrollY <= document.querySelector('.views').getBoundingClientRect().top).length";
+    let rows = admin.value(whole_rows).await;
+    admin.picture("admin-filters-folded.png", false).await;
+    assert!(rows.as_u64() >= Some(4), "{rows} products are on the first screen");
+    assert_eq!(admin.value("document.querySelector('[name=show]').checkVisibility()").await, false);
+    admin.type_into(".fold > button", &ENTER.to_string()).await;
+    admin.select("show", "out").await;
+    admin.sees(VIEW, "Filters 2").await;
+    admin.sees(VIEW, "50 of 60 items").await;
+    admin.picture("admin-filters-open.png", false).await;
+    rules::are_kept(&admin, "the unfolded filters").await;
+
+    // The shop asks whether sold-out items are only held.
+    admin.go(&format!("{}/#shop", admin.cluster.front())).await;
+    admin.script("performance.clearResourceTimings()").await;
+    admin
+        .post(
+            "/v1/stock:batch",
+            json!({"counts": (61..=180).map(|n| json!({"item_number": n, "on_hand": 0})).collect::<Vec<_>>()}),
+        )
+        .await;
+    admin.until_text(".row", "Sold out").await;
+    let single = "performance.getEntriesByType('resource').filter(({name}) => name.endsWith('/stock')).length";
+    assert_eq!(admin.value(single).await, 0);
     admin.has_no_errors().await;
 }

@@ -1,0 +1,80 @@
+//! Turns the form into what each variant gets, and refuses equal variants and repeated SKUs.
+
+import { variantName } from "../../variants.js";
+import { MAX_BYTES, bytesOf, invalid, tooLong } from "../fields.js";
+import { nameOf, optionsOf } from "./draft.js";
+import { retitled, signature, variantTitle } from "./naming.js";
+
+/** @typedef {import("../types.js").Item} Item */
+/** @typedef {import("./draft.js").Row} Row */
+/** @typedef {{row: Row, values: Record<string, any>}} Change All values of a new variant, or those that change for a stored one. */
+
+/** @type {(a: unknown, b: unknown) => boolean} */
+export const isSame = (a, b) => JSON.stringify(a ?? null) === JSON.stringify(b ?? null);
+
+/** @type {(values: Record<string, any>, stored: Record<string, any>) => Record<string, any>} */
+const differing = (values, stored) => Object.fromEntries(Object.entries(values).filter(([name, value]) => !isSame(value, stored[name])));
+
+/**
+ * Throws `Invalid`.
+ * @param {Row[]} rows
+ * @param {{title: string, shared: import("./shared-fields.js").SharedFields, table: import("./variant-table.js").VariantTable}} form
+ * @param {Record<string, any>} more further edits of all stored variants
+ * @returns {Change[]} one for each row
+ */
+export function readChanges(rows, { title, shared, table }, more) {
+  const own = rows.map((row) => table.read(row));
+  const [{ attributes, ...edits }, inherited] = [shared.edits(), shared.forNewVariant()];
+  return rows.map((row, index) => {
+    const { item } = row;
+    const options = optionsOf(row);
+    /** @type {Record<string, any>} */
+    const wanted = { ...own[index], options: row.choice.size ? options : null };
+    if (!item) {
+      // Defaults are left out: until an upgrade is finished, the store refuses even that of `requires_shipping`.
+      const values = Object.entries({ title: variantTitle(title, options), ...inherited, ...wanted }).filter(([, value]) => value !== null && value !== true);
+      return withinLimits({ row, values: Object.fromEntries(values) });
+    }
+    const values = differing({ title: retitled(item, options, { from: shared.storedTitle, to: title }), ...edits, ...more, ...wanted }, item);
+    const newAttributes = differing(attributes, item.attributes ?? {});
+    return withinLimits({ row, values: Object.keys(newAttributes).length ? { ...values, attributes: newAttributes } : values });
+  });
+}
+
+/** @type {(change: Change) => Change} */
+function withinLimits(change) {
+  const { title = "", options } = change.values;
+  const excess = { title: bytesOf(title) - MAX_BYTES.title, "text of the options": bytesOf(Object.entries(options ?? {}).flat().join("")) - MAX_BYTES.options };
+  for (const [what, bytes] of Object.entries(excess)) if (bytes > 0) invalid(tooLong(`The ${what} of “${nameOf(change.row).slice(0, 40)}”`, bytes));
+  return change;
+}
+
+/**
+ * Two changes that give the same key. Stored variants may repeat each other for as long as the form leaves that field alone.
+ * @type {(changes: Change[], field: "options" | "sku", keyOf: (value: any) => string) => Change[] | undefined}
+ */
+function repeated(changes, field, keyOf) {
+  const isSet = (/** @type {Change} */ { values }) => field in values;
+  const keys = changes.map((change) => keyOf(isSet(change) ? change.values[field] : change.row.item?.[field]));
+  for (const [index, change] of changes.entries()) {
+    const other = isSet(change) && keys[index] ? changes.find((_, at) => at !== index && keys[at] === keys[index]) : undefined;
+    if (other) return [change, other];
+  }
+  return undefined;
+}
+
+/** @type {(changes: Change[], table: import("./variant-table.js").VariantTable) => void} Throws `Invalid`. */
+export function checkDistinct(changes, table) {
+  const [equal] = repeated(changes, "options", signature) ?? [];
+  if (equal) invalid(`Two variants would be “${nameOf(equal.row)}”. Give them different values, with “Edit variant” on the page of one of them.`);
+  const [first, second] = repeated(changes, "sku", (sku) => sku?.trim().toLowerCase() ?? "") ?? [];
+  if (!first) return;
+  table.focusSku("sku" in second.values ? second.row : first.row);
+  invalid(`“${nameOf(first.row)}” and “${nameOf(second.row)}” have the same SKU, “${first.values.sku}”. Give each variant its own, or none.`);
+}
+
+/** @type {(options: Record<string, string> | null | undefined, others: Item[]) => void} Throws `Invalid` if one of `others` is the same variant. */
+export function checkNoTwin(options, others) {
+  const twin = options && others.find((item) => signature(item.options) === signature(options));
+  if (twin) invalid(`Not saved: this product has the variant “${variantName(twin)}” already, as item #${twin.item_number}. Case and spaces make no difference.`);
+}

@@ -1,0 +1,115 @@
+//! The form that adds or edits a product with all its variants.
+
+import { count, h, setText } from "../../dom.js";
+import { may } from "../access.js";
+import { openForm } from "../dialogs.js";
+import { inputOf, invalid } from "../fields.js";
+import { NO_PRICE, editVariant, getItem, latestVariants } from "../item-forms.js";
+import { Problem, unlessMissing } from "../requests.js";
+import { address, toast } from "../widgets.js";
+import { checkDistinct, readChanges } from "./changes.js";
+import { Draft, MAX_VARIANTS, nameOf } from "./draft.js";
+import { OptionEditor } from "./option-editor.js";
+import { Saving } from "./saving.js";
+import { SharedFields, groupField } from "./shared-fields.js";
+import { VariantTable } from "./variant-table.js";
+
+/** @typedef {import("../types.js").Item} Item */
+
+const TOO_MANY = `This product has more than ${count(MAX_VARIANTS)} variants, which is the limit of the product form.`;
+
+export const addProduct = () => openProductForm([], null);
+
+/** @type {(item: Item) => Promise<Item[]>} The latest state of an item's product. */
+async function readProduct({ product, item_number }) {
+  const items = product ? await latestVariants(product, { limit: MAX_VARIANTS + 1 }) : [];
+  if (items.some((item) => item.item_number === item_number)) return items;
+  // A hidden item can be read by its number with any token.
+  const item = await getItem(item_number).catch(unlessMissing);
+  return item && (!product || item.product === product) ? [...items, item] : items;
+}
+
+/**
+ * @param {Item} item any of its variants
+ * @param {boolean} [isForNewVariant]
+ */
+export async function editProduct(item, isForNewVariant = false) {
+  const { hash } = location;
+  try {
+    const items = item.product ? await readProduct(item) : [item];
+    // A slow response must not open the form over another page, or replace one that is being filled in.
+    if (location.hash !== hash || document.querySelector("#admin-dialog")) return;
+    if (items.length === 0) toast("This item has been withdrawn or moved.");
+    else if (items.length <= MAX_VARIANTS) openProductForm(items, item, isForNewVariant);
+    else if (isForNewVariant) toast(`${TOO_MANY} Add more with an import.`);
+    else editVariant(item, `${TOO_MANY} This changes one of them. To change many, select them under Products.`);
+  } catch (error) {
+    if (!(error instanceof Problem)) throw error;
+    toast(error.message);
+  }
+}
+
+/** @type {(problem: Problem, saving: Saving, table: VariantTable) => string | undefined} */
+function explain({ code, facts }, { sent }, table) {
+  const { row, values } = sent[facts.index ?? facts.items?.[0]?.index ?? 0] ?? {};
+  if (row?.choice.size && (code === "sku-taken" || (code === "number-taken" && facts.sku))) {
+    table.focusSku(row);
+    const owner = facts.item_number ?? facts.items[0].item_number;
+    return `Not saved: item #${owner} already has the SKU “${values.sku}” that you gave “${nameOf(row)}”. Choose another, or remove it there first.`;
+  }
+  return ["edit-conflict", "number-taken"].includes(code) ? "Not saved: this product has just changed. Save again to see how." : undefined;
+}
+
+/** @type {(dialog: HTMLDialogElement, draft: Draft) => void} One slip of a finger must not discard a whole table. */
+function confirmEscape(dialog, draft) {
+  let hasNews = false;
+  dialog.addEventListener("input", () => (hasNews = true));
+  dialog.addEventListener("cancel", (event) => {
+    if (!hasNews || !draft.hasVariants) return;
+    hasNews = false;
+    event.preventDefault();
+    setText(dialog.querySelector(".refusal"), "Your changes are not saved. Press Escape again to discard them.");
+  });
+}
+
+/** @type {(items: Item[], opened: Item | null, isForNewVariant?: boolean) => void} `opened`: the item whose page is open */
+function openProductForm(items, opened, isForNewVariant = false) {
+  const isOpened = (/** @type {Item} */ item) => item.item_number === opened?.item_number;
+  const draft = new Draft(items);
+  const shared = new SharedFields([...items.filter(isOpened), ...items.filter((item) => !isOpened(item))]);
+  const table = new VariantTable(draft, shared.price, shared.storedTitle);
+  const group = opened && !draft.hasVariants ? groupField(opened.product) : null;
+  const options = new OptionEditor(draft, () => {
+    table.draw();
+    if (group) group.element.hidden = draft.hasVariants;
+  });
+  const saving = new Saving(items, async () => (opened ? readProduct(opened) : []));
+  let isWarned = false;
+
+  const write = () => {
+    const title = opened && !shared.title.isChanged() ? shared.storedTitle : shared.title.read();
+    if (inputOf(shared.price).value.trim() && shared.price.isChanged()) shared.price.read();
+    options.check();
+    table.check();
+    const changes = readChanges(draft.included, { title, shared, table }, group?.isChanged() && !draft.hasVariants ? { product: group.read() } : {});
+    checkDistinct(changes, table);
+    if (changes.every(({ values }) => Object.keys(values).length === 0)) return null;
+    if (!isWarned && changes.some(({ row, values }) => values.on_sale && (values.cost ?? row.item?.cost) === 0)) {
+      isWarned = true;
+      invalid(draft.hasVariants ? NO_PRICE.replace("this item", "a variant") : NO_PRICE);
+    }
+    return saving.write(changes, title);
+  };
+  const dialog = openForm({
+    title: opened ? "Edit product" : "Add product",
+    intro: opened?.product && !may("read") ? "Your token lacks the right “read”, so other hidden variants are neither shown nor changed." : undefined,
+    fields: [shared.title, shared.price, shared.topic, options, table, { element: h("div", { class: "switch-row" }, shared.switches.map(({ element }) => element)) }, shared.attributes, ...(group ? [group] : [])],
+    submit: opened ? "Save" : "Add product",
+    write,
+    explain: (problem) => explain(problem, saving, table),
+    onDone: ({ item_number }) => opened || location.assign(item_number ? address(`items/${item_number}`) : address("items", { product: saving.handle })),
+  });
+  dialog.classList.add("product-form");
+  confirmEscape(dialog, draft);
+  if (isForNewVariant) options.focus();
+}

@@ -1,0 +1,145 @@
+//! The controls for the names and values of a product's options.
+
+import { count, h, setText } from "../../dom.js";
+import { invalid } from "../fields.js";
+import { isolateQuoted } from "../format.js";
+import { button } from "../widgets.js";
+import { MAX_VARIANTS } from "./draft.js";
+import { loose } from "./naming.js";
+
+/** @typedef {import("./draft.js").Draft} Draft */
+/** @typedef {import("./draft.js").Option} Option */
+/** @typedef {import("./draft.js").Value} Value */
+
+const NEXT_VALUE = "Add a value";
+const EXAMPLES = [["Size", "S, M, L"], ["Colour", "Red, Blue"], ["Material", "Linen, Cotton"]];
+
+/** @type {(text: string) => string[]} A single comma between digits is a decimal comma, as in "1,5 l". */
+const valuesIn = (text) => text.split(/(?<![\d,])\s*,|,(?!\d)|(?<=\d,\d+),|,(?=\d+,\d)/).map((one) => one.trim()).filter(Boolean);
+
+/** @type {(name: string, text: string) => string} */
+const repeatedValue = (name, text) => `“${name || "This option"}” has the value “${text}” already. Case and spaces make no difference.`;
+
+export class OptionEditor {
+  #draft;
+  #onChange;
+  #add = button("Add option", () => this.#addOption());
+  /** @type {Map<Option, {commit: () => string, entry: HTMLElement, name: HTMLElement}>} */
+  #controls = new Map();
+  /** @type {Set<Option | Value>} What an import has left unclear is refused only if it was edited. */
+  #edited = new Set();
+  /** @type {HTMLElement} */
+  element;
+
+  /**
+   * @param {Draft} draft
+   * @param {() => void} onChange
+   */
+  constructor(draft, onChange) {
+    this.#draft = draft;
+    this.#onChange = onChange;
+    this.element = h("fieldset", { class: "options" }, h("legend", {}, "Options"),
+      h("p", { class: "hint" }, `Such as size or colour. Each combination of values is a variant, up to ${count(MAX_VARIANTS)}.`),
+      draft.options.map((option) => this.#optionRow(option)), this.#add);
+  }
+
+  /** Goes to where the next variant is added. */
+  focus() {
+    ([...this.#controls.values()][0]?.entry ?? this.#add).focus();
+  }
+
+  /** Takes the values that are still being typed. Throws `Invalid` unless the options can be saved. */
+  check() {
+    /** @type {(control: HTMLElement, message: string) => never} */
+    const refuse = (control, message) => {
+      control.focus();
+      return invalid(message);
+    };
+    for (const [option, { commit, entry, name }] of this.#controls) {
+      const error = commit();
+      if (error) refuse(entry, error);
+      if (!option.name && option.values.length === 0) continue;
+      if (!option.name) refuse(name, "Enter a name for each option, such as “Size”.");
+      if (option.values.length === 0 || option.values.some((value) => !value.text && this.#edited.has(value))) refuse(entry, `Enter a value for the option “${option.name}”.`);
+      if (this.#edited.has(option) && this.#draft.options.some((other) => other !== option && loose(other.name) === loose(option.name))) {
+        refuse(name, `Two options are named “${option.name}”. Rename or remove one.`);
+      }
+      const twin = option.values.find((value) => this.#edited.has(value) && option.values.some((other) => other !== value && loose(other.text) === loose(value.text)));
+      if (twin) refuse(entry, repeatedValue(option.name, twin.text));
+    }
+  }
+
+  #changed() {
+    this.#draft.update();
+    this.#onChange();
+  }
+
+  #addOption() {
+    const option = { name: "", values: [] };
+    this.#draft.options.push(option);
+    this.#add.before(this.#optionRow(option));
+    this.#controls.get(option)?.name.focus();
+  }
+
+  /** @type {(option: Option, value: Value, entry: HTMLElement) => HTMLElement} A stored value cannot be removed: its variants would have to be withdrawn. */
+  #chip(option, value, entry) {
+    const oninput = () => {
+      value.text = input.value.trim();
+      this.#edited.add(value);
+      remove?.setAttribute("aria-label", `Remove ${value.text}`);
+      this.#changed();
+    };
+    const onclick = () => {
+      option.values.splice(option.values.indexOf(value), 1);
+      chip.remove();
+      entry.focus();
+      this.#changed();
+    };
+    const input = h("input", { value: value.text, size: Math.max(value.text.length, 2), dir: "auto", autocomplete: "off", "aria-label": "Value", "data-scanned": true, oninput });
+    const remove = value.isStored ? null : h("button", { type: "button", "aria-label": `Remove ${value.text}`, onclick }, "×");
+    const chip = h("span", { class: "chip" }, input, remove);
+    return chip;
+  }
+
+  /** @type {(option: Option) => HTMLElement} */
+  #optionRow(option) {
+    const [exampleName, exampleValues] = EXAMPLES[this.#controls.size % EXAMPLES.length];
+    const note = h("p", { class: "hint", role: "status" });
+    const commit = () => {
+      const repeated = [];
+      const { length } = option.values;
+      for (const text of valuesIn(entry.value)) {
+        if (option.values.some((value) => loose(value.text) === loose(text))) repeated.push(text);
+        else entry.before(this.#chip(option, option.values[option.values.push({ text }) - 1], entry));
+      }
+      entry.value = repeated.join(", ");
+      if (option.values.length > 0) entry.placeholder = NEXT_VALUE;
+      const error = repeated.length ? repeatedValue(option.name, repeated[0]) : "";
+      setText(note, isolateQuoted(error));
+      if (option.values.length > length) this.#changed();
+      return error;
+    };
+    const rename = () => {
+      option.name = name.value.trim();
+      this.#edited.add(option);
+    };
+    const remove = () => {
+      this.#draft.options.splice(this.#draft.options.indexOf(option), 1);
+      this.#controls.delete(option);
+      row.remove();
+      this.#add.focus();
+      this.#changed();
+    };
+    const onEnter = (/** @type {() => unknown} */ action) => (/** @type {KeyboardEvent} */ event) => event.key === "Enter" && !event.isComposing && action();
+    const common = { dir: "auto", autocomplete: "off", "data-scanned": true };
+    const name = h("input", { ...common, name: "option", value: option.name, placeholder: exampleName, "aria-label": "Option name", oninput: rename, onkeydown: onEnter(() => entry.focus()) });
+    /** @type {HTMLInputElement} */
+    const entry = h("input", { ...common, name: "values", placeholder: option.isStored ? NEXT_VALUE : exampleValues, "aria-label": "Add values, separated by commas", onblur: commit, onkeydown: onEnter(commit) });
+    // Without an option of several values, the stored variants could become equal.
+    const isNeeded = option.isStored && option.values.length > 1;
+    const row = h("div", { class: "option", role: "group", "aria-label": option.name || "New option" },
+      name, h("div", { class: "values" }, option.values.map((value) => this.#chip(option, value, entry)), entry), !isNeeded && button("Remove option", remove), note);
+    this.#controls.set(option, { commit, entry, name });
+    return row;
+  }
+}

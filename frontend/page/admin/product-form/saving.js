@@ -1,0 +1,126 @@
+//! Makes the one request that saves a product, after comparing it with what the store has now.
+//!
+//! A change of one item names the values that it replaces, so the store itself refuses to overwrite another. A batch cannot
+//! do that. For it, the comparison just before is the only check.
+
+import { newKey } from "../../api.js";
+import { many } from "../../dom.js";
+import { currency, money } from "../../settings.js";
+import { variantName } from "../../variants.js";
+import { may } from "../access.js";
+import { invalid } from "../fields.js";
+import { checkNoTwin, isSame } from "./changes.js";
+import { nameOf } from "./draft.js";
+import { freeHandle } from "./naming.js";
+import { pick } from "./shared-fields.js";
+
+/** @typedef {import("../types.js").Item} Item */
+/** @typedef {import("../writes.js").Write} Write */
+/** @typedef {import("./changes.js").Change} Change */
+
+const MAX_REMARKS = 3;
+/** @type {Record<string, string>} */
+const LABELS = {
+  title: "Title", topic: "Category", sku: "SKU", barcode: "Barcode", options: "Options", product: "Variant group",
+  on_sale: "Active", tracked: "Track stock", requires_shipping: "Needs shipping",
+};
+
+/** @type {(name: string, value: any) => string} */
+function nowIs(name, value) {
+  if (name === "cost") return `Price${currency().code ? ` (${currency().code})` : ""} is now ${money(value)}.`;
+  const label = Object.hasOwn(LABELS, name) ? LABELS[name] : name;
+  if (typeof value === "boolean") return `${label} is now ${value ? "on" : "off"}.`;
+  const text = typeof value === "object" ? Object.entries(value).map((pair) => pair.join(": ")).join(", ") : value;
+  return `${label} is now ${text ? `“${text.length > 80 ? `${text.slice(0, 80)}…` : text}”` : "empty"}.`;
+}
+
+/** @type {(wanted: Record<string, any>, seen?: Record<string, any>, now?: Record<string, any>) => string[]} Where somebody else has put a third value. */
+const overwritten = (wanted, seen = {}, now = {}) => Object.keys(wanted).filter((name) => !isSame(now[name], seen[name]) && !isSame(now[name], wanted[name]));
+
+export class Saving {
+  /** @type {Map<number, Item>} The variants as the user knows them: from the opening of the form, or from a refusal since. */
+  #seen;
+  #readAgain;
+  /** @type {Change[]} The rows of the last request. */
+  sent = [];
+  /** @type {string | undefined} */
+  handle;
+
+  /**
+   * @param {Item[]} items
+   * @param {() => Promise<Item[]>} readAgain
+   */
+  constructor(items, readAgain) {
+    this.#seen = new Map(items.map((item) => [item.item_number, item]));
+    this.#readAgain = readAgain;
+    this.handle = items[0]?.product;
+  }
+
+  /**
+   * Throws `Invalid` once for each change by somebody else that is in the way.
+   * @param {Change[]} changes one for each variant
+   * @param {string} title that of the product
+   * @returns {Promise<Write>}
+   */
+  async write(changes, title) {
+    const stored = changes.find(({ row }) => row.item)?.row.item;
+    if (stored) await this.#compare(changes);
+    const needsHandle = !stored?.product && (changes.length > 1 || (!stored && changes[0].row.choice.size > 0));
+    if (needsHandle && stored && this.#seen.get(stored.item_number)?.product) invalid("Not saved: somebody has just made this item a variant of a product. Close this form, and open it again.");
+    if (needsHandle) this.handle = await freeHandle(title);
+    const present = changes.filter(({ row }) => !row.item || this.#seen.has(row.item.item_number));
+    const grouped = present.map(({ row, values }) => ({ row, values: this.handle && (needsHandle || !row.item) ? { ...values, product: this.handle } : values }));
+    this.sent = grouped.filter(({ values }) => Object.keys(values).length > 0);
+    if (this.sent.length === 0) invalid("Nothing is left to save: what you changed is no longer part of this product.");
+    const added = this.sent.filter(({ row }) => !row.item).length;
+    const done = stored ? `Saved “${title}”${added ? ` with ${many(added, "new variant")}` : ""}.` : `Added “${title}”${added > 1 ? ` with ${many(added, "variant")}` : ""}.`;
+    return { ...(this.sent.length === 1 ? this.#single(this.sent[0]) : batch(this.sent)), done };
+  }
+
+  /** @type {(change: Change) => Omit<Write, "done">} */
+  #single({ row: { item }, values }) {
+    if (!item) return { method: "POST", path: "/v1/items", body: values };
+    const seen = this.#seen.get(item.item_number) ?? item;
+    const if_unchanged = pick(seen, Object.keys(values));
+    if (values.attributes) if_unchanged.attributes = pick(seen.attributes ?? {}, Object.keys(values.attributes));
+    return { method: "PATCH", path: `/v1/items/${item.item_number}`, body: { ...values, if_unchanged } };
+  }
+
+  /** @type {(changes: Change[]) => Promise<void>} */
+  async #compare(changes) {
+    const latest = await this.#readAgain();
+    const now = new Map(latest.map((item) => [item.item_number, item]));
+    const renamed = new Set(changes.filter(({ values }) => "options" in values).map(({ row }) => row.item?.item_number));
+    changes.forEach(({ values }) => checkNoTwin(values.options, latest.filter((item) => !renamed.has(item.item_number))));
+    const remarks = [
+      ...changes.flatMap((change) => this.#conflicts(change, now, changes.length > 1)),
+      ...latest.filter((item) => !this.#seen.has(item.item_number)).map((item) => `The variant “${variantName(item)}” is new, and will not get your changes.`),
+    ];
+    this.#seen = now;
+    if (remarks.length === 0) return;
+    const more = remarks.length > MAX_REMARKS ? ` And ${many(remarks.length - MAX_REMARKS, "more change")}.` : "";
+    invalid(`Not saved: this product changed while you were editing. ${remarks.slice(0, MAX_REMARKS).join(" ")}${more} Save again to use your values, or cancel to keep these.`);
+  }
+
+  /** @type {(change: Change, now: Map<number, Item>, isNamed: boolean) => string[]} */
+  #conflicts({ row, values }, now, isNamed) {
+    const seen = row.item && this.#seen.get(row.item.item_number);
+    if (!seen || Object.keys(values).length === 0) return [];
+    /** @type {Record<string, any> | undefined} */
+    const item = now.get(seen.item_number);
+    if (!item) return [`“${nameOf(row)}” has been withdrawn${may("read") ? "" : ", hidden"} or moved, and will not be saved.`];
+    const { attributes = {}, ...fields } = values;
+    return [
+      ...overwritten(fields, seen, item).map((name) => nowIs(name, item[name])),
+      ...overwritten(attributes, seen.attributes, item.attributes).map((name) => nowIs(`“${name}”`, item.attributes?.[name])),
+    ].map((remark) => (isNamed ? `“${nameOf(row)}”: ${remark}` : remark));
+  }
+}
+
+/** @type {(changes: Change[]) => Omit<Write, "done">} */
+function batch(changes) {
+  const isUpdate = changes.some(({ row }) => row.item);
+  // Each row needs a key. In an update, a SKU as the key would take over another item that has it.
+  const keyOf = (/** @type {Change} */ { row, values }) => (row.item ? { item_number: row.item.item_number } : (isUpdate || !values.sku) && { source_id: `admin:${newKey()}` });
+  return { method: "POST", path: "/v1/items:batch", body: { existing: isUpdate ? "update" : "refuse", items: changes.map((change) => ({ ...keyOf(change), ...change.values })) } };
+}

@@ -1,0 +1,98 @@
+//! The fields that all variants of a product share. One in which they differ starts empty, and changes nothing until it is filled in.
+
+import { many } from "../../dom.js";
+import { hasShipments } from "../../settings.js";
+import { productTitle } from "../../variants.js";
+import { MAX_BYTES, checkField, inputOf, pairsField, priceField, textField } from "../fields.js";
+import { topicField } from "../topics.js";
+
+/** @typedef {import("../types.js").Item} Item */
+/** @typedef {import("../fields.js").Field} Field */
+
+const VARIES = "Differs between variants";
+const KNOWN_ATTRIBUTES = { description: "Description", image: "Picture address", vendor: "Vendor" };
+
+/** @type {(item: Partial<Item>) => Field[]} */
+export const switchFields = (item) => [
+  checkField("on_sale", "Active", item.on_sale !== false, "If off, it is hidden from the shop."),
+  checkField("tracked", "Track stock", item.tracked !== false, "If off, it never runs out."),
+  ...(hasShipments() ? [checkField("requires_shipping", "Needs shipping", item.requires_shipping !== false, "Turn this off for gift cards and downloads.")] : []),
+];
+
+/** @type {(attributes?: Record<string, string>) => Field} */
+export const attributesField = (attributes) => pairsField("attributes", "More details", "Add attribute", attributes, KNOWN_ATTRIBUTES);
+
+/** @type {(product?: string) => Field} */
+export const groupField = (product) =>
+  textField("product", "Variant group", product, { hint: "Items with the same group, such as “linen-shirt”, are variants of one product.", maxBytes: MAX_BYTES.identifier });
+
+/** @type {(values: Record<string, any>, names: string[]) => Record<string, any>} Absent values become `null`. */
+export const pick = (values, names) => Object.fromEntries(names.map((name) => [name, Object.hasOwn(values, name) ? values[name] ?? null : null]));
+
+/** @type {(before: Record<string, string>, after: Record<string, string>) => Record<string, string | null>} The store merges attributes by name. */
+export function attributeChanges(before, after) {
+  return pick(after, Object.keys({ ...before, ...after }).filter((name) => before[name] !== after[name]));
+}
+
+/** @type {(items: Item[]) => string} The one that most variants have. Among equals, that of the first. */
+function commonTitle(items) {
+  const titles = items.map(productTitle);
+  const uses = titles.map((title) => titles.filter((other) => other === title).length);
+  return titles[uses.indexOf(Math.max(...uses))] ?? "";
+}
+
+/** @type {(field: Field) => Field} A box for a setting in which the variants differ. */
+function undecided(field) {
+  const input = inputOf(field);
+  // The first click ticks it.
+  Object.assign(input, { indeterminate: true, checked: false });
+  const remark = new Text(" (some variants)");
+  field.element.querySelector("label")?.append(remark);
+  input.addEventListener("change", () => remark.remove());
+  return { ...field, isChanged: () => !input.indeterminate };
+}
+
+export class SharedFields {
+  /** @type {Record<string, any>} What all stored variants have in common. */
+  #common;
+  #template;
+
+  /** @param {Item[]} items with the one whose page is open first */
+  constructor(items) {
+    /** @type {Record<string, any>[]} */
+    const all = items;
+    /** @type {Record<string, any>} */
+    const first = items[0] ?? { topic: "Other" };
+    const varies = (/** @type {string} */ name) => all.some((item) => item[name] !== first[name]);
+    const attributeVaries = (/** @type {string} */ name) => items.some((item) => item.attributes?.[name] !== first.attributes?.[name]);
+    const attributes = Object.fromEntries(Object.entries(first.attributes ?? {}).filter(([name]) => !attributeVaries(name)));
+    this.#common = { ...Object.fromEntries(Object.entries(first).filter(([name]) => !varies(name))), attributes };
+    this.#template = first;
+
+    this.storedTitle = commonTitle(items);
+    const others = items.filter((item) => productTitle(item) !== this.storedTitle).length;
+    const hint = others ? `A new title does not apply to ${many(others, "variant")} whose title differs.` : "";
+    this.title = textField("title", "Title", this.storedTitle, { required: true, maxBytes: MAX_BYTES.title, hint });
+    this.price = priceField(this.#common.cost, { placeholder: varies("cost") && VARIES });
+    this.topic = topicField(this.#common.topic);
+    if (varies("topic")) Object.assign(inputOf(this.topic), { placeholder: VARIES, required: false });
+    this.switches = switchFields(this.#common).map((field) => (varies(field.name) ? undecided(field) : field));
+    this.attributes = attributesField(attributes);
+    for (const name of Object.keys(KNOWN_ATTRIBUTES).filter(attributeVaries)) this.attributes.element.querySelector(`[name=${name}]`)?.setAttribute("placeholder", VARIES);
+  }
+
+  /** @returns {Record<string, any>} the values that were edited, without the title and the price. Throws `Invalid` */
+  edits() {
+    const edited = [this.topic, ...this.switches].filter((field) => field.isChanged());
+    const attributes = this.attributes.isChanged() ? attributeChanges(this.#common.attributes, this.attributes.read() ?? {}) : {};
+    return { ...Object.fromEntries(edited.map(({ name, read }) => [name, read()])), attributes };
+  }
+
+  /** @returns {Record<string, any>} what a new variant gets. That includes a limited sale, or it could be bought before the others */
+  forNewVariant() {
+    const { attributes: changes, ...edits } = this.edits();
+    const attributes = Object.entries({ ...this.#common.attributes, ...changes }).filter(([, value]) => value !== null);
+    const inherited = pick(this.#common, ["on_sale", "tracked", "requires_shipping", "opens_at", "per_customer"]);
+    return { topic: this.#template.topic, ...inherited, ...edits, attributes: attributes.length ? Object.fromEntries(attributes) : null };
+  }
+}
