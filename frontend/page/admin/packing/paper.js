@@ -10,7 +10,7 @@ import { actions, blank, button, titleBar } from "../widgets.js";
 /** @type {(line: import("../../variants.js").Named) => Child[]} The title, and below it the options. */
 export const itemCell = (line) => [
   h("bdi", {}, productTitle(line)),
-  line.options && h("div", { class: "options" }, Object.entries(line.options).flatMap(([name, value], index) => [index > 0 && " · ", h("bdi", {}, name), ": ", h("bdi", {}, value)])),
+  line.options && h("div", { class: "options" }, Object.entries(line.options).flatMap(([name, value], index) => [index > 0 && " · ", h("bdi", {}, `${name}: `, h("bdi", {}, value))])),
 ];
 
 /** @type {() => HTMLElement} For a pen. */

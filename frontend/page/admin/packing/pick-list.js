@@ -15,6 +15,8 @@ import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries, withUnmatch
 /** @typedef {import("../../variants.js").Named & {location?: string, quantity: number, missing?: number, shortage?: string, needs: Need[]}} Pick `quantity` is what the shelf has of it. */
 
 const MAX_ORDERS = 5000;
+/** A row with more orders may run over to the next page. */
+const MAX_UNBROKEN_NEEDS = 50;
 const { compare } = new Intl.Collator("en", { numeric: true });
 
 /** @type {(orders: Order[], shelves: Shelves, only?: string) => Pick[]} By SKU, which often follows the shelves. */
@@ -41,14 +43,14 @@ function picksOf(orders, shelves, only) {
 }
 
 /** @type {(need: Need) => string} */
-const describeNeed = ({ order, quantity, missing }) => `${orderName(order)}\u00a0×\u00a0${count(quantity)}${missing ? ` (${count(missing)} missing)` : ""}`;
+const describeNeed = ({ order, quantity, missing }) => `${orderName(order)} × ${count(quantity)}${missing ? ` (${count(missing)} missing)` : ""}`;
 
 /** @type {import("../widgets.js").Column<Pick>[]} */
 const COLUMNS = [
   ["Item", (pick) => [
     ...itemCell(pick),
     Boolean(pick.missing) && h("div", { class: "missing" }, `${count(pick.missing ?? 0)} more not on the shelf: ${pick.shortage}`),
-    h("div", { class: "needs" }, `For ${pick.needs.map(describeNeed).join(", ")}`),
+    h("div", { class: "needs", "data-long": pick.needs.length > MAX_UNBROKEN_NEEDS }, "For ", pick.needs.flatMap((need, index) => [index > 0 && ", ", h("span", {}, describeNeed(need))])),
   ]],
   ["SKU", ({ sku }) => h("bdi", {}, sku), "sku"],
   ["Pick", ({ quantity }) => h("b", {}, count(quantity)), "number"],

@@ -67,12 +67,15 @@ export class Station {
     this.scope = scopeOf(page.query);
     this.#field = new ScanField(page.signal, (code) => this.#scan(code), () => this.#enter());
     this.#watcher = new Panel(page, () => this.#watch(), WATCH_INTERVAL_MS);
-    this.#element.append(this.#contents, h("div", { class: "stack" },
-      h("div", { class: "card" }, h("div", { class: "field" }, this.#caption, this.#field.input, this.#hint), this.#message,
-        actions(this.#shipButton, this.#printButton, this.#skipButton)),
-      this.#details));
+    // No message is above the buttons in their column, so none moves them under the pointer.
+    this.#element.append(
+      h("div", { class: "stack" }, h("div", { class: "aside" }, this.#watcher.element), this.#contents),
+      h("div", { class: "stack" },
+        h("div", { class: "card" }, h("div", { class: "field" }, this.#caption, this.#field.input, this.#hint),
+          actions(this.#shipButton, this.#printButton, this.#skipButton), this.#message),
+        this.#details));
     /** @type {Child[]} */
-    this.content = [titleBar(page.title("Pack orders"), link("Back to the list", "pack", this.scope)), h("div", { class: "aside" }, this.#watcher.element), this.#element, this.#paper];
+    this.content = [titleBar(page.title("Pack orders"), link("Back to the list", "pack", this.scope)), this.#element, this.#paper];
     addEventListener("beforeprint", () => this.#drawSlip(), { signal: page.signal });
     // After the router has put the focus on the heading.
     queueMicrotask(() => this.#field.focus());
@@ -149,6 +152,7 @@ export class Station {
     setText(this.#caption, form?.hasUnits ? "Tracking number" : "Order number");
     setText(this.#skipButton, form?.hasUnits ? "Skip" : "Next order");
     this.#field.focus();
+    scrollTo({ top: 0 });
     this.#watcher.refresh();
   }
 

@@ -63,7 +63,7 @@ async fn a_packer_ships_order_after_order_with_a_scanner_on_a_slow_connection() 
     admin.click(".sidebar a").await;
     admin.sees(VIEW, "Net sales").await;
     admin.click("[data-to=admin]").await;
-    admin.sees_rows(4).await;
+    admin.sees(TITLE, "Orders to ship").await;
 
     admin.scan("1001").await;
     admin.says("Pack order 1001").await;
@@ -127,7 +127,7 @@ async fn a_packer_ships_only_what_the_screen_showed_and_only_once() {
     admin.patch("/v1/shop", json!({"shipments": true})).await;
     admin.write(Method::PUT, "/v1/locations/north", json!({"name": "North", "sells": "always"})).await;
     admin.patch("/v1/items/1", json!({"add_quantity": 9, "location": "north"})).await;
-    let shared = admin.order("A", &[(2, 3)]).await;
+    let shared = admin.order("A", &[(2, 5)]).await;
     let split = admin.order("B", &[(1, 5)]).await;
     let moved = json!({"to": "north", "lines": units(&[(1, 2)]), "restock": true});
     admin.post(&format!("/v1/orders/{split}/reallocations"), moved).await;
@@ -139,14 +139,14 @@ async fn a_packer_ships_only_what_the_screen_showed_and_only_once() {
     admin.visit("pack?location=main", "4 orders").await;
     admin.choose("Start packing").await;
     admin.sees(TITLE, "Pack order A").await;
-    admin.enter_units(2, "4").await;
+    admin.enter_units(2, "6").await;
     admin.choose("Ship and next").await;
-    admin.says("Enter from 0 to 3 units").await;
+    admin.says("Enter from 0 to 5 units").await;
     admin.enter_units(2, "1").await;
     admin.post(&format!("/v1/orders/{shared}/shipments"), json!({"lines": units(&[(2, 1)])})).await;
     admin.choose("Ship and next").await;
     admin.says("Not shipped: order A was shipped or changed by somebody else").await;
-    assert_eq!((admin.field("item-2").await, admin.parcels(&shared).await), (json!("2"), json!([[null, 1]])));
+    assert_eq!((admin.field("item-2").await, admin.parcels(&shared).await), (json!("4"), json!([[null, 1]])));
 
     // The shipment arrives, and each of its answers is lost.
     let lose = "window.real = fetch; window.fetch = async (url, options) => {
@@ -164,6 +164,17 @@ async fn a_packer_ships_only_what_the_screen_showed_and_only_once() {
     admin.choose("Try again").await;
     admin.until("!document.querySelector('.unconfirmed .notice')").await;
     assert_eq!(admin.parcels(&shared).await, json!([[null, 1], [null, 1]]));
+
+    // Another packer's part arrives between the check and the shipment.
+    let overtake = "window.fetch = async (url, options) => {
+        if (options.method === 'POST') await real(url, {...options, headers: {'content-type': 'application/json'}});
+        return real(url, options);
+    }";
+    admin.script(overtake).await;
+    admin.enter_units(2, "1").await;
+    admin.choose("Ship and next").await;
+    admin.says("Somebody else changed it at the same moment").await;
+    admin.script("window.fetch = real").await;
     admin.choose("Skip").await;
 
     admin.sees(VIEW, "Another location ships 2 ×").await;
