@@ -39,7 +39,7 @@ const searchFilter = async (text, signal) =>
   (text && !(await isCustomer(text, signal)) && (await byNumber(text, signal).catch(() => null))?.filter) || { customer: text };
 
 /** @type {(filters: Filters) => HTMLElement} Enter opens the order with that number. Unless a customer has that name, an id, idempotency key or tracking number does too. */
-export const orderSearch = (filters) => filters.search(may("read") ? "Search by order number or customer" : "Open an order by its id", async (text) => {
+export const orderSearch = (filters) => filters.search(may("read") ? "Search by number or customer" : "Open an order by its id", async (text) => {
   const path = `orders/${encodeURIComponent(text)}`;
   if (!may("read")) return address(path);
   const open = (/** @type {{id: string}[]} */ rows, /** @type {import("./types.js").Query} */ filter) => (rows.length === 1 ? address(`orders/${rows[0].id}`) : address("orders", filter));

@@ -89,13 +89,13 @@ export function shipmentCards(latest, locations) {
     h("div", {}, `${count(quantity)} × `, h("bdi", {}, titleOf(order, item_number)), locations.length > 0 && muted(` from ${isolated(locationName(locations, location))}`));
   return (order.shipments ?? []).map((shipment) => {
     const isOpen = order.state !== "cancelled" && order.state !== "returned";
-    const buttons = actions(
-      may("read") && isOpen && link("Packing slip", "pack/slips", { order: order.id, shipment: shipment.id }),
-      may("stock") && button("Edit reference", () => editReference(latest(), shipment.id)),
-      may("stock") && isOpen && button("Cancel shipment", () => cancel(order, shipment, locations), "danger"));
+    const buttons = may("stock") && actions(
+      button("Edit reference", () => editReference(latest(), shipment.id)),
+      isOpen && button("Cancel shipment", () => cancel(order, shipment, locations), "danger"));
     return card(`Shipment ${shipment.id}`, shipment.cancelled ? badge("Cancelled") : buttons, facts(
       ["Shipped", shipment.time ? dateTime(shipment.time) : "Before the store’s upgrade"],
       ["Items", h("div", {}, shipment.lines.map(describe))],
-      ["Reference", shipment.reference]));
+      ["Reference", shipment.reference],
+      ["Print", may("read") && isOpen && !shipment.cancelled && link("Packing slip", "pack/slips", { order: order.id, shipment: shipment.id })]));
   });
 }

@@ -50,7 +50,8 @@ const COLUMNS = [
   ["Item", (pick) => [
     ...itemCell(pick),
     Boolean(pick.missing) && h("div", { class: "missing" }, `${count(pick.missing ?? 0)} more not on the shelf: ${pick.shortage}`),
-    h("div", { class: "needs", "data-long": pick.needs.length > MAX_UNBROKEN_NEEDS }, "For ", pick.needs.flatMap((need, index) => [index > 0 && ", ", h("span", {}, describeNeed(need))])),
+    h("div", { class: "needs", "data-long": pick.needs.length > MAX_UNBROKEN_NEEDS }, "For",
+      pick.needs.flatMap((need, index) => [" ", h("span", {}, describeNeed(need), index < pick.needs.length - 1 && ",")])),
   ]],
   ["SKU", ({ sku }) => h("bdi", {}, sku), "sku"],
   ["Pick", ({ quantity }) => h("b", {}, count(quantity)), "number"],
