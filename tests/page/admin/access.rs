@@ -43,14 +43,15 @@ async fn it_offers_what_the_token_permits_and_signs_out() {
         json!([
             "Overview",
             "Products",
-            "Count stock",
+            "Stockroom",
             "Import",
             "Settings",
             "Limited sale",
             "Withdraw",
             "Edit",
             "Receive",
-            "Count"
+            "Count",
+            "Write off"
         ])
     );
 

@@ -46,6 +46,7 @@ async fn an_item_is_added_found_stocked_and_withdrawn() {
     admin.sees(VIEW, "On hand 8 Held 3 Available 5").await;
     assert_eq!(admin.value("document.activeElement.value").await, "dropped a box");
     admin.is_refused("went from 10 to 8").await;
+    admin.select("changed", "count").await;
     admin.is_refused("customers hold 3 units").await;
     admin.click("[name=end_holds]").await;
     admin.save().await;

@@ -1,7 +1,6 @@
 //! An item's own forms with a scanner and a till, and the balance in its history.
 
 use cluster_config::Right;
-use serde_json::json;
 
 use super::Admin;
 use crate::admin::{DIALOG, HISTORY, VIEW};
