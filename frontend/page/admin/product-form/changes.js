@@ -28,11 +28,11 @@ export function readChanges(rows, { title, shared, table }, more) {
   return rows.map((row, index) => {
     const { item } = row;
     const options = optionsOf(row);
-    /** @type {Record<string, any>} */
     const wanted = { ...own[index], options: row.choice.size ? options : null };
     if (!item) {
       // Defaults are left out: until an upgrade is finished, the store refuses even that of `requires_shipping`.
-      const values = Object.entries({ title: variantTitle(title, options), ...inherited, ...wanted }).filter(([, value]) => value !== null && value !== true);
+      const isGiven = (/** @type {[string, unknown]} */ [, value]) => value !== null && value !== true;
+      const values = Object.entries({ title: variantTitle(title, options), ...inherited, ...wanted }).filter(isGiven);
       return withinLimits({ row, values: Object.fromEntries(values) });
     }
     const values = differing({ title: retitled(item, options, { from: shared.storedTitle, to: title }), ...edits, ...more, ...wanted }, item);
