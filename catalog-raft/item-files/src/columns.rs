@@ -10,6 +10,9 @@ pub const PROFILE_COLUMNS: [&str; 9] =
 /// The last columns of an export, if an item has such units. They are no goods, so no other column includes them.
 pub(crate) const BALANCE_COLUMNS: [&str; 2] = ["promised", "owed"];
 
+/// The last column of an export that is made to be edited: see [`StoredItem::state`](crate::StoredItem::state).
+pub(crate) const STATE_COLUMN: &str = "exported_state";
+
 /// A column that the reader knows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Column {

@@ -1,29 +1,31 @@
 //! Turns the rows of a sheet into entries: what the file says of each item.
 
+mod entry;
 mod locations;
 mod numbers;
 mod options;
 mod prices;
+mod shapes;
 mod switches;
 mod texts;
 mod variants;
 
-use std::{
-    collections::{HashMap, HashSet},
-    sync::Arc,
-};
+use std::collections::{HashMap, HashSet};
 
-use catalog_model::v2::{MAX_OPTION_BYTES, Profile, ProfilePatch, Sells};
+use catalog_model::v2::{MAX_OPTION_BYTES, Profile, Sells};
 use money::Currency;
 
+pub use self::entry::Entry;
 use self::{locations::RowJoiner, numbers::Separators};
 use crate::{
-    AllLocations, BadRows, Faults, Sheet, Unreadable,
+    AllLocations, BadRows, Faults, Options, Remedy, Sheet, WARNING,
     field::Field,
+    formats::Rule,
     mapping::Mapping,
     notes::Notes,
     remarks::{Remarks, shown},
-    table::{Kind, Line},
+    summary::Totals,
+    table::Line,
     values,
 };
 
@@ -36,60 +38,6 @@ pub enum Pricing {
     FormOnly,
 }
 
-/// What a file says of one item. `None` means that it says nothing.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct Entry {
-    /// The line where its row starts.
-    pub line: u64,
-    pub item_number: Option<u64>,
-    pub(crate) title: Option<Arc<str>>,
-    pub(crate) topic: Option<Arc<str>>,
-    pub(crate) cost: Option<u64>,
-    pub(crate) on_hand: Option<u64>,
-    /// The parts of `on_hand` at each location, by its name, and by its code after [`Entries::place`].
-    pub(crate) locations: Vec<(Arc<str>, Option<u64>)>,
-    /// See [`Field::Expected`].
-    pub(crate) expected: Option<u64>,
-    pub(crate) in_stock: Option<bool>,
-    pub(crate) per_customer: Option<Option<u64>>,
-    pub(crate) profile: ProfilePatch,
-    /// The SKU that it gets if it is new and the file has none.
-    pub(crate) default_sku: Option<Arc<str>>,
-    /// Whether its source id is made of names, which can change: its handle or title, and its options.
-    pub(crate) has_derived_id: bool,
-    /// The source id that its item has if an earlier file had no ids.
-    pub former_id: Option<Arc<str>>,
-}
-
-impl Entry {
-    /// Its identity in the system that it comes from.
-    pub fn source_id(&self) -> Option<&str> {
-        self.profile.source_id.as_ref()?.as_deref()
-    }
-
-    /// The SKU that it asks for.
-    pub fn sku(&self) -> Option<&str> {
-        self.profile.sku.as_ref().unwrap_or(&self.default_sku).as_deref()
-    }
-
-    /// Whether the file marks it as not on sale, not open yet, not tracked, or not to be shipped.
-    pub fn has_switch_off(&self) -> bool {
-        [self.profile.on_sale, self.profile.tracked, self.profile.requires_shipping].contains(&Some(false))
-            || self.profile.opens_at_ms.is_some()
-    }
-
-    /// What a person would call it.
-    pub(crate) fn label(&self) -> &str {
-        self.title.as_deref().or(self.sku()).unwrap_or_default()
-    }
-
-    /// The kind and value of its key.
-    pub(crate) fn key(&self) -> Option<(&'static str, String)> {
-        let text = self.source_id().map(|id| ("source_id", id)).or(self.sku().map(|sku| ("sku", sku)));
-        self.item_number.map(|number| ("item", number.to_string())).or(text.map(|(kind, text)| (kind, text.to_owned())))
-    }
-}
-
 /// The items of a file, each with a unique key.
 #[derive(Debug)]
 pub struct Entries {
@@ -97,6 +45,15 @@ pub struct Entries {
     pub entries: Vec<Entry>,
     /// What the reader decided, each a sentence.
     pub notes: Vec<String>,
+    /// The columns of the price, the stock and the barcode with their sums, and the skipped ones that could be one of them.
+    pub summary: Vec<String>,
+    /// The column of its quantities, if they may be either a count or a delivery.
+    pub ambiguous_quantities: Option<String>,
+    /// Item numbers, each with a price that it had earlier. An export that cannot tell its age shows it by such a price.
+    pub former_prices: HashSet<(u64, u64)>,
+    /// See [`Plan::doubts`](crate::Plan::doubts).
+    pub(crate) doubts: Vec<Faults>,
+    pub(crate) options: Options,
     /// The rows that were skipped.
     pub bad_rows: BadRows,
     /// Whether the counts will record missing units as owed. Otherwise a row that lacks some is one to skip.
@@ -113,6 +70,13 @@ pub struct Entries {
     pub(crate) no_destination: Option<Faults>,
     /// To whom its locations sell, and their priorities, by their names.
     pub(crate) settings: HashMap<String, (Sells, Option<u32>)>,
+}
+
+impl Entries {
+    /// Whether it is an export of this store that does not say what its items were then.
+    pub fn is_export_without_state(&self) -> bool {
+        self.is_own_format && self.entries.iter().all(|entry| entry.exported_state.is_none())
+    }
 }
 
 /// A row that is an item.
@@ -136,7 +100,11 @@ struct Reader<'a> {
     mapping: &'a Mapping,
     pricing: Pricing,
     separators: Separators,
-    rounds_down: bool,
+    options: &'a Options,
+    /// Whether an amount of the current row was rounded.
+    has_rounded: bool,
+    /// The field of the last status that was not understood.
+    unknown_status: Option<Field>,
     notes: Notes,
     remarks: Remarks,
     /// If titles are the keys: those of several rows.
@@ -168,6 +136,10 @@ impl Sheet {
             let mut add = |entry| {
                 let first =
                     if let Some(joiner) = &mut joiner { joiner.join(&mut entries, entry)? } else { Some(entry) };
+                if mapping.is_delivery {
+                    // A delivery may have an item in several cartons.
+                    keys.clear();
+                }
                 first.iter().try_for_each(|entry| claim_keys(entry, mapping.is_title_key, &mut keys))?;
                 entries.extend(first);
                 Ok(())
@@ -187,6 +159,11 @@ impl Sheet {
         skipped.extend(
             entries.extract_if(.., |entry| bad_rows.skips_too(entry.line, entry.label(), bad_keys.get(&entry.key()))),
         );
+        let stock =
+            [Field::Quantity, Field::OnHand].into_iter().find(|field| mapping.has(*field) && !mapping.is_delivery);
+        bad_rows.wrong_stock = stock.and_then(|field| self.skipping(field, "is not the stock"));
+        bad_rows.wrong_status =
+            reader.unknown_status.and_then(|field| self.skipping(field, "does not say what is on sale"));
         bad_rows.check(!entries.is_empty())?;
         for entry in &mut entries {
             entry.locations.retain(|(_, units)| units.is_some() && mapping.all_locations == Some(AllLocations::Each));
@@ -195,8 +172,15 @@ impl Sheet {
             }
         }
         let settings = self.location_settings()?;
-        let notes = warning?.into_iter().chain(reader.notes.sentences()).chain(reader.remarks.sentences()).collect();
+        let doubts = Vec::from_iter(mapping.doubt_about_trade_prices(header, &self.lines));
+        let warnings = warning?.into_iter().chain(doubts.iter().map(|doubt| format!("{WARNING}{}", doubt.first[0].1)));
+        let notes = warnings.chain(reader.notes.sentences()).chain(reader.remarks.sentences()).collect();
         Ok(Entries {
+            summary: self.summary(&entries, pricing),
+            ambiguous_quantities: mapping.ambiguous_quantities(),
+            former_prices: HashSet::new(),
+            doubts,
+            options: self.options.clone(),
             bad_rows,
             accepts_shortage: false,
             ends_holds: false,
@@ -210,6 +194,31 @@ impl Sheet {
             no_destination: mapping.destination.clone().err(),
             settings,
         })
+    }
+
+    /// The answer that a field's column means something else.
+    fn skipping(&self, field: Field, condition: &str) -> Option<Remedy> {
+        let column = self.mapping.fields.get(&field).filter(|_| !self.mapping.follows(Rule::Exact))?;
+        let condition = format!("if {} {condition}", self.mapping.quoted(&[*column], ""));
+        Some(Remedy::new("--column", format!("{}=", field.name()?), condition))
+    }
+
+    fn summary(&self, entries: &[Entry], pricing: Pricing) -> Vec<String> {
+        let (mut totals, mut columns) = (Totals::default(), self.mapping.essential_columns(&self.lines));
+        entries.iter().for_each(|entry| totals.add(entry.cost, entry.on_hand, entry.barcode().is_some()));
+        let is_minor = self.mapping.has(Field::Cost);
+        if is_minor && !matches!(pricing, Pricing::Store(Some(_))) {
+            columns[0] += " in minor units";
+        }
+        let price = |amount: u64| match pricing {
+            Pricing::Store(Some(currency)) => currency.format(amount),
+            _ if is_minor => amount.to_string(),
+            _ => {
+                let unit = 10_u64.pow(prices::MAX_DECIMALS.into());
+                format!("{}.{:04}", amount / unit, amount % unit).trim_end_matches('0').trim_end_matches('.').to_owned()
+            }
+        };
+        [totals.sentences(columns, price), self.mapping.skipped_candidates(&self.lines)].concat()
     }
 
     /// Reads only what identifies each item, for [`find_items`](crate::find_items).
@@ -258,48 +267,18 @@ impl Sheet {
         let (mapping, mut seen) = (&self.mapping, HashSet::new());
         let titles = variants.iter().filter(|_| mapping.is_title_key).map(|one| mapping.text(one.line, Field::Title));
         let repeated_titles = titles.filter(|title| !seen.insert(*title)).collect();
-        let rounds_down = self.options.rounds_down;
-        Reader { mapping, pricing, rounds_down, separators, notes, remarks: Remarks::default(), repeated_titles }
-    }
-
-    /// Refuses a formula without a value in a column that is read. It would pass for an empty cell or for 0.
-    fn check_formulas(&self, variants: &[Variant<'_>]) -> Result<(), Faults> {
-        let used = self.mapping.used();
-        let lines = variants.iter().flat_map(|variant| [variant.parent, variant.line]);
-        let mut cells = lines.flat_map(|line| line.cells.iter().map(|cell| (line.number, cell)));
-        let Some((line, cell)) = cells.find(|(_, cell)| cell.kind == Kind::Uncomputed && used.contains(&cell.column))
-        else {
-            return Ok(());
-        };
-        let why = format!(
-            "the cell {}{line} ({}) has a formula without a stored value: open the file in a spreadsheet, and save it",
-            column_letters(cell.column),
-            shown(&self.mapping.names[cell.column])
-        );
-        Err(Unreadable { line, why }.into())
-    }
-
-    /// Refuses a row whose cells may have slipped into other columns, as after an unquoted `12,50`.
-    fn check_shape(&self, line: &Line) -> Result<(), String> {
-        let (Some(fields), Some(expected)) = (line.fields, self.header.1) else { return Ok(()) };
-        let width = self.mapping.names.len();
-        if fields > expected || line.width() > width {
-            return Err(format!("{fields} fields, not {width}: a text or price with a separator in it must be quoted"));
+        Reader {
+            mapping,
+            pricing,
+            options: &self.options,
+            has_rounded: false,
+            unknown_status: None,
+            separators,
+            notes,
+            remarks: Remarks::default(),
+            repeated_titles,
         }
-        if self.mapping.fields.values().any(|column| *column >= fields) {
-            return Err(format!("{fields} fields, not {width}: an empty cell needs its separator too"));
-        }
-        // Descriptions may contain anything.
-        let is_suspect = |field| self.mapping.text(line, field).contains(['\n', '\r', '\\']);
-        let doubt = line.doubt.filter(|_| [Field::Title, Field::Topic].into_iter().any(is_suspect));
-        doubt.map_or(Ok(()), |why| Err(why.to_owned()))
     }
-}
-
-/// The name of a column in a spreadsheet: A to Z, AA, and so on.
-fn column_letters(column: usize) -> String {
-    let last = char::from(b'A' + (column % 26) as u8);
-    if column < 26 { last.to_string() } else { format!("{}{last}", column_letters(column / 26 - 1)) }
 }
 
 fn claim_keys(
@@ -332,12 +311,16 @@ impl Reader<'_> {
             self.read_locations(line, &mut entry)?;
         }
         if !mapping.has(Field::Title) {
+            if mapping.is_delivery {
+                self.read_barcode(line, &mut entry);
+            }
             if entry.cost.is_none() && entry.on_hand.is_none() {
                 self.notes.add("rows without a value, which change nothing", line.number);
             }
             return Ok(entry);
         }
         self.describe(variant, &mut entry)?;
+        entry.exported_state = mapping.cell(line, Field::ExportedState).map(|cell| cell.text().into());
         for (field, what) in [
             (
                 Field::Promised,

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use catalog_model::v2::{Location, LocationStock, MAIN, NamedTexts, Profile, Sells};
 use jiff::Timestamp;
 use money::{Currency, Decimal};
+use xxhash_rust::xxh3::xxh3_64;
 
 use crate::{
     COLUMNS, For,
-    columns::{BALANCE_COLUMNS, PROFILE_COLUMNS},
+    columns::{BALANCE_COLUMNS, PROFILE_COLUMNS, STATE_COLUMN},
     values,
     write::{use_semicolons, write_cells, write_names, write_text},
 };
@@ -43,6 +44,14 @@ impl StoredItem {
     pub fn units(&self, location: Option<&str>, is_shelf: bool) -> u64 {
         let goods = |there: &LocationStock| (there.available + there.held).saturating_sub(there.promised + there.owed);
         self.stock(location).iter().map(|there| if is_shelf { there.on_shelf() } else { goods(there) }).sum()
+    }
+
+    /// A hash of all that an import can overwrite, except the stock. It tells an import that the item has changed since the export.
+    /// The letter before it keeps a spreadsheet from taking it for a number.
+    pub fn state(&self) -> String {
+        let (profile, no_shipping) = (cells(&self.profile, For::Programs), self.profile.no_shipping);
+        let fields = serde_json::json!([self.title, self.topic, self.cost, self.per_customer, profile, no_shipping]);
+        format!("s{:012x}", xxh3_64(fields.to_string().as_bytes()) >> 16)
     }
 
     /// Its stock at one location or at each.
@@ -112,6 +121,11 @@ impl ExportColumns {
         }
     }
 
+    /// The exports for programs keep the columns that those expect.
+    fn has_state(&self, reader: For) -> bool {
+        reader == For::Spreadsheets || self.prices.is_some()
+    }
+
     fn separate(&self, to: &mut Vec<u8>, start: usize) {
         if self.prices == Some(Decimal::Comma) {
             use_semicolons(to, start);
@@ -149,6 +163,7 @@ impl ExportColumns {
         // It comes last, so that the columns of release 1.1.0 keep their positions.
         locations.extend(self.requires_shipping.then(|| "requires_shipping".to_owned()));
         locations.extend(BALANCE_COLUMNS.into_iter().filter(|_| self.balances).map(Into::into));
+        locations.extend(self.has_state(reader).then(|| STATE_COLUMN.to_owned()));
         let first = COLUMNS.map(|name| if name == "cost" && self.prices.is_some() { "price" } else { name });
         let names = first.into_iter().chain(stock).chain(self.in_use(PROFILE_COLUMNS)).chain(currency);
         let names: Vec<_> = names.chain(locations.iter().map(String::as_str)).collect();
@@ -193,6 +208,9 @@ impl ExportColumns {
         }
         if self.balances {
             rest.extend(format!(",{},{}", item.promised, item.owed).bytes());
+        }
+        if self.has_state(reader) {
+            rest.extend(format!(",{}", item.state()).bytes());
         }
         write_cells(to, reader, item.item_number, [&item.title, &item.topic], &String::from_utf8_lossy(&rest));
         self.separate(to, start);

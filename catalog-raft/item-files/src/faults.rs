@@ -17,11 +17,21 @@ pub struct Remedy {
     pub arguments: Vec<String>,
     /// When they are the right ones: `if the file has no prices`.
     pub condition: String,
+    /// The first values of the column that they name.
+    pub examples: Vec<String>,
+    /// Whether the file itself supports them, so that a command may have them without anybody's choice.
+    pub is_suggested: bool,
 }
 
 impl Remedy {
-    pub(crate) fn new(option: &str, value: impl Into<String>, condition: impl Into<String>) -> Self {
-        Self { arguments: vec![option.to_owned(), value.into()], condition: condition.into() }
+    pub fn new(option: &str, value: impl Into<String>, condition: impl Into<String>) -> Self {
+        let arguments = vec![option.to_owned(), value.into()];
+        Self { arguments, condition: condition.into(), examples: Vec::new(), is_suggested: false }
+    }
+
+    #[must_use]
+    pub(crate) fn suggested(self, is_suggested: bool) -> Self {
+        Self { is_suggested, ..self }
     }
 }
 
@@ -34,7 +44,7 @@ pub struct Faults {
     pub count: u64,
     /// Whether reading stopped before the end of the file.
     pub cut_short: bool,
-    /// If the file may be right, and only the user can say how to read it: the choices, the likeliest first.
+    /// If the file may be right, and only the user can say how to read it: the choices. A suggested one is the first.
     pub remedies: Vec<Remedy>,
     /// Other questions that are open whatever the answer is.
     pub further: Vec<Faults>,
@@ -53,7 +63,7 @@ impl Faults {
     }
 
     /// Fails with all of these that have an error.
-    pub(crate) fn ask_all(questions: impl IntoIterator<Item = Self>) -> Result<(), Self> {
+    pub fn ask_all(questions: impl IntoIterator<Item = Self>) -> Result<(), Self> {
         let mut open = questions.into_iter().filter(|question| question.count > 0);
         open.next().map_or(Ok(()), |first| Err(Self { further: open.collect(), ..first }))
     }

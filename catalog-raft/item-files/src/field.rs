@@ -86,6 +86,8 @@ pub enum Field {
     Promised,
     /// Units that are sold and not there. Likewise.
     Owed,
+    /// See [`StoredItem::state`](crate::StoredItem::state).
+    ExportedState,
 }
 
 /// The fields that `--column` can name.

@@ -7,7 +7,10 @@ pub mod woocommerce;
 
 use self::declaration::BASE;
 pub use self::declaration::{Concern, Format, Locations, Rule, Variants};
-use crate::field::Field::{self, *};
+use crate::{
+    columns::STATE_COLUMN,
+    field::Field::{self, *},
+};
 
 /// The first that fits is taken, and the last fits always.
 pub const FORMATS: [&Format; 21] = {
@@ -77,6 +80,7 @@ const OWN_FIELDS: &[(Field, &str)] = &[
     (RequiresShipping, "requires_shipping"),
     (Promised, "promised"),
     (Owed, "owed"),
+    (ExportedState, STATE_COLUMN),
     (Currency, "currency"),
     (Price, "price"),
 ];

@@ -6,7 +6,7 @@
 //!
 //! The reader accepts what has only one meaning: several separators, UTF-16, titles above the header, empty rows. It
 //! refuses what is ambiguous, with the line, the cause and the remedy: unmatched quotes, decimals, other encodings. It never
-//! guesses about prices, stock or what is on sale: see `mapping/doubts.rs`.
+//! guesses about prices, stock or what is on sale: see `mapping/doubts.rs`, and `mapping/support.rs` for what it suggests.
 //!
 //! Rows are split here because CSV libraries accept unmatched quotes.
 
@@ -33,6 +33,7 @@ mod remarks;
 mod rows;
 mod sheet;
 mod split;
+mod summary;
 mod table;
 mod text;
 mod values;
@@ -48,9 +49,9 @@ pub use faults::{Faults, Remedy, TOLD, Unreadable};
 pub use field::ColumnChoice;
 pub use money::Currency;
 pub use notes::WARNING;
-pub use options::{AllLocations, CountKind, Options};
+pub use options::{AllLocations, BlankStock, ChangedItems, CountKind, Options};
 pub use outline::Outline;
-pub use plan::{Count, Plan, Step, find_items, is_large_change, loose_key};
+pub use plan::{Count, Plan, REVERTED_PRICES, Receipt, Step, find_items, is_large_change, loose_key};
 pub use remarks::escaped;
 pub use rows::{Found, Row, Rows};
 pub use sheet::{RawSheet, Sheet};

@@ -1,5 +1,6 @@
 //! Decides what each column means, from the format's declaration and the user's choices.
 
+mod description;
 mod destination;
 mod doubts;
 mod generic;
@@ -7,8 +8,11 @@ mod identity;
 pub mod languages;
 mod locations;
 mod looks;
+mod offers;
+mod support;
+mod variants;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use catalog_model::v2::{self, LocationCode, MAX_NAMED_TEXTS};
 
@@ -18,7 +22,7 @@ use crate::{
     field::{Field, Target},
     formats::{FORMATS, Format, Rule, UNREADABLE, Variants, woocommerce},
     header::plain,
-    remarks::{COST_AND_PRICE, shown},
+    remarks::shown,
     table::{Cell, Line},
 };
 
@@ -33,6 +37,11 @@ pub enum OptionName {
 #[derive(Debug)]
 pub struct Mapping {
     pub format: &'static Format,
+    /// That of the format, unless the rows show another.
+    pub variants: Variants,
+    /// In a table without handles: the titles that several variants share.
+    pub product_titles: HashSet<String>,
+    pub is_delivery: bool,
     pub names: Vec<String>,
     normalized: Vec<String>,
     pub fields: BTreeMap<Field, usize>,
@@ -113,6 +122,9 @@ impl Mapping {
             |choice: &ColumnChoice| if let Target::Field(field) = choice.target { Some(field) } else { None };
         let mut mapping = Self {
             format,
+            variants: format.variants,
+            product_titles: HashSet::new(),
+            is_delivery: options.is_delivery,
             names,
             normalized,
             fields: BTreeMap::new(),
@@ -142,6 +154,12 @@ impl Mapping {
             mapping.settle_location(lines);
         }
         options.columns.iter().try_for_each(|choice| mapping.choose(choice)).map_err(refuse)?;
+        if format.is_generic() {
+            mapping.find_variants(lines);
+        }
+        if options.is_delivery {
+            mapping.chosen.extend([Field::Price, Field::SalePrice, Field::OnSale, Field::Tracked]);
+        }
         // A question about locations or keys is easier to answer with what is known so far.
         mapping.fill_in(outline);
         let ask = |(why, remedies)| Faults::question(header, why, remedies);
@@ -153,6 +171,7 @@ impl Mapping {
         mapping.find_key(lines).map_err(|why| {
             mapping.ask_for_key(header, format!("{why}; the columns are: {}", mapping.found()), lines)
         })?;
+        mapping.limit_if_delivery();
         mapping.limit_if_partial();
         mapping.fill_in(outline);
         Ok(mapping)
@@ -196,6 +215,12 @@ impl Mapping {
         filled(self.fields.get(&field)?).or_else(|| self.fallbacks.get(&field)?.iter().find_map(filled))
     }
 
+    /// The columns of a field, the preferred one first.
+    pub fn columns(&self, field: Field) -> impl Iterator<Item = usize> {
+        let fallbacks = self.fallbacks.get(&field).filter(|_| self.has(field));
+        self.fields.get(&field).into_iter().chain(fallbacks.into_iter().flatten()).copied()
+    }
+
     pub fn text<'a>(&self, line: &'a Line, field: Field) -> &'a str {
         self.cell(line, field).map_or("", Cell::text)
     }
@@ -234,7 +259,9 @@ impl Mapping {
             }
             self.fields.insert(field, first);
             // In a table of no known system, two prices compete.
-            if field == Field::Topic || matches!(field, Field::Title | Field::Price) && !self.format.is_generic() {
+            if matches!(field, Field::Topic | Field::Barcode)
+                || matches!(field, Field::Title | Field::Price) && !self.format.is_generic()
+            {
                 self.fallbacks.insert(field, others.to_vec());
             }
         }
@@ -308,14 +335,15 @@ impl Mapping {
     /// Makes sure that something identifies the items: their barcodes or their titles, if nothing else.
     fn find_key(&mut self, lines: &[Line]) -> Result<(), &'static str> {
         use Field::*;
-        let has_handle = self.has(Product) && self.format.variants != Variants::NamedParent;
+        let has_handle = self.has(Product) && self.variants != Variants::NamedParent;
         let has_values = |field| self.has(field) && (lines.is_empty() || self.is_filled(field, lines));
         let keys: &[_] = if self.follows(Rule::TitleIsKey) { &[SourceId] } else { &[ItemNumber, SourceId, Sku] };
         if has_handle || self.follows(Rule::Exact) || keys.iter().any(|field| has_values(*field)) {
             return Ok(());
         }
-        let is_complete = !self.has(Title) || lines.iter().all(|line| self.cell(line, Barcode).is_some());
-        match self.fields.get(&Barcode).filter(|_| is_complete) {
+        let is_complete =
+            |column: &&usize| !self.has(Title) || lines.iter().all(|line| !line.text(**column).is_empty());
+        match self.fields.get(&Barcode).filter(is_complete) {
             Some(&barcode) => _ = self.fields.insert(Sku, barcode),
             None if self.has(Title) => self.is_title_key = true,
             None if self.has_any(keys) => {}
@@ -333,10 +361,23 @@ impl Mapping {
         lines.iter().any(|line| self.cell(line, field).is_some())
     }
 
+    /// The prices and titles of a delivery note are the supplier's.
+    fn limit_if_delivery(&mut self) {
+        use Field::*;
+        if self.is_delivery {
+            let keys = [ItemNumber, SourceId, Sku, Barcode, Product, Variation, OptionNames, OptionValues, OptionList];
+            let others = [Quantity, OnHand, Location, Type, RowKind];
+            self.fields.retain(|field, _| {
+                keys.contains(field) || others.contains(field) || *field == Title && self.is_title_key
+            });
+            self.attributes.clear();
+        }
+    }
+
     /// A file without titles is applied without being asked to update, so it changes only stock and prices.
     fn limit_if_partial(&mut self) {
         use Field::*;
-        if !self.has(Title) {
+        if !self.has(Title) && !self.is_delivery {
             let others = [
                 Barcode,
                 Topic,
@@ -372,60 +413,5 @@ impl Mapping {
     fn unused(&self) -> impl Iterator<Item = usize> {
         let used = self.used();
         (0..self.names.len()).filter(move |column| !used.contains(column))
-    }
-
-    fn list(&self, columns: impl Iterator<Item = usize>, most: usize) -> String {
-        let name =
-            |at: usize| if self.names[at].is_empty() { format!("column {}", at + 1) } else { shown(&self.names[at]) };
-        let names: Vec<_> = columns.map(name).collect();
-        if names.len() > most {
-            format!("{} and {} more", names[..most].join(", "), names.len() - most)
-        } else {
-            names.join(", ")
-        }
-    }
-
-    pub fn found(&self) -> String {
-        self.list(0..self.names.len(), 200)
-    }
-
-    /// What was recognised, each a sentence.
-    pub fn describe(&self) -> Vec<String> {
-        let mut sentences = vec![format!("read as {}", self.format.name)];
-        let is_guessed = self.format.is_generic();
-        if is_guessed {
-            let pair =
-                |(field, column): (&Field, &usize)| Some(format!("{}={}", field.name()?, shown(&self.names[*column])));
-            sentences[0] += &format!(" with {}", self.fields.iter().filter_map(pair).collect::<Vec<_>>().join(", "));
-        }
-        sentences.extend(
-            self.location.iter().filter(|name| !name.is_empty()).map(|name| format!("the location is {}", shown(name))),
-        );
-        sentences.extend(
-            self.destination.iter().flatten().map(|code| format!("the stock is that of the store's location {code}")),
-        );
-        sentences.extend(self.left_out.clone());
-        if self.is_title_key {
-            sentences.push(
-                "titles identify the items, so a later file with a changed title adds an item; --column sku=COLUMN names a better key"
-                    .to_owned(),
-            );
-        }
-        let skipped = self.list(self.unused(), if is_guessed { 40 } else { 5 });
-        if !skipped.is_empty() {
-            sentences.push(format!("columns that were skipped: {skipped}"));
-        }
-        let foreign = self.list(self.unused().filter(|column| languages::knows(&self.names[*column])), 40);
-        if is_guessed && !self.is_translated && !foreign.is_empty() {
-            sentences.push(format!("to read {foreign} too, add --headers translated"));
-        }
-        if self.follows(Rule::Exact) && self.has(Field::Cost) && !self.find("price").is_empty() {
-            sentences.push(COST_AND_PRICE.to_owned());
-        }
-        if self.has(Field::Held) && self.has(Field::Quantity) && self.location_columns.is_empty() {
-            sentences
-                .push("the units on hand of each item are its quantity plus held; no holds are created".to_owned());
-        }
-        sentences
     }
 }

@@ -26,6 +26,30 @@ pub struct Options {
     /// Whether a quantity of 9.4 is 9.
     pub rounds_down: bool,
     pub skips_bad_rows: bool,
+    /// Whether a price of 11.888 is 11.89.
+    pub rounds_prices: bool,
+    /// Whether a row is not on sale if its status is neither a yes nor a no.
+    pub hides_unknown_status: bool,
+    pub blank_stock: Option<BlankStock>,
+    pub changed_items: Option<ChangedItems>,
+    /// Whether the quantities have arrived, and are added to the stock. Nothing else is read then.
+    pub is_delivery: bool,
+    /// Whether the units of a delivery are those that were promised.
+    pub has_arrived: Option<bool>,
+}
+
+/// What a new item gets whose cell for the stock is empty.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum BlankStock {
+    Zero,
+    Untracked,
+}
+
+/// What becomes of an item that was changed after the export that is now imported.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ChangedItems {
+    Keep,
+    Overwrite,
 }
 
 /// Whether a file's quantities include the units that are sold and not shipped.

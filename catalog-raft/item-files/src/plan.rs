@@ -1,6 +1,8 @@
 //! Compares the entries of a file with a store's items, and decides what to add, change and count.
 
 mod counts;
+mod delivery;
+mod doubts;
 mod keys;
 
 use catalog_model::{
@@ -9,11 +11,13 @@ use catalog_model::{
 };
 use jiff::Timestamp;
 
-use self::counts::Counter;
 pub use self::{
     counts::Count,
+    delivery::Receipt,
+    doubts::REVERTED_PRICES,
     keys::{find_items, loose_key},
 };
+use self::{counts::Counter, doubts::Doubts};
 use crate::{BadRows, Entries, Entry, Faults, StoredItem, notes::Notes};
 
 const DEFAULT_TOPIC: &str = "Other";
@@ -31,6 +35,8 @@ pub struct Step<'a> {
 /// What an import does: first the counts, then the releases, then the steps, each in order.
 #[derive(Debug, Default)]
 pub struct Plan<'a> {
+    /// Stock to add, by item number. A plan that has some has no counts and no steps.
+    pub receipts: Vec<Receipt<'a>>,
     /// Stock to set.
     pub counts: Vec<Count<'a>>,
     /// These take SKUs from items before other items get them, which may be in another batch.
@@ -51,15 +57,23 @@ pub struct Plan<'a> {
     pub notes: Vec<String>,
     /// The question to ask first, if the counts presume that the file leaves out units that are sold and not shipped.
     pub unclear: Option<Faults>,
+    /// Questions for a person. The plan has the reading that scripts rely on, and a warning about it.
+    pub doubts: Vec<Faults>,
 }
 
 impl<'a> Plan<'a> {
     /// `store` must have at least the items that share a number, a source id or the [`loose_key`] of a SKU with an entry.
-    pub fn new(file: Entries, store: &'a [StoredItem], existing: Existing, sets_stock: bool) -> Result<Self, Faults> {
+    pub fn new(
+        mut file: Entries,
+        store: &'a [StoredItem],
+        existing: Existing,
+        sets_stock: bool,
+    ) -> Result<Self, Faults> {
         let index = keys::Index::of(store);
         let (mut plan, mut notes) = (Self::default(), Notes::default());
         let mut counter = Counter::new(&file, sets_stock);
-        plan.bad_rows = file.bad_rows;
+        let mut doubts = Doubts::new(&mut file);
+        (plan.bad_rows, plan.doubts) = (file.bad_rows, file.doubts);
         let mut rows =
             index.match_all(file.entries, &file.skipped, file.is_partial, existing, &mut notes, &mut plan.bad_rows)?;
         if existing != Existing::Update {
@@ -82,7 +96,10 @@ impl<'a> Plan<'a> {
                 notes.add("rows with attributes that are too long, which were left out", line);
             }
             let row = match before {
-                None => Some(addition(entry, &mut notes)),
+                None => {
+                    doubts.settle_stock(&mut entry);
+                    Some(addition(entry, &mut notes))
+                }
                 Some(item) => {
                     if sets_stock && !file.is_partial && entry.on_hand.is_some() {
                         entry.profile.tracked.get_or_insert(true);
@@ -93,7 +110,10 @@ impl<'a> Plan<'a> {
                         continue;
                     }
                     plan.counts.extend(counts);
-                    update(entry, item, &mut notes)
+                    let differs = || update(entry.clone(), item, &mut Notes::default()).is_some();
+                    let is_kept =
+                        doubts.may_concern(&entry) && differs() && !doubts.may_change(&entry, item, &mut notes);
+                    if is_kept { None } else { update(entry, item, &mut notes) }
                 }
             };
             match row {
@@ -103,6 +123,7 @@ impl<'a> Plan<'a> {
             }
         }
         plan.unclear = counter.finish()?;
+        plan.doubts.extend(doubts.questions());
         plan.steps.sort_by_key(|step| step.row.item_number.is_none());
         plan.notes = notes.sentences().collect();
         Ok(plan)
@@ -164,7 +185,13 @@ fn unchanged(item: &StoredItem) -> NewItem {
     row
 }
 
-fn update(entry: Entry, item: &StoredItem, notes: &mut Notes) -> Option<NewItem> {
+fn update(mut entry: Entry, item: &StoredItem, notes: &mut Notes) -> Option<NewItem> {
+    if item.profile.product.is_some() && (entry.has_derived_product || entry.profile.product.is_none()) {
+        // A table without handles must not take a variant from its product, nor the options from its title.
+        entry.profile.product = None;
+        let options: Vec<_> = entry.profile.options.iter().flatten().map(|(_, value)| &**value).collect();
+        entry.title.take_if(|title| item.title == format!("{title} - {}", options.join(" / ")));
+    }
     let mut profile = item.profile.patched(&entry.profile);
     if item.profile.off_sale && item.cost == 0 {
         // It may never have had a price, and must not become free.

@@ -6,12 +6,13 @@ use catalog_model::{MAX_NUMBER, MAX_TITLE, MAX_TOPIC};
 use serde::{Deserialize, Serialize};
 
 use crate::{
-    columns::{BALANCE_COLUMNS, Column, PROFILE_COLUMNS},
+    columns::{BALANCE_COLUMNS, Column, PROFILE_COLUMNS, STATE_COLUMN},
     faults::Unreadable,
     header::{self, Header},
     record::Record,
     remarks::{Remarks, shown},
     split::Split,
+    summary::Totals,
     values,
 };
 
@@ -47,6 +48,7 @@ pub struct Rows<R> {
     remarks: Remarks,
     per_customer: Option<u64>,
     currency: Option<String>,
+    totals: Totals,
 }
 
 impl<R: Read> Rows<R> {
@@ -55,7 +57,15 @@ impl<R: Read> Rows<R> {
         let mut split = Split::new(source)?;
         let header = header::find(&mut split)?;
         let remarks = Remarks::of(&header);
-        Ok(Self { split, header, record: Record::default(), remarks, per_customer: None, currency: None })
+        Ok(Self {
+            split,
+            header,
+            record: Record::default(),
+            remarks,
+            per_customer: None,
+            currency: None,
+            totals: Totals::default(),
+        })
     }
 
     /// The next row. Skips empty ones.
@@ -72,7 +82,9 @@ impl<R: Read> Rows<R> {
             if let Some(why) = self.record.doubt(separator) {
                 return Some(Err(Unreadable { line, why: why.to_owned() }));
             }
-            return Some(Ok(Found { line, row: self.row(line) }));
+            let row = self.row(line);
+            row.iter().for_each(|row| self.totals.add(Some(row.cost), Some(row.quantity), false));
+            return Some(Ok(Found { line, row }));
         }
     }
 
@@ -82,6 +94,7 @@ impl<R: Read> Rows<R> {
         self.header.others.iter().any(|name| {
             known.contains(&header::plain(name))
                 || matches!(&*header::plain(name), "location" | "requiresshipping")
+                || name == STATE_COLUMN
                 || BALANCE_COLUMNS.contains(&&**name)
                 || name.starts_with("on_hand:")
                 || name.starts_with("on_shelf")
@@ -110,6 +123,16 @@ impl<R: Read> Rows<R> {
     /// Warnings about what was skipped or looks damaged, each a sentence.
     pub fn remarks(&self) -> Vec<String> {
         self.remarks.sentences()
+    }
+
+    /// The columns of the price and the stock, with the sums of the rows so far.
+    pub fn summary(&self) -> Vec<String> {
+        let stock = match [Column::Quantity, Column::Held].map(|column| self.header.has(column)) {
+            [true, true] => "\"quantity\" and \"held\"",
+            [true, false] => "\"quantity\"",
+            [false, _] => "\"on_hand\"",
+        };
+        self.totals.sentences(["\"cost\" in minor units", stock, ""].map(Into::into), |cost| cost.to_string())
     }
 
     /// The source of the file.

@@ -10,7 +10,8 @@ use crate::{
     formats::{FORMATS, Rule},
     header::{MAX_ABOVE, plain},
     mapping::{Mapping, languages, normalize},
-    table::{Line, MAX_BYTES, Table, delimited, product_feed, workbook},
+    table::{Cell, Kind, Line, MAX_BYTES, Table, delimited, product_feed, workbook},
+    values::is_digits,
 };
 
 static KNOWN_NAMES: LazyLock<HashSet<String>> = LazyLock::new(|| {
@@ -54,7 +55,7 @@ impl RawSheet {
             if known > numbers { known } else { known.min(1) }
         };
         let score = |line: &Line| score_with(line, true);
-        let (Table { mut lines, sheets, .. }, sheet_note) =
+        let (Table { mut lines, sheets, has_commas, .. }, sheet_note) =
             table(source, options, score_with).map_err(offer_encoding)?;
         // A single known word may as well be a title above the header, or a value.
         let rank = |at: &usize| (score(&lines[*at]).max(1), lines[*at].width().min(2), Reverse(*at));
@@ -65,7 +66,7 @@ impl RawSheet {
         };
         let first = &lines[above];
         let has_header = chosen.is_empty() || !named.is_empty() || is_header(first, &chosen, score(first));
-        let header = (first.number, first.fields);
+        let mut header = (first.number, first.fields);
         let mut notes = Vec::from_iter(sheet_note);
         let names: Vec<_> = if has_header {
             let names = (0..first.width()).map(|column| first.text(column).to_owned()).collect();
@@ -77,6 +78,7 @@ impl RawSheet {
             let width = first.fields.or_else(|| lines.iter().map(Line::width).max());
             (1..=width.unwrap_or(0)).map(|position| position.to_string()).collect()
         };
+        header.1 = header.1.map(|fields| with_empty_end(&lines, names.len(), has_commas).unwrap_or(0).max(fields));
         Ok(Self { names, sheets, lines, header, notes })
     }
 
@@ -154,6 +156,26 @@ impl Sheet {
     }
 }
 
+/// The number of fields of the rows, if all have as many, and none has a value beyond the header's `width`. Some programs end each
+/// row with a separator. But `8,90,` may also be a price with a decimal comma before an empty cell.
+fn with_empty_end(lines: &[Line], width: usize, has_commas: bool) -> Option<usize> {
+    let fields = lines.first()?.fields;
+    let may_be_split = |line: &Line| {
+        line.cells.windows(2).any(|pair| {
+            let ([before, after], is_bare) =
+                ([&pair[0], &pair[1]].map(Cell::text), pair.iter().all(|cell| cell.kind == Kind::Bare));
+            let whole = money::split_price(before).1;
+            is_bare
+                && is_digits(whole)
+                && before.ends_with(whole)
+                && after.starts_with(|c: char| c.is_ascii_digit())
+                && !after.contains('.')
+        })
+    };
+    let is_regular = lines.iter().all(|line| line.fields == fields && line.width() <= width);
+    fields.filter(|_| is_regular && !(has_commas && lines.iter().all(may_be_split)))
+}
+
 /// With columns given by position, a header is a row that has words where numbers belong.
 fn is_header(first: &Line, chosen: &[&ColumnChoice], score: usize) -> bool {
     use Field::{Cost, ItemNumber, OnHand, Price, Quantity};
@@ -165,7 +187,7 @@ fn is_header(first: &Line, chosen: &[&ColumnChoice], score: usize) -> bool {
 }
 
 fn offer_encoding(Unreadable { line, why }: Unreadable) -> Faults {
-    let remedy = Remedy::new("--encoding", "windows-1252", "if that text is right");
+    let remedy = Remedy::new("--encoding", "windows-1252", "if that text is right").suggested(true);
     let remedies = Vec::from_iter(why.ends_with(&remedy.arguments.join(" ")).then_some(remedy));
     Faults::question(line, why, remedies)
 }

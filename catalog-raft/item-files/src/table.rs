@@ -70,6 +70,8 @@ pub struct Table {
     pub lines: Vec<Line>,
     /// All sheets of its workbook.
     pub sheets: Vec<String>,
+    /// Whether commas separate its cells.
+    pub has_commas: bool,
     bytes: usize,
 }
 

@@ -6,7 +6,7 @@ use money::{Decimal, PriceError, split_price};
 use super::{Pricing, Reader, Variant};
 use crate::{
     Faults, Remedy, Sheet,
-    bad_rows::FRACTION,
+    bad_rows::{FRACTION, NO_NUMBER},
     field::Field,
     flags::has_quantity,
     formats::Rule,
@@ -56,7 +56,8 @@ impl Separators {
         let likely = prices.unwrap_or(Decimal::Point);
         let is_known = sheet.mapping.follows(Rule::DecimalQuantities);
         let quantities = decide(sheet, cells(sheet, variants, quantities).chain(at_locations), |text| {
-            if is_known && text.contains('.') == (likely == Decimal::Point) { Ok(likely) } else { Err(likely) }
+            let has_decimals = text.contains('.') == (likely == Decimal::Point);
+            if is_known && has_decimals { Ok(likely) } else { Err(likely) }
         })?;
         Ok(Self { prices, quantities })
     }
@@ -69,7 +70,7 @@ fn ask(line: u64, why: String, likely: Decimal) -> Faults {
     Faults::question(line, why, remedies.into())
 }
 
-/// For a number such as `1.250`, `in_doubt` gives the separator, or fails with the one to suggest.
+/// For a number such as `1.250`, `in_doubt` gives the separator, or fails with the one to offer first. None is suggested.
 fn decide<'a>(
     sheet: &Sheet,
     cells: impl Iterator<Item = (u64, &'a Cell)> + Clone,
@@ -147,19 +148,23 @@ impl Reader<'_> {
         let negative = text.strip_prefix(['-', '−']);
         let (digits, decimal) = (negative.unwrap_or(text), separator(cell, self.separators.quantities));
         let mut units = money::scaled(digits, decimal, 0);
-        if self.rounds_down && units == Err(PriceError::TooPrecise(0)) {
+        if self.options.rounds_down && units == Err(PriceError::TooPrecise(0)) {
             self.notes.warn("quantities with a fraction, rounded down", line.number);
             let (whole, _) = digits.rsplit_once(['.', ',']).unwrap_or_default();
             units = if whole.is_empty() { Ok(0) } else { money::scaled(whole, decimal, 0) };
         }
         match units {
+            Ok(1..) if negative.is_some() && self.mapping.is_delivery => Err(format!(
+                "{}, and a delivery only adds units: write those that went back off",
+                self.mapping.quote(cell)
+            )),
             Ok(_) if negative.is_some() => {
                 self.notes.warn("negative quantities, taken as 0", line.number);
                 Ok(Some(0))
             }
             Ok(units) => Ok(Some(units)),
             Err(PriceError::TooPrecise(_)) => Err(format!("{}, {FRACTION}", self.mapping.quote(cell))),
-            Err(_) => Err(format!("{}, not a whole number of units", self.mapping.quote(cell))),
+            Err(_) => Err(format!("{}, {NO_NUMBER}", self.mapping.quote(cell))),
         }
     }
 }

@@ -9,6 +9,7 @@ use super::{
 };
 use crate::{
     Sheet, Unreadable,
+    bad_rows::TOO_PRECISE,
     field::Field,
     formats::{Locations, Rule},
     header::plain,
@@ -19,7 +20,7 @@ use crate::{
 };
 
 /// The most decimals of any currency.
-const MAX_DECIMALS: u8 = 4;
+pub(super) const MAX_DECIMALS: u8 = 4;
 /// 100 percent, with [`MAX_DECIMALS`].
 const WHOLE: i128 = 1_000_000;
 
@@ -94,6 +95,9 @@ impl Reader<'_> {
             sale = None;
         }
         let cost = sale.map_or(regular, |sale| self.sale_or_regular(sale, regular, line));
+        if std::mem::take(&mut self.has_rounded) {
+            self.notes.warn("prices with more decimals than the currency, rounded", line.number);
+        }
         if cost == Some(0) {
             self.notes.warn("rows with a price of 0, which are free", line.number);
         }
@@ -148,25 +152,39 @@ impl Reader<'_> {
         price.ok_or_else(|| "with its surcharge and discount, the price is below 0 or too large".to_owned())
     }
 
-    fn price(&self, line: &Line, field: Field) -> Result<Option<u64>, String> {
+    fn price(&mut self, line: &Line, field: Field) -> Result<Option<u64>, String> {
         // Square's word for a price that is entered at the till.
         let cell = self.mapping.cell(line, field).filter(|cell| !cell.text().eq_ignore_ascii_case("variable"));
         cell.map(|cell| self.amount(cell, cell.text().trim_start_matches('\''))).transpose()
     }
 
     /// The minor units of `text`, which is from `cell`.
-    fn amount(&self, cell: &Cell, text: &str) -> Result<u64, String> {
+    fn amount(&mut self, cell: &Cell, text: &str) -> Result<u64, String> {
         let decimal = separator(cell, self.separators.prices).or_else(|| Decimal::shown_by(text));
-        let amount = match (self.pricing, split_price(text)) {
-            (Pricing::Store(Some(currency)), _) => currency.parse_with(text, decimal),
-            (_, ([before, _], _)) if before.contains(['-', '−', '(']) => Err(PriceError::Malformed),
-            (_, (_, number)) => money::scaled(number, decimal, MAX_DECIMALS),
+        let number = split_price(text).1;
+        let (mut amount, decimals) = match (self.pricing, split_price(text)) {
+            (Pricing::Store(Some(currency)), _) => (currency.parse_with(text, decimal), currency.decimals()),
+            (_, ([before, _], _)) if before.contains(['-', '−', '(']) => (Err(PriceError::Malformed), MAX_DECIMALS),
+            _ => (money::scaled(number, decimal, MAX_DECIMALS), MAX_DECIMALS),
         };
+        if self.options.rounds_prices && matches!(amount, Err(PriceError::TooPrecise(_))) {
+            self.has_rounded = true;
+            amount = rounded(number, decimal, decimals);
+        }
         amount.map_err(|error| match (self.mapping.quote(cell), error) {
+            (cell, PriceError::TooPrecise(_)) => format!("{cell}, {TOO_PRECISE}"),
             (cell, PriceError::Malformed) if decimal == Some(Decimal::Comma) => {
                 format!("{cell}, which is not an amount such as 12,50")
             }
             (cell, error) => format!("{cell}, which {error}"),
         })
     }
+}
+
+/// A `number` that has more than so many `decimals`, in minor units. A half is rounded up.
+fn rounded(number: &str, decimal: Option<Decimal>, decimals: u8) -> Result<u64, PriceError> {
+    let (whole, fraction) = number.rsplit_once(['.', ',']).ok_or(PriceError::Malformed)?;
+    let (kept, rest) = fraction.split_at_checked(decimals.into()).ok_or(PriceError::Malformed)?;
+    let down = money::scaled(&format!("{}{kept}0", &number[..=whole.len()]), decimal, decimals)?;
+    Ok((down + u64::from(rest >= "5")).min(MAX_NUMBER))
 }

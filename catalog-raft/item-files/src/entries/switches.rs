@@ -4,6 +4,7 @@ use jiff::Timestamp;
 
 use super::{Entry, Reader, Variant};
 use crate::{
+    bad_rows::UNKNOWN_STATUS,
     field::Field,
     flags::{flag, has_quantity, is_sold_out},
     formats::Rule,
@@ -17,7 +18,12 @@ impl Reader<'_> {
         let quantity = mapping.text(line, Field::Quantity);
         entry.in_stock = if is_sold_out(quantity) { Some(false) } else { self.flag(line, Field::InStock)? };
         entry.profile.tracked = self.tracked(variant)?;
-        entry.profile.requires_shipping = self.flag(line, Field::RequiresShipping)?;
+        let is_virtual = mapping.text(line, Field::Type).split(',').any(|name| name.trim() == "virtual");
+        entry.profile.requires_shipping = self.flag(line, Field::RequiresShipping)?.or(is_virtual.then_some(false));
+        entry.is_stock_blank = mapping.format.is_generic()
+            && mapping.has_stock()
+            && quantity.is_empty()
+            && (entry.on_hand, entry.in_stock, entry.profile.tracked) == (None, None, None);
         let has_parents = mapping.has_any(&[Field::Type, Field::RowKind]);
         let shares_stock = quantity.eq_ignore_ascii_case("parent")
             || has_parents && quantity.is_empty() && has_quantity(mapping.text(parent, Field::Quantity))
@@ -57,12 +63,23 @@ impl Reader<'_> {
 
     /// An item is on sale if it has a price, and neither its row nor its product's says otherwise.
     pub(super) fn read_visibility(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), String> {
-        let (mapping, mut on_sale, mut is_hidden) = (self.mapping, None, false);
+        let (mapping, mut on_sale, mut is_hidden, mut is_unknown) = (self.mapping, None, false, false);
         for line in [variant.line, if mapping.follows(Rule::OwnStatus) { variant.line } else { variant.parent }] {
             for (field, wanted) in [(Field::OnSale, true), (Field::Status, true), (Field::Archived, false)] {
-                if let Some(flag) = self.flag(line, field)? {
-                    on_sale = Some(on_sale != Some(false) && flag == wanted);
-                }
+                let says = match self.flag(line, field) {
+                    Ok(flag) => flag.map(|flag| flag == wanted),
+                    Err(_) if self.options.hides_unknown_status => {
+                        is_unknown = true;
+                        Some(false)
+                    }
+                    Err(_) => {
+                        let cell = mapping.cell(line, field).map(|cell| mapping.quote(cell)).unwrap_or_default();
+                        self.unknown_status = Some(field);
+                        return Err(format!("{cell}, {UNKNOWN_STATUS}"));
+                    }
+                };
+                on_sale = says.map(|says| says && on_sale != Some(false)).or(on_sale);
+                is_hidden |= mapping.text(line, field).eq_ignore_ascii_case("unlisted");
             }
             match &*plain(mapping.text(line, Field::Hidden)) {
                 "unavailable" => on_sale = Some(false),
@@ -74,7 +91,9 @@ impl Reader<'_> {
                 on_sale = Some(false);
             }
         }
-        if on_sale == Some(false) {
+        if is_unknown {
+            self.notes.warn("rows with an unknown status, not on sale", entry.line);
+        } else if on_sale == Some(false) {
             self.notes.add("drafts and unpublished rows, not on sale", entry.line);
         } else if is_hidden {
             self.notes.warn(

@@ -23,7 +23,7 @@ const EXACT_DIGITS: usize = 15;
 impl Reader<'_> {
     /// Reads all that can be part of a key.
     pub(super) fn identify(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), String> {
-        let (mapping, line, style) = (self.mapping, variant.line, self.mapping.format.variants);
+        let (mapping, line, style) = (self.mapping, variant.line, self.mapping.variants);
         if let Some(cell) = mapping.cell(line, Field::ItemNumber) {
             let hint = |why| format!("{why}; if these are your own codes, add --column sku={}", cell.column + 1);
             entry.item_number = Some(values::number("item_number", cell.raw.as_bytes(), 1).map_err(hint)?);
@@ -31,8 +31,11 @@ impl Reader<'_> {
         }
         let sku = self.identifier(line, Field::Sku)?;
         let mut source_id = self.identifier(line, Field::SourceId)?;
+        let shared_title = mapping.product_titles.get(mapping.text(line, Field::Title));
         let product =
             self.identifier(if style == Variants::RowAbove { variant.parent } else { line }, Field::Product)?;
+        let product = product.or_else(|| shared_title.map(|title| bounded(title)));
+        entry.has_derived_product = shared_title.is_some();
         // The attributes of a simple product describe it, and are no choice.
         let mut options =
             if style == Variants::NamedParent && product.is_none() { Vec::new() } else { self.options(variant)? };
@@ -70,7 +73,7 @@ impl Reader<'_> {
         let can_clear = mapping.has(Field::SourceId) && entry.item_number.is_some();
         profile.source_id = (source_id.is_some() || can_clear).then_some(source_id);
         profile.sku = mapping.has(Field::Sku).then_some(sku);
-        profile.product = mapping.has(Field::Product).then_some(product);
+        profile.product = (mapping.has(Field::Product) || product.is_some()).then_some(product);
         let lacks_names = variant.is_orphan && style != Variants::NamedParent;
         profile.options = (mapping.has_options() && !lacks_names).then_some(options);
         Ok(())
@@ -78,12 +81,7 @@ impl Reader<'_> {
 
     pub(super) fn describe(&mut self, variant: Variant<'_>, entry: &mut Entry) -> Result<(), String> {
         let (mapping, Variant { line, parent, .. }) = (self.mapping, variant);
-        match self.identifier(line, Field::Barcode) {
-            Ok(barcode) => entry.profile.barcode = mapping.has(Field::Barcode).then_some(barcode),
-            Err(_) => {
-                self.notes.add("barcodes that a spreadsheet has damaged or that are too long, left out", line.number)
-            }
-        }
+        self.read_barcode(line, entry);
         entry.title = self.title(variant, entry)?;
         entry.topic = self.topic(variant)?;
         if mapping.has(Field::Attributes) {
@@ -94,7 +92,7 @@ impl Reader<'_> {
         for (name, columns) in &mapping.attributes {
             // With shared handles, only the first column is the variant's own: the images of a product are spread over its rows.
             let rows = |at| {
-                if at > 0 && mapping.format.variants == Variants::SameHandle { [parent, line] } else { [line, parent] }
+                if at > 0 && mapping.variants == Variants::SameHandle { [parent, line] } else { [line, parent] }
             };
             let mut texts = columns.iter().enumerate().flat_map(|(at, column)| rows(at).map(|row| row.text(*column)));
             let value = texts.find(|text| !text.is_empty()).map(|text| self.unescaped(text));
@@ -103,6 +101,25 @@ impl Reader<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Takes the first column that has one. Tills write 0 for none.
+    pub(super) fn read_barcode(&mut self, line: &Line, entry: &mut Entry) {
+        let mapping = self.mapping;
+        let is_code =
+            |cell: &&Cell| mapping.follows(Rule::Exact) || !cell.text().trim_matches(['0', '.', '\'']).is_empty();
+        let mut cells = mapping.columns(Field::Barcode).filter_map(|column| line.cell(column)).filter(is_code);
+        let first = cells.next().filter(|cell| !cell.text().is_empty());
+        match first.map_or(Ok(None), |cell| self.identifier_in(cell, Field::Barcode)) {
+            Ok(barcode) => entry.profile.barcode = mapping.has(Field::Barcode).then_some(barcode),
+            Err(_) => {
+                self.notes.add("barcodes that a spreadsheet has damaged or that are too long, left out", line.number)
+            }
+        }
+        let digits = |cell: &Cell| cell.text().trim_start_matches(['\'', '0']).to_owned();
+        if cells.any(|other| first.map(digits) != Some(digits(other))) {
+            self.notes.warn("rows with a second barcode, which is left out because an item has one", line.number);
+        }
     }
 
     fn title(&mut self, variant: Variant<'_>, entry: &Entry) -> Result<Option<Arc<str>>, String> {
@@ -191,9 +208,12 @@ impl Reader<'_> {
         parts.join(r"\n").into()
     }
 
-    /// One leading apostrophe only tells spreadsheets that it is text.
     fn identifier(&self, line: &Line, field: Field) -> Result<Option<Arc<str>>, String> {
-        let Some(cell) = self.mapping.cell(line, field) else { return Ok(None) };
+        self.mapping.cell(line, field).map_or(Ok(None), |cell| self.identifier_in(cell, field))
+    }
+
+    /// One leading apostrophe only tells spreadsheets that it is text.
+    fn identifier_in(&self, cell: &Cell, field: Field) -> Result<Option<Arc<str>>, String> {
         self.check_no_date(cell)?;
         let text = self.content(cell);
         if values::is_destroyed(text) || cell.kind == Kind::Number && text.len() > EXACT_DIGITS {

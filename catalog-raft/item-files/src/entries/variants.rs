@@ -34,7 +34,7 @@ pub(super) fn find<'a>(
             || mapping.options.iter().any(|(_, column)| !line.text(*column).is_empty())
             || kind(line) == "variant"
     };
-    let style = mapping.format.variants;
+    let style = mapping.variants;
     let (mut parents, mut with_variants, mut bundles) = (HashMap::new(), HashSet::new(), HashSet::new());
     // Backwards, so that the first row wins.
     for line in lines.iter().rev() {

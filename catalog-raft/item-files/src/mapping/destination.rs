@@ -90,9 +90,13 @@ impl Mapping {
         {
             return Err((unknown(&new.name, "correct the column, or add the location"), vec![add()]));
         }
-        let Some(name) = self.location.as_deref().filter(|name| !name.is_empty()) else { return Ok(None) };
+        let into = |one: &Location| Remedy::new("--into", &*one.code, format!("if it is \"{}\"", shown(&one.name)));
+        let Some(name) = self.location.as_deref().filter(|name| !name.is_empty()) else {
+            let why = "the file does not say where the delivery has arrived: name the location with --into".to_owned();
+            let is_open = self.is_delivery && !is_each;
+            return if is_open { Err((why, store.iter().take(MAX_OFFERED).map(into).collect())) } else { Ok(None) };
+        };
         find(store, name).map(|location| Some(location.code.clone())).ok_or_else(|| {
-            let into = |one: &Location| Remedy::new("--into", &*one.code, format!("if it is \"{}\"", shown(&one.name)));
             let mut remedies: Vec<_> = store.iter().take(MAX_OFFERED).map(into).collect();
             if options.location.is_none() {
                 remedies.push(add());

@@ -5,59 +5,24 @@
 //!
 //! It also asks about a skipped column that may say whose stock is tracked.
 //!
-//! A `--column` for the field, with or without a column, settles the doubt.
+//! A `--column` for the field, with or without a column, settles the doubt. No column is always one of the answers.
 
-use super::{Mapping, languages, looks};
+use super::{Mapping, languages, looks, support};
 use crate::{
     Faults, Remedy,
     field::Field,
     flags::flag,
     formats::{Concern, Rule},
     header::plain,
-    remarks::{escaped, shown},
     table::Line,
 };
 
 /// The most columns that one doubt offers.
-pub(super) const MAX_OFFERED: usize = 6;
+pub(super) const MAX_OFFERED: usize = 12;
 
 struct Doubt {
     why: String,
     remedies: Vec<Remedy>,
-}
-
-impl Concern {
-    /// The first is the one to offer.
-    fn fields(self) -> &'static [Field] {
-        match self {
-            Self::Price => &[Field::Price, Field::Cost, Field::LocalPrice],
-            Self::SalePrice => &[Field::SalePrice],
-            Self::Stock => &[Field::Quantity, Field::OnHand, Field::NewQuantity],
-            Self::Visibility => &[Field::OnSale, Field::Status, Field::Archived],
-        }
-    }
-
-    fn field_name(self) -> &'static str {
-        self.fields()[0].name().expect("it can be chosen")
-    }
-
-    fn noun(self) -> &'static str {
-        match self {
-            Self::Price => "the price",
-            Self::SalePrice => "a sale price",
-            Self::Stock => "the stock",
-            Self::Visibility => "what is on sale",
-        }
-    }
-
-    fn without(self) -> &'static str {
-        match self {
-            Self::Price => "if the file has no prices: new items are not on sale",
-            Self::SalePrice => "if no item is reduced",
-            Self::Stock => "if the file has no stock: new items never run out",
-            Self::Visibility => "if no column says what is on sale",
-        }
-    }
 }
 
 impl Mapping {
@@ -66,6 +31,11 @@ impl Mapping {
         use Field::*;
         if !self.follows(Rule::Exact) && !self.format.essential.is_empty() {
             self.ask_about_columns(header, lines)?;
+        }
+        if self.is_delivery && !self.has_stock() {
+            let why =
+                format!("a delivery needs its units: add --column quantity=COLUMN; the columns are: {}", self.found());
+            return Err(Faults::question(header, why, Vec::new()));
         }
         if self.has_any(&[Title, Cost, Price, SalePrice, LocalPrice]) || self.has_stock() {
             return Ok(());
@@ -83,14 +53,29 @@ impl Mapping {
         }
         let concerns = [Concern::Price, Concern::SalePrice, Concern::Stock, Concern::Visibility];
         let doubts = concerns.into_iter().filter_map(|concern| self.doubt(concern, lines)).chain(self.tracking(lines));
-        let column = |remedy: &Remedy| remedy.arguments[1].split_once('=').unwrap_or_default().1.to_owned();
-        let mut taken = Vec::new();
         Faults::ask_all(doubts.map(|Doubt { why, mut remedies }| {
-            // The first answers are suggested together, so they name different columns.
-            remedies.sort_by_key(|remedy| taken.contains(&column(remedy)));
-            taken.extend(remedies.first().map(column).filter(|name| !name.is_empty()));
+            remedies.sort_by_key(|remedy| !remedy.is_suggested);
             Faults::question(header, format!("{why}: say so with --column"), remedies)
         }))
+    }
+
+    /// The question whether a table's price is what the shop pays, because a higher one is recommended beside it. Many shops sell
+    /// below that, so it does not stop a script.
+    pub fn doubt_about_trade_prices(&self, header: u64, lines: &[Line]) -> Option<Faults> {
+        let is_open = self.format.is_generic() && !self.is_chosen(Field::Price);
+        let price =
+            *self.fields.get(&Field::Price).filter(|at| is_open && !support::speaks_of_selling(&self.names[**at]))?;
+        let is_higher = |column: usize, line: &Line| looks::amount(line.text(column)) > looks::amount(line.text(price));
+        let other = self.unused().find(|column| {
+            looks::is_recommended_price(&self.names[*column]) && lines.iter().any(|line| is_higher(*column, line))
+        })?;
+        let why = format!(
+            "{} is taken as the price, but it may be what the shop pays, because {} is higher: say so with --column",
+            self.quoted(&[price], ""),
+            self.quoted(&[other], "")
+        );
+        let offers = [price, other].map(|column| self.offer(Concern::Price, column, lines));
+        Some(Faults::question(header, why, offers.into_iter().chain([Concern::Price.none()]).collect()))
     }
 
     fn tracking(&self, lines: &[Line]) -> Option<Doubt> {
@@ -109,9 +94,12 @@ impl Mapping {
         let columns: Vec<_> = self.unused().filter(is_candidate).take(MAX_OFFERED).collect();
         let readable =
             columns.iter().filter(|column| has_flags(lines, **column) && !looks::is_negated(&self.names[**column]));
-        let mut remedies: Vec<_> =
-            readable.map(|column| self.remedy("tracked", *column, "says whose stock is tracked")).collect();
-        remedies.push(Remedy::new("--column", "tracked=", "if every item with a quantity is tracked"));
+        let offer = |column: &usize| {
+            let is_supported = columns.len() == 1 && looks::has_values_of(&values(lines, *column), Concern::Visibility);
+            self.remedy("tracked", *column, "says whose stock is tracked", lines).suggested(is_supported)
+        };
+        let mut remedies: Vec<_> = readable.map(offer).collect();
+        remedies.push(Remedy::new("--column", "tracked=", "if none of these: every item with a quantity is tracked"));
         let why = format!("{} may say whose stock is tracked", self.quoted(&columns, " or "));
         (!columns.is_empty()).then_some(Doubt { why, remedies })
     }
@@ -165,8 +153,8 @@ impl Mapping {
     }
 
     fn absence(&self, concern: Concern, lines: &[Line], is_partial: bool) -> Option<Doubt> {
-        let by_values = self.format.essential.contains(&concern) && !is_partial;
-        let is_candidate = |column: &usize| {
+        let by_values = self.format.essential.contains(&concern) && (!is_partial || self.is_delivery);
+        let is_candidate = |column: &usize, by_values: bool| {
             let (name, values) = (&self.names[*column], values(lines, *column));
             let is_named = looks::is_named(name, concern)
                 // Beside no other price, a "sale price" is what the item sells for.
@@ -177,22 +165,43 @@ impl Mapping {
                 _ => says_something(&values, concern),
             };
             let has_states = matches!(concern, Concern::Stock | Concern::Visibility) && looks::has_few_values(&values);
-            matters
-                && if is_named {
-                    is_plausible || has_states
-                } else {
+            // Words such as "yes" add nothing to a column that says so already.
+            let is_answered = concern == Concern::Stock
+                && self.is_chosen(Field::InStock)
+                && !values.iter().any(|text| looks::is_count(text));
+            let is_possible = match concern {
+                _ if is_named || support::is_name_of(name, concern) => is_plausible || has_states,
+                Concern::Price | Concern::Stock if self.format.is_generic() => {
+                    by_values && looks::may_be(name, &values, concern)
+                }
+                _ => {
                     by_values
                         && is_plausible
                         && looks::is_unknown(name)
                         && (concern != Concern::Price || values.iter().any(|text| looks::is_price(text)))
                 }
+            };
+            matters && is_possible && !is_answered
         };
         let ignored = self.find(self.format.ignored);
         let is_open = |column: &usize| {
             (self.format.ignored.is_empty() || !ignored.contains(column))
                 && !(looks::is_about_tracking(&self.names[*column]) && has_flags(lines, *column))
         };
-        let mut columns: Vec<_> = self.unused().filter(is_open).filter(is_candidate).collect();
+        let mut columns: Vec<_> = self.unused().filter(is_open).filter(|at| is_candidate(at, by_values)).collect();
+        // In a file without titles, only a name raises the doubt. But the answer may be any column.
+        if !columns.is_empty() && self.format.is_generic() && self.format.essential.contains(&concern) {
+            columns = self.unused().filter(is_open).filter(|at| is_candidate(at, true)).collect();
+        }
+        // Beside counts, a column of yes and no is not the stock. As an answer it would leave the question open.
+        let has_counts = |column: &usize| values(lines, *column).into_iter().any(looks::is_count);
+        if concern == Concern::Stock && columns.iter().any(has_counts) {
+            columns.retain(has_counts);
+        }
+        if concern == Concern::Price {
+            columns.extend(self.fields.get(&Field::SalePrice).filter(|_| !columns.is_empty()));
+        }
+        let supported = self.supported(concern, &columns, lines);
         // Prices tend to have two decimals, and quantities do not.
         let has_cents =
             |text: &str| money::split_price(text).1.rsplit_once(['.', ',']).is_some_and(|(_, cents)| cents.len() == 2);
@@ -205,8 +214,8 @@ impl Mapping {
             Concern::Stock => has_flags(lines, **column) || values(lines, **column).into_iter().any(looks::is_count),
             Concern::Visibility => has_flags(lines, **column),
         };
-        let mut remedies: Vec<_> =
-            columns.iter().filter(is_readable).map(|column| self.offer(concern, *column, lines)).collect();
+        let offer = |column: &usize| self.offer(concern, *column, lines).suggested(supported == Some(*column));
+        let mut remedies: Vec<_> = columns.iter().filter(is_readable).map(offer).collect();
         let mut why = format!("{} may be {}", self.quoted(&columns, " or "), concern.noun());
         let has_stock = self.has_any(Concern::Stock.fields());
         if let Some(&cost) = self.find("cost").first()
@@ -216,13 +225,13 @@ impl Mapping {
         {
             let cost_is = "there is no price, and without all of item_number,title,topic,cost,quantity, cost is what the shop pays";
             why = if columns.is_empty() { cost_is.to_owned() } else { format!("{cost_is}; {why}") };
-            remedies.push(self.remedy("price", cost, "has selling prices such as 12.50"));
-            remedies.push(self.remedy("cost", cost, "has selling prices such as 1250"));
+            remedies.push(self.remedy("price", cost, "has selling prices such as 12.50", lines));
+            remedies.push(self.remedy("cost", cost, "has selling prices such as 1250", lines));
         }
         if remedies.is_empty() && columns.is_empty() {
             return None;
         }
-        let mut without = Remedy::new("--column", format!("{}=", concern.field_name()), concern.without());
+        let mut without = concern.none();
         if concern == Concern::Visibility && self.has(Field::SalePrice) && !self.find("on_sale").is_empty() {
             without.condition = "if On Sale says whether the sale price applies".to_owned();
         }
@@ -251,45 +260,21 @@ impl Mapping {
         };
         let is_rival = |column: &usize| {
             let name = &self.names[*column];
-            (looks::is_named(name, concern) || self.is_translated && languages::means(name, concern.fields()[0]))
+            (looks::is_named(name, concern)
+                || support::is_name_of(name, concern) && concern == Concern::Stock
+                || self.is_delivery && looks::is_delivered(name)
+                || self.is_translated && languages::means(name, concern.fields()[0]))
                 && lines.iter().any(|line| differs(line, *column))
         };
         let columns: Vec<_> = [found].into_iter().chain(self.unused().filter(is_rival)).take(MAX_OFFERED).collect();
         (columns.len() > 1).then(|| Doubt {
             why: format!("{} disagree about {}", self.quoted(&columns, " and "), concern.noun()),
-            remedies: columns.iter().map(|column| self.offer(concern, *column, lines)).collect(),
+            remedies: columns
+                .iter()
+                .map(|column| self.offer(concern, *column, lines))
+                .chain([concern.none()])
+                .collect(),
         })
-    }
-
-    fn offer(&self, concern: Concern, column: usize, lines: &[Line]) -> Remedy {
-        let has_numbers = || values(lines, column).iter().any(|text| looks::amount(text).is_some());
-        match concern {
-            Concern::Price => self.remedy("price", column, "is what a buyer pays"),
-            Concern::SalePrice => self.remedy("sale_price", column, "is the reduced price"),
-            Concern::Stock if has_numbers() => self.remedy("quantity", column, "is the stock"),
-            Concern::Stock => self.remedy("in_stock", column, "says what is in stock"),
-            Concern::Visibility if looks::hides(&self.names[column]) => {
-                self.remedy("hidden", column, "says what is hidden")
-            }
-            Concern::Visibility => self.remedy("on_sale", column, "says what is on sale"),
-        }
-    }
-
-    /// Names the column, or gives its position if the name would not find it.
-    pub(super) fn remedy(&self, field: &str, column: usize, condition: &str) -> Remedy {
-        let name = &self.names[column];
-        let is_unique = self.names.iter().filter(|other| *other == name).count() == 1;
-        let is_usable = is_unique && !name.is_empty() && name.parse::<usize>().is_err() && escaped(name) == *name;
-        let value = if is_usable { name.clone() } else { (column + 1).to_string() };
-        Remedy::new("--column", format!("{field}={value}"), format!("if {} {condition}", self.quoted(&[column], "")))
-    }
-
-    fn quoted(&self, columns: &[usize], between: &str) -> String {
-        let name = |column: &usize| match shown(&self.names[*column]) {
-            name if name.is_empty() => format!("column {}", column + 1),
-            name => format!("\"{name}\""),
-        };
-        columns.iter().map(name).collect::<Vec<_>>().join(between)
     }
 }
 

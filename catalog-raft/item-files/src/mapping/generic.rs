@@ -2,8 +2,13 @@
 
 use std::collections::HashSet;
 
-use super::Mapping;
-use crate::{Options, field::Field, formats::woocommerce, table::Line};
+use super::{Mapping, looks};
+use crate::{
+    Options,
+    field::Field,
+    formats::{Concern, woocommerce},
+    table::Line,
+};
 
 /// A number with more digits is another system's id. As an item number it would make all later ones as long.
 const MAX_NUMBER_DIGITS: usize = 9;
@@ -14,6 +19,7 @@ impl Mapping {
             self.fields.remove(&Field::Product);
         }
         self.settle_in_stock(lines);
+        self.settle_sale_price(lines);
         self.settle_on_sale();
         self.settle_item_numbers(lines);
         let Some(types) = woocommerce::type_column(self.names.len(), lines).filter(|_| !self.is_chosen(Field::Type))
@@ -39,6 +45,22 @@ impl Mapping {
             && !has_count
         {
             self.fields.insert(Field::Quantity, column);
+        }
+    }
+
+    /// A `Sale price` in every row, beside no other price, is what the items sell for, and no reduction.
+    fn settle_sale_price(&mut self, lines: &[Line]) {
+        use Field::*;
+        let is_alone = !self.has_any(&[Price, SaleActive, SaleStart, SaleEnd])
+            && ![Price, Cost, SalePrice].into_iter().any(|field| self.is_chosen(field))
+            && self.find("on_sale").is_empty()
+            && !self.unused().any(|column| looks::is_named(&self.names[column], Concern::Price));
+        let is_priced = |line: &Line| looks::amount(self.text(line, SalePrice)).is_some_and(|price| price > 0);
+        if is_alone
+            && lines.iter().all(is_priced)
+            && let Some(column) = self.fields.remove(&SalePrice)
+        {
+            self.fields.insert(Price, column);
         }
     }
 

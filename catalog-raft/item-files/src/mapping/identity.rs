@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use super::{
     Mapping,
     doubts::{MAX_OFFERED, values},
-    looks,
+    looks, support,
 };
 use crate::{Faults, Remedy, field::Field, flags::flag, formats::Concern, table::Line};
 
@@ -13,14 +13,15 @@ impl Mapping {
     /// `why` says that nothing identifies the items.
     pub(super) fn ask_for_key(&self, header: u64, why: String, lines: &[Line]) -> Faults {
         let codes = self.candidates(Field::Sku).into_iter().filter(|column| self.has_codes(*column, lines));
-        let mut skus: Vec<_> =
-            codes.take(MAX_OFFERED).map(|column| self.remedy("sku", column, "has the SKUs")).collect();
-        let mut titles = self.title_choices(lines);
+        let codes: Vec<_> = codes.take(MAX_OFFERED).collect();
+        let mut skus = self.choices("sku", &codes, "has the SKUs", support::is_name_of_skus, lines);
+        skus.extend(
+            (!skus.is_empty()).then(|| Remedy::new("--column", "sku=", "if none of these: the items have no SKUs")),
+        );
+        let titles = self.title_choices(lines);
         if skus.is_empty() || titles.is_empty() {
             return Faults::question(header, why, [skus, titles].concat());
         }
-        skus.push(Remedy::new("--column", "sku=", "if the items have no SKUs"));
-        titles.push(Remedy::new("--column", "title=", "if the file only updates stock or prices"));
         let further = vec![Faults::question(header, "no column is known to have the titles".to_owned(), titles)];
         Faults { further, ..Faults::question(header, "no column identifies the items".to_owned(), skus) }
     }
@@ -39,7 +40,27 @@ impl Mapping {
         let mut columns: Vec<_> = self.candidates(Field::Title).into_iter().filter(has_names).collect();
         // Categories and brands repeat.
         columns.sort_by_cached_key(|column| distinct(lines, *column) * 2 <= lines.len());
-        columns.into_iter().take(MAX_OFFERED).map(|column| self.remedy("title", column, "has the titles")).collect()
+        columns.truncate(MAX_OFFERED);
+        let mut titles = self.choices("title", &columns, "has the titles", support::is_name_of_titles, lines);
+        let none = || Remedy::new("--column", "title=", "if none of these: the file only updates stock or prices");
+        titles.extend((!titles.is_empty()).then(none));
+        titles
+    }
+
+    /// The values of all `columns` fit, so one is suggested if its name is the only one that does.
+    fn choices(
+        &self,
+        field: &str,
+        columns: &[usize],
+        condition: &str,
+        is_name: fn(&str) -> bool,
+        lines: &[Line],
+    ) -> Vec<Remedy> {
+        let named: Vec<_> = columns.iter().filter(|column| is_name(&self.names[**column])).collect();
+        let offer = |column: &usize| self.remedy(field, *column, condition, lines).suggested(named == [column]);
+        let mut remedies: Vec<_> = columns.iter().map(offer).collect();
+        remedies.sort_by_key(|remedy| !remedy.is_suggested);
+        remedies
     }
 
     fn candidates(&self, field: Field) -> Vec<usize> {

@@ -10,7 +10,7 @@ use crate::{
     AllLocations, Options, Remedy,
     field::Field,
     flags::has_quantity,
-    formats::Locations,
+    formats::{Concern, Locations},
     header::plain,
     notes::WARNING,
     remarks::{escaped, shown},
@@ -111,8 +111,8 @@ impl Mapping {
             };
             if field == Field::LocalPrice && !self.is_chosen(Field::Price) && lines.iter().any(differs) {
                 let base = self.fields.get(&Field::Price).filter(|base| !prices.contains(base));
-                let remedies =
-                    base.into_iter().chain(&prices).map(|column| self.remedy("price", *column, "is what a buyer pays"));
+                let offers = base.into_iter().chain(&prices).map(|column| self.offer(Concern::Price, *column, lines));
+                let remedies = offers.chain([Concern::Price.none()]);
                 let why = format!(
                     "\"{}\" has prices of its own, and an item has one price: say which with --column",
                     shown(&name)
@@ -151,6 +151,8 @@ impl Mapping {
                 *locations.entry(self.text(line, Field::Location)).or_default() |= has_value;
             }
             self.location = pick(&locations, wanted).map_err(|(why, mut remedies)| {
+                // In a list of products, the column may name shelves.
+                remedies.iter_mut().for_each(|remedy| remedy.is_suggested &= !self.has(Field::Title));
                 remedies.extend((wanted.is_none() && self.has(Field::Title)).then(shelves_remedy));
                 (why, remedies)
             })?;
@@ -260,7 +262,7 @@ fn pick(locations: &BTreeMap<&str, bool>, wanted: Option<&str>) -> Result<Option
                 Remedy::new("--location", escaped(name), format!("for the stock at \"{}\"", shown(name)))
             };
             let all = [("all", "to keep the stock of each location"), ("sum", "to add them up")];
-            let all = all.map(|(how, condition)| Remedy::new("--locations", how, condition));
+            let all = all.map(|(how, condition)| Remedy::new("--locations", how, condition).suggested(how == "all"));
             let remedies =
                 all.into_iter().chain(several.iter().take(10).map(remedy)).filter(|_| wanted.is_none()).collect();
             let why = format!(

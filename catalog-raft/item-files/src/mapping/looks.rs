@@ -16,7 +16,7 @@ const PRICE: &str = "price prices preis prix precio prezzo preço preco prijs pr
                      retail pvp vk 价格 價格 価格 가격 售价 ราคา";
 const SALE_PRICE: &str = "sale special discount reduced promo offer deal clearance angebot aktion rabatt rebaj oferta offerta \
                           soldé remise sconto korting desconto";
-const STOCK: &str = "stock qty qoh soh quantit inventor inventar onhand onshelf availab units count bestand lager menge anzahl stück vorrat \
+const STOCK: &str = "stock qty qtd qtde qté qoh soh quantit inventor inventar onhand onshelf availab units count bestand lager menge anzahl stück vorrat \
                      vorrätig cantidad existenc disponib giacenz voorraad aantal estoque quantidade ilość antal stok остат количеств \
                      库存 庫存 在庫 재고 数量";
 const VISIBILITY: &str = "visib publish active enabled status online listed live show display onsale forsale sellable sichtbar aktiv \
@@ -32,7 +32,7 @@ const QUALIFIERS: &str = "id ids code sku no nr location warehouse date time upd
 const NO_SELLING_PRICE: &str = "cost costs purchase buying supply supplier wholesale trade compare strikethrough msrp rrp mrp uvp list \
                                 old was original previous total value per einkauf ek achat compra costo coste inkoop acquisto custo";
 const NO_COUNT: &str = "sold sales ordered order incoming committed reserved unavailable pack package case box per step increment value \
-                        review reviews view views word page pages keeping country discount account measure";
+                        review reviews view views word page pages keeping country discount account measure carton moq vpe";
 const NO_VISIBILITY: &str = "tax stock inventory order payment sync name price attribute option";
 /// Names of numbers and flags that are neither price, stock nor visibility.
 const OTHER: &str = "number num ref reference ean upc gtin isbn asin barcode mpn model row line index weight gewicht peso poids gram grams \
@@ -40,14 +40,23 @@ const OTHER: &str = "number num ref reference ean upc gtin isbn asin barcode mpn
                      position sort rank rating score tax taxable vat mwst iva tva featured gift new virtual downloadable download \
                      digital fragile organic vegan margin markup profit category brand vendor manufacturer attribute option variant \
                      limit parent zip phone aisle bin shelf individually backorders allow preorder adult bundle identifier watchers bids \
-                     btw ust steuer taxe impuesto imposto aliquota alícuota icms igv gst";
-const TRACKING: &str = "track manage control verfolg führ führen führung verwalt suivi suivre gérer gestion gestisci gerenciar seguimiento \
+                     btw ust steuer taxe impuesto imposto aliquota alícuota icms igv gst hsn sac";
+const TRACKING: &str = "track manage control verfolg führ führen führung verwalt suivi suivre gérer gestion gestisci gerenciar seguir seguimiento \
                         traccia rastre bijhouden beheer";
 const NO_TRACKING: &str = "batch serial lot bin number url shipping shipment delivery manager";
 
-/// Whether a name has one of these stems.
-fn has(name: &str, stems: &str) -> bool {
-    // `minQty` and `Min. qty` have the same words.
+/// Words that make a column something else in some names, and not in others: `Stock no.` and `No. in stock`.
+const UNDECIDED_IN_STOCK: &str = "total no nr num number warehouse location new shelf per updated";
+const UNDECIDED_IN_PRICE: &str = "per list new";
+const NUMBERING: &str = "no nr num number";
+const RECOMMENDED_PRICE: &str =
+    "rrp msrp mrp uvp srp pvc pvpr recommended suggested listprice listenpreis adviesprijs conseillé";
+const BARCODE: &str = "ean upc gtin isbn barcode barras strichcode";
+const DELIVERED: &str =
+    "delivered shipped received supplied geliefert liefermenge livré entregad recibid consegnat geleverd";
+
+/// `minQty` and `Min. qty` have the same words.
+pub(super) fn words(name: &str) -> Vec<String> {
     let mut spaced = String::new();
     for c in name.chars() {
         if c.is_uppercase() && spaced.ends_with(char::is_lowercase) {
@@ -55,10 +64,51 @@ fn has(name: &str, stems: &str) -> bool {
         }
         spaced.push(c);
     }
-    let (words, whole): (Vec<_>, _) = (spaced.split(|c: char| !c.is_alphabetic()).map(plain).collect(), plain(name));
+    spaced.split(|c: char| !c.is_alphabetic()).filter(|word| !word.is_empty()).map(plain).collect()
+}
+
+/// Whether a name has one of these stems.
+pub(super) fn has(name: &str, stems: &str) -> bool {
+    let (words, whole) = (words(name), plain(name));
     stems
         .split_whitespace()
         .any(|stem| if stem.len() > 4 { whole.contains(stem) } else { words.iter().any(|word| word == stem) })
+}
+
+/// Whether a column may be the price or the stock, because its values fit and nothing in its name rules that out.
+pub fn may_be(name: &str, values: &[&str], concern: Concern) -> bool {
+    let undecided = if concern == Concern::Stock { UNDECIDED_IN_STOCK } else { UNDECIDED_IN_PRICE };
+    let mut rest = words(name);
+    rest.retain(|word| undecided.split(' ').all(|other| other != word));
+    let rest = rest.join(" ");
+    let is_numbering = || {
+        let numbers = [Some(0)].into_iter().chain(values.iter().map(|text| amount(text)));
+        name == "#" || has(name, NUMBERING) && numbers.is_sorted_by(|one, next| one < next)
+    };
+    let is_open = match concern {
+        Concern::Stock => is_named(&rest, concern) || is_unknown(&rest) && !is_numbering(),
+        _ => {
+            is_named(&rest, concern)
+                || is_recommended_price(name)
+                || is_unknown(name) && values.iter().any(|text| is_price(text))
+        }
+    };
+    is_open && has_values_of(values, concern)
+}
+
+/// Whether a column has the price that the maker recommends. Beside it, a plain price may be what the shop pays.
+pub fn is_recommended_price(name: &str) -> bool {
+    has(name, RECOMMENDED_PRICE)
+}
+
+/// Whether a column of a delivery note has what came, which may be less than what was ordered.
+pub fn is_delivered(name: &str) -> bool {
+    has(name, DELIVERED) && !has(name, QUALIFIERS)
+}
+
+pub fn may_be_barcode(name: &str, values: &[&str]) -> bool {
+    let is_code = |text: &&&str| matches!(text.len(), 8 | 12..=14) && text.bytes().all(|byte| byte.is_ascii_digit());
+    has(name, BARCODE) || is_unknown(name) && values.iter().filter(is_code).count() * 2 > values.len()
 }
 
 /// Whether a column's name speaks of a concern.
@@ -115,7 +165,7 @@ pub fn amount(text: &str) -> Option<u64> {
     money::scaled(digits, Decimal::shown_by(digits).or(Some(Decimal::Point)), 4).ok()
 }
 
-/// Whether most of a column's values could be those of a concern.
+/// Whether a column's values could be those of a concern.
 pub fn has_values_of(values: &[&str], concern: Concern) -> bool {
     /// No shop has ten million of an item, but ids and barcodes are that large.
     const MAX_COUNT: u64 = 10_000_000 * 10_000;
@@ -127,7 +177,9 @@ pub fn has_values_of(values: &[&str], concern: Concern) -> bool {
         }
         Concern::Visibility => flag(text).is_some(),
     };
-    values.iter().filter(fits).count() * 2 > values.len()
+    // A column of flags has nothing else: 0, 18, 1, 0 are counts.
+    let fitting = values.iter().filter(fits).count();
+    if concern == Concern::Visibility { fitting == values.len() } else { fitting * 2 > values.len() }
 }
 
 /// Whether a column has only a few different values, as one of states does.

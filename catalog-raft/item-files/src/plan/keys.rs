@@ -22,14 +22,14 @@ pub(super) struct Index<'a> {
 }
 
 /// The keys of all rows of a file.
-struct Claims {
+pub(super) struct Claims {
     source_ids: HashSet<Arc<str>>,
     /// How many rows have each SKU.
     skus: HashMap<String, usize>,
 }
 
 impl Claims {
-    fn of<'a>(entries: impl Iterator<Item = &'a Entry> + Clone) -> Self {
+    pub fn of<'a>(entries: impl Iterator<Item = &'a Entry> + Clone) -> Self {
         let mut skus = HashMap::<_, usize>::new();
         entries.clone().filter_map(Entry::sku).for_each(|sku| *skus.entry(sku.to_owned()).or_default() += 1);
         Self { source_ids: entries.filter_map(|entry| entry.profile.source_id.clone()?).collect(), skus }
@@ -139,7 +139,7 @@ impl<'a> Index<'a> {
         })
     }
 
-    fn find(&self, entry: &Entry, claims: &Claims, is_partial: bool) -> Result<Option<&'a StoredItem>, String> {
+    pub fn find(&self, entry: &Entry, claims: &Claims, is_partial: bool) -> Result<Option<&'a StoredItem>, String> {
         let by_id = entry.source_id().and_then(|id| self.source_ids.get(id).copied());
         let by_sku = entry.sku().and_then(|sku| self.with_sku(sku, claims));
         // A new item would have the stock of the old one a second time.

@@ -18,8 +18,9 @@ pub fn read(bytes: &[u8], score: impl Fn(&Line) -> usize) -> Result<Table, Unrea
         let regular = start.lines.iter().filter(|line| line.fields == widest).count();
         (start.lines.iter().map(&score).max(), regular, *separator == b',' && regular == 0)
     };
-    let mut table = Table::default();
-    fill(&mut table, bytes, SEPARATORS.into_iter().max_by_key(rank).unwrap_or(b','), false)?;
+    let separator = SEPARATORS.into_iter().max_by_key(rank).unwrap_or(b',');
+    let mut table = Table { has_commas: separator == b',', ..Table::default() };
+    fill(&mut table, bytes, separator, false)?;
     Ok(table)
 }
 

@@ -1,11 +1,11 @@
-//! Reads a sheet of an `.xlsx` or `.ods` workbook into a table, after checking how large the workbook is unpacked.
+//! Reads a sheet of an `.xlsx`, `.xls` or `.ods` workbook into a table, after checking how large the workbook is unpacked.
 
 use std::{
     error::Error,
     io::{self, BufReader, Cursor, Read},
 };
 
-use calamine::{Data, Ods, Reader, SheetType, SheetVisible, Sheets, Xlsx};
+use calamine::{Data, Ods, Reader, SheetType, SheetVisible, Sheets, Xls, XlsOptions, Xlsx};
 use quick_xml::events::{BytesStart, Event};
 use zip::ZipArchive;
 
@@ -57,6 +57,11 @@ pub fn read(
 
 /// The workbook, and whether it asks to be recalculated. Then the zeros that it stores for formulas are placeholders.
 fn open(bytes: &[u8]) -> Fallible<Option<(Workbook<'_>, bool)>> {
+    if bytes.starts_with(&[0xD0, 0xCF, 0x11, 0xE0]) {
+        let mut options = XlsOptions::default();
+        options.max_cells = MAX_CELL_BYTES / size_of::<Data>();
+        return Ok(Some((Sheets::Xls(Xls::new_with_options(Cursor::new(bytes), options)?), false)));
+    }
     if !bytes.starts_with(b"PK\x03\x04") {
         return Ok(None);
     }

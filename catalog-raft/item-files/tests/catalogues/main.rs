@@ -4,6 +4,7 @@ mod bad_rows;
 mod doubts;
 mod formats;
 mod languages;
+mod ordinary;
 mod properties;
 mod systems;
 mod tables;
@@ -57,7 +58,7 @@ impl Shop {
         let sheet = Sheet::open(file, options)?;
         let mut notes = sheet.notes().to_vec();
         let entries = sheet.entries(Pricing::Store(Currency::from_code("EUR")))?;
-        notes.extend(entries.notes.clone());
+        notes.extend([&entries.summary[..], &entries.notes].concat());
         let plan = Plan::new(entries, &items, Existing::Update, true)?;
         for count in plan.counts {
             let mut patch = ItemPatch::new(count.before.item_number);

@@ -1,0 +1,125 @@
+//! Says how a file was read: which columns have a meaning, and which were skipped.
+
+use super::{Mapping, doubts::values, languages, looks, support};
+use crate::{
+    field::Field,
+    formats::{Concern, Rule},
+    remarks::{COST_AND_PRICE, shown},
+    summary::examples,
+    table::Line,
+};
+
+/// The most skipped columns that are named with their values, for one meaning.
+const MAX_NAMED: usize = 40;
+
+impl Mapping {
+    fn list(&self, columns: impl Iterator<Item = usize>, most: usize) -> String {
+        let name =
+            |at: usize| if self.names[at].is_empty() { format!("column {}", at + 1) } else { shown(&self.names[at]) };
+        let names: Vec<_> = columns.map(name).collect();
+        if names.len() > most {
+            format!("{} and {} more", names[..most].join(", "), names.len() - most)
+        } else {
+            names.join(", ")
+        }
+    }
+
+    pub fn found(&self) -> String {
+        self.list(0..self.names.len(), 200)
+    }
+
+    /// What was recognised, each a sentence.
+    pub fn describe(&self) -> Vec<String> {
+        let mut sentences = vec![format!("read as {}", self.format.name)];
+        let is_guessed = self.format.is_generic();
+        if is_guessed {
+            let pair =
+                |(field, column): (&Field, &usize)| Some(format!("{}={}", field.name()?, shown(&self.names[*column])));
+            sentences[0] += &format!(" with {}", self.fields.iter().filter_map(pair).collect::<Vec<_>>().join(", "));
+        }
+        sentences.extend(
+            self.location.iter().filter(|name| !name.is_empty()).map(|name| format!("the location is {}", shown(name))),
+        );
+        sentences.extend(
+            self.destination.iter().flatten().map(|code| format!("the stock is that of the store's location {code}")),
+        );
+        sentences.extend(self.left_out.clone());
+        if self.is_title_key {
+            sentences.push(
+                "titles identify the items, so a later file with a changed title adds an item; --column sku=COLUMN names a better key"
+                    .to_owned(),
+            );
+        }
+        let skipped = self.list(self.unused(), if is_guessed { 40 } else { 5 });
+        if !skipped.is_empty() {
+            sentences.push(format!("columns that were skipped: {skipped}"));
+        }
+        let foreign = self.list(self.unused().filter(|column| languages::knows(&self.names[*column])), 40);
+        if is_guessed && !self.is_translated && !foreign.is_empty() {
+            sentences.push(format!("to read {foreign} too, add --headers translated"));
+        }
+        if self.follows(Rule::Exact) && self.has(Field::Cost) && !self.find("price").is_empty() {
+            sentences.push(COST_AND_PRICE.to_owned());
+        }
+        if self.has(Field::Held) && self.has(Field::Quantity) && self.location_columns.is_empty() {
+            sentences
+                .push("the units on hand of each item are its quantity plus held; no holds are created".to_owned());
+        }
+        sentences
+    }
+
+    /// The columns of the price, of the stock and of the barcode, in quotes. Empty ones are left out if another has values.
+    pub fn essential_columns(&self, lines: &[Line]) -> [String; 3] {
+        use Field::*;
+        let of = |fields: &[Field]| fields.iter().flat_map(|field| self.columns(*field)).collect::<Vec<_>>();
+        let mut stock = of(&[Quantity, NewQuantity, OnHand, Held]);
+        if !self.location_columns.is_empty() {
+            stock = self.location_columns.iter().flat_map(|location| location.columns.clone()).collect();
+        }
+        [of(&[Cost, Price, LocalPrice, SalePrice]), stock, of(&[Barcode])].map(|mut columns| {
+            let is_filled = |column: &usize| lines.iter().any(|line| !line.text(*column).is_empty());
+            if columns.iter().any(is_filled) {
+                columns.retain(is_filled);
+            }
+            self.quoted(&columns, " and ")
+        })
+    }
+
+    /// The skipped columns that could be the price, the stock or the barcode, with some of their values.
+    pub fn skipped_candidates(&self, lines: &[Line]) -> Vec<String> {
+        let is_generic = self.format.is_generic();
+        let could_be = |concern, name: &str, values: &[&str]| {
+            let is_named = looks::is_named(name, concern)
+                || support::is_name_of(name, concern)
+                || concern == Concern::Price && looks::is_named(name, Concern::SalePrice);
+            is_named && values.iter().any(|text| looks::is_price(text))
+                || is_generic && looks::may_be(name, values, concern)
+        };
+        let mut found: [Vec<String>; 3] = Default::default();
+        for column in self.unused() {
+            let (name, values) = (&self.names[column], values(lines, column));
+            let fits = [
+                !self.is_delivery && could_be(Concern::Price, name, &values),
+                could_be(Concern::Stock, name, &values),
+                looks::may_be_barcode(name, &values),
+            ];
+            for (list, _) in found.iter_mut().zip(fits).filter(|(_, fits)| *fits && !values.is_empty()) {
+                list.push(format!("{} ({})", self.quoted(&[column], ""), examples(lines, column).join("; ")));
+            }
+        }
+        let lists = ["price", "stock", "barcode"].into_iter().zip(found).filter(|(_, list)| !list.is_empty());
+        lists
+            .map(|(meaning, list)| {
+                let rest = if list.len() > MAX_NAMED { ", and more" } else { "" };
+                format!("skipped, but could be the {meaning}: {}{rest}", list[..list.len().min(MAX_NAMED)].join(", "))
+            })
+            .collect()
+    }
+
+    /// The name of a table's column of quantities, if that may as well have the units of a delivery.
+    pub fn ambiguous_quantities(&self) -> Option<String> {
+        let is_open = self.format.is_generic() && !self.is_delivery && !self.is_shelf;
+        let column = self.fields.get(&Field::Quantity).filter(|_| is_open)?;
+        (!support::speaks_of_holdings(&self.names[*column])).then(|| self.quoted(&[*column], ""))
+    }
+}

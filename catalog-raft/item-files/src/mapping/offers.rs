@@ -1,0 +1,81 @@
+//! Words the answers that a question about columns offers.
+
+use super::{Mapping, doubts::values, looks};
+use crate::{
+    Remedy,
+    field::Field,
+    formats::Concern,
+    remarks::{escaped, shown},
+    summary::examples,
+    table::Line,
+};
+
+impl Concern {
+    /// The first is the one to offer.
+    pub(super) fn fields(self) -> &'static [Field] {
+        match self {
+            Self::Price => &[Field::Price, Field::Cost, Field::LocalPrice],
+            Self::SalePrice => &[Field::SalePrice],
+            Self::Stock => &[Field::Quantity, Field::OnHand, Field::NewQuantity],
+            Self::Visibility => &[Field::OnSale, Field::Status, Field::Archived],
+        }
+    }
+
+    fn field_name(self) -> &'static str {
+        self.fields()[0].name().expect("it can be chosen")
+    }
+
+    pub fn noun(self) -> &'static str {
+        match self {
+            Self::Price => "the price",
+            Self::SalePrice => "a sale price",
+            Self::Stock => "the stock",
+            Self::Visibility => "what is on sale",
+        }
+    }
+
+    /// The answer that names no column.
+    pub fn none(self) -> Remedy {
+        let result = match self {
+            Self::Price => "new items are not on sale",
+            Self::SalePrice => "no item is reduced",
+            Self::Stock => "new items never run out",
+            Self::Visibility => "every new item with a price is on sale",
+        };
+        Remedy::new("--column", format!("{}=", self.field_name()), format!("if none of these: {result}"))
+    }
+}
+
+impl Mapping {
+    pub(super) fn offer(&self, concern: Concern, column: usize, lines: &[Line]) -> Remedy {
+        let has_numbers = || values(lines, column).iter().any(|text| looks::amount(text).is_some());
+        let (field, condition) = match concern {
+            Concern::Price => ("price", "is what a buyer pays"),
+            Concern::SalePrice => ("sale_price", "is the reduced price"),
+            Concern::Stock if self.is_delivery => ("quantity", "has the units that arrived"),
+            Concern::Stock if has_numbers() => ("quantity", "is the stock"),
+            Concern::Stock => ("in_stock", "says what is in stock"),
+            Concern::Visibility if looks::hides(&self.names[column]) => ("hidden", "says what is hidden"),
+            Concern::Visibility => ("on_sale", "says what is on sale"),
+        };
+        self.remedy(field, column, condition, lines)
+    }
+
+    /// Names the column, or gives its position if the name would not find it.
+    pub(super) fn remedy(&self, field: &str, column: usize, condition: &str, lines: &[Line]) -> Remedy {
+        let name = &self.names[column];
+        let is_unique = self.names.iter().filter(|other| *other == name).count() == 1;
+        let is_usable = is_unique && !name.is_empty() && name.parse::<usize>().is_err() && escaped(name) == *name;
+        let value = if is_usable { name.clone() } else { (column + 1).to_string() };
+        let condition = format!("if {} {condition}", self.quoted(&[column], ""));
+        Remedy { examples: examples(lines, column), ..Remedy::new("--column", format!("{field}={value}"), condition) }
+    }
+
+    pub fn quoted(&self, columns: &[usize], between: &str) -> String {
+        let name = |column: &usize| match shown(&self.names[*column]) {
+            name if name.is_empty() => format!("column {}", column + 1),
+            name => format!("\"{name}\""),
+        };
+        columns.iter().map(name).collect::<Vec<_>>().join(between)
+    }
+}

@@ -1,0 +1,77 @@
+//! Finds the variants in a table of no known system: rows that repeat their product's title, or leave it out.
+//!
+//! A table in which each row has a title of its own is left alone. A size does not make a mug a variant.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+use super::{Mapping, OptionName, looks};
+use crate::{field::Field, formats::Variants, table::Line};
+
+const OPTION: &str = "option opción opcion opção opzione optie attribut atribut propert propiedad propriété propriedade eigenschaft \
+                      merkmal varia";
+const NAME: &str = "name nombre nom nome naam";
+const VALUE: &str = "value valor valeur wert waarde";
+
+impl Mapping {
+    pub(super) fn find_variants(&mut self, lines: &[Line]) {
+        let Some(&title) = self.fields.get(&Field::Title) else { return };
+        let numbered = if self.options.is_empty() { self.numbered_options() } else { Vec::new() };
+        let columns: Vec<_> = self.options.iter().chain(&numbered).map(|(_, value)| *value).collect();
+        let mut by_title = HashMap::<_, Vec<Vec<_>>>::new();
+        for line in lines {
+            let options: Vec<_> = columns.iter().map(|column| line.text(*column)).collect();
+            if options.iter().any(|value| !value.is_empty()) {
+                by_title.entry(line.text(title)).or_default().push(options);
+            }
+        }
+        let has_untitled = by_title.remove("").is_some();
+        // Rows with the same options differ in something else, such as their brand.
+        by_title.retain(|_, rows| rows.len() > 1 && rows.iter().collect::<HashSet<_>>().len() == rows.len());
+        if !has_untitled && by_title.is_empty() {
+            return;
+        }
+        self.options.extend(numbered);
+        if self.is_chosen(Field::Product) && !self.has(Field::Product) {
+            return;
+        }
+        let handle = self.fields.get(&Field::Product).copied();
+        if !has_untitled {
+            self.product_titles.extend(by_title.into_keys().filter(|_| handle.is_none()).map(str::to_owned));
+        } else if let Some(handle) = handle.or_else(|| self.unused().find(|column| links(lines, *column, title))) {
+            self.fields.insert(Field::Product, handle);
+            self.variants = Variants::SameHandle;
+        } else if self.continues_products(lines, title) {
+            self.fields.insert(Field::Product, title);
+            self.variants = Variants::RowAbove;
+        }
+    }
+
+    /// Pairs of columns such as `Option 1 name` and `Option 1 value`.
+    fn numbered_options(&self) -> Vec<(OptionName, usize)> {
+        let mut pairs = BTreeMap::<String, [Option<usize>; 2]>::new();
+        for column in self.unused().filter(|column| looks::has(&self.names[*column], OPTION)) {
+            let name = &self.names[column];
+            if let Some(part) = [NAME, VALUE].iter().position(|stems| looks::has(name, stems)) {
+                pairs.entry(name.chars().filter(char::is_ascii_digit).collect()).or_default()[part] = Some(column);
+            }
+        }
+        pairs.into_values().filter_map(|[name, value]| Some((OptionName::Column(name?), value?))).collect()
+    }
+
+    /// Whether each variant without a title follows another variant. Otherwise it may be a product whose title was forgotten.
+    fn continues_products(&self, lines: &[Line], title: usize) -> bool {
+        let has_options = |line: &Line| self.options.iter().any(|(_, column)| !line.text(*column).is_empty());
+        let is_untitled = |line: &Line| line.text(title).is_empty();
+        let mut products = HashSet::new();
+        lines.first().is_some_and(|first| !is_untitled(first))
+            && lines.windows(2).all(|pair| !is_untitled(&pair[1]) || pair.iter().all(has_options))
+            && lines.iter().filter(|line| !is_untitled(line)).all(|line| products.insert(line.text(title)))
+    }
+}
+
+/// Whether a column's values lead from each row without a title to exactly one row that has one.
+fn links(lines: &[Line], column: usize, title: usize) -> bool {
+    let (untitled, titled): (Vec<_>, Vec<_>) = lines.iter().partition(|line| line.text(title).is_empty());
+    let handles: HashSet<_> = titled.iter().map(|line| line.text(column)).filter(|text| !text.is_empty()).collect();
+    handles.len() == titled.len() && untitled.iter().all(|line| handles.contains(line.text(column)))
+}

@@ -1,0 +1,103 @@
+//! Plans a delivery: the units of each row are added to an existing item, and nothing else changes.
+
+use std::collections::{BTreeMap, HashMap};
+
+use catalog_model::{
+    MAX_NUMBER,
+    v2::{LocationCode, MAIN},
+};
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::{
+    Plan,
+    keys::{Claims, Index},
+};
+use crate::{Entries, Entry, Faults, Remedy, StoredItem, notes::Notes, remarks::shown};
+
+/// The units of an item that have arrived at a location.
+#[derive(Debug)]
+pub struct Receipt<'a> {
+    /// The first of its rows.
+    pub line: u64,
+    pub item: &'a StoredItem,
+    /// Where, if the store has several locations.
+    pub location: Option<LocationCode>,
+    pub units: u64,
+    /// Whether these are promised units. `None` if the item has none there.
+    pub arrived: Option<bool>,
+}
+
+impl Entries {
+    /// Names a delivery by what it brings, so that another encoding or order of the rows gives the same name.
+    pub fn fingerprint(&self) -> String {
+        let row = |entry: &Entry| serde_json::json!([entry.key(), parts(entry).collect::<Vec<_>>()]).to_string();
+        let mut rows: Vec<_> = self.entries.iter().map(row).collect();
+        rows.sort_unstable();
+        format!("file-{:010x}", xxh3_64(rows.concat().as_bytes()) >> 24)
+    }
+}
+
+fn parts(entry: &Entry) -> impl Iterator<Item = (Option<LocationCode>, u64)> {
+    let whole = entry.locations.is_empty().then_some((None, entry.on_hand));
+    let parts = entry.locations.iter().map(|(code, units)| (Some(code.clone()), *units)).chain(whole);
+    parts.filter_map(|(location, units)| Some((location, units.filter(|units| *units > 0)?)))
+}
+
+impl<'a> Plan<'a> {
+    /// `store` must have the items that [`Plan::new`] needs, and those that have the barcode of an entry.
+    pub fn of_delivery(file: Entries, store: &'a [StoredItem]) -> Result<Self, Faults> {
+        file.no_destination.map_or(Ok(()), Err)?;
+        let (mut plan, mut notes) = (Self { bad_rows: file.bad_rows, ..Self::default() }, Notes::default());
+        let (index, claims) = (Index::of(store), Claims::of(file.entries.iter()));
+        let mut barcodes = HashMap::<_, Vec<_>>::new();
+        for (barcode, item) in store.iter().filter_map(|item| Some((item.profile.barcode.as_deref()?, item))) {
+            barcodes.entry(barcode).or_default().push(item);
+        }
+        let by_barcode = |entry: &Entry| {
+            let key = shown(&entry.key().unwrap_or_default().1);
+            match entry.barcode().and_then(|barcode| barcodes.get(barcode)).map(Vec::as_slice) {
+                Some([item]) => Ok(*item),
+                Some(_) => Err(format!("several items have the barcode of \"{key}\": give the row your own SKU")),
+                None => {
+                    Err(format!("no item has the key \"{key}\": add the product first, or give the row your own SKU"))
+                }
+            }
+        };
+        let mut receipts = BTreeMap::new();
+        for entry in file.entries.iter().filter(|entry| parts(entry).next().is_some()) {
+            let item = match index.find(entry, &claims, true).transpose().unwrap_or_else(|| by_barcode(entry)) {
+                Ok(item) => item,
+                Err(why) => {
+                    plan.bad_rows.add(entry.line, entry.label(), why);
+                    continue;
+                }
+            };
+            for (location, units) in parts(entry) {
+                let first = Receipt { line: entry.line, item, location: location.clone(), units: 0, arrived: None };
+                let receipt = receipts.entry((item.item_number, location)).or_insert(first);
+                receipt.units = (receipt.units + units).min(MAX_NUMBER);
+            }
+        }
+        plan.bad_rows.check(!receipts.is_empty())?;
+        let mut promised = Faults::default();
+        for Receipt { line, item, location, arrived, .. } in receipts.values_mut() {
+            if item.profile.untracked {
+                notes.warn_of("delivered items that are not tracked, so they never run out", *line, &item.title);
+            }
+            let units: u64 =
+                item.stock(Some(location.as_deref().unwrap_or(MAIN))).iter().map(|there| there.promised).sum();
+            *arrived = file.options.has_arrived.filter(|_| units > 0);
+            if units > 0 && arrived.is_none() {
+                promised
+                    .add(*line, format!("\"{}\" has {units} promised, which are on sale already", shown(&item.title)));
+            }
+        }
+        promised.remedies = vec![
+            Remedy::new("--arrived", "yes", "if the promised units are in this delivery"),
+            Remedy::new("--arrived", "no", "if they are still to come"),
+        ];
+        Faults::ask_all([promised])?;
+        (plan.receipts, plan.notes) = (receipts.into_values().collect(), notes.sentences().collect());
+        Ok(plan)
+    }
+}

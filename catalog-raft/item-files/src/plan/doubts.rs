@@ -1,0 +1,86 @@
+//! Finds the rows whose usual reading may not be what a person wants: an empty stock, and an export that is out of date.
+
+use std::collections::HashSet;
+
+use crate::{BlankStock, ChangedItems, Entries, Entry, Faults, Remedy, StoredItem, notes::Notes, remarks::shown};
+
+/// The warning about an export without states whose prices are former ones.
+pub const REVERTED_PRICES: &str =
+    "rows that set a price back to an earlier one, as an outdated export does (--changed-items keep leaves them out)";
+
+pub(super) struct Doubts {
+    blank_stock: Option<BlankStock>,
+    changed_items: Option<ChangedItems>,
+    former_prices: HashSet<(u64, u64)>,
+    blank: Faults,
+    changed: Faults,
+}
+
+impl Doubts {
+    pub fn new(file: &mut Entries) -> Self {
+        Self {
+            blank_stock: file.options.blank_stock,
+            changed_items: file.options.changed_items,
+            former_prices: std::mem::take(&mut file.former_prices),
+            blank: Faults::default(),
+            changed: Faults::default(),
+        }
+    }
+
+    /// Decides about the stock of a new item whose row has none.
+    pub fn settle_stock(&mut self, entry: &mut Entry) {
+        match self.blank_stock.filter(|_| entry.is_stock_blank) {
+            Some(BlankStock::Zero) => entry.on_hand = Some(0),
+            None if entry.is_stock_blank => {
+                let why =
+                    format!("the stock of \"{}\" is empty, which may mean none or unlimited", shown(entry.label()));
+                self.blank.add(entry.line, why);
+            }
+            _ => {}
+        }
+    }
+
+    /// Whether the file or the journal can tell that a row is out of date.
+    pub fn may_concern(&self, entry: &Entry) -> bool {
+        entry.exported_state.is_some() || !self.former_prices.is_empty()
+    }
+
+    /// Whether a row that differs from its item may change it.
+    pub fn may_change(&mut self, entry: &Entry, item: &StoredItem, notes: &mut Notes) -> bool {
+        let is_outdated = entry.exported_state.as_deref().is_some_and(|state| state != item.state());
+        let is_reverted =
+            entry.cost.is_some_and(|cost| cost != item.cost && self.former_prices.contains(&(item.item_number, cost)));
+        let (warning, why) = match self.changed_items {
+            _ if !is_outdated && !is_reverted => return true,
+            Some(ChangedItems::Overwrite) => return true,
+            Some(ChangedItems::Keep) => {
+                notes.warn_of(
+                    "rows that were left out, because their items have changed since the export",
+                    entry.line,
+                    &item.title,
+                );
+                return false;
+            }
+            None if is_outdated => (
+                "rows that overwrite a change made since the export (--changed-items keep leaves them out)",
+                "has changed since the export, and this row would overwrite that",
+            ),
+            None => (REVERTED_PRICES, "would get an earlier price back, so it may have changed since the export"),
+        };
+        notes.warn_of(warning, entry.line, &item.title);
+        self.changed.add(entry.line, format!("\"{}\" {why}", shown(&item.title)));
+        true
+    }
+
+    pub fn questions(mut self) -> impl Iterator<Item = Faults> {
+        self.blank.remedies = vec![
+            Remedy::new("--blank-stock", "zero", "if these items are sold out"),
+            Remedy::new("--blank-stock", "untracked", "if these items never run out"),
+        ];
+        self.changed.remedies = vec![
+            Remedy::new("--changed-items", "keep", "to leave these items as they are now"),
+            Remedy::new("--changed-items", "overwrite", "to give them the values of the file"),
+        ];
+        [self.blank, self.changed].into_iter().filter(|question| question.count > 0)
+    }
+}
