@@ -4,7 +4,9 @@
 pub mod batches;
 pub mod check;
 pub mod counts;
+pub mod delivery;
 pub mod inquiry;
+pub mod journal;
 pub mod listing;
 pub mod plan;
 pub mod planned;

@@ -41,6 +41,7 @@ pub struct Keys<'a> {
     numbers: HashSet<u64>,
     source_ids: HashSet<&'a str>,
     skus: HashSet<String>,
+    barcodes: HashSet<&'a str>,
 }
 
 impl<'a> Keys<'a> {
@@ -53,15 +54,17 @@ impl<'a> Keys<'a> {
                 .flat_map(|entry| entry.source_id().into_iter().chain(entry.former_id.as_deref()))
                 .collect(),
             skus: entries.iter().filter_map(Entry::sku).map(loose_key).collect(),
+            barcodes: entries.iter().filter_map(Entry::barcode).collect(),
         }
     }
 
-    /// Those of `items` that share a number, source id or SKU with an entry. A plan needs no others.
+    /// Those of `items` that share a number, source id, SKU or barcode with an entry. A plan needs no others.
     pub fn related(&self, items: Vec<Item>) -> impl Iterator<Item = StoredItem> {
         let is_related = |item: &Item| {
             self.numbers.contains(&item.item_number)
                 || item.source_id.as_deref().is_some_and(|id| self.source_ids.contains(id))
                 || item.sku.as_deref().is_some_and(|sku| self.skus.contains(&loose_key(sku)))
+                || item.barcode.as_deref().is_some_and(|barcode| self.barcodes.contains(barcode))
         };
         items.into_iter().filter(is_related).map(stored)
     }

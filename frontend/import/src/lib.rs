@@ -1,6 +1,8 @@
 //! What an import of an item file does to a store, without I/O. item-files reads the file and compares it with the items. This
 //! package turns that plan into the documents of the API and into words, so that catalogctl and the page do and say the same.
 
+mod comparison;
+mod deliveries;
 mod inquiry;
 mod items;
 mod options;
@@ -9,9 +11,14 @@ mod requests;
 mod shape;
 pub mod words;
 
-pub use inquiry::Inquiry;
+pub use comparison::Comparison;
+pub use deliveries::{PastDeliveries, delivery_requests};
+pub use inquiry::{Inquiry, PLACEHOLDER};
 pub use items::{Keys, stored};
-pub use options::{Choices, parse_all_locations, parse_count_kind, parse_decimal, parse_encoding};
+pub use options::{
+    Choices, parse_all_locations, parse_arrived, parse_blank_stock, parse_changed_items, parse_count_kind,
+    parse_decimal, parse_delivery, parse_encoding,
+};
 pub use preview::{StoreFacts, preview};
 pub use requests::{BATCH_BYTES, BATCH_ROWS, count_row, location_request, row_of};
 pub use shape::Shape;

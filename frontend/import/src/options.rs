@@ -1,8 +1,10 @@
 //! What the user says about an import, as options of a command or parameters of a request.
 
 use catalog_model::Existing;
-use item_files::{AllLocations, CountKind, Encoding, Options};
+use item_files::{AllLocations, BlankStock, ChangedItems, CountKind, Encoding, Options};
 use money::Decimal;
+
+use crate::{PLACEHOLDER, deliveries::MAX_NAME};
 
 /// How a file is read, and what becomes of existing items.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -10,6 +12,10 @@ pub struct Choices {
     pub reading: Options,
     pub existing: Option<Existing>,
     pub sets_stock: Option<bool>,
+    /// The name of a delivery, such as the number of its note.
+    pub delivery: Option<String>,
+    /// Whether a person can answer. A script gets a warning in place of some questions, and keeps its result.
+    pub asks: bool,
 }
 
 impl Choices {
@@ -21,6 +27,9 @@ impl Choices {
         }
         if choices.sets_stock == Some(true) && choices.existing != Some(Existing::Update) {
             return Err("stock=set changes existing items: add existing=update".to_owned());
+        }
+        if choices.reading.is_delivery && choices.existing.is_some_and(|existing| existing != Existing::Update) {
+            return Err("stock=add changes existing items: leave out existing".to_owned());
         }
         if choices.reading.location.is_some() && choices.reading.locations.is_some() {
             return Err("give either location or locations".to_owned());
@@ -49,8 +58,19 @@ impl Choices {
             ("existing", "keep") => self.existing = Some(Existing::Keep),
             ("existing", "update") => self.existing = Some(Existing::Update),
             ("existing", _) => return Err("write refuse, keep or update".to_owned()),
-            ("stock", "keep" | "set") => self.sets_stock = Some(value == "set"),
-            ("stock", _) => return Err("write keep or set".to_owned()),
+            ("stock", "keep" | "set" | "add") => {
+                (self.sets_stock, reading.is_delivery) = (Some(value == "set"), value == "add")
+            }
+            ("stock", _) => return Err("write keep, set or add".to_owned()),
+            ("round_prices", "nearest") => reading.rounds_prices = true,
+            ("round_prices", _) => return Err("write nearest".to_owned()),
+            ("unknown_status", "hide") => reading.hides_unknown_status = true,
+            ("unknown_status", _) => return Err("write hide".to_owned()),
+            ("blank_stock", _) => reading.blank_stock = Some(parse_blank_stock(value)?),
+            ("changed_items", _) => reading.changed_items = Some(parse_changed_items(value)?),
+            ("arrived", _) => reading.has_arrived = Some(parse_arrived(value)?),
+            ("delivery", _) => self.delivery = Some(parse_delivery(value)?),
+            ("ask", _) => self.asks = value.parse().map_err(|_| "write true or false")?,
             _ => {}
         }
         Ok(())
@@ -83,5 +103,39 @@ pub fn parse_count_kind(text: &str) -> Result<CountKind, &'static str> {
         "on-shelf" => Ok(CountKind::OnShelf),
         "without-committed" => Ok(CountKind::WithoutCommitted),
         _ => Err("write on-shelf or without-committed"),
+    }
+}
+
+pub fn parse_blank_stock(text: &str) -> Result<BlankStock, &'static str> {
+    match text {
+        "zero" => Ok(BlankStock::Zero),
+        "untracked" => Ok(BlankStock::Untracked),
+        _ => Err("write zero or untracked"),
+    }
+}
+
+pub fn parse_changed_items(text: &str) -> Result<ChangedItems, &'static str> {
+    match text {
+        "keep" => Ok(ChangedItems::Keep),
+        "overwrite" => Ok(ChangedItems::Overwrite),
+        _ => Err("write keep or overwrite"),
+    }
+}
+
+pub fn parse_arrived(text: &str) -> Result<bool, &'static str> {
+    match text {
+        "yes" => Ok(true),
+        "no" => Ok(false),
+        _ => Err("write yes or no"),
+    }
+}
+
+pub fn parse_delivery(name: &str) -> Result<String, String> {
+    match name.trim() {
+        PLACEHOLDER => Err("put one of the answers in place of this word".to_owned()),
+        name if (1..=MAX_NAME).contains(&name.chars().count()) && !name.contains(char::is_control) => {
+            Ok(name.to_owned())
+        }
+        _ => Err(format!("give a name of 1 to {MAX_NAME} characters, such as the number of the delivery note")),
     }
 }

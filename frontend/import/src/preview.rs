@@ -4,11 +4,13 @@ use catalog_model::v2;
 use http_api::json::{
     ImportPreview, Item, Location, PreviewChoice, PreviewColumn, PreviewError, PreviewQuestion, PreviewRow,
 };
-use item_files::{Count, Faults, Outline, Plan, Pricing, RawSheet, Remedy, Sheet, Step, StoredItem, TOLD, WARNING};
+use item_files::{
+    Count, Faults, Outline, Plan, Pricing, RawSheet, Receipt, Remedy, Sheet, Step, StoredItem, TOLD, WARNING,
+};
 use money::Currency;
 use serde::{Deserialize, Serialize};
 
-use crate::{Choices, Inquiry, Keys, Shape, inquiry::parameter, requests::requests, words};
+use crate::{Choices, Comparison, Inquiry, Keys, PastDeliveries, inquiry::parameter, requests::requests, words};
 
 /// The most rows of one kind that are shown.
 const MAX_SHOWN: usize = 200;
@@ -22,6 +24,8 @@ pub struct StoreFacts {
     pub currency: Option<String>,
     pub locations: Vec<Location>,
     pub strict_stock: bool,
+    /// Empty unless the file is a delivery.
+    pub deliveries: PastDeliveries,
 }
 
 impl StoreFacts {
@@ -82,11 +86,11 @@ fn plan(
     Seen { items, has_any }: &mut Seen,
     preview: &mut ImportPreview,
 ) -> Result<(), Faults> {
-    let (shape, columns, titles) = (Shape::of(&sheet, store.strict_stock), sheet.columns(), sheet.title_choices());
+    let comparison = Comparison::of(&sheet, store.strict_stock);
     let currency = store.currency.as_deref().and_then(Currency::from_code);
     preview.notes.extend_from_slice(sheet.notes());
     let mut file = sheet.entries(Pricing::Store(currency))?;
-    preview.image_origins = file.image_origins();
+    (preview.image_origins, preview.summary) = (file.image_origins(), std::mem::take(&mut file.summary));
     let (keys, known) = (Keys::of(&file.entries), store.known_locations());
     for page in pages {
         *has_any |= !page.is_empty();
@@ -97,24 +101,22 @@ fn plan(
     preview.notes.append(&mut file.notes);
     preview.notes.extend(new_locations.iter().map(words::note_of_location));
 
-    let ((existing, sets_stock), rows) = (shape.modes(choices.existing, choices.sets_stock), file.entries.len());
-    let plan = Plan::new(file, items, existing, sets_stock)?;
-    words::check_useful(&plan, rows, &columns, titles)?;
-    if let Some(question) = plan.unclear.clone().filter(|_| store.strict_stock) {
-        return Err(question);
-    }
+    let shape = comparison.shape;
+    let (plan, delivery) = comparison.plan(file, items, choices, &store.deliveries)?;
     preview.skipped_rows = plan.bad_rows.csv();
     preview.notes.extend(words::notes_of(&plan, MAX_NAMED, ""));
     [preview.added, preview.updated, preview.kept] = words::sums(&plan);
     preview.rows = shown_rows(&plan, currency);
-    preview.requests = requests(&plan, shape, existing, &new_locations.iter().map(Into::into).collect::<Vec<_>>());
+    let ((existing, _), new_locations) = (shape.modes(choices.existing, None), new_locations.iter().map(Into::into));
+    preview.requests = requests(&plan, shape, existing, delivery.as_deref(), &new_locations.collect::<Vec<_>>());
     plan.unclear.map_or(Ok(()), Err)
 }
 
 fn question(faults: Faults) -> PreviewQuestion {
     let choice = |remedy: &Remedy| {
         let (parameter, value) = parameter(remedy);
-        PreviewChoice { condition: remedy.condition.clone(), parameter, value: value.to_owned() }
+        let Remedy { condition, examples, is_suggested: suggested, .. } = remedy.clone();
+        PreviewChoice { condition, parameter, value: value.to_owned(), examples, suggested }
     };
     PreviewQuestion {
         errors: faults.first.into_iter().map(|(line, detail)| PreviewError { line, detail }).collect(),
@@ -143,5 +145,7 @@ fn shown_rows(plan: &Plan<'_>, currency: Option<Currency>) -> Vec<PreviewRow> {
         row(*line, "count", &before.title, format!("stock{place} {stored} -> {on_hand}"))
     };
     let [changed, added] = [changed, added].map(|steps| steps.into_iter().take(MAX_SHOWN).map(of_step));
-    changed.chain(plan.counts.iter().take(MAX_SHOWN).map(of_count)).chain(added).collect()
+    let of_receipt = |receipt: &Receipt<'_>| row(receipt.line, "receive", &receipt.item.title, words::receipt(receipt));
+    let stock = plan.counts.iter().map(of_count).chain(plan.receipts.iter().map(of_receipt));
+    changed.chain(stock.take(MAX_SHOWN)).chain(added).collect()
 }

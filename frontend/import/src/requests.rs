@@ -8,7 +8,7 @@ use item_files::{Plan, Step};
 use serde::Serialize;
 use serde_json::value::to_raw_value;
 
-use crate::Shape;
+use crate::{Shape, delivery_requests};
 
 /// The most rows in a batch that the store accepts.
 pub const BATCH_ROWS: usize = 1000;
@@ -66,6 +66,7 @@ pub(crate) fn requests(
     plan: &Plan<'_>,
     shape: Shape,
     existing: Existing,
+    delivery: Option<&str>,
     locations: &[Location],
 ) -> Vec<PreviewRequest> {
     let located = locations.iter().map(location_request).map(|(path, body)| request("PUT", &path, &body, Vec::new()));
@@ -88,12 +89,13 @@ pub(crate) fn requests(
         .into_iter()
         .flat_map(|steps| batches(steps.iter().map(|step| (step.line, row_of(step, shape.is_own_format)))))
         .map(|(lines, items)| request("POST", "/v1/items:batch", &ImportBatch { items, existing }, lines));
-    located.chain(counted).chain(imported).collect()
+    let delivered = delivery.into_iter().flat_map(|name| delivery_requests(&plan.receipts, name));
+    located.chain(delivered).chain(counted).chain(imported).collect()
 }
 
-fn request(method: &str, path: &str, body: &impl Serialize, lines: Vec<u64>) -> PreviewRequest {
+pub(crate) fn request(method: &str, path: &str, body: &impl Serialize, lines: Vec<u64>) -> PreviewRequest {
     let body = to_raw_value(body).expect("a struct of text and numbers is always JSON");
-    PreviewRequest { method: method.to_owned(), path: path.to_owned(), body, lines }
+    PreviewRequest { method: method.to_owned(), path: path.to_owned(), body, lines, key: None }
 }
 
 /// Cuts rows with their lines into batches within the limits.

@@ -2,7 +2,7 @@
 
 use catalog_model::v2::{Location, NewItem, Profile};
 use http_api::time::rfc3339;
-use item_files::{Faults, Plan, Remedy, StoredItem, WARNING, escaped};
+use item_files::{Faults, Plan, Receipt, Remedy, StoredItem, WARNING, escaped};
 
 /// How many items are added, updated, and kept as they are.
 pub fn sums(plan: &Plan<'_>) -> [u64; 3] {
@@ -73,6 +73,12 @@ pub fn addition(row: &NewItem, price: impl Fn(u64) -> String) -> String {
     parts.extend(profile.no_shipping.then(|| "no shipping".to_owned()));
     parts.extend(profile.opens_at_ms.map(|at_ms| format!("opens {}", rfc3339(at_ms))));
     parts.join(", ")
+}
+
+/// What a delivery does to an item's stock.
+pub fn receipt(Receipt { item, location, units, .. }: &Receipt<'_>) -> String {
+    let place = location.as_ref().map_or_else(String::new, |code| format!(" at {code}"));
+    format!("{units} added to {} on the shelf{place}", item.units(location.as_deref(), true))
 }
 
 /// What changes in an item.

@@ -22,7 +22,7 @@ const LABELS = { ...COMMON, ...RARE };
 /** @type {Record<string, [label: string, choices: string[][]]>} By parameter. The file and the store add choices. */
 const OPTIONS = {
   existing: ["Existing items", [["update", "Update them"], ["keep", "Leave them as they are"], ["refuse", "Refuse the file"]]],
-  stock: ["Their stock", [["keep", "Keep the store’s"], ["set", "Take the file’s"]]],
+  stock: ["Their stock", [["keep", "Keep the store’s"], ["set", "Replace it: a count"], ["add", "Add to it: a delivery"]]],
   decimal: ["Decimals", [["", "As the file shows"], ["point", "1,234.50"], ["comma", "1.234,50"]]],
   encoding: ["Encoding", [["", "Unicode"], ...["windows-1252", "windows-1250", "windows-1251", "macintosh", "shift_jis", "gb18030", "big5", "euc-kr"].map((name) => [name, name])]],
   locations: ["Locations", [["", "As the file shows"], ["all", "Keep each"], ["sum", "Add them up"]]],
@@ -32,6 +32,11 @@ const OPTIONS = {
   sheet: ["Sheet", [["", "The first with items"]]],
   headers: ["Headings", [["", "Translate if needed"], ["translated", "Translate"]]],
   fractions: ["Quantities like 9.4", [["", "Ask"], ["down", "Round down"]]],
+  round_prices: ["Prices like 11.888", [["", "Ask"], ["nearest", "Round them"]]],
+  unknown_status: ["Unknown statuses", [["", "Ask"], ["hide", "Hide the item"]]],
+  blank_stock: ["Empty stock cells", [["", "Ask"], ["zero", "Sold out"], ["untracked", "Never run out"]]],
+  changed_items: ["Changed since the export", [["", "Ask"], ["keep", "Leave the item"], ["overwrite", "Overwrite it"]]],
+  arrived: ["Promised units", [["", "Ask"], ["yes", "Have arrived"], ["no", "Are still to come"]]],
   bad_rows: ["Rows with errors", [["", "Ask"], ["skip", "Skip them"]]],
 };
 
@@ -42,14 +47,14 @@ export function inPageTerms(text) {
     return `${chosen} for “${LABELS[field] ?? field}”`;
   };
   const option = (/** @type {string} */ whole, /** @type {string} */ name, value = "") => {
-    const [label, choices] = OPTIONS[name] ?? [name === "column" && "Columns"];
+    const [label, choices] = OPTIONS[name.replace("-", "_")] ?? [name === "column" && "Columns"];
     const choice = choices?.find(([one]) => one && one === value.trim());
     return label ? `“${label}${choice ? `: ${choice[1]}` : ""}”${choice ? "" : value}` : whole;
   };
   const reworded = text.replace(/: (say so with --column|run catalogctl currency CODE, such as .*)$/, "").replace(/(?<=^|without a )topic(s?)\b/, (_, plural) => (plural ? "categories" : "category"))
     .replace(/(,| are) not on sale\b/, "$1 not active").replace(/may be what is on sale|says what is on sale/, (words) => words.replace("on sale", "active"))
     .replace(/\badd --/g, "choose --").replace(/(?:run )?catalogctl currency /g, "set the shop’s currency to ")
-    .replace(/(?:--column |(?<=(?:,|or) )(?=\w+=COLUMN))(\w+)=(\w*)/g, column).replace(/(?<=^|[ (])--([a-z]+)( [a-z\d-]+)?/g, option);
+    .replace(/(?:--column |(?<=(?:,|or) )(?=\w+=COLUMN))(\w+)=(\w*)/g, column).replace(/(?<=^|[ (])--([a-z-]+)( [a-z\d-]+)?/g, option);
   return `${reworded[0].toUpperCase()}${reworded.slice(1)}`;
 }
 
@@ -57,7 +62,7 @@ export class ImportOptions {
   /** @type {Map<string, string>} The column that the user has chosen for a meaning: a name, a position, or nothing. */
   columns = new Map();
   /** @type {Record<string, string>} */
-  values = { existing: "update" };
+  values = { existing: "update", ask: "true" };
   #hasNoHeader = false;
   #showsAll = false;
   /** @type {Record<string, string[][]>} The sheets and locations to choose from. */
@@ -109,19 +114,31 @@ export class ImportOptions {
     this.onChange();
   }
 
-  /** @type {(names: string[]) => HTMLElement} */
-  optionControls(names) {
+  /** @type {(names: string[], questions?: Preview["questions"]) => HTMLElement} While `questions` are open, nothing is preselected for the stock. */
+  optionControls(names, questions = []) {
     const hasChoice = (/** @type {string} */ name) => this.values[name] || OPTIONS[name][1].length > 1 || this.#found[name]?.length;
     return h("div", { class: "filters" }, names.filter(hasChoice).map((name) => {
       const [label, fixed] = OPTIONS[name];
       const disabled = name === "stock" && this.values.existing !== "update";
       // A file without titles is a count, so its stock is taken by default.
-      const value = disabled ? "keep" : this.values[name] ?? (name === "stock" && !this.#hasTitles ? "set" : fixed[0][0]);
-      const choices = [...fixed, ...(this.#found[name] ?? [])];
+      const usual = name === "stock" && !this.#hasTitles ? "set" : fixed[0][0];
+      const isAsked = name === "stock" && !this.values.stock && questions.length > 0;
+      const value = disabled ? "keep" : this.values[name] ?? (isAsked ? "" : usual);
+      const choices = [...(isAsked ? [["", "Not chosen"]] : []), ...fixed, ...(this.#found[name] ?? [])];
       if (!choices.some(([known]) => known === value)) choices.push([value, value]);
       const control = select({ name, disabled, onchange: () => this.set(name, control.value) }, choices, value);
       return h("label", {}, label, control);
     }));
+  }
+
+  get isDelivery() {
+    return this.values.existing === "update" && this.values.stock === "add";
+  }
+
+  /** @returns {HTMLElement} */
+  deliveryControl() {
+    const input = h("input", { name: "delivery", value: this.values.delivery ?? "", maxlength: 200, onchange: () => this.set("delivery", input.value.trim()) });
+    return h("div", { class: "filters" }, h("label", {}, "Number of the delivery note (optional)", input));
   }
 
   /** @type {(preview: Preview) => HTMLElement[]} */

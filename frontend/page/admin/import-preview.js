@@ -12,7 +12,9 @@ import { actions, badge, button, card, muted, stats, table } from "./widgets.js"
 /** @typedef {import("./types.js").Child} Child */
 
 /** @type {Record<string, [string, string]>} */
-const ACTIONS = { add: ["New", "good"], update: ["Changed", "warn"], count: ["Stock", "info"] };
+const ACTIONS = { add: ["New", "good"], update: ["Changed", "warn"], count: ["Stock", "info"], receive: ["Received", "good"] };
+/** The parameters whose questions list rows. */
+const ABOUT_ROWS = ["fractions", "bad_rows", "round_prices", "unknown_status", "blank_stock", "changed_items", "arrived"];
 /** The rows that are shown before the user asks for more. */
 const FIRST_ROWS = 10;
 const FIRST_ERRORS = 3;
@@ -26,17 +28,25 @@ function message(text) {
 /** @type {(style: string, texts: string[]) => Child} */
 const list = (style, texts) => texts.length > 0 && h("ul", { class: `messages ${style}` }, texts.map(message));
 
+/** @type {(choice: Preview["choices"][number], options: import("./import-options.js").ImportOptions) => HTMLElement} */
+function choiceButton({ condition, parameter, value, examples, suggested }, options) {
+  const element = button(inPageTerms(condition.replace(/^(if|to) /, "")), () => options.set(parameter, value), suggested ? "primary" : undefined);
+  const hint = [suggested && "Suggested", examples.length > 0 && examples.join(" · ")].filter(Boolean).join(": ");
+  if (hint) element.append(h("small", {}, h("bdi", {}, hint)));
+  return element;
+}
+
 /** @type {(questions: Preview["questions"], options: import("./import-options.js").ImportOptions) => HTMLElement} */
 export function questionsCard(questions, options) {
   const blocks = questions.map(({ errors, error_count, choices }, index) => {
     const wanted = errors.map(({ detail }) => /catalogctl currency (\w+)/.exec(detail)?.[1]).find(Boolean);
-    const isAboutRows = !wanted && choices.every(({ parameter }) => ["fractions", "bad_rows"].includes(parameter));
+    const isAboutRows = !wanted && (choices.length === 0 || choices.some(({ parameter }) => ABOUT_ROWS.includes(parameter)));
     const texts = choices[0]?.parameter === "count"
       ? ["some of these items have units that are sold and not shipped. Does the file’s count include them?"]
       : errors.map(({ line, detail }) => (isAboutRows ? `line ${line}: ${detail}` : detail));
     const folded = texts.splice(FIRST_ERRORS).map(inPageTerms);
     if (folded.length) texts.push([`and ${count(error_count - FIRST_ERRORS)} more`, ...folded].join("\n"));
-    const buttons = choices.map(({ condition, parameter, value }) => button(inPageTerms(condition.replace(/^(if|to) /, "")), () => options.set(parameter, value)));
+    const buttons = choices.map((choice) => choiceButton(choice, options));
     return h("div", { class: "question", role: "group", "aria-label": `Question ${index + 1}` },
       list(choices.length || wanted ? "warn" : "bad", texts),
       h("div", { class: "actions choices" }, buttons, wanted && button("Set the currency", () => editSettings(options.onChange, wanted), "primary")));
@@ -70,13 +80,14 @@ const rowTable = (label, rows) => table(label, [
   ["Item", ({ title, detail }) => [h("bdi", {}, title), h("div", { class: "muted" }, changeText(detail))], "text stretch"],
 ], rows, (_, index) => index);
 
-/** @type {(preview: Preview, onConfirm: () => void) => HTMLElement} */
-export function previewCard({ added, updated, kept, warnings, notes, image_origins, rows, requests, skipped_rows }, onConfirm) {
+/** @type {(preview: Preview, isDelivery: boolean, onConfirm: () => void) => HTMLElement} */
+export function previewCard({ added, updated, kept, summary, warnings, notes, image_origins, rows, requests, skipped_rows }, isDelivery, onConfirm) {
   const needsEdit = !may("edit") && requests.some(({ path }) => path !== "/v1/stock:batch");
   const more = rows.slice(FIRST_ROWS);
   const others = notes.filter((note) => !note.startsWith("read as "));
   return card("Preview", null,
     stats(["New", count(added)], ["Changed", count(updated)], ["Unchanged", count(kept)]),
+    h("ul", { class: "messages", "aria-label": "What was read" }, summary.map((text) => h("li", {}, text[0].toUpperCase() + text.slice(1)))),
     list("warn", warnings),
     skippedRowsButton(skipped_rows),
     list("", pictureNotes(image_origins)),
@@ -84,6 +95,6 @@ export function previewCard({ added, updated, kept, warnings, notes, image_origi
     rows.length > 0 && rowTable("The first changes", rows.slice(0, FIRST_ROWS)),
     more.length > 0 && h("details", {}, h("summary", {}, `The next ${many(more.length, "change")}`), rowTable("More changes", more)),
     needsEdit ? h("p", {}, "This file changes more than the stock, which needs a token with the right “edit”.")
-      : requests.length ? actions(button(`Import ${many(added + updated, "item")}`, onConfirm, "primary"), muted("Nothing is changed until you press this."))
+      : requests.length ? actions(button(`${isDelivery ? "Add the delivery to" : "Import"} ${many(added + updated, "item")}`, onConfirm, "primary"), muted("Nothing is changed until you press this."))
         : h("p", {}, "There is nothing to import: this file changes nothing."));
 }

@@ -21,7 +21,7 @@ const RETRIES = 2;
  * @param {number[]} skipped the lines whose items are withdrawn
  * @returns {import("./job.js").Step}
  */
-function stepOf({ lines, ...write }, remarks, skipped) {
+function stepOf({ lines, key, ...write }, remarks, skipped) {
   const onRefusal = (/** @type {Problem} */ problem) => {
     /** @type {{index: number, why: string}[]} */
     const rows = problem.facts.items ?? [];
@@ -37,11 +37,11 @@ function stepOf({ lines, ...write }, remarks, skipped) {
     const rest = { ...write, lines: lines.filter(isKept), body: { ...write.body, items: write.body.items.filter(isKept) } };
     return rest.lines.length ? [stepOf(rest, remarks, skipped)] : [];
   };
-  return { write, size: lines.length, onRefusal };
+  return { write, key, size: lines.length, onRefusal };
 }
 
-/** @type {(preview: Preview, onClose: () => void) => void} */
-function carryOut({ requests, added, updated, kept, skipped_rows }, onClose) {
+/** @type {(preview: Preview, isDelivery: boolean, onClose: () => void) => void} */
+function carryOut({ requests, added, updated, kept, skipped_rows }, isDelivery, onClose) {
   /** @type {[string[], number[]]} */
   const [remarks, skipped] = [[], []];
   const skippedText = () => `Skipped, because their items were withdrawn: ${many(skipped.length, "row")} (line ${skipped.slice(0, 50).join(", ")}).`;
@@ -49,7 +49,8 @@ function carryOut({ requests, added, updated, kept, skipped_rows }, onClose) {
     title: "Import",
     noun: "rows",
     steps: requests.map((request) => stepOf(request, remarks, skipped)),
-    success: () => `Imported: ${count(Math.max(added - skipped.length, 0))} new, ${count(updated)} changed, ${count(kept)} unchanged.`,
+    success: () => (isDelivery ? `The delivery was added to ${many(updated, "item")}.`
+      : `Imported: ${count(Math.max(added - skipped.length, 0))} new, ${count(updated)} changed, ${count(kept)} unchanged.`),
     remarks: () => [...[...remarks, ...(skipped.length ? [skippedText()] : [])].map((text) => h("p", {}, text)),
       skippedRowsButton(skipped_rows), link("Go to the products", "items")],
     onClose,
@@ -62,9 +63,9 @@ function carryOut({ requests, added, updated, kept, skipped_rows }, onClose) {
  * @type {(shown: Preview, now: Preview) => boolean}
  */
 function stillHolds(shown, now) {
-  const isCount = (/** @type {{path: string}} */ { path }) => path === "/v1/stock:batch";
+  const isCount = (/** @type {Preview["requests"][number]} */ { path, key }) => path === "/v1/stock:batch" && !key;
   const [before, after] = [shown, now].map(({ requests, rows }) => ({
-    others: JSON.stringify([requests.filter((request) => !isCount(request)), rows.filter(({ action }) => action !== "count")]),
+    others: JSON.stringify([requests.filter((request) => !isCount(request)), rows.filter(({ action }) => action !== "count" && action !== "receive")]),
     counted: new Map(requests.filter(isCount).flatMap(({ lines, body }) => lines.map((line, index) => [line, body.counts[index].item_number]))),
   }));
   const isSameItem = (/** @type {[number, number]} */ [line, number]) => (after.counted.get(line) ?? number) === number;
@@ -120,7 +121,7 @@ export function importPage(page) {
       if (signal.aborted) return;
       options.learn(preview, locationChoices(locations));
       setText(status, preview.format ? `${name} is read as ${preview.format}.` : `${name} is not understood yet.`);
-      if (confirmed && stillHolds(confirmed, preview)) carryOut(confirmed, () => choose());
+      if (confirmed && stillHolds(confirmed, preview)) carryOut(confirmed, options.isDelivery, () => choose());
       else show(preview, Boolean(confirmed));
     } catch (error) {
       if (signal.aborted) return;
@@ -133,7 +134,8 @@ export function importPage(page) {
 
   function moreOptions() {
     const details = h("details", { "data-key": "Options", open: showsOptions, ontoggle: () => (showsOptions = details.open) },
-      h("summary", {}, "More options"), options.optionControls(["decimal", "encoding", "headers", "fractions", "bad_rows", "locations", "count"]));
+      h("summary", {}, "More options"), options.optionControls(["decimal", "encoding", "headers", "fractions", "round_prices", "unknown_status",
+        "blank_stock", "changed_items", "bad_rows", "locations", "count", "arrived"]));
     return details;
   }
 
@@ -144,19 +146,19 @@ export function importPage(page) {
     const hadFocus = result.contains(focused);
     const questions = options.openQuestions(preview);
     const isOpen = questions.length > 0;
-    const hasExisting = preview.updated + preview.kept > 0 || options.values.existing !== "update" || options.values.stock;
+    const hasExisting = preview.updated + preview.kept > 0 || options.values.existing !== "update" || options.values.stock || (isOpen && "quantity" in preview.meanings);
     result.replaceChildren(...[
       isOpen && questionsCard(questions, options),
       card("Columns", null, options.optionControls(["sheet", "location", "into"]), ...(preview.columns.length ? options.columnControls(preview) : []), moreOptions()),
-      hasExisting && card("Items that exist already", null, options.optionControls(["existing", "stock"])),
+      hasExisting && card("Items that exist already", null, options.optionControls(["existing", "stock"], questions), options.isDelivery && options.deliveryControl()),
       hasChanged && h("p", { class: "notice", role: "alert" }, "Not imported yet: the store has changed since the preview. Check this new one."),
-      !isOpen && previewCard(preview, confirm),
+      !isOpen && previewCard(preview, options.isDelivery, confirm),
     ].filter(Boolean));
     const same = [...result.querySelectorAll("[name]")].find(({ name }) => name === focused?.getAttribute("name"));
     if (hadFocus) (same ?? result.querySelector("button, select, summary")).focus({ preventScroll: true });
   }
 
-  const intro = "CSV, Excel, OpenDocument or an XML feed: an export of Shopify, WooCommerce, Square, Wix, SumUp, Loyverse, Zoho and others, or a table of your own. You see a preview first.";
+  const intro = "CSV, Excel, OpenDocument or an XML feed: an export of Shopify, WooCommerce, Square, Wix, SumUp, Loyverse, Zoho and others, a table of your own, a stock count or a delivery note. You see a preview first.";
   return [
     page.title("Import"),
     card("File", null, h("p", { class: "muted" }, intro), h("label", { class: "file" }, input, "Choose a file"), status),

@@ -35,12 +35,13 @@
  * @property {Record<string, number>} meanings
  * @property {{line: number, detail: string}[]} errors
  * @property {number} error_count
- * @property {{condition: string, parameter: string, value: string}[]} choices
+ * @property {{condition: string, parameter: string, value: string, examples: string[], suggested: boolean}[]} choices
  * @property {Pick<Preview, "errors" | "error_count" | "choices">[]} questions
  * @property {boolean} translated
  * @property {string[]} sheets
  * @property {string[]} locations
  * @property {string} [skipped_rows]
+ * @property {string[]} summary
  * @property {string[]} warnings
  * @property {string[]} notes
  * @property {string[]} image_origins
@@ -48,7 +49,7 @@
  * @property {number} updated
  * @property {number} kept
  * @property {{line: number, action: string, title: string, detail: string}[]} rows
- * @property {{method: string, path: string, body: any, lines: number[]}[]} requests
+ * @property {{method: string, path: string, body: any, lines: number[], key?: string}[]} requests
  */
 
 /** @typedef {{location: string, available: number, held: number, on_hand: number, committed?: number, on_shelf?: number, owed?: number, promised?: number}} LocationStock */

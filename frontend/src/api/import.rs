@@ -3,12 +3,14 @@
 use std::{sync::Arc, time::Duration};
 
 use http_api::{
-    backend::request::Call,
+    backend::{ReadOptions, request::Call},
+    journal::{parse_query, read_page},
     json::to_vec,
+    page::MAX_PAGE,
     response::{Handled, Refused},
 };
 use hyper::StatusCode;
-use import_plan::{Choices, StoreFacts};
+use import_plan::{Choices, PastDeliveries, StoreFacts};
 use tokio::time::{Instant, timeout};
 
 use super::item_pages::{pages, read_shop, with_origin};
@@ -23,7 +25,7 @@ const QUEUE_TIMEOUT: Duration = Duration::from_secs(10);
 
 pub async fn preview(front: &Arc<Front>, mut call: Call) -> Handled {
     let query = call.query_pairs().to_vec();
-    Choices::parse(&query).map_err(|why| Refused::new(400, "bad-request", why))?;
+    let choices = Choices::parse(&query).map_err(|why| Refused::new(400, "bad-request", why))?;
     let busy = |why| Refused::new(429, "overloaded", format!("{why}, and nothing was done: try again"));
     let room = timeout(QUEUE_TIMEOUT, front.file_uploads.acquire()).await;
     let _room = room.map_err(|_| busy("too many files are being sent"))?.expect("the semaphore is never closed");
@@ -34,9 +36,24 @@ pub async fn preview(front: &Arc<Front>, mut call: Call) -> Handled {
         timeout(QUEUE_TIMEOUT, front.file_reading.lock()).await.map_err(|_| busy("another file is being read"))?;
     let (shop, origin) = read_shop(front).await?;
     let locations = http_api::locations::of_shop(&shop).iter().map(Into::into).collect();
-    let store =
-        StoreFacts { currency: shop.currency.as_deref().map(Into::into), locations, strict_stock: shop.strict_stock };
+    let deliveries =
+        if choices.reading.is_delivery { deliveries(front, origin.revision).await? } else { PastDeliveries::default() };
+    let currency = shop.currency.as_deref().map(Into::into);
+    let store = StoreFacts { currency, locations, strict_stock: shop.strict_stock, deliveries };
     let pages = pages(front.clone(), origin.revision, |items| to_vec(&items));
     let preview = file_reader::read((file, query), store, pages).await?;
     Ok(with_origin(front, origin, reply::json(StatusCode::OK, preview)))
+}
+
+async fn deliveries(front: &Front, min_revision: u64) -> Result<PastDeliveries, Refused> {
+    let mut query = parse_query(|name| (name == "kind").then_some(PastDeliveries::KINDS))?;
+    (query.newest_first, query.limit) = (true, MAX_PAGE);
+    let (options, mut past) = (ReadOptions { linearizable: false, min_revision }, PastDeliveries::default());
+    loop {
+        let (page, _) = read_page(front, &query, options, front.deadline()).await?;
+        if !past.add(&page.entries.iter().map(Into::into).collect::<Vec<_>>(), page.more) {
+            return Ok(past);
+        }
+        query.after = Some(page.next);
+    }
 }

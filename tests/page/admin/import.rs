@@ -40,9 +40,11 @@ async fn a_table_of_unknown_columns_gets_in_and_out() {
     admin.visit("import", "Choose a file").await;
     admin.upload(GERMAN, "Say how to read this file").await;
     assert!(!admin.text(VIEW).await.contains("--"), "the page has no command line");
-    // Title, SKU, price, stock, the fraction and the currency.
-    assert_eq!(admin.value("document.querySelectorAll('.question').length").await, 6);
-    admin.sees(VIEW, "the store has no currency yet").await;
+    // SKU, title, price and stock. Only the names of the first two support their columns.
+    assert_eq!(admin.value("document.querySelectorAll('.question').length").await, 4);
+    assert_eq!(admin.value("document.querySelectorAll('.question .primary').length").await, 2);
+    admin.sees(VIEW, "\"Betrag\" is what a buyer pays 12,50 · 30,00 · 2,00").await;
+    admin.sees(VIEW, "None of these: new items never run out").await;
     admin.looks_right("import-errors").await;
     for (meaning, column) in [("title", "Ware"), ("quantity", "Vorrat"), ("price", "Betrag"), ("sku", "Nummer")] {
         admin.sees(VIEW, "has the SKUs").await;
@@ -129,5 +131,39 @@ async fn an_import_needs_edit_and_asks_about_doubts() {
     admin.is_read("3 at leeds, 4 at york").await;
     admin.imports("Import 1 item", "Imported: 1 new").await;
     assert_eq!(admin.get("/v1/items/sku:MUG").await["quantity"], 7);
+    admin.has_no_errors().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_delivery_note_is_asked_about_and_added_once() {
+    let options = Options::single().items_csv("item_number,title,topic,cost,quantity,sku\n1,Mug,Kitchen,950,40,A1\n");
+    let Some(admin) = Admin::start("admin-delivery", options).await else { return };
+    let note = "SKU,Description,Qty,Unit price\nA1,Mug blue,6,4.10\n";
+    let delivery = "It is a delivery: the units are added, and prices stay";
+    admin.visit("import", "Choose a file").await;
+    admin.upload(note, "a count or a delivery?").await;
+    assert_eq!(admin.value("document.querySelector('.admin [name=stock]').value").await, "");
+    admin.looks_right("import-count-or-delivery").await;
+    admin.type_into(&button(delivery), &ENTER.to_string()).await;
+    admin.is_read("6 added to 40").await;
+    admin.sees(VIEW, "Stock: \"Qty\", 6 units in all").await;
+    admin.looks_right("import-delivery").await;
+    admin.post("/v1/orders", super::basket("ada", 1, 2)).await;
+    lose_first_answers(&admin).await;
+    admin.imports("Add the delivery to 1 item", "The delivery was added to 1 item").await;
+    admin.choose("Close").await;
+
+    admin.upload(note, "a count or a delivery?").await;
+    admin.choose(delivery).await;
+    admin.is_read("was added already").await;
+    let mug = admin.get("/v1/items/1").await;
+    assert_eq!((&mug["quantity"], &mug["cost"]), (&json!(44), &json!(950)));
+
+    let export = admin.client.get(admin.cluster.front() + "/v1/items:export?prices=point").await.expect(200).text();
+    admin.patch("/v1/items/1", json!({"cost": 1000})).await;
+    admin.reload().await;
+    admin.upload(&export, "\"Mug\" has changed since the export").await;
+    admin.choose("Leave these items as they are now").await;
+    admin.is_read("There is nothing to import").await;
     admin.has_no_errors().await;
 }

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 use utoipa::ToSchema;
 
-/// CSV, .xlsx, .ods or an XML product feed, of at most 32 MiB.
+/// CSV, .xlsx, .xls, .ods or an XML product feed, of at most 32 MiB.
 #[derive(Debug, ToSchema)]
 #[schema(value_type = String, format = Binary)]
 pub struct ItemFile(pub Vec<u8>);
@@ -28,7 +28,7 @@ pub struct ImportPreview {
     pub error_count: u64,
     /// If the file can be read in several ways: these. Beside `requests`, they ask what a count includes.
     pub choices: Vec<PreviewChoice>,
-    /// All that is open, in order. Each presumes the first choice of those before it.
+    /// What is open, in order. An answer may raise further questions.
     #[serde(default)]
     pub questions: Vec<PreviewQuestion>,
     /// Whether its headers were translated. If so, send `headers=translated` with any choice.
@@ -44,6 +44,9 @@ pub struct ImportPreview {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub skipped_rows: Option<String>,
+    /// The columns of the price, the stock and the barcode with their sums, and the skipped ones that could be one of them.
+    #[serde(default)]
+    pub summary: Vec<String>,
     /// What was decided about prices, stock and what is on sale.
     pub warnings: Vec<String>,
     /// What else was decided or skipped.
@@ -56,9 +59,9 @@ pub struct ImportPreview {
     pub updated: u64,
     /// Items that would stay as they are.
     pub kept: u64,
-    /// The first 200 additions, the first 200 changes and the first 200 counts.
+    /// The first 200 additions, the first 200 changes and the first 200 counts or receipts.
     pub rows: Vec<PreviewRow>,
-    /// What carries the import out.
+    /// The HTTP requests that perform the import, in order.
     pub requests: Vec<PreviewRequest>,
 }
 
@@ -100,6 +103,12 @@ pub struct PreviewChoice {
     pub parameter: String,
     /// Its value.
     pub value: String,
+    /// Up to three values of the column that it names.
+    #[serde(default)]
+    pub examples: Vec<String>,
+    /// Whether the file supports it. Any other choice must be made by a person.
+    #[serde(default)]
+    pub suggested: bool,
 }
 
 /// What a row of a file would do.
@@ -107,7 +116,7 @@ pub struct PreviewChoice {
 pub struct PreviewRow {
     /// Its line.
     pub line: u64,
-    /// `add`, `update` or `count`.
+    /// `add`, `update`, `count` or `receive`.
     pub action: String,
     /// The title of its item.
     pub title: String,
@@ -127,4 +136,8 @@ pub struct PreviewRequest {
     pub body: Box<RawValue>,
     /// The line of each row in the body.
     pub lines: Vec<u64>,
+    /// The `Idempotency-Key` to send, if it must be a certain one. It keeps a delivery from being added twice.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub key: Option<String>,
 }

@@ -172,8 +172,23 @@ parameters! {
     FileSheet = Query("sheet", string());
     /// What to do with rows whose item exists. The default is `refuse`, and `update` for a file without titles.
     ExistingItems = Query("existing", one_of(&["refuse", "keep", "update"]));
-    /// What to do with the stock of existing items. The default is `keep`, and `set` for a file without titles.
-    ExistingStock = Query("stock", one_of(&["keep", "set"]));
+    /// What to do with the stock of existing items. The default is `keep`, and `set` for a file without titles. With `add`,
+    /// the file is a delivery: its units are added, and nothing else changes.
+    ExistingStock = Query("stock", one_of(&["keep", "set", "add"]));
+    /// With `stock=add`: the name of the delivery, such as the number of its note. A name adds each item once.
+    FileDelivery = Query("delivery", string());
+    /// With `stock=add`: whether the delivery has the units that were promised.
+    FileArrived = Query("arrived", one_of(&["yes", "no"]));
+    /// Rounds prices that have more decimals than the currency.
+    FileRoundPrices = Query("round_prices", one_of(&["nearest"]));
+    /// Imports rows whose status is neither a yes nor a no as not on sale.
+    FileUnknownStatus = Query("unknown_status", one_of(&["hide"]));
+    /// What a new item gets whose cell for the stock is empty. The default is `untracked`, with a warning.
+    FileBlankStock = Query("blank_stock", one_of(&["zero", "untracked"]));
+    /// What to do with items that have changed since the export. The default is `overwrite`, with a warning.
+    FileChangedItems = Query("changed_items", one_of(&["keep", "overwrite"]));
+    /// Says that a person can answer, so that doubts become `questions` instead of `warnings`.
+    FileAsk = Query("ask", flag());
     /// `spreadsheets` protects text that one would take for a formula, a number or a date.
     ExportFor = Query("for", one_of(&["programs", "spreadsheets"]));
     /// Also ends the holds that contain the item.

@@ -3,12 +3,16 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum, value_parser};
-use import_plan::{Choices, Shape, parse_all_locations, parse_count_kind, parse_decimal, parse_encoding};
-use item_files::{AllLocations, ColumnChoice, CountKind, Encoding, Options};
+use import_plan::{
+    Choices, Shape, parse_all_locations, parse_arrived, parse_blank_stock, parse_changed_items, parse_count_kind,
+    parse_decimal, parse_delivery, parse_encoding,
+};
+use item_files::{AllLocations, BlankStock, ChangedItems, ColumnChoice, CountKind, Encoding, Options};
 use money::Decimal;
 use serde::{Deserialize, Serialize};
 
 use super::values::CountOptions;
+use crate::prompt;
 
 pub(super) const IMPORT: &str = "\
 Add the items of a file. An interrupted import continues when you run it again.
@@ -16,9 +20,13 @@ Add the items of a file. An interrupted import continues when you run it again.
 Exports of Shopify, WooCommerce, Square, Wix, Squarespace, BigCommerce, Lightspeed, Etsy, eBay, SumUp, Loyverse, Zoho \
 and this store, and Google Merchant feeds, need no option. \
 Other tables are read by the usual column names (name, SKU, price, qty, category, EAN), or by --column. The \
-import never guesses about prices, stock or what is on sale: in doubt it sends nothing, and prints all questions and a command. \
+import never guesses about prices, stock or what is on sale: in doubt it sends nothing, and prints its questions and a command. \
+That command has the word CHOOSE for each answer that the file does not support by itself. \
 Prices such as 12.50 need catalogctl currency first. A row is matched by its item_number, else its id or handle and options, else \
 its SKU, else its title. A file without titles updates only the stock or prices of existing items.
+
+With --stock add, the file is a delivery: its units are added to existing items, and nothing else changes. The journal \
+remembers it, so it is not added twice.
 
 Our own header is item_number,title,topic,cost,quantity, in any order and case, with cost in minor units. The optional column held \
 is added to quantity, on_hand can replace both, and per_customer is the limit for each customer.
@@ -32,7 +40,7 @@ Both are removed when the import is complete.";
 /// Arguments of `import`.
 #[derive(Debug, Args)]
 pub struct Import {
-    /// The file: CSV, .xlsx, .ods or an XML product feed. - reads standard input, but then an interrupted import cannot continue
+    /// The file: CSV, .xlsx, .xls, .ods or an XML product feed. - reads standard input, but then an interrupted import cannot continue
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
     /// What to do with rows whose item exists. The default is refuse, and update for a file without titles
@@ -48,6 +56,24 @@ pub struct Import {
     /// Round quantities such as 9.4 down
     #[arg(long, value_name = "HOW", value_parser = ["down"])]
     pub fractions: Option<String>,
+    /// Round prices that have more decimals than the currency
+    #[arg(long, value_name = "HOW", value_parser = ["nearest"])]
+    pub round_prices: Option<String>,
+    /// Import rows whose status is neither a yes nor a no as not on sale
+    #[arg(long, value_name = "HOW", value_parser = ["hide"])]
+    pub unknown_status: Option<String>,
+    /// What a new item gets whose cell for the stock is empty. A terminal asks; a script gets untracked, with a warning
+    #[arg(long, value_name = "zero|untracked", value_parser = parse_blank_stock)]
+    pub blank_stock: Option<BlankStock>,
+    /// What to do with items that have changed since the export. A terminal asks; a script overwrites, with a warning
+    #[arg(long, value_name = "keep|overwrite", value_parser = parse_changed_items)]
+    pub changed_items: Option<ChangedItems>,
+    /// With --stock add: the name of the delivery, such as the number of its note. The default is made of the rows
+    #[arg(long, value_name = "NAME", value_parser = parse_delivery)]
+    pub delivery: Option<String>,
+    /// With --stock add: whether the delivery has the units that were promised
+    #[arg(long, value_name = "yes|no", value_parser = parse_arrived)]
+    pub arrived: Option<bool>,
     /// Skip the rows that have errors, and list them in FILE.skipped.csv
     #[arg(long, value_name = "HOW", value_parser = ["skip"])]
     pub bad_rows: Option<String>,
@@ -119,6 +145,8 @@ pub enum Stock {
     Keep,
     /// Set the units on hand to those of the row. It is set once, even if the import is interrupted and run again
     Set,
+    /// Add the units of the row, as for a delivery. Prices and titles stay
+    Add,
 }
 
 impl ReadingOptions {
@@ -145,6 +173,12 @@ impl Import {
         Options {
             rounds_down: self.fractions.is_some(),
             skips_bad_rows: self.bad_rows.is_some(),
+            rounds_prices: self.round_prices.is_some(),
+            hides_unknown_status: self.unknown_status.is_some(),
+            blank_stock: self.blank_stock,
+            changed_items: self.changed_items,
+            is_delivery: self.stock == Some(Stock::Add),
+            has_arrived: self.arrived,
             ..self.reading.options()
         }
     }
@@ -155,6 +189,8 @@ impl Import {
             reading: self.options(),
             existing: self.existing.map(Into::into),
             sets_stock: self.stock.map(|stock| stock == Stock::Set),
+            delivery: self.delivery.clone(),
+            asks: prompt::can_ask(),
         }
     }
 
@@ -173,7 +209,14 @@ impl Import {
     /// Checks the combinations that clap cannot check.
     pub(super) fn check(&self) -> Result<(), &'static str> {
         let (sets_stock, is_piped) = (self.stock == Some(Stock::Set), self.file.as_os_str() == "-");
-        if sets_stock && self.existing != Some(Existing::Update) {
+        let is_delivery = self.stock == Some(Stock::Add);
+        if is_delivery && self.existing.is_some_and(|existing| existing != Existing::Update) {
+            Err("--stock add changes existing items: leave out --existing")
+        } else if is_delivery && self.count != CountOptions::default() {
+            Err("--reason, --end-holds and --accept-shortage belong to a stock count: name a delivery with --delivery")
+        } else if !is_delivery && (self.delivery.is_some() || self.arrived.is_some()) {
+            Err("--delivery and --arrived belong to a delivery: add --stock add")
+        } else if sets_stock && self.existing != Some(Existing::Update) {
             Err("--stock set changes existing items: add --existing update")
         } else if sets_stock && is_piped {
             Err(

@@ -5,6 +5,7 @@ use futures::{StreamExt, stream::FuturesUnordered};
 use http_api::json::Imported;
 use import_plan::words;
 use indicatif::ProgressBar;
+use item_files::BadRows;
 use serde::Serialize;
 
 use super::{Tools, warehouse};
@@ -57,9 +58,16 @@ pub fn check_only(args: &Import, mut out: Output) -> Result<(), Failure> {
 }
 
 pub async fn import(tools: &mut Tools, args: &Import) -> Result<(), Failure> {
-    let source = Source::open(&args.file)?;
+    let is_delivery = args.stock == Some(Stock::Add);
+    let source = if is_delivery { Source::open_to_read(&args.file)? } else { Source::open(&args.file)? };
     if args.preview {
         return plan::preview(&tools.store, &mut tools.out, &source, args).await;
+    }
+    if is_delivery {
+        let delivery = plan::prepare_delivery(&tools.store, &source, args).await?;
+        delivery.send(&tools.store, &mut tools.out, &source).await?;
+        tools.has_written = true;
+        return Ok(());
     }
     let planned = plan::prepare(&tools.store, &source, args).await?;
     let result = carry_out(tools, args, &source, planned.as_ref()).await;
@@ -85,6 +93,7 @@ async fn carry_out(
             planned.save(source)?;
         } else {
             prices::check_currency(&tools.store, source, &checked).await?;
+            source.list_skipped(&BadRows::default())?;
             changed_prices = if existing == Existing::Update {
                 prices::count_changes(&tools.store, source, stock).await?
             } else {

@@ -17,7 +17,7 @@ pub const MAX_ROWS: u64 = 10_000_000;
 pub struct Checked {
     pub digest: String,
     pub rows: u64,
-    /// What was ignored or looks damaged, one sentence each.
+    /// Its sums, and what was ignored or looks damaged, one sentence each.
     pub remarks: Vec<String>,
     /// The currency that it names for its costs.
     pub currency: Option<String>,

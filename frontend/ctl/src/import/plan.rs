@@ -4,22 +4,21 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use http_api::json::{ItemPage, Location, LocationList, Shop};
-use import_plan::{Choices, Inquiry, Keys, Shape, words};
-use item_files::{
-    Entries, Entry, Faults, Options, Outline, Plan, Pricing, RawSheet, Remedy, Rows, Sheet, StoredItem, WARNING,
-};
+use import_plan::{Choices, Comparison, Inquiry, Keys, PastDeliveries, words};
+use item_files::{Entries, Entry, Faults, Options, Outline, Plan, Pricing, RawSheet, Rows, Sheet, StoredItem, WARNING};
 use money::Currency;
 use serde::de::DeserializeOwned;
 
 use super::{
+    delivery::Delivery,
     inquiry::{Stop, inquire},
-    listing,
+    journal, listing,
     planned::Planned,
-    preview,
+    preview, prices,
     source::Source,
 };
 use crate::{
-    cli::{Import, Stock},
+    cli::{Existing, Import, Stock},
     failure::Failure,
     http::{RequestError, Store, StoreRequest},
     output::{Output, busy, note},
@@ -73,8 +72,8 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
         return Ok(None);
     }
     inquire(source, args, async |inquiry, outline| {
-        let file = File::read(store, source, args, &inquiry.choices, outline).await?;
-        let shape = file.shape;
+        let mut file = File::read(store, source, args, &inquiry.choices, outline).await?;
+        let shape = file.comparison.shape;
         if source.progress.is_none() && args.modes(shape).1 == Stock::Set {
             return Err(Failure::usage(
                 "stock is set only from a file, so that an interrupted import can continue: give one",
@@ -94,9 +93,9 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
             }
             other => other.map_err(|error| store.failed(error, None))?,
         };
-        let items = related_items(store, &file.entries.entries, revision).await?;
+        let items = file.compare(store, args, revision).await?;
         let new_locations = file.new_locations.clone();
-        let plan = file.plan(source, args, &inquiry.choices, &items)?;
+        let (plan, _) = file.plan(source, args, &inquiry.choices, &items)?;
         if inquiry.questions.is_empty() {
             source.list_skipped(&plan.bad_rows)?;
         }
@@ -105,9 +104,30 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
     .await
 }
 
-/// Whether a file that could be streamed needs a plan: because a further column may name locations, or to ask about committed units.
-/// A script is only warned of those.
+pub async fn prepare_delivery(store: &Store, source: &Source, args: &Import) -> Result<Delivery, Failure> {
+    inquire(source, args, async |inquiry, outline| {
+        let mut file = File::read(store, source, args, &inquiry.choices, outline).await?;
+        let revision = newest_revision(store).await.map_err(|error| store.failed(error, None))?;
+        let (items, new_locations) = (file.compare(store, args, revision).await?, file.new_locations.clone());
+        let (plan, name) = file.plan(source, args, &inquiry.choices, &items)?;
+        if inquiry.questions.is_empty() {
+            source.list_skipped(&plan.bad_rows)?;
+        }
+        Ok(Delivery::new(&plan, name.expect("a delivery has a name"), new_locations, revision))
+    })
+    .await
+}
+
+/// Whether a file that could be streamed needs a plan: because a further column may name locations, or to ask about committed units
+/// and reverted prices. A script is only warned of those.
 async fn must_compare(store: &Store, source: &Source, args: &Import) -> Result<bool, Failure> {
+    if args.existing == Some(Existing::Update)
+        && prompt::can_ask()
+        && may_list(store).await?
+        && prices::reverts(store, source).await?
+    {
+        return Ok(true);
+    }
     if Rows::new(source.again()?).is_ok_and(|rows| rows.skips_columns())
         && locations(store).await?.len() > 1
         && may_list(store).await?
@@ -145,10 +165,10 @@ async fn read_setting<T: DeserializeOwned>(store: &Store, path: &str) -> Result<
 
 pub async fn preview(store: &Store, out: &mut Output, source: &Source, args: &Import) -> Result<(), Failure> {
     inquire(source, args, async |inquiry, outline| {
-        let file = File::read(store, source, args, &inquiry.choices, outline).await?;
+        let mut file = File::read(store, source, args, &inquiry.choices, outline).await?;
         let revision = newest_revision(store).await.map_err(|error| store.failed(error, None))?;
-        let (items, currency) = (related_items(store, &file.entries.entries, revision).await?, file.currency);
-        let plan = file.plan(source, args, &inquiry.choices, &items)?;
+        let (items, currency) = (file.compare(store, args, revision).await?, file.currency);
+        let (plan, _) = file.plan(source, args, &inquiry.choices, &items)?;
         if inquiry.questions.is_empty() {
             source.print_notes();
             preview::print(out, &source.name, &plan, currency)?;
@@ -161,12 +181,10 @@ pub async fn preview(store: &Store, out: &mut Output, source: &Source, args: &Im
 /// A file that was read whole.
 struct File {
     entries: Entries,
-    shape: Shape,
-    columns: String,
-    titles: Vec<Remedy>,
+    comparison: Comparison,
     currency: Option<Currency>,
     new_locations: Vec<Location>,
-    is_strict: bool,
+    deliveries: PastDeliveries,
 }
 
 impl File {
@@ -180,12 +198,11 @@ impl File {
         let raw = open(source, choices)?;
         let known: Vec<_> = locations(store).await?.iter().map(Into::into).collect();
         let sheet = reading(|| raw.recognise(&choices.reading, &known, outline))?;
-        let titles = sheet.title_choices();
         let is_strict = read_setting::<Shop>(store, SHOP).await?.is_some_and(|shop| shop.strict_stock.is_some());
-        let shape = Shape::of(&sheet, is_strict);
+        let comparison = Comparison::of(&sheet, is_strict);
         let currency =
             if sheet.has_prices() || sheet.has_currency() || args.preview { currency(store).await? } else { None };
-        let (columns, mut entries) = (sheet.columns(), entries(source, sheet, Pricing::Store(currency))?);
+        let mut entries = entries(source, sheet, Pricing::Store(currency))?;
         (entries.accepts_shortage, entries.ends_holds) = (args.count.accept_shortage, args.count.end_holds);
         let mut new_locations = Vec::new();
         if entries.has_locations() {
@@ -200,7 +217,18 @@ impl File {
             }
             source.tell(&entries.notes);
         }
-        Ok(Self { shape, currency, columns, titles, entries, new_locations, is_strict })
+        Ok(Self { comparison, currency, entries, new_locations, deliveries: PastDeliveries::default() })
+    }
+
+    /// Reads what its plan needs of the journal, and returns the items that it concerns.
+    async fn compare(&mut self, store: &Store, args: &Import, revision: u64) -> Result<Vec<StoredItem>, Failure> {
+        let items = related_items(store, &self.entries.entries, revision).await?;
+        if args.stock == Some(Stock::Add) {
+            self.deliveries = journal::deliveries(store, revision).await?;
+        } else if args.existing == Some(Existing::Update) && self.entries.is_export_without_state() {
+            self.entries.former_prices = journal::former_prices(store, revision).await?;
+        }
+        Ok(items)
     }
 
     fn plan<'a>(
@@ -209,20 +237,14 @@ impl File {
         args: &Import,
         choices: &Choices,
         items: &'a [StoredItem],
-    ) -> Result<Plan<'a>, Faults> {
-        let ((existing, sets_stock), rows) =
-            (self.shape.modes(choices.existing, choices.sets_stock), self.entries.entries.len());
-        let plan = Plan::new(self.entries, items, existing, sets_stock)?;
-        words::check_useful(&plan, rows, &self.columns, self.titles)?;
-        if let Some(question) = plan.unclear.as_ref().filter(|_| self.is_strict || prompt::can_ask()) {
-            return Err(question.clone());
-        }
+    ) -> Result<(Plan<'a>, Option<String>), Faults> {
+        let (plan, delivery) = self.comparison.plan(self.entries, items, choices, &self.deliveries)?;
         source.tell(&words::notes_of(
             &plan,
             if args.preview || source.progress.is_none() && args.bad_rows.is_some() { usize::MAX } else { MAX_NAMED },
             ", which --preview lists",
         ));
-        Ok(plan)
+        Ok((plan, delivery))
     }
 }
 
@@ -242,6 +264,7 @@ fn open(source: &Source, choices: &Choices) -> Result<RawSheet, Stop> {
 fn entries(source: &Source, sheet: Sheet, pricing: Pricing) -> Result<Entries, Stop> {
     source.tell(sheet.notes());
     let entries = reading(|| sheet.entries(pricing))?;
+    source.tell(&entries.summary);
     source.tell(&entries.notes);
     let origins = entries.image_origins();
     if !origins.is_empty() {
@@ -265,7 +288,7 @@ pub(crate) async fn newest_revision(store: &Store) -> Result<u64, RequestError> 
     page.map(|page| page.revision).map_err(|_| RequestError::Unavailable("the response has an unknown form".to_owned()))
 }
 
-/// The items that share a number, source id or SKU with an entry.
+/// The items that share a number, source id, SKU or barcode with an entry.
 pub(crate) async fn related_items(store: &Store, entries: &[Entry], revision: u64) -> Result<Vec<StoredItem>, Failure> {
     let (keys, mut related) = (Keys::of(entries), Vec::new());
     let keep = |items| {

@@ -157,6 +157,8 @@ impl Planned {
 /// Without the options that they lacked, it is the text in the plans of earlier releases.
 fn options_text(args: &Import) -> String {
     format!("{:?}", args.options())
+        .replace(", rounds_prices: false, hides_unknown_status: false, blank_stock: None, changed_items: None", "")
+        .replace(", is_delivery: false, has_arrived: None", "")
         .replace(", translates: false, rounds_down: false, skips_bad_rows: false", "")
         .replace(" locations: None,", "")
         .replace(", into: None, count: None", "")

@@ -2,7 +2,7 @@
 
 use import_plan::{
     row_of,
-    words::{addition, changes, quoted, sums},
+    words::{addition, changes, quoted, receipt, sums},
 };
 use item_files::{Count, Plan, StoredItem};
 use money::Currency;
@@ -10,7 +10,7 @@ use serde_json::json;
 
 use crate::{failure::Failure, output::Output};
 
-/// One line for each step and count, then their sums.
+/// One line for each step, count and receipt, then their sums.
 pub fn print(out: &mut Output, name: &str, plan: &Plan<'_>, currency: Option<Currency>) -> Result<(), Failure> {
     let price = |cost: u64| currency.map_or_else(|| cost.to_string(), |currency| currency.format(cost));
     for step in &plan.steps {
@@ -36,6 +36,15 @@ pub fn print(out: &mut Output, name: &str, plan: &Plan<'_>, currency: Option<Cur
         } else {
             let place = location.as_ref().map_or_else(String::new, |code| format!(" at {code}"));
             out.line(format_args!("count {item_number} {}{place}: {stored} -> {on_hand}", quoted(title)))?;
+        }
+    }
+    for one in &plan.receipts {
+        if out.is_json() {
+            let mut item = json!({"item_number": one.item.item_number, "add_quantity": one.units});
+            one.location.iter().for_each(|code| item["location"] = json!(code));
+            out.json(&json!({"line": one.line, "action": "receive", "item": item}))?;
+        } else {
+            out.line(format_args!("receive {} {}: {}", one.item.item_number, quoted(&one.item.title), receipt(one)))?;
         }
     }
     let [added, updated, kept] = sums(plan);

@@ -1,10 +1,10 @@
 //! What a streamed file does to prices. A file with a plan has the same checks in that.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
-use item_files::{Unreadable, WARNING, check_cost_currency, is_large_change};
+use item_files::{REVERTED_PRICES, Unreadable, WARNING, check_cost_currency, is_large_change};
 
-use super::{check::Checked, listing, plan, rows::Rows, source::Source};
+use super::{check::Checked, journal, listing, plan, rows::Rows, source::Source};
 use crate::{cli::Stock, failure::Failure, http::Store};
 
 /// Refuses costs in another currency than the store's.
@@ -20,8 +20,15 @@ pub async fn check_currency(store: &Store, source: &Source, checked: &Checked) -
     Ok(())
 }
 
+/// Whether a row has a price that its item had earlier.
+pub async fn reverts(store: &Store, source: &Source) -> Result<bool, Failure> {
+    let former = journal::former_prices(store, 0).await?;
+    let mut rows = Rows::new(source.again()?).map_err(|at| source.changed(&at))?;
+    Ok(std::iter::from_fn(|| rows.read()?.ok()?.row.ok()).any(|row| former.contains(&(row.item_number, row.cost))))
+}
+
 /// The number of items whose cost differs from the file's. `None` without the right to list them.
-/// Warns of very large changes, and of quantities that are not used.
+/// Warns of very large changes, of reverted prices, and of quantities that are not used.
 pub async fn count_changes(store: &Store, source: &Source, stock: Stock) -> Result<Option<u64>, Failure> {
     if !plan::may_list(store).await? {
         source.tell(&[format!("{WARNING}prices may change; they are counted only with the right read besides edit")]);
@@ -30,12 +37,12 @@ pub async fn count_changes(store: &Store, source: &Source, stock: Stock) -> Resu
     let mut rows = Rows::new(source.again()?).map_err(|at| source.changed(&at))?;
     let rows = std::iter::from_fn(|| rows.read()?.ok()?.row.ok());
     let rows: HashMap<_, _> = rows.map(|row| (row.item_number, (row.cost, row.quantity))).collect();
-    let (revision, mut count) = (plan::newest_revision(store).await.map_err(|error| store.failed(error, None))?, 0);
-    let (mut large, mut ignored) = (Vec::new(), Vec::new());
+    let revision = plan::newest_revision(store).await.map_err(|error| store.failed(error, None))?;
+    let (mut large, mut changed, mut ignored) = (Vec::new(), Vec::new(), Vec::new());
     listing::each_page(store, revision, |items| {
         for item in items {
             let Some(&(cost, on_hand)) = rows.get(&item.item_number) else { continue };
-            count += u64::from(cost != item.cost);
+            changed.extend((cost != item.cost).then_some((item.item_number, cost)));
             large.extend(is_large_change(item.cost, cost).then_some(item.item_number));
             let differs = on_hand != item.quantity + item.held.unwrap_or(0);
             ignored.extend((differs && stock == Stock::Keep).then_some(item.item_number));
@@ -43,7 +50,10 @@ pub async fn count_changes(store: &Store, source: &Source, stock: Stock) -> Resu
         Ok(())
     })
     .await?;
+    let former = if changed.is_empty() { HashSet::new() } else { journal::former_prices(store, revision).await? };
+    let reverted = changed.iter().filter(|price| former.contains(price)).map(|(item_number, _)| *item_number).collect();
     for (numbers, what) in [
+        (reverted, REVERTED_PRICES),
         (large, "prices that change by a factor of 5 or more (cost is in minor units)"),
         (ignored, "existing items that keep their stock, although the file has another quantity"),
     ] {
@@ -54,5 +64,5 @@ pub async fn count_changes(store: &Store, source: &Source, stock: Stock) -> Resu
                 .as_slice(),
         );
     }
-    Ok(Some(count))
+    Ok(Some(changed.len() as u64))
 }

@@ -1,11 +1,15 @@
-//! Words all questions about a file, with one command that answers them.
+//! Words the questions about a file, with one command that takes their answers.
 
-use import_plan::Inquiry;
+use import_plan::{Inquiry, PLACEHOLDER};
+use item_files::{Faults, Remedy};
 
 use crate::{failure::Failure, key::command_line};
 
 pub fn refusal(name: &str, Inquiry { questions, arguments, .. }: &Inquiry) -> Failure {
+    let is_about_delivery =
+        |question: &Faults| question.remedies.iter().any(|remedy| remedy.arguments[0] == "--delivery");
     let mut text = match &questions[..] {
+        [only] if is_about_delivery(only) => "nothing was sent, so that no delivery is added twice:".to_owned(),
         [only] if only.remedies.len() < 2 && only.count == 1 => "nothing was sent; correct this:".to_owned(),
         [only] if only.remedies.len() < 2 => {
             format!("{} of the rows are wrong, and nothing was sent; correct them:", only.count)
@@ -14,17 +18,26 @@ pub fn refusal(name: &str, Inquiry { questions, arguments, .. }: &Inquiry) -> Fa
     };
     for question in questions {
         text += &format!("\n{}", question.lines(name));
-        for remedy in &question.remedies {
-            text += &format!("\n  {}: {}", remedy.condition, command_line(remedy.arguments.clone()));
+        for Remedy { condition, examples, arguments, is_suggested } in &question.remedies {
+            let examples = if examples.is_empty() { String::new() } else { format!(" ({})", examples.join("; ")) };
+            let mark = if *is_suggested { "  (suggested)" } else { "" };
+            text += &format!("\n  {condition}{examples}: {}{mark}", command_line(arguments.clone()));
         }
     }
-    let answered = questions.iter().filter(|question| !question.remedies.is_empty()).count();
+    let is_answered =
+        |question: &&Faults| question.remedies.len() > 1 || question.remedies.iter().any(|one| one.is_suggested);
+    let answered = questions.iter().filter(is_answered).count();
     if answered > 0 {
-        let first = if answered < questions.len() { "correct what has no answer; then, " } else { "" };
+        let first = if answered < questions.len() { "correct the errors; then, " } else { "" };
+        let step = if arguments.iter().any(|word| word.ends_with(PLACEHOLDER)) {
+            format!("put one of the answers in place of each {PLACEHOLDER}, and run")
+        } else {
+            "if the suggested answers are right, run".to_owned()
+        };
         let mut words: Vec<_> = std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
         let end = words.iter().position(|word| word == "--").unwrap_or(words.len());
         words.splice(end..end, arguments.clone());
-        text += &format!("\n{first}if each first answer is right, run:\n  {}", command_line(words));
+        text += &format!("\n{first}{step}:\n  {}", command_line(words));
     }
     Failure::refused(text)
 }

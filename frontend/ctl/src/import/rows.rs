@@ -28,7 +28,7 @@ impl<R: Read> Rows<R> {
 
     /// What was ignored or looks damaged so far, one sentence each.
     pub fn remarks(&self) -> Vec<String> {
-        self.0.remarks()
+        [self.0.summary(), self.0.remarks()].concat()
     }
 
     /// The currency that the rows so far name for their costs.

@@ -2,7 +2,7 @@
 
 use std::{
     cell::RefCell,
-    fs::File,
+    fs::{self, File},
     io::{self, Seek},
     path::{Path, PathBuf},
 };
@@ -138,8 +138,16 @@ impl Source {
 
     /// Lists skipped rows beside the file. Those of standard input are all in the warning.
     pub fn list_skipped(&self, rows: &BadRows) -> Result<(), Failure> {
-        let (Some(progress), Some(csv)) = (&self.progress, rows.csv()) else { return Ok(()) };
-        let path = progress.with_extension("skipped.csv");
+        let Some(path) = self.progress.as_ref().map(|progress| progress.with_extension("skipped.csv")) else {
+            return Ok(());
+        };
+        let Some(csv) = rows.csv() else {
+            // An earlier list would claim that rows are missing.
+            if fs::read(&path).is_ok_and(|list| BadRows::is_list(&list)) && fs::remove_file(&path).is_ok() {
+                self.tell(&[format!("no row is skipped, so the earlier list {} was removed", path.display())]);
+            }
+            return Ok(());
+        };
         edit::save(&path, &csv).map_err(|error| self.not_saved(&error))?;
         self.tell(&[format!("the skipped rows are listed in {}", path.display())]);
         Ok(())

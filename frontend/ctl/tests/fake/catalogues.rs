@@ -66,5 +66,5 @@ fn an_export_has_drafts_and_protects_identifiers_from_spreadsheets() {
     ctl_with_input(&store, &["import", "-"], "sku,name,ean,qty\n=A(),a,007,1\n").expect(0);
     run(&store, "export --for-spreadsheet")
         .expect(0)
-        .prints("quantity,sku,barcode,on_sale\r\n1,a,Other,0,1,'=A(),'007,false");
+        .prints("quantity,sku,barcode,on_sale,exported_state\r\n1,a,Other,0,1,'=A(),'007,false,s");
 }

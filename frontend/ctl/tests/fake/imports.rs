@@ -196,8 +196,12 @@ fn an_export_for_spreadsheets_is_imported_as_the_same_items() {
     let file = folder.path().join("all.csv");
     ctl(&store, &["export", "--for-spreadsheet", path(&file)]).expect(0);
     let text = std::fs::read_to_string(&file).expect("a file");
-    assert!(text.starts_with("\u{feff}item_number,title,topic,cost,quantity\r\n1,Title 1,t,5,100\r\n"), "{text}");
-    assert!(text.ends_with("3,\"'=1+1\",t,5,100\r\n"), "{text}");
+    assert!(
+        text.starts_with("\u{feff}item_number,title,topic,cost,quantity,exported_state\r\n1,Title 1,t,5,100,"),
+        "{text}"
+    );
+    // Files that people keep have this hash, so it must not change.
+    assert!(text.ends_with("3,\"'=1+1\",t,5,100,se36d32d55f1d\r\n"), "{text}");
     ctl(&other, &["import", path(&file)]).expect(0);
     assert_eq!(ctl(&other, &["export"]).expect(0).out, ctl(&store, &["export"]).expect(0).out);
 }

@@ -3,6 +3,7 @@
 mod catalogues;
 mod commands;
 mod counts;
+mod deliveries;
 mod edits;
 mod exports;
 mod fake_store;
@@ -100,6 +101,15 @@ fn ctl_with_input(store: &FakeStore, arguments: &[&str], input: &str) -> Run {
     let mut child = command.spawn().expect("the program runs");
     child.stdin.take().expect("piped").write_all(input.as_bytes()).expect("it reads");
     Run::of(&child.wait_with_output().expect("it ends"))
+}
+
+/// As [`run`], at a terminal. Both of its outputs are in `out`.
+fn at_terminal(store: &FakeStore, line: &str) -> Run {
+    let _one = ONE.lock().unwrap_or_else(std::sync::PoisonError::into_inner);
+    let line = format!("{} --address {} {line}", env!("CARGO_BIN_EXE_catalogctl"), store.address);
+    let mut script = Command::new("script");
+    script.args(["--quiet", "--return", "--command", &line, "/dev/null"]).env("NO_COLOR", "1");
+    Run::of(&script.env_remove("CATALOG_STORE_CONFIG").stdin(Stdio::null()).output().expect("util-linux has script"))
 }
 
 /// Waits until the condition holds.

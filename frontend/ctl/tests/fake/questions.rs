@@ -1,35 +1,76 @@
-//! Every ordinary file has a way in, in one round, and an edited export means what a person means.
+//! Every ordinary file has a way in, a suggested command is right or does not run, and an edited export means what a person means.
 
 use std::fs;
 
-use crate::{ctl_with_input, fake_store::FakeStore, run};
+use crate::{at_terminal, ctl_with_input, fake_store::FakeStore, run};
 
-fn euro_store() -> FakeStore {
+pub fn euro_store() -> FakeStore {
     let store = FakeStore::open(0);
     run(&store, "currency EUR").expect(0);
     store
 }
 
+/// The arguments of the command at the end of a refusal.
+fn command_in(refusal: &str) -> String {
+    format!("import {}", refusal.rsplit_once(" import ").unwrap().1.trim().replace('\'', ""))
+}
+
 #[test]
-fn the_suggested_command_works() {
-    let files: [&[u8]; 5] = [
-        b"Kod;Rest;Vara;Belopp\nA1;3,4;Caf\xe9;4,50\nA2;1;Te;gratis\nA3;2;Salt;1,00\n",
-        b"SKU,Vara,Pris,Antal\n1,Caf\xe9,4.50,3\n",
-        "Name;Preis;Verkaufspreis;Bestand\nCafé;4,50;5,00;3\n".as_bytes(),
-        "Código;Descripción;Precio;Existencias\nA;Café;4,50;3,000\n".as_bytes(),
-        "SKU,Name,Price,Stock\nA,Café,4.50,3.9\nB,Oil,5.00,-12.5\n".as_bytes(),
+fn a_command_has_a_placeholder_for_each_answer_that_the_file_does_not_support() {
+    let files: [(&[u8], &[&str]); 6] = [
+        (b"Kod;Rest;Vara;Belopp\nA1;3;Caf\xe9;4,50\nA2;1;Te;1,00\n", &["Belopp", "Rest"]),
+        (b"SKU,Vara,Pris,Antal\n1,Caf\xe9,4.50,3\n", &[]),
+        ("Name;Preis;Verkaufspreis;Bestand\nCafé;4,50;5,00;3\n".as_bytes(), &["Preis"]),
+        ("Código;Nombre;Precio;Existencias\nA;Café;4,50;3,000\n".as_bytes(), &["comma"]),
+        ("SKU,Name,Price,Stock\nA,Café,4.50,3.9\nB,Oil,5.00,1\n".as_bytes(), &["--fractions=down"]),
+        ("SKU,Name,Price,Einheit,QtyAvailable_\nA,Café,4.50,6,3\n".as_bytes(), &[]),
     ];
-    for bytes in files {
+    for (bytes, answers) in files {
         let (store, folder) = (euro_store(), tempfile::tempdir().unwrap());
         let file = folder.path().join("items.csv");
         fs::write(&file, bytes).unwrap();
         let asked = run(&store, &format!("import {}", file.display())).expect(1).err;
+        let mut command = command_in(&asked);
+        assert_eq!(command.matches("CHOOSE").count(), answers.len(), "{asked}");
+        for answer in answers {
+            assert_ne!(run(&store, &command).status, 0, "{command}");
+            command = command.replacen("CHOOSE", answer, 1);
+        }
         assert_eq!((store.state().item_numbers().len(), fs::read_dir(&folder).unwrap().count()), (0, 1));
-        let (_, command) = asked.rsplit_once(" import ").unwrap();
-        run(&store, &format!("import {}", command.trim().replace('\'', ""))).expect(0);
+        run(&store, &command).expect(0).says("€4.50");
         let item = store.state().item(1);
         assert_eq!((&*item.title, item.cost, item.quantity), ("Café", 450, 3), "{asked}");
     }
+}
+
+#[test]
+fn a_terminal_asks_where_a_script_is_warned() {
+    let (store, folder) = (euro_store(), tempfile::tempdir().unwrap());
+    let file = folder.path().join("items.csv");
+    let import = format!("import {}", file.display());
+    fs::write(&file, "SKU,Name,Price,RRP,Stock\nA,Mug,4.10,9.99,3\nB,Pot,5,6,\n").unwrap();
+    at_terminal(&store, &import)
+        .expect(1)
+        .prints("(9.99; 6): --column price=RRP")
+        .prints("price=CHOOSE --blank-stock CHOOSE");
+    assert!(store.state().item_numbers().is_empty());
+    run(&store, &import).expect(0).says("it may be what the shop pays").says("they never run out: 1");
+
+    // A plain export has no column for its age, so its price gives it away.
+    for options in ["", " --prices point"] {
+        run(&store, &format!("export {}{options}", folder.path().join("export.csv").display())).expect(0);
+        ctl_with_input(&store, &["import", "-"], "SKU,Price\nA,5.00\n").expect(0);
+        let import = format!("import {} --existing update", folder.path().join("export.csv").display());
+        at_terminal(&store, &import).expect(1).prints("changed since the export").prints("--changed-items CHOOSE");
+        run(&store, &format!("{import} --changed-items keep")).expect(0).says("left out");
+        assert_eq!(store.state().item(1).cost, 500);
+        run(&store, &import).expect(0).says("(--changed-items keep leaves them out): 1");
+        assert_eq!(store.state().item(1).cost, 410);
+    }
+    fs::write(&file, "item_number,title,topic,cost,quantity\n1,Mug,Other,500,3\n").unwrap();
+    at_terminal(&store, &format!("{import} --existing update")).expect(1).prints("an earlier price back");
+    let streamed = run(&store, &format!("{import} --existing update")).expect(0).says("back to an earlier one");
+    streamed.says("price: \"cost\" in minor units, 500").says("stock: \"quantity\", 3 units in all");
 }
 
 #[test]
@@ -49,6 +90,13 @@ fn all_skipped_rows_are_listed_in_a_file() {
     assert_eq!(list.lines().count(), 125);
     assert!(list.contains("\n2,Salt,") && list.contains("\n3,Oil,") && list.contains("\n125,\"'=Rice\","), "{list}");
     ctl_with_input(&store, &["import", "-", "--bad-rows", "skip"], "SKU,Name,Price\nX,Pan,free\n").expect(1);
+
+    fs::write(&file, "SKU,Name,Price,Stock\nE,Oil,5.50,1\n").unwrap();
+    run(&store, &format!("import {}", file.display())).expect(0).says("items.csv.skipped.csv was removed");
+    assert_eq!(fs::read_dir(&folder).unwrap().count(), 1);
+    fs::write(folder.path().join("items.csv.skipped.csv"), "my own notes").unwrap();
+    run(&store, &format!("import {} --existing keep", file.display())).expect(0);
+    assert_eq!(fs::read_dir(&folder).unwrap().count(), 2);
 }
 
 #[test]

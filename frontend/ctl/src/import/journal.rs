@@ -1,0 +1,51 @@
+//! Reads what the journal knows about a file: the deliveries that were added, and the prices that items had.
+
+use std::collections::HashSet;
+
+use http_api::json::JournalPage;
+use import_plan::PastDeliveries;
+
+use crate::{
+    failure::Failure,
+    http::{RequestError, Store, StoreRequest, path_with},
+};
+
+/// An export is rarely older than this many pages of changed prices.
+const MAX_PRICE_PAGES: usize = 10;
+
+/// The request for the entries of these `kinds`, the newest first.
+fn request(kinds: &str, after: Option<String>, min_revision: u64) -> StoreRequest {
+    let query = [("kind", kinds), ("order", "newest"), ("limit", "1000")].map(|(name, value)| (name, value.to_owned()));
+    let path = path_with("/v1/journal", query.into_iter().chain(after.map(|after| ("after", after))));
+    StoreRequest::get(path).not_before(min_revision)
+}
+
+pub async fn deliveries(store: &Store, min_revision: u64) -> Result<PastDeliveries, Failure> {
+    let (mut past, mut after) = (PastDeliveries::default(), None);
+    loop {
+        let page: JournalPage = store.read(request(PastDeliveries::KINDS, after, min_revision)).await?;
+        if !past.add(&page.entries, page.more) {
+            return Ok(past);
+        }
+        after = Some(page.next);
+    }
+}
+
+/// Item numbers with their earlier prices. They serve only a warning, so a store that refuses its journal gives none.
+pub async fn former_prices(store: &Store, min_revision: u64) -> Result<HashSet<(u64, u64)>, Failure> {
+    let (mut prices, mut after) = (HashSet::new(), None);
+    for _ in 0..MAX_PRICE_PAGES {
+        let page: JournalPage = match store.send(&request("price", after, min_revision)).await {
+            Ok(answer) => answer.json()?,
+            Err(RequestError::Refused { .. }) => break,
+            Err(error) => return Err(store.failed(error, None)),
+        };
+        let lines = page.entries.iter().flat_map(|entry| &entry.lines);
+        prices.extend(lines.filter_map(|line| Some((line.item_number, line.previous_unit_cost?))));
+        if !page.more {
+            break;
+        }
+        after = Some(page.next);
+    }
+    Ok(prices)
+}

@@ -1,0 +1,82 @@
+//! Makes the plan of a file, and decides which of its doubts are questions and which are warnings.
+
+use catalog_model::Existing;
+use item_files::{Entries, Faults, Plan, Remedy, Sheet, StoredItem, WARNING};
+
+use crate::{Choices, PastDeliveries, Shape, words};
+
+/// What is kept of a sheet to compare its entries with a store.
+#[derive(Debug)]
+pub struct Comparison {
+    pub shape: Shape,
+    is_strict: bool,
+    columns: String,
+    titles: Vec<Remedy>,
+}
+
+impl Comparison {
+    /// `is_strict` is the shop's `strict_stock`.
+    pub fn of(sheet: &Sheet, is_strict: bool) -> Self {
+        Self { shape: Shape::of(sheet, is_strict), is_strict, columns: sheet.columns(), titles: sheet.title_choices() }
+    }
+
+    /// The plan, and the name of the delivery if it is one. Only a delivery needs the `past` ones.
+    pub fn plan<'a>(
+        self,
+        file: Entries,
+        items: &'a [StoredItem],
+        choices: &Choices,
+        past: &PastDeliveries,
+    ) -> Result<(Plan<'a>, Option<String>), Faults> {
+        if choices.reading.is_delivery {
+            let fingerprint = file.fingerprint();
+            let mut plan = Plan::of_delivery(file, items)?;
+            past.compare(&mut plan, choices.delivery.as_deref(), &fingerprint)?;
+            plan.only_counted =
+                plan.receipts.chunk_by(|one, next| one.item.item_number == next.item.item_number).count() as u64;
+            return Ok((plan, Some(choices.delivery.clone().unwrap_or(fingerprint))));
+        }
+        let ((existing, sets_stock), rows) =
+            (self.shape.modes(choices.existing, choices.sets_stock), file.entries.len());
+        let is_open = choices.sets_stock.is_none() && existing != Existing::Keep;
+        let quantities = file.ambiguous_quantities.clone().filter(|_| is_open);
+        let mut plan = Plan::new(file, items, existing, sets_stock).map_err(|mut faults| {
+            let exists = faults.remedies.first().is_some_and(|remedy| remedy.arguments[0] == "--existing");
+            faults.remedies.extend((exists && quantities.is_some()).then(as_delivery));
+            faults
+        })?;
+        words::check_useful(&plan, rows, &self.columns, self.titles)?;
+        let [_, updated, kept] = words::sums(&plan);
+        if let Some(column) = quantities.filter(|_| updated + kept > 0) {
+            if choices.asks {
+                // The other doubts do not concern a delivery.
+                return Err(count_or_delivery(&column, choices));
+            }
+            plan.notes.extend(sets_stock.then(|| {
+                format!(
+                    "{WARNING}{column} is taken as a count, which replaces the stock; for a delivery, add --stock add"
+                )
+            }));
+        }
+        if choices.asks {
+            Faults::ask_all(std::mem::take(&mut plan.doubts))?;
+        }
+        match plan.unclear.take_if(|_| self.is_strict || choices.asks) {
+            Some(question) => Err(question),
+            None => Ok((plan, None)),
+        }
+    }
+}
+
+fn as_delivery() -> Remedy {
+    Remedy::new("--stock", "add", "if it is a delivery: the units are added, and prices stay")
+}
+
+fn count_or_delivery(column: &str, choices: &Choices) -> Faults {
+    let mut count = Remedy::new("--stock", "set", "if it is a count: the units replace the stock");
+    if choices.existing.is_none() {
+        count.arguments.extend(["--existing", "update"].map(Into::into));
+    }
+    let neither = Remedy::new("--stock", "keep", "if it is neither: the stock stays");
+    Faults::question(1, format!("is {column} a count or a delivery?"), vec![count, as_delivery(), neither])
+}
