@@ -38,7 +38,7 @@ pub enum Pricing {
     FormOnly,
 }
 
-/// The items of a file, each with a unique key.
+/// The items of a file, each with a unique key unless it is a delivery.
 #[derive(Debug)]
 pub struct Entries {
     /// In the order of the file.
@@ -136,11 +136,10 @@ impl Sheet {
             let mut add = |entry| {
                 let first =
                     if let Some(joiner) = &mut joiner { joiner.join(&mut entries, entry)? } else { Some(entry) };
-                if mapping.is_delivery {
-                    // A delivery may have an item in several cartons.
-                    keys.clear();
+                // A delivery may have an item in several cartons, and finds one without a key by its barcode.
+                if !mapping.is_delivery {
+                    first.iter().try_for_each(|entry| claim_keys(entry, mapping.is_title_key, &mut keys))?;
                 }
-                first.iter().try_for_each(|entry| claim_keys(entry, mapping.is_title_key, &mut keys))?;
                 entries.extend(first);
                 Ok(())
             };

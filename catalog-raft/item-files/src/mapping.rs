@@ -341,6 +341,9 @@ impl Mapping {
         if has_handle || self.follows(Rule::Exact) || keys.iter().any(|field| has_values(*field)) {
             return Ok(());
         }
+        if self.is_delivery && self.is_filled(Barcode, lines) && self.is_chosen(Sku) {
+            return Ok(());
+        }
         let is_complete =
             |column: &&usize| !self.has(Title) || lines.iter().all(|line| !line.text(**column).is_empty());
         match self.fields.get(&Barcode).filter(is_complete) {

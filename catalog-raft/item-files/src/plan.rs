@@ -32,7 +32,7 @@ pub struct Step<'a> {
     pub row: NewItem,
 }
 
-/// What an import does: first the counts, then the releases, then the steps, each in order.
+/// What an import does: the receipts of a delivery, or else first the counts, then the releases, then the steps, each in order.
 #[derive(Debug, Default)]
 pub struct Plan<'a> {
     /// Stock to add, by item number. A plan that has some has no counts and no steps.
@@ -43,7 +43,7 @@ pub struct Plan<'a> {
     pub releases: Vec<Step<'a>>,
     /// Rows with a number come first, so that the store does not give their numbers to other rows.
     pub steps: Vec<Step<'a>>,
-    /// The number of existing items that have a count and no step.
+    /// The number of existing items that have a count or a receipt, and no step.
     pub only_counted: u64,
     /// The number of those that have neither.
     pub kept: u64,
@@ -84,6 +84,13 @@ impl<'a> Plan<'a> {
             plan.unknown = unknown.map(|(entry, _)| (entry.line, entry.key().unwrap_or_default().1)).collect();
             rows.iter_mut().for_each(|(entry, _)| entry.profile = ProfilePatch::default());
         }
+        let left_out = rows.extract_if(.., |(entry, item)| {
+            let differs = |item| update(entry.clone(), item, &mut Notes::default()).is_some();
+            item.is_some_and(|item| {
+                doubts.may_concern(entry) && differs(item) && !doubts.may_change(entry, item, &mut notes)
+            })
+        });
+        plan.kept += left_out.count() as u64;
         let writes_stock =
             |(entry, item): &(Entry, Option<_>)| entry.on_hand.is_some() && (sets_stock || item.is_none());
         if let Some(question) = file.no_destination.filter(|_| rows.iter().any(writes_stock)) {
@@ -107,13 +114,12 @@ impl<'a> Plan<'a> {
                     let counts = counter.count(&entry, item, &mut notes);
                     if let Some(why) = counter.shortage(&counts).filter(|_| plan.bad_rows.are_skipped()) {
                         plan.bad_rows.add(line, &item.title, why);
+                        // It gets no new SKU, so it must keep its old one.
+                        plan.releases.retain(|release| release.before != Some(item));
                         continue;
                     }
                     plan.counts.extend(counts);
-                    let differs = || update(entry.clone(), item, &mut Notes::default()).is_some();
-                    let is_kept =
-                        doubts.may_concern(&entry) && differs() && !doubts.may_change(&entry, item, &mut notes);
-                    if is_kept { None } else { update(entry, item, &mut notes) }
+                    update(entry, item, &mut notes)
                 }
             };
             match row {

@@ -156,10 +156,10 @@ impl Sheet {
     }
 }
 
-/// The number of fields of the rows, if all have as many, and none has a value beyond the header's `width`. Some programs end each
+/// The number of fields of the rows, if most have as many, and none has a value beyond the header's `width`. Some programs end each
 /// row with a separator. But `8,90,` may also be a price with a decimal comma before an empty cell.
 fn with_empty_end(lines: &[Line], width: usize, has_commas: bool) -> Option<usize> {
-    let fields = lines.first()?.fields;
+    let fields = lines.iter().map(|line| line.fields).max()?;
     let may_be_split = |line: &Line| {
         line.cells.windows(2).any(|pair| {
             let ([before, after], is_bare) =
@@ -172,8 +172,9 @@ fn with_empty_end(lines: &[Line], width: usize, has_commas: bool) -> Option<usiz
                 && !after.contains('.')
         })
     };
-    let is_regular = lines.iter().all(|line| line.fields == fields && line.width() <= width);
-    fields.filter(|_| is_regular && !(has_commas && lines.iter().all(may_be_split)))
+    let longest = || lines.iter().filter(|line| line.fields == fields);
+    let is_regular = longest().count() * 2 > lines.len() && lines.iter().all(|line| line.width() <= width);
+    fields.filter(|_| is_regular && !(has_commas && longest().all(may_be_split)))
 }
 
 /// With columns given by position, a header is a row that has words where numbers belong.

@@ -17,8 +17,6 @@ use xxhash_rust::xxh3::xxh3_128;
 use crate::{BATCH_ROWS, requests::request, words::quoted};
 
 const REASON_PREFIX: &str = "delivery ";
-/// The most characters of a name, so that the reason fits.
-pub const MAX_NAME: usize = 200;
 /// Among this many of the last deliveries, one with mostly the same rows may be an earlier version of the file.
 const RECENT: usize = 20;
 

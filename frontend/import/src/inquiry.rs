@@ -5,10 +5,8 @@
 
 use item_files::{Faults, Remedy};
 
-use crate::Choices;
+use crate::{Choices, PLACEHOLDER};
 
-/// Stands in a command for an answer that a person must choose.
-pub const PLACEHOLDER: &str = "CHOOSE";
 /// Bounds how often a file is read.
 const MAX_QUESTIONS: usize = 16;
 

@@ -13,10 +13,10 @@ pub mod words;
 
 pub use comparison::Comparison;
 pub use deliveries::{PastDeliveries, delivery_requests};
-pub use inquiry::{Inquiry, PLACEHOLDER};
+pub use inquiry::Inquiry;
 pub use items::{Keys, stored};
 pub use options::{
-    Choices, parse_all_locations, parse_arrived, parse_blank_stock, parse_changed_items, parse_count_kind,
+    Choices, PLACEHOLDER, parse_all_locations, parse_arrived, parse_blank_stock, parse_changed_items, parse_count_kind,
     parse_decimal, parse_delivery, parse_encoding,
 };
 pub use preview::{StoreFacts, preview};

@@ -4,7 +4,10 @@ use catalog_model::Existing;
 use item_files::{AllLocations, BlankStock, ChangedItems, CountKind, Encoding, Options};
 use money::Decimal;
 
-use crate::{PLACEHOLDER, deliveries::MAX_NAME};
+/// Stands in a command for an answer that a person must choose.
+pub const PLACEHOLDER: &str = "CHOOSE";
+/// The most characters of a delivery's name, so that its reason in the journal fits.
+const MAX_NAME: usize = 200;
 
 /// How a file is read, and what becomes of existing items.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -30,6 +33,9 @@ impl Choices {
         }
         if choices.reading.is_delivery && choices.existing.is_some_and(|existing| existing != Existing::Update) {
             return Err("stock=add changes existing items: leave out existing".to_owned());
+        }
+        if !choices.reading.is_delivery && choices.delivery.is_some() {
+            return Err("delivery names a delivery: add stock=add".to_owned());
         }
         if choices.reading.location.is_some() && choices.reading.locations.is_some() {
             return Err("give either location or locations".to_owned());

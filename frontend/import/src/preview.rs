@@ -10,7 +10,10 @@ use item_files::{
 use money::Currency;
 use serde::{Deserialize, Serialize};
 
-use crate::{Choices, Comparison, Inquiry, Keys, PastDeliveries, inquiry::parameter, requests::requests, words};
+use crate::{
+    Choices, Comparison, Inquiry, Keys, PastDeliveries, delivery_requests, inquiry::parameter, requests::requests,
+    words,
+};
 
 /// The most rows of one kind that are shown.
 const MAX_SHOWN: usize = 200;
@@ -108,7 +111,8 @@ fn plan(
     [preview.added, preview.updated, preview.kept] = words::sums(&plan);
     preview.rows = shown_rows(&plan, currency);
     let ((existing, _), new_locations) = (shape.modes(choices.existing, None), new_locations.iter().map(Into::into));
-    preview.requests = requests(&plan, shape, existing, delivery.as_deref(), &new_locations.collect::<Vec<_>>());
+    preview.requests = requests(&plan, shape, existing, &new_locations.collect::<Vec<_>>());
+    preview.requests.extend(delivery.into_iter().flat_map(|name| delivery_requests(&plan.receipts, &name)));
     plan.unclear.map_or(Ok(()), Err)
 }
 

@@ -8,7 +8,7 @@ use item_files::{Plan, Step};
 use serde::Serialize;
 use serde_json::value::to_raw_value;
 
-use crate::{Shape, delivery_requests};
+use crate::Shape;
 
 /// The most rows in a batch that the store accepts.
 pub const BATCH_ROWS: usize = 1000;
@@ -61,12 +61,11 @@ pub fn location_request(Location { code, name, sells, priority, .. }: &Location)
     )
 }
 
-/// All requests of a plan, in the order in which they must be sent.
+/// The requests of a plan but for its receipts, in the order in which they must be sent.
 pub(crate) fn requests(
     plan: &Plan<'_>,
     shape: Shape,
     existing: Existing,
-    delivery: Option<&str>,
     locations: &[Location],
 ) -> Vec<PreviewRequest> {
     let located = locations.iter().map(location_request).map(|(path, body)| request("PUT", &path, &body, Vec::new()));
@@ -89,8 +88,7 @@ pub(crate) fn requests(
         .into_iter()
         .flat_map(|steps| batches(steps.iter().map(|step| (step.line, row_of(step, shape.is_own_format)))))
         .map(|(lines, items)| request("POST", "/v1/items:batch", &ImportBatch { items, existing }, lines));
-    let delivered = delivery.into_iter().flat_map(|name| delivery_requests(&plan.receipts, name));
-    located.chain(delivered).chain(counted).chain(imported).collect()
+    located.chain(counted).chain(imported).collect()
 }
 
 pub(crate) fn request(method: &str, path: &str, body: &impl Serialize, lines: Vec<u64>) -> PreviewRequest {

@@ -101,7 +101,8 @@ export class ImportOptions {
 
   /** @returns {string} */
   get query() {
-    const values = Object.entries(this.values).filter(([name, value]) => value && (name !== "stock" || this.values.existing === "update"));
+    const values = Object.entries(this.values).filter(([name, value]) => value
+      && (name !== "stock" || this.values.existing === "update") && (name !== "delivery" || this.isDelivery));
     return String(new URLSearchParams([...values, ...[...this.columns].map((pair) => ["column", pair.join("=")])]));
   }
 

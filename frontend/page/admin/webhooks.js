@@ -81,7 +81,7 @@ function seek(webhook) {
   });
 }
 
-/** @type {(webhook: Webhook) => void} */
+/** @type {(webhook: Webhook) => HTMLDialogElement} */
 const rotate = (webhook) => openForm({
   title: "New secret",
   intro: "For a day, deliveries are signed with both the old secret and the new one.",
@@ -90,7 +90,7 @@ const rotate = (webhook) => openForm({
   onDone: showSecret,
 });
 
-/** @type {(webhook: Webhook) => void} */
+/** @type {(webhook: Webhook) => HTMLDialogElement} */
 const remove = (webhook) => openForm({
   title: "Remove webhook",
   intro: `${webhook.url} gets no further events. To stop it for a while, pause it instead.`,

@@ -3,7 +3,7 @@
 use std::{sync::Arc, time::Duration};
 
 use http_api::{
-    backend::{ReadOptions, request::Call},
+    backend::{Backend, ReadOptions, request::Call},
     journal::{parse_query, read_page},
     json::to_vec,
     page::MAX_PAGE,

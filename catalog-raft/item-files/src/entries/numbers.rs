@@ -155,7 +155,7 @@ impl Reader<'_> {
         }
         match units {
             Ok(1..) if negative.is_some() && self.mapping.is_delivery => Err(format!(
-                "{}, and a delivery only adds units: write those that went back off",
+                "{}, and a delivery only adds units: remove the row, and write off the returned units separately",
                 self.mapping.quote(cell)
             )),
             Ok(_) if negative.is_some() => {

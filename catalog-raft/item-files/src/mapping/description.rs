@@ -1,6 +1,10 @@
 //! Says how a file was read: which columns have a meaning, and which were skipped.
 
-use super::{Mapping, doubts::values, languages, looks, support};
+use super::{
+    Mapping, languages,
+    looks::{self, values},
+    support,
+};
 use crate::{
     field::Field,
     formats::{Concern, Rule},
@@ -44,7 +48,7 @@ impl Mapping {
             self.destination.iter().flatten().map(|code| format!("the stock is that of the store's location {code}")),
         );
         sentences.extend(self.left_out.clone());
-        if self.is_title_key {
+        if self.is_title_key && !self.is_delivery {
             sentences.push(
                 "titles identify the items, so a later file with a changed title adds an item; --column sku=COLUMN names a better key"
                     .to_owned(),

@@ -7,7 +7,11 @@
 //!
 //! A `--column` for the field, with or without a column, settles the doubt. No column is always one of the answers.
 
-use super::{Mapping, languages, looks, support};
+use super::{
+    Mapping, languages,
+    looks::{self, values},
+    support,
+};
 use crate::{
     Faults, Remedy,
     field::Field,
@@ -280,10 +284,6 @@ impl Mapping {
 
 fn has_flags(lines: &[Line], column: usize) -> bool {
     lines.iter().any(|line| flag(line.text(column)).is_some())
-}
-
-pub(super) fn values(lines: &[Line], column: usize) -> Vec<&str> {
-    lines.iter().map(|line| line.text(column)).filter(|text| !text.is_empty()).collect()
 }
 
 /// A column of prices that are all 0 says as little as an empty one.

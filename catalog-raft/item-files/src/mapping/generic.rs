@@ -80,6 +80,12 @@ impl Mapping {
 
     fn settle_item_numbers(&mut self, lines: &[Line]) {
         let Some(&column) = self.fields.get(&Field::ItemNumber) else { return };
+        if self.is_delivery && self.names[column] != "item_number" {
+            // A supplier's numbers would equal the store's by chance. As SKUs they match only where the shop uses them.
+            self.fields.remove(&Field::ItemNumber);
+            self.fields.entry(Field::Sku).or_insert(column);
+            return;
+        }
         let mut numbers = lines.iter().map(|line| line.text(column));
         self.are_numbers_codes = numbers.clone().any(|text| text.starts_with('0'));
         if self.names[column] != "item_number"

@@ -4,8 +4,9 @@ use std::collections::HashSet;
 
 use super::{
     Mapping,
-    doubts::{MAX_OFFERED, values},
-    looks, support,
+    doubts::MAX_OFFERED,
+    looks::{self, values},
+    support,
 };
 use crate::{Faults, Remedy, field::Field, flags::flag, formats::Concern, table::Line};
 

@@ -9,6 +9,7 @@ use crate::{
     flags::{flag, has_quantity},
     formats::Concern,
     header::plain,
+    table::Line,
 };
 
 // A stem of five or more bytes counts anywhere in a name, a shorter one only as a whole word.
@@ -54,6 +55,11 @@ const RECOMMENDED_PRICE: &str =
 const BARCODE: &str = "ean upc gtin isbn barcode barras strichcode";
 const DELIVERED: &str =
     "delivered shipped received supplied geliefert liefermenge livré entregad recibid consegnat geleverd";
+
+/// The values that a column has.
+pub(super) fn values(lines: &[Line], column: usize) -> Vec<&str> {
+    lines.iter().map(|line| line.text(column)).filter(|text| !text.is_empty()).collect()
+}
 
 /// `minQty` and `Min. qty` have the same words.
 pub(super) fn words(name: &str) -> Vec<String> {

@@ -1,6 +1,9 @@
 //! Words the answers that a question about columns offers.
 
-use super::{Mapping, doubts::values, looks};
+use super::{
+    Mapping,
+    looks::{self, values},
+};
 use crate::{
     Remedy,
     field::Field,

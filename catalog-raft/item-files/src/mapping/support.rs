@@ -5,7 +5,10 @@
 
 use deunicode::deunicode;
 
-use super::{Mapping, doubts::values, looks};
+use super::{
+    Mapping,
+    looks::{self, values},
+};
 use crate::{flags::flag, formats::Concern, header::plain, table::Line};
 
 // Whole words, without accents.

@@ -30,7 +30,9 @@ pub struct Receipt<'a> {
 impl Entries {
     /// Names a delivery by what it brings, so that another encoding or order of the rows gives the same name.
     pub fn fingerprint(&self) -> String {
-        let row = |entry: &Entry| serde_json::json!([entry.key(), parts(entry).collect::<Vec<_>>()]).to_string();
+        let row = |entry: &Entry| {
+            serde_json::json!([entry.key(), entry.barcode(), parts(entry).collect::<Vec<_>>()]).to_string()
+        };
         let mut rows: Vec<_> = self.entries.iter().map(row).collect();
         rows.sort_unstable();
         format!("file-{:010x}", xxh3_64(rows.concat().as_bytes()) >> 24)
@@ -54,7 +56,7 @@ impl<'a> Plan<'a> {
             barcodes.entry(barcode).or_default().push(item);
         }
         let by_barcode = |entry: &Entry| {
-            let key = shown(&entry.key().unwrap_or_default().1);
+            let key = shown(entry.key().map(|(_, key)| key).as_deref().or(entry.barcode()).unwrap_or_default());
             match entry.barcode().and_then(|barcode| barcodes.get(barcode)).map(Vec::as_slice) {
                 Some([item]) => Ok(*item),
                 Some(_) => Err(format!("several items have the barcode of \"{key}\": give the row your own SKU")),
@@ -63,9 +65,24 @@ impl<'a> Plan<'a> {
                 }
             }
         };
+        // The codes of a delivery note may be the supplier's, and equal ours by chance.
+        let confirm = |entry: &Entry, item: &'a StoredItem| {
+            let owners = entry.barcode().and_then(|barcode| barcodes.get(barcode));
+            let Some([other, ..]) = owners.filter(|owners| !owners.contains(&item)).map(Vec::as_slice) else {
+                return Ok(item);
+            };
+            let (title, other) = (shown(&item.title), shown(&other.title));
+            Err(format!(
+                "the key is that of \"{title}\", but the barcode that of \"{other}\": match by barcodes with --column sku="
+            ))
+        };
         let mut receipts = BTreeMap::new();
         for entry in file.entries.iter().filter(|entry| parts(entry).next().is_some()) {
-            let item = match index.find(entry, &claims, true).transpose().unwrap_or_else(|| by_barcode(entry)) {
+            let item = match index
+                .find(entry, &claims, true)
+                .transpose()
+                .map_or_else(|| by_barcode(entry), |found| confirm(entry, found?))
+            {
                 Ok(item) => item,
                 Err(why) => {
                     plan.bad_rows.add(entry.line, entry.label(), why);
@@ -79,6 +96,10 @@ impl<'a> Plan<'a> {
             }
         }
         plan.bad_rows.check(!receipts.is_empty())?;
+        if receipts.is_empty() {
+            let why = "no row has any units: name the column of the delivered units with --column quantity=COLUMN";
+            return Err(Faults::question(1, why.to_owned(), Vec::new()));
+        }
         let mut promised = Faults::default();
         for Receipt { line, item, location, arrived, .. } in receipts.values_mut() {
             if item.profile.untracked {

@@ -138,6 +138,10 @@ fn an_export_does_not_revert_a_later_change_unnoticed() {
     shop.import("SKU,Price\nA,10\n").unwrap();
 
     let keep = Options { changed_items: Some(ChangedItems::Keep), ..Options::default() };
+    // A row that is left out keeps its SKU, even if another row asks for that.
+    shop.import_with(edited.replace(",A,", ",C,").replace(",B,", ",A,"), &keep).unwrap();
+    assert_eq!(shop.rows()[0], "Mug|Other|A|1000|4");
+    shop.import("item_number,sku,name,price\n2,B,Pot,8\n").unwrap();
     says(&shop.import_with(&edited, &keep).unwrap(), "changed since the export: 1\n  line 2: \"Mug\"");
     assert_eq!(shop.rows(), ["Mug|Other|A|1000|4", "Pot|Other|B|850|2"]);
     says(
@@ -151,7 +155,7 @@ fn an_export_does_not_revert_a_later_change_unnoticed() {
 fn a_separator_at_the_end_of_each_row_is_ignored() {
     let rows = ["Mug|Other|A|890|12", "Pot|Other|B|1450|3"];
     gives("SKU\tName\tPrice\tStock\nA\tMug\t8,90\t12\t\nB\tPot\t14,50\t3\t\n", "", &rows);
-    gives("SKU,Name,Price,Stock\nA,Mug,8.90,12,\nB,Pot,14.50,3,\n", "", &rows);
+    gives("SKU,Name,Price,Stock\nA,Mug,8.90,12,\nB,Pot,14.50,3,\nTotal,,,15\n", "total rows", &rows);
     // These are prices with a decimal comma, and empty stock.
     for file in
         ["SKU,Name,Price,Stock\nA,Mug,8,90,\nB,Pot,€14,50,\n", "SKU,Name,Price,Stock\nA,Mug,8,90,\nB,Pot,14,3\n"]

@@ -5,6 +5,7 @@ use std::collections::HashSet;
 use http_api::json::JournalPage;
 use import_plan::PastDeliveries;
 
+use super::{rows::Rows, source::Source};
 use crate::{
     failure::Failure,
     http::{RequestError, Store, StoreRequest, path_with},
@@ -48,4 +49,11 @@ pub async fn former_prices(store: &Store, min_revision: u64) -> Result<HashSet<(
         after = Some(page.next);
     }
     Ok(prices)
+}
+
+/// Whether a row may set a price back, because its item had that price earlier.
+pub async fn may_revert(store: &Store, source: &Source) -> Result<bool, Failure> {
+    let former = former_prices(store, 0).await?;
+    let mut rows = Rows::new(source.again()?).map_err(|at| source.changed(&at))?;
+    Ok(std::iter::from_fn(|| rows.read()?.ok()?.row.ok()).any(|row| former.contains(&(row.item_number, row.cost))))
 }

@@ -14,7 +14,7 @@ use super::{
     inquiry::{Stop, inquire},
     journal, listing,
     planned::Planned,
-    preview, prices,
+    preview,
     source::Source,
 };
 use crate::{
@@ -124,7 +124,7 @@ async fn must_compare(store: &Store, source: &Source, args: &Import) -> Result<b
     if args.existing == Some(Existing::Update)
         && prompt::can_ask()
         && may_list(store).await?
-        && prices::reverts(store, source).await?
+        && journal::may_revert(store, source).await?
     {
         return Ok(true);
     }

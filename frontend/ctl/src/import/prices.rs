@@ -20,13 +20,6 @@ pub async fn check_currency(store: &Store, source: &Source, checked: &Checked) -
     Ok(())
 }
 
-/// Whether a row has a price that its item had earlier.
-pub async fn reverts(store: &Store, source: &Source) -> Result<bool, Failure> {
-    let former = journal::former_prices(store, 0).await?;
-    let mut rows = Rows::new(source.again()?).map_err(|at| source.changed(&at))?;
-    Ok(std::iter::from_fn(|| rows.read()?.ok()?.row.ok()).any(|row| former.contains(&(row.item_number, row.cost))))
-}
-
 /// The number of items whose cost differs from the file's. `None` without the right to list them.
 /// Warns of very large changes, of reverted prices, and of quantities that are not used.
 pub async fn count_changes(store: &Store, source: &Source, stock: Stock) -> Result<Option<u64>, Failure> {

@@ -82,8 +82,17 @@ fn a_delivery_is_matched_by_barcode_and_refuses_what_is_unclear() {
     deliver(&store, "SKU,Qty\nA,-2\n", &[]).expect(1).says("a delivery only adds units");
     deliver(&store, "SKU,Qty,Delivered\nA,10,8\n", &[]).expect(1).says("\"Qty\" and \"Delivered\" disagree");
     deliver(&store, "SKU,Price\nA,2\n", &[]).expect(1).says("a delivery needs its units");
+    deliver(&store, "SKU,Qty\nA,0\nB,\n", &[]).expect(1).says("no row has any units");
     deliver(&store, NOTE, &["--existing", "keep"]).expect(2);
     assert_eq!(stock(&store), [40, 10, 4]);
+
+    // The supplier's numbers and codes equal ours by chance.
+    deliver(&store, "Item Number,Description,Qty\n1,Jug,2\n", &[]).expect(1).says("no item has the key \"1\"");
+    let theirs = "Code,EAN,Qty\nA,4012345678901,2\n";
+    deliver(&store, theirs, &[]).expect(1).says("the barcode that of \"Jug\"");
+    deliver(&store, theirs, &["--column", "sku="]).expect(0);
+    deliver(&store, "SKU,EAN,Qty\nB,,1\n,4012345678901,1\n", &[]).expect(0);
+    assert_eq!(stock(&store), [40, 11, 7]);
 }
 
 #[test]
