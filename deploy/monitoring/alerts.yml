@@ -185,7 +185,7 @@ groups:
         expr: max by (cluster) (catalog_archive_forked) == 1
         labels: {severity: critical}
         annotations:
-          summary: "The disks of {{ $labels.cluster }} were rolled back: it lacks writes that its archive has."
+          summary: "The disks of {{ $labels.cluster }} were rolled back: the store lacks writes that its archive has."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#the-disks-were-rolled-back
 
       - alert: CatalogCertificateExpiring
@@ -201,7 +201,7 @@ groups:
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "The token {{ $labels.token }} of {{ $labels.cluster }} expires soon, or has expired."
+          summary: "The token {{ $labels.token }} of {{ $labels.cluster }} expires soon, has expired, or is still in use after its rotation."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-token-expires
 
       - alert: CatalogReloadFailed
@@ -209,7 +209,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} cannot reload its {{ $labels.file }}, and uses what it had before."
+          summary: "{{ $labels.instance }} cannot reload its {{ $labels.file }} file, and keeps using the earlier contents."
           runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#a-reload-failed
 
       - alert: CatalogTokensDiffer
@@ -245,4 +245,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The files of {{ $labels.instance }} still hold an erased customer."
-          runbook_url: file:///usr/local/share/doc/catalog-store/guides/erasure.md#an-erasure-stays-pending
+          runbook_url: file:///usr/local/share/doc/catalog-store/operations/monitoring.md#an-erasure-stays-pending

@@ -18,6 +18,13 @@ use tokio::process::{Child, Command};
 use crate::shop::Shop;
 
 const GUIDE: &str = include_str!("../../docs/operations/monitoring.md");
+/// How the four parts of a runbook begin, in their order. The steps are numbered.
+const RUNBOOK_PARTS: [&str; 4] = [
+    "\n**What has happened:** ",
+    "\n**Does the shop still sell?** ",
+    "\n**What to do:**\n\n1. ",
+    "\n**How to see that it worked:** ",
+];
 /// Prometheus takes 5 s to find its targets.
 const TIMEOUT: Duration = Duration::from_secs(90);
 
@@ -162,18 +169,27 @@ fn promtool_accepts_the_configuration_and_each_alert_fires_when_it_should() {
     }
 }
 
+/// The text below the guide's third-level heading with this anchor, up to the next heading.
+fn runbook(anchor: &str) -> Option<&'static str> {
+    let mut sections = GUIDE.split("\n##").filter_map(|section| section.strip_prefix("# ")?.split_once('\n'));
+    sections.find(|(heading, _)| heading.to_lowercase().replace(' ', "-") == anchor).map(|(_, text)| text)
+}
+
 #[test]
-fn each_alert_has_a_test_and_a_remedy_in_the_guide() {
+fn each_alert_has_a_test_and_a_runbook_with_all_parts() {
     let (rules, cases) = (read("alerts.yml"), read("alerts.test.yml"));
     let rules: Vec<_> = rules.split("- alert: ").skip(1).collect();
     assert!(!rules.is_empty());
     for rule in rules {
         let name = rule.lines().next().expect("a name");
-        let target = rule.split_once("/doc/catalog-store/").and_then(|(_, rest)| rest.lines().next()).expect("a link");
-        let link =
-            target.strip_prefix("operations/monitoring.md").map_or_else(|| format!("../{target}"), str::to_owned);
         assert!(cases.contains(&format!("alertname=\"{name}\"")), "{name} has no test");
-        // The guide's own tests check that its links lead to headings.
-        assert!(GUIDE.contains(&format!("[`{name}`]({link})")), "the guide does not link {name} to {link}");
+        let link = rule.split_once("/doc/catalog-store/operations/monitoring.md#");
+        let anchor = link.and_then(|(_, rest)| rest.lines().next()).unwrap_or_else(|| panic!("{name} has no link"));
+        assert!(GUIDE.contains(&format!("[`{name}`](#{anchor})")), "the guide does not link {name} to #{anchor}");
+        let mut rest = runbook(anchor).unwrap_or_else(|| panic!("the guide has no runbook #{anchor} for {name}"));
+        for part in RUNBOOK_PARTS {
+            let found = rest.split_once(part);
+            rest = found.unwrap_or_else(|| panic!("the runbook of {name} lacks {part:?}, or has it out of order")).1;
+        }
     }
 }
