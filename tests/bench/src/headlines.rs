@@ -1,4 +1,4 @@
-//! Measures the rows that the README quotes. Our store and its peer both run, and take turns of a second until their ratio is resolved.
+//! Measures the headline rows. Our store and its peer both run, and take turns of a second until their ratio is resolved.
 
 use std::{
     collections::BTreeMap,

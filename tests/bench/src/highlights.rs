@@ -1,4 +1,4 @@
-//! Selects the figures for the benchmarks page and the README. The rest appear only in a run's output.
+//! Selects the figures for the benchmarks page. The rest appear only in a run's output.
 
 use crate::figure::Figure;
 
@@ -9,15 +9,8 @@ pub type Highlight = (&'static str, &'static str, &'static str);
 const READ: Highlight = ("Read a cached item", "item", "");
 const ALONE: Highlight = ("Buy, one request at a time", "alone", "buy");
 const BUY: Highlight = ("Buy one contended item", "buy", "");
-const FAILOVER: Highlight = ("Pause of writes when the leader is killed", "failover", "until buys resume");
 const ORDER: Highlight = ("Place an order with an idempotency key", "order", "");
-const ONE_ORDER: Highlight = ("Place one order at a time", "order", "1 client");
 const ARRIVALS: Highlight = ("p99 of orders that arrive at random", "arrivals", "");
-const CHECKOUT: Highlight = ("Checkout: hold, then buy", "checkout", "");
-const MEMORY: Highlight = ("Memory of a replica", "items", "memory of a catalog");
-
-/// The figures in the README.
-pub const OVERVIEW: &[Highlight] = &[READ, ORDER, ONE_ORDER, ARRIVALS, CHECKOUT, FAILOVER, MEMORY];
 
 /// The groups of bars in the chart.
 pub const CHART: &[Highlight] = &[READ, BUY, ALONE];
@@ -31,16 +24,16 @@ pub const TABLES: [(&str, &[Highlight]); 9] = [
             ("Read with TLS and a token", "tls", "lookup"),
             ORDER,
             (ORDER.0, "order", "256"),
-            ONE_ORDER,
+            ("Place one order at a time", "order", "1 client"),
             ARRIVALS,
             (ARRIVALS.0, "arrivals", "1,000"),
             (ARRIVALS.0, "arrivals", "3,000"),
-            CHECKOUT,
+            ("Checkout: hold, then buy", "checkout", ""),
             ("Orders in batches of 100", "batch", ""),
             BUY,
             ALONE,
-            FAILOVER,
-            MEMORY,
+            ("Pause of writes when the leader is killed", "failover", "until buys resume"),
+            ("Memory of a replica", "items", "memory of a catalog"),
             ("CPU of an idle cluster, of one core", "idle", "CPU of all"),
         ],
     ),

@@ -5,7 +5,7 @@ use anyhow::Context;
 
 use crate::{
     figure::{Figure, Sample, Spread, format_number},
-    highlights::{self, Highlight, OVERVIEW, TABLES},
+    highlights::{self, Highlight, TABLES},
     results::Results,
     setup::Setup,
 };
@@ -19,16 +19,8 @@ pub fn fill(page: &str, results: &Results, chart: &str) -> anyhow::Result<String
         ("chart", format!("![Requests per second beside other systems; longer bars are better]({chart})\n")),
         ("run", description(results)),
     ];
-    let tables = TABLES.map(|(name, highlights)| (name, table(figures, highlights, range)));
+    let tables = TABLES.map(|(name, highlights)| (name, table(figures, highlights)));
     blocks.into_iter().chain(tables).try_fold(page.to_owned(), |page, (name, text)| replace(&page, name, &text))
-}
-
-/// Returns the README with this run's medians. It shows only the comparisons with other systems.
-pub fn fill_overview(readme: &str, results: &Results) -> anyhow::Result<String> {
-    let mut figures = results.figures.clone();
-    figures.iter_mut().for_each(|figure| figure.beside.retain(|one| one.what.contains(": ")));
-    let table = table(&figures, OVERVIEW, |_| String::new());
-    replace(readme, "overview", &format!("{table}\nMeasured on {}.\n", results.setup.machine))
 }
 
 fn replace(page: &str, name: &str, text: &str) -> anyhow::Result<String> {
@@ -51,8 +43,8 @@ fn description(results: &Results) -> String {
     )
 }
 
-/// A table of medians. `range` formats the minimum and maximum that follow each.
-fn table(figures: &[Figure], highlights: &[Highlight], range: fn(Spread) -> String) -> String {
+/// A table of medians, each with its minimum and maximum.
+fn table(figures: &[Figure], highlights: &[Highlight]) -> String {
     let line = |highlight: &Highlight| {
         let label = highlight.0;
         let Some((figure, values)) = highlights::find(figures, highlight).and_then(|one| Some((one, one.spread()?)))
@@ -108,8 +100,6 @@ mod tests {
         }
         assert_eq!(filled.matches(" ×").count(), 2, "a ratio from an earlier run remains");
         assert_eq!(fill(&filled, &results, "chart.svg").unwrap(), filled);
-        let readme = fill_overview(include_str!("../../../README.md"), &results).unwrap();
-        assert_eq!(readme.matches("not measured").count(), OVERVIEW.len());
         assert!(fill("text\n", &results, "chart.svg").is_err());
     }
 

@@ -135,11 +135,6 @@ impl Report {
         let groups = CHART.iter().filter_map(|one| Some((one.0, highlights::find(&self.results.figures, one)?)));
         write(&svg, &chart::draw(groups))?;
         say!("written: {}, {}", path.display(), svg.display());
-        let readme = path.with_file_name("..").join("README.md");
-        if let Ok(before) = std::fs::read_to_string(&readme) {
-            write(&readme, &page::fill_overview(&before, &self.results).context("the README")?)?;
-            say!("written: {}", readme.display());
-        }
         Ok(())
     }
 

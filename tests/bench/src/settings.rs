@@ -47,8 +47,7 @@ pub struct Settings {
     /// Resume the run in --out: keep its complete rows, and measure the other selected rows.
     #[arg(long)]
     pub resume: bool,
-    /// Replace the figures of this page with those of the run. Also writes the chart next to it, and updates the README
-    /// in the parent folder.
+    /// Replace the figures of this page with those of the run. Also writes the chart next to it.
     #[arg(long)]
     pub docs: Option<PathBuf>,
 }
