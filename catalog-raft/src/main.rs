@@ -26,9 +26,28 @@ const INCOMPLETE: u8 = 3;
 #[global_allocator]
 static ALLOCATOR: tikv_jemallocator::Jemalloc = tikv_jemallocator::Jemalloc;
 
+const EXAMPLES: &str = "\
+Examples:
+  # Run replica 2 of a layout
+  catalog-raft -c layout.toml -i 2
+
+  # Write a backup of the newest state in the archive
+  catalog-raft --recover s3://shop-backups/shop recovered.backup --identity archive.key
+
+  # Write a backup of the state at a point in time
+  catalog-raft --recover s3://shop-backups/shop recovered.backup --identity archive.key --until 2026-12-24T14:30:00Z
+
+  # Write a backup from the disk of a stopped replica, when the majority is lost
+  catalog-raft --rescue /var/lib/catalog-store/catalog-3 rescued.backup
+
+  # Prepare a backup, which the store restores when all replicas start with empty folders
+  catalog-raft -c layout.toml -i 1 --run-dir /var/lib/catalog-store --restore recovered.backup
+
+cluster-config apply --restore does a whole restore on all machines. See docs/operations/recovery.md in the manual.";
+
 /// A replica of the catalog.
 #[derive(Debug, clap::Parser)]
-#[command(name = "catalog-raft", version)]
+#[command(name = "catalog-raft", version, after_help = EXAMPLES)]
 struct Args {
     #[command(flatten)]
     server: server::Args,

@@ -12,7 +12,8 @@ pub fn of_process<T: Parser>() -> T {
     parse(T::command())
 }
 
-pub(crate) fn parse<T: Parser>(command: Command) -> T {
+/// The same for a `command` that is that of `T` with another name or more help.
+pub fn parse<T: Parser>(command: Command) -> T {
     let mut command = command.version(version::text());
     let matches = command.try_get_matches_from_mut(std::env::args_os()).unwrap_or_else(|error| end(&error));
     T::from_arg_matches(&matches).unwrap_or_else(|error| end(&error.format(&mut command)))

@@ -34,13 +34,8 @@ use crate::{
 
 #[derive(Debug, clap::Args)]
 #[command(after_help = "\
-Examples:
-  cluster-config apply --dry-run
-  cluster-config apply --package catalog-store_1.3.0-1_amd64.deb
-  cluster-config apply --replace 10.1.0.12=10.1.0.14
-  cluster-config apply --restore s3://shop-backups/shop --until 2026-12-24T14:30:00Z --set-aside
-
-It runs `ssh HOST` with your own configuration. That user must be root, or may run sudo without a password.")]
+The command runs `ssh HOST` with your own ssh configuration. The remote user must be root, or able to run sudo without a password.
+In the manual, see docs/operations/changes.md, and docs/operations/recovery.md before a restore.")]
 pub struct Apply {
     /// Checks all machines and shows what would change, but changes nothing.
     #[arg(long)]
@@ -48,13 +43,13 @@ pub struct Apply {
     /// Installs this Debian package or tarball, as a rolling upgrade.
     #[arg(long, value_name = "FILE")]
     package: Option<PathBuf>,
-    /// Replaces the machine OLD: by the one at the address NEW, or by an empty one at the same address.
+    /// Replaces the machine OLD with the one at the address NEW, or with an empty one at the same address.
     #[arg(long, value_name = "OLD[=NEW]", value_parser = Replacement::parse, conflicts_with_all = ["restore", "put_back"])]
     replace: Option<Replacement>,
     /// Leaves out a machine that is down. Can be repeated.
     #[arg(long, value_name = "HOST", value_parser = host::parse, conflicts_with_all = ["restore", "put_back", "new_store"])]
     without: Vec<String>,
-    /// Founds an empty store. The first `apply` after `init` does so without this.
+    /// Starts a new, empty store. The first `apply` after `init` does not need this option.
     #[arg(long, conflicts_with_all = ["restore", "put_back"])]
     new_store: bool,
     /// How long a machine may take to serve again, before its old files are put back.

@@ -32,7 +32,7 @@ const ABSENT_AFTER: Duration = Duration::from_secs(5);
 pub struct Install {
     /// This machine's bundle, from cluster-config init.
     bundle: PathBuf,
-    /// Founds an empty store, once all machines have run this. Without it, empty disks never do.
+    /// Starts a new, empty store, once all machines have run this command. Without this option, empty disks never start a store.
     #[arg(long, conflicts_with = "restore")]
     new_store: bool,
     #[command(flatten)]

@@ -25,7 +25,7 @@ use crate::{
 
 #[derive(Debug, clap::Args)]
 pub struct Pull {
-    /// One of the machines, if the folder is lost or knows none of them.
+    /// The address of any one machine. Needed if the folder is lost, or if its layout has none of the current machines.
     #[arg(value_name = "HOST", value_parser = host::parse)]
     host: Option<String>,
 }

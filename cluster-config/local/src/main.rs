@@ -3,7 +3,7 @@
 
 use std::{path::PathBuf, process::ExitCode};
 
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, Parser, Subcommand};
 use cluster_authority::Authority;
 use cluster_config::Layout;
 use installer::{bundle, host};
@@ -16,12 +16,13 @@ use server_kit::{arguments, output, say};
 mod commands;
 mod deadline;
 mod demo;
+mod help;
 mod probe;
 mod programs;
 
 /// Sets up a cluster for production, or runs one on this machine.
 #[derive(Debug, Parser)]
-#[command(name = "cluster-config", version)]
+#[command(name = "cluster-config", version, after_help = help::CLOSING)]
 struct Cli {
     /// The layout: the number of an included one (1 to 4), or a path. Default: the layout that runs here. Without one, `up` takes 4,
     /// and `status`, `replace`, `add` and `remove` take /etc/catalog-store/layout.toml. `apply`, `pull`, `bundle` and
@@ -37,20 +38,20 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Prepares a store for production: writes a bundle for each machine, with TLS, tokens and an archive key.
+    /// Writes the operator's folder for a new store: the layout, certificates, tokens and an archive key.
     Init(installer::init::Init),
-    /// Makes the machines match the operator's folder, over ssh: founds, changes, upgrades, replaces and restores.
+    /// Makes the machines match the operator's folder, over ssh: installs, changes, upgrades or restores the store.
     Apply(installer::apply::Apply),
     /// Brings the operator's folder up to date from the machines, or makes a new one if it is lost.
     Pull(installer::pull::Pull),
     /// Does one step of `apply` on this machine.
     #[command(hide = true)]
     Machine,
-    /// Installs this machine's bundle, and starts its servers under systemd. Running it again is harmless.
+    /// Installs this machine's bundle by hand, and starts its servers under systemd. Safe to run again.
     Install(installer::install::Install),
-    /// Writes the machines' bundles again, after an edit of the layout that -c names.
+    /// Writes each machine's bundle (its layout, certificates and tokens) again, for `install`.
     Bundle,
-    /// Starts the nodes that do not run, and waits until the cluster serves.
+    /// Starts the servers that are not running, and waits until the cluster serves.
     Up {
         /// Folder of built programs to install first. Default: the folder of this program.
         #[arg(long)]
@@ -61,40 +62,43 @@ enum Command {
         /// With TLS and tokens: adds them to the layout, makes certificates, and prints the first token.
         #[arg(long, conflicts_with = "check")]
         secure: bool,
-        /// Starts a new store without the seven books: gives the layout an empty item file, unless it names one.
+        /// Starts a new store without the seven example books. Has no effect if the layout sets `items`.
         #[arg(long, conflicts_with = "check")]
         no_examples: bool,
     },
     /// Stops everything and keeps the data.
     Down,
-    /// Removes data and logs of a cluster that is down. Programs, backups and all other files stay.
+    /// Deletes the data and logs of a cluster that is down, and what `up --secure` made in the run folder. Backups stay.
     Clean,
-    /// Shows all nodes: state, role, term, applied entries, lag.
+    /// Shows all servers: state, role, term, applied entries, lag.
     Status {
         /// Prints a JSON document instead of a table.
         #[arg(long)]
         json: bool,
     },
-    /// Kills a node (SIGKILL). It stays down until a command starts it.
+    /// Kills a server (SIGKILL). It stays down until a command starts it.
     Kill {
-        /// A node's name, `leader` or `all`.
+        /// A server's name, such as catalog-2, or `leader` or `all`.
         node: String,
     },
-    /// Stops a node (SIGTERM), after a leader has handed over. It stays down until a command starts it.
+    /// Stops a server (SIGTERM), after a leader has handed over. It stays down until a command starts it.
     Stop {
-        /// A node's name, `leader` or `all`.
+        /// A server's name, such as catalog-2, or `leader` or `all`.
         node: String,
     },
-    /// Checks the configuration, restarts a node on its own data, and waits until it serves and has caught up.
+    /// Checks the configuration, restarts a server on its own data, and waits until it serves and has caught up.
     #[command(alias = "start")]
     Restart {
-        /// A node's name, `leader` or `all`.
+        /// A server's name, such as catalog-2, or `leader` or `all`.
         node: String,
         /// Folder of built programs to install first.
         #[arg(long)]
         from: Option<PathBuf>,
     },
-    /// Stages a backup for the next `up`. The cluster must be down and have no data.
+    /// Prepares a backup, which the next `up` restores.
+    ///
+    /// The cluster must be down and have no data. Move run/catalog-* to another folder instead of deleting it, so that you can go back
+    /// if the backup is the wrong one. For a production store, use `apply --restore`.
     Restore {
         /// The backup, or - for standard input.
         backup: PathBuf,
@@ -102,21 +106,21 @@ enum Command {
         #[arg(long)]
         from: Option<PathBuf>,
     },
-    /// Freezes a node (SIGSTOP).
+    /// Freezes a server (SIGSTOP).
     Pause {
-        /// A node's name, `leader` or `all`.
+        /// A server's name, such as catalog-2, or `leader` or `all`.
         node: String,
     },
-    /// Resumes a frozen node (SIGCONT).
+    /// Resumes a frozen server (SIGCONT).
     Resume {
-        /// A node's name or `all`.
+        /// A server's name, such as catalog-2, or `all`.
         node: String,
     },
     /// Replaces a replica whose disk is lost with a new one. If interrupted, run it again to resume.
     Replace {
         /// The name of the lost replica.
         node: String,
-        /// The new machine's name or address, if it differs. All servers of the lost machine move there.
+        /// The new machine's name or address, if it differs from the lost one's. All servers of the lost machine move there.
         #[arg(long, conflicts_with = "client", value_parser = host::parse)]
         host: Option<String>,
         #[command(flatten)]
@@ -137,15 +141,15 @@ enum Command {
         /// A replica's name, or `leader`.
         node: String,
     },
-    /// Follows a node's log.
+    /// Follows a server's log.
     Logs {
-        /// A node's name, `leader` or `all`.
+        /// A server's name, such as catalog-2, or `leader` or `all`.
         node: String,
     },
     /// Restarts servers that crash. Started by the commands that start servers.
     #[command(hide = true)]
     Keep,
-    /// Starts or removes the containers of a compose file.
+    /// Starts or removes the containers of a Compose file.
     Compose {
         #[command(flatten)]
         project: Project,
@@ -202,7 +206,7 @@ struct Project {
 enum ComposeCommand {
     /// Starts the containers that do not run, and waits until all serve.
     Up {
-        /// With TLS and tokens, from now on.
+        /// Turns on TLS and tokens, for this start and all later ones.
         #[arg(long)]
         secure: bool,
     },
@@ -217,7 +221,7 @@ enum ComposeCommand {
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> ExitCode {
     server_kit::version::set_commit(option_env!("CATALOG_STORE_COMMIT"));
-    let done = run(arguments::of_process()).await;
+    let done = run(arguments::parse(server_kit::help::grouped(Cli::command(), help::GROUPS))).await;
     match done.and_then(|code| output::written().map(|()| code)) {
         Ok(code) => code,
         Err(error) => {

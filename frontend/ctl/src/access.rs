@@ -15,11 +15,11 @@ use crate::failure::Failure;
 /// The arguments for a cluster with TLS or roles.
 #[derive(Debug, Clone, Default, Args)]
 pub struct Access {
-    /// Token for a cluster with roles; not needed where the operator's certificate is. Prefer the variable: other users can see
-    /// arguments
+    /// Access token. Not needed on a machine with the operator's certificate. Prefer the environment variable, because other users
+    /// can see arguments
     #[arg(long, global = true, env = "CATALOG_STORE_TOKEN", hide_env_values = true)]
     pub token: Option<String>,
-    /// Authority to trust at https:// addresses beside those of the system, such as the cluster's ca.crt
+    /// Certificate authority to trust for https:// addresses, in addition to those of the system, such as the cluster's ca.crt
     #[arg(long, global = true, value_name = "FILE", env = "CATALOG_STORE_CA")]
     pub ca: Option<PathBuf>,
 }

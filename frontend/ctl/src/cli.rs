@@ -5,6 +5,7 @@ mod arguments;
 mod backup;
 mod channels;
 mod checks;
+mod examples;
 mod help;
 mod holds;
 mod import;
@@ -19,7 +20,7 @@ mod webhooks;
 
 use std::{fmt::Write, path::PathBuf, sync::LazyLock};
 
-use clap::{Parser, Subcommand, value_parser};
+use clap::{CommandFactory, Parser, Subcommand, value_parser};
 use clap_complete::Shell;
 
 pub use self::arguments::{Add, Bench, Buy, BuyerOptions, Hold, HoldSeconds, ListOptions, Return, SetStock};
@@ -40,9 +41,9 @@ pub use self::{
 };
 use crate::{failure::STATUSES, find::ClusterOptions, key, output::Format};
 
-/// The exit statuses, as the help lists them.
-static EXIT_STATUSES: LazyLock<String> = LazyLock::new(|| {
-    let mut text = "Exit status:\n".to_owned();
+/// The end of `--help`.
+static CLOSING: LazyLock<String> = LazyLock::new(|| {
+    let mut text = format!("{}\n\nExit status:\n", help::RESTORE);
     for (status, meaning) in STATUSES {
         let _ = writeln!(text, "  {status}  {meaning}");
     }
@@ -52,14 +53,15 @@ static EXIT_STATUSES: LazyLock<String> = LazyLock::new(|| {
     text
 });
 
-/// Command line of the catalog store: list, buy and change items, watch changes, operate the cluster.
+/// The command line of the catalog store: manage items, stock and orders, and operate the cluster.
 #[derive(Debug, Parser)]
-#[command(name = "catalogctl", version, after_long_help = EXIT_STATUSES.as_str(), propagate_version = true)]
+#[command(name = "catalogctl", version, propagate_version = true)]
+#[command(after_help = help::RESTORE, after_long_help = CLOSING.as_str())]
 pub struct Cli {
     /// The cluster to talk to.
     #[command(flatten)]
     pub cluster: ClusterOptions,
-    /// Output format. json prints one document, and for long lists and streams one document a line, with the field names
+    /// Output format. json prints one document, and for long lists and streams one document per line, with the field names
     /// of the HTTP interface
     #[arg(short, long, global = true, value_name = "FORMAT", default_value = "table")]
     pub output: Format,
@@ -69,6 +71,13 @@ pub struct Cli {
     /// The command.
     #[command(subcommand)]
     pub command: Command,
+}
+
+impl Cli {
+    /// The definition of the command line, with the groups and examples of its help.
+    pub fn with_help() -> clap::Command {
+        server_kit::help::grouped(Self::command(), examples::GROUPS)
+    }
 }
 
 /// The commands.
@@ -87,7 +96,7 @@ pub enum Command {
     Show {
         /// Number of the item, or sku:TEXT
         item: ItemRef,
-        /// Linearizable read: the answer includes every write that was acknowledged before
+        /// Linearizable read: the response includes every write that was acknowledged before
         #[arg(long)]
         linearizable: bool,
     },
@@ -107,31 +116,25 @@ pub enum Command {
         options: ListOptions,
     },
     /// Buy items: all of them, or nothing if one is out of stock
-    #[command(after_help = "Examples:\n  \
-                            catalogctl buy 7           one unit of item 7\n  \
-                            catalogctl buy 1 4x2       one unit of item 1 and two of item 4\n  \
-                            catalogctl buy 4x2@50      two units of item 4, if one costs 50 or less\n  \
-                            catalogctl buy sku:MUG x2  two units of the item with the SKU MUG\n  \
-                            catalogctl buy --hold ID   what catalogctl hold has held")]
     Buy(Buy),
-    /// Hold units while a customer pays: all of them, or nothing if one is out of stock
+    /// Reserve units while a customer pays: all of them, or nothing if one is out of stock
     #[command(long_about = help::HOLD)]
     Hold(Hold),
-    /// Show one hold or waiting place, or list them
+    /// Show or list holds (reservations) and places in waiting lists
     Holds(Holds),
-    /// Show how far the waiting list of an item has come
+    /// Show the progress of an item's waiting list
     WaitingList {
         /// Number of the item, or sku:TEXT
         item: ItemRef,
     },
-    /// Open the sale of an item now, and draw the order of those who joined early
+    /// Open the sale of an item now, and put the customers who joined early in random order
     Open {
         /// Number of the item, or sku:TEXT
         item: ItemRef,
     },
-    /// Give a customer more time to pay
+    /// Extend a hold, to give a customer more time to pay
     Extend {
-        /// Id of the hold
+        /// Id of the hold, or the key under which it was sent
         #[arg(value_parser = key::parse)]
         hold: String,
         /// The new time.
@@ -140,25 +143,22 @@ pub enum Command {
     },
     /// End a hold, so that others can buy its units at once, or leave a waiting list
     Release {
-        /// Id of the hold
+        /// Id of the hold, or the key under which it was sent
         #[arg(value_parser = key::parse)]
         hold: String,
     },
-    /// Take back units of an order
-    #[command(after_help = "Examples:\n  \
-                            catalogctl return ID                   all that is left of the order\n  \
-                            catalogctl return ID 4x2               two units of item 4\n  \
-                            catalogctl return ID 4 --no-restock    one unit that cannot be sold again")]
+    /// Record a return: take back units of an order
     Return(Return),
-    /// Remove a customer's id and notes from all orders and holds, for good
+    /// Remove a customer's id and notes from all orders and holds, permanently
     ///
-    /// Lines and amounts stay, and places in waiting lists end. Replicas then rewrite their files, but existing backups keep the customer. It is safe to run again.
+    /// The orders keep their lines and amounts, and the customer's places in waiting lists end. The replicas then rewrite their files,
+    /// but existing backups still contain the customer. The command is safe to run again.
     EraseCustomer {
         /// The customer, exactly as in the orders
         #[arg(value_name = "ID")]
         customer: String,
     },
-    /// Remove the customer's id and the note from one order or hold, for good
+    /// Remove the customer's id and the note from one order or hold, permanently
     EraseOrder {
         /// Id of the order or hold, or the key under which it was sent
         #[arg(value_parser = key::parse)]
@@ -173,7 +173,7 @@ pub enum Command {
         /// Id of the order or hold, or the key under which it was sent
         #[arg(value_parser = key::parse)]
         order: String,
-        /// Leave an order that was placed as it is, and exit with 1. For an abandoned checkout
+        /// If the order was placed, leave it unchanged and exit with 1. Use this for an abandoned checkout
         #[arg(long)]
         unless_bought: bool,
         /// Whether units that were shipped are back on the shelf. At a terminal you are asked
@@ -184,10 +184,6 @@ pub enum Command {
         why: ReasonOption,
     },
     /// Record that units of an order have left the shop
-    #[command(after_help = "Examples:\n  \
-                            catalogctl orders --fulfilment unshipped    what is left to ship\n  \
-                            catalogctl ship ID --reference 1Z999        all that is left of the order\n  \
-                            catalogctl ship ID 4x2 --location berlin    two units of item 4, from there")]
     Ship(Ship),
     /// List, correct and cancel the shipments of an order
     #[command(subcommand, visible_alias = "shipments")]
@@ -206,16 +202,8 @@ pub enum Command {
     /// Show one order, or list and search orders, oldest first
     Orders(Orders),
     /// List or follow every movement of stock and change of a price, oldest first
-    #[command(after_help = "Examples:\n  \
-                            catalogctl journal --item 7               why item 7 has the stock that it has\n  \
-                            catalogctl journal --kind return,cancel --from yesterday --to yesterday\n  \
-                            catalogctl journal --follow --after now   new entries, as they are committed")]
     Journal(Journal),
-    /// Sum units and money sold, returned and net. For the last 30 days if no period is given
-    #[command(after_help = "Examples:\n  \
-                            catalogctl sales --from yesterday --to yesterday\n  \
-                            catalogctl sales --by item --limit 10\n  \
-                            catalogctl sales --from 2026-11-01 --to 2026-11-30 -o csv > november.csv")]
+    /// Report the units and money sold and returned, by default for the last 30 days
     Sales(Sales),
     /// Set the price of an item
     SetCost {
@@ -235,17 +223,13 @@ pub enum Command {
         key: KeyOption,
     },
     /// Add units to the stock of an item, or remove some
-    #[command(after_help = "Examples:\n  \
-                            catalogctl add-stock 7 20 --promised       offer 20 units that will arrive\n  \
-                            catalogctl add-stock 7 20 --arrived yes    they are here\n  \
-                            catalogctl add-stock 7 -5 --promised       take back 5 that are not sold")]
     AddStock(AddStock),
     /// Show or set how many units of an item one customer can have
     #[command(long_about = help::LIMIT)]
     Limit {
         /// Number of the item, or sku:TEXT
         item: ItemRef,
-        /// The most units for one customer, or none to end the limit. Shows the limit if nothing is given
+        /// The most units for one customer, or none to end the limit. Without a value, the limit is shown
         #[arg(value_name = "UNITS|none")]
         units: Option<CustomerLimit>,
         /// The key of this change.
@@ -261,7 +245,7 @@ pub enum Command {
     Change(Box<Change>),
     /// Show or set the currency of all prices. No cost is converted: with EUR, 1250 reads €12.50
     Currency {
-        /// An ISO 4217 code such as USD or EUR, or none. Shows the currency if nothing is given
+        /// An ISO 4217 code such as USD or EUR, or none. Without a value, the currency is shown
         #[arg(value_name = "CODE|none")]
         code: Option<NewCurrency>,
         /// The key of this change.
@@ -270,26 +254,23 @@ pub enum Command {
     },
     /// Show the shop's settings, set its name, or turn shipments on
     Shop {
-        /// The name that the shop's page shows. '' is none
+        /// The name that the shop's page shows. '' removes the name
         #[arg(long, value_name = "TEXT", value_parser = identifier_or_empty)]
         name: Option<String>,
         /// Keep sold units on the shelf until catalogctl ship records that they have left
         #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
         shipments: Option<bool>,
-        /// Refuse counts and cancellations that leave open where sold units are
+        /// Refuse counts and cancellations that do not say whether sold units are on the shelf, instead of warning
         #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
         strict_stock: Option<bool>,
-        /// The available units at which the page calls an item low
+        /// The web page marks an item as low on stock at this many available units
         #[arg(long, value_name = "UNITS", value_parser = values::count())]
         low_stock: Option<u64>,
         /// The key of this change.
         #[command(flatten)]
         key: KeyOption,
     },
-    /// Withdraw items. Their numbers are never used again
-    #[command(after_help = "Examples:\n  \
-                            catalogctl withdraw 7 8 sku:MUG\n  \
-                            catalogctl withdraw --file products.csv --preview   what an import of this file has added or updated")]
+    /// Delete items permanently. Their numbers are never used again
     Withdraw(Box<Withdraw>),
     /// Follow changes of items as they are committed. Reconnects by itself
     Watch {
@@ -300,7 +281,7 @@ pub enum Command {
         #[arg(long, value_name = "CHANGES", value_parser = value_parser!(u64).range(1..))]
         count: Option<u64>,
     },
-    /// Subscribe other systems to orders, stock and items, and see how deliveries go
+    /// Send events of orders, stock and items to other systems
     #[command(visible_alias = "webhooks")]
     Webhook {
         /// What to do. Lists them if nothing is given.
@@ -316,18 +297,19 @@ pub enum Command {
         #[arg(long, conflicts_with = "watch")]
         production: bool,
     },
-    /// Add the items of a file. An interrupted import continues when you run it again
+    /// Import items, stock counts or a delivery from a file
     #[command(long_about = IMPORT)]
     Import(Import),
     /// Write all items as CSV, which import can read
     Export {
-        /// The file to write. Only an item file is replaced, once the export is complete. Standard output if none is given
+        /// The file to write, by default standard output. An existing file is replaced only if it is an item file, and only once the
+        /// export is complete
         file: Option<PathBuf>,
         /// Write a file for spreadsheets: with a byte-order mark, CR LF line ends, and an apostrophe before texts that would
         /// be taken for formulas. import reads it as the same items
         #[arg(long)]
         for_spreadsheet: bool,
-        /// Write prices as people do, in place of cost in minor units: 12.50, or 12,50 with semicolons between the cells
+        /// Write decimal prices instead of minor units. point writes 12.50; comma writes 12,50, with semicolons between the cells
         #[arg(long, value_name = "point|comma", value_parser = import_plan::parse_decimal, conflicts_with = "location")]
         prices: Option<money::Decimal>,
         /// Write the count sheet of this location instead. Correct its last column, and import it
@@ -337,10 +319,10 @@ pub enum Command {
     /// Measure throughput and latency of the store for some seconds
     Bench(Bench),
     /// Make a backup of everything: items, orders, holds and limits
-    #[command(long_about = backup::BACKUP)]
+    #[command(long_about = backup::BACKUP, after_help = help::RESTORE)]
     Backup(Backup),
     /// Back up continuously, to a folder or an S3 bucket
-    #[command(subcommand, long_about = archive::ARCHIVE)]
+    #[command(subcommand, long_about = archive::ARCHIVE, after_help = help::RESTORE)]
     Archive(ArchiveAction),
     /// Show which version each replica runs, and finish or hold an upgrade
     Upgrade {
@@ -362,18 +344,18 @@ pub enum Command {
         #[arg(long)]
         force: bool,
     },
-    /// Make, renew, show and exchange the certificates of a layout with TLS
-    #[command(subcommand)]
+    /// Make, renew and show the TLS certificates, or replace their authority
+    #[command(subcommand, after_help = help::DISTRIBUTE)]
     Cert(CertAction),
-    /// Add, list and remove the tokens of a layout with roles
-    #[command(subcommand)]
+    /// Add, rotate, list and remove access tokens
+    #[command(subcommand, after_help = help::DISTRIBUTE)]
     Token(TokenAction),
     /// Print the completion script for a shell
     Completions {
         /// The shell
         shell: Shell,
     },
-    /// Print the manual page: catalogctl man | man -l -
+    /// Print the manual page
     Man {
         /// Print the page of this command
         #[arg(conflicts_with = "folder")]

@@ -26,7 +26,7 @@ const WORK: &str = ".recovery.";
 #[derive(Debug, Clone, Default, clap::Args, Serialize, Deserialize)]
 #[command(next_help_heading = "Restore")]
 pub struct Restore {
-    /// Starts the store from an archive or a backup. Only the first replica's machine reads it.
+    /// Starts the store from an archive or a backup. Only the first replica's machine reads the source.
     #[arg(long, value_name = "URL|BACKUP")]
     pub restore: Option<String>,
     /// The archive's private key. Can be repeated. `apply` takes the folder's archive.key by default.
@@ -41,7 +41,7 @@ pub struct Restore {
     /// If the archive does not reach the target, restores the last state before it.
     #[arg(long, requires = "restore")]
     allow_partial: bool,
-    /// Moves the store's data into a subfolder, instead of refusing. Nothing is deleted.
+    /// Moves existing data into a subfolder, instead of refusing to restore. Nothing is deleted.
     #[arg(long, requires = "restore")]
     pub set_aside: bool,
 }

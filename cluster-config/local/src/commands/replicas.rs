@@ -24,10 +24,10 @@ use super::{
 /// Address of the new replica.
 #[derive(Debug, clap::Args)]
 pub struct NewAddress {
-    /// `host:port` of its client port. Default: that of the replaced replica, or a free port of this machine.
+    /// `host:port` of the new replica's client port. Default: that of the replaced replica, or a free port of this machine.
     #[arg(long, requires = "peer")]
     client: Option<String>,
-    /// `host:port` of its peer port.
+    /// `host:port` of the new replica's peer port.
     #[arg(long, requires = "client")]
     peer: Option<String>,
 }

@@ -8,16 +8,18 @@ use cluster_config::ArchiveUrl;
 pub(super) const ARCHIVE: &str = "\
 Back up continuously, to a folder or an S3 bucket.
 
-The layout's [archive] says where, and to which age keys the archive is encrypted. A bucket's credentials come from AWS_ACCESS_KEY_ID \
-and AWS_SECRET_ACCESS_KEY, or from the file AWS_SHARED_CREDENTIALS_FILE; AWS_REGION and AWS_ENDPOINT_URL locate it. Without those \
-credentials, the file archive.env beside the layout is read.
+The archive holds a daily full copy of the store, called a base, and every write since, so you can recover to any point in time. The \
+layout's table [archive] says where the archive is, and to which age keys it is encrypted.
 
-Recover any revision with catalog-raft --recover. See \"Continuous backup\" in the manual.";
+A bucket's credentials come from AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or from the file that AWS_SHARED_CREDENTIALS_FILE names. \
+AWS_REGION and AWS_ENDPOINT_URL locate the bucket. If the environment has no credentials, they are read from archive.env beside the layout.
+
+See \"Continuous backup\", docs/operations/archive.md in the manual.";
 
 /// What `archive` does.
 #[derive(Debug, Clone, Subcommand)]
 pub enum ArchiveAction {
-    /// Upload new writes every second and a base every day, check and mend the archive, and expire old objects, until stopped
+    /// Run the archiver: upload new writes every second and a base every day, repair damage, and delete expired objects
     Run {
         /// Only validate the layout, keys, certificates and the presence of credentials
         #[arg(long)]
@@ -26,16 +28,17 @@ pub enum ArchiveAction {
         #[arg(long, env = "CATALOG_STORE_TAKE_TURNS")]
         take_turns: bool,
     },
-    /// Show the histories, what can be recovered, gaps and the lag; fail if the newest state cannot be recovered
+    /// Show what can be recovered, any gaps, and how far the archive is behind. Fails if the newest state cannot be recovered
     Status {
         /// The archive to show, without a layout or a cluster [default: that of the layout]
         url: Option<ArchiveUrl>,
     },
-    /// Check the objects, and with a private key recover the newest state in a scratch folder; fail on any problem
+    /// Check the stored objects. With --identity, also recover the newest state in a scratch folder, as a drill
     Verify(Verify),
-    /// Upload a base now
+    /// Upload a base (a full copy of the store) now
     Base {
-        /// Begin again in a folder that has lost this store's archive, or begin a restored store's beside that of the store it replaces
+        /// Start a new archive: in a folder that has lost this store's archive, or for a restored store, beside the archive of the
+        /// store that it replaces
         #[arg(long)]
         create: bool,
     },
@@ -58,7 +61,7 @@ pub struct Verify {
     /// Also check the objects before the newest base
     #[arg(long)]
     pub all: bool,
-    /// For how long a request is retried while the bucket is unavailable. Then the exit status is 3, and the drill does not count
+    /// How long to retry a request while the bucket is unavailable. After that the exit status is 3, and the drill does not count
     #[arg(long, value_name = "SECONDS", default_value_t = archive::RETRY_SECONDS)]
     pub retry_seconds: u64,
 }

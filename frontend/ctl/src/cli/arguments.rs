@@ -32,10 +32,10 @@ pub struct ListOptions {
     /// List only items with higher numbers than this
     #[arg(long, value_name = "NUMBER", value_parser = count())]
     pub after: Option<u64>,
-    /// Linearizable read: the answer includes every write that was acknowledged before
+    /// Linearizable read: the response includes every write that was acknowledged before
     #[arg(long)]
     pub linearizable: bool,
-    /// Sort by this instead of the number. - reverses the order. relevance is for search, and implies --fuzzy
+    /// Sort by this field instead of the item number. A leading - reverses the order. relevance is for search, and implies --fuzzy
     #[arg(long, value_name = "FIELD", conflicts_with = "after", allow_hyphen_values = true)]
     #[arg(value_parser = ["title", "-title", "cost", "-cost", "quantity", "-quantity", "relevance"])]
     pub sort: Option<String>,
@@ -79,7 +79,7 @@ pub struct Hold {
     /// How long.
     #[command(flatten)]
     pub duration: HoldSeconds,
-    /// Release this hold in the same step, so that its units are free for the new one. It stays if the new one is refused
+    /// Release this hold in the same step, so that its units are free for the new one. If the new hold is refused, the old one stays
     #[arg(long, value_name = "HOLD", value_parser = key::parse)]
     pub replaces: Option<String>,
     /// How long after its end the hold can still be bought, if its units are in stock. Three days by default
@@ -120,7 +120,7 @@ pub struct BuyerOptions {
     /// Your own number for the order. It is kept for ever, so leave personal data out
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub reference: Option<String>,
-    /// The sales channel that it comes from, such as web
+    /// The sales channel of the order, such as web
     #[arg(long, value_name = "CODE", value_parser = channel_code)]
     pub channel: Option<String>,
 }
@@ -128,7 +128,7 @@ pub struct BuyerOptions {
 /// Arguments of `return`.
 #[derive(Debug, Args)]
 pub struct Return {
-    /// Id of the order
+    /// Id of the order, or the key under which it was sent
     #[arg(value_parser = key::parse)]
     pub order: String,
     /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. One unit if only the item is given. All that is left of the
@@ -141,7 +141,7 @@ pub struct Return {
     /// Take only units that were not shipped
     #[arg(long)]
     pub unshipped: bool,
-    /// Take shipped units first. That is the default, but a terminal asks if it matters
+    /// Take shipped units first. That is the default, but at a terminal you are asked if it matters
     #[arg(long, conflicts_with = "unshipped")]
     pub shipped: bool,
     /// Only if this many units of the order have been taken back so far
@@ -204,7 +204,7 @@ pub struct SetStock {
     /// The number is all that lies on the shelf, including units that are sold and not shipped
     #[arg(long)]
     pub on_shelf: bool,
-    /// The number leaves those out. With neither option, a terminal asks
+    /// The number leaves out units that are sold and not shipped. With neither option, you are asked at a terminal
     #[arg(long, conflicts_with = "on_shelf")]
     pub without_committed: bool,
     /// Only if the store has this many units on the shelf

@@ -7,26 +7,23 @@ use clap::{Args, ValueEnum, value_parser};
 pub(super) const BACKUP: &str = "\
 Make a backup of everything: items, orders, holds and limits.
 
-It includes every write that was acknowledged before the command began. There is no downtime. The file is checked as it arrives, and \
-gets its name when it is complete and safe on the disk. It has the names of customers, so only you can read it. An existing file is \
-replaced only if it is a backup or empty.
+The backup includes every write that was acknowledged before the command began, and the store keeps selling meanwhile. The file is \
+checked as it arrives, and gets its name only when it is complete and safe on the disk. It contains the names of customers, so only its \
+owner can read it. An existing file is replaced only if it is a backup or empty. Tokens and certificates are not in a backup.
 
-If a new store was founded or a backup restored since the last backup, the command warns. It never removes or replaces the last backup from \
-before that.
+If a new store was started or a backup was restored since the last backup, the command warns. It never removes or replaces the last \
+backup from before that event, because that may be the only copy of the earlier data.
 
-Restore it into a new cluster with catalog-raft --restore. See \"Backup and restore\" in the manual.";
+See \"Backup and restore\", docs/operations/backup.md in the manual.";
 
 /// Arguments of `backup`.
 #[derive(Debug, Args)]
-#[command(after_help = "Examples:\n  \
-                        catalogctl backup /var/backups --keep 30            one more file there, of at most 30\n  \
-                        catalogctl backup - | gpg -e -r shop > shop.gpg     encrypted\n  \
-                        catalogctl backup --check shop.backup               is it complete and undamaged?")]
 pub struct Backup {
-    /// A folder, where the file is named after its time and revision, or a file, or - for standard output
+    /// A file, or a folder, in which the backup is named after its time and revision. - streams the backup to standard output,
+    /// whose reader may pause for up to an hour
     #[arg(value_name = "FOLDER|FILE|-", default_value = ".")]
     pub target: PathBuf,
-    /// The replica that makes it, such as catalog-3. By default a follower, or any other if that fails
+    /// The replica that makes the backup, such as catalog-3. By default a follower, or any other if that fails
     #[arg(long, value_name = "NODE")]
     pub from: Option<String>,
     /// Keep this many of the newest backups and remove the others. Like all --keep options, it makes the target a folder

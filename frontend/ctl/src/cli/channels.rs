@@ -12,11 +12,7 @@ use super::{
 /// What `channel` does.
 #[derive(Debug, Subcommand)]
 pub enum ChannelAction {
-    /// Record how an order looks now. It takes the free units, and owes the rest. It is safe to run again
-    #[command(after_help = "Examples:\n  \
-                            catalogctl channel report etsy 1042 sku:MUG x2@1200 --order-version 1\n  \
-                            catalogctl channel report etsy 1042 sku:MUG x2@1200 --order-version 2 --cancelled\n  \
-                            catalogctl channel report etsy 1042 --file order.json")]
+    /// Record the current state of an order. Units that are not in stock are recorded as owed. Safe to run again
     Report(Report),
     /// Show an order
     Show(ChannelOrder),
@@ -39,16 +35,16 @@ pub struct Report {
     /// Which order.
     #[command(flatten)]
     pub order: ChannelOrder,
-    /// All its lines: 4x2 or sku:TEXT x2. With 4x2@50, a unit was sold for 50
+    /// All lines of the order: 4x2 or sku:TEXT x2. With 4x2@50, a unit was sold for 50
     #[arg(required_unless_present = "file", value_name = "ITEM[xQUANTITY][@COST]")]
     pub lines: Vec<LineWord>,
-    /// Any integer that rises with each change of the order. A lower one than the store has changes nothing
+    /// Any integer that rises with each change of the order. A report with a lower version than the stored one is ignored
     #[arg(long, value_name = "VERSION", value_parser = count(), required_unless_present = "file")]
     pub order_version: Option<u64>,
-    /// All its units have left
+    /// All units of the order have been shipped
     #[arg(long)]
     pub shipped: bool,
-    /// It is cancelled, which frees the units that have not left
+    /// The order is cancelled, which frees its unshipped units
     #[arg(long)]
     pub cancelled: bool,
     /// Your name for the customer

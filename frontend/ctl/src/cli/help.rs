@@ -1,20 +1,33 @@
-//! The long help of commands whose arguments are declared in one line.
+//! The long help of commands whose arguments are declared in one line, and the closing texts that several commands share.
+
+/// People look for the restore beside the backup, but it works on the folders of stopped servers, which catalogctl cannot reach.
+pub(super) const RESTORE: &str = "\
+catalogctl cannot restore. For a restore or disaster recovery, use these programs:
+  cluster-config apply --restore FILE|URL   restores a production store from a backup or from the archive
+  cluster-config restore FILE               restores a cluster on this machine; in a clone, make restore BACKUP=FILE
+  catalog-raft --recover URL FILE           writes a backup from the archive, up to any time or revision
+  catalog-raft --rescue FOLDER FILE         writes a backup from the disk of a stopped replica
+Read the steps first: \"When something is lost\", docs/operations/recovery.md in the manual.";
+
+pub(super) const DISTRIBUTE: &str = "\
+These commands change the files that the layout names. If the servers run on other machines, run cluster-config apply afterwards, or
+copy the files there. No restart is needed. See docs/security.md in the manual.";
 
 pub(super) const HOLD: &str = "\
-Hold units while a customer pays: all of them, or nothing if one is out of stock.
+Reserve units while a customer pays: all of them, or nothing if one is out of stock.
 
-Nobody else can buy the units, and their prices stay. When the customer has paid, buy them with catalogctl buy --hold and the id of \
-the hold, which becomes the id of the order. If that comes after the end of the hold, it takes the units from stock again, and is \
-refused if they are sold.
+Nobody else can buy the units, and their prices are fixed. When the customer has paid, buy them with catalogctl buy --hold and the id of \
+the hold, which becomes the id of the order. If the hold has expired by then, the purchase takes the units from stock again, and is \
+refused if they are sold out.
 
-With --wait, a customer who cannot have the units now gets a place in the item's waiting list. When its turn comes it becomes a hold \
-with the same id, for --claim-seconds. Buy it then, or claim the full --seconds with catalogctl extend.";
+With --wait, a customer who cannot have the units now gets a place in the item's waiting list. When the customer's turn comes, the \
+place becomes a hold with the same id, which lasts for --claim-seconds. Buy the hold in that time, or lengthen it with catalogctl extend.";
 
 pub(super) const CANCEL: &str = "\
 Cancel an order, whether it was placed or not.
 
-Use it if you do not know whether something was bought. If the order was placed, all that is left of it goes back into stock, shipped units too \
-unless you give --restock-shipped no. If not, it never will be: a request that is still on its way is refused. A hold with this id ends.
+This also works if you do not know whether something was bought. If the order was placed, all that is left of it goes back into stock, shipped units too \
+unless you give --restock-shipped no. If the order was not placed, it never will be: a request that is still on its way is refused. A hold with this id ends.
 
 A text that looks like a mistyped id is refused, unless it is the key of an order or hold.";
 
@@ -28,8 +41,8 @@ pub(super) const SET_STOCK: &str = "\
 Set the stock of an item to what you counted.
 
 Count all units on hand, including those that are held for customers: of 5 counted with 3 held, 2 are on sale. A count below the \
-held units is refused, unless you give --end-holds. What was sold between your count and this command is not subtracted: \
---if-on-hand refuses the count in that case.
+held units is refused, unless you give --end-holds. Units that were sold between your count and this command are not subtracted. \
+To have the count refused in that case, give --if-on-hand.
 
 In a shop with shipments, count the shelf and give --on-shelf: units that are sold and not shipped are subtracted too. If you \
 left those out, give --without-committed. If sold or held units are missing, --accept-shortage records them as owed.

@@ -15,27 +15,29 @@ use super::values::CountOptions;
 use crate::prompt;
 
 pub(super) const IMPORT: &str = "\
-Add the items of a file. An interrupted import continues when you run it again.
+Import items, stock counts or a delivery from a file.
 
-Exports of Shopify, WooCommerce, Square, Wix, Squarespace, BigCommerce, Lightspeed, Etsy, eBay, SumUp, Loyverse, Zoho \
-and this store, and Google Merchant feeds, need no option. \
-Other tables are read by the usual column names (name, SKU, price, qty, category, EAN), or by --column. The \
-import never guesses about prices, stock or what is on sale: in doubt it sends nothing, and prints its questions and a command. \
-That command has the word CHOOSE for each answer that the file does not support by itself. \
-Prices such as 12.50 need catalogctl currency first. A row is matched by its item_number, else its id or handle and options, else \
-its SKU, else its title. A file without titles updates only the stock or prices of existing items.
+Exports of Shopify, WooCommerce, Square, Wix, Squarespace, BigCommerce, Lightspeed, Etsy, eBay, SumUp, Loyverse, Zoho and this store, \
+and Google Merchant feeds, need no option. Other tables are read by the usual column names (name, SKU, price, qty, category, EAN), or by \
+--column. For prices such as 12.50, set the shop's currency first, with catalogctl currency.
 
-With --stock add, the file is a delivery: its units are added to existing items, and nothing else changes. The journal \
-remembers it, so it is not added twice.
+The import never guesses about prices, stock or what is on sale. In doubt it sends nothing, and prints its questions with a command to \
+run next. Replace each word CHOOSE in that command with your answer.
 
-Our own header is item_number,title,topic,cost,quantity, in any order and case, with cost in minor units. The optional column held \
-is added to quantity, on_hand can replace both, and per_customer is the limit for each customer.
+A row finds its item by its item_number, else its id or handle and options, else its SKU, else its title. A file without titles updates \
+only the stock or prices of existing items. With --stock add, the file is a delivery: its units are added to existing items, and nothing \
+else changes. The journal records the delivery, so that it is not added twice.
 
-The whole file is checked first. If a line is wrong, nothing is sent without --bad-rows skip. \
-Then the rows are sent in parts of 1,000, and each part is \
-added as a whole or not at all. If a part fails, the finished ones stay. Progress is noted in FILE.import-progress and \
-FILE.import-plan: after an interruption, run the same command again. It continues where it was, and no row takes effect twice. \
-Both are removed when the import is complete.";
+The store's own header is item_number,title,topic,cost,quantity, in any order and case, with cost in minor units. The optional column \
+held is added to quantity, on_hand can replace both, and per_customer is the limit for each customer.
+
+The whole file is checked first. If a row is wrong, nothing is sent, unless you give --bad-rows skip. The rows are then sent in parts of \
+1,000, and each part is added as a whole or not at all. If a part fails, the finished parts stay.
+
+After an interruption, run the same command again: the import continues where it stopped, and no row takes effect twice. It keeps its \
+progress in FILE.import-progress and FILE.import-plan, and removes both when it is complete.
+
+See docs/guides/import.md and docs/item-files.md in the manual.";
 
 /// Arguments of `import`.
 #[derive(Debug, Args)]
@@ -62,13 +64,13 @@ pub struct Import {
     /// Import rows whose status is neither a yes nor a no as not on sale
     #[arg(long, value_name = "HOW", value_parser = ["hide"])]
     pub unknown_status: Option<String>,
-    /// What a new item gets whose cell for the stock is empty. A terminal asks; a script gets untracked, with a warning
+    /// The stock of a new item whose stock cell is empty. At a terminal you are asked; a script gets untracked, with a warning
     #[arg(long, value_name = "zero|untracked", value_parser = parse_blank_stock)]
     pub blank_stock: Option<BlankStock>,
-    /// What to do with items that have changed since the export. A terminal asks; a script overwrites, with a warning
+    /// What to do with items that have changed since the export. At a terminal you are asked; a script overwrites, with a warning
     #[arg(long, value_name = "keep|overwrite", value_parser = parse_changed_items)]
     pub changed_items: Option<ChangedItems>,
-    /// With --stock add: the name of the delivery, such as the number of its note. The default is made of the rows
+    /// With --stock add: the name of the delivery, such as the number of its note. By default, a name is derived from the rows
     #[arg(long, value_name = "NAME", value_parser = parse_delivery)]
     pub delivery: Option<String>,
     /// With --stock add: whether the delivery has the units that were promised
@@ -141,9 +143,9 @@ pub enum Existing {
 /// What an import does with the stock of existing items.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 pub enum Stock {
-    /// Leave it as it is, because orders change it
+    /// Leave the stock as it is, because orders may have changed it since the file was written
     Keep,
-    /// Set the units on hand to those of the row. It is set once, even if the import is interrupted and run again
+    /// Set the units on hand to those of the row. The stock is set once, even if the import is interrupted and run again
     Set,
     /// Add the units of the row, as for a delivery. Prices and titles stay
     Add,

@@ -82,31 +82,31 @@ pub struct Change {
 /// What `add` and `change` can say of an item besides its title, price and stock.
 #[derive(Debug, Args)]
 pub struct ProfileOptions {
-    /// Your code for the item, which no other item has. '' is none
+    /// Your code for the item, which no other item has. '' removes it
     #[arg(long, value_name = "TEXT", value_parser = identifier_or_empty)]
     sku: Option<String>,
-    /// Its barcode, such as an EAN or ISBN. '' is none
+    /// The barcode, such as an EAN or ISBN. '' removes it
     #[arg(long, value_name = "TEXT", value_parser = identifier_or_empty)]
     barcode: Option<String>,
-    /// The handle that all variants of its product share. '' is none
+    /// The handle that all variants of one product share. '' removes it
     #[arg(long, value_name = "HANDLE", value_parser = identifier_or_empty)]
     product: Option<String>,
-    /// Its id in the system that you import from. '' is none
+    /// The item's id in the system that you import from. '' removes it
     #[arg(long, value_name = "TEXT", value_parser = identifier_or_empty)]
     source_id: Option<String>,
-    /// What tells this variant from the others: Size=M. Repeat it for each option; those not given a value are removed
+    /// An option of this variant, such as Size=M. Repeat it for each option, because options that you leave out are removed
     #[arg(long = "option", value_name = "NAME=VALUE", value_parser = named_text)]
     options: Vec<(String, String)>,
     /// A text of your own: vendor=Acme. Can be repeated. NAME= removes one, and those not named stay
     #[arg(long = "attribute", value_name = "NAME=VALUE", value_parser = named_text)]
     attributes: Vec<(String, String)>,
-    /// Whether sales reduce its stock. An untracked item never runs out
+    /// Whether sales reduce the item's stock. An untracked item never runs out
     #[arg(long)]
     tracked: Option<YesNo>,
-    /// Whether it is listed, and can be bought
+    /// Whether the item is listed, and can be bought
     #[arg(long)]
     on_sale: Option<YesNo>,
-    /// With no, its units count as shipped when they are sold, as those of a gift card do
+    /// With no, the item's units count as shipped when they are sold, as those of a gift card do
     #[arg(long)]
     requires_shipping: Option<YesNo>,
     /// Sell nothing before this time, and then draw the order of those who wait: 18:00, 'tomorrow 9:30' or '2030-12-01 18:00'

@@ -45,7 +45,7 @@ pub struct Orders {
     /// Only orders in this state
     #[arg(long, value_parser = ["placed", "partly-returned", "returned", "cancelled"])]
     pub state: Option<String>,
-    /// unshipped: all orders with something left to ship
+    /// Only orders that are shipped this far. unshipped lists all orders with something left to ship
     #[arg(long, value_parser = ["unshipped", "partly-shipped", "shipped"])]
     pub fulfilment: Option<String>,
     /// Only orders with units from this location
@@ -80,7 +80,7 @@ pub struct Journal {
     /// Only what concerns the orders of this sales channel
     #[arg(long, value_name = "CODE", value_parser = channel_code)]
     pub channel: Option<String>,
-    /// Continue behind the entry with this cursor. now is the newest entry
+    /// Continue after the entry with this cursor. now is the newest entry
     #[arg(long, value_name = "CURSOR|now", value_parser = cursor)]
     pub after: Option<String>,
     /// Stop after this many entries

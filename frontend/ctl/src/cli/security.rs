@@ -13,18 +13,20 @@ use server_kit::security::token_file::parse_expiry;
 /// What to do with certificates.
 #[derive(Debug, Clone, Subcommand)]
 pub enum CertAction {
-    /// Make an authority if there is none, and the certificates that are missing
+    /// Make a certificate authority if there is none, and the certificates that are missing
     Make(CertOptions),
-    /// Reissue all certificates. Servers read them without a restart
+    /// Reissue all certificates. Then install them on every machine, with cluster-config apply. No restart is needed
     Renew(CertOptions),
     /// Show the certificates, and what each running server presents and trusts
     Show,
     /// Replace the authority and all certificates, in three steps, without downtime
+    ///
+    /// On several machines, run the command once per step, and copy the files to all machines after each step.
     NewAuthority {
         /// The settings of the new certificates.
         #[command(flatten)]
         options: CertOptions,
-        /// Take one step although not all servers are known to have the files of the step before
+        /// Take the next step even if some servers are not known to have the files of the previous step
         #[arg(long)]
         force: bool,
     },
@@ -33,7 +35,7 @@ pub enum CertAction {
 /// The settings of new certificates.
 #[derive(Debug, Clone, Args)]
 pub struct CertOptions {
-    /// How many days new certificates last: by default as long as those before, at first 3650. Use 823 for Apple's clients
+    /// How many days new certificates are valid. The default is that of the previous ones, or else 3650. Use 823 for Apple's clients
     #[arg(long, value_parser = value_parser!(u32).range(1..=i64::from(TEN_YEARS)))]
     pub days: Option<u32>,
     /// A further name or address of all front ends, such as a load balancer's. May be repeated; renewals keep it
@@ -46,26 +48,26 @@ pub struct CertOptions {
 pub enum TokenAction {
     /// Make a token, and print it. It is shown only this once
     Add {
-        /// Who gets it, such as till-3. The audit log has this name
+        /// A name for the user of the token, such as till-3. The audit log shows this name
         name: String,
-        /// What it may do, separated by commas: browse, read, buy, stock, edit, operate
+        /// The rights of the token, separated by commas: browse, read, buy, stock, edit, operate
         #[arg(long, required = true, value_name = "RIGHTS", value_delimiter = ',')]
         can: Vec<Right>,
-        /// The most requests a second, at each server
+        /// Rate limit: the most requests per second at each server
         #[arg(long)]
         rate: Option<NonZeroU32>,
-        /// When it stops working: after a duration (90d, 12h), after a day (2030-01-31) or at a time (2030-01-31T18:00:00Z), in UTC
+        /// When the token expires: after a duration (90d, 12h), after a day (2030-01-31) or at a time (2030-01-31T18:00:00Z), in UTC
         #[arg(long, value_name = "WHEN", value_parser = parse_expiry)]
         expires: Option<SystemTime>,
     },
     /// Give a token a new secret, and print it. The old one keeps working for a while, as NAME.old
     Rotate {
-        /// Its name
+        /// The name of the token
         name: String,
         /// How long the old secret keeps working, such as 1h or 7d
         #[arg(long, default_value = "7d", value_name = "DURATION", value_parser = overlap)]
         overlap: Duration,
-        /// When the new one stops working, as for add. Required if the old one expires
+        /// When the new secret expires, as for add. Required if the old one expires
         #[arg(long, value_name = "WHEN", value_parser = parse_expiry)]
         expires: Option<SystemTime>,
     },
@@ -73,7 +75,7 @@ pub enum TokenAction {
     List,
     /// Remove a token, and say which servers have dropped it
     Remove {
-        /// Its name
+        /// The name of the token
         name: String,
     },
 }

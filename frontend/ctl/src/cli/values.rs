@@ -103,7 +103,7 @@ impl FromStr for CustomerLimit {
 /// The option `--reason`.
 #[derive(Debug, Args)]
 pub struct ReasonOption {
-    /// Why, for the journal. It is kept for ever, so leave personal data out
+    /// The reason, which the journal shows. It is kept for ever, so leave personal data out
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub reason: Option<String>,
 }

@@ -17,15 +17,15 @@ fn sells(text: &str) -> Result<Sells, &'static str> {
 /// What `location` does.
 #[derive(Debug, Subcommand)]
 pub enum LocationAction {
-    /// List the locations, in the order in which an order asks them
+    /// List the locations, in the order in which they are used for sales
     List,
     /// Add a location. If it exists, this warns, and changes its settings
     Add(LocationSettings),
     /// Change the settings of a location. If it does not exist, this warns, and adds it
     Set(LocationSettings),
-    /// Remove an empty location, for good
+    /// Remove an empty location, permanently
     Remove {
-        /// Its code
+        /// The code of the location
         #[arg(value_parser = location_code)]
         code: String,
         /// The key of this change.
@@ -36,16 +36,17 @@ pub enum LocationAction {
 
 #[derive(Debug, Args)]
 pub struct LocationSettings {
-    /// Its code, such as berlin. It is never changed or reused
+    /// The code of the location, such as berlin. A code is never changed or reused
     #[arg(value_parser = location_code)]
     pub code: String,
-    /// Its name, for people
+    /// The name that people see
     #[arg(long, value_name = "TEXT", value_parser = identifier)]
     pub name: Option<String>,
-    /// Orders ask the lowest first. main begins with 1, and a new location with 2
+    /// Orders take units from the location with the lowest number first. main starts with 1, and a new location with 2
     #[arg(long, value_parser = value_parser!(u64).range(0..=1_000_000))]
     pub priority: Option<u64>,
-    /// always: to all orders. when-named: to those with --location, as at a till. never: returns to inspect, goods in transit
+    /// Which orders get units from here. always: all. when-named: those that name it with --location, as at a till. never: none,
+    /// as for goods in transit
     #[arg(long, value_name = "always|when-named|never", value_parser = sells)]
     pub sells: Option<Sells>,
     /// The key of this change.
@@ -56,7 +57,7 @@ pub struct LocationSettings {
 /// Where the units of an order or a hold may come from.
 #[derive(Debug, Args)]
 pub struct SourceOptions {
-    /// Take the units from this location. Repeat it for several, in order of preference. By default, all that sell always
+    /// Take the units from this location. Repeat it for several, in order of preference. The default is all with --sells always
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     location: Vec<String>,
     /// Take all lines from one location, or nothing
@@ -79,7 +80,7 @@ pub struct AddStock {
     /// How many units to add. A negative number removes units
     #[arg(allow_negative_numbers = true, value_parser = value_parser!(i64).range(-(MAX_NUMBER as i64)..=MAX_NUMBER as i64))]
     pub delta: i64,
-    /// Where. Without it, units come to main, and go as they would for an order
+    /// The location. By default, units are added to main, and removed from where an order would take them
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Option<String>,
     /// The units will arrive later, and can be sold now. A negative number takes unsold ones back
@@ -88,7 +89,7 @@ pub struct AddStock {
     /// Whether the units are promised ones that have arrived. At a terminal you are asked
     #[arg(long, value_name = "yes|no", conflicts_with = "promised", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
     pub arrived: Option<bool>,
-    /// Take back promised units that are sold or held too. They are owed then
+    /// Also take back promised units that are already sold or held, and record them as owed
     #[arg(long, requires = "promised")]
     pub accept_shortage: bool,
     /// The reason.
@@ -102,13 +103,13 @@ pub struct AddStock {
 /// Arguments of `ship`.
 #[derive(Debug, Args)]
 pub struct Ship {
-    /// Id of the order
+    /// Id of the order, or the key under which it was sent
     #[arg(value_parser = key::parse)]
     pub order: String,
     /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. All that is left to ship if no item is given
     #[arg(value_name = "ITEM[xQUANTITY]", value_parser = returned_word)]
     pub lines: Vec<LineWord>,
-    /// Where they leave from. Units that are committed elsewhere are exchanged for free ones there
+    /// The location that ships the units. Units that are committed elsewhere are exchanged for free ones there
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub location: Option<String>,
     /// Only units that are committed here, as for the packer of one location
@@ -126,7 +127,7 @@ pub struct Ship {
 pub enum ShipmentAction {
     /// List the shipments of an order, with those that were cancelled
     List {
-        /// Id of the order
+        /// Id of the order, or the key under which it was sent
         #[arg(value_parser = key::parse)]
         order: String,
     },
@@ -134,7 +135,7 @@ pub enum ShipmentAction {
     Change {
         #[command(flatten)]
         which: Correction,
-        /// A tracking number or the like. '' is none
+        /// A tracking number or the like. '' removes the reference
         #[arg(long, value_name = "TEXT")]
         reference: String,
     },
@@ -144,7 +145,7 @@ pub enum ShipmentAction {
 
 #[derive(Debug, Args)]
 pub struct Correction {
-    /// Id of the order
+    /// Id of the order, or the key under which it was sent
     #[arg(value_parser = key::parse)]
     pub order: String,
     /// Number of the shipment in the order
@@ -159,7 +160,7 @@ pub struct Correction {
 
 #[derive(Debug, Args)]
 pub struct Reallocate {
-    /// Id of the order
+    /// Id of the order, or the key under which it was sent
     #[arg(value_parser = key::parse)]
     pub order: String,
     /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. All that is left to ship elsewhere if no item is given
@@ -188,10 +189,10 @@ pub struct Transfer {
     /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. One unit if only the item is given
     #[arg(required = true, value_name = "ITEM[xQUANTITY]", value_parser = returned_word)]
     pub lines: Vec<LineWord>,
-    /// Where they are
+    /// The location that has the units
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub from: String,
-    /// Where they go
+    /// The location that receives the units
     #[arg(long, value_name = "CODE", value_parser = location_code)]
     pub to: String,
     /// The reason.

@@ -12,16 +12,13 @@ pub enum WebhookAction {
     /// List the subscriptions, with their state and lag
     List,
     /// Subscribe a URL to events, and print the secret that signs them
-    #[command(after_help = "Examples:\n  \
-                            catalogctl webhook add https://erp.example/hook --type 'order.*'\n  \
-                            catalogctl webhook add https://search.example/hook --type item.changed --after start --batch 100")]
     Add {
-        /// Where events go. The layout must allow its address
+        /// The URL that receives the events. The layout's [webhooks] must allow its address
         url: String,
         /// order.placed, a family such as 'order.*', '*' for the whole journal, or item.changed alone. Repeat it for several
         #[arg(long = "type", value_name = "TYPE", required = true, value_delimiter = ',')]
         types: Vec<String>,
-        /// Where it begins. now by default
+        /// The first events to send: those from now on (the default), all from the start, or those after a cursor
         #[arg(long, value_name = "now|start|CURSOR")]
         after: Option<String>,
         /// The most events in one request. 1 by default
@@ -36,7 +33,7 @@ pub enum WebhookAction {
     },
     /// Show one subscription, with its last failure
     Show {
-        /// Its id
+        /// Id of the subscription, from catalogctl webhook list
         #[arg(value_parser = key::parse)]
         id: String,
     },
@@ -46,42 +43,42 @@ pub enum WebhookAction {
         /// The subscription.
         #[command(flatten)]
         webhook: WebhookWrite,
-        /// Where events go
+        /// The URL that receives the events
         #[arg(long, group = "settings")]
         url: Option<String>,
-        /// Its types, in place of the present ones
+        /// The event types, which replace the current ones
         #[arg(long = "type", value_name = "TYPE", value_delimiter = ',', group = "settings")]
         types: Vec<String>,
         /// The most events in one request
         #[arg(long, value_name = "COUNT", value_parser = batch(), group = "settings")]
         batch: Option<u32>,
-        /// Its headers, in place of the present ones
+        /// The headers, which replace the current ones
         #[arg(long = "header", value_name = "NAME: VALUE", group = "settings")]
         headers: Vec<String>,
-        /// Remove its headers
+        /// Remove all headers
         #[arg(long, group = "settings", conflicts_with = "headers")]
         no_headers: bool,
     },
     /// Stop sending. No event is lost
     Pause(WebhookWrite),
-    /// Continue where it stopped, or retry now
+    /// Continue a paused subscription where it stopped, or retry a failed delivery now
     Resume(WebhookWrite),
     /// Replay events, or skip them
     Seek {
         /// The subscription.
         #[command(flatten)]
         webhook: WebhookWrite,
-        /// now skips all that is not delivered, start replays everything, and a cursor continues behind it
+        /// now skips all that is not delivered, start replays everything, and a cursor continues after that event
         #[arg(value_name = "now|start|CURSOR")]
         after: String,
     },
     /// Send one event of the type webhook.test. Exits with 1 if the receiver does not accept it
     Test {
-        /// Its id
+        /// Id of the subscription, from catalogctl webhook list
         #[arg(value_parser = key::parse)]
         id: String,
     },
-    /// Make a new secret. The old one signs too, for a day
+    /// Make a new secret. For one day, events are signed with both the old and the new secret
     Rotate(WebhookWrite),
     /// Remove a subscription
     Remove(WebhookWrite),
@@ -90,7 +87,7 @@ pub enum WebhookAction {
 /// The subscription to change.
 #[derive(Debug, Args)]
 pub struct WebhookWrite {
-    /// Its id
+    /// Id of the subscription, from catalogctl webhook list
     #[arg(value_parser = key::parse)]
     pub id: String,
     /// The key of this change.

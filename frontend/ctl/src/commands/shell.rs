@@ -2,7 +2,7 @@
 
 use std::{io, path::Path};
 
-use clap::{Command, CommandFactory};
+use clap::Command;
 use clap_complete::Shell;
 use clap_mangen::{
     Man,
@@ -21,7 +21,7 @@ const PREAMBLE: &str = ".ie \\n(.g .ds Aq \\(aq\n.el .ds Aq '\n";
 
 pub fn completions(mut out: Output, shell: Shell) -> Result<(), Failure> {
     let mut text = Vec::new();
-    clap_complete::generate(shell, &mut Cli::command(), NAME, &mut text);
+    clap_complete::generate(shell, &mut Cli::with_help(), NAME, &mut text);
     out.bytes(&text)?;
     out.flush()
 }
@@ -48,7 +48,8 @@ pub fn manual(mut out: Output, command: Option<&str>, folder: Option<&Path>) -> 
 
 /// All pages with their names.
 fn pages() -> Vec<(String, Vec<u8>)> {
-    let mut whole = Cli::command();
+    // The long closing text has the exit statuses, which get a section of their own.
+    let mut whole = Cli::with_help().after_long_help(None::<&str>);
     whole.build();
     let parts = whole.get_subcommands().filter(|part| part.get_name() != "help").map(|part| {
         let name = format!("{NAME}-{}", part.get_name());
@@ -66,7 +67,7 @@ fn pages() -> Vec<(String, Vec<u8>)> {
 
 fn page(command: Command) -> io::Result<Vec<u8>> {
     let has_parts = command.has_subcommands();
-    let has_more = command.get_after_help().is_some() && !has_parts;
+    let has_more = command.get_after_help().is_some();
     let man = Man::new(command);
     let mut text = Vec::new();
     man.render_title(&mut text)?;
@@ -112,7 +113,7 @@ mod tests {
 
     #[test]
     fn the_command_line_is_consistent() {
-        Cli::command().debug_assert();
+        Cli::with_help().debug_assert();
     }
 
     #[test]
@@ -120,7 +121,7 @@ mod tests {
         let pages = pages();
         let names: Vec<&str> = pages.iter().map(|(name, _)| name.as_str()).collect();
         let mut expected = vec!["catalogctl".to_owned()];
-        expected.extend(Cli::command().get_subcommands().map(|part| format!("catalogctl-{}", part.get_name())));
+        expected.extend(Cli::with_help().get_subcommands().map(|part| format!("catalogctl-{}", part.get_name())));
         assert_eq!(names, expected);
         for (name, text) in &pages {
             let text = String::from_utf8_lossy(text);

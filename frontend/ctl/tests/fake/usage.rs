@@ -122,3 +122,22 @@ fn the_repeated_command_line_names_the_same_store() {
     assert!(output.status.success(), "{line}: {output:?}");
     assert_eq!(store.state().item(1).quantity, 105);
 }
+
+#[test]
+fn help_groups_the_commands_and_leads_to_the_restore() {
+    for flag in ["-h", "--help"] {
+        let help = ctl_alone(&[flag]).expect(0).out;
+        for words in ["\nManage stock:\n  add-stock ", "\nGlobal options:\n", "apply --restore", "recovery.md"] {
+            assert!(help.contains(words), "{words} is not in\n{help}");
+        }
+    }
+}
+
+#[test]
+fn the_help_of_a_subcommand_has_its_own_options_then_the_global_ones_then_its_examples() {
+    let help = ctl_alone(&["token", "add", "--help"]).expect(0).out;
+    let places = ["--rate", "Global options:", "--config", "Examples:", "\n  catalogctl token add till-3"]
+        .map(|words| help.find(words).unwrap_or_else(|| panic!("{words} is not in\n{help}")));
+    assert!(places.is_sorted() && !help.contains("token remove"), "{help}");
+    assert!(ctl_alone(&["man", "token"]).expect(0).out.contains("catalogctl token remove"));
+}
