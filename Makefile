@@ -94,9 +94,14 @@ examples := $(if $(filter no,$(EXAMPLES)),--no-examples)
 .DEFAULT_GOAL := help
 .PHONY: help up demo drop test test-full test-rules test-upgrade status kill stop restart upgrade backup restore pause resume logs down clean check fix bench cost growth questions bench-peers microbench faults faults-mutants overload simulate simulation tools build harness browser page images compose-up compose-demo compose-down dist replace add remove
 
-help: ## shows this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "make %-15s %s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
+# A line that begins with `##@` names the group of the targets below it. Lines with the same name form one group.
+help:
+	@awk -F ':.*## ' '/^##@ / { group = substr($$0, 5); if (!(group in text)) order[++count] = group; text[group] = text[group] "" } \
+		/^[a-z-]+:.*## / { text[group] = text[group] sprintf("  make %-15s %s\n", $$1, $$2) } \
+		END { for (at = 1; at <= count; at++) printf "%s:\n%s\n", order[at], text[order[at]] }' $(firstword $(MAKEFILE_LIST))
+	@echo 'Options are in brackets, as in: make kill NODE=leader. The manual begins at docs/index.md.'
 
+##@ Run a cluster on this machine
 up: ## builds, starts the cluster, waits until it serves [LAYOUT=4 SECURE=yes EXAMPLES=no ROCKSDB=source]
 	@if [ -x $(INSTALLED) ] && [ -z '$(secure)$(examples)' ]; then \
 		$(INSTALLED) $(layout) up --check && exit 0; \
@@ -104,6 +109,7 @@ up: ## builds, starts the cluster, waits until it serves [LAYOUT=4 SECURE=yes EX
 	fi; \
 	$(MAKE) --no-print-directory build && $(BUILT)/cluster-config $(layout) up --from $(BUILT) $(secure) $(examples)
 
+##@ Try failures
 demo: build ## demonstrates a crash and recovery, with timings [VICTIM=catalog-2|leader]
 	@$(BUILT)/cluster-config $(layout) demo --from $(BUILT) $(if $(VICTIM),--victim '$(VICTIM)')
 
@@ -119,9 +125,11 @@ define needs_node
 	@if [ -z '$(NODE)' ]; then echo 'name a node: make $@ NODE=catalog-2 (or order-1, frontend-1, leader, all)' >&2; exit 1; fi
 endef
 
+##@ Run a cluster on this machine
 status: ## shows all nodes: up or down, role, term, applied, lag
 	$(installed) status
 
+##@ Try failures
 kill: ## kills a node (SIGKILL); it stays down until make restart [NODE=catalog-2, leader, all]
 	$(needs_node)
 	$(installed) kill '$(NODE)'
@@ -130,6 +138,7 @@ stop: ## stops a node (SIGTERM), after a leader has handed over; it stays down u
 	$(needs_node)
 	$(installed) stop '$(NODE)'
 
+##@ Run a cluster on this machine
 restart: ## starts a node on its own data, waits until it has caught up [NODE=...]
 	$(needs_node)
 	$(installed) restart '$(NODE)'
@@ -137,14 +146,16 @@ restart: ## starts a node on its own data, waits until it has caught up [NODE=..
 upgrade: build ## installs this clone's version and restarts the nodes one by one, without downtime
 	@$(BUILT)/cluster-config $(layout) restart all --from $(BUILT)
 
+##@ Back up and restore
 backup: ## backs up everything, without downtime [TO=backups]
 	@if [ ! -x run/bin/catalogctl ]; then echo 'no cluster here: run make up first' >&2; exit 1; fi
 	@run/bin/catalogctl $(layout) backup '$(TO)/'
 
-restore: build ## stages a backup for the next make up; run make down and make clean first [BACKUP=FILE]
+restore: build ## prepares a backup, which the next make up restores; first run make down, and move run/catalog-* aside [BACKUP=FILE]
 	@if [ -z '$(BACKUP)' ]; then echo 'name a backup: make restore BACKUP=backups/...' >&2; exit 1; fi
 	@$(BUILT)/cluster-config $(layout) restore --from $(BUILT) '$(BACKUP)'
 
+##@ Try failures
 pause: ## freezes a node (SIGSTOP) [NODE=...]
 	$(needs_node)
 	$(installed) pause '$(NODE)'
@@ -155,6 +166,7 @@ resume: ## resumes a frozen node (SIGCONT) [NODE=...]
 
 at := $(if $(CLIENT),--client '$(CLIENT)') $(if $(PEER),--peer '$(PEER)')
 
+##@ Change the replicas
 replace: ## replaces a replica whose disk is lost; run it again to resume [NODE=catalog-2]
 	$(needs_node)
 	$(installed) replace '$(NODE)' $(at)
@@ -166,6 +178,7 @@ remove: ## removes a replica permanently, but keeps its data; a leader hands ove
 	$(needs_node)
 	$(installed) remove '$(NODE)'
 
+##@ Run a cluster on this machine
 logs: ## follows a node's log [NODE=...]
 	$(needs_node)
 	$(installed) logs '$(NODE)'
@@ -176,7 +189,7 @@ program = $(firstword $(wildcard $(INSTALLED) $(BUILT)/cluster-config))
 down: ## stops everything, keeps data
 	@if [ ! -x $(INSTALLED) ]; then echo 'nothing is running'; else $(INSTALLED) $(layout) down; fi
 
-clean: ## removes the data and logs of a cluster that is down, and keeps all other files
+clean: ## deletes the data and logs of a cluster that is down; backups stay
 	@if [ -z '$(program)' ]; then echo 'nothing to clean'; else $(program) clean; fi
 
 tools:
@@ -191,6 +204,7 @@ harness: tools
 
 tests = AXE_JS='$(AXE_JS)' ONLY='$(ONLY)' .ci/check/tests '$(CURDIR)/$(BUILT)'
 
+##@ Test and check
 test: tools ## runs the quick tests of the whole product, and ends with a summary [ONLY=part_of_a_name]
 	@$(tests) quick
 
@@ -241,6 +255,7 @@ fix: tools ## formats the code, and applies Clippy's suggestions
 # The servers run in containers, so these targets build only cluster-config on the host.
 compose = $(CARGO) run --quiet --locked -p local-cluster -- compose --tag '$(TAG)' $(if $(PUBLISH),--publish '$(PUBLISH)')
 
+##@ Containers and packages
 images: ## builds the three container images [TAG=local BUILDER=rust:1-bookworm]
 	@.ci/setup/engine
 	@.ci/build/images '$(TAG)'
@@ -270,6 +285,7 @@ define measure
 		$(if $(DOCS),--docs docs/benchmarks.md)
 endef
 
+##@ Measure
 bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=1.2.0|FOLDER DOCS=yes RESUME=yes]
 	$(call measure,peers)
 
@@ -288,6 +304,7 @@ questions: tools ## measures the gain and cost of caching, and the effect of a c
 microbench: tools ## runs microbenchmarks: apply, codecs, log store, cache [PROFILE=dev ONLY=apply]
 	@$(CARGO) bench --locked --profile '$(or $(PROFILE),dist)' -p microbench -- '$(ONLY)'
 
+##@ Test under faults and load
 faults: harness ## injects random faults under load, and checks the history [MINUTES=10 SEED=... EPISODES=... SECONDS=25 SECURE=yes SICK=yes THREADS=4 ROUND_TRIP=20]
 	@command -v minio >/dev/null || .ci/setup/conda minio >/dev/null || echo 'the episodes with S3 are skipped' >&2
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' $(BUILT)/faults --archive --minutes '$(or $(MINUTES),10)' --seconds '$(or $(SECONDS),25)' \
