@@ -70,13 +70,15 @@ fn layout_4_lists_all_settings_with_their_defaults() {
     let listed: String = text
         .lines()
         .filter_map(|line| line.strip_prefix("# "))
-        .filter(|line| (line.contains(" = ") || line.starts_with('[')) && !line.starts_with("items"))
+        .filter(|line| line.contains(" = ") || line.starts_with('['))
+        // These two have no default that can be written down.
+        .filter(|line| !line.starts_with("items") && !line.starts_with("currency"))
         .map(|line| format!("{line}\n"))
         .collect();
     // The `[raft]` table ends the top level, so the nodes come after it.
     let explicit = parse(&format!("{listed}{GOOD}")).expect("a good layout");
     assert_eq!(explicit, parse(GOOD).expect("a good layout"));
-    assert_eq!(listed.lines().count(), 24, "{listed}");
+    assert_eq!(listed.lines().count(), 26, "{listed}");
 }
 
 #[test]

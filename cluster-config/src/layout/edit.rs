@@ -235,7 +235,8 @@ mod tests {
         let peer = expected[at..].iter().position(|line| line.starts_with("peer")).expect("its line") + at;
         expected.insert(peer + 1, "replaces = 2".into());
         let retired = ["# Ids of removed replicas. They are never used again.", "retired = [2]", ""];
-        expected.splice(2..2, retired.map(str::to_owned));
+        let tables = expected.iter().position(|line| line == "[[catalog]]").expect("its line");
+        expected.splice(tables..tables, retired.map(str::to_owned));
         assert_eq!(after.lines().collect::<Vec<_>>(), expected);
         assert_eq!(layout(&after).catalogs.iter().map(|node| node.id).collect::<Vec<_>>(), [1, 3, 4]);
         assert_eq!(layout(&after).catalogs[2], successor);
