@@ -5,7 +5,7 @@ use std::{
     fmt::Display,
     fs, io,
     path::{Path, PathBuf},
-    sync::{Arc, OnceLock},
+    sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError},
 };
 
 use rocksdb::{
@@ -53,6 +53,8 @@ struct Inner {
     incarnation: u128,
     space: Arc<Space>,
     syncs: Syncs,
+    /// Whether the last write found the disk full, so that the WAL file must not be synced. Each write holds the lock.
+    is_write_refused: Mutex<bool>,
     anchor: OnceLock<Anchor>,
     metrics: Arc<Metrics>,
     /// The last field, so that it is released after the database is closed.
@@ -74,8 +76,18 @@ impl Db {
             sync_dir(&folder).map_err(OpenError::io(&folder))?;
         }
         let (space, metrics) = (Space::new(dir), Arc::default());
-        let (syncs, anchor) = Default::default();
-        let inner = Inner { db, dir: dir.to_owned(), incarnation, space, syncs, anchor, metrics, _lock: lock };
+        let (syncs, is_write_refused, anchor) = Default::default();
+        let inner = Inner {
+            db,
+            dir: dir.to_owned(),
+            incarnation,
+            space,
+            syncs,
+            is_write_refused,
+            anchor,
+            metrics,
+            _lock: lock,
+        };
         let inner = Arc::new(inner);
         old_wal::keep_empty(&inner, &path).map_err(OpenError::io(&path))?;
         Ok(Self { inner })
@@ -171,7 +183,11 @@ impl Db {
         loop {
             // RocksDB consumes the batch, so it is copied when it may have to be repeated.
             let again = space.is_tight().then(|| WriteBatch::from_data(batch.data()));
-            match (self.inner.db.write(batch), again) {
+            let mut is_refused = self.lock_writes();
+            let written = self.inner.db.write(batch);
+            *is_refused = written.is_err();
+            drop(is_refused);
+            match (written, again) {
                 (Ok(()), _) => return,
                 (Err(error), Some(again)) if error.as_ref().contains(NO_SPACE) => {
                     tracing::warn!("retrying a write: {error}");
@@ -194,10 +210,20 @@ impl Db {
     /// After a write that found the disk full this waits, as that write does. RocksDB then writes all its buffers to tables, so nothing
     /// depends on the damaged WAL file. A sync of that file would stop RocksDB for good.
     pub fn sync(&self) {
-        if self.inner.space.is_tight() {
-            self.wait_for_new_wal();
-        }
-        let _running = self.syncs().begin();
+        let space = &self.inner.space;
+        let (_running, _no_writes) = loop {
+            if space.is_tight() {
+                self.wait_for_new_wal();
+            }
+            let running = self.syncs().begin();
+            // A write that fails between that check and the sync would make the sync fail too. With space, writes do not wait for it.
+            let no_writes = space.may_be_full().then(|| self.lock_writes());
+            if no_writes.as_deref() != Some(&true) {
+                break (running, no_writes);
+            }
+            drop((no_writes, running));
+            space.pause();
+        };
         if let Err(error) = self.inner.db.flush_wal(true) {
             failed("a sync of the write-ahead log failed", &error);
         }
@@ -205,6 +231,10 @@ impl Db {
             let what = format!("the data folder {} was deleted, moved or replaced", self.dir().display());
             fatal(&what, &"put it back if it was only moved, or else replace this replica by one with a new id");
         }
+    }
+
+    fn lock_writes(&self) -> MutexGuard<'_, bool> {
+        self.inner.is_write_refused.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Waits while the current WAL file cannot be written.

@@ -100,6 +100,41 @@ fn said(output: &Output) -> String {
     String::from_utf8_lossy(&[&output.stdout[..], &output.stderr[..]].concat()).into_owned()
 }
 
+/// Waits until RocksDB has stopped because of a WAL file.
+fn wait_for_wal_error(db: &Db) {
+    let is_about_wal = |error: rocksdb::Error| error.as_ref().contains(".log: ");
+    while !db.raw().wait_for_compact(&WaitForCompactOptions::default()).is_err_and(is_about_wal) {
+        thread::yield_now();
+    }
+}
+
+#[test]
+fn a_sync_waits_for_a_write_that_fails_after_the_sync_was_called() {
+    if let Some(dir) = child() {
+        let db = Db::open(&dir).unwrap();
+        put(&db, b"0");
+        thread::scope(|scope| {
+            // This stops the sync behind its first check.
+            let hang = db.syncs().hang();
+            let sync = scope.spawn(|| db.sync());
+            thread::sleep(MOMENT);
+            fill(&dir, Errno::NOSPC);
+            let write = scope.spawn(|| put(&db, b"1"));
+            wait_for_wal_error(&db);
+            drop(hang);
+            thread::sleep(MOMENT);
+            let have_waited = !sync.is_finished() && !write.is_finished();
+            fs::remove_file(dir.join(FULL)).unwrap();
+            assert!(have_waited);
+        });
+        println!("{WENT_ON}");
+        return;
+    }
+    let dir = TempDir::new().unwrap();
+    let said = said(&run_again(dir.path()));
+    assert!(said.contains(WENT_ON), "{said}");
+}
+
 /// RocksDB refuses to sync a WAL file after a failed write to it ("Writer has previous error"), even if that was the first write to
 /// the file.
 #[test]
@@ -109,12 +144,12 @@ fn a_sync_on_a_full_disk_waits_as_a_write_does() {
         if !has(&db, b"0") {
             put(&db, b"0");
         }
+        // Otherwise a compaction could find the disk full before the write does.
+        db.raw().wait_for_compact(&WaitForCompactOptions::default()).unwrap();
         fill(&dir, Errno::NOSPC);
         thread::scope(|scope| {
             let write = scope.spawn(|| put(&db, b"1"));
-            while db.raw().wait_for_compact(&WaitForCompactOptions::default()).is_ok() {
-                thread::yield_now();
-            }
+            wait_for_wal_error(&db);
             let sync = scope.spawn(|| db.sync());
             thread::sleep(MOMENT);
             assert!(!sync.is_finished() && !write.is_finished());

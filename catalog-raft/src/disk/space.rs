@@ -135,6 +135,11 @@ impl Space {
         self.tight.load(Relaxed)
     }
 
+    /// Whether the next write may find the disk full: space is low, or was never measured.
+    pub(super) fn may_be_full(&self) -> bool {
+        self.is_low() || self.free() == u64::MAX
+    }
+
     /// Waits while the disk is almost full. Votes and heartbeats do not wait for a caller of this, unless the reserve is used up too.
     pub(super) fn wait_for_some(&self) {
         if self.free() > PLENTY {
