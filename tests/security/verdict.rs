@@ -51,7 +51,7 @@ async fn followers_that_cannot_reach_each_other_and_settings_that_are_not_in_use
     edit_layout(&mut cluster, |text| text + "\n[webhooks]\nallow = [\"public\"]\n");
     cluster.kill("catalog-2").await;
     cluster.restart("catalog-2").await;
-    says(&cluster, VERDICT, "other settings than the layout's are in use at catalog-1, catalog-3:").await;
+    says(&cluster, VERDICT, "other settings than the layout's are in use at catalog-1, catalog-3, frontend-1:").await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -63,7 +63,9 @@ impl Layout {
             format!("{:?}", (&of_servers, own, rules))
         } else if let Some(own) = edge(frontends) {
             let orders = Vec::from_iter(orders.iter().map(|it| (it.id, &it.address)));
-            format!("{own} {:?}", (freshness, cache, cache_entries, image_origins, orders, frontends.len() > 1))
+            // A front end refuses to add a webhook whose target is not allowed.
+            let settings = (freshness, cache, cache_entries, image_origins, webhooks, orders, frontends.len() > 1);
+            format!("{own} {settings:?}")
         } else {
             edge(orders).unwrap_or_else(|| format!("{:?}", (of_all, archive)))
         }
@@ -87,7 +89,7 @@ mod tests {
         };
         assert_eq!(changed(format!("# a comment\ncache = true\nretired = [9]\n{text}")), "");
         assert_eq!(changed(text.replace("50002", "50009")), "");
-        assert_eq!(changed(format!("{text}[webhooks]\nallow = ['public']")), "catalog-1");
+        assert_eq!(changed(format!("{text}[webhooks]\nallow = ['public']")), "catalog-1 frontend-1");
         assert_eq!(changed(text.replace("50003", "50009")), "frontend-1");
         assert_eq!(changed(text.replace("[[frontend]]", "[[frontend]]\ncertificate = 'a'\nkey = 'b'")), "frontend-1");
         assert_eq!(changed(text.replace("s3://a", "s3://b")), "archiver");
