@@ -148,7 +148,17 @@ impl Apply {
         if marker.exists() && (changed.is_ok() || fleet.has_data()) {
             fs::remove_file(marker)?;
         }
-        changed.map_err(|error| anyhow!("{error:#}\napply has stopped: correct the cause, and run it again"))?;
+        let advice = match (&self.restore.restore, &self.put_back) {
+            (Some(_), _) if fleet.has_data() => format!(
+                "correct the cause, and run it again. The machines that were installed have their old data in {aside}, and the next \
+                 run gives the others another folder. To undo the restore later, first give all these folders one name"
+            ),
+            (_, Some(_)) => {
+                "the data is back: correct the cause, and run cluster-config apply without --put-back".to_owned()
+            }
+            _ => "correct the cause, and run it again".to_owned(),
+        };
+        changed.map_err(|error| anyhow!("{error:#}\napply has stopped: {advice}"))?;
         retire(fleet)?;
         self.confirm(fleet)?;
         revoked.map(drop)
