@@ -3,7 +3,7 @@
 use std::{fs, path::Path};
 
 use cluster_config::Layout;
-use tests::{Options, TestCluster, cluster::binaries, shop::Shop};
+use tests::{Client, Options, Request, TestCluster, cluster::binaries, shop::Shop};
 use tokio::process::Command;
 
 use super::later_replica::{self, Encodes};
@@ -70,6 +70,32 @@ async fn assert_it_sells_in_a_warehouse(programs: &Path) {
     assert_eq!((&stock["committed"], &stock["locations"][0]["available"]), (&16.into(), &2.into()), "{stock}");
 }
 
+/// Item 1 has owed units for a channel's order. Then half of its free units are only promised.
+async fn assert_it_sells_beside_absent_units(programs: &Path) {
+    let cluster = TestCluster::start("client-1-0-absent", Options::new()).await;
+    let shop = Shop::new(&cluster);
+    cluster.ctl(&["shop", "--shipments", "yes"]).await;
+    let report = Request::new(reqwest::Method::PUT, cluster.front() + "/v1/channels/etsy/orders/1")
+        .header("content-type", "application/json")
+        .body(r#"{"version": 1, "lines": [{"item_number": 1, "quantity": 102}]}"#.to_owned());
+    Client::new().send(report).await.expect(200);
+    assert_eq!(shop.lookup(1).await["quantity"], 0);
+    assert_ne!(shop.buy(1).await.status, 200);
+
+    cluster.ctl(&["add-stock", "1", "52"]).await;
+    cluster.ctl(&["add-stock", "1", "50", "--promised"]).await;
+    let printed = run(&programs.join(PROGRAM), &cluster.cluster.layout).await.expect("it works");
+    let (orders, journal) = printed.split_once("journal: ").expect("it reads the journal");
+    assert!(PRINTED.starts_with(orders), "{printed}");
+    let changes = journal.split([' ', ',', '\n']).filter_map(|word| word.parse::<i64>().ok());
+    assert_eq!(shop.lookup(1).await["quantity"], changes.sum::<i64>(), "{journal}");
+}
+
+#[tokio::test]
+async fn a_program_of_1_0_0_and_the_compatible_routes_work_beside_absent_units() {
+    assert_it_sells_beside_absent_units(&binaries().expect("make test builds it")).await;
+}
+
 #[tokio::test]
 async fn a_program_of_1_0_0_and_the_compatible_routes_work_in_a_warehouse() {
     assert_it_sells_in_a_warehouse(&binaries().expect("make test builds it")).await;
@@ -129,5 +155,6 @@ mod real_programs {
         let Some(programs) = released_binaries() else { return };
         super::assert_it_sells(&programs).await;
         super::assert_it_sells_in_a_warehouse(&programs).await;
+        super::assert_it_sells_beside_absent_units(&programs).await;
     }
 }

@@ -42,7 +42,16 @@ async fn facts_wait_for_the_end_of_an_upgrade_from_1_2_0() {
         assert_eq!((&now["available"], &now["on_shelf"]), (&json!(1), &json!(3)), "{node}");
         assert!(now.get("sellable").is_none_or(|units| *units == 1), "{node}: {now}");
     }
+    // A delivery from a file needs no new level.
+    let note = cluster.cluster.run_dir.join("note.csv");
+    std::fs::write(&note, "item_number,qty\n2,5\n").expect("a file");
+    let before = read("frontend-1", "/v1/items/2/stock").await["available"].as_u64().expect("a number");
+    let import = ["import", note.to_str().expect("a path that is text"), "--stock", "add"];
+    cluster.ctl(&import).await;
     finish(&cluster).await;
+    let (is_added_again, said) = cluster.runs("catalogctl", &import).await;
+    assert!(!is_added_again && said.contains("was added already"), "{said}");
+    assert_eq!(read("frontend-1", "/v1/items/2/stock").await["available"], before + 5);
     for (at, (route, body)) in facts.iter().enumerate() {
         let answer = write("frontend-1", &format!("fact-{at}"), route, body).await;
         assert!(answer.status < 300, "{route}: {answer:?}");
