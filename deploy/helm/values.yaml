@@ -33,7 +33,7 @@ catalog:
   topologyKey: kubernetes.io/hostname
   # How long a replica runs before it can be ready. A rolling update waits for that, so the other servers learn its new address.
   minReadySeconds: 30
-  # For the memory, see docs/limits.md.
+  # For the memory, see docs/operations/sizing.md.
   resources: {requests: {cpu: 250m, memory: 512Mi}}
   nodeSelector: {}
   tolerations: []

@@ -27,7 +27,7 @@ pub use self::{
 /// Between two samples.
 const SAMPLE_EVERY: Duration = Duration::from_secs(1);
 /// Between two looks.
-const LOOK_EVERY: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Samples kept: the last five minutes.
 const MAX_SAMPLES: usize = 300;
 const MAX_EVENTS: usize = 200;
@@ -103,7 +103,7 @@ impl Default for Observer {
 pub async fn run(observer: Arc<Observer>, observe: impl Fn() -> Option<(Look, Totals)>) {
     let mut timeline = Timeline::default();
     let mut last: Option<Totals> = None;
-    let mut ticks = interval(LOOK_EVERY);
+    let mut ticks = interval(POLL_INTERVAL);
     ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
     loop {
         ticks.tick().await;

@@ -30,7 +30,7 @@ const COMPACTED_PAUSE: u32 = 7;
 /// The least time between two moves away from a lagging replica. It may be the only one that can resume from the position.
 const STAY: Duration = Duration::from_secs(2);
 /// How often to look for a nearer replica.
-const LOOK_EVERY: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The same after a move or a broken stream. The nearest replica may respond to checks, and yet be unable to serve a stream.
 const LOOK_AGAIN_AFTER: Duration = Duration::from_secs(10);
 
@@ -61,7 +61,7 @@ pub enum Update {
     Disconnected {
         /// The replica of the stream, or of the failed attempt.
         replica: NodeId,
-        /// The reason.
+        /// Why the stream broke.
         reason: String,
     },
 }
@@ -201,7 +201,7 @@ impl Watch {
         if now < self.look_at {
             return None;
         }
-        self.look_at = now + LOOK_EVERY;
+        self.look_at = now + POLL_INTERVAL;
         let own = Some(self.catalog.distance(replica)).filter(|own| matches!(own, Distance::Measured(_)))?;
         let current = self.catalog.replicas().enumerate().filter(|(_, other)| self.catalog.is_current(other.id));
         let distances = current.map(|(index, other)| (index, self.catalog.distance(other.id)));

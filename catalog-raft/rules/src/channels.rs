@@ -6,7 +6,7 @@
 //! # Invariants
 //!
 //! - The units that an order has out of stock depend only on its newest version and on the store's own shipments.
-//! - A report is refused only if it is malformed or contradicts itself.
+//! - A report is never refused for lack of stock, for a limit or for a waiting list.
 
 mod lines;
 mod stock;

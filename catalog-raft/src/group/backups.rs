@@ -28,7 +28,7 @@ use super::{
 use crate::state::SnapshotFile;
 
 /// How often the replica says that it is still writing.
-const SAY_EVERY: Duration = Duration::from_secs(1);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 /// How long the leader may take to confirm what was acknowledged, and this replica to apply it.
 const CONFIRMED_WITHIN: Duration = Duration::from_secs(10);
 /// How long a chunk takes at least, so that buys hardly notice a backup: 32 MB/s, and half of that during a busy sale.
@@ -71,7 +71,7 @@ impl Backups {
         };
         let (revision, file) = {
             let mut made = std::pin::pin!(self.make());
-            let mut still_writes = interval(SAY_EVERY);
+            let mut still_writes = interval(PROGRESS_INTERVAL);
             loop {
                 tokio::select! {
                     made = &mut made => match made {

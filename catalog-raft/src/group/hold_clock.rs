@@ -11,7 +11,7 @@ use super::proposals::Proposals;
 use crate::state::{Raft, State};
 
 /// How often the leader looks whether a hold is due.
-const LOOK_EVERY: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// With live holds, entries come at least that often. The store's time goes on by 2 seconds at most from one to the next.
 const ENTRY_EVERY: Duration = Duration::from_secs(1);
 /// With ended holds alone, entries come at least that often. It bounds the idle time that is lost with a leader.
@@ -24,7 +24,7 @@ pub async fn run(raft: Raft, state: &State, proposals: Proposals) {
     let (mut applied, mut applied_at) = (0, Instant::now());
     loop {
         let before = Instant::now();
-        next_tick(LOOK_EVERY).await;
+        next_tick(POLL_INTERVAL).await;
         let (revision, next_end) = state.next_end();
         if revision != applied {
             (applied, applied_at) = (revision, Instant::now());

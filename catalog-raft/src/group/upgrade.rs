@@ -20,7 +20,7 @@ use crate::{
 };
 
 /// How often the leader looks whether the level can rise.
-const LOOK_EVERY: Duration = Duration::from_millis(250);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long all members must have run the new program before the level rises by itself.
 const TRIAL_MS: u64 = 24 * 60 * 60 * 1000;
 
@@ -43,7 +43,7 @@ impl Upgrades {
     /// Raises the level when it is time. Returns never.
     pub async fn run(&self) {
         loop {
-            next_tick(LOOK_EVERY).await;
+            next_tick(POLL_INTERVAL).await;
             if self.raft.is_leader()
                 && let Rise::In { level, ms: 0 } = self.look().rise
                 && let Err(refusal) = self.raise(level).await

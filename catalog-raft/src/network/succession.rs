@@ -34,7 +34,7 @@ use crate::{
 
 /// How long a nearby voter may take to respond, in intervals between pulses.
 const RESPONSE_INTERVALS: u32 = 4;
-/// After so many polls with a majority, the logs are not going to rest: a follower of 1.2.0 takes entries all the while.
+/// After so many polls with a majority, a successor is nominated although the logs still grow: a follower of 1.2.0 keeps taking entries.
 const MAX_UNSETTLED: u32 = 10;
 
 /// A voter and the end of its log.

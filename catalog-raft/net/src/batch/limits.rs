@@ -9,7 +9,7 @@ pub struct Limits {
     pub queued: usize,
     /// The maximum weight of a batch; 0 counts as 1. A heavier item is sent alone.
     pub batch: usize,
-    /// The maximum number of batches in flight; 0 counts as 1.
+    /// The maximum number of batches in flight; 0 counts as 1. A pipelined batcher takes it as a weight, in full batches.
     pub in_flight: usize,
     /// Whether a batch waits briefly for clients that have just received their results, so that they join it.
     pub gather: bool,
@@ -17,5 +17,5 @@ pub struct Limits {
     pub few: usize,
 }
 
-/// No batcher uses this interval between small batches; see [`Limits::few`].
+/// Has no effect. It stays because it is part of the released interface.
 pub const APART: Duration = Duration::from_millis(12);

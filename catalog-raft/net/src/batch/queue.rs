@@ -145,7 +145,7 @@ impl<T, R, E> Queue<T, R, E> {
     }
 }
 
-/// An item in the state. Dropping this withdraws the item.
+/// An item in the queue. Dropping this withdraws the item.
 pub(super) struct Ticket<'a, T, R, E> {
     queue: &'a Queue<T, R, E>,
     number: u64,

@@ -43,7 +43,7 @@ const ANSWERS_WITHIN_MS: u64 = 2_000;
 const CAUGHT_UP: u64 = 1_000;
 /// Pause between two checks, and between two progress lines.
 const POLL: Duration = Duration::from_millis(100);
-const SAY_EVERY: Duration = Duration::from_secs(1);
+const LOG_INTERVAL: Duration = Duration::from_secs(1);
 
 /// A membership change in progress. A lock keeps other programs from changing the group of this run folder.
 pub(super) struct MembershipChange {
@@ -261,7 +261,7 @@ impl MembershipChange {
                 STALLED.as_secs(),
                 log_end(&self.cluster.run_dir, &node.name)
             );
-            if said.elapsed() >= SAY_EVERY {
+            if said.elapsed() >= LOG_INTERVAL {
                 said = Instant::now();
                 say!("    catching up: entry {matched} of {last}");
             }

@@ -22,7 +22,7 @@ use crate::{
 pub const TIMEOUT: Duration = Duration::from_secs(60);
 const POLL: Duration = Duration::from_millis(25);
 /// Pause before each progress line.
-const SAY_EVERY: Duration = Duration::from_secs(3);
+const LOG_INTERVAL: Duration = Duration::from_secs(3);
 /// Log lines shown with a failure.
 const LOG_LINES: usize = 15;
 /// At most this many bytes of a log are read for them.
@@ -41,7 +41,7 @@ impl Progress {
         deadline: &Deadline,
         awaited: impl IntoIterator<Item = (impl Display, impl Display)>,
     ) -> bool {
-        let is_time = deadline.elapsed() >= self.said + SAY_EVERY;
+        let is_time = deadline.elapsed() >= self.said + LOG_INTERVAL;
         if is_time {
             self.said = deadline.elapsed();
             let list: Vec<String> = awaited.into_iter().map(|(node, why)| format!("{node} ({why})")).collect();
