@@ -16,6 +16,7 @@ pub const RESPONSE: u8 = 41;
 
 /// A request to a replica. It grows through the types in it; a new control request needs a new kind of frame.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[expect(clippy::large_enum_variant, reason = "a request lives briefly, and a box would cost each read an allocation")]
 pub enum Request {
     /// Proposes commands, in order. Leader only.
     Submit {
