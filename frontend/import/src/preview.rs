@@ -28,6 +28,7 @@ pub struct StoreFacts {
     pub locations: Vec<Location>,
     pub strict_stock: bool,
     /// Empty unless the file is a delivery.
+    #[serde(default)]
     pub deliveries: PastDeliveries,
 }
 

@@ -47,7 +47,7 @@ async fn a_recovery_forgets_only_the_deliveries_and_reports_that_it_has_lost() {
     archive.start(cluster).unwrap();
     cluster.wait_archived().await.unwrap();
     write(cluster, Method::PATCH, "/v1/shop", "shop", json!({"currency": "EUR", "shipments": true})).await;
-    import(cluster, "items", "", "sku,title,price,stock\nMUG,Mug,9,1\nPOT,Pot,5,2\nBOOK,Book,20,0\n").await;
+    import(cluster, "items", "", "sku,title,price,stock\nMUG,Mug,9,4\nPOT,Pot,5,2\nBOOK,Book,20,0\n").await;
     let promise = async |sku: &str, units: u64| {
         let change = json!({"add_quantity": units, "promised": true});
         write(cluster, Method::PATCH, &format!("/v1/items/sku:{sku}"), &format!("promise-{sku}"), change).await;
@@ -55,17 +55,17 @@ async fn a_recovery_forgets_only_the_deliveries_and_reports_that_it_has_lost() {
 
     // A delivery pays the debt before it serves the list. A promised unit serves the list too.
     let mug = json!([{"sku": "MUG", "quantity": 1}]);
-    post(cluster, "/v1/holds", "bob", json!({"lines": mug, "seconds": 3600})).await;
+    post(cluster, "/v1/holds", "bob", json!({"lines": [{"sku": "MUG", "quantity": 4}], "seconds": 3600})).await;
     for customer in ["cy", "di"] {
         post(cluster, "/v1/holds", customer, json!({"lines": mug, "customer": customer, "wait": true})).await;
     }
     report(cluster, "MUG", 1, 2).await;
-    assert_eq!(stock(cluster, "MUG").await, [0, 2, 0, 1]);
+    assert_eq!(stock(cluster, "MUG").await, [0, 2, 0, 4]);
     deliver(&packer, "delivery=first", "MUG,3").await;
     wait_for_hold(cluster, "cy", "held").await;
     assert_eq!(
         (stock(cluster, "MUG").await, read(cluster, "/v1/holds/di").await["state"].take()),
-        ([0, 0, 0, 4], json!("waiting"))
+        ([0, 0, 0, 7], json!("waiting"))
     );
     promise("MUG", 1).await;
     wait_for_hold(cluster, "di", "held").await;
@@ -91,7 +91,7 @@ async fn a_recovery_forgets_only_the_deliveries_and_reports_that_it_has_lost() {
     let (backup, _) = archive.recover(&["--until", &point.to_string()]).await.unwrap();
     support::restore(cluster, &backup).await;
     assert_eq!(stocks().await, before);
-    let repeated = deliver(&packer, "delivery=first", "MUG,3").await;
+    let repeated = deliver(&packer, "delivery=first&arrived=no", "MUG,3").await;
     assert!(repeated["errors"].to_string().contains("was added already"), "{repeated}");
     let order = go_on().await;
     assert_eq!((&order["erased"], &order["customer"]), (&json!(true), &Value::Null));

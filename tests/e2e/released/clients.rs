@@ -80,7 +80,7 @@ async fn assert_it_sells_beside_absent_units(programs: &Path) {
         .body(r#"{"version": 1, "lines": [{"item_number": 1, "quantity": 102}]}"#.to_owned());
     Client::new().send(report).await.expect(200);
     assert_eq!(shop.lookup(1).await["quantity"], 0);
-    assert_ne!(shop.buy(1).await.status, 200);
+    assert_eq!(shop.buy(1).await.expect(200).json(), "Item is unavailable.");
 
     cluster.ctl(&["add-stock", "1", "52"]).await;
     cluster.ctl(&["add-stock", "1", "50", "--promised"]).await;
