@@ -82,7 +82,11 @@ async fn the_keyboard_alone_receives_stock(admin: &Admin) {
     admin.sees(DIALOG, "Receive stock").await;
     admin.press(ESCAPE).await;
     admin.until(&is_on_button).await;
-    keys(format!("{ENTER}7{TAB}a/b{ENTER}")).await;
+    admin.press(ENTER).await;
+    admin.sees(DIALOG, "Receive stock").await;
+    // At WebDriver's speed, the number and its Tab would be a scan.
+    admin.type_slowly("7").await;
+    keys(format!("{TAB}a/b{ENTER}")).await;
     admin.sees(VIEW, "Received 7 a/b").await;
     admin.sees(VIEW, "On hand 12").await;
     admin.until(&is_on_button).await;

@@ -131,7 +131,9 @@ async fn mistakes_are_corrected() {
 
     admin.patch("/v1/shop", json!({"strict_stock": false})).await;
     admin.visit("import", "Choose a file").await;
-    admin.upload("item_number,Location,Qty\n1,north,9\n", "count include them?").await;
+    admin.upload("item_number,Location,Qty\n1,north,9\n", "a count or a delivery?").await;
+    admin.choose("It is a count: the units replace the stock").await;
+    admin.is_read("count include them?").await;
     admin.choose("Everything on the shelf was counted").await;
     admin.is_read("stock at north 5 → 9").await;
     admin.imports("Import 1 item", "1 changed").await;

@@ -65,6 +65,8 @@ function finish({ lines, input }) {
   update((next) => {
     removeLines(next, lines);
     next.sent = null;
+    // A second press of Save would replace the confirmation by "There is nothing to save".
+    while (next.queue[0]?.kind === "save" && next.queue[0].mode === mode) next.queue.shift();
     if (left > 0) next.queue.unshift({ ...input, id: newKey(), consent: { ...input.consent, saved: [units, items] } });
     else delete next.reasons[mode];
   });
