@@ -13,7 +13,7 @@ pub enum WebhookAction {
     List,
     /// Subscribe a URL to events, and print the secret that signs them
     Add {
-        /// The URL that receives the events. The layout's [webhooks] must allow its address
+        /// The URL that receives the events. The layout must allow its address, in the table webhooks
         url: String,
         /// order.placed, a family such as 'order.*', '*' for the whole journal, or item.changed alone. Repeat it for several
         #[arg(long = "type", value_name = "TYPE", required = true, value_delimiter = ',')]
