@@ -253,7 +253,10 @@ impl Membership {
         };
         let configs: &Vec<BTreeSet<NodeId>> = committed.membership().get_joint_config();
         let leader = self.identity.id;
-        Ok(Group { leader, configs: configs.clone(), requested_ms_ago: 0, is_committed, log_id, members })
+        let has_committed_in_term =
+            metrics.cluster_committed.is_some_and(|id| id.leader_id.term == metrics.current_term);
+        let configs = configs.clone();
+        Ok(Group { leader, configs, requested_ms_ago: 0, has_committed_in_term, is_committed, log_id, members })
     }
 }
 

@@ -8,7 +8,7 @@
 //!
 //! - An id is never used again.
 //! - A new voter has been a learner and has caught up.
-//! - No change begins before the previous one is committed.
+//! - No change begins before the previous one is committed, or before a new leader has committed an entry of its own.
 //! - A leader that is to leave hands over first.
 //! - Of the old voters and of the new ones, a majority responds.
 
@@ -41,6 +41,8 @@ pub(super) struct Group {
     /// Milliseconds since the change was requested. Only a replica heard from since then counts as answering: one heard just
     /// before may be down, and a change that counts on it would cost the quorum.
     pub requested_ms_ago: u64,
+    /// Whether an entry of this leader's term is committed.
+    pub has_committed_in_term: bool,
     /// Whether the newest membership is committed.
     pub is_committed: bool,
     /// Log id of the membership.
@@ -81,6 +83,9 @@ pub(super) fn decide(group: &Group, based_on: u64, change: &MemberChange) -> Res
     // A leader without its majority would keep the change in its log, to be made whenever the majority is back.
     for config in &group.configs {
         check_quorum(group, config)?;
+    }
+    if !group.has_committed_in_term {
+        return Err(Refusal::NotYet("a new leader is still taking over: try again".to_owned()));
     }
     if let [_, .., new] = group.configs.as_slice() {
         // The last leader ended between the two halves of a change.

@@ -22,7 +22,15 @@ fn group(voters: &[NodeId], learners: &[NodeId]) -> Group {
         client: String::new(),
     };
     let configs = vec![voters.iter().copied().collect()];
-    Group { leader: 1, configs, requested_ms_ago: REQUESTED_MS_AGO, is_committed: true, log_id: None, members }
+    Group {
+        leader: 1,
+        configs,
+        requested_ms_ago: REQUESTED_MS_AGO,
+        has_committed_in_term: true,
+        is_committed: true,
+        log_id: None,
+        members,
+    }
 }
 
 fn member(id: NodeId) -> Member {
@@ -129,6 +137,17 @@ fn a_change_waits_for_the_last_one_and_must_be_based_on_the_newest_membership() 
     must_wait(&under_way, voters(&[1, 3, 4]), "under way");
     let late = decide(&group(&[1, 2, 3], &[4]), INDEX - 1, &voters(&[1, 3, 4]));
     assert!(matches!(late, Err(Refusal::Final(why)) if why.contains("changed meanwhile")));
+}
+
+/// The removal of a leader asks its successor at once. Followers answer its heartbeats before they have stored its first entry.
+#[test]
+fn a_change_waits_until_a_new_leader_has_committed_an_entry() {
+    let new = Group { has_committed_in_term: false, ..group(&[1, 2, 3, 4], &[5]) };
+    for change in [voters(&[1, 2, 3]), MemberChange::AddLearner(member(6)), MemberChange::RemoveLearner(5)] {
+        must_wait(&new, change, "still taking over");
+    }
+    let half_done = Group { configs: vec![[1, 2, 3, 4].into(), [1, 2, 3].into()], ..new };
+    must_wait(&half_done, voters(&[1, 2, 3]), "still taking over");
 }
 
 /// While it hands over, a leader takes no writes and sends no heartbeats.
