@@ -31,6 +31,14 @@ refuses() {
     if "${@:2}" >refusal 2>&1; then fail "${*:2} succeeded: $(<refusal)"; fi
     prints "$1" cat refusal
 }
+# Kills the command line $2 once it has printed $1. Its output is in the file `interrupted`.
+interrupt() {
+    : >interrupted
+    setsid bash -c "$2" >interrupted 2>&1 </dev/null &
+    until grep -q "$1" interrupted; do kill -0 $! || fail "$(<interrupted)"; sleep 0.05; done
+    kill -KILL -- -$!
+    cat interrupted
+}
 is_fit() { ctl status --production; }
 is_unfit() { refuses "$1" is_fit; }
 

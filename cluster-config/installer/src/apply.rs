@@ -7,6 +7,7 @@
 //! - Nothing is changed from a folder that has missed a change.
 //! - While the store sells, one machine restarts at a time, and only if the others have the majority without it.
 
+mod aside;
 mod fleet;
 mod plan;
 mod replacement;
@@ -23,11 +24,16 @@ use cluster_config::{Layout, layout::edit};
 use rustix::fs::{FlockOperation, flock};
 use server_kit::{output::note, say};
 
-use self::{fleet::Fleet, plan::Plan, replacement::Replacement};
+use self::{
+    aside::Aside,
+    fleet::{Fleet, Member},
+    plan::Plan,
+    replacement::Replacement,
+};
 use crate::{
     bundle::{self, INSTALLED_BUNDLE, NEW_STORE},
     host,
-    machine::{aside, health, package::Package, plan::Start, recovery::Restore},
+    machine::{health, package::Package, plan::Start, recovery::Restore},
     ssh::{self, Unreachable},
     step::messages::{Request, Step},
 };
@@ -99,7 +105,11 @@ impl Apply {
     }
 
     fn survey(&self, layout: &Layout, path: &Path, package: Option<(Package, &Path)>) -> anyhow::Result<Fleet> {
-        let check = || Step::Check { may_set_aside: self.restore.set_aside, put_back: self.put_back.clone() };
+        let check = || Step::Check {
+            is_dry_run: self.dry_run,
+            may_set_aside: self.restore.set_aside,
+            put_back: self.put_back.clone(),
+        };
         let survey = || Fleet::survey(path, &self.without, package, check);
         let Some(replacement) = &self.replace else { return survey() };
         if replacement.new.is_none() {
@@ -117,7 +127,7 @@ impl Apply {
         if let Some((host, why)) = fleet.members.iter().find_map(|it| Some((it.host(), it.report.stale.as_ref()?))) {
             bail!("{host}: {why}");
         }
-        let (marker, aside) = (path.with_file_name(NEW_STORE), aside::new_name());
+        let (marker, aside) = (path.with_file_name(NEW_STORE), Aside::of(fleet));
         let checked = self.check(fleet, marker.exists()).and_then(|plan| {
             let request = self
                 .restore
@@ -148,17 +158,7 @@ impl Apply {
         if marker.exists() && (changed.is_ok() || fleet.has_data()) {
             fs::remove_file(marker)?;
         }
-        let advice = match (&self.restore.restore, &self.put_back) {
-            (Some(_), _) if fleet.has_data() => format!(
-                "correct the cause, and run it again. The machines that were installed have their old data in {aside}, and the next \
-                 run gives the others another folder. To undo the restore later, first give all these folders one name"
-            ),
-            (_, Some(_)) => {
-                "the data is back: correct the cause, and run cluster-config apply without --put-back".to_owned()
-            }
-            _ => "correct the cause, and run it again".to_owned(),
-        };
-        changed.map_err(|error| anyhow!("{error:#}\napply has stopped: {advice}"))?;
+        changed.map_err(|error| anyhow!("{error:#}\napply has stopped: correct the cause, and run it again"))?;
         retire(fleet)?;
         self.confirm(fleet)?;
         revoked.map(drop)
@@ -182,12 +182,16 @@ impl Apply {
         Plan::of(fleet, wanted, self.restore.set_aside, wanted == Start::Restore || self.put_back.is_some())
     }
 
-    fn print_restore(&self, fleet: &Fleet, aside: &str) {
+    fn print_restore(&self, fleet: &Fleet, aside: &Aside) {
         let Some(source) = self.restore.restore.as_ref().or(self.put_back.as_ref()) else { return };
         let until = self.restore.until.as_ref().map(|until| format!(", up to {until}")).unwrap_or_default();
         say!("the store starts from {source}{until}, without any later order");
-        if fleet.has_data() {
-            say!("today's data is set aside, and this brings it back: cluster-config apply --put-back {aside}");
+        let is_back = |name: &String| !fleet.members.iter().any(|member| member.report.aside.names.contains(name));
+        if fleet.has_data() && !self.put_back.as_ref().is_some_and(is_back) {
+            say!(
+                "today's data is set aside, and this brings it back: cluster-config apply --put-back {}",
+                aside.shared
+            );
         }
     }
 
@@ -213,15 +217,17 @@ impl Apply {
         Ok(has_removed)
     }
 
-    fn change(&self, fleet: &Fleet, plan: &Plan<'_>, aside: &str) -> anyhow::Result<()> {
-        let install = |start, timeout_seconds| Step::Install { start, aside: aside.to_owned(), timeout_seconds };
+    fn change(&self, fleet: &Fleet, plan: &Plan<'_>, aside: &Aside) -> anyhow::Result<()> {
+        let install = |member: &Member, start, timeout_seconds| {
+            member.run(Step::Install { start, aside: aside.target(&member.report), timeout_seconds })
+        };
         for member in plan.rolling.iter().filter(|it| it.report.changes_firewall && plan.sets_members.is_some()) {
             say!("opening the firewall of {}", member.host());
             member.run(Step::OpenFirewall)?;
         }
         for (member, start) in &plan.together {
             say!("installing {}", member.host());
-            member.run(install(*start, None))?;
+            install(member, *start, None)?;
         }
         if let Some(member) = plan.sets_members {
             say!("changing the voters");
@@ -229,12 +235,13 @@ impl Apply {
         }
         for (done, member) in plan.rolling.iter().enumerate() {
             say!("changing {} ({} of {})", member.host(), done + 1, plan.rolling.len());
-            member.run(install(Start::AsItIs, Some(self.timeout)))?;
+            install(member, Start::AsItIs, Some(self.timeout))?;
         }
         fleet
             .members
             .iter()
-            .try_for_each(|member| member.run(Step::Confirm { timeout_seconds: self.timeout, is_archived: false }))
+            .try_for_each(|member| member.run(Step::Confirm { timeout_seconds: self.timeout, is_archived: false }))?;
+        fleet.members.iter().try_for_each(|member| member.run(Step::Finish))
     }
 
     /// The last checks. They undo nothing, because the store sells.

@@ -30,6 +30,7 @@ use crate::{
         health,
         package::Package,
         record::Installed,
+        recovery,
         system::{self, ETC},
         units,
     },
@@ -78,7 +79,10 @@ async fn run(
     }
     let host = machine.host();
     match step {
-        Step::Check { may_set_aside, put_back } => {
+        Step::Check { is_dry_run, may_set_aside, put_back } => {
+            if !is_dry_run {
+                recovery::clear()?;
+            }
             return Ok(json!(check::report(machine, package, may_set_aside, put_back.as_deref()).await?));
         }
         Step::Recover(request) => return Ok(json!(recover::run(machine, *request).await?)),
@@ -97,7 +101,8 @@ async fn run(
         Step::StopSelling | Step::Stop => {}
         Step::PutBack { name, aside } => {
             if machine.replica().map(|replica| aside::waits(&name, &replica.name)).transpose()? == Some(true) {
-                aside::set_aside(&aside)?;
+                aside::set_aside(&aside.folder)?;
+                aside::note_unfinished(&aside)?;
                 aside::move_back(&name)?;
             }
         }
@@ -112,6 +117,7 @@ async fn run(
             };
             health::wait(Duration::from_secs(timeout_seconds), check).await?;
         }
+        Step::Finish => aside::finish()?,
     }
     Ok(Value::Null)
 }

@@ -9,7 +9,7 @@ use std::{
 use anyhow::{Context, ensure};
 use server_kit::say;
 
-use super::fleet::Fleet;
+use super::{aside::Aside, fleet::Fleet};
 use crate::{
     bundle::ARCHIVE_KEY,
     machine::recovery::Restore,
@@ -57,13 +57,12 @@ pub(super) fn stage(fleet: &Fleet, request: Recover) -> anyhow::Result<()> {
     Ok(())
 }
 
-pub(super) fn put_back(fleet: &Fleet, name: &str, aside: &str) -> anyhow::Result<()> {
+pub(super) fn put_back(fleet: &Fleet, name: &str, aside: &Aside) -> anyhow::Result<()> {
     stop(fleet)?;
-    let swap = || Step::PutBack { name: name.to_owned(), aside: aside.to_owned() };
     fleet
         .members
         .iter()
-        .try_for_each(|member| member.run(swap()))
+        .try_for_each(|member| member.run(Step::PutBack { name: name.to_owned(), aside: aside.target(&member.report) }))
         .context("the store is stopped: run this command again")
 }
 

@@ -8,10 +8,43 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
+use serde::{Deserialize, Serialize};
 
 use super::{data, plan::Contents, system::DATA};
 
 const PREFIX: &str = "before.";
+/// The file in the data folder that has [`Target::shared`] until all machines serve.
+const UNFINISHED: &str = ".unfinished-restore";
+
+/// Where a restore moves the data of one machine.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Target {
+    pub folder: String,
+    /// The folder that has the old store on all machines. It differs from `folder` where an interrupted run has filled it already.
+    pub shared: String,
+}
+
+/// What a machine has set aside.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub struct Folders {
+    /// Only those that are not empty.
+    pub names: Vec<String>,
+    /// The shared folder of a restore that has changed this machine and was not completed.
+    pub unfinished: Option<String>,
+}
+
+impl Folders {
+    pub fn read() -> Self {
+        let is_filled =
+            |name: &String| fs::read_dir(Path::new(DATA).join(name)).is_ok_and(|mut it| it.next().is_some());
+        let unfinished = fs::read_to_string(Path::new(DATA).join(UNFINISHED)).ok().filter(|name| path(name).is_ok());
+        Self { names: all().into_iter().filter(is_filled).collect(), unfinished }
+    }
+
+    pub fn has(&self, name: &str) -> bool {
+        self.names.iter().chain(&self.unfinished).any(|known| known == name)
+    }
+}
 
 /// As `before.2026-12-24T143000Z`. scp would take what precedes a colon for a host.
 pub fn new_name() -> String {
@@ -73,7 +106,19 @@ fn all() -> Vec<String> {
     names.filter(|name| name.starts_with(PREFIX)).collect()
 }
 
-pub fn remove_empty() {
+/// Tells a repeated `apply` where the old store's data goes.
+pub fn note_unfinished(target: &Target) -> anyhow::Result<()> {
+    let file = Path::new(DATA).join(UNFINISHED);
+    fs::write(&file, &target.shared).with_context(|| format!("cannot write {}", file.display()))
+}
+
+/// Removes the hints for a repeated `apply`.
+pub fn finish() -> anyhow::Result<()> {
     // This succeeds only for an empty folder.
     all().iter().for_each(|name| drop(fs::remove_dir(Path::new(DATA).join(name))));
+    let file = Path::new(DATA).join(UNFINISHED);
+    if file.exists() {
+        fs::remove_file(&file).with_context(|| format!("cannot remove {}", file.display()))?;
+    }
+    Ok(())
 }

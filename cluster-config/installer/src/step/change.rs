@@ -35,7 +35,7 @@ pub(super) async fn install(
     machine: &Machine,
     package: Option<Package>,
     start: Start,
-    aside: &str,
+    aside: &aside::Target,
     timeout: Option<Duration>,
 ) -> anyhow::Result<()> {
     let (host, pending) = (machine.host(), package.map(Package::pending).transpose()?.flatten());
@@ -55,8 +55,10 @@ pub(super) async fn install(
         let user = system::prepare()?;
         // A mount that has failed by itself does not hold up this change. The last step reports it.
         checks::prepare_folder(machine, user).unwrap_or_else(|error| say!("WARNING: {error:#}"));
-        let layout = &machine.install(user, start, backup, aside)?;
-        aside::remove_empty();
+        let layout = &machine.install(user, start, backup, &aside.folder)?;
+        if start == Start::Restore {
+            aside::note_unfinished(aside)?;
+        }
         if !restarts.is_empty() {
             say!("restarting {}", units::shown(&restarts));
         }

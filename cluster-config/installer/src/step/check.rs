@@ -16,7 +16,7 @@ use crate::{
         Machine, aside, checks, data, differences, health,
         package::Package,
         plan::Contents,
-        previous, recovery,
+        previous,
         system::DATA,
         units::{self, ARCHIVER},
     },
@@ -29,7 +29,6 @@ pub(super) async fn report(
     put_back: Option<&str>,
 ) -> anyhow::Result<Report> {
     let text = |error: anyhow::Error| format!("{error:#}");
-    recovery::clear()?;
     let (wanted, accepted) =
         (machine.wanted_tokens()?, machine.token_file().map(|file| file.tokens).unwrap_or_default());
     let removed = accepted.into_iter().filter(|old| wanted.iter().all(|token| token.sha256 != old.sha256));
@@ -38,6 +37,7 @@ pub(super) async fn report(
         removed_tokens: removed.map(|token| token.name).collect(),
         changes_firewall: machine.changes(FIREWALL),
         was_installed: machine.installed.is_some(),
+        aside: aside::Folders::read(),
         ..Report::default()
     };
     let checked = async {

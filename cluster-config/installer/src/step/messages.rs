@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     bundle::Bundle,
     machine::{
+        aside::{Folders, Target},
         package::Package,
         plan::{Contents, Start},
         recovery::Restore,
@@ -36,8 +37,9 @@ pub enum Request {
 
 #[derive(Serialize, Deserialize)]
 pub enum Step {
-    /// Changes nothing, and responds with a [`Report`].
+    /// Responds with a [`Report`]. Unless `is_dry_run`, it removes the backup that an interrupted restore has staged.
     Check {
+        is_dry_run: bool,
         may_set_aside: bool,
         put_back: Option<String>,
     },
@@ -47,7 +49,7 @@ pub enum Step {
     /// With a `timeout_seconds`, it waits until the machine serves, or else puts its old files back.
     Install {
         start: Start,
-        aside: String,
+        aside: Target,
         timeout_seconds: Option<u64>,
     },
     /// Makes the layout's replicas the voters.
@@ -60,13 +62,15 @@ pub enum Step {
     /// Sets the data aside as `aside`, and moves that of the folder `name` back.
     PutBack {
         name: String,
-        aside: String,
+        aside: Target,
     },
     /// Waits until the machine serves, or until the store is archived.
     Confirm {
         timeout_seconds: u64,
         is_archived: bool,
     },
+    /// Follows when all machines serve. Until then, an interrupted restore can be repeated.
+    Finish,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
@@ -101,6 +105,7 @@ pub struct Report {
     pub is_current: bool,
     pub was_installed: bool,
     pub has_any_data: bool,
+    pub aside: Folders,
     /// The fields below are of its replica in the bundle's layout.
     pub contents: Option<Contents>,
     pub is_ready: bool,
