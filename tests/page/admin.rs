@@ -14,6 +14,7 @@ mod packing;
 mod product_form;
 mod products;
 mod scan;
+mod screen_pairs;
 mod warehouse;
 mod webhooks;
 

@@ -42,14 +42,14 @@ impl Admin {
         Some((admin, token))
     }
 
-    async fn scan_all(&self, codes: &[&str]) {
+    pub(super) async fn scan_all(&self, codes: &[&str]) {
         for code in codes {
             self.scan(code).await;
         }
     }
 
     /// Waits until the queue is empty and the draft has these items and units, the latest first.
-    async fn has_lines(&self, lines: &str) {
+    pub(super) async fn has_lines(&self, lines: &str) {
         let shown = "[...document.querySelectorAll('.scan-draft [data-line]')].map((one) => `${one.name.slice(5)}:${one.value}`).join(' ')";
         tests::eventually(&format!("the draft is {lines:?}"), || async {
             let found = self.value(&format!("document.querySelector('.scan-waiting')?.textContent + {shown}")).await;
@@ -59,7 +59,7 @@ impl Admin {
     }
 
     /// Waits for a question, and scans the command code of an answer.
-    async fn answers(&self, question: &str, answer: &str) {
+    pub(super) async fn answers(&self, question: &str, answer: &str) {
         self.sees(QUESTION, question).await;
         let number = format!(
             "[...document.querySelectorAll('.scan-question button')].find((one) => one.dataset.key.includes({answer:?})).firstChild.textContent"

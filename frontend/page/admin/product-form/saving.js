@@ -111,7 +111,8 @@ export class Saving {
     if (!item) return [`“${nameOf(row)}” has been withdrawn${may("read") ? "" : ", hidden"} or moved, and will not be saved.`];
     const { attributes = {}, ...fields } = values;
     return [
-      ...overwritten(fields, seen, item).map((name) => nowIs(name, item[name])),
+      // After a restore, the number can be another item's. So a new title counts also where the user has not edited it.
+      ...overwritten({ title: seen.title, ...fields }, seen, item).map((name) => nowIs(name, item[name])),
       ...overwritten(attributes, seen.attributes, item.attributes).map((name) => nowIs(`“${name}”`, item.attributes?.[name])),
     ].map((remark) => (isNamed ? `“${nameOf(row)}”: ${remark}` : remark));
   }
