@@ -11,6 +11,7 @@ mod channels;
 mod corrections;
 mod customers;
 mod holds;
+mod imports;
 mod items;
 mod journal;
 mod movements;
@@ -32,9 +33,9 @@ mod watch;
 mod webhooks;
 
 pub use self::{
-    access::*, changes::*, channels::*, corrections::*, customers::*, holds::*, items::*, journal::*, movements::*,
-    order_batches::*, orders::*, preview::*, problem::*, profile::Options, sales::*, shipments::*, shop::*, stock::*,
-    summary::*, time::Time, waiting::*, warehouse::*, watch::*, webhooks::*,
+    access::*, changes::*, channels::*, corrections::*, customers::*, holds::*, imports::*, items::*, journal::*,
+    movements::*, order_batches::*, orders::*, preview::*, problem::*, profile::Options, sales::*, shipments::*,
+    shop::*, stock::*, summary::*, time::Time, waiting::*, warehouse::*, watch::*, webhooks::*,
 };
 pub use crate::number::Integer;
 

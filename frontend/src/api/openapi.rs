@@ -1,6 +1,6 @@
 //! `/openapi.json`, the description of `/v1`, health and metrics.
 //!
-//! It is generated from the routes. `tests/http/openapi.rs` compares it with real responses.
+//! It is generated from the routes. `tests/http/openapi_responses.rs` compares it with real responses.
 
 use std::sync::LazyLock;
 

@@ -13,6 +13,7 @@ mod form;
 mod integration;
 mod journal;
 mod openapi;
+mod openapi_responses;
 mod page;
 mod pages;
 mod pairs;

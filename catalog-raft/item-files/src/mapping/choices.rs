@@ -1,0 +1,56 @@
+//! Applies the columns that the user has chosen.
+
+use super::{Mapping, OptionName};
+use crate::{
+    ColumnChoice,
+    field::{Field, Target},
+    remarks::shown,
+};
+
+impl Mapping {
+    fn column_of(&self, choice: &ColumnChoice) -> Result<usize, String> {
+        let exact: Vec<_> = (0..self.names.len()).filter(|column| self.names[*column] == choice.column).collect();
+        let columns = match choice.position().filter(|column| *column < self.names.len()) {
+            Some(column) => vec![column],
+            None if exact.is_empty() => self.find(&choice.column),
+            None => exact,
+        };
+        match columns[..] {
+            [column] => Ok(column),
+            [] => Err(format!("there is no column {}; the columns are: {}", shown(&choice.column), self.found())),
+            _ => Err(format!("the column {} is there twice: give --column its position", shown(&choice.column))),
+        }
+    }
+
+    pub(super) fn choose(&mut self, choice: &ColumnChoice) -> Result<(), String> {
+        use Field::*;
+        let column = (!choice.column.is_empty()).then(|| self.column_of(choice)).transpose()?;
+        // A column loses its usual meaning, except that a title or barcode can serve as a key too.
+        let is_key = matches!(choice.target, Target::Field(Sku | SourceId | Product));
+        self.fields
+            .retain(|field, at| Some(*at) != column || self.chosen.contains(field) || is_key && *field != ItemNumber);
+        match (&choice.target, column) {
+            (Target::Field(field), Some(column)) => {
+                let rivals: &[Field] = match field {
+                    Price => &[Cost],
+                    Cost => &[Price, SalePrice],
+                    Quantity => &[OnHand],
+                    OnHand => &[Quantity],
+                    _ => &[],
+                };
+                self.fields.retain(|field, _| !rivals.contains(field));
+                self.fields.insert(*field, column);
+            }
+            (Target::Field(field), None) => _ = self.fields.remove(field),
+            (Target::Attribute(name), Some(column)) => _ = self.attributes.insert(name.clone(), vec![column]),
+            (Target::Attribute(name), None) => _ = self.attributes.remove(name),
+            (Target::Option(name), _) => {
+                self.options.retain(|(known, at)| {
+                    Some(*at) != column && !matches!(known, OptionName::Fixed(known) if known == name)
+                });
+                self.options.extend(column.map(|column| (OptionName::Fixed(name.clone()), column)));
+            }
+        }
+        Ok(())
+    }
+}
