@@ -8,7 +8,7 @@ export { InvalidWebhook, OutcomeUnknown, Refused, StoreError, Unavailable } from
 export * from "./refusals.js";
 export { signWebhook, verifyWebhook } from "./webhooks.js";
 
-export const VERSION = "1.2.0";
+export const VERSION = "1.3.0";
 
 export class Store {
   /** @param {string | string[]} urls @param {import("./index.js").StoreOptions} [options] */

@@ -15,4 +15,4 @@ from ._results import Page as Page
 from ._webhooks import sign_webhook as sign_webhook
 from ._webhooks import verify_webhook as verify_webhook
 
-__version__ = "1.2.0"
+__version__ = "1.3.0"
