@@ -193,6 +193,12 @@ impl Apply {
                 aside.shared
             );
         }
+        let earlier = fleet.members.iter().filter_map(|member| member.report.aside.unfinished.as_ref()).max();
+        if let Some(earlier) = earlier.filter(|name| self.put_back.is_none() && **name != aside.shared) {
+            say!(
+                "the store from before the interrupted restore comes back with: cluster-config apply --put-back {earlier}"
+            );
+        }
     }
 
     /// Returns whether a token was removed. Fails if a machine may still accept it.

@@ -57,7 +57,10 @@ impl Install {
             checks::prepare_folder(&machine, user)?;
         }
 
-        let layout = &machine.install(user, start, backup, &aside::new_name())?;
+        let folder = aside::new_name();
+        let layout = &machine.install(user, start, backup, &aside::Target { shared: folder.clone(), folder })?;
+        // By hand, each machine has a folder of its own, which a later `apply` must not continue.
+        aside::finish()?;
         let host = machine.bundle.host.clone();
         drop(machine);
         previous::forget();

@@ -180,20 +180,34 @@ impl Machine {
         record.write(ETC.as_ref())
     }
 
-    /// Puts the files in place, and lets the replica begin as `start` says. A restore moves the old data into the folder `aside`.
+    /// Puts the files in place, and lets the replica begin as `start` says. A restore moves the old data to `target`.
     /// Returns the installed layout. It starts nothing.
-    pub fn install(&self, user: User, start: Start, backup: Option<File>, aside: &str) -> anyhow::Result<Layout> {
+    pub fn install(
+        &self,
+        user: User,
+        start: Start,
+        backup: Option<File>,
+        target: &aside::Target,
+    ) -> anyhow::Result<Layout> {
+        let aside = &target.folder;
         let (before, after) = (self.token_file(), self.wanted_tokens()?);
         if start != Start::AsItIs {
             units::stop_all()?;
         }
         let has_moved = start == Start::Restore && aside::set_aside(aside)?;
+        if start == Start::Restore {
+            // On a full disk, the staging below fails too, and moves the data back.
+            aside::note_unfinished(target).unwrap_or_else(|error| say!("WARNING: {error:#}"));
+        }
         if let Some(replica) = self.replica().filter(|_| start == Start::NewStore || backup.is_some()) {
             // On a new machine, the user did not exist when the bundle was opened.
             unpack(&self.bundle, self.unpacked.path(), user.gid)?;
             let staged = data::stage(&self.layout, replica, backup, user);
             if staged.is_err() && has_moved {
                 aside::move_back(aside).context("the backup could not be staged")?;
+                if target.folder == target.shared {
+                    aside::finish()?;
+                }
                 say!("the old data is back in its place");
             }
             staged?;

@@ -55,10 +55,7 @@ pub(super) async fn install(
         let user = system::prepare()?;
         // A mount that has failed by itself does not hold up this change. The last step reports it.
         checks::prepare_folder(machine, user).unwrap_or_else(|error| say!("WARNING: {error:#}"));
-        let layout = &machine.install(user, start, backup, &aside.folder)?;
-        if start == Start::Restore {
-            aside::note_unfinished(aside)?;
-        }
+        let layout = &machine.install(user, start, backup, aside)?;
         if !restarts.is_empty() {
             say!("restarting {}", units::shown(&restarts));
         }

@@ -44,9 +44,15 @@ pub(super) async fn report(
         machine.ensure_same_store(may_set_aside)?;
         describe(machine, package, &mut report)?;
         ensure_common_authority(machine)?;
-        put_back.zip(machine.replica()).map(|(name, replica)| aside::waits(name, &replica.name)).transpose()?;
+        let waits =
+            put_back.zip(machine.replica()).map(|(name, replica)| aside::waits(name, &replica.name)).transpose()?;
         report.archive_problem = checks::all(machine).await?;
-        look_at_replica(machine, &mut report).await
+        look_at_replica(machine, &mut report).await?;
+        if waits == Some(true) {
+            // The replica starts with the data that is put back, also where a failed restore has left it none.
+            report.contents = Some(Contents::Data);
+        }
+        anyhow::Ok(())
     };
     report.problem = checked.await.err().map(text);
     Ok(report)
