@@ -5,12 +5,17 @@ use std::collections::BTreeSet;
 use archive::{Recipients, wire::Standing};
 use cluster_config::{Layout, Right, layout::is_loopback};
 use installer::bundle;
-use server_kit::{archive_status::ArchiveStatus, security::reachability::peers_of, server::settings_digest, version};
+use server_kit::{
+    archive_status::ArchiveStatus,
+    security::{reachability::peers_of, report},
+    server::settings_digest,
+    version,
+};
 
 use super::{
     evidence::Evidence,
     findings::Verdict,
-    servers::{Server, answers, disagreement, reported},
+    servers::{Replica, Server, answers, disagreement, reported},
 };
 
 /// The limits of the alerts `CatalogArchiveDrillOverdue` and `CatalogArchiveBehind`.
@@ -49,7 +54,12 @@ pub(super) fn verdict(layout: Option<&Layout>, is_https: bool, servers: &[Server
     if disagreement(servers).is_some() {
         verdict.gap("the replicas' states differ", "compare their hashes in catalogctl status");
     }
-    if servers.iter().any(|server| !server.warnings.is_empty()) {
+    if servers.iter().any(|server| matches!(server.replica, Some(Replica::Viewed { .. }))) {
+        verdict.skip("the warnings and state of some replicas", ASK_FROM_INSIDE);
+    }
+    // The first request for a server's metrics, which gives it its warnings, may have failed.
+    let reports = Vec::from_iter(evidence.reports.iter().map(|(node, report)| (node.as_str(), report.clone())));
+    if servers.iter().any(|server| !server.warnings.is_empty()) || !report::warnings(layout, &reports).is_empty() {
         verdict.gap("servers have warnings", "follow each, as catalogctl status prints them");
     }
     verdict

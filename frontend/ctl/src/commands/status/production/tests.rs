@@ -4,10 +4,7 @@ use std::time::Duration;
 
 use server_kit::security::report::Report;
 
-use super::{
-    super::servers::{Replica, Status},
-    *,
-};
+use super::{super::servers::Status, *};
 
 const THREE: &[&str] = &["a", "b", "c"];
 
@@ -98,6 +95,7 @@ fn each_gap_is_found_alone() {
         (Store::with_replicas(|_, status| status.archive = None), "no archive"),
         (Store::with_replicas(|_, status| status.archive = Some(silent.clone())), "the archive is not kept up to date"),
         (Store::with_replicas(|node, status| status.state_hash = node.into()), "the replicas' states differ"),
+        (Store::with(|it| it.evidence.reports[4].1.orders_public = true), "servers have warnings"),
         (Store::with(|it| it.evidence.has_wrong_key = true), "archive.key does not open"),
         (
             Store::with(|it| it.evidence.reports[1].1.peers[1].1 = false),
@@ -131,6 +129,7 @@ fn what_was_not_checked_is_no_yes() {
         Store::with(|it| drop(it.evidence.reports.pop())),
         Store::with(|it| it.evidence.reports[0].1.version = Some("0.9.0".into())),
         Store::with(|it| it.evidence.reports[0].1.peer_check_age = None),
+        Store::with(|it| it.servers[1].replica = Some(Replica::Viewed { role: None, term: None, applied: None })),
         Store::with(|it| drop(it.evidence.archivers.pop())),
         Store::with_standby(|it| it.checked_ms_ago = None),
     ] {
