@@ -85,7 +85,7 @@ async fn the_screens_work_before_an_upgrade_is_finished() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_scanned_delivery_goes_to_those_who_wait() {
     let Some(admin) = start("screens-waiting", None).await else { return };
-    admin.create("/v1/orders", basket("ada", 1, 3)).await;
+    admin.create("/v1/holds", basket("ada", 1, 3)).await;
     for customer in ["bob", "cy"] {
         let mut place = basket(customer, 1, 2);
         place["wait"] = json!(true);
@@ -95,7 +95,7 @@ async fn a_scanned_delivery_goes_to_those_who_wait() {
     admin.scan_all(&["MUG", "MUG", "CMD.SAVE"]).await;
     admin.sees(RESULT, "Saved. Received 2 units").await;
     let stock = admin.get("/v1/items/1/stock").await;
-    assert_eq!([&stock["on_shelf"], &stock["held"], &stock["available"]], [5, 2, 0]);
+    assert_eq!([&stock["on_shelf"], &stock["held"], &stock["available"]], [5, 5, 0]);
     assert_eq!(admin.get("/v1/items/1/waiting-list").await["waiting"], 1);
     admin.has_no_errors().await;
 }
