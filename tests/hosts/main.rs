@@ -10,6 +10,7 @@ mod layouts;
 mod ports;
 mod project;
 mod refused;
+mod setup;
 mod zones;
 
 use tests::{shop::Shop, trial::Report};
