@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use tests::{
     Options, TestCluster,
-    disk::Disk,
+    disk::{Disk, damage::files},
     eventually,
+    shop::Shop,
     trial::{ITEMS, Trial, items_csv},
     try_eventually,
 };
@@ -77,6 +78,26 @@ async fn acknowledged_data_survives_a_loss_of_power_at_all_replicas() {
     trial.cluster.say(&format!("{undone} changes that were not synced were undone"));
     assert!(undone > 0, "nothing was lost: the test proves nothing");
     check_promises(trial).await;
+}
+
+/// Compares the files, because a replica rebuilds a damaged snapshot at its start, so clients would notice nothing.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_finished_snapshot_survives_a_loss_of_power() {
+    let (cluster, disk) = TestCluster::start_after("power-snapshot", Options::new().steady(), Disk::prepare).await;
+    let disk = disk.expect("the layer can be compiled");
+    Shop::new(&cluster).order_with_retries("before", 1).await;
+    cluster.wait_caught_up().await;
+    let mut snapshots = Vec::new();
+    for node in cluster.catalogs() {
+        cluster.ctl(&["snapshot", &node]).await;
+        let newest = files(&cluster.data(&node), ("", "snapshots", |name| name.ends_with(".snap"))).into_iter().max();
+        let path = newest.expect("the replica has a snapshot");
+        snapshots.push((node, std::fs::read(&path).unwrap(), path));
+    }
+    for (nth, (node, bytes, path)) in (0..).zip(snapshots) {
+        let loss = disk.lose_power(&node, tests::seed().wrapping_add(nth)).expect("its folder can be rewritten");
+        assert!(std::fs::read(path).ok() == Some(bytes), "the snapshot of {node} is damaged after {loss:?}");
+    }
 }
 
 /// A failed fdatasync is never repeated: the process ends, says why, and acknowledges nothing more. The data that its
