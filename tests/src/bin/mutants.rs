@@ -9,7 +9,7 @@ use std::{
     time::Instant,
 };
 
-use ::tests::mutant::VARIABLE;
+use ::tests::{faults::sickness, mutant::VARIABLE};
 use anyhow::{Context, ensure};
 use clap::Parser;
 use serde::Deserialize;
@@ -85,8 +85,11 @@ fn main() -> anyhow::Result<ExitCode> {
     let faults = std::env::current_exe()?.with_file_name("faults");
     let seed = args.seed.unwrap_or_else(|| u64::from(rand::random::<u32>()));
     say!("mutants: SEED={seed}, up to {} episodes of {} s each", args.episodes, args.seconds);
-    ensure!(!found_in(&faults, &args, None, seed)?.1, "the store is called broken though no variant is on");
+    let control = seeds(seed).next().expect("the seeds are endless");
+    let (by, found) = found_in(&faults, &args, None, control)?;
+    ensure!(!found, "seed {control} violates {} though no variant is on", joined(by));
     let hunters: BTreeSet<&str> = chosen.iter().filter_map(|variant| variant.hunted_by.as_deref()).collect();
+    say!("mutants: building {} named tests, and running them without a planted bug: some minutes", hunters.len());
     let told = named(&hunters, None)?;
     remove_kept(&told)?;
     ensure!(proofs_in(&told).is_empty(), "a named test fails though no variant is on: {told}");
@@ -103,8 +106,8 @@ fn main() -> anyhow::Result<ExitCode> {
             caught += 1;
             line = format!("{} after {:.0} s, a named test", joined(by), began.elapsed().as_secs_f64());
         }
-        for episode in 0..if found_by_name { 0 } else { args.episodes } {
-            let (by, found) = found_in(&faults, &args, Some(name), seed.wrapping_add(episode))?;
+        for (episode, seed) in (0..if found_by_name { 0 } else { args.episodes }).zip(seeds(seed)) {
+            let (by, found) = found_in(&faults, &args, Some(name), seed)?;
             if found {
                 let by: Vec<String> = by.into_iter().collect();
                 caught += 1;
@@ -117,6 +120,11 @@ fn main() -> anyhow::Result<ExitCode> {
     }
     say!("mutants: {caught} of {} caught", chosen.len());
     Ok(if caught == chosen.len() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Leaves out the episodes with a sick machine. Half of them have little load and no holds, so most checks see nothing.
+fn seeds(first: u64) -> impl Iterator<Item = u64> {
+    (0..).map(move |nth| first.wrapping_add(nth)).filter(|seed| !seed.is_multiple_of(sickness::ONE_SEED_IN))
 }
 
 /// The variants that there are patches for, by name.
