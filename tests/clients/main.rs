@@ -15,7 +15,7 @@ const NAMES: &str = "tests/released-api/names.py";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_blocking_python_library_passes_the_scenarios() {
-    scenarios("blocking", &["python_only"]).await;
+    scenarios("blocking", &["python_only", "python_fork"]).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

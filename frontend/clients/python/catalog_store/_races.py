@@ -1,12 +1,12 @@
 """Runs the attempts of one call side by side: as tasks for asyncio, and in threads for the blocking client."""
 
 import asyncio
-import contextvars
 import queue
-import threading
 from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from typing import Any, Generic, TypeVar
+
+from ._threads import AttemptThread
 
 T = TypeVar("T")
 
@@ -36,10 +36,9 @@ class AsyncRace(Generic[T]):
 
 
 class Race(Generic[T]):
-    """Daemon threads and no pool: a pool does not survive `fork`, and the interpreter would wait for it at exit."""
-
     def __init__(self) -> None:
         self._results: queue.SimpleQueue[T | BaseException] = queue.SimpleQueue()
+        self._threads: list[AttemptThread] = []
 
     def start(self, work: Callable[[], T]) -> None:
         def run() -> None:
@@ -48,13 +47,14 @@ class Race(Generic[T]):
             except BaseException as error:
                 self._results.put(error)
 
-        # Tracing finds the caller's span in the context.
-        thread = threading.Thread(target=contextvars.copy_context().run, args=(run,), name="catalog-store", daemon=True)
+        thread = AttemptThread(run)
         try:
             thread.start()
         except RuntimeError:
             # The interpreter is exiting, or the process is at its limit of threads.
             self._results.put(work())
+        else:
+            self._threads.append(thread)
 
     def next(self, seconds: float) -> T | None:
         """The next result, or None if there is none in this time."""
@@ -66,4 +66,5 @@ class Race(Generic[T]):
         return result
 
     def close(self) -> None:
-        """A thread cannot be cancelled. It ends by its `Timeouts`."""
+        for thread in self._threads:
+            thread.abandon()

@@ -9,6 +9,8 @@ from contextlib import contextmanager
 
 import httpx
 
+from .._sockets import CancellableTransport
+
 
 class Connections:
     def __init__(self, token: str | None, ca: str | os.PathLike[str] | None, own: httpx.Client | None) -> None:
@@ -33,7 +35,8 @@ class Connections:
         pool = self._pool
         if pool is None or pool[0] != owner:
             limits = httpx.Limits(max_connections=None, max_keepalive_connections=32)
-            pool = self._pool = (owner, httpx.Client(verify=self._tls, limits=limits, trust_env=False))
+            transport = CancellableTransport(verify=self._tls, limits=limits)
+            pool = self._pool = (owner, httpx.Client(transport=transport, trust_env=False))
         return pool[1]
 
     @contextmanager
