@@ -19,7 +19,7 @@ pub const FORMAT: u32 = 10;
 /// How long an upgrade may take to finish once all replicas run this release.
 const FINISHED_WITHIN: Duration = Duration::from_secs(10);
 
-/// The folder with the real programs of 1.0.0, or of the release that `make test-upgrade` starts from.
+/// The folder with the real programs of the release that `make test-upgrade` starts from.
 pub fn released_binaries() -> Option<PathBuf> {
     binaries_in("CATALOG_STORE_RELEASED_BIN")
 }
@@ -32,11 +32,20 @@ pub fn binaries_of_1_2_0() -> Option<PathBuf> {
     binaries_in("CATALOG_STORE_1_2_BIN")
 }
 
+pub fn binaries_of_1_3_0() -> Option<PathBuf> {
+    binaries_in("CATALOG_STORE_1_3_BIN")
+}
+
+/// The folder with `examples/client_1_0.rs` as 1.0.0 compiles it.
+pub fn client_of_1_0_0() -> Option<PathBuf> {
+    binaries_in("CATALOG_STORE_CLIENT_BIN")
+}
+
 /// Reports the test as skipped if the variable is not set.
 fn binaries_in(variable: &str) -> Option<PathBuf> {
     let folder = std::env::var_os(variable).filter(|folder| !folder.is_empty());
     if folder.is_none() {
-        crate::skip(format!("{variable} does not name the programs of an earlier release; make test-full builds them"));
+        crate::skip(format!("{variable} names no released programs; make test-full and make test-upgrade build them"));
     }
     folder.map(PathBuf::from)
 }

@@ -132,27 +132,27 @@ async fn a_program_of_1_0_0_works_when_it_is_compiled_again() {
 }
 
 mod real_programs {
-    use tests::release::released_binaries;
+    use tests::release::client_of_1_0_0;
 
     use super::{Encodes, run_against_later_replica, with_refusals};
 
     #[tokio::test]
     async fn a_client_of_1_0_0_survives_an_outcome_and_a_journal_kind_that_it_does_not_know() {
-        let Some(programs) = released_binaries() else { return };
+        let Some(programs) = client_of_1_0_0() else { return };
         let printed = run_against_later_replica(&programs, Encodes::ForTheClientsLevel).await;
         assert_eq!(printed, Ok(with_refusals().replace("order -", "adjustment -")));
     }
 
     #[tokio::test]
     async fn a_client_of_1_0_0_would_lose_its_batch_to_such_an_outcome() {
-        let Some(programs) = released_binaries() else { return };
+        let Some(programs) = client_of_1_0_0() else { return };
         let printed = run_against_later_replica(&programs, Encodes::Carelessly).await.expect_err("it fails");
         assert!(printed.contains("batch at an order server: placed 1, refused, placed 4\nError: Unknown"), "{printed}");
     }
 
     #[tokio::test]
     async fn a_client_of_1_0_0_orders_holds_sends_batches_and_reads_the_journal() {
-        let Some(programs) = released_binaries() else { return };
+        let Some(programs) = client_of_1_0_0() else { return };
         super::assert_it_sells(&programs).await;
         super::assert_it_sells_in_a_warehouse(&programs).await;
         super::assert_it_sells_beside_absent_units(&programs).await;

@@ -21,6 +21,7 @@ const BEFORE_1_0: Release = Release { commit: "8f07379", level: 5 };
 const V1_0_0: Release = Release { commit: "819eff5", level: 6 };
 const V1_1_0: Release = Release { commit: "4d57d33", level: 7 };
 const V1_2_0: Release = Release { commit: "04c470f", level: 8 };
+const V1_3_0: Release = Release { commit: "9a52a89", level: 9 };
 
 impl Release {
     fn file(self, name: &str) -> String {
@@ -94,6 +95,11 @@ async fn the_folders_of_1_2_0_give_the_same_responses_before_and_after_an_upgrad
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_folders_of_1_3_0_give_the_same_responses_before_and_after_an_upgrade_is_finished() {
+    open_folders(V1_3_0).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_backup_of_8f07379_gives_the_same_responses() {
     restore_backup(BEFORE_1_0, &BEFORE_1_0.file("store.backup")).await;
 }
@@ -114,17 +120,23 @@ async fn the_backup_of_1_2_0_gives_the_same_responses() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_backup_of_1_3_0_gives_the_same_responses() {
+    restore_backup(V1_3_0, &V1_3_0.file("store.backup")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_recovery_from_the_archive_of_1_1_0_gives_the_same_responses() {
-    let archive = V1_1_0.archive();
-    let (backup, _) = archive.recover(&[]).await.expect("a recovery");
-    restore_backup(V1_1_0, backup.to_str().expect("a UTF-8 path")).await;
+    recover_archive(V1_1_0).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_recovery_from_the_archive_of_1_2_0_gives_the_same_responses() {
-    let archive = V1_2_0.archive();
-    let (backup, _) = archive.recover(&[]).await.expect("a recovery");
-    restore_backup(V1_2_0, backup.to_str().expect("a UTF-8 path")).await;
+    recover_archive(V1_2_0).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_recovery_from_the_archive_of_1_3_0_gives_the_same_responses() {
+    recover_archive(V1_3_0).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -135,6 +147,17 @@ async fn the_archiver_continues_the_archive_of_1_1_0() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_archiver_continues_the_archive_of_1_2_0() {
     continue_archive(V1_2_0, 3, 790).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_archiver_continues_the_archive_of_1_3_0() {
+    continue_archive(V1_3_0, 3, 800).await;
+}
+
+async fn recover_archive(release: Release) {
+    let archive = release.archive();
+    let (backup, _) = archive.recover(&[]).await.expect("a recovery");
+    restore_backup(release, backup.to_str().expect("a UTF-8 path")).await;
 }
 
 /// `first` and `last` are the revisions that the released archive covers.

@@ -7,9 +7,9 @@ use std::{
     sync::{Arc, Mutex},
 };
 
-use serde_json::Value;
+use serde_json::{Value, json};
 use tests::{
-    Options, TestCluster, eventually,
+    Client, Options, Request, TestCluster, eventually,
     receiver::{Delivery, Reaction, Receiver},
 };
 
@@ -57,9 +57,16 @@ async fn every_released_type_of_event_is_delivered() {
         shop --shipments yes; location add north; add --title Mug --topic Kitchen --cost 9 --quantity 1;
         change 660 --cost 7; add-stock 660 5; set-stock 660 50; transfer 660x1 --from main --to north;
         buy 660 --key shipped; ship shipped; return shipped 660;
-        buy 660 --key cancelled --location main; reallocate cancelled --to north; cancel cancelled; withdraw 660"
+        buy 660 --key cancelled --location main; reallocate cancelled --to north; cancel cancelled; withdraw 660;
+        add --title Cup --topic Kitchen --cost 9 --quantity 1"
     ))
     .await;
+    let oversold = json!({"version": 1, "lines": [{"item_number": 661, "quantity": 3}]});
+    let report = Request::new(reqwest::Method::PUT, cluster.front() + "/v1/channels/fair/orders/1")
+        .header("content-type", "application/json")
+        .body(oversold.to_string());
+    Client::new().send(report).await.expect(200);
+    run("add-stock 661 5 --promised").await;
     for kind in of_journal {
         assert_arrives(kind, "cursor").await;
     }

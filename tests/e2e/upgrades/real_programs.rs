@@ -1,7 +1,9 @@
 //! A rolling upgrade from the real programs of an earlier release, under load and with all checks.
 //!
-//! `make test-full` runs these with 1.0.0, and those named `from_1_1_0` or `from_1_2_0` with that release. `make test-upgrade` runs the
-//! others with any release. A release may already have today's level: then there is nothing to finish, and a rollback is always possible.
+//! A test with `from_1_3_0` or the like in its name needs that release, and the others take any. `make test-full` runs
+//! those named after the newest release, and `make test-upgrade` all that fit the release that it starts from.
+//!
+//! A release may already have today's level: then there is nothing to finish, and a rollback is always possible.
 
 mod channels;
 mod features;
@@ -22,7 +24,7 @@ use tests::{
     archive::TestArchive,
     cluster::binaries,
     eventually,
-    release::{FORMAT, NEWEST, binaries_of_1_1_0, binaries_of_1_2_0, released_binaries},
+    release::{FORMAT, NEWEST, binaries_of_1_1_0, binaries_of_1_2_0, binaries_of_1_3_0, released_binaries},
     shop::Shop,
     trial::{HELD, ITEMS, Trial, items_csv},
     watcher::direct_client,
@@ -53,6 +55,11 @@ async fn servers_with_tls_and_an_archive_are_upgraded_from_1_1_0_under_load_and_
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn servers_with_tls_and_an_archive_are_upgraded_from_1_2_0_under_load_and_can_go_back() {
     upgrade_under_load(binaries_of_1_2_0(), Some(&TestArchive::new())).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn servers_with_tls_and_an_archive_are_upgraded_from_1_3_0_under_load_and_can_go_back() {
+    upgrade_under_load(binaries_of_1_3_0(), Some(&TestArchive::new())).await;
 }
 
 async fn upgrade_under_load(old: Option<PathBuf>, archive: Option<&TestArchive>) {
@@ -191,6 +198,11 @@ async fn a_finished_upgrade_from_1_1_0_is_rolled_back() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_finished_upgrade_from_1_2_0_is_rolled_back() {
     roll_back_after_finish(binaries_of_1_2_0()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_finished_upgrade_from_1_3_0_is_rolled_back() {
+    roll_back_after_finish(binaries_of_1_3_0()).await;
 }
 
 async fn roll_back_after_finish(old: Option<PathBuf>) {

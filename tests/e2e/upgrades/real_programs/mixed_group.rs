@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use tests::{
     Options,
-    release::{binaries_of_1_2_0, released_binaries},
+    release::{binaries_of_1_2_0, binaries_of_1_3_0, released_binaries},
     shop::Shop,
     trial::Trial,
 };
@@ -19,6 +19,11 @@ async fn a_group_of_both_releases_elects_after_a_kill_and_after_a_pause() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_group_with_replicas_from_1_2_0_elects_after_a_kill_and_after_a_pause() {
     lose_leaders(binaries_of_1_2_0()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_group_with_replicas_from_1_3_0_elects_after_a_kill_and_after_a_pause() {
+    lose_leaders(binaries_of_1_3_0()).await;
 }
 
 /// Leaders of both releases are killed and paused, so that a follower of each release must vote for the other.
@@ -48,9 +53,17 @@ async fn lose_leaders(old: Option<PathBuf>) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn handovers_and_snapshots_go_to_and_from_1_2_0() {
+    hand_over_and_send_snapshots(binaries_of_1_2_0()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn handovers_and_snapshots_go_to_and_from_1_3_0() {
+    hand_over_and_send_snapshots(binaries_of_1_3_0()).await;
+}
+
+async fn hand_over_and_send_snapshots(old: Option<PathBuf>) {
     // With long timeouts, only a handover changes the leader.
-    let Some((cluster, old, new, _)) = start_old(binaries_of_1_2_0(), "upgrade-raft", Options::new().steady()).await
-    else {
+    let Some((cluster, old, new, _)) = start_old(old, "upgrade-raft", Options::new().steady()).await else {
         return;
     };
     let mut trial = Trial::begin(cluster, 1, 2).await.expect("a cluster that serves");

@@ -1,11 +1,18 @@
 //! The operator's folder and the bundles of a release are stored data. The release's own programs write them for each run, because
 //! the certificates in a saved copy would expire.
 
-use std::{fs, path::Path};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
 
 use installer::bundle::Bundle;
 use local_cluster::launch::{BINARIES, free_addresses};
-use tests::{cluster::binaries, eventually, release::binaries_of_1_2_0};
+use tests::{
+    cluster::binaries,
+    eventually,
+    release::{binaries_of_1_2_0, binaries_of_1_3_0},
+};
 use tokio::process::Command;
 
 const BUNDLE: &str = "shop/machines/127.0.0.1.bundle";
@@ -54,7 +61,16 @@ fn unpack(folder: &Path) -> u64 {
 
 #[tokio::test]
 async fn a_folder_and_a_bundle_from_1_2_0_run_and_change_a_store() {
-    let Some(old) = binaries_of_1_2_0() else { return };
+    run_and_change_a_store(binaries_of_1_2_0()).await;
+}
+
+#[tokio::test]
+async fn a_folder_and_a_bundle_from_1_3_0_run_and_change_a_store() {
+    run_and_change_a_store(binaries_of_1_3_0()).await;
+}
+
+async fn run_and_change_a_store(old: Option<PathBuf>) {
+    let Some(old) = old else { return };
     let (new, folder) = (binaries().unwrap(), tempfile::tempdir().unwrap());
     let folder = folder.path();
     let token = write_folder(&old, folder).await;
