@@ -2,6 +2,7 @@
 
 use std::io;
 
+use bincode::{BorrowDecode, de::BorrowDecoder, error::DecodeError, serde::BorrowCompat};
 use serde::{Serialize, de::DeserializeOwned};
 
 use crate::frame::{MAX_PAYLOAD, invalid};
@@ -10,6 +11,8 @@ use crate::frame::{MAX_PAYLOAD, invalid};
 const MAX_CLAIM: usize = 1 << 20;
 /// How many decoded bytes one encoded byte can stand for: a small `u128` takes one byte.
 const BYTES_PER_BYTE: usize = 16;
+/// The limit on the decoded size of a value that fills a frame, in bytes.
+const LARGEST_LIMIT: usize = MAX_PAYLOAD * BYTES_PER_BYTE;
 
 /// The initial capacity for an encoded value, in bytes. Growing copies what is there.
 const ENCODED: usize = 1024;
@@ -50,25 +53,29 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<T> {
 /// # Errors
 /// `InvalidData` if `bytes` does not begin with one.
 pub fn decode_first<T: DeserializeOwned>(bytes: &[u8]) -> io::Result<(T, &[u8])> {
-    // bincode allocates what a string claims as its length, up to a limit on decoded bytes. The limit must be a
-    // constant, so this takes the smallest of a few that fits every valid value of this length.
-    let most = bytes.len().saturating_mul(BYTES_PER_BYTE);
-    if most <= MAX_CLAIM {
-        decode_within::<T, MAX_CLAIM>(bytes)
-    } else if most <= 8 * MAX_CLAIM {
-        decode_within::<T, { 8 * MAX_CLAIM }>(bytes)
-    } else if most <= 64 * MAX_CLAIM {
-        decode_within::<T, { 64 * MAX_CLAIM }>(bytes)
-    } else {
-        decode_within::<T, { MAX_PAYLOAD * BYTES_PER_BYTE }>(bytes)
+    let limit = bytes.len().saturating_mul(BYTES_PER_BYTE).clamp(MAX_CLAIM, LARGEST_LIMIT);
+    let config = bincode::config::standard().with_limit::<LARGEST_LIMIT>();
+    match bincode::borrow_decode_from_slice_with_context(bytes, config, Surplus(LARGEST_LIMIT - limit)) {
+        Ok((Limited(value), read)) => Ok((value, &bytes[read..])),
+        Err(e) => Err(invalid(e.to_string())),
     }
 }
 
-fn decode_within<T: DeserializeOwned, const LIMIT: usize>(bytes: &[u8]) -> io::Result<(T, &[u8])> {
-    let config = bincode::config::standard().with_limit::<LIMIT>();
-    match bincode::serde::decode_from_slice(bytes, config) {
-        Ok((value, read)) => Ok((value, &bytes[read..])),
-        Err(e) => Err(invalid(e.to_string())),
+/// The part of [`LARGEST_LIMIT`] that a value must not use, in bytes.
+struct Surplus(usize);
+
+/// A value that is decoded after the [`Surplus`] has been claimed.
+///
+/// bincode allocates what a string claims as its length, up to a limit on decoded bytes. That limit is a constant of
+/// the decoder's type, so each further limit would compile every decoder once more.
+struct Limited<T>(T);
+
+impl<'de, T: DeserializeOwned> BorrowDecode<'de, Surplus> for Limited<T> {
+    fn borrow_decode<D: BorrowDecoder<'de, Context = Surplus>>(decoder: &mut D) -> Result<Self, DecodeError> {
+        let surplus = decoder.context().0;
+        decoder.claim_bytes_read(surplus)?;
+        let BorrowCompat(value) = BorrowCompat::borrow_decode(decoder)?;
+        Ok(Self(value))
     }
 }
 
@@ -93,6 +100,9 @@ mod tests {
         assert!(claim(usize::MAX, 3).contains(too_much));
         assert!(claim(MAX_PAYLOAD * BYTES_PER_BYTE, MAX_PAYLOAD / 2).contains(too_much));
         assert!(!claim(1000, 3).contains(too_much));
+        // The limit grows with the input, and no faster.
+        assert!(!claim(15 * MAX_CLAIM, MAX_CLAIM).contains(too_much));
+        assert!(claim(17 * MAX_CLAIM, MAX_CLAIM).contains(too_much));
     }
 
     /// One encoded byte can stand for sixteen decoded ones, so the limit must allow that at every length.
