@@ -1,4 +1,4 @@
-"""Fails if `make test` would compile again what `make up` has compiled, because a dependency gets other features."""
+"""Fails if `make test` or `cargo install` would compile a dependency again, because it gets other features."""
 
 import re
 import subprocess
@@ -28,20 +28,24 @@ def resolved(*selection: str) -> set[tuple[str, str, bool]]:
 
 def main() -> int:
     [names] = re.findall(r"^packages=\((.*)\)$", Path(".ci/build/programs").read_text(), re.MULTILINE)
-    programs = resolved("--edges", "normal,build", *(f"--package={name}" for name in names.split()))
     tests = resolved("--edges", "normal,build,dev", "--workspace")
     wanted = {(package, is_host): features for package, features, is_host in tests}
-    for package, features, is_host in sorted(programs - tests):
-        missing = sorted(set(wanted.get((package, is_host), "").split(",")) - set(features.split(",")))
-        table = "build-dependencies" if is_host else "dependencies"
-        print(
-            f"{package} would be compiled twice, because only the tests turn on {', '.join(missing)}: "
-            f"add that to [{table}] in cluster-config/workspace-hack/Cargo.toml",
-            file=sys.stderr,
-        )
-    if programs - tests:
+    crates = set()
+    for name in names.split():
+        # `cargo install` resolves each program alone. If each agrees with the tests, so do all five together.
+        program = resolved("--edges", "normal,build", f"--package={name}")
+        crates |= program
+        for package, features, is_host in sorted(program - tests):
+            missing = sorted(set(wanted.get((package, is_host), "").split(",")) - set(features.split(",")))
+            table = "build-dependencies" if is_host else "dependencies"
+            print(
+                f"{package} would be compiled twice, because {name} alone does not turn on {', '.join(missing)}: "
+                f"add that to [{table}] in cluster-config/workspace-hack/Cargo.toml",
+                file=sys.stderr,
+            )
+    if crates - tests:
         return 1
-    print(f"features: the tests share all {len(programs)} crates of the programs")
+    print(f"features: the five programs and the tests share all {len(crates)} crates")
     return 0
 
 

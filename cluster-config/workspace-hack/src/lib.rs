@@ -1,5 +1,6 @@
-//! This crate has no code. Its manifest turns on the features that only tests and benchmarks need.
+//! This crate has no code. Its manifest turns on the features that only tests, or only some of the programs, need.
 //!
-//! Cargo resolves features for the packages that a command selects. If one feature differs between `make up` and `make test`, that
-//! dependency and everything above it is compiled twice. Every program depends on this crate through `cluster-config`, so both
+//! Cargo resolves features for the packages that a command selects: `make up` selects the five programs, `make test`
+//! everything, and `cargo install` one program after the other. If one feature differs between them, that dependency
+//! and everything above it is compiled again. Every program depends on this crate through `cluster-config`, so all
 //! resolve the same features. `.ci/check/features.py` names what is missing here.
