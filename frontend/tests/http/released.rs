@@ -106,35 +106,38 @@ fn elements(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
 }
 
-fn missing_in(document: &Document, released: &str) -> Vec<String> {
+fn missing_in(document: &Document, released: &[String]) -> Vec<String> {
     let current: std::collections::HashSet<_> = facts(document).into_iter().collect();
-    facts(&Document(value(released))).into_iter().filter(|fact| !current.contains(fact)).collect()
+    released.iter().filter(|fact| !current.contains(*fact)).cloned().collect()
 }
 
 #[tokio::test]
 async fn everything_in_the_released_documents_is_still_there() {
     let document = Described::open("").await.document;
     for released in RELEASED {
-        let missing = missing_in(&document, released);
+        let missing = missing_in(&document, &facts(&Document(value(released))));
         assert!(missing.is_empty(), "{}", missing.join("\n"));
     }
 }
 
 #[test]
 fn a_removal_is_noticed() {
-    for pointer in [
+    let pointers = [
         "/paths/~1v1~1holds/get",
         "/components/schemas/OrderLine/required",
         "/paths/~1v1~1items/get/parameters/0",
         "/components/schemas/OrderLine/properties/unit_cost",
         "/components/schemas/ReplicaStatus/properties/role/enum/0",
-    ] {
-        for released in RELEASED {
-            // Since 1.1.0, an enum that can grow has a keyword of its own.
-            let mut document = value(&released.replace("x-extensible-enum", "enum"));
-            assert_eq!(missing_in(&Document(document.clone()), released), [""; 0]);
+    ];
+    for released in RELEASED {
+        let released_facts = facts(&Document(value(released)));
+        // Since 1.1.0, an enum that can grow has a keyword of its own.
+        let whole = Document(value(&released.replace("x-extensible-enum", "enum")));
+        assert_eq!(missing_in(&whole, &released_facts), [""; 0]);
+        for pointer in pointers {
+            let mut document = whole.0.clone();
             document.pointer_mut(pointer).expect(pointer).take();
-            assert!(!missing_in(&Document(document), released).is_empty(), "{pointer}");
+            assert!(!missing_in(&Document(document), &released_facts).is_empty(), "{pointer}");
         }
     }
 }

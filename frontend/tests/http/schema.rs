@@ -1,7 +1,7 @@
 //! Checks values against the schemas of an OpenAPI document. It is stricter than JSON Schema: a member without a schema
 //! is an error, and so is a value that an open enum does not list.
 
-use serde_json::{Value, json};
+use serde_json::{Map, Value, json};
 
 /// A document with internal references only.
 #[derive(Debug)]
@@ -23,11 +23,27 @@ impl Document {
     }
 
     pub fn errors(&self, schema: &Value, value: &Value) -> Vec<String> {
-        let mut root = json!({"allOf": [schema], "components": {"schemas": self.0["components"]["schemas"]}});
+        let mut root = json!({"allOf": [schema], "components": {"schemas": self.schemas_behind(schema)}});
         close_objects(&mut root);
         let validator =
             jsonschema::draft202012::options().should_validate_formats(true).build(&root).expect("a valid schema");
         validator.iter_errors(value).map(|error| format!("{}: {error}", error.instance_path())).collect()
+    }
+
+    /// The named schemas that `schema` refers to, also through others. Copying all would take most of a test's time.
+    fn schemas_behind(&self, schema: &Value) -> Map<String, Value> {
+        let mut found = Map::new();
+        let mut unvisited = vec![schema];
+        while let Some(node) = unvisited.pop() {
+            unvisited.extend(node.as_array().into_iter().flatten());
+            unvisited.extend(node.as_object().into_iter().flat_map(Map::values));
+            let name = node["$ref"].as_str().and_then(|reference| reference.strip_prefix("#/components/schemas/"));
+            if let Some(name) = name.filter(|name| !found.contains_key(*name)) {
+                found.insert(name.to_owned(), self.schema(name).clone());
+                unvisited.push(self.schema(name));
+            }
+        }
+        found
     }
 }
 
