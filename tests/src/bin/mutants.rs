@@ -6,10 +6,12 @@ use std::{
     io::ErrorKind,
     path::{Path, PathBuf},
     process::{Command, ExitCode, Stdio},
+    sync::Mutex,
+    thread,
     time::Instant,
 };
 
-use ::tests::{faults::sickness, mutant::VARIABLE};
+use ::tests::{cluster::CLUSTERS_AT_ONCE, faults::sickness, mutant::VARIABLE};
 use anyhow::{Context, ensure};
 use clap::Parser;
 use serde::Deserialize;
@@ -94,32 +96,44 @@ fn main() -> anyhow::Result<ExitCode> {
     remove_kept(&told)?;
     ensure!(proofs_in(&told).is_empty(), "a named test fails though no variant is on: {told}");
     say!("  {:<26} nothing, as it should be", "(none)");
-    let mut caught = 0;
-    for Variant { name, hunted_by } in &chosen {
-        let began = Instant::now();
-        let mut line = format!("NOT CAUGHT in {} episodes", args.episodes);
-        let told = named(&hunted_by.as_deref().into_iter().collect(), Some(name))?;
-        remove_kept(&told)?;
-        let by = proofs_in(&told);
-        let found_by_name = !by.is_empty();
-        if found_by_name {
-            caught += 1;
-            line = format!("{} after {:.0} s, a named test", joined(by), began.elapsed().as_secs_f64());
+    // As many at once as the named tests have just run, so that a busy machine is not taken for a proof.
+    let waiting = Mutex::new(chosen.iter());
+    let next = || waiting.lock().expect("taking a variant does not panic").next();
+    let hunt_all = || -> anyhow::Result<usize> {
+        let mut caught = 0;
+        while let Some(variant) = next() {
+            let proof = hunt(&faults, &args, variant, seed)?;
+            caught += usize::from(proof.is_some());
+            let line = proof.unwrap_or_else(|| format!("NOT CAUGHT in {} episodes", args.episodes));
+            say!("  {:<26} {line}", variant.name);
         }
-        for (episode, seed) in (0..if found_by_name { 0 } else { args.episodes }).zip(seeds(seed)) {
-            let (by, found) = found_in(&faults, &args, Some(name), seed)?;
-            if found {
-                let by: Vec<String> = by.into_iter().collect();
-                caught += 1;
-                line =
-                    format!("{} after {:.0} s, episode {}", by.join(", "), began.elapsed().as_secs_f64(), episode + 1);
-                break;
-            }
-        }
-        say!("  {name:<26} {line}");
-    }
+        Ok(caught)
+    };
+    let caught = thread::scope(|scope| {
+        let hunts: Vec<_> = (0..CLUSTERS_AT_ONCE).map(|_| scope.spawn(hunt_all)).collect();
+        hunts.into_iter().map(|hunt| hunt.join().expect("a hunt does not panic")).sum::<anyhow::Result<usize>>()
+    })?;
     say!("mutants: {caught} of {} caught", chosen.len());
     Ok(if caught == chosen.len() { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+}
+
+/// Says what has noticed the variant, and how soon: its named test, or else one of the episodes from `seed` on.
+fn hunt(faults: &Path, args: &Args, variant: &Variant, seed: u64) -> anyhow::Result<Option<String>> {
+    let began = Instant::now();
+    let proof = |by, place: &str| format!("{} after {:.0} s, {place}", joined(by), began.elapsed().as_secs_f64());
+    let told = named(&variant.hunted_by.as_deref().into_iter().collect(), Some(&variant.name))?;
+    remove_kept(&told)?;
+    let by = proofs_in(&told);
+    if !by.is_empty() {
+        return Ok(Some(proof(by, "a named test")));
+    }
+    for (episode, seed) in (1..=args.episodes).zip(seeds(seed)) {
+        let (by, found) = found_in(faults, args, Some(&variant.name), seed)?;
+        if found {
+            return Ok(Some(proof(by, &format!("episode {episode}"))));
+        }
+    }
+    Ok(None)
 }
 
 /// Leaves out the episodes with a sick machine. Half of them have little load and no holds, so most checks see nothing.
