@@ -47,6 +47,10 @@ SICK ?=
 ROUND_TRIP ?=
 # Selects tests by name, one planted bug of `make faults-mutants`, or rows of `make bench` and `make microbench`.
 ONLY ?=
+# One part of `make test-full`: long, hosts or simulation.
+SUITE ?=
+# Some stages of `make release-check`, separated by spaces, to run even if they have passed.
+STAGES ?=
 # The commit of the release that `make test-upgrade` starts from.
 FROM ?= 8f07379
 # A folder of built programs, for `make test-systemd` and `make test-kubernetes`. Default: build them.
@@ -66,11 +70,9 @@ WATCHERS ?=
 PROFILE ?=
 # DRIVER=loadgen uses our load generator instead of wrk.
 DRIVER ?=
-# Another version for `make bench` and `make cost` to compare with: 1.0.0, 1.1.0, 1.2.0, or a folder with its programs.
+# Another version for `make bench` and `make cost` to compare with: a release such as 1.3.0, or a folder with its programs.
 BASELINE ?=
-release-1.0.0 := 819eff5
-release-1.1.0 := 4d57d333
-release-1.2.0 := 04c470fa
+baseline_commit = $(shell .ci/build/releases | awk '$$2 == "$(BASELINE)" { print $$1 }')
 
 # The tag of the container images.
 TAG ?= local
@@ -88,6 +90,7 @@ $(if $(filter-out yes no,$(SECURE)),$(error SECURE is yes or no, not $(SECURE)))
 secure := $(if $(filter yes,$(SECURE)),--secure)
 $(if $(filter-out yes no,$(EXAMPLES)),$(error EXAMPLES is yes or no, not $(EXAMPLES)))
 $(if $(filter-out source,$(ROCKSDB)),$(error ROCKSDB is source or empty, not $(ROCKSDB)))
+$(if $(filter-out long hosts simulation,$(SUITE))$(word 2,$(SUITE)),$(error SUITE is long, hosts or simulation, not $(SUITE)))
 sick := $(if $(filter yes,$(SICK)),--sick)
 examples := $(if $(filter no,$(EXAMPLES)),--no-examples)
 
@@ -208,18 +211,16 @@ tests = AXE_JS='$(AXE_JS)' ONLY='$(ONLY)' .ci/check/tests '$(CURDIR)/$(BUILT)'
 test: tools ## runs the quick tests of the whole product, and ends with a summary [ONLY=part_of_a_name]
 	@$(tests) quick
 
-test-full: tools ## runs the other tests: long fault and browser suites, hosts, containers, released programs, the simulation [ONLY=...]
-	@$(tests) full
+test-full: tools ## runs the other tests: long fault and browser suites, hosts, containers, released programs, the simulation [SUITE=long|hosts|simulation ONLY=...]
+	@$(tests) $(or $(SUITE),full)
 
-# Incremental, because it is run after each edit.
 test-rules: tools ## runs only the tests of the rules [ONLY=part_of_a_name]
-	@$(CARGO) test --locked --quiet -p catalog-rules --lib --config profile.dev.package.catalog-rules.incremental=true \
-		--config profile.dev.package.catalog-rules.codegen-units=16 -- $(ONLY)
+	@$(CARGO) test --locked --quiet -p catalog-rules --lib -- $(ONLY)
 
 test-upgrade: tools ## tests a rolling upgrade from the real programs of an earlier release [FROM=8f07379]
 	@$(tests) upgrade '$(FROM)'
 
-.PHONY: test-systemd test-kubernetes
+.PHONY: test-systemd test-kubernetes release-check
 test-systemd: $(if $(PROGRAMS),,build) ## tests the Debian package under a real systemd; needs root and micromamba [PROGRAMS=FOLDER ONLY=units,by-hand,go-live,recovery,upgrade,verdict SEED=1]
 	@ONLY='$(ONLY)' SEED='$(SEED)' tests/deploy/systemd '$(or $(PROGRAMS),$(BUILT))'
 
@@ -247,6 +248,9 @@ check: tools ## checks formatting, lints, imports, documentation and licences; c
 	@$(CARGO) clippy --locked -p simulation --features simulation --all-targets -- -D warnings
 	@RUSTDOCFLAGS='-D warnings' $(CARGO) doc --locked --workspace --no-deps
 	@.ci/check/deny
+
+release-check: ## runs all that must pass before a release, for hours; run it again to resume [STAGES='dist package' or --status]
+	@.ci/release/check $(STAGES)
 
 fix: tools ## formats the code, and applies Clippy's suggestions
 	@cargo fmt --all
@@ -281,15 +285,15 @@ define measure
 		$(if $(SECONDS),--seconds '$(SECONDS)') $(if $(TIMES),--times '$(TIMES)') $(if $(ITEMS),--items '$(ITEMS)') \
 		$(if $(ORDERS),--orders '$(ORDERS)') $(if $(WATCHERS),--watchers '$(WATCHERS)') $(if $(RESUME),--resume) \
 		$(if $(filter loadgen,$(DRIVER)),--loadgen) $(if $(ROUND_TRIP),--round-trip '$(ROUND_TRIP)') \
-		$(if $(BASELINE),--baseline $(if $(release-$(BASELINE)),"$$(.ci/build/released $(release-$(BASELINE)) dist)",'$(BASELINE)')) \
+		$(if $(BASELINE),--baseline $(if $(baseline_commit),"$$(.ci/build/released $(baseline_commit) dist)",'$(BASELINE)')) \
 		$(if $(DOCS),--docs docs/benchmarks.md)
 endef
 
 ##@ Measure
-bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=1.2.0|FOLDER DOCS=yes RESUME=yes]
+bench: tools ## measures the store beside its peers [ROUNDS=3 SECONDS=3 TIMES=20 ONLY=lookup,buy,failover,growth,... DRIVER=loadgen BASELINE=1.3.0|FOLDER DOCS=yes RESUME=yes]
 	$(call measure,peers)
 
-cost: tools ## counts the instructions, allocations, system calls, context switches and rows of one order [BASELINE=1.2.0|FOLDER]
+cost: tools ## counts the instructions, allocations, system calls, context switches and rows of one order [BASELINE=1.3.0|FOLDER]
 	$(call measure,cost)
 
 bench-peers: tools ## installs the peers of make bench that are missing
@@ -323,8 +327,9 @@ simulate: simulation ## runs the store in one process, with simulated network, d
 # One build of a patched copy of the sources contains all planted bugs. Its programs get their own folder, which no other target uses.
 faults-mutants: harness ## plants each bug of tests/mutants, and reports which check finds it [ONLY=dedup-skipped]
 	@.ci/build/mutants run/mutants/sources
-	@.ci/build/with-target env TARGET_IS_OURS=yes run/mutants/sources/.ci/build/programs '$(CURDIR)/$(BUILT)-mutants'
-	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)-mutants' RUST_BACKTRACE=0 $(BUILT)/mutants $(if $(ONLY),--only '$(ONLY)')
+	@.ci/build/with-target run/mutants/sources/.ci/build/programs '$(CURDIR)/$(BUILT)-mutants'
+	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)-mutants' CARGO_BUILD_RUSTC_WRAPPER='$(CURDIR)/.ci/build/rustc' RUST_BACKTRACE=0 \
+		.ci/build/with-target $(BUILT)/mutants $(if $(ONLY),--only '$(ONLY)')
 
 overload: build ## sends ten times the load that the store can serve, and reports latencies [SECONDS=60]
 	@CATALOG_STORE_BIN='$(CURDIR)/$(BUILT)' OVERLOAD_SECONDS='$(or $(SECONDS),60)' \

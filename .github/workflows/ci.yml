@@ -44,7 +44,9 @@ jobs:
       - uses: actions/cache@v5
         with:
           path: ~/.cache/catalog-store
-          key: ubuntu-24.04-${{ hashFiles('Cargo.toml', 'Cargo.lock', '.ci/**', '.github/workflows/ci.yml') }}
+          key: ubuntu-24.04-${{ hashFiles('Cargo.toml', 'Cargo.lock', '.ci/build/**', '.ci/setup/**') }}
+          # What is outdated in an earlier cache is built again; the rest is kept.
+          restore-keys: ubuntu-24.04-
 
       # With CI=true a skipped test fails, and the tests with network namespaces, mounts and strace need root.
       # PATH leaves out /usr/local/bin, so the scripts install their own versions of tsc, Node.js and Helm.
@@ -55,4 +57,7 @@ jobs:
 
       # The cache is saved without root.
       - name: Take back root's files
-        run: sudo chown -R "$(id -u):$(id -g)" ~/.cache/catalog-store
+        run: |
+          # Only edits gain from this, and it would not fit the cache.
+          sudo rm -rf ~/.cache/catalog-store/target/debug/incremental
+          sudo chown -R "$(id -u):$(id -g)" ~/.cache/catalog-store

@@ -11,6 +11,7 @@ mod ports;
 mod project;
 mod refused;
 mod setup;
+mod stages;
 mod zones;
 
 use tests::{shop::Shop, trial::Report};
