@@ -58,15 +58,18 @@ async fn every_released_type_of_event_is_delivered() {
         change 660 --cost 7; add-stock 660 5; set-stock 660 50; transfer 660x1 --from main --to north;
         buy 660 --key shipped; ship shipped; return shipped 660;
         buy 660 --key cancelled --location main; reallocate cancelled --to north; cancel cancelled; withdraw 660;
-        add --title Cup --topic Kitchen --cost 9 --quantity 1"
+        add --title Cup --topic Kitchen --cost 9 --quantity 2 --sku CUP; buy sku:CUP --key corrected; ship corrected;
+        shipment change corrected 1 --reference 1Z; shipment cancel corrected 1;
+        transfer sku:CUP x1 --from main --to north; location set north --sells when-named;
+        location set north --sells always"
     ))
     .await;
-    let oversold = json!({"version": 1, "lines": [{"item_number": 661, "quantity": 3}]});
+    let oversold = json!({"version": 1, "lines": [{"sku": "CUP", "quantity": 3}]});
     let report = Request::new(reqwest::Method::PUT, cluster.front() + "/v1/channels/fair/orders/1")
         .header("content-type", "application/json")
         .body(oversold.to_string());
     Client::new().send(report).await.expect(200);
-    run("add-stock 661 5 --promised").await;
+    run("add-stock sku:CUP 5 --promised; change sku:CUP --requires-shipping no").await;
     for kind in of_journal {
         assert_arrives(kind, "cursor").await;
     }

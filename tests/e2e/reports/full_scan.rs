@@ -111,9 +111,24 @@ fn sample(matches: Matches) -> impl Iterator<Item = (String, Vec<Value>)> {
 
 /// Units and amount sold, and units and amount returned, by day and item.
 fn sales(orders: &[Value], entries: &[Value]) -> BTreeMap<String, BTreeMap<i64, [i64; 4]>> {
-    let mut days = BTreeMap::<_, BTreeMap<_, [i64; 4]>>::new();
+    let mut days = BTreeMap::<String, BTreeMap<_, [i64; 4]>>::new();
     let returns: Vec<_> = entries.iter().filter(|entry| ["return", "cancel"].contains(&text(&entry["kind"]))).collect();
-    for order in orders {
+    let (reported, own): (Vec<_>, Vec<_>) = orders.iter().partition(|order| order["reported"].is_object());
+    // A channel's order shows only its newest version, whereas sales count what each version has changed.
+    for entry in entries.iter().filter(|entry| reported.iter().any(|order| order["id"] == entry["order"])) {
+        let at = match text(&entry["kind"]) {
+            "order" => 0,
+            "return" | "cancel" => 2,
+            _ => continue,
+        };
+        for line in list(&entry["lines"]) {
+            let units = number(&line["quantity"]);
+            let sums = days.entry(day(entry).to_owned()).or_default().entry(number(&line["item_number"])).or_default();
+            sums[at] += units;
+            sums[at + 1] += units * number(&line["unit_cost"]);
+        }
+    }
+    for order in own {
         for line in list(&order["lines"]) {
             let (item, cost) = (number(&line["item_number"]), number(&line["unit_cost"]));
             let units = |lines| {
