@@ -156,9 +156,11 @@ const _: () = { fn f<'de>(v: catalog_client::Version) -> impl serde::de::Deseria
 const _: () = { const C: std::time::Duration = catalog_client::batch::APART; };
 const _: () = { fn f<E, R, T>(v: &catalog_client::batch::Batcher<T, R, E>) { match v { catalog_client::batch::Batcher { .. } => { let v = (); let _: () = v; } } } };
 const _: () = { fn f<E, F, Fut, R, T>(a0: catalog_client::batch::Limits, a1: F) -> catalog_client::batch::Batcher<T, R, E> where F: std::ops::Fn(Vec<T>, tokio::time::Instant) -> Fut + Send + Sync + 'static, Fut: std::future::Future<Output = Result<Vec<R>, E>> + Send + 'static, T: Send + 'static, R: Send + 'static, E: Clone + Send + 'static { catalog_client::batch::Batcher::new(a0, a1) } };
+const _: () = { fn f<E, F, Fut, R, T>(a0: catalog_client::batch::Limits, a1: F) -> catalog_client::batch::Batcher<T, R, E> where F: std::ops::Fn(Vec<T>, tokio::time::Instant) -> Fut + Send + Sync + 'static, Fut: std::future::Future<Output = Result<Vec<R>, E>> + Send + 'static, T: Send + 'static, R: Send + 'static, E: Clone + Send + 'static { catalog_client::batch::Batcher::pipelined(a0, a1) } };
 const _: () = { async fn f<E, R, T>(a0: &catalog_client::batch::Batcher<T, R, E>, a1: T, a2: tokio::time::Instant) -> Result<R, catalog_client::batch::NoResult<E>> where T: Send + 'static, R: Send + 'static, E: Clone + Send + 'static { catalog_client::batch::Batcher::run(a0, a1, a2).await } };
 const _: () = { async fn f<E, R, T>(a0: &catalog_client::batch::Batcher<T, R, E>, a1: usize, a2: T, a3: tokio::time::Instant) -> Result<R, catalog_client::batch::NoResult<E>> where T: Send + 'static, R: Send + 'static, E: Clone + Send + 'static { catalog_client::batch::Batcher::run_weighing(a0, a1, a2, a3).await } };
 const _: () = { fn f<E, R, T>(a0: &catalog_client::batch::Batcher<T, R, E>) -> usize where T: Send + 'static, R: Send + 'static, E: Clone + Send + 'static { catalog_client::batch::Batcher::queued(a0) } };
+const _: () = { fn f<E, R, T>(a0: &catalog_client::batch::Batcher<T, R, E>) -> usize where T: Send + 'static, R: Send + 'static, E: Clone + Send + 'static { catalog_client::batch::Batcher::queued_items(a0) } };
 const _: () = { async fn f<E, R, T>(a0: &catalog_client::batch::Batcher<T, R, E>) -> () where T: Send + 'static, R: Send + 'static, E: Clone + Send + 'static { catalog_client::batch::Batcher::close(a0).await } };
 const _: () = { fn f<E, R, T>(v: catalog_client::batch::Batcher<T, R, E>) -> impl Send + Sync where T: Send, R: Send, E: Send { v } };
 const _: () = { fn f<E, R, T>(v: catalog_client::batch::Batcher<T, R, E>) -> impl Clone + std::fmt::Debug { v } };
@@ -527,6 +529,7 @@ const _: () = { fn f(v: &catalog_client::v2::Action) { match v {
     catalog_client::v2::Action::BuyHoldWith { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::HoldPurchase,) = v; }
     catalog_client::v2::Action::ChangeShipment { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::ShipmentChange,) = v; }
     catalog_client::v2::Action::Reallocate { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Reallocation,) = v; }
+    catalog_client::v2::Action::ReportOrder { 0: a0 } => { let v = (a0,); let _: (&Box<catalog_client::v2::ChannelReport>,) = v; }
     _ => {} } } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> bool { catalog_client::v2::Action::is_order(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Action) -> u8 { catalog_client::v2::Action::min_level(a0) } };
@@ -568,13 +571,29 @@ const _: () = { fn f<'de>(v: catalog_client::v2::ChangeQuery) -> impl serde::de:
 const _: () = { fn f(v: &catalog_client::v2::ChangedItem) { match v { catalog_client::v2::ChangedItem { cursor: a0, details: a1 } => { let v = (a0, a1); let _: (&catalog_client::v2::ChangeCursor, &Option<catalog_client::v2::ItemDetails>) = v; } } } };
 const _: () = { fn f(v: catalog_client::v2::ChangedItem) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ChangedItem) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ChannelLine) { match v { catalog_client::v2::ChannelLine { quantity: a0, item_number: a1, sku: a2, source_id: a3, title: a4, unit_cost: a5, shipped: a6, returned: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&u64, &Option<catalog_client::ItemNumber>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<u64>, &u64, &u64) = v; } } } };
+const _: () = { fn f(a0: u64) -> catalog_client::v2::ChannelLine { catalog_client::v2::ChannelLine::new(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::ChannelLine) -> u8 { catalog_client::v2::ChannelLine::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ChannelLine) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ChannelLine) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ChannelOrder) { match v { catalog_client::v2::ChannelOrder { version: a0, lines: a1, locations: a2, sold_at_ms: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&u64, &Vec<catalog_client::v2::MatchedLine>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>) = v; } } } };
+const _: () = { fn f(a0: u64, a1: Vec<catalog_client::v2::MatchedLine>) -> catalog_client::v2::ChannelOrder { catalog_client::v2::ChannelOrder::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::ChannelOrder) -> u8 { catalog_client::v2::ChannelOrder::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::ChannelOrder) -> bool { catalog_client::v2::ChannelOrder::is_unmatched(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ChannelOrder) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ChannelOrder) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(v: &catalog_client::v2::ChannelReport) { match v { catalog_client::v2::ChannelReport { channel: a0, number: a1, version: a2, lines: a3, cancelled: a4, customer: a5, locations: a6, sold_at_ms: a7, currency: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&std::sync::Arc<str>, &std::sync::Arc<str>, &u64, &Vec<catalog_client::v2::ChannelLine>, &bool, &Option<std::sync::Arc<str>>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(a0: std::sync::Arc<str>, a1: std::sync::Arc<str>, a2: u64, a3: Vec<catalog_client::v2::ChannelLine>) -> catalog_client::v2::ChannelReport { catalog_client::v2::ChannelReport::new(a0, a1, a2, a3) } };
+const _: () = { fn f(a0: &catalog_client::v2::ChannelReport) -> u8 { catalog_client::v2::ChannelReport::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::ChannelReport) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::ChannelReport) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: &catalog_client::v2::Command) { match v { catalog_client::v2::Command { id: a0, origin: a1, issued_at: a2, action: a3, by: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::CommandId, &catalog_client::KeyOrigin, &catalog_client::Revision, &catalog_client::v2::Action, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::CommandId, a1: catalog_client::KeyOrigin, a2: catalog_client::Revision, a3: catalog_client::v2::Action) -> catalog_client::v2::Command { catalog_client::v2::Command::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::Command) -> u8 { catalog_client::v2::Command::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Command) -> Option<catalog_client::Command> { catalog_client::v2::Command::to_legacy(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Command) -> impl Clone + Eq + From<catalog_client::Command> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Command) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::CountRow) { match v { catalog_client::v2::CountRow { item_number: a0, on_hand: a1, if_on_hand: a2, sku: a3, location: a4, is_shelf: a5, if_on_shelf: a6, add_quantity: a7, without_committed: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&catalog_client::ItemNumber, &u64, &Option<u64>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u64>, &Option<i64>, &bool) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::CountRow) { match v { catalog_client::v2::CountRow { item_number: a0, on_hand: a1, if_on_hand: a2, sku: a3, location: a4, is_shelf: a5, if_on_shelf: a6, add_quantity: a7, without_committed: a8, promised: a9, arrived: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&catalog_client::ItemNumber, &u64, &Option<u64>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u64>, &Option<i64>, &bool, &bool, &Option<bool>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64) -> catalog_client::v2::CountRow { catalog_client::v2::CountRow::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::CountRow) -> u8 { catalog_client::v2::CountRow::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::CountRow) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -624,6 +643,9 @@ const _: () = { fn f(v: &catalog_client::v2::EntryKind) { match v {
     catalog_client::v2::EntryKind::SetAside => {}
     catalog_client::v2::EntryKind::PutOnSale => {}
     catalog_client::v2::EntryKind::ItemShipping => {}
+    catalog_client::v2::EntryKind::Owed => {}
+    catalog_client::v2::EntryKind::Promised => {}
+    catalog_client::v2::EntryKind::ChannelOrder => {}
     _ => {} } } };
 const _: () = { const C: &[catalog_client::v2::EntryKind] = catalog_client::v2::EntryKind::ALL; };
 const _: () = { fn f(a0: catalog_client::v2::EntryKind) { let _: &'static str = catalog_client::v2::EntryKind::name(a0); } };
@@ -678,17 +700,17 @@ const _: () = { fn f(v: &catalog_client::v2::InvalidChangeCursor) { match v { ca
 const _: () = { fn f(v: catalog_client::v2::InvalidChangeCursor) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + std::error::Error + std::fmt::Debug + std::fmt::Display { v } };
 const _: () = { fn f(v: &catalog_client::v2::InvalidCursor) { match v { catalog_client::v2::InvalidCursor => {} } } };
 const _: () = { fn f(v: catalog_client::v2::InvalidCursor) -> impl Clone + Copy + Eq + PartialEq + Send + Sync + std::error::Error + std::fmt::Debug + std::fmt::Display { v } };
-const _: () = { fn f(v: &catalog_client::v2::ItemDetails) { match v { catalog_client::v2::ItemDetails { item: a0, stock: a1, profile: a2, warehouse: a3, rank: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::Item, &Option<catalog_client::Stock>, &Option<std::sync::Arc<catalog_client::v2::Profile>>, &Option<Box<catalog_client::v2::WarehouseStock>>, &Option<u32>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ItemDetails) { match v { catalog_client::v2::ItemDetails { item: a0, stock: a1, profile: a2, warehouse: a3, rank: a4, sellable: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&catalog_client::Item, &Option<catalog_client::Stock>, &Option<std::sync::Arc<catalog_client::v2::Profile>>, &Option<Box<catalog_client::v2::WarehouseStock>>, &Option<u32>, &Option<Option<u64>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::Item) -> catalog_client::v2::ItemDetails { catalog_client::v2::ItemDetails::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::ItemDetails) -> u8 { catalog_client::v2::ItemDetails::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ItemDetails) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ItemDetails) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ItemPatch) { match v { catalog_client::v2::ItemPatch { item_number: a0, title: a1, topic: a2, cost: a3, add_quantity: a4, if_match: a5, per_customer: a6, profile: a7, reason: a8, if_unchanged: a9, location: a10, sku: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&catalog_client::ItemNumber, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<u64>, &Option<i64>, &Option<catalog_client::Version>, &Option<Option<u64>>, &Option<Box<catalog_client::v2::ProfilePatch>>, &Option<std::sync::Arc<str>>, &Option<Box<catalog_client::v2::ItemValues>>, &Option<catalog_client::v2::LocationCode>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ItemPatch) { match v { catalog_client::v2::ItemPatch { item_number: a0, title: a1, topic: a2, cost: a3, add_quantity: a4, if_match: a5, per_customer: a6, profile: a7, reason: a8, if_unchanged: a9, location: a10, sku: a11, promised: a12, arrived: a13, accept_shortage: a14, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14); let _: (&catalog_client::ItemNumber, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<u64>, &Option<i64>, &Option<catalog_client::Version>, &Option<Option<u64>>, &Option<Box<catalog_client::v2::ProfilePatch>>, &Option<std::sync::Arc<str>>, &Option<Box<catalog_client::v2::ItemValues>>, &Option<catalog_client::v2::LocationCode>, &Option<std::sync::Arc<str>>, &bool, &Option<bool>, &bool) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber) -> catalog_client::v2::ItemPatch { catalog_client::v2::ItemPatch::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::ItemPatch) -> u8 { catalog_client::v2::ItemPatch::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ItemPatch) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ItemPatch) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::ItemQuery) { match v { catalog_client::v2::ItemQuery { topic: a0, words: a1, after: a2, limit: a3, with_stock: a4, sku: a5, barcode: a6, product: a7, numbers: a8, on_sale: a9, without_profiles: a10, max_quantity: a11, skus: a12, without_attributes: a13, fuzzy: a14, sort: a15, after_key: a16, in_stock: a17, location: a18, by_relevance: a19, after_rank: a20, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15, a16, a17, a18, a19, a20); let _: (&Option<String>, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<u32>, &bool, &Option<String>, &Option<String>, &Option<String>, &Option<Vec<catalog_client::ItemNumber>>, &catalog_client::v2::SaleFilter, &bool, &Option<u64>, &Option<Vec<std::sync::Arc<str>>>, &bool, &bool, &Option<catalog_client::v2::Sort>, &Vec<u8>, &bool, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u32>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::ItemQuery) { match v { catalog_client::v2::ItemQuery { topic: a0, words: a1, after: a2, limit: a3, with_stock: a4, sku: a5, barcode: a6, product: a7, numbers: a8, on_sale: a9, without_profiles: a10, max_quantity: a11, skus: a12, without_attributes: a13, fuzzy: a14, sort: a15, after_key: a16, in_stock: a17, location: a18, by_relevance: a19, after_rank: a20, owed: a21, promised: a22, products: a23, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14, a15, a16, a17, a18, a19, a20, a21, a22, a23); let _: (&Option<String>, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<u32>, &bool, &Option<String>, &Option<String>, &Option<String>, &Option<Vec<catalog_client::ItemNumber>>, &catalog_client::v2::SaleFilter, &bool, &Option<u64>, &Option<Vec<std::sync::Arc<str>>>, &bool, &bool, &Option<catalog_client::v2::Sort>, &Vec<u8>, &bool, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u32>, &bool, &bool, &Option<Vec<std::sync::Arc<str>>>) = v; } } } };
 const _: () = { fn f(a0: Option<String>, a1: Option<String>, a2: Option<catalog_client::ItemNumber>, a3: Option<u32>) -> catalog_client::v2::ItemQuery { catalog_client::v2::ItemQuery::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::ItemQuery) -> u8 { catalog_client::v2::ItemQuery::min_level(a0) } };
 const _: () = { fn f(a0: &mut catalog_client::v2::ItemQuery, a1: &catalog_client::Item) -> () { catalog_client::v2::ItemQuery::continue_after(a0, a1) } };
@@ -709,12 +731,12 @@ const _: () = { fn f() -> catalog_client::v2::ItemValues { catalog_client::v2::I
 const _: () = { fn f(a0: &catalog_client::v2::ItemValues) -> u8 { catalog_client::v2::ItemValues::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ItemValues) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ItemValues) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::JournalEntry) { match v { catalog_client::v2::JournalEntry { cursor: a0, time_ms: a1, kind: a2, lines: a3, order: a4, by: a5, reason: a6, currency: a7, reference: a8, shipment: a9, order_reference: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&catalog_client::v2::Cursor, &u64, &catalog_client::v2::EntryKind, &Vec<catalog_client::v2::JournalLine>, &Option<catalog_client::OrderId>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<u64>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::JournalEntry) { match v { catalog_client::v2::JournalEntry { cursor: a0, time_ms: a1, kind: a2, lines: a3, order: a4, by: a5, reason: a6, currency: a7, reference: a8, shipment: a9, order_reference: a10, channel: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&catalog_client::v2::Cursor, &u64, &catalog_client::v2::EntryKind, &Vec<catalog_client::v2::JournalLine>, &Option<catalog_client::OrderId>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Option<u64>, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::v2::Cursor, a1: u64, a2: catalog_client::v2::EntryKind, a3: Vec<catalog_client::v2::JournalLine>) -> catalog_client::v2::JournalEntry { catalog_client::v2::JournalEntry::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::JournalEntry) -> u8 { catalog_client::v2::JournalEntry::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalEntry) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::JournalEntry) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::JournalLine) { match v { catalog_client::v2::JournalLine { item_number: a0, quantity: a1, on_hand_change: a2, unit_cost: a3, sku: a4, previous_unit_cost: a5, locations: a6, list_cost: a7, quantities: a8, requires_shipping: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&catalog_client::ItemNumber, &u64, &i64, &u64, &Option<std::sync::Arc<str>>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, i64)>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, u64)>, &Option<bool>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::JournalLine) { match v { catalog_client::v2::JournalLine { item_number: a0, quantity: a1, on_hand_change: a2, unit_cost: a3, sku: a4, previous_unit_cost: a5, locations: a6, list_cost: a7, quantities: a8, requires_shipping: a9, committed_change: a10, owed_change: a11, promised_change: a12, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12); let _: (&catalog_client::ItemNumber, &u64, &i64, &u64, &Option<std::sync::Arc<str>>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, i64)>, &Option<u64>, &Vec<(catalog_client::v2::LocationCode, u64)>, &Option<bool>, &i64, &i64, &i64) = v; } } } };
 const _: () = { fn f(a0: catalog_client::ItemNumber, a1: u64, a2: i64, a3: u64) -> catalog_client::v2::JournalLine { catalog_client::v2::JournalLine::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::JournalLine) -> u8 { catalog_client::v2::JournalLine::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalLine) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -724,7 +746,7 @@ const _: () = { fn f(a0: Vec<catalog_client::v2::JournalEntry>, a1: catalog_clie
 const _: () = { fn f(a0: &catalog_client::v2::JournalPage) -> u8 { catalog_client::v2::JournalPage::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalPage) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::JournalPage) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::JournalQuery) { match v { catalog_client::v2::JournalQuery { after: a0, limit: a1, newest_first: a2, item: a3, kinds: a4, from_ms: a5, to_ms: a6, location: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&Option<catalog_client::v2::Cursor>, &u32, &bool, &Option<catalog_client::ItemNumber>, &Vec<catalog_client::v2::EntryKind>, &Option<u64>, &Option<u64>, &Option<catalog_client::v2::LocationCode>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::JournalQuery) { match v { catalog_client::v2::JournalQuery { after: a0, limit: a1, newest_first: a2, item: a3, kinds: a4, from_ms: a5, to_ms: a6, location: a7, channel: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&Option<catalog_client::v2::Cursor>, &u32, &bool, &Option<catalog_client::ItemNumber>, &Vec<catalog_client::v2::EntryKind>, &Option<u64>, &Option<u64>, &Option<catalog_client::v2::LocationCode>, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: Option<catalog_client::v2::Cursor>, a1: u32, a2: bool) -> catalog_client::v2::JournalQuery { catalog_client::v2::JournalQuery::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::JournalQuery) -> u8 { catalog_client::v2::JournalQuery::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::JournalQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
@@ -743,9 +765,10 @@ const _: () = { fn f(a0: &catalog_client::v2::LocationChange) -> u8 { catalog_cl
 const _: () = { fn f(v: catalog_client::v2::LocationChange) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::LocationChange) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: catalog_client::v2::LocationCode) -> std::sync::Arc<str> { v } };
-const _: () = { fn f(v: &catalog_client::v2::LocationStock) { match v { catalog_client::v2::LocationStock { location: a0, available: a1, held: a2, committed: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&catalog_client::v2::LocationCode, &u64, &u64, &u64) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::LocationStock) { match v { catalog_client::v2::LocationStock { location: a0, available: a1, held: a2, committed: a3, owed: a4, promised: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&catalog_client::v2::LocationCode, &u64, &u64, &u64, &u64, &u64) = v; } } } };
 const _: () = { fn f(a0: catalog_client::v2::LocationCode, a1: u64, a2: u64, a3: u64) -> catalog_client::v2::LocationStock { catalog_client::v2::LocationStock::new(a0, a1, a2, a3) } };
 const _: () = { fn f(a0: &catalog_client::v2::LocationStock) -> u8 { catalog_client::v2::LocationStock::min_level(a0) } };
+const _: () = { fn f(a0: &catalog_client::v2::LocationStock) -> u64 { catalog_client::v2::LocationStock::on_shelf(a0) } };
 const _: () = { fn f(v: catalog_client::v2::LocationStock) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::LocationStock) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { const C: &str = catalog_client::v2::MAIN; };
@@ -766,6 +789,11 @@ const _: () = { const C: usize = catalog_client::v2::MAX_SHIPMENTS; };
 const _: () = { const C: usize = catalog_client::v2::MAX_SHIPMENT_LINES; };
 const _: () = { const C: usize = catalog_client::v2::MAX_SUMMARY_TOPICS; };
 const _: () = { const C: u32 = catalog_client::v2::MAX_WAIT_SECONDS; };
+const _: () = { fn f(v: &catalog_client::v2::MatchedLine) { match v { catalog_client::v2::MatchedLine { reported: a0, item: a1, .. } => { let v = (a0, a1); let _: (&catalog_client::v2::ChannelLine, &Option<catalog_client::OrderLine>) = v; } } } };
+const _: () = { fn f(a0: catalog_client::v2::ChannelLine, a1: Option<catalog_client::OrderLine>) -> catalog_client::v2::MatchedLine { catalog_client::v2::MatchedLine::new(a0, a1) } };
+const _: () = { fn f(a0: &catalog_client::v2::MatchedLine) -> u8 { catalog_client::v2::MatchedLine::min_level(a0) } };
+const _: () = { fn f(v: catalog_client::v2::MatchedLine) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
+const _: () = { fn f<'de>(v: catalog_client::v2::MatchedLine) -> impl serde::de::Deserialize<'de> { v } };
 const _: () = { fn f(v: catalog_client::v2::NamedTexts) -> Vec<(std::sync::Arc<str>, std::sync::Arc<str>)> { v } };
 const _: () = { fn f(v: &catalog_client::v2::NewHold) { match v { catalog_client::v2::NewHold { purchase: a0, seconds: a1, replaces: a2, grace_seconds: a3, wait: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::v2::Purchase, &u32, &Option<catalog_client::OrderId>, &Option<u32>, &Option<catalog_client::v2::Wait>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::v2::Purchase, a1: u32) -> catalog_client::v2::NewHold { catalog_client::v2::NewHold::new(a0, a1) } };
@@ -782,14 +810,14 @@ const _: () = { fn f(a0: catalog_client::ItemNumber) -> catalog_client::v2::Open
 const _: () = { fn f(a0: &catalog_client::v2::Opening) -> u8 { catalog_client::v2::Opening::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Opening) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Opening) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::OrderDetails) { match v { catalog_client::v2::OrderDetails { order: a0, buyer: a1, returned: a2, cancelled: a3, skus: a4, erased: a5, options: a6, currency: a7, from: a8, shipping: a9, terms: a10, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10); let _: (&std::sync::Arc<catalog_client::Order>, &catalog_client::Buyer, &Vec<catalog_client::Line>, &bool, &catalog_client::v2::LineSkus, &bool, &catalog_client::v2::LineOptions, &Option<std::sync::Arc<str>>, &Vec<catalog_client::v2::Allocation>, &Option<Box<catalog_client::v2::Shipping>>, &Option<std::sync::Arc<catalog_client::v2::Terms>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::OrderDetails) { match v { catalog_client::v2::OrderDetails { order: a0, buyer: a1, returned: a2, cancelled: a3, skus: a4, erased: a5, options: a6, currency: a7, from: a8, shipping: a9, terms: a10, reported: a11, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11); let _: (&std::sync::Arc<catalog_client::Order>, &catalog_client::Buyer, &Vec<catalog_client::Line>, &bool, &catalog_client::v2::LineSkus, &bool, &catalog_client::v2::LineOptions, &Option<std::sync::Arc<str>>, &Vec<catalog_client::v2::Allocation>, &Option<Box<catalog_client::v2::Shipping>>, &Option<std::sync::Arc<catalog_client::v2::Terms>>, &Option<Box<catalog_client::v2::ChannelOrder>>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::v2::OrderDetails) -> catalog_client::FullOrder { catalog_client::v2::OrderDetails::into_legacy(a0) } };
 const _: () = { fn f(a0: std::sync::Arc<catalog_client::Order>, a1: catalog_client::Buyer, a2: Vec<catalog_client::Line>) -> catalog_client::v2::OrderDetails { catalog_client::v2::OrderDetails::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> u8 { catalog_client::v2::OrderDetails::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::OrderDetails) -> catalog_client::v2::OrderState { catalog_client::v2::OrderDetails::state(a0) } };
 const _: () = { fn f(v: catalog_client::v2::OrderDetails) -> impl Clone + Eq + From<catalog_client::FullOrder> + From<std::sync::Arc<catalog_client::Order>> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::OrderDetails) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::OrderQuery) { match v { catalog_client::v2::OrderQuery { after: a0, limit: a1, newest_first: a2, customer: a3, item: a4, state: a5, from_ms: a6, to_ms: a7, fulfilment: a8, location: a9, reference: a10, id_suffix: a11, shipment_reference: a12, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12); let _: (&Option<catalog_client::Version>, &u32, &bool, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<catalog_client::v2::OrderState>, &Option<u64>, &Option<u64>, &Option<catalog_client::v2::Fulfilment>, &Option<catalog_client::v2::LocationCode>, &Option<String>, &Option<u32>, &Option<String>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::OrderQuery) { match v { catalog_client::v2::OrderQuery { after: a0, limit: a1, newest_first: a2, customer: a3, item: a4, state: a5, from_ms: a6, to_ms: a7, fulfilment: a8, location: a9, reference: a10, id_suffix: a11, shipment_reference: a12, channel: a13, unmatched: a14, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9, a10, a11, a12, a13, a14); let _: (&Option<catalog_client::Version>, &u32, &bool, &Option<String>, &Option<catalog_client::ItemNumber>, &Option<catalog_client::v2::OrderState>, &Option<u64>, &Option<u64>, &Option<catalog_client::v2::Fulfilment>, &Option<catalog_client::v2::LocationCode>, &Option<String>, &Option<u32>, &Option<String>, &Option<std::sync::Arc<str>>, &bool) = v; } } } };
 const _: () = { fn f(a0: Option<catalog_client::Version>, a1: u32, a2: bool) -> catalog_client::v2::OrderQuery { catalog_client::v2::OrderQuery::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::OrderQuery) -> u8 { catalog_client::v2::OrderQuery::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::OrderQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
@@ -852,6 +880,7 @@ const _: () = { fn f(v: &catalog_client::v2::Outcome) { match v {
     catalog_client::v2::Outcome::Transferred { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::Transferred,) = v; }
     catalog_client::v2::Outcome::WarehouseCounted { 0: a0 } => { let v = (a0,); let _: (&Box<catalog_client::v2::WarehouseCount>,) = v; }
     catalog_client::v2::Outcome::WarehouseRefused { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::WarehouseRefusal,) = v; }
+    catalog_client::v2::Outcome::Reported { 0: a0 } => { let v = (a0,); let _: (&catalog_client::v2::OrderDetails,) = v; }
     _ => {} } } };
 const _: () = { fn f(a0: &catalog_client::v2::Outcome) -> bool { catalog_client::v2::Outcome::took_effect(a0) } };
 const _: () = { fn f(a0: catalog_client::v2::Outcome, a1: catalog_client::v2::legacy::OrderForm) -> catalog_client::Outcome { catalog_client::v2::Outcome::into_legacy(a0, a1) } };
@@ -871,7 +900,7 @@ const _: () = { fn f() -> catalog_client::v2::ProfilePatch { catalog_client::v2:
 const _: () = { fn f(a0: &catalog_client::v2::ProfilePatch) -> u8 { catalog_client::v2::ProfilePatch::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::ProfilePatch) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::ProfilePatch) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Purchase) { match v { catalog_client::v2::Purchase { lines: a0, buyer: a1, sku_lines: a2, ahead: a3, sourcing: a4, shipped: a5, reference: a6, unit_costs: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&Vec<catalog_client::GuardedLine>, &catalog_client::Buyer, &Vec<catalog_client::v2::SkuLine>, &bool, &Option<Box<catalog_client::v2::Sourcing>>, &bool, &Option<std::sync::Arc<str>>, &Vec<Option<u64>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Purchase) { match v { catalog_client::v2::Purchase { lines: a0, buyer: a1, sku_lines: a2, ahead: a3, sourcing: a4, shipped: a5, reference: a6, unit_costs: a7, channel: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&Vec<catalog_client::GuardedLine>, &catalog_client::Buyer, &Vec<catalog_client::v2::SkuLine>, &bool, &Option<Box<catalog_client::v2::Sourcing>>, &bool, &Option<std::sync::Arc<str>>, &Vec<Option<u64>>, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: Vec<catalog_client::GuardedLine>, a1: catalog_client::Buyer) -> catalog_client::v2::Purchase { catalog_client::v2::Purchase::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Purchase) -> u8 { catalog_client::v2::Purchase::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Purchase) -> impl Clone + Eq + From<catalog_client::Purchase> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -921,7 +950,7 @@ const _: () = { fn f(v: &catalog_client::v2::Response) { match v {
     catalog_client::v2::Response::Control { 0: a0 } => { let v = (a0,); let _: (&catalog_client::protocol::Response,) = v; } } } };
 const _: () = { fn f(v: catalog_client::v2::Response) -> impl Clone + Eq + From<catalog_client::protocol::Response> + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Response) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Return) { match v { catalog_client::v2::Return { order: a0, lines: a1, restock: a2, sku_lines: a3, reason: a4, location: a5, unshipped: a6, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &bool, &Vec<catalog_client::v2::SkuLine>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &bool) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Return) { match v { catalog_client::v2::Return { order: a0, lines: a1, restock: a2, sku_lines: a3, reason: a4, location: a5, unshipped: a6, if_returned: a7, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &bool, &Vec<catalog_client::v2::SkuLine>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>, &bool, &Option<u64>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::OrderId, a1: Vec<catalog_client::Line>, a2: bool) -> catalog_client::v2::Return { catalog_client::v2::Return::new(a0, a1, a2) } };
 const _: () = { fn f(a0: &catalog_client::v2::Return) -> u8 { catalog_client::v2::Return::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Return) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -953,7 +982,7 @@ const _: () = { fn f(a0: Vec<catalog_client::v2::Totals>, a1: Vec<catalog_client
 const _: () = { fn f(a0: &catalog_client::v2::Sales) -> u8 { catalog_client::v2::Sales::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Sales) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Sales) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::SalesQuery) { match v { catalog_client::v2::SalesQuery { bounds_ms: a0, item_limit: a1, item_offset: a2, currency: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&Vec<u64>, &u32, &u32, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::SalesQuery) { match v { catalog_client::v2::SalesQuery { bounds_ms: a0, item_limit: a1, item_offset: a2, currency: a3, channel: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Vec<u64>, &u32, &u32, &Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f(a0: Vec<u64>) -> catalog_client::v2::SalesQuery { catalog_client::v2::SalesQuery::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::SalesQuery) -> u8 { catalog_client::v2::SalesQuery::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::SalesQuery) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug + std::hash::Hash { v } };
@@ -966,7 +995,7 @@ const _: () = { const C: [catalog_client::v2::Sells; 3] = catalog_client::v2::Se
 const _: () = { fn f(a0: catalog_client::v2::Sells) { let _: &'static str = catalog_client::v2::Sells::name(a0); } };
 const _: () = { fn f(v: catalog_client::v2::Sells) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Sells) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Shipment) { match v { catalog_client::v2::Shipment { order: a0, lines: a1, sku_lines: a2, location: a3, reference: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &Vec<catalog_client::v2::SkuLine>, &Option<catalog_client::v2::LocationCode>, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Shipment) { match v { catalog_client::v2::Shipment { order: a0, lines: a1, sku_lines: a2, location: a3, reference: a4, from: a5, .. } => { let v = (a0, a1, a2, a3, a4, a5); let _: (&catalog_client::OrderId, &Vec<catalog_client::Line>, &Vec<catalog_client::v2::SkuLine>, &Option<catalog_client::v2::LocationCode>, &Option<std::sync::Arc<str>>, &Option<catalog_client::v2::LocationCode>) = v; } } } };
 const _: () = { fn f(a0: catalog_client::OrderId, a1: Vec<catalog_client::Line>) -> catalog_client::v2::Shipment { catalog_client::v2::Shipment::new(a0, a1) } };
 const _: () = { fn f(a0: &catalog_client::v2::Shipment) -> u8 { catalog_client::v2::Shipment::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Shipment) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -987,7 +1016,7 @@ const _: () = { fn f(a0: &catalog_client::v2::Shipping) -> u8 { catalog_client::
 const _: () = { fn f(a0: &catalog_client::v2::Shipping) -> catalog_client::v2::Fulfilment { catalog_client::v2::Shipping::fulfilment(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Shipping) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Shipping) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Shop) { match v { catalog_client::v2::Shop { name: a0, currency: a1, former_currencies: a2, shipments: a3, locations: a4, locations_since: a5, former_locations: a6, low_stock: a7, strict_stock: a8, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Vec<(catalog_client::Version, std::sync::Arc<str>)>, &bool, &Vec<catalog_client::v2::Location>, &Option<catalog_client::Version>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>, &bool) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Shop) { match v { catalog_client::v2::Shop { name: a0, currency: a1, former_currencies: a2, shipments: a3, locations: a4, locations_since: a5, former_locations: a6, low_stock: a7, strict_stock: a8, foreign_currencies: a9, .. } => { let v = (a0, a1, a2, a3, a4, a5, a6, a7, a8, a9); let _: (&Option<std::sync::Arc<str>>, &Option<std::sync::Arc<str>>, &Vec<(catalog_client::Version, std::sync::Arc<str>)>, &bool, &Vec<catalog_client::v2::Location>, &Option<catalog_client::Version>, &Vec<catalog_client::v2::LocationCode>, &Option<u64>, &bool, &Vec<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::Shop { catalog_client::v2::Shop::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::Shop) -> u8 { catalog_client::v2::Shop::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Shop, a1: &str) { let _: Option<&catalog_client::v2::Location> = catalog_client::v2::Shop::location(a0, a1); } };
@@ -1021,7 +1050,7 @@ const _: () = { fn f() -> catalog_client::v2::Sourcing { catalog_client::v2::Sou
 const _: () = { fn f(a0: &catalog_client::v2::Sourcing) -> u8 { catalog_client::v2::Sourcing::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Sourcing) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Sourcing) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::StockCount) { match v { catalog_client::v2::StockCount { rows: a0, end_holds: a1, reason: a2, .. } => { let v = (a0, a1, a2); let _: (&Vec<catalog_client::v2::CountRow>, &bool, &Option<std::sync::Arc<str>>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::StockCount) { match v { catalog_client::v2::StockCount { rows: a0, end_holds: a1, reason: a2, accept_shortage: a3, .. } => { let v = (a0, a1, a2, a3); let _: (&Vec<catalog_client::v2::CountRow>, &bool, &Option<std::sync::Arc<str>>, &bool) = v; } } } };
 const _: () = { fn f(a0: Vec<catalog_client::v2::CountRow>) -> catalog_client::v2::StockCount { catalog_client::v2::StockCount::new(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::StockCount) -> u8 { catalog_client::v2::StockCount::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::StockCount) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -1032,7 +1061,7 @@ const _: () = { fn f<'de>(v: catalog_client::v2::Submitted) -> impl serde::de::D
 const _: () = { fn f(v: &catalog_client::v2::Sum) { match v { catalog_client::v2::Sum { units: a0, amount: a1 } => { let v = (a0, a1); let _: (&u128, &u128) = v; } } } };
 const _: () = { fn f(v: catalog_client::v2::Sum) -> impl Clone + Copy + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Sum) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::Terms) { match v { catalog_client::v2::Terms { reference: a0, list_costs: a1, .. } => { let v = (a0, a1); let _: (&Option<std::sync::Arc<str>>, &Vec<(catalog_client::ItemNumber, u64)>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::Terms) { match v { catalog_client::v2::Terms { reference: a0, list_costs: a1, channel: a2, .. } => { let v = (a0, a1, a2); let _: (&Option<std::sync::Arc<str>>, &Vec<(catalog_client::ItemNumber, u64)>, &Option<std::sync::Arc<str>>) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::Terms { catalog_client::v2::Terms::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::Terms) -> u8 { catalog_client::v2::Terms::min_level(a0) } };
 const _: () = { fn f(a0: &catalog_client::v2::Terms, a1: catalog_client::ItemNumber) -> Option<u64> { catalog_client::v2::Terms::list_cost(a0, a1) } };
@@ -1092,6 +1121,17 @@ const _: () = { fn f(v: &catalog_client::v2::WarehouseFault) { match v {
     catalog_client::v2::WarehouseFault::CancellationUnclear => {}
     catalog_client::v2::WarehouseFault::LocationBusy => {}
     catalog_client::v2::WarehouseFault::LastLocation => {}
+    catalog_client::v2::WarehouseFault::NotOnShelf => {}
+    catalog_client::v2::WarehouseFault::BelowPromised => {}
+    catalog_client::v2::WarehouseFault::PromiseSold => {}
+    catalog_client::v2::WarehouseFault::CannotPromise => {}
+    catalog_client::v2::WarehouseFault::UnitsPromised => {}
+    catalog_client::v2::WarehouseFault::DeliveryUnclear => {}
+    catalog_client::v2::WarehouseFault::CountWithPromise => {}
+    catalog_client::v2::WarehouseFault::ReturnsChanged => {}
+    catalog_client::v2::WarehouseFault::VersionConflict => {}
+    catalog_client::v2::WarehouseFault::OtherCurrency => {}
+    catalog_client::v2::WarehouseFault::OrderOfChannel => {}
     _ => {} } } };
 const _: () = { fn f(v: catalog_client::v2::WarehouseFault) -> impl Clone + Copy + Eq + Ord + PartialEq + PartialOrd + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::WarehouseFault) -> impl serde::de::Deserialize<'de> { v } };
@@ -1100,7 +1140,7 @@ const _: () = { fn f(a0: catalog_client::v2::WarehouseFault) -> catalog_client::
 const _: () = { fn f(a0: &catalog_client::v2::WarehouseRefusal) -> u8 { catalog_client::v2::WarehouseRefusal::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::WarehouseRefusal) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::WarehouseRefusal) -> impl serde::de::Deserialize<'de> { v } };
-const _: () = { fn f(v: &catalog_client::v2::WarehouseStock) { match v { catalog_client::v2::WarehouseStock { committed: a0, set_aside: a1, locations: a2, .. } => { let v = (a0, a1, a2); let _: (&Option<u64>, &u64, &Vec<catalog_client::v2::LocationStock>) = v; } } } };
+const _: () = { fn f(v: &catalog_client::v2::WarehouseStock) { match v { catalog_client::v2::WarehouseStock { committed: a0, set_aside: a1, locations: a2, owed: a3, promised: a4, .. } => { let v = (a0, a1, a2, a3, a4); let _: (&Option<u64>, &u64, &Vec<catalog_client::v2::LocationStock>, &u64, &u64) = v; } } } };
 const _: () = { fn f() -> catalog_client::v2::WarehouseStock { catalog_client::v2::WarehouseStock::new() } };
 const _: () = { fn f(a0: &catalog_client::v2::WarehouseStock) -> u8 { catalog_client::v2::WarehouseStock::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::WarehouseStock) -> impl Clone + Default + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
@@ -1110,6 +1150,7 @@ const _: () = { fn f(a0: catalog_client::ItemNumber, a1: Option<catalog_client::
 const _: () = { fn f(a0: &catalog_client::v2::Withdrawal) -> u8 { catalog_client::v2::Withdrawal::min_level(a0) } };
 const _: () = { fn f(v: catalog_client::v2::Withdrawal) -> impl Clone + Eq + PartialEq + Send + Sync + serde::ser::Serialize + std::fmt::Debug { v } };
 const _: () = { fn f<'de>(v: catalog_client::v2::Withdrawal) -> impl serde::de::Deserialize<'de> { v } };
+const _: () = { fn f(a0: &str, a1: &str) -> catalog_client::OrderId { catalog_client::v2::channel_order_id(a0, a1) } };
 const _: () = { fn f(a0: &str) -> bool { catalog_client::v2::is_location_code(a0) } };
 const _: () = { fn f(v: &catalog_client::v2::legacy::Downgrade) { match v { catalog_client::v2::legacy::Downgrade { .. } => { let v = (); let _: () = v; } } } };
 const _: () = { fn f(a0: &mut Vec<catalog_client::v2::Command>, a1: u8) -> catalog_client::v2::legacy::Downgrade { catalog_client::v2::legacy::Downgrade::to_level(a0, a1) } };
