@@ -61,7 +61,8 @@ async fn every_released_type_of_event_is_delivered() {
         add --title Cup --topic Kitchen --cost 9 --quantity 2 --sku CUP; buy sku:CUP --key corrected; ship corrected;
         shipment change corrected 1 --reference 1Z; shipment cancel corrected 1;
         transfer sku:CUP x1 --from main --to north; location set north --sells when-named;
-        location set north --sells always"
+        location set north --sells always;
+        change sku:CUP --requires-shipping no; change sku:CUP --requires-shipping yes"
     ))
     .await;
     let oversold = json!({"version": 1, "lines": [{"sku": "CUP", "quantity": 3}]});
@@ -69,7 +70,7 @@ async fn every_released_type_of_event_is_delivered() {
         .header("content-type", "application/json")
         .body(oversold.to_string());
     Client::new().send(report).await.expect(200);
-    run("add-stock sku:CUP 5 --promised; change sku:CUP --requires-shipping no").await;
+    run("add-stock sku:CUP 5 --promised").await;
     for kind in of_journal {
         assert_arrives(kind, "cursor").await;
     }
