@@ -42,7 +42,9 @@ forget_make_options() {
     while read -r option; do
         case $option in
             CARGO_TARGET_DIR | ROCKSDB | AXE_JS) ;;
-            *) export -n "${option?}" ;;
+            # It is also bash's clock, which would stop for good.
+            SECONDS) export -n SECONDS ;;
+            *) unset "$option" ;;
         esac
     done < <(sed -n 's/^\([A-Z_]*\) ?=.*/\1/p' Makefile)
 }
