@@ -2,7 +2,7 @@
 
 use crate::{
     ItemNumber, OrderLine,
-    v2::{Absence, Outcome, RowFault, WarehouseFault, WebhookFault},
+    v2::{Absence, BasketFault, Outcome, RowFault, WarehouseFault, WebhookFault},
 };
 
 /// One row of the table.
@@ -58,6 +58,7 @@ pub fn facts(outcome: &Outcome) -> Facts<'_> {
         Outcome::Returned(ref details) => done("returned", Lines(&details.order.lines)),
         Outcome::Held(ref hold) if hold.place.is_some() => done("waiting", Lines(&hold.lines)),
         Outcome::Held(ref hold) => done("held", Lines(&hold.lines)),
+        Outcome::Refunded(ref details) => done("refunded", Lines(&details.order.lines)),
         Outcome::Released => done("released", Unnamed),
         Outcome::Voided => done("voided", Unnamed),
         Outcome::Unrecognized(ref outcome) if outcome.took_effect => done("unrecognized", Unnamed),
@@ -100,6 +101,10 @@ pub fn facts(outcome: &Outcome) -> Facts<'_> {
             let (status, code) = status_and_code(refusal.fault);
             refused(status, code, refusal.item_number.map_or(Named, Item))
         }
+        Outcome::BasketRefused(ref refusal) => {
+            let (status, code) = basket_status_and_code(refusal.fault);
+            refused(status, code, refusal.item_number.map_or(Unnamed, Item))
+        }
         Outcome::WebhookRefused(ref refusal) => match refusal.fault {
             WebhookFault::NoSuchWebhook => refused(404, "no-such-webhook", Nothing),
             WebhookFault::TooMany => refused(409, "too-many-webhooks", Nothing),
@@ -112,6 +117,21 @@ pub fn facts(outcome: &Outcome) -> Facts<'_> {
         Outcome::Expired => refused(422, "expired", Nothing),
         Outcome::UpgradeRequired { .. } => refused(409, "upgrade-required", Nothing),
         Outcome::Unrecognized(_) => refused(422, "invalid", Unnamed),
+    }
+}
+
+fn basket_status_and_code(fault: BasketFault) -> (u16, &'static str) {
+    match fault {
+        BasketFault::DiscountTooLarge => (422, "discount-too-large"),
+        BasketFault::TooManyRows => (422, "too-many-rows"),
+        BasketFault::NoSuchLine | BasketFault::NoBasket => (404, "no-such-line"),
+        BasketFault::NotLeftOfLine => (409, "not-bought"),
+        BasketFault::ReturnUnclear => (409, "price-unclear"),
+        BasketFault::RefundTooLarge => (409, "refund-too-large"),
+        BasketFault::KitHasNoStock => (409, "item-is-kit"),
+        BasketFault::ItemHasStock | BasketFault::ItemIsPart => (409, "cannot-be-kit"),
+        BasketFault::PartIsKit | BasketFault::TooManyKits => (409, "cannot-be-part"),
+        BasketFault::NoSuchPart => (404, "no-such-item"),
     }
 }
 

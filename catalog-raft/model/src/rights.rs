@@ -24,6 +24,7 @@ pub fn permitted_sender(action: &Action) -> Sender {
         | Action::ExtendHold { .. }
         | Action::ReleaseHold { .. }
         | Action::Return(_)
+        | Action::Refund(_)
         | Action::Cancel(_) => Sender::OrderServer,
         Action::AddItem(_)
         | Action::ChangeItem(_)

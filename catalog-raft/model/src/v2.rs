@@ -7,10 +7,12 @@
 //! workspace, a `match` that must cover every variant denies `clippy::wildcard_enum_match_arm`.
 
 mod action;
+mod baskets;
 mod changes;
 mod channels;
 mod corrections;
 mod journal;
+mod kits;
 pub mod legacy;
 mod locations;
 mod message;
@@ -30,6 +32,10 @@ mod webhooks;
 
 pub use self::{
     action::{Action, Command},
+    baskets::{
+        Basket, BasketFault, BasketLine, BasketRefusal, Credits, LineCredit, LineReturn, LineTerms, MAX_LINE_ID,
+        MAX_ROWS, Refund,
+    },
     changes::{ChangeCursor, ChangeQuery, InvalidChangeCursor},
     channels::{
         ChannelLine, ChannelOrder, ChannelReport, MAX_FOREIGN_CURRENCIES, MatchedLine, channel_order_id,
@@ -37,6 +43,7 @@ pub use self::{
     },
     corrections::{Reallocation, ShipmentChange},
     journal::{Cursor, EntryKind, InvalidCursor, JournalEntry, JournalLine, JournalPage, JournalQuery},
+    kits::{KitPart, MAX_KITS_OF_PART, MAX_PARTS, NewPart},
     locations::{
         Location, LocationChange, LocationCode, MAIN, MAX_LOCATION_CODE, MAX_LOCATION_CODES, MAX_LOCATIONS,
         QuantityUpdate, Sells, Sourcing, is_location_code,

@@ -23,7 +23,7 @@ use crate::{
 };
 
 /// The level that this program announces: it knows all variants up to that.
-pub const NEWEST_LEVEL: u8 = 9;
+pub const NEWEST_LEVEL: u8 = 10;
 /// The first level whose readers get lengths.
 pub const SIZED_LEVEL: u8 = 7;
 /// The kind of a frame with answers or journal entries that carry their lengths.
@@ -52,7 +52,10 @@ pub fn outcome_for_level(outcome: Outcome, level: u8) -> Option<Outcome> {
         }
         Outcome::Reported(_) if level < 7 => Some(Outcome::Loaded(0)),
         Outcome::Reported(_) if level < 9 => Some(Outcome::Unrecognized(UnrecognizedOutcome::new(true))),
-        Outcome::Annotated(mut annotated) if level < 9 => {
+        Outcome::Refunded(order) if level < 10 => Some(Outcome::Returned(order)),
+        Outcome::BasketRefused(_) if level < 7 => Some(Outcome::Invalid),
+        Outcome::BasketRefused(_) if level < 10 => Some(Outcome::Unrecognized(UnrecognizedOutcome::new(false))),
+        Outcome::Annotated(mut annotated) if level < 10 => {
             annotated.outcome = outcome_for_level(annotated.outcome, level)?;
             Some(Outcome::Annotated(annotated))
         }

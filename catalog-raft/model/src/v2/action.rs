@@ -5,6 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
+    baskets::Refund,
     channels::ChannelReport,
     corrections::{Reallocation, ShipmentChange},
     locations::LocationChange,
@@ -117,6 +118,8 @@ pub enum Action {
     Reallocate(Reallocation),
     /// Records an order of another channel. It is never refused for a lack of stock.
     ReportOrder(Box<ChannelReport>),
+    /// Records money that was paid back without goods.
+    Refund(Refund),
 }
 
 impl Action {
@@ -152,6 +155,7 @@ impl Action {
                 report.lines.iter().map(|line| line.min_level()).fold(report.min_level().max(9), u8::max)
             }
             Self::ChangeWebhook(change) => change.min_level().max(change.types.as_deref().map_or(7, level_of_types)),
+            Self::Refund(refund) => refund.min_level().max(10),
             Self::ReportWebhook(progress) => progress.min_level().max(7),
             Self::CountStock(count) => {
                 count.rows.iter().map(CountRow::min_level).fold(count.min_level().max(6), u8::max)
@@ -177,9 +181,17 @@ impl Action {
         matches!(self, Self::Buy(Purchase { ahead: true, .. }) | Self::BuyHoldAhead(_))
     }
 
-    /// Whether a line has a price of its own, which needs more than the right to buy.
+    /// Whether it names an amount of money, which needs more than the right to buy.
     pub fn sets_prices(&self) -> bool {
-        matches!(self, Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) if !purchase.unit_costs.is_empty())
+        match self {
+            Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) => {
+                !purchase.unit_costs.is_empty()
+                    || purchase.discount.is_some()
+                    || purchase.line_terms.iter().any(|terms| terms.total.is_some())
+            }
+            Self::Refund(_) => true,
+            _ => false,
+        }
     }
 
     /// The SKU that names the one item of a change, a withdrawal or an opening.
@@ -237,11 +249,13 @@ impl Action {
             | Self::BuyHoldAhead(_)
             | Self::BuyHoldWith(_)
             | Self::ExtendHold { .. }
+            | Self::Refund(_)
             | Self::Cancel(_) => Shape::FollowUp { lines: 0, returns_lines: true },
             Self::ReleaseHold { .. } => Shape::FollowUp { lines: 0, returns_lines: false },
-            Self::Return(units) => {
-                Shape::FollowUp { lines: units.lines.len() + units.sku_lines.len(), returns_lines: true }
-            }
+            Self::Return(units) => Shape::FollowUp {
+                lines: units.lines.len() + units.sku_lines.len() + units.basket_lines.len(),
+                returns_lines: true,
+            },
         }
     }
 }
@@ -250,7 +264,8 @@ impl Action {
 fn row_weight(profile: Option<&ProfilePatch>) -> usize {
     let Some(profile) = profile else { return 1 };
     let bytes = profile.attributes.iter().map(|(name, value)| name.len() + value.as_deref().map_or(0, str::len));
-    2 + bytes.sum::<usize>() / 1024
+    let parts = profile.parts.iter().flatten().map(|part| 16 + part.sku.as_deref().map_or(0, str::len));
+    2 + bytes.chain(parts).sum::<usize>() / 1024
 }
 
 /// What routing and batching need to know of an action.

@@ -103,7 +103,10 @@ record! {
         /// Its item and its price; `None` if no item has matched.
         item: Option<OrderLine>,
     }
-    optional {}
+    optional {
+        /// If the item was a kit when it first matched: see [`BasketLine::parts`](super::BasketLine::parts).
+        parts: Vec<OrderLine> = (tag 1, level 10),
+    }
 }
 
 impl ChannelOrder {

@@ -91,6 +91,8 @@ pub enum EntryKind {
     Promised,
     /// A channel has reported a version of its order. It follows the entries of what that version has sold or taken back.
     ChannelOrder,
+    /// Money was paid back without goods. The lines have no units, and share the amount.
+    Refund,
 }
 
 impl EntryKind {
@@ -116,6 +118,7 @@ impl EntryKind {
         Self::Owed,
         Self::Promised,
         Self::ChannelOrder,
+        Self::Refund,
     ];
 
     /// The first level that knows it.
@@ -124,7 +127,8 @@ impl EntryKind {
             _ if self <= Self::Withdrawn => 6,
             _ if self <= Self::Transfer => 7,
             _ if self <= Self::ItemShipping => 8,
-            _ => 9,
+            _ if self <= Self::ChannelOrder => 9,
+            _ => 10,
         }
     }
 
@@ -151,6 +155,7 @@ impl EntryKind {
             Self::Owed => "owed",
             Self::Promised => "promised",
             Self::ChannelOrder => "channel-order",
+            Self::Refund => "refund",
             Self::Unrecognized => "unrecognized",
         }
     }
@@ -221,6 +226,14 @@ record! {
         owed_change: i64 = (tag 8, level 9),
         /// For [`EntryKind::Promised`].
         promised_change: i64 = (tag 9, level 9),
+        /// The id of its line in the order's basket, for an order, a return, a cancellation and a refund.
+        line: Option<Arc<str>> = (tag 10, level 10),
+        /// The kit that its units were sold in.
+        kit: Option<ItemNumber> = (tag 11, level 10),
+        /// The complete kits that were sold or taken back. Of the lines for one basket line, only one has them.
+        kit_quantity: u64 = (tag 12, level 10),
+        /// For [`EntryKind::Refund`]: this item's share of the amount.
+        refunded: u64 = (tag 13, level 10),
     }
 }
 

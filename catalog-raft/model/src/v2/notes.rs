@@ -33,6 +33,10 @@ record! {
         warehouse: Option<Box<WarehouseStock>> = (tag 9, level 9),
         /// With `warehouse`: see [`ItemDetails::sellable`](super::ItemDetails::sellable).
         sellable: Option<Option<u64>> = (tag 10, level 9),
+        /// Units of a return that named no line, although their item was sold at several prices.
+        presumed_price: Vec<Line> = (tag 11, level 10),
+        /// The kit in a purchase that needs the item which its refusal names.
+        kit: Option<ItemNumber> = (tag 12, level 10),
     }
 }
 

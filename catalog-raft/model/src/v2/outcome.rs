@@ -5,6 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
+    baskets::BasketRefusal,
     notes::Notes,
     profile::Shop,
     read::{Absence, HoldDetails, ItemDetails, OrderDetails},
@@ -255,6 +256,10 @@ pub enum Outcome {
     WebhookRefused(WebhookRefusal),
     /// A channel's order as it is now.
     Reported(OrderDetails),
+    /// The order after a refund.
+    Refunded(OrderDetails),
+    /// The command does not fit a basket or a kit.
+    BasketRefused(Box<BasketRefusal>),
 }
 
 record! {

@@ -2,8 +2,11 @@
 
 use std::sync::Arc;
 
-use super::locations::{Location, LocationCode};
-use crate::{Version, record};
+use super::{
+    kits::NewPart,
+    locations::{Location, LocationCode},
+};
+use crate::{Line, Version, record};
 
 /// The maximum length of a SKU, barcode, product handle, source id or shop name, in bytes.
 pub const MAX_IDENTIFIER: usize = 255;
@@ -47,6 +50,8 @@ record! {
         opens_at_ms: Option<u64> = (tag 9, level 6),
         /// Its units count as shipped when they are sold, as those of a gift card do.
         no_shipping: bool = (tag 10, level 8),
+        /// For a kit: the distinct items that one of them consists of. Its quantity and `untracked` follow from them.
+        parts: Box<[Line]> = (tag 11, level 10),
     }
 }
 
@@ -78,11 +83,13 @@ record! {
         opens_at_ms: Option<Option<u64>> = (tag 10, level 6),
         /// The opposite of [`Profile::no_shipping`].
         requires_shipping: Option<bool> = (tag 11, level 8),
+        /// Replaces all parts, with up to [`MAX_PARTS`](super::MAX_PARTS). Without any, a kit becomes an ordinary item.
+        parts: Option<Vec<NewPart>> = (tag 12, level 10),
     }
 }
 
 impl Profile {
-    /// The profile after `patch`. It may be beyond the limits.
+    /// The profile after `patch`. It may be beyond the limits, and a part that is named by SKU has the number 0.
     pub fn patched(&self, patch: &ProfilePatch) -> Self {
         let kept = self.attributes.iter().filter(|_| !patch.clear_attributes);
         let mut attributes: std::collections::BTreeMap<_, _> = kept.cloned().collect();
@@ -92,6 +99,7 @@ impl Profile {
                 None => attributes.remove(name),
             };
         }
+        let part = |part: &NewPart| Line { item_number: part.item_number, quantity: part.quantity };
         Self {
             sku: patch.sku.as_ref().unwrap_or(&self.sku).clone(),
             barcode: patch.barcode.as_ref().unwrap_or(&self.barcode).clone(),
@@ -103,6 +111,7 @@ impl Profile {
             off_sale: patch.on_sale.map_or(self.off_sale, |on_sale| !on_sale),
             opens_at_ms: patch.opens_at_ms.unwrap_or(self.opens_at_ms),
             no_shipping: patch.requires_shipping.map_or(self.no_shipping, |requires| !requires),
+            parts: patch.parts.as_ref().map_or_else(|| self.parts.clone(), |parts| parts.iter().map(part).collect()),
         }
     }
 
@@ -149,7 +158,7 @@ record! {
         former_locations: Vec<LocationCode> = (tag 7, level 7),
         /// The available units at which pages call an item low. No rule depends on it.
         low_stock: Option<u64> = (tag 8, level 7),
-        /// Refuses counts and cancellations that leave open where sold units are. It matters only with shipments.
+        /// Refuses requests that leave open where sold units are, or which price a returned unit had.
         strict_stock: bool = (tag 9, level 8),
         /// The other currencies in which channels have reported orders, by their first use.
         foreign_currencies: Vec<Arc<str>> = (tag 10, level 9),

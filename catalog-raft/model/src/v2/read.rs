@@ -5,9 +5,11 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{
+    baskets::{Basket, Credits},
     changes::ChangeCursor,
     channels::ChannelOrder,
     journal::{Cursor, JournalPage},
+    kits::KitPart,
     profile::{NamedTexts, Profile, Shop},
     query::OrderState,
     sales::Sales,
@@ -133,6 +135,8 @@ record! {
         list_costs: Vec<(ItemNumber, u64)> = (tag 2, level 7),
         /// The channel that the order comes from.
         channel: Option<Arc<str>> = (tag 3, level 9),
+        /// If it has line ids, totals, a discount, an item at several prices, or a kit.
+        basket: Option<Box<Basket>> = (tag 4, level 10),
     }
 }
 
@@ -181,6 +185,8 @@ record! {
         rank: Option<u32> = (tag 4, level 8),
         /// With `stock`, and in the feed: what a stranger could buy now. `Some(None)` if that has no limit.
         sellable: Option<Option<u64>> = (tag 5, level 9),
+        /// With the `profile` of a kit: its parts, with their names.
+        parts: Box<[KitPart]> = (tag 6, level 10),
     }
 }
 
@@ -214,6 +220,8 @@ record! {
         terms: Option<Arc<Terms>> = (tag 8, level 7),
         /// If a channel reports it. `order` then has the lines of its newest version: maybe none, or several for one item.
         reported: Option<Box<ChannelOrder>> = (tag 9, level 9),
+        /// Once it has a refund, or has a basket and a return.
+        credits: Option<Box<Credits>> = (tag 10, level 10),
     }
 }
 
@@ -250,6 +258,11 @@ record! {
 }
 
 impl HoldDetails {
+    /// See [`OrderDetails::basket`].
+    pub fn basket(&self) -> Option<&Basket> {
+        self.terms.as_ref()?.basket.as_deref()
+    }
+
     /// What has become of it.
     pub fn state(&self) -> HoldState {
         self.place.unwrap_or(if self.left_ms == 0 { HoldState::Ended } else { HoldState::Held })
@@ -265,6 +278,35 @@ impl std::ops::Deref for HoldDetails {
 }
 
 impl OrderDetails {
+    /// What was asked for and what it cost, unless the order's rows say all of that.
+    pub fn basket(&self) -> Option<&Basket> {
+        self.terms.as_ref()?.basket.as_deref()
+    }
+
+    /// What all its returns and its cancellation were worth.
+    pub fn returned_total(&self) -> u64 {
+        if let Some(credits) = &self.credits {
+            return credits.lines.iter().map(|line| line.returned_total).sum();
+        }
+        if self.cancelled {
+            return self.order.total();
+        }
+        if let Some(reported) = &self.reported {
+            let matched = reported.lines.iter().filter_map(|line| Some((line.item.as_ref()?, line.reported.returned)));
+            return matched.map(|(item, returned)| returned.min(item.quantity) * item.unit_cost).sum();
+        }
+        let worth = |units: &Line| {
+            let row = self.order.lines.iter().find(|row| row.item_number == units.item_number)?;
+            Some(units.quantity * row.unit_cost)
+        };
+        self.returned.iter().filter_map(worth).sum()
+    }
+
+    /// The money that was paid back without goods.
+    pub fn refunded(&self) -> u64 {
+        self.credits.as_ref().map_or(0, |credits| credits.refunded)
+    }
+
     /// What has become of it.
     pub fn state(&self) -> OrderState {
         let bought: u64 = self.order.lines.iter().map(|line| line.quantity).sum();

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::{
+    baskets::{LineReturn, LineTerms},
     locations::{LocationCode, Sourcing},
     profile::ProfilePatch,
     waiting::Wait,
@@ -136,10 +137,18 @@ record! {
         shipped: bool = (tag 4, level 7),
         /// The shop's own number for the order: 1 to [`MAX_REASON`](super::MAX_REASON) characters. Erasure keeps it.
         reference: Option<Arc<str>> = (tag 5, level 7),
-        /// Empty, or for each of `lines` and then `sku_lines` the price that replaces the item's. Lines of one item must agree.
+        /// Empty, or for each of `lines` and then `sku_lines` the price that replaces the item's. Without
+        /// `line_terms`, lines of one item must agree.
         unit_costs: Vec<Option<u64>> = (tag 6, level 7),
         /// The channel that it comes from, in the form of a [location's code](super::is_location_code).
         channel: Option<Arc<str>> = (tag 7, level 9),
+        /// Empty, or one for each of `lines` and then `sku_lines`. With them, the order has a basket.
+        line_terms: Vec<LineTerms> = (tag 8, level 10),
+        /// An amount off the whole order, which then has a basket.
+        discount: Option<u64> = (tag 9, level 10),
+        /// Empty, or for each of `lines` and then `sku_lines` its position in the shop's request, from 0. It only
+        /// orders the lines of a basket, so a sender can drop it for a store below level 10.
+        positions: Vec<u8> = (tag 10, level 10),
     }
 }
 
@@ -197,6 +206,8 @@ record! {
         unshipped: bool = (tag 4, level 7),
         /// Applies only if so many units of the order, of all its items, have been taken back.
         if_returned: Option<u64> = (tag 5, level 9),
+        /// More lines, by their ids in the order's basket.
+        basket_lines: Vec<LineReturn> = (tag 6, level 10),
     }
 }
 

@@ -28,6 +28,8 @@ record! {
         currency: Option<Arc<str>> = (tag 3, level 7),
         /// Only the orders of this channel.
         channel: Option<Arc<str>> = (tag 4, level 9),
+        /// Counts what was sold in kits under those kits, and not under their parts.
+        whole_kits: bool = (tag 5, level 10),
     }
 }
 
@@ -74,6 +76,8 @@ record! {
         sku: Option<Arc<str>> = (tag 2, level 6),
         /// Its options.
         options: NamedTexts = (tag 3, level 7),
+        /// Its share of the refunds.
+        refunded: u128 = (tag 4, level 10),
     }
 }
 
@@ -93,5 +97,7 @@ record! {
         currency: Option<Arc<str>> = (tag 1, level 7),
         /// Other currencies with sales or returns in the periods. Those are not in the sums.
         other_currencies: Vec<Arc<str>> = (tag 2, level 7),
+        /// The refunds of each period; empty if there are none in any.
+        refunded: Vec<u128> = (tag 3, level 10),
     }
 }

@@ -45,6 +45,7 @@ pub const EVENT_TYPES: &[(EntryKind, &str)] = &[
     (EntryKind::Owed, "stock.owed"),
     (EntryKind::Promised, "stock.promised"),
     (EntryKind::ChannelOrder, "order.reported"),
+    (EntryKind::Refund, "order.refunded"),
 ];
 /// The most patterns that replicas of level 7 accept in a subscription.
 const MAX_TYPES_AT_LEVEL_7: usize = 22;

@@ -104,7 +104,8 @@ impl Outcome {
             // Of the frozen outcomes with an effect, this one claims the least.
             Self::Unrecognized(outcome) if outcome.took_effect => Old::Loaded(0),
             Self::Shipped(_) | Self::Transferred(_) | Self::WarehouseCounted(_) | Self::WebhookChanged(_) => Old::Loaded(0),
-            Self::Reported(_) => Old::Loaded(0),
+            Self::Reported(_) | Self::Refunded(_) => Old::Loaded(0),
+            Self::BasketRefused(_) => Old::Invalid,
             Self::Annotated(annotated) => annotated.outcome.into_legacy(form),
             // No frozen action has these outcomes.
             Self::UpgradeRequired { .. }
