@@ -4,13 +4,19 @@ use order_link::REFUSALS;
 use server_kit::metrics::Counter;
 
 /// The codes that are counted besides those of orders and holds. All others count as the last.
-const OWN: [&str; 9] = [
+const OWN: [&str; 15] = [
     "not-on-sale",
     "not-open",
     "already-waiting",
     "still-waiting",
     "not-served",
     "too-many-places",
+    "discount-too-large",
+    "too-many-rows",
+    "no-such-line",
+    "price-unclear",
+    "refund-too-large",
+    "item-is-kit",
     "not-found",
     "bad-request",
     "other",

@@ -6,12 +6,13 @@ use order_link::{NotPlaced, REFUSALS, v2::Placed};
 use server_kit::metrics::Counter;
 
 /// What took effect, and the refusals that only this server counts. All others count as the last.
-const OWN: [&str; 17] = [
+const OWN: [&str; 24] = [
     "placed",
     "held",
     "waiting",
     "released",
     "returned",
+    "refunded",
     "voided",
     "not-on-sale",
     "not-open",
@@ -19,6 +20,12 @@ const OWN: [&str; 17] = [
     "still-waiting",
     "not-served",
     "too-many-places",
+    "discount-too-large",
+    "too-many-rows",
+    "no-such-line",
+    "price-unclear",
+    "refund-too-large",
+    "item-is-kit",
     "too-large",
     "key-reused",
     "expired",
@@ -40,8 +47,14 @@ fn name_of(result: &Result<Placed, NotPlaced>) -> &'static str {
     }
 }
 
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Results([Counter; COUNT]);
+
+impl Default for Results {
+    fn default() -> Self {
+        Self(std::array::from_fn(|_| Counter::default()))
+    }
+}
 
 impl Results {
     pub(crate) fn count(&self, result: &Result<Placed, NotPlaced>) {
@@ -60,7 +73,7 @@ impl Results {
 mod tests {
     use catalog_model::{
         Version,
-        v2::{Absence, Answer, Outcome},
+        v2::{Absence, Answer, BasketFault, BasketRefusal, Outcome},
     };
 
     use super::*;
@@ -86,6 +99,7 @@ mod tests {
             (Outcome::NoSuchHold(Absence::Waiting), "still-waiting"),
             (Outcome::NoSuchHold(Absence::NotServed), "not-served"),
             (Outcome::TooManyPlaces, "too-many-places"),
+            (Outcome::BasketRefused(BasketRefusal::new(BasketFault::RefundTooLarge).into()), "refund-too-large"),
             (Outcome::TooLarge, "too-large"),
             (Outcome::KeyReused, "key-reused"),
             (Outcome::Expired, "expired"),

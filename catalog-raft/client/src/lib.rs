@@ -83,21 +83,22 @@ pub mod protocol {
 /// Commands, outcomes and reads in forms that can grow. Build a struct with `new`, then set its optional fields.
 pub mod v2 {
     pub use catalog_model::v2::{
-        Absence, Action, Allocation, Answer, Cancellation, ChangeCursor, ChangePage, ChangeQuery, ChangedItem,
-        ChannelLine, ChannelOrder, ChannelReport, Command, CountRow, Cursor, DEFAULT_CLAIM_SECONDS, Data, EntryKind,
-        Erasure, FIRST_LEVEL, Fulfilment, HoldDetails, HoldFilter, HoldPurchase, HoldQuery, HoldState,
-        InvalidChangeCursor, InvalidCursor, ItemDetails, ItemPatch, ItemQuery, ItemSales, ItemSummary, ItemValues,
-        JournalEntry, JournalLine, JournalPage, JournalQuery, LineOptions, LineSkus, Location, LocationChange,
-        LocationCode, LocationStock, MAIN, MAX_ATTRIBUTE_BYTES, MAX_COUNT_ROWS, MAX_ERASED_IDS, MAX_GRACE_SECONDS,
-        MAX_IDENTIFIER, MAX_LOCATION_CODE, MAX_LOCATION_CODES, MAX_LOCATIONS, MAX_NAMED_TEXTS, MAX_OPTION_BYTES,
-        MAX_PLACES, MAX_REASON, MAX_REFERENCES, MAX_SHIPMENT_LINES, MAX_SHIPMENTS, MAX_SUMMARY_TOPICS,
-        MAX_WAIT_SECONDS, MatchedLine, NamedTexts, NewHold, NewItem, Opening, OrderDetails, OrderQuery, OrderState,
-        Outcome, Profile, ProfilePatch, Purchase, QuantityUpdate, REQUEST, RESPONSE, ReadAnswer, ReadScope,
-        Reallocation, Request, Response, Return, RowFault, SALES_STEP_MS, SaleFilter, SaleState, Sales, SalesQuery,
-        Sells, Shipment, ShipmentChange, ShipmentRecord, Shipping, Shop, ShopPatch, SkuLine, Sort, SortField, Sourcing,
-        StockCount, Submitted, Sum, Terms, Totals, Transfer, Transferred, UnrecognizedOutcome, Wait, WaitingList,
-        WarehouseCount, WarehouseFault, WarehouseRefusal, WarehouseStock, Withdrawal, channel_order_id,
-        is_location_code,
+        Absence, Action, Allocation, Answer, Basket, BasketFault, BasketLine, BasketRefusal, Cancellation,
+        ChangeCursor, ChangePage, ChangeQuery, ChangedItem, ChannelLine, ChannelOrder, ChannelReport, Command,
+        CountRow, Credits, Cursor, DEFAULT_CLAIM_SECONDS, Data, EntryKind, Erasure, FIRST_LEVEL, Fulfilment,
+        HoldDetails, HoldFilter, HoldPurchase, HoldQuery, HoldState, InvalidChangeCursor, InvalidCursor, ItemDetails,
+        ItemPatch, ItemQuery, ItemSales, ItemSummary, ItemValues, JournalEntry, JournalLine, JournalPage, JournalQuery,
+        KitPart, LineCredit, LineOptions, LineReturn, LineSkus, LineTerms, Location, LocationChange, LocationCode,
+        LocationStock, MAIN, MAX_ATTRIBUTE_BYTES, MAX_COUNT_ROWS, MAX_ERASED_IDS, MAX_GRACE_SECONDS, MAX_IDENTIFIER,
+        MAX_KITS_OF_PART, MAX_LINE_ID, MAX_LOCATION_CODE, MAX_LOCATION_CODES, MAX_LOCATIONS, MAX_NAMED_TEXTS,
+        MAX_OPTION_BYTES, MAX_PARTS, MAX_PLACES, MAX_REASON, MAX_REFERENCES, MAX_ROWS, MAX_SHIPMENT_LINES,
+        MAX_SHIPMENTS, MAX_SUMMARY_TOPICS, MAX_WAIT_SECONDS, MatchedLine, NamedTexts, NewHold, NewItem, NewPart,
+        Opening, OrderDetails, OrderQuery, OrderState, Outcome, Profile, ProfilePatch, Purchase, QuantityUpdate,
+        REQUEST, RESPONSE, ReadAnswer, ReadScope, Reallocation, Refund, Request, Response, Return, RowFault,
+        SALES_STEP_MS, SaleFilter, SaleState, Sales, SalesQuery, Sells, Shipment, ShipmentChange, ShipmentRecord,
+        Shipping, Shop, ShopPatch, SkuLine, Sort, SortField, Sourcing, StockCount, Submitted, Sum, Terms, Totals,
+        Transfer, Transferred, UnrecognizedOutcome, Wait, WaitingList, WarehouseCount, WarehouseFault,
+        WarehouseRefusal, WarehouseStock, Withdrawal, channel_order_id, is_location_code,
     };
 
     /// Conversions from and to the types in the crate's root.

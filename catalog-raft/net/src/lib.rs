@@ -10,6 +10,7 @@ pub mod client;
 pub mod deliveries;
 pub mod frame;
 pub mod histogram;
+pub mod long_responses;
 mod resolver;
 pub mod round_trips;
 #[cfg_attr(feature = "simulation", path = "simulated.rs")]

@@ -134,7 +134,9 @@ impl Proposals {
             Refusal::Unknown => Refusal::Unavailable("the group's level could not be confirmed in time".to_owned()),
             other => other,
         })?;
-        let downgrade = Downgrade::to_level(&mut commands, self.state.level() as u8);
+        let level = self.state.level() as u8;
+        commands.iter_mut().for_each(|command| command.action.drop_hints_above(level));
+        let downgrade = Downgrade::to_level(&mut commands, level);
         let answers = if commands.is_empty() { Vec::new() } else { self.commit(commands, deadline).await? };
         Ok(downgrade.complete(answers, self.state.applied()))
     }

@@ -204,7 +204,8 @@ impl Delivery {
     fn refuse_unsupported(&mut self) {
         let live = (0..self.servers.len()).filter(|i| self.servers.is_live(*i));
         let known = live.map(|i| self.servers.level(i)).fold(FIRST_LEVEL - 1, u8::max);
-        for (Item { command, tries }, result) in self.items.iter().zip(&mut self.results) {
+        for (Item { command, tries }, result) in self.items.iter_mut().zip(&mut self.results) {
+            command.action.drop_hints_above(known);
             let level = command.action.min_level();
             if result.is_none() && level > known {
                 let version = Version { revision: command.issued_at, n: 0 };

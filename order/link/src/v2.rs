@@ -12,6 +12,7 @@ use catalog_model::{
     v2::{Answer, Command, FIRST_LEVEL, legacy::OrderForm},
     wire::{SIZED_LEVEL, SizedAnswer, outcome_for_level},
 };
+use catalog_net::long_responses::{first_beyond_frame, may_be_long};
 pub use http_api::backend::Placed;
 
 use crate::{BatchAnswer, MAX_BATCH_LINES, NotPlaced, PlaceBatch};
@@ -80,8 +81,13 @@ impl Encoding {
         if self.legacy.is_some() { self } else { Self { level, ..self } }
     }
 
-    /// The body with one result for each command, in order.
-    pub fn encode(&self, results: Vec<Result<Placed, NotPlaced>>) -> Vec<u8> {
+    /// The body with one result for each command, in order. Results that would make it longer than
+    /// [`MAX_BATCH_ANSWER`](crate::MAX_BATCH_ANSWER) become [`NotPlaced::Unknown`], so the sender asks for them again.
+    pub fn encode(&self, mut results: Vec<Result<Placed, NotPlaced>>) -> Vec<u8> {
+        let beyond = first_beyond_frame(&results, |result| result.as_ref().is_ok_and(|it| may_be_long(&it.answer)));
+        if let Some(at) = beyond {
+            results[at..].fill(Err(NotPlaced::Unknown));
+        }
         let results = results.into_iter().map(|result| {
             let Placed { leader, answer } = result?;
             let outcome = outcome_for_level(answer.outcome, self.level).ok_or(NotPlaced::Unknown)?;

@@ -49,7 +49,7 @@ pub(super) async fn place(
             return Err(Refused::new(403, "not-permitted", detail));
         }
         if batch.commands.iter().any(|command| command.action.sets_prices()) {
-            let detail = "a line with its own price needs the right edit: send it to /v1/orders";
+            let detail = "a price, a discount or a refund needs the right price: send it to its route under /v1/orders";
             return Err(Refused::new(403, "not-permitted", detail));
         }
         batch.commands.iter_mut().for_each(|command| command.by.clone_from(&name));

@@ -167,7 +167,26 @@ impl Action {
     pub fn weight(&self) -> usize {
         match self.shape() {
             Shape::Edit { rows } => rows.max(1),
-            Shape::Purchase { .. } | Shape::FollowUp { .. } => 1,
+            Shape::Purchase { .. } | Shape::FollowUp { .. } => 1 + self.lines_with_ids() / 4,
+        }
+    }
+
+    /// The lines that can have an id, which doubles their bytes.
+    fn lines_with_ids(&self) -> usize {
+        match self {
+            Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) => purchase.line_terms.len(),
+            Self::Return(units) => units.basket_lines.len(),
+            _ => 0,
+        }
+    }
+
+    /// Drops [`Purchase::positions`] if a reader of `level` could not decode them. The same is sold without them.
+    #[doc(hidden)]
+    pub fn drop_hints_above(&mut self, level: u8) {
+        if let Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) = self
+            && level < 10
+        {
+            purchase.positions.clear();
         }
     }
 
@@ -212,10 +231,11 @@ impl Action {
         }
     }
 
-    /// An upper bound on the order lines in its outcome, at least 1.
+    /// The lines to expect in its outcome, at least 1. That is an upper bound unless the order has a basket, whose
+    /// rows only the store can tell.
     pub fn answered_lines(&self) -> usize {
         match self.shape() {
-            Shape::Purchase { lines } => lines.max(1),
+            Shape::Purchase { lines } => lines.max(1) + self.lines_with_ids(),
             Shape::FollowUp { returns_lines: true, .. } => MAX_LINES,
             Shape::FollowUp { returns_lines: false, .. } | Shape::Edit { .. } => 1,
         }

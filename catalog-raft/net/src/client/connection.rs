@@ -19,7 +19,7 @@ use catalog_model::{
     encoding::encode,
     frame::{MAX_PAYLOAD, put_frame},
     protocol::{self, Envelope},
-    v2::{self, Data, Request, Response, legacy::Downgrade},
+    v2::{self, Answer, Data, Request, Response, legacy::Downgrade},
     wire::{NEWEST_LEVEL, decode_response},
 };
 use tokio::{
@@ -31,6 +31,7 @@ use tokio_util::task::AbortOnDropHandle;
 use crate::{
     OwnedReadHalf, OwnedWriteHalf,
     frame::{Connected, FrameReader, MAX_REQUEST},
+    long_responses::JOINING_LEVEL,
     send,
 };
 
@@ -88,6 +89,10 @@ struct Waiting {
     /// The parts of the answer so far.
     so_far: Option<(Revision, Data)>,
     parts: u32,
+    /// The answers so far to a submission.
+    answers: Vec<Answer>,
+    /// How many answers to wait for; 0 if they all come in one frame.
+    expected_answers: usize,
 }
 
 impl Connection {
@@ -119,7 +124,7 @@ impl Connection {
             state.next_id
         };
         let (kind, payload, downgrade) = if let Some(level) = self.newest_level {
-            match (level < NEWEST_LEVEL).then(|| Downgrade::request_for_level(request, level)).flatten() {
+            match (level < NEWEST_LEVEL).then(|| request_for_level(request, level)).flatten() {
                 Some((body, downgrade)) => (v2::REQUEST, encode(&Envelope { id, body }), downgrade),
                 None => (v2::REQUEST, encode(&Envelope { id, body: request }), Downgrade::default()),
             }
@@ -130,6 +135,13 @@ impl Connection {
         if payload.len() > MAX_REQUEST {
             return Err(NotSent::TooLong(payload.len()));
         }
+        let expected_answers = match (request, self.newest_level) {
+            (Request::Submit { commands, .. }, Some(NEWEST_LEVEL..)) => commands.len(),
+            (Request::Submit { commands, .. }, Some(level)) if level >= JOINING_LEVEL => {
+                commands.iter().filter(|command| command.action.min_level() <= level).count()
+            }
+            _ => 0,
+        };
         let mut state = self.calls.lock();
         if state.ended {
             return Err(NotSent::Ended);
@@ -139,7 +151,7 @@ impl Connection {
         }
         let was_empty = state.outbox.is_empty();
         put_frame(&mut state.outbox, kind, &payload);
-        state.waiting.insert(id, Waiting { reply, so_far: None, parts: 0 });
+        state.waiting.insert(id, Waiting { reply, so_far: None, parts: 0, answers: Vec::new(), expected_answers });
         drop(state);
         if was_empty {
             self.calls.ready.notify_one();
@@ -194,8 +206,18 @@ impl Calls {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn dispatch(&self, Envelope { id, body }: Envelope<Response>) -> io::Result<()> {
+    fn dispatch(&self, Envelope { id, mut body }: Envelope<Response>) -> io::Result<()> {
         let mut state = self.lock();
+        if let Response::Submitted(submitted) = &mut body
+            && let Some(waiting) = state.waiting.get_mut(&id)
+            && submitted.answers.len() < waiting.expected_answers
+        {
+            waiting.answers.append(&mut submitted.answers);
+            if waiting.answers.len() < waiting.expected_answers {
+                return Ok(());
+            }
+            submitted.answers = mem::take(&mut waiting.answers);
+        }
         let Response::Read { revision, data, last } = body else {
             if let Some(waiting) = state.waiting.remove(&id) {
                 let _gone = waiting.reply.send(body);
@@ -228,6 +250,15 @@ impl Calls {
         drop(state);
         drop(waiting);
     }
+}
+
+/// As [`Downgrade::request_for_level`], but no command is held back only because of its hints.
+fn request_for_level(request: &Request, level: u8) -> Option<(Request, Downgrade)> {
+    let downgraded = Downgrade::request_for_level(request, level)?;
+    let mut request = request.clone();
+    let Request::Submit { commands, .. } = &mut request else { return Some(downgraded) };
+    commands.iter_mut().for_each(|command| command.action.drop_hints_above(level));
+    Some(Downgrade::request_for_level(&request, level).unwrap_or((request, Downgrade::default())))
 }
 
 /// Appends the next part of a list.

@@ -10,7 +10,7 @@ use catalog_model::{
     v2::{self, Request, Response, Submitted, legacy::ResponseForm},
     wire::ResponseEncoding,
 };
-use catalog_net::{OwnedReadHalf, OwnedWriteHalf, frame::FrameReader, send, symptoms::SYMPTOMS};
+use catalog_net::{OwnedReadHalf, OwnedWriteHalf, frame::FrameReader, long_responses::cut, send, symptoms::SYMPTOMS};
 use cluster_tls::Principal;
 use server_kit::security::audit::Actor;
 use tokio::{
@@ -212,8 +212,8 @@ impl Reply {
         };
         let (id, encoding, revision) = (self.id, self.encoding.clone(), parts.revision);
         let encode = move |data, last| encode_response(id, &encoding, Response::Read { revision, data, last });
-        while let Some(part) = parts.encode_next(reads.bulk(), encode.clone()).await {
-            if self.answers.send(part).await.is_err() {
+        while let Some((frame, rest)) = parts.encode_next(reads.bulk(), encode.clone()).await {
+            if !self.send_frames(frame, rest).await {
                 return false;
             }
         }
@@ -221,18 +221,38 @@ impl Reply {
     }
 
     async fn send(&self, body: Response) -> bool {
-        self.answers.send(encode_response(self.id, &self.encoding, body)).await.is_ok()
+        let (frame, rest) = encode_response(self.id, &self.encoding, body);
+        self.send_frames(frame, rest).await
+    }
+
+    async fn send_frames(&self, mut frame: EncodedResponse, mut rest: Option<Box<Response>>) -> bool {
+        while self.answers.send(frame).await.is_ok() {
+            let Some(body) = rest else { return true };
+            (frame, rest) = encode_response(self.id, &self.encoding, *body);
+        }
+        false
     }
 }
 
-fn encode_response(id: u64, encoding: &ResponseEncoding, body: Response) -> EncodedResponse {
+/// The first frame of a response, and what did not fit into it.
+fn encode_response(
+    id: u64,
+    encoding: &ResponseEncoding,
+    mut body: Response,
+) -> (EncodedResponse, Option<Box<Response>>) {
+    let rest = cut(&mut body, encoding).map(Box::new);
+    let is_committed = matches!(body, Response::Submitted(_));
     let (kind, bytes) = encoding.encode(id, body);
-    if bytes.len() > MAX_PAYLOAD {
-        // The client would close the connection, and lose all that waits there.
-        let refusal = Refusal::Unavailable("the answer is too long: ask for less at a time".to_owned());
-        return encoding.encode(id, Response::Refused(refusal));
+    if bytes.len() <= MAX_PAYLOAD {
+        return ((kind, bytes), rest);
     }
-    (kind, bytes)
+    // The client would close the connection, and lose all that waits there.
+    let refusal = if is_committed {
+        Refusal::Unknown
+    } else {
+        Refusal::Unavailable("the answer is too long: ask for less at a time".to_owned())
+    };
+    (encoding.encode(id, Response::Refused(refusal)), None)
 }
 
 async fn write_answers(mut queue: mpsc::Receiver<EncodedResponse>, mut writer: OwnedWriteHalf) -> io::Result<()> {

@@ -78,7 +78,7 @@ pub(super) fn plain_lines(action: Action) -> Result<Vec<Line>, Problem> {
     }
 }
 
-/// The frozen types cannot tell a cancellation from a return.
+/// The frozen types cannot tell a cancellation from a return, nor what was paid back.
 pub(super) fn without_state(order: json::Order) -> json::Order {
-    json::Order { state: None, ..order }
+    json::Order { state: None, returned_total: None, refunded: None, ..order }
 }
