@@ -16,6 +16,8 @@ pub enum Access {
     BuyAhead,
     /// The right `buy`, with a line in the audit log: returns and cancellations.
     UndoSale,
+    /// The rights `buy` and `price`, with a line in the audit log.
+    Refund,
     /// The rights `buy` and `stock`: a channel's order, which can take units that are not there.
     Report,
     Edit,

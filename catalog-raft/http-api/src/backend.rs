@@ -90,6 +90,7 @@ impl Author {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Lacks {
     pub edit: bool,
+    pub price: bool,
     /// Both rights with which an order can be read.
     pub read_and_buy: bool,
 }

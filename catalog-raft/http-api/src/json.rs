@@ -6,6 +6,7 @@
 #![warn(missing_docs)]
 
 mod access;
+mod baskets;
 mod changes;
 mod channels;
 mod corrections;
@@ -14,6 +15,7 @@ mod holds;
 mod imports;
 mod items;
 mod journal;
+mod kits;
 mod movements;
 mod order_batches;
 mod orders;
@@ -33,9 +35,9 @@ mod watch;
 mod webhooks;
 
 pub use self::{
-    access::*, changes::*, channels::*, corrections::*, customers::*, holds::*, imports::*, items::*, journal::*,
-    movements::*, order_batches::*, orders::*, preview::*, problem::*, profile::Options, sales::*, shipments::*,
-    shop::*, stock::*, summary::*, time::Time, waiting::*, warehouse::*, watch::*, webhooks::*,
+    access::*, baskets::*, changes::*, channels::*, corrections::*, customers::*, holds::*, imports::*, items::*,
+    journal::*, kits::*, movements::*, order_batches::*, orders::*, preview::*, problem::*, profile::Options, sales::*,
+    shipments::*, shop::*, stock::*, summary::*, time::Time, waiting::*, warehouse::*, watch::*, webhooks::*,
 };
 pub use crate::number::Integer;
 

@@ -6,6 +6,7 @@
 mod access;
 pub mod agreement;
 pub mod backend;
+mod basket_problems;
 pub mod body;
 pub mod channels;
 pub mod compat;

@@ -8,6 +8,8 @@ use serde_json::json;
 
 use crate::{backend::Decided, json, problem::Problem};
 
+/// The code of the warning that a request avoids by sending `unshipped`.
+pub(crate) const RETURN_UNCLEAR: &str = "return-unclear";
 /// The most unknown SKUs that `detail` names. `skus` has them all.
 const NAMED_SKUS: usize = 5;
 
@@ -15,6 +17,10 @@ const NAMED_SKUS: usize = 5;
 pub(crate) fn with_notes(mut problem: Problem, outcome: &Outcome, notes: &Notes) -> Problem {
     if let Some(sku) = &notes.sku {
         problem = problem.with("sku", &**sku);
+    }
+    if let Some(kit) = notes.kit {
+        problem.detail = format!("a part of kit {kit}: {}", problem.detail);
+        problem = problem.with("kit", kit);
     }
     match *outcome {
         Outcome::OutOfStock { item_number, wanted, left, .. } => {
@@ -74,7 +80,7 @@ pub(crate) fn warnings(decided: &Decided) -> Vec<json::StockWarning> {
             "item {item_number}: {quantity} count as shipped units that have come back, and the unshipped ones are still left to \
              ship; if you meant those, count the shelf, and send unshipped next time"
         );
-        warning("return-unclear", detail)
+        warning(RETURN_UNCLEAR, detail)
     });
     let withdrawn = notes.withdrawn_committed.iter().map(|Line { item_number, quantity }| {
         let detail = format!(
@@ -83,7 +89,14 @@ pub(crate) fn warnings(decided: &Decided) -> Vec<json::StockWarning> {
         );
         warning("withdrawn-committed", detail)
     });
-    arrived.chain(shipped).chain(withdrawn).collect()
+    let priced = notes.presumed_price.iter().map(|Line { item_number, quantity }| {
+        let detail = format!(
+            "item {item_number} was sold at different prices, and the store chose the lines of the {quantity} that \
+             came back: check returned_total, and send line next time"
+        );
+        warning("price-unclear", detail)
+    });
+    arrived.chain(shipped).chain(withdrawn).chain(priced).collect()
 }
 
 pub(crate) fn counted_since(Allocation { item_number, location, quantity }: &Allocation) -> json::StockWarning {

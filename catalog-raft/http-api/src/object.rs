@@ -43,6 +43,13 @@ pub(crate) fn optional_objects<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     Ok(Option::deserialize(deserializer)?.map(unwrap_all))
 }
 
+/// For `deserialize_with`: an array of objects, where null stands for an empty one.
+pub(crate) fn objects_or_empty<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
+    deserializer: D,
+) -> Result<Option<Vec<T>>, D::Error> {
+    Ok(Some(optional_objects(deserializer)?.unwrap_or_default()))
+}
+
 /// For `deserialize_with`: an object, or null.
 pub(crate) fn optional_object<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
     deserializer: D,

@@ -36,7 +36,7 @@ const OPEN_ENUM: &str = "x-extensible-enum";
     security((), ("token" = [])),
     tags(
         (name = "items", description = "The catalogue and its stock."),
-        (name = "orders", description = "Orders, returns and cancellations."),
+        (name = "orders", description = "Orders, returns, refunds and cancellations."),
         (name = "holds", description = "Units that are kept for a customer who is about to pay."),
         (name = "warehouse", description = "Locations, transfers and shipments."),
         (name = "reports", description = "The journal of all movements, and sales."),
@@ -158,6 +158,7 @@ fn describe_access(access: Access) -> Option<&'static str> {
         Access::ReadById => "`read` or `buy`",
         Access::Buy | Access::UndoSale => "`buy`",
         Access::BuyAhead => "`buy` and `edit`",
+        Access::Refund => "`buy`, and `price` or `edit`",
         Access::Report => "`buy`, and `stock` or `edit`",
         Access::Edit => "`edit`",
         Access::Stock => "`stock` or `edit`",

@@ -6,6 +6,7 @@ use catalog_model::{
 };
 
 use crate::{
+    basket_problems,
     decided::NotPlaced,
     items::{no_such_item, no_such_sku, row_fault, row_refused, rows_taken},
     key::Key,
@@ -141,6 +142,7 @@ pub fn refusal_of(outcome: &Outcome) -> Option<Problem> {
             Problem::of(outcome, detail).with("item_number", *item_number).with("on_hand", *on_hand)
         }
         Outcome::WarehouseRefused(refusal) => warehouse::problem_of(refusal),
+        Outcome::BasketRefused(refusal) => basket_problems::problem_of(refusal),
         Outcome::UpgradeRequired { .. } => upgrade_required(),
         _ => Problem::of(outcome, invalid().detail),
     })

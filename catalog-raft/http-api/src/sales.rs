@@ -57,21 +57,30 @@ impl SalesRequest {
         let code = |text| Currency::from_code(text).ok_or_else(|| bad_request("currency must be an ISO 4217 code"));
         query.currency = parameter("currency").map(code).transpose()?.map(|currency| currency.code().into());
         query.channel = channel_filter(parameter("channel"))?;
+        query.whole_kits = match parameter("kits") {
+            None | Some("parts") => false,
+            Some("whole") => true,
+            Some(_) => return Err(bad_request("kits must be parts or whole")),
+        };
         Ok(Self { query, by, days, zone })
     }
 
     /// The report with a replica's sums.
     pub fn report(&self, sales: &Sales, revision: Revision) -> SalesReport {
-        let day_row = |(day, totals): (&Date, &Totals)| SalesRow { day: Some(day.to_string()), ..row(*totals) };
+        let has_refunds = !sales.refunded.is_empty();
+        let day_row = |(at, (day, totals)): (usize, (&Date, &Totals))| SalesRow {
+            day: Some(day.to_string()),
+            ..row(*totals, sales.refunded.get(at).copied())
+        };
         let item_row = |item: &ItemSales| SalesRow {
             item_number: Some(item.item_number),
             title: item.title.as_deref().map(Into::into),
             sku: item.sku.as_deref().map(Into::into),
             options: (&item.options).into(),
-            ..row(item.totals)
+            ..row(item.totals, has_refunds.then_some(item.refunded))
         };
         let (rows, more) = match self.by {
-            SalesGrouping::Day => (self.days.iter().zip(&sales.periods).map(day_row).collect(), false),
+            SalesGrouping::Day => (self.days.iter().zip(&sales.periods).enumerate().map(day_row).collect(), false),
             SalesGrouping::Item => (sales.items.iter().map(item_row).collect(), sales.more),
         };
         let mut total = Totals::default();
@@ -83,7 +92,7 @@ impl SalesRequest {
             zone: self.zone.iana_name().unwrap_or("UTC").to_owned(),
             by: self.by,
             rows,
-            total: total.into(),
+            total: SalesTotals::new(total, has_refunds.then(|| sales.refunded.iter().sum())),
             more,
             revision,
             currency: sales.currency.as_deref().map(Into::into),
@@ -92,9 +101,19 @@ impl SalesRequest {
     }
 }
 
-fn row(totals: Totals) -> SalesRow {
-    let SalesTotals { sold, returned, net } = totals.into();
-    SalesRow { day: None, item_number: None, title: None, sku: None, options: Options::default(), sold, returned, net }
+fn row(totals: Totals, refunded: Option<u128>) -> SalesRow {
+    let SalesTotals { sold, returned, net, refunded } = SalesTotals::new(totals, refunded);
+    SalesRow {
+        day: None,
+        item_number: None,
+        title: None,
+        sku: None,
+        options: Options::default(),
+        sold,
+        returned,
+        net,
+        refunded,
+    }
 }
 
 /// The days that a period touches, and their bounds within it.

@@ -1,16 +1,23 @@
 //! Orders, holds and returns: request bodies become commands, and outcomes become documents.
 
+mod amounts;
+mod baskets;
 mod documents;
 mod lines;
 mod parse;
 mod waiting;
+
+use std::sync::Arc;
+
+use catalog_model::v2::MAX_LINE_ID;
 
 pub use self::{
     documents::{
         batch_answer, cancellation_of, hold_of, hold_page, hold_refusal, order_of, order_page, refusal, return_of,
     },
     parse::{
-        MAX_ORDERS, parse_cancellation, parse_extension, parse_hold, parse_purchase, parse_purchases, parse_return,
+        MAX_ORDERS, parse_cancellation, parse_extension, parse_hold, parse_purchase, parse_purchases, parse_refund,
+        parse_return,
     },
     waiting::waiting_list_json,
 };
@@ -19,6 +26,13 @@ pub(crate) use self::{
     parse::{parse_optional, parse_return_and_choice},
 };
 use crate::problem::Problem;
+
+fn line_id(id: &str) -> Result<Arc<str>, Problem> {
+    if (1..=MAX_LINE_ID).contains(&id.len()) {
+        return Ok(id.into());
+    }
+    Err(invalid(format!("the id of a line must be 1 to {MAX_LINE_ID} bytes long")))
+}
 
 fn invalid(detail: impl Into<String>) -> Problem {
     Problem::new(422, "invalid-order", detail)

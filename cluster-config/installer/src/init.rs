@@ -99,7 +99,10 @@ impl Init {
         edit::save(&self.out.join(EMPTY_FILE), HEADER)?;
         edit::save(&self.out.join(NEW_STORE), "cluster-config apply founds the store, and then deletes this file.\n")?;
         let add = |name, can: &[Right]| token_file::add(&self.out.join(TOKENS), name, can, None, None);
-        let tokens = [add("shop", &[Right::Read, Right::Buy])?, add("staff", &[Right::Read, Right::Buy, Right::Edit])?];
+        let tokens = [
+            add("shop", &[Right::Read, Right::Buy, Right::Price])?,
+            add("staff", &[Right::Read, Right::Buy, Right::Edit])?,
+        ];
         let layout = Layout::load(&file.to_string_lossy())?;
         let authority = Authority::open_or_make(&layout)?;
         authority.add_names(self.name.as_slice())?;
@@ -144,7 +147,7 @@ impl Init {
     fn print(&self, [shop, staff]: &[String; 2]) {
         let (layout, key) = (self.path(bundle::LAYOUT), self.path(ARCHIVE_KEY));
         say!("These tokens are shown only now:");
-        say!("    shop   {shop}    for your shop's server: read, buy");
+        say!("    shop   {shop}    for your shop's server: read, buy, price");
         say!("    staff  {staff}    for the Admin view: read, buy, edit");
         say!(
             "\nThe folder {} is the operator's bundle. Keep it away from the servers, in two places. It has:",

@@ -50,14 +50,17 @@ pub enum Right {
     Operate,
     /// Count, receive, transfer and ship, and correct shipments.
     Stock,
+    /// With `Buy`: set the amounts of an order, and record refunds.
+    Price,
 }
 
 impl Right {
-    pub const ALL: [Self; 6] = [Self::Browse, Self::Read, Self::Buy, Self::Edit, Self::Operate, Self::Stock];
+    pub const ALL: [Self; 7] =
+        [Self::Browse, Self::Read, Self::Buy, Self::Edit, Self::Operate, Self::Stock, Self::Price];
 
     /// Whether this right permits all that `needed` does.
     pub fn includes(self, needed: Self) -> bool {
-        self == needed || matches!((self, needed), (Self::Read, Self::Browse) | (Self::Edit, Self::Stock))
+        self == needed || matches!((self, needed), (Self::Read, Self::Browse) | (Self::Edit, Self::Stock | Self::Price))
     }
 }
 
@@ -70,6 +73,7 @@ impl fmt::Display for Right {
             Self::Edit => "edit",
             Self::Operate => "operate",
             Self::Stock => "stock",
+            Self::Price => "price",
         })
     }
 }
@@ -79,6 +83,6 @@ impl FromStr for Right {
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let found = Self::ALL.into_iter().find(|right| right.to_string().eq_ignore_ascii_case(text.trim()));
-        found.ok_or("the rights are browse, read, buy, stock, edit and operate")
+        found.ok_or("the rights are browse, read, buy, price, stock, edit and operate")
     }
 }

@@ -14,7 +14,7 @@ use axum::{
 use bytes::Bytes;
 use catalog_model::{
     CommandId, Revision,
-    v2::{Action, ItemPatch},
+    v2::{Action, ItemPatch, NewHold},
 };
 use http_body_util::{BodyExt, LengthLimitError, Limited};
 use tokio::time::{Instant, timeout_at};
@@ -123,17 +123,19 @@ impl Call {
         self.author.clone()
     }
 
-    /// Refuses what needs the right `edit` because of its body, which the gate has not seen.
+    /// Refuses what needs the right `edit` or `price` because of its body, which the gate has not seen.
     pub(crate) fn check_right(&self, action: &Action) -> Result<(), Refused> {
-        let what = match action {
-            _ if !self.lacks.edit => return Ok(()),
-            Action::ChangeItem(patch) if !changes_only_stock(patch) => "a change of more than the stock",
-            _ if action.sets_prices() => "a line with unit_cost",
-            _ => return Ok(()),
+        let (why, right) = match action {
+            Action::ChangeItem(patch) if self.lacks.edit && !changes_only_stock(patch) => {
+                ("a change of more than the stock needs a token that may edit", "edit")
+            }
+            _ if !self.lacks.price || !action.sets_prices() => return Ok(()),
+            _ if has_total_or_discount(action) => ("a total or a discount needs a token that may price", "price"),
+            // Released programs expect this refusal to name `edit`.
+            _ => ("a line with unit_cost needs a token that may edit, or the right price", "edit"),
         };
         let refuse = |status, code| {
-            let detail = format!("{what} needs a token that may edit, and nothing was done");
-            Refused::from(Problem::new(status, code, detail).with("right", "edit"))
+            Refused::from(Problem::new(status, code, format!("{why}, and nothing was done")).with("right", right))
         };
         Err(match self.author.0 {
             Some(_) => refuse(403, "not-permitted"),
@@ -323,6 +325,11 @@ impl Call {
         };
         let _ = timeout_at(deadline, rest).await;
     }
+}
+
+fn has_total_or_discount(action: &Action) -> bool {
+    let (Action::Buy(purchase) | Action::Hold(NewHold { purchase, .. })) = action else { return false };
+    purchase.discount.is_some() || purchase.line_terms.iter().any(|terms| terms.total.is_some())
 }
 
 /// It lists what is allowed, so that a new field needs `edit`.

@@ -4,11 +4,12 @@ use axum::{
     http::{Method, StatusCode},
     response::Response,
 };
-use catalog_model::v2::legacy::OrderForm;
+use catalog_model::v2::{Outcome, legacy::OrderForm};
 
-use super::{Operation, command_action, methods_of, parse_get, parse_post, write_body};
+use super::{Operation, command_action, error_body, methods_of, parse_get, parse_post, write_body};
 use crate::{
     backend::request::Call,
+    basket_problems,
     refusals::not_placed,
     response::{self, IDEMPOTENCY_KEY, Refused},
 };
@@ -30,7 +31,11 @@ pub async fn write(call: &Call, operation: &Operation) -> Result<Response, Refus
     let (action, key) = (command_action(operation).ok_or_else(Refused::not_found)?, call.key()?);
     let decided = call.backend.write(action.into(), &key, call.author(), call.deadline()).await;
     let placed = decided.map_err(|why| Refused::from(not_placed(&why, &key)).with(IDEMPOTENCY_KEY, &key.text))?;
-    let (status, body) = write_body(operation, &placed.answer.outcome.into_legacy(OrderForm::Plain));
+    let (status, body) = match placed.answer.outcome.plain() {
+        // The frozen outcomes cannot say that the item is a kit.
+        Outcome::BasketRefused(refusal) => (422, error_body(&basket_problems::problem_of(refusal).detail)),
+        _ => write_body(operation, &placed.answer.outcome.into_legacy(OrderForm::Plain)),
+    };
     let mut response = response::json(StatusCode::from_u16(status).unwrap_or(StatusCode::OK), body);
     response::from_state(&mut response, placed.answer.version.revision, call.backend.replica_name(placed.leader));
     response::put(&mut response, IDEMPOTENCY_KEY, &key.text);

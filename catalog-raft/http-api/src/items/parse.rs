@@ -34,13 +34,16 @@ pub fn parse_new_item(body: &[u8]) -> Result<Action, Problem> {
 }
 
 fn new_item(body: json::NewItem) -> Result<NewItem, Problem> {
+    if body.quantity.is_none() && body.parts.as_ref().is_none_or(Vec::is_empty) {
+        return Err(bad_request("the body is not an item: missing field `quantity`, which only a kit may leave out"));
+    }
     let profile = check_profile(body.profile())?;
     let mut item = NewItem::new(
         body.item_number.map(|number| in_range("item_number", &number, 1)).transpose()?,
         title(body.title)?.into(),
         topic(body.topic)?.into(),
         in_range("cost", &body.cost, 0)?,
-        in_range("quantity", &body.quantity, 0)?,
+        in_range("quantity", &body.quantity.unwrap_or_default(), 0)?,
     );
     item.per_customer = body.per_customer.map(|limit| in_range("per_customer", &limit, 1).map(Some)).transpose()?;
     item.profile = profile;

@@ -1,15 +1,24 @@
-//! Validates the identifiers, options and attributes in a request.
+//! Validates the identifiers, options, attributes and parts in a request.
 
-use catalog_model::v2::{MAX_ATTRIBUTE_BYTES, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, NamedTexts, Profile, ProfilePatch};
+use catalog_model::{
+    MAX_NUMBER,
+    v2::{
+        MAX_ATTRIBUTE_BYTES, MAX_NAMED_TEXTS, MAX_OPTION_BYTES, MAX_PARTS, NamedTexts, NewPart, Profile, ProfilePatch,
+    },
+};
 
 use super::invalid;
-use crate::{body::check_identifier, problem::Problem};
+use crate::{
+    body::check_identifier,
+    problem::{Problem, bad_request},
+};
 
 /// The patch, or `None` if it is empty: such a request also works before an upgrade is finished.
 pub(super) fn check_profile(patch: ProfilePatch) -> Result<Option<Box<ProfilePatch>>, Problem> {
     if patch == ProfilePatch::default() {
         return Ok(None);
     }
+    check_parts(patch.parts.as_deref().unwrap_or_default())?;
     let profile = Profile::default().patched(&patch);
     let Profile { sku, barcode, product, source_id, .. } = &profile;
     for (name, text) in [("sku", sku), ("barcode", barcode), ("product", product), ("source_id", source_id)] {
@@ -27,6 +36,24 @@ pub(super) fn check_profile(patch: ProfilePatch) -> Result<Option<Box<ProfilePat
         return Err(beyond_limits("attributes", MAX_ATTRIBUTE_BYTES, &profile.attributes));
     }
     Ok(Some(Box::new(patch)))
+}
+
+fn check_parts(parts: &[NewPart]) -> Result<(), Problem> {
+    if parts.len() > MAX_PARTS {
+        return Err(invalid(format!("a kit has at most {MAX_PARTS} parts, not {}", parts.len())));
+    }
+    for part in parts {
+        if (part.item_number != 0) == part.sku.is_some() {
+            return Err(bad_request("each part needs either item_number or sku"));
+        }
+        if part.item_number > MAX_NUMBER || part.quantity > MAX_NUMBER {
+            return Err(invalid(format!("item_number and quantity of a part must be integers from 1 to {MAX_NUMBER}")));
+        }
+        if let Some(sku) = &part.sku {
+            check_identifier("the sku of a part", sku).map_err(invalid)?;
+        }
+    }
+    Ok(())
 }
 
 fn beyond_limits(name: &str, max_bytes: usize, texts: &NamedTexts) -> Problem {

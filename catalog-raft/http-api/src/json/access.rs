@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 /// The names of all rights.
-pub(crate) const RIGHTS: [&str; 6] = ["browse", "read", "buy", "edit", "operate", "stock"];
+pub(crate) const RIGHTS: [&str; 7] = ["browse", "read", "buy", "edit", "operate", "stock", "price"];
 
 /// What the sender of a request may do.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -14,6 +14,6 @@ pub struct Permissions {
     /// The name of the token or certificate; null without one.
     #[schema(required)]
     pub name: Option<String>,
-    /// Any of `browse`, `read`, `buy`, `edit`, `operate` and `stock`, including those that anyone has.
+    /// Any of `browse`, `read`, `buy`, `edit`, `operate`, `stock` and `price`, including those that anyone has.
     pub rights: Vec<String>,
 }

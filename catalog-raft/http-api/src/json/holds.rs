@@ -3,14 +3,14 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{Integer, NewLine, OrderLine, schema};
+use super::{BasketLine, Integer, NewLine, OrderLine, schema};
 use crate::object::objects;
 
 /// Units to hold.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewHold {
-    /// Lines for the same item are added up.
+    /// One item may stand on several lines. Its stock and its limit are checked on their sum.
     #[serde(deserialize_with = "objects")]
     #[schema(min_items = 1, max_items = 100)]
     pub lines: Vec<NewLine>,
@@ -61,6 +61,10 @@ pub struct NewHold {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Channel>)]
     pub channel: Option<String>,
+    /// An amount off the whole order, which is spread over its lines in proportion. Needs the right `price`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub discount: Option<Integer>,
 }
 
 /// An extension of a hold.
@@ -87,8 +91,8 @@ pub struct Hold {
     /// Its id, and that of the order that it may become.
     #[schema(format = "uuid")]
     pub id: String,
-    /// Sorted by item number.
-    #[schema(min_items = 1, max_items = 100)]
+    /// The units, each at a whole price, sorted by item number. With a `basket`, an item can stand on several.
+    #[schema(min_items = 1, max_items = 300)]
     pub lines: Vec<OrderLine>,
     /// The price of all lines.
     #[schema(value_type = schema::Number)]
@@ -134,6 +138,14 @@ pub struct Hold {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Channel)]
     pub channel: Option<String>,
+    /// The lines of the request, if that had an `id`, a `total`, a `discount`, an item at several prices, or a kit.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 100)]
+    pub basket: Vec<BasketLine>,
+    /// The amount that was taken off, if it is above 0. `total` and all lines are without it already.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Number)]
+    pub discount: Option<u64>,
 }
 
 /// `held` and `ended` are holds. `waiting` is a place in a waiting list, and the others are places that got no units.

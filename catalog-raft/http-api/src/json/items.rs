@@ -2,11 +2,16 @@
 
 use std::{collections::BTreeMap, sync::Arc};
 
-use catalog_model::v2::{ItemDetails, Profile, ProfilePatch};
+use catalog_model::{
+    Line,
+    v2::{ItemDetails, Profile, ProfilePatch},
+};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{Integer, LocationStock, Options, Stock, StockWarning, Time, UnitsAt, profile::with_profile, schema};
+use super::{
+    Integer, KitPart, LocationStock, Options, Stock, StockWarning, Time, UnitsAt, profile::with_profile, schema,
+};
 use crate::{
     object::{nullable, optional_object, optional_objects},
     time::rfc3339,
@@ -114,6 +119,10 @@ pub struct Item {
     /// In the response to a write: what the request left open, and the store presumed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<StockWarning>,
+    /// For a kit: what one consists of. Its stock is what the parts allow, and no units of its own.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 30)]
+    pub parts: Vec<KitPart>,
 }
 
 /// A page of items.
@@ -148,9 +157,10 @@ with_profile! {
         /// The price of one unit.
         #[schema(value_type = schema::Number)]
         pub cost: Integer,
-        /// Units in stock.
+        /// Units in stock. Only a kit may leave it out.
+        #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = schema::Number)]
-        pub quantity: Integer,
+        pub quantity: Option<Integer>,
         /// The most units that one customer can have.
         #[serde(skip_serializing_if = "Option::is_none")]
         #[schema(value_type = Option<schema::Quantity>)]
@@ -245,6 +255,11 @@ impl Item {
         self.tracked.unwrap_or(true)
     }
 
+    /// Whether it is sold as its parts.
+    pub fn is_kit(&self) -> bool {
+        !self.parts.is_empty()
+    }
+
     /// Whether it is on sale.
     pub fn is_on_sale(&self) -> bool {
         self.on_sale.unwrap_or(true)
@@ -297,6 +312,8 @@ impl Item {
         (profile.untracked, profile.off_sale) = (!self.is_tracked(), !self.is_on_sale());
         profile.no_shipping = self.requires_shipping == Some(false);
         profile.opens_at_ms = self.opens_at.as_ref().and_then(|text| text.parse().ok()).map(|Time(ms)| ms);
+        let units = |part: &KitPart| Line { item_number: part.item_number, quantity: part.quantity };
+        profile.parts = self.parts.iter().map(units).collect();
         profile
     }
 }
@@ -316,7 +333,7 @@ impl From<&catalog_model::Item> for Item {
 }
 
 impl From<&ItemDetails> for Item {
-    fn from(ItemDetails { item, stock, profile, warehouse, sellable, .. }: &ItemDetails) -> Self {
+    fn from(ItemDetails { item, stock, profile, warehouse, sellable, parts, .. }: &ItemDetails) -> Self {
         let none = Profile::default();
         let profile = profile.as_deref().unwrap_or(&none);
         let document = Self {
@@ -330,6 +347,7 @@ impl From<&ItemDetails> for Item {
             requires_shipping: profile.no_shipping.then_some(false),
             on_sale: profile.off_sale.then_some(false),
             opens_at: profile.opens_at_ms.map(rfc3339),
+            parts: parts.iter().map(Into::into).collect(),
             ..Self::from(item)
         };
         let document = match stock {

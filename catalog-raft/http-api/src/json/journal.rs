@@ -35,7 +35,7 @@ pub struct JournalEntry {
     /// What it records.
     #[schema(value_type = schema::EntryKind)]
     pub kind: String,
-    /// The order that was placed, returned or cancelled.
+    /// The order that was placed, returned, refunded or cancelled.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = "uuid", nullable = false)]
     pub order: Option<String>,
@@ -47,8 +47,8 @@ pub struct JournalEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub reason: Option<String>,
-    /// Sorted by item number. An entry without an `order` has one, unless it is a transfer.
-    #[schema(max_items = 100)]
+    /// Sorted by item number. An entry without an `order` has one, unless it is a transfer. An item of an order
+    /// can stand on several.
     pub lines: Vec<JournalLine>,
     /// The currency in whose minor units its prices are. Absent until the shop has one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -74,6 +74,10 @@ pub struct JournalEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Channel)]
     pub channel: Option<String>,
+    /// For `refund`: the money that was paid back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Number)]
+    pub amount: Option<u64>,
 }
 
 /// What an entry says of one item.
@@ -120,6 +124,22 @@ pub struct JournalLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub promised_change: Option<i64>,
+    /// The `id` of its line in the order's `basket`, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Identifier)]
+    pub line: Option<String>,
+    /// The kit that its units were sold in.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::ItemNumber)]
+    pub kit: Option<u64>,
+    /// The complete kits that were sold or taken back. Of the lines with the same `line`, at most one has it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Quantity)]
+    pub kit_quantity: Option<u64>,
+    /// For `refund`: this item's share of the `amount`. Its `quantity` is 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Number)]
+    pub refunded: Option<u64>,
 }
 
 /// How far a stream of the journal has come.
@@ -132,6 +152,7 @@ pub struct JournalBookmark {
 
 impl From<&v2::JournalEntry> for JournalEntry {
     fn from(entry: &v2::JournalEntry) -> Self {
+        let is_refund = entry.kind == v2::EntryKind::Refund;
         let line = |line: &v2::JournalLine| JournalLine {
             item_number: line.item_number,
             quantity: line.quantity,
@@ -153,6 +174,10 @@ impl From<&v2::JournalEntry> for JournalEntry {
                 })
                 .collect(),
             sku: line.sku.as_deref().map(Into::into),
+            line: line.line.as_deref().map(Into::into),
+            kit: line.kit,
+            kit_quantity: (line.kit_quantity != 0).then_some(line.kit_quantity),
+            refunded: (is_refund || line.refunded != 0).then_some(line.refunded),
         };
         let is_shipment = entry.kind == v2::EntryKind::Shipment || entry.shipment.is_some();
         let order_reference = if is_shipment { &entry.order_reference } else { &entry.reference };
@@ -169,6 +194,7 @@ impl From<&v2::JournalEntry> for JournalEntry {
             shipment: entry.shipment,
             channel: entry.channel.as_deref().map(Into::into),
             lines: entry.lines.iter().map(line).collect(),
+            amount: is_refund.then(|| entry.lines.iter().map(|line| line.refunded).sum()),
             currency: entry.currency.as_deref().map(Into::into),
         }
     }

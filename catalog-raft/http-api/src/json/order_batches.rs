@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{NewLine, Order, Problem, schema};
+use super::{Integer, NewLine, Order, Problem, schema};
 use crate::object::objects;
 
 /// Independent orders.
@@ -20,7 +20,7 @@ pub struct OrderBatch {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct OrderBatchEntry {
-    /// Lines for the same item are added up.
+    /// One item may stand on several lines. Its stock and its limit are checked on their sum.
     #[serde(deserialize_with = "objects")]
     #[schema(min_items = 1, max_items = 100)]
     pub lines: Vec<NewLine>,
@@ -56,6 +56,10 @@ pub struct OrderBatchEntry {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Channel>)]
     pub channel: Option<String>,
+    /// An amount off the whole order, which is spread over its lines in proportion. Needs the right `price`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub discount: Option<Integer>,
 }
 
 /// The results of a batch of orders.

@@ -3,14 +3,16 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use super::{Fulfilment, Integer, Options, ReportedOrder, Shipment, StockWarning, UnitsAt, UnitsToShip, schema};
+use super::{
+    BasketLine, Fulfilment, Integer, Options, ReportedOrder, Shipment, StockWarning, UnitsAt, UnitsToShip, schema,
+};
 use crate::object::{objects, optional_objects};
 
 /// An order to place.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewOrder {
-    /// Lines for the same item are added up.
+    /// One item may stand on several lines. Its stock and its limit are checked on their sum.
     #[serde(deserialize_with = "objects")]
     #[schema(min_items = 1, max_items = 100)]
     pub lines: Vec<NewLine>,
@@ -42,6 +44,10 @@ pub struct NewOrder {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Channel>)]
     pub channel: Option<String>,
+    /// An amount off the whole order, which is spread over its lines in proportion. Needs the right `price`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub discount: Option<Integer>,
 }
 
 /// A line of a new order or hold.
@@ -63,10 +69,18 @@ pub struct NewLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub max_unit_cost: Option<Integer>,
-    /// The price to charge in place of the item's, as with a coupon. Needs the right `edit`. Lines of one item must agree.
+    /// The price to charge in place of the item's, as with a coupon. Needs the right `price`.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub unit_cost: Option<Integer>,
+    /// Your id for the line, unique in the order. The default is its position, from "1".
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Identifier>)]
+    pub id: Option<String>,
+    /// The price of all its units, in place of `unit_cost`. Needs the right `price`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Number>)]
+    pub total: Option<Integer>,
 }
 
 /// An order.
@@ -75,8 +89,9 @@ pub struct Order {
     /// Its id.
     #[schema(format = "uuid")]
     pub id: String,
-    /// Sorted by item number. Only an order that is `reported` can have none, or several for one item.
-    #[schema(max_items = 100)]
+    /// The units that leave the stock, each at a whole price, sorted by item number. With a `basket`, or if it is
+    /// `reported`, an item can stand on several. Only an order that is `reported` can have none.
+    #[schema(max_items = 300)]
     pub lines: Vec<OrderLine>,
     /// The price of all lines.
     #[schema(value_type = schema::Number)]
@@ -97,7 +112,7 @@ pub struct Order {
     pub note: Option<String>,
     /// The units that were returned, if any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schema(min_items = 1, max_items = 100)]
+    #[schema(min_items = 1, max_items = 300)]
     pub returned: Vec<UnitsOfItem>,
     /// What has become of it.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -144,6 +159,22 @@ pub struct Order {
     /// In the response to a write: what the request left open, and the store presumed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<StockWarning>,
+    /// The lines of the request, if that had an `id`, a `total`, a `discount`, an item at several prices, or a kit.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 100)]
+    pub basket: Vec<BasketLine>,
+    /// The amount that was taken off, if it is above 0. `total` and all lines are without it already.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Number)]
+    pub discount: Option<u64>,
+    /// What its returns and its cancellation were worth. Present if it has a basket, a return or a refund.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Number)]
+    pub returned_total: Option<u64>,
+    /// With `returned_total`: the money that was paid back without goods.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Number)]
+    pub refunded: Option<u64>,
 }
 
 /// A line of an order or hold.
@@ -175,6 +206,10 @@ pub struct OrderLine {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub list_cost: Option<u64>,
+    /// The `id` of its line in `basket`, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Identifier)]
+    pub line: Option<String>,
 }
 
 /// A page of orders.
@@ -248,6 +283,10 @@ pub struct ReturnLine {
     /// How many units.
     #[schema(value_type = schema::Quantity)]
     pub quantity: Integer,
+    /// Only in a return: the `id` of a line of the order's `basket`. Add an item only to name one part of a kit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<schema::Identifier>)]
+    pub line: Option<String>,
 }
 
 /// Options of a cancellation.

@@ -46,7 +46,7 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub wanted: Option<u64>,
-    /// Units that are left.
+    /// Units that are left. With `discount-too-large` and `refund-too-large`, the greatest possible amount.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = schema::Number)]
     pub left: Option<u64>,
@@ -162,6 +162,14 @@ pub struct Problem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub version: Option<u64>,
+    /// The `id` of the line concerned.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::Identifier)]
+    pub line: Option<String>,
+    /// The kit that `item_number` is a part of.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = schema::ItemNumber)]
+    pub kit: Option<u64>,
 }
 
 /// A refused row of a batch.

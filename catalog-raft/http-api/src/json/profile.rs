@@ -51,6 +51,11 @@ macro_rules! with_profile {
             #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
             #[schema(value_type = Option<String>, format = DateTime)]
             pub opens_at: Option<Option<Time>>,
+            /// Makes it a kit, and replaces all parts. With none, or null, a kit becomes an item without units.
+            #[serde(default, deserialize_with = "crate::object::objects_or_empty")]
+            #[serde(skip_serializing_if = "Option::is_none")]
+            #[schema(max_items = 30)]
+            pub parts: Option<Vec<super::NewPart>>,
         }
 
         impl $name {
@@ -70,6 +75,7 @@ macro_rules! with_profile {
                     on_sale: patch.on_sale,
                     requires_shipping: patch.requires_shipping,
                     opens_at: patch.opens_at_ms.map(|at| at.map(Time)),
+                    parts: patch.parts.as_ref().map(|parts| parts.iter().map(Into::into).collect()),
                     ..self
                 }
             }
@@ -89,6 +95,7 @@ macro_rules! with_profile {
                 (patch.tracked, patch.on_sale) = (self.tracked, self.on_sale);
                 patch.requires_shipping = self.requires_shipping;
                 patch.opens_at_ms = self.opens_at.map(|at| at.map(|Time(ms)| ms));
+                patch.parts = self.parts.as_ref().map(|parts| parts.iter().map(Into::into).collect());
                 patch
             }
         }

@@ -75,8 +75,12 @@ pub struct SalesRow {
     pub sold: SalesSum,
     /// Returns and cancellations.
     pub returned: SalesSum,
-    /// `sold` minus `returned`.
+    /// `sold` minus `returned` and `refunded`.
     pub net: SalesSum,
+    /// Money that was paid back without goods. Present if the period has any refund.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub refunded: Option<SalesRefunds>,
 }
 
 /// The sales of all rows.
@@ -86,8 +90,12 @@ pub struct SalesTotals {
     pub sold: SalesSum,
     /// Returns and cancellations.
     pub returned: SalesSum,
-    /// `sold` minus `returned`.
+    /// `sold` minus `returned` and `refunded`.
     pub net: SalesSum,
+    /// Money that was paid back without goods. Present if the period has any refund.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub refunded: Option<SalesRefunds>,
 }
 
 /// Units and money. Net values can be negative.
@@ -99,11 +107,21 @@ pub struct SalesSum {
     pub amount: i128,
 }
 
-impl From<Totals> for SalesTotals {
-    fn from(totals: Totals) -> Self {
+/// The sum of refunds, which have no units.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct SalesRefunds {
+    /// In minor units of the currency.
+    pub amount: i128,
+}
+
+impl SalesTotals {
+    /// `refunded` is `None` in a report without any refund.
+    pub(crate) fn new(totals: Totals, refunded: Option<u128>) -> Self {
+        let refunded = refunded.map(|amount| SalesRefunds { amount: amount as i128 });
         let signed = |sum: Sum| SalesSum { units: sum.units as i128, amount: sum.amount as i128 };
         let (sold, returned) = (signed(totals.sold), signed(totals.returned));
-        let net = SalesSum { units: sold.units - returned.units, amount: sold.amount - returned.amount };
-        Self { sold, returned, net }
+        let paid_back = returned.amount + refunded.map_or(0, |refunds| refunds.amount);
+        let net = SalesSum { units: sold.units - returned.units, amount: sold.amount - paid_back };
+        Self { sold, returned, net, refunded }
     }
 }

@@ -32,6 +32,8 @@ schemas! {
     Number = integer(0).maximum(Some(MAX_NUMBER));
     /// A number of units, at least 1.
     Quantity = integer(1).maximum(Some(MAX_NUMBER));
+    /// An amount of money, at least 1.
+    Amount = integer(1).maximum(Some(MAX_NUMBER));
     /// A number of units to add, or to take away if negative.
     QuantityChange = integer(-(MAX_NUMBER as i64)).maximum(Some(MAX_NUMBER));
     /// The number of an item.

@@ -39,7 +39,7 @@ pub struct Shop {
     /// The origins from which the page loads pictures. They are set in the layout of this front end.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub image_origins: Vec<String>,
-    /// True if counts and cancellations that leave open where sold units are get 409.
+    /// True if requests that leave open where sold units are, or which price a returned unit had, get 409.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub strict_stock: Option<bool>,
@@ -65,7 +65,8 @@ pub struct ShopChange {
     #[serde(default, deserialize_with = "nullable", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<schema::Number>)]
     pub low_stock: Option<Option<Integer>>,
-    /// Refuses counts and cancellations that leave open where sold units are. Turn it on together with `shipments`.
+    /// Refuses requests that leave open where sold units are, or which price a returned unit had.
+    /// Turn it on together with `shipments`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub strict_stock: Option<bool>,
 }

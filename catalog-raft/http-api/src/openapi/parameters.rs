@@ -115,6 +115,8 @@ parameters! {
     Zone = Query("zone", string().default(Some("UTC".into())));
     /// What a row stands for. `limit` and `offset` need `item`.
     GroupBy = Query("by", one_of(&["day", "item"]).default(Some("day".into())));
+    /// Whether what was sold in kits counts under their `parts`, which is the default, or under the `whole` kits.
+    KitsAs = Query("kits", one_of(&["parts", "whole"]));
     /// How many of the best-selling items to skip.
     Offset = Query("offset", integer(0).maximum(Some(u32::MAX)));
     /// `next` of the previous page, or the `cursor` of an entry.

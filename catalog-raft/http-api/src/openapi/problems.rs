@@ -11,7 +11,7 @@ pub(crate) const UNSUPPORTED_MEDIA_TYPE: &str = "`unsupported-media-type`: send 
 pub(crate) const UNPROCESSABLE: &str = "`invalid-item`, `invalid-order`, `invalid`, `too-large`: a value is out of \
     range. `customer-needed`: `item_number` has a limit for each customer. `key-reused`: the key was used for another \
     request. `expired`: the request came too late to be told from a retry; look whether it took effect before you use \
-    a new key.";
+    a new key. `discount-too-large`: the lines cost only `left`. `too-many-rows`: split the order.";
 pub(crate) const OVERLOADED: &str = "`overloaded`: too many requests are waiting. `rate-exceeded`: more than the \
     token's rate. This attempt did nothing, but an earlier one may have: retry.";
 pub(crate) const UNAVAILABLE: &str = "`unavailable`: no majority of the replicas, or none that is new enough; this \
@@ -32,12 +32,14 @@ pub(crate) const NUMBER_TAKEN: &str = "`number-taken`: a number belongs or belon
 pub(crate) const ITEM_CONFLICT: &str = "`sku-taken`, `source-id-taken`: `item_number` has it; in a batch, `index` is \
     the row. `below-held`: an item that is to be tracked again has more units `held` than `on_hand`. \
     `sale-running`: `opens_at` cannot be set while customers of an open sale wait. \
+    `item-is-kit`: a kit has no stock of its own. `cannot-be-kit`: the item has units, or is a part of `kit`. \
+    `cannot-be-part`: `item_number` is a kit, or is in too many. \
     `upgrade-required`: a field needs `catalogctl upgrade finish` first.";
 pub(crate) const CHANGED_SINCE: &str = "`changed-since`: the condition does not hold. `etag` is the current tag.";
 pub(crate) const NOT_COUNTED: &str = "`below-held`: more units of `item_number` are `held` than were counted. \
     `stock-changed`: `on_hand` differs from `if_on_hand`, or `on_shelf` from `if_on_shelf`. `below-committed`: the `orders` have \
     more units `committed` than were counted; `accept_shortage` records them as owed. \
-    `location-needed`: the item has units outside `main`. \
+    `location-needed`: the item has units outside `main`. `item-is-kit`: count its parts. \
     `count-unclear`: with `strict_stock`, send `on_shelf`, or `on_hand` with `without_committed`. \
     `upgrade-required`: run `catalogctl upgrade finish` first.";
 pub(crate) const ALREADY_BOUGHT: &str = "`already-bought`: the hold has become `order`.";
@@ -49,6 +51,7 @@ pub(crate) const NOT_SOLD: &str = "Nothing was bought or held. `out-of-stock`: f
     and can have `limit`. `cancelled`: the order was cancelled before it came. `already-bought`: the hold has become \
     `order`. `not-on-sale`: `item_number` is not on sale. `not-open`: its sale opens at `opens_at`. \
     `cannot-fill`: without `split`, no location has all lines. `never-sells`: the `location` does not sell. \
+    If `item_number` is a part, `kit` names its kit. \
     `upgrade-required`: an option needs `catalogctl upgrade finish` first.";
 pub(crate) const NOT_PROMISED: &str = "`cannot-promise`: a promise needs shipments, and a tracked item that ships. \
     `below-promised`: only so many units are `promised`. `units-promised`: they must arrive or be taken back first. \

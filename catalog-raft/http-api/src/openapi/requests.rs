@@ -7,7 +7,7 @@ const ITEM: &[&str] = &["item_number", "sku"];
 /// Of each group of fields, a request has exactly one.
 const EITHER: [(&str, &[&[&str]]); 4] = [
     ("NewLine", &[ITEM]),
-    ("ReturnLine", &[ITEM]),
+    ("NewPart", &[ITEM]),
     ("StockCount", &[&["on_hand", "on_shelf"]]),
     ("StockRow", &[ITEM, &["on_hand", "on_shelf", "add_quantity"]]),
 ];
@@ -44,9 +44,9 @@ pub(super) fn tighten(document: &mut OpenApi) {
                 }
             }
         }
-        if let Some((_, groups)) = EITHER.iter().find(|(known, _)| known == name) {
+        let rules = rules_of(name);
+        if !rules.is_empty() {
             // A `oneOf` at the top would make generators split the model.
-            let rules = Vec::from_iter(groups.iter().map(|fields| exactly_one(fields)));
             let keywords = object.extensions.get_or_insert_default();
             keywords.insert("if".to_owned(), json!({"type": "object"}));
             keywords.insert("then".to_owned(), json!({"allOf": rules}));
@@ -54,8 +54,23 @@ pub(super) fn tighten(document: &mut OpenApi) {
     }
 }
 
-/// A null counts as absent.
-fn exactly_one(fields: &[&str]) -> Value {
+/// What the model with this name demands of its fields together.
+fn rules_of(model: &str) -> Vec<Value> {
+    let groups = EITHER.iter().filter(|(known, _)| *known == model).flat_map(|(_, groups)| *groups);
+    let mut rules = Vec::from_iter(groups.map(|fields| json!({"oneOf": presence_of(fields)})));
+    let not_both = |fields: &[&str]| json!({"not": {"allOf": presence_of(fields)}});
+    let at_least_one = |fields: &[&str]| json!({"anyOf": presence_of(fields)});
+    match model {
+        "NewLine" => rules.push(not_both(&["unit_cost", "total"])),
+        "ReturnLine" => rules.extend([at_least_one(&["item_number", "sku", "line"]), not_both(ITEM)]),
+        "NewItem" => rules.push(at_least_one(&["quantity", "parts"])),
+        _ => {}
+    }
+    rules
+}
+
+/// For each field, the schema of an object that has it. A null counts as absent.
+fn presence_of(fields: &[&str]) -> Vec<Value> {
     let has = |name: &&str| json!({"required": [name], "properties": {*name: {"not": {"type": "null"}}}, "additionalProperties": true});
-    json!({"oneOf": Vec::from_iter(fields.iter().map(has))})
+    fields.iter().map(has).collect()
 }

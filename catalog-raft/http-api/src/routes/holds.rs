@@ -98,7 +98,7 @@ async fn get(call: Call) -> Handled {
     post, path = "/v1/holds", operation_id = "holdUnits", tag = "holds",
     params(IdempotencyKey),
     request_body(content = NewHold, example = json!({
-        "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45}],
+        "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45, "id": "a"}], "discount": 5,
         "seconds": 600, "customer": "ada", "note": "A gift", "replaces": "ada-19", "grace_seconds": 3600,
         "wait": false, "claim_seconds": 60, "wait_seconds": 3600, "locations": ["main"], "split": true, "reference": "SO-1042", "channel": "web",
     })),
@@ -107,7 +107,8 @@ async fn get(call: Call) -> Handled {
         (status = 201, description = "The hold.", body = Hold),
         (status = 202, description = "With `wait`: the place in the waiting list.", body = Hold),
         (status = 404, description = "`no-such-item`. For a retry, `no-such-hold` if the hold is gone."),
-        (status = 409, description = format!("{NOT_SOLD} `already-waiting`: the customer has another place.")),
+        (status = 409, description = format!("{NOT_SOLD} `already-waiting`: the customer has another place. \
+            `item-is-kit`: a kit has no waiting list.")),
         (status = 429, description = format!("`too-many-holds`, `too-many-places`: the store is at its limit. {OVERLOADED}")),
     ),
 )]

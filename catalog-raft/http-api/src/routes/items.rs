@@ -16,6 +16,7 @@ use super::{
 };
 use crate::{
     backend::{Read, request::Call},
+    basket_problems,
     body::{MAX_BODY, MAX_IMPORT_BODY},
     items::{self, ItemName, keys_taken},
     json::{ImportBatch, Imported, Item, ItemChange, ItemPage, ItemSummary, NewItem, StockWarning},
@@ -142,11 +143,11 @@ async fn get(call: Call) -> Handled {
         "item_number": 8, "title": "Paxos Made Live", "topic": "Consensus", "cost": 40, "quantity": 3, "per_customer": 2,
         "sku": "PAXOS-PB", "barcode": "0012345678905", "product": "paxos", "options": {"Binding": "Paperback"},
         "source_id": "4711", "attributes": {"vendor": "Ada"}, "tracked": true, "requires_shipping": true, "on_sale": true,
-        "opens_at": "2030-12-01T09:00:00Z", "locations": [{"location": "berlin", "quantity": 2}],
+        "opens_at": "2030-12-01T09:00:00Z", "locations": [{"location": "berlin", "quantity": 2}], "parts": null,
     })),
     responses(
         (status = 201, description = "The new item.", body = Item, headers(("ETag"))),
-        (status = 404, description = NO_SUCH_LOCATION),
+        (status = 404, description = format!("{NO_SUCH_LOCATION} `no-such-item`: a part does not exist.")),
         (status = 409, description = format!("{NUMBER_TAKEN} {ITEM_CONFLICT}")),
     ),
 )]
@@ -167,11 +168,12 @@ async fn add(mut call: Call) -> Handled {
         "item_number": 101, "title": "Chains", "topic": "Replication", "cost": 15, "quantity": 5, "per_customer": 2,
         "sku": "CHAINS-PB", "barcode": "0012345678912", "product": "chains", "options": {"Binding": "Paperback"},
         "source_id": "4712", "attributes": {"vendor": "Ada"}, "tracked": true, "requires_shipping": true, "on_sale": true, "opens_at": null,
-        "locations": [{"location": "berlin", "quantity": 2}],
+        "locations": [{"location": "berlin", "quantity": 2}], "parts": null,
     }]})),
     responses(
         (status = 200, description = "All rows were applied, at one revision.", body = Imported),
-        (status = 404, description = "`no-such-item`: the row at `index` has an unknown key and no title."),
+        (status = 404, description = "`no-such-item`: the row at `index` has an unknown key and no title, or an \
+            unknown part."),
         (status = 409, description = format!("{NUMBER_TAKEN} {ITEM_CONFLICT}")),
     ),
 )]
@@ -183,6 +185,7 @@ async fn import(mut call: Call) -> Handled {
             Ok(ok(&Imported { added, updated, kept, revision: answer.version.revision, warnings }))
         }
         Outcome::RowsTaken { count, rows: ref taken } => Err(keys_taken(count, taken, &rows)),
+        Outcome::BasketRefused(ref refusal) => Err(basket_problems::of_import(refusal)),
         ref other => Err(import_refusal(other)),
     })
     .await
@@ -199,7 +202,7 @@ async fn import(mut call: Call) -> Handled {
         "sku": "PAXOS-HC", "barcode": null, "product": "paxos", "options": {"Binding": "Hardcover"},
         "source_id": "4713", "attributes": {"vendor": "Ada", "image": null}, "tracked": true, "requires_shipping": true, "on_sale": true,
         "opens_at": null, "reason": "Water damage", "if_unchanged": {"barcode": null}, "location": "main",
-        "promised": false, "arrived": null, "accept_shortage": false,
+        "promised": false, "arrived": null, "accept_shortage": false, "parts": null,
     })),
     responses(
         (status = 200, description = "The item as it is now.", body = Item, headers(("ETag"))),

@@ -1,4 +1,4 @@
-//! `/v1/orders`: places, reads, returns and cancels orders.
+//! `/v1/orders`: places, reads, returns, refunds and cancels orders.
 
 use axum::http::header::RETRY_AFTER;
 use catalog_model::{
@@ -14,7 +14,8 @@ use super::{
 use crate::{
     backend::{Read, request::Call},
     body::MAX_BATCH_BODY,
-    json::{Cancellation, Cancelled, NewOrder, NewReturn, Order, OrderBatch, OrderBatchAnswer, OrderPage},
+    json::{Cancellation, Cancelled, NewOrder, NewRefund, NewReturn, Order, OrderBatch, OrderBatchAnswer, OrderPage},
+    notes::RETURN_UNCLEAR,
     openapi::{parameters::*, problems::*},
     page::parse_order_search,
     refusals::{absent_order, no_such_order},
@@ -30,6 +31,7 @@ pub(super) fn routes() -> Vec<Route> {
         Route::new(Access::Buy, FRONTEND, routes!(place_many)),
         Route::new(Access::ReadById, FRONTEND_AND_ORDER, routes!(get)),
         Route::new(Access::UndoSale, FRONTEND_AND_ORDER, routes!(return_units)),
+        Route::new(Access::Refund, FRONTEND_AND_ORDER, routes!(refund)),
         Route::new(Access::UndoSale, FRONTEND_AND_ORDER, routes!(cancel)),
     ]
 }
@@ -84,7 +86,8 @@ async fn get(call: Call) -> Handled {
     post, path = "/v1/orders", operation_id = "placeOrder", tag = "orders",
     params(IdempotencyKey, Ahead),
     request_body(content = NewOrder, example = json!({
-        "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45}], "customer": "ada", "note": "A gift",
+        "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45, "id": "a"}],
+        "discount": 5, "customer": "ada", "note": "A gift",
         "locations": ["main"], "split": true, "shipped": false, "reference": "SO-1042", "channel": "web",
     })),
     responses(
@@ -115,7 +118,7 @@ pub(super) fn placed(answer: &Answer) -> Draft {
     post, path = "/v1/orders:batch", operation_id = "placeOrders", tag = "orders",
     params(IdempotencyKey),
     request_body(content = OrderBatch, example = json!({"orders": [{
-        "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45}],
+        "lines": [{"item_number": 1, "quantity": 2, "max_unit_cost": 50, "unit_cost": 45, "id": "a"}], "discount": 5,
         "customer": "ada", "note": "A gift", "idempotency_key": "ada-18", "locations": ["main"], "split": true, "shipped": false, "reference": "SO-1042", "channel": "web",
     }]})),
     responses((status = 200, description = "The result of each order.", body = OrderBatchAnswer, headers(
@@ -160,22 +163,46 @@ async fn place_many(mut call: Call) -> Handled {
     })),
     responses(
         (status = 200, description = "The order as it is now.", body = Order),
-        (status = 404, description = "`no-such-order`, `no-such-location`, or `no-such-item` for an unknown `sku`."),
+        (status = 404, description = "`no-such-order`, `no-such-line`, `no-such-location`, or `no-such-item` \
+            for an unknown `sku`."),
         (status = 409, description = "`not-bought`: only so many units of `item_number` are `left` of the order. \
             `returns-changed`: the order has `returned` another number than `if_returned`. `order-of-channel`: report it instead. \
-            `upgrade-required`: `sku` and `reason` need `catalogctl upgrade finish` first."),
+            `price-unclear`: with `strict_stock`, name the `line` of an item that was sold at different prices. \
+            `upgrade-required`: `line`, `sku` and `reason` need `catalogctl upgrade finish` first."),
     ),
 )]
 async fn return_units(mut call: Call) -> Handled {
     let (id, key, body) = (call.id()?, call.key()?, call.body().await?);
     let (action, is_clear) = selling::parse_return_and_choice(id, call.content_type(), &body)?;
-    call.write_with_warnings(action, Some(&key), |answer, warnings| {
-        Ok(ok(&Order {
-            warnings: if is_clear { Vec::new() } else { warnings },
-            ..selling::return_of(&answer.outcome)?
-        }))
+    call.write_with_warnings(action, Some(&key), |answer, mut warnings| {
+        if is_clear {
+            warnings.retain(|warning| warning.code != RETURN_UNCLEAR);
+        }
+        Ok(ok(&Order { warnings, ..selling::return_of(&answer.outcome)? }))
     })
     .await
+}
+
+/// Records money that was paid back without goods
+///
+/// Returns and refunds together never exceed what was paid, so a later return is worth only what is left.
+#[utoipa::path(
+    post, path = "/v1/orders/{id}/refunds", operation_id = "refundOrder", tag = "orders",
+    params(OrderId, IdempotencyKey),
+    request_body(content = NewRefund, example = json!({"amount": 10, "line": "1", "reason": "Dented"})),
+    responses(
+        (status = 200, description = "The order as it is now.", body = Order),
+        (status = 404, description = "`no-such-order`, or `no-such-line`."),
+        (status = 409, description = format!("`refund-too-large`: only the amount `left` has not been paid back. \
+            `order-of-channel`: a channel reports this order. {UPGRADE_REQUIRED}")),
+    ),
+)]
+async fn refund(mut call: Call) -> Handled {
+    let id = call.id()?;
+    let key = call.key()?;
+    let body = call.body().await?;
+    let action = selling::parse_refund(id, call.content_type(), &body)?;
+    call.write(action, Some(&key), |answer| Ok(ok(&selling::order_of(&answer.outcome)?))).await
 }
 
 /// Cancels an order or a hold

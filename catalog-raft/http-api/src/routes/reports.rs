@@ -69,13 +69,13 @@ async fn journal(call: Call) -> Handled {
     Ok(response)
 }
 
-/// Sums the units and money that were sold and returned
+/// Sums the units and money that were sold, returned and refunded
 ///
 /// The period has at most 1,000 days. By default it ends today and has 30. Times must be whole quarter hours. A return
 /// or cancellation counts on its own day, at the prices of its order. A report is of one currency.
 #[utoipa::path(
     get, path = "/v1/sales", operation_id = "getSales", tag = "reports",
-    params(FromTime, ToTime, Zone, GroupBy, Limit, Offset, Consistency, MinRevision, SalesCurrency, OfChannel),
+    params(FromTime, ToTime, Zone, GroupBy, Limit, Offset, Consistency, MinRevision, SalesCurrency, OfChannel, KitsAs),
     responses(
         (status = 200, description = "The report.", body = SalesReport),
         (status = 409, description = UPGRADE_REQUIRED),

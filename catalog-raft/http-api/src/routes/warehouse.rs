@@ -102,7 +102,8 @@ async fn remove(call: Call) -> Handled {
     responses(
         (status = 200, description = "The units were moved.", body = Transfer),
         (status = 404, description = NO_SUCH_ITEM),
-        (status = 409, description = format!("`below-zero`: only so many free units of `item_number` are `left`. {UPGRADE_REQUIRED}")),
+        (status = 409, description = format!("`below-zero`: only so many free units of `item_number` are `left`. \
+            `item-is-kit`: transfer its parts. {UPGRADE_REQUIRED}")),
     ),
 )]
 async fn transfer(mut call: Call) -> Handled {

@@ -7,7 +7,10 @@ use catalog_model::{
     },
 };
 
-use super::invalid;
+use super::{
+    baskets::{basket_of, discount_of},
+    invalid,
+};
 use crate::{
     backend::Decided,
     json,
@@ -20,7 +23,9 @@ use crate::{
 
 /// The order that a command placed or changed, or why it was refused.
 pub fn order_of(outcome: &Outcome) -> Result<json::Order, Problem> {
-    let (Outcome::Placed(order) | Outcome::Returned(order)) = outcome else { return Err(refusal(outcome)) };
+    let (Outcome::Placed(order) | Outcome::Returned(order) | Outcome::Refunded(order)) = outcome else {
+        return Err(refusal(outcome));
+    };
     Ok(order.into())
 }
 
@@ -94,6 +99,8 @@ impl From<&OrderDetails> for json::Order {
         let OrderDetails { order, buyer, returned, .. } = details;
         let units = |&Line { item_number, quantity }| json::UnitsOfItem { item_number, quantity };
         let shipping = details.shipping.as_deref();
+        let shows_credits =
+            details.basket().is_some() || details.credits.is_some() || details.cancelled || !returned.is_empty();
         Self {
             fulfilment: shipping.map(|shipping| match shipping.fulfilment() {
                 Fulfilment::Unshipped => json::Fulfilment::Unshipped,
@@ -117,6 +124,10 @@ impl From<&OrderDetails> for json::Order {
             customer: buyer.customer.as_deref().map(Into::into),
             note: buyer.note.as_deref().map(Into::into),
             returned: returned.iter().map(units).collect(),
+            basket: basket_of(details.basket(), &details.skus, details.credits.as_deref()),
+            discount: discount_of(details.basket()),
+            returned_total: shows_credits.then(|| details.returned_total()),
+            refunded: shows_credits.then(|| details.refunded()),
             erased: details.erased.then_some(true),
             state: Some(match details.state() {
                 OrderState::Placed => json::OrderState::Placed,
@@ -146,6 +157,8 @@ impl From<&HoldDetails> for json::Hold {
             state: Some(state_of(hold)),
             position: hold.position,
             ticket: hold.ticket,
+            basket: basket_of(hold.basket(), &hold.skus, None),
+            discount: discount_of(hold.basket()),
         }
     }
 }
@@ -183,7 +196,7 @@ fn lines_of(
         let sku = skus.binary_search_by_key(&item_number, |(number, _)| *number).ok().map(|at| skus[at].1.to_string());
         let options = options.iter().find(|(number, _)| *number == item_number).map(|(_, texts)| texts.into());
         let (title, options) = ((*line.title).to_owned(), options.unwrap_or_default());
-        // The lines of one item in a channel's order share its allocations.
+        // The rows of one item share its allocations.
         let earlier = lines[..at].iter().rev().take_while(|other| other.item_number == item_number);
         let (mut skipped, mut left) = (earlier.map(|other| other.quantity).sum::<u64>(), quantity);
         let from = from.iter().filter(|units| units.item_number == item_number).filter_map(|units| {
@@ -193,7 +206,8 @@ fn lines_of(
         });
         let from = from.collect();
         let list_cost = terms.and_then(|terms| terms.list_cost(item_number));
-        json::OrderLine { item_number, title, quantity, unit_cost, sku, options, from, list_cost }
+        let line = terms.and_then(|terms| terms.basket.as_ref()?.line_of(at)).map(|line| line.id.to_string());
+        json::OrderLine { item_number, title, quantity, unit_cost, sku, options, from, list_cost, line }
     };
     lines.iter().enumerate().map(document).collect()
 }

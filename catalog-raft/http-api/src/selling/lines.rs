@@ -2,25 +2,30 @@
 
 use catalog_model::{
     Buyer, GuardedLine, Line, MAX_BUYER_TEXT, MAX_LINES, MAX_NUMBER,
-    v2::{MAX_REASON, Purchase, SkuLine},
+    v2::{LineReturn, MAX_REASON, Purchase, Return, SkuLine},
 };
 
-use super::invalid;
+use super::{
+    amounts::{check_ids, line_terms, optional_amount, unit_costs},
+    invalid, line_id,
+};
 use crate::{
     body::{check_identifier, optional_text},
     channels::parse_channel,
-    json::{NewLine, NewOrder, ReturnLine},
+    json::{Integer, NewLine, NewOrder, ReturnLine},
     locations::sourcing,
     problem::{Problem, bad_request},
 };
 
 /// Checks what is bought or held, and for whom. `what` it is, is named when the number of lines is wrong.
 pub(super) fn purchase(what: &str, order: NewOrder) -> Result<Purchase, Problem> {
-    let NewOrder { mut lines, customer, note, locations, split, shipped, reference, channel } = order;
-    // The command has the lines by number first.
-    lines.sort_by_key(|line| line.sku.is_some());
+    let NewOrder { mut lines, customer, note, locations, split, shipped, reference, channel, discount } = order;
+    check_count(what, lines.len())?;
+    check_ids(&lines)?;
+    let positions = put_numbers_first(&mut lines);
+    let line_terms = line_terms(&lines)?;
     let unit_costs = unit_costs(&lines)?;
-    let (lines, sku_lines) = check_lines(what, lines.into_iter())?;
+    let (lines, sku_lines) = check_lines(lines.into_iter())?;
     let buyer_text = |name, text| optional_text(name, text, MAX_BUYER_TEXT).map_err(invalid);
     let buyer = Buyer { customer: buyer_text("customer", customer)?, note: buyer_text("note", note)? };
     let mut purchase = Purchase::new(lines, buyer);
@@ -29,46 +34,91 @@ pub(super) fn purchase(what: &str, order: NewOrder) -> Result<Purchase, Problem>
     purchase.reference = optional_text("reference", reference, MAX_REASON).map_err(invalid)?;
     purchase.channel = channel.as_deref().map(parse_channel).transpose().map_err(invalid)?;
     purchase.unit_costs = unit_costs;
+    purchase.line_terms = line_terms;
+    purchase.discount = optional_amount("discount", discount.as_ref())?;
+    purchase.positions = positions;
     Ok(purchase)
 }
 
-/// The lines' own prices, if any has one.
-fn unit_costs(lines: &[NewLine]) -> Result<Vec<Option<u64>>, Problem> {
-    if lines.len() > MAX_LINES || lines.iter().all(|line| line.unit_cost.is_none()) {
-        return Ok(Vec::new());
+/// Sorts lines as a command has them. Returns the positions that they had, or none if no line has moved.
+fn put_numbers_first(lines: &mut [NewLine]) -> Vec<u8> {
+    if lines.is_sorted_by_key(|line| line.sku.is_some()) {
+        return Vec::new();
     }
-    let cost_of = |line: &NewLine| {
-        let mut of_item =
-            lines.iter().filter(|other| (&other.item_number, &other.sku) == (&line.item_number, &line.sku));
-        if of_item.any(|other| other.unit_cost != line.unit_cost) {
-            return Err(invalid("an order has one price for each item: give all its lines the same unit_cost"));
-        }
-        let out_of_range = || invalid(format!("unit_cost must be an integer from 0 to {MAX_NUMBER}"));
-        line.unit_cost.as_ref().map(|cost| cost.at_least(0).ok_or_else(out_of_range)).transpose()
-    };
-    lines.iter().map(cost_of).collect()
+    let mut positions: Vec<u8> = (0..=u8::MAX).take(lines.len()).collect();
+    positions.sort_by_key(|at| lines[usize::from(*at)].sku.is_some());
+    lines.sort_by_key(|line| line.sku.is_some());
+    positions
 }
 
-/// As [`check_lines`], for lines without prices.
+/// Checks the lines of a return, and puts them into its command.
+pub(super) fn set_returned_lines(units: &mut Return, lines: Vec<ReturnLine>) -> Result<(), Problem> {
+    // A client that has chosen nothing must not return everything.
+    if lines.is_empty() {
+        return Err(invalid(
+            "lines is empty, and nothing was done: leave it out to take back all that is left of the order",
+        ));
+    }
+    check_count("a return", lines.len())?;
+    let mut by_item = Vec::new();
+    for line in lines {
+        match &line.line {
+            Some(id) => units.basket_lines.push(line_return(id, &line)?),
+            None => by_item.push(line),
+        }
+    }
+    if !by_item.is_empty() {
+        (units.lines, units.sku_lines) = unpriced_lines("a return", by_item)?;
+    }
+    Ok(())
+}
+
+fn line_return(id: &str, line: &ReturnLine) -> Result<LineReturn, Problem> {
+    if line.item_number.is_some() && line.sku.is_some() {
+        return Err(bad_request("name the part of a line by either item_number or sku"));
+    }
+    if let Some(sku) = &line.sku {
+        check_identifier("sku", sku).map_err(invalid)?;
+    }
+    let positive = |number: &Integer| number.at_least(1).ok_or_else(out_of_range);
+    let mut units = LineReturn::new(line_id(id)?, positive(&line.quantity)?);
+    units.item_number = line.item_number.as_ref().map(positive).transpose()?;
+    units.sku = line.sku.as_deref().map(Into::into);
+    Ok(units)
+}
+
+/// As [`check_lines`], for lines that name items and have no prices.
 pub(crate) fn unpriced_lines(what: &str, lines: Vec<ReturnLine>) -> Result<(Vec<Line>, Vec<SkuLine>), Problem> {
-    let unguarded =
-        |ReturnLine { item_number, sku, quantity }| NewLine { item_number, sku, quantity, ..NewLine::default() };
-    let (lines, sku_lines) = check_lines(what, lines.into_iter().map(unguarded))?;
+    if lines.iter().any(|line| line.line.is_some()) {
+        return Err(bad_request(format!("{what} names items, not lines of a basket: give only item_number or sku")));
+    }
+    check_count(what, lines.len())?;
+    let unguarded = |ReturnLine { item_number, sku, quantity, line: _ }| NewLine {
+        item_number,
+        sku,
+        quantity,
+        ..NewLine::default()
+    };
+    let (lines, sku_lines) = check_lines(lines.into_iter().map(unguarded))?;
     let lines = lines.into_iter().map(|GuardedLine { item_number, quantity, .. }| Line { item_number, quantity });
     Ok((lines.collect(), sku_lines))
 }
 
-/// Checks the numbers of lines, and how many there are. Returns the lines by number and those by SKU.
-fn check_lines(
-    what: &str,
-    raw: impl ExactSizeIterator<Item = NewLine>,
-) -> Result<(Vec<GuardedLine>, Vec<SkuLine>), Problem> {
-    if !(1..=MAX_LINES).contains(&raw.len()) {
-        return Err(invalid(format!("{what} has 1 to {MAX_LINES} lines, not {}", raw.len())));
+fn check_count(what: &str, count: usize) -> Result<(), Problem> {
+    if (1..=MAX_LINES).contains(&count) {
+        return Ok(());
     }
+    Err(invalid(format!("{what} has 1 to {MAX_LINES} lines, not {count}")))
+}
+
+fn out_of_range() -> Problem {
+    invalid(format!("item_number and quantity must be integers from 1 to {MAX_NUMBER}"))
+}
+
+/// Checks the numbers of at most [`MAX_LINES`] lines. Returns the lines by number and those by SKU.
+fn check_lines(raw: impl ExactSizeIterator<Item = NewLine>) -> Result<(Vec<GuardedLine>, Vec<SkuLine>), Problem> {
     let mut lines: Vec<GuardedLine> = Vec::with_capacity(raw.len());
     let mut sku_lines = Vec::new();
-    let out_of_range = || invalid(format!("item_number and quantity must be integers from 1 to {MAX_NUMBER}"));
     for line in raw {
         if line.item_number.is_some() == line.sku.is_some() {
             return Err(bad_request("each line needs either item_number or sku"));

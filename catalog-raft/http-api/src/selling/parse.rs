@@ -5,17 +5,17 @@
 use std::ops::RangeInclusive;
 
 use catalog_model::{
-    Line, MAX_HOLD_SECONDS, MAX_NUMBER, OrderId,
+    MAX_HOLD_SECONDS, MAX_NUMBER, OrderId,
     v2::{
-        Action, Cancellation, DEFAULT_CLAIM_SECONDS, MAX_GRACE_SECONDS, MAX_REASON, MAX_WAIT_SECONDS, NewHold, Return,
-        SkuLine, Wait,
+        Action, Cancellation, DEFAULT_CLAIM_SECONDS, MAX_GRACE_SECONDS, MAX_REASON, MAX_WAIT_SECONDS, NewHold, Refund,
+        Return, Wait,
     },
 };
 use serde::de::DeserializeOwned;
 
 use super::{
-    invalid,
-    lines::{purchase, unpriced_lines},
+    invalid, line_id,
+    lines::{purchase, set_returned_lines},
 };
 use crate::{
     body::{self, MAX_BATCH_BODY, MAX_BODY},
@@ -58,6 +58,7 @@ pub fn parse_purchases(
                    shipped,
                    reference,
                    channel,
+                   discount,
                }| {
         let key = idempotency_key.or_else(|| batch_key.map(|key| format!("{}.{index}", key.id)));
         let key = Key::of_header(key.as_deref().map(str::as_bytes)).map_err(|error| bad_request(error.to_string()))?;
@@ -65,7 +66,7 @@ pub fn parse_purchases(
             key,
             Action::Buy(purchase(
                 "an order",
-                json::NewOrder { lines, customer, note, locations, split, shipped, reference, channel },
+                json::NewOrder { lines, customer, note, locations, split, shipped, reference, channel, discount },
             )?),
         ))
     };
@@ -87,13 +88,14 @@ pub fn parse_hold(content_type: Option<&str>, body: &[u8]) -> Result<Action, Pro
         split,
         reference,
         channel,
+        discount,
         ..
     } = new;
     let seconds = seconds.map_or(Ok(DEFAULT_SECONDS), |seconds| within("seconds", &seconds, 1..=MAX_HOLD_SECONDS))?;
     let mut hold = NewHold::new(
         purchase(
             "a hold",
-            json::NewOrder { lines, customer, note, locations, split, shipped: None, reference, channel },
+            json::NewOrder { lines, customer, note, locations, split, shipped: None, reference, channel, discount },
         )?,
         seconds,
     );
@@ -149,9 +151,11 @@ pub(crate) fn parse_return_and_choice(
 ) -> Result<(Action, bool), Problem> {
     let json::NewReturn { lines, restock, reason, location, unshipped, if_returned } =
         parse_optional("a return", content_type, body)?;
-    let (lines, sku_lines) = lines.map(returned_lines).transpose()?.unwrap_or_default();
-    let mut units = Return::new(order, lines, restock.unwrap_or(true));
-    (units.sku_lines, units.unshipped) = (sku_lines, unshipped == Some(true));
+    let mut units = Return::new(order, Vec::new(), restock.unwrap_or(true));
+    if let Some(lines) = lines {
+        set_returned_lines(&mut units, lines)?;
+    }
+    units.unshipped = unshipped == Some(true);
     units.location = optional_code(location.as_deref())?;
     units.reason = body::optional_text("reason", reason, MAX_REASON).map_err(invalid)?;
     let out_of_range = || invalid(format!("if_returned must be an integer from 0 to {MAX_NUMBER}"));
@@ -159,14 +163,14 @@ pub(crate) fn parse_return_and_choice(
     Ok((Action::Return(units), unshipped.is_some()))
 }
 
-fn returned_lines(lines: Vec<json::ReturnLine>) -> Result<(Vec<Line>, Vec<SkuLine>), Problem> {
-    // A client that has chosen nothing must not return everything.
-    if lines.is_empty() {
-        return Err(invalid(
-            "lines is empty, and nothing was done: leave it out to take back all that is left of the order",
-        ));
-    }
-    unpriced_lines("a return", lines)
+pub fn parse_refund(order: OrderId, content_type: Option<&str>, body: &[u8]) -> Result<Action, Problem> {
+    let json::NewRefund { amount, line, reason } = parse("a refund", content_type, body)?;
+    let out_of_range =
+        || invalid(format!("amount must be an integer from 1 to {MAX_NUMBER}, in minor units of the order's currency"));
+    let mut refund = Refund::new(order, amount.at_least(1).ok_or_else(out_of_range)?);
+    refund.line = line.as_deref().map(line_id).transpose()?;
+    refund.reason = body::optional_text("reason", reason, MAX_REASON).map_err(invalid)?;
+    Ok(Action::Refund(refund))
 }
 
 /// Parses an optional [`json::Cancellation`]. This route has never required a content type.

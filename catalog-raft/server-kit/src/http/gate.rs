@@ -193,7 +193,13 @@ impl Gate {
         let is_audited = is_foreign_batch
             || matches!(
                 access,
-                Access::Edit | Access::Stock | Access::Operate | Access::UndoSale | Access::BuyAhead | Access::Report
+                Access::Edit
+                    | Access::Stock
+                    | Access::Operate
+                    | Access::UndoSale
+                    | Access::Refund
+                    | Access::BuyAhead
+                    | Access::Report
             )
             || (access == Access::Webhooks && !request.method().is_safe());
         let line = is_audited.then(|| Box::new(credential.actor(caller.from).does(&what())));
@@ -204,7 +210,11 @@ impl Gate {
                 request.extensions_mut().insert(Author(credential.name()));
                 let lacks = |right| !credential.may(right) && !tokens.anyone_may(right);
                 let read_and_buy = lacks(Right::Buy) && lacks(Right::Read);
-                request.extensions_mut().insert(Lacks { edit: lacks(Right::Edit), read_and_buy });
+                request.extensions_mut().insert(Lacks {
+                    edit: lacks(Right::Edit),
+                    price: lacks(Right::Price),
+                    read_and_buy,
+                });
             }
         }
         Ok(line)

@@ -119,6 +119,8 @@ impl Credential {
             Access::Buy | Access::UndoSale => Right::Buy,
             Access::BuyAhead if has(Right::Edit) => Right::Buy,
             Access::BuyAhead => Right::Edit,
+            Access::Refund if has(Right::Buy) => Right::Price,
+            Access::Refund => Right::Buy,
             Access::Report if has(Right::Buy) => Right::Stock,
             Access::Report => Right::Buy,
             Access::Stock if has(Right::Stock) => Right::Stock,

@@ -50,7 +50,7 @@ pub enum TokenAction {
     Add {
         /// A name for the user of the token, such as till-3. The audit log shows this name
         name: String,
-        /// The rights of the token, separated by commas: browse, read, buy, stock, edit, operate
+        /// The rights of the token, separated by commas: browse, read, buy, price, stock, edit, operate
         #[arg(long, required = true, value_name = "RIGHTS", value_delimiter = ',')]
         can: Vec<Right>,
         /// Rate limit: the most requests per second at each server

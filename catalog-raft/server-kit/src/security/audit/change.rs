@@ -1,11 +1,13 @@
-//! What an audit line says of a change of items, a return or a cancellation.
+//! What an audit line says of a change of items, a return, a refund or a cancellation.
 //!
 //! The gate knows who asks, but only the route parses the body and sees the outcome. It adds both to the line of its task.
 
 use std::cell::RefCell;
 
-use catalog_model::v2::{Action, Answer, ChannelLine, Command, CountRow, NewItem, ProfilePatch, Sells, SkuLine};
-use http_api::json::{ItemChange, ShopChange};
+use catalog_model::v2::{
+    Action, Answer, ChannelLine, Command, CountRow, NewItem, ProfilePatch, Return, Sells, SkuLine,
+};
+use http_api::json::{ItemChange, ReturnLine, ShopChange};
 use serde_json::{Value, json};
 
 use super::Line;
@@ -97,8 +99,11 @@ pub fn describe(action: &Action) -> Option<Value> {
             })
         }
         Action::Return(units) => json!({
-            "order": units.order.to_string(), "returned": describe_lines(&units.lines, &units.sku_lines), "restock": units.restock,
+            "order": units.order.to_string(), "returned": describe_returned(units), "restock": units.restock,
             "reason": units.reason, "location": units.location, "unshipped": units.unshipped.then_some(true),
+        }),
+        Action::Refund(refund) => json!({
+            "order": refund.order.to_string(), "refunded": refund.amount, "line": refund.line, "reason": refund.reason,
         }),
         Action::Ship(shipment) => json!({
             "order": shipment.order.to_string(), "shipped": describe_lines(&shipment.lines, &shipment.sku_lines),
@@ -187,6 +192,22 @@ fn describe_lines(lines: &[catalog_model::Line], sku_lines: &[SkuLine]) -> Value
     let by_sku = sku_lines.iter().map(|line| json!({"sku": line.sku, "quantity": line.quantity}));
     let lines: Vec<_> = lines.iter().map(|line| json!(line)).chain(by_sku).collect();
     if lines.is_empty() { json!("all") } else { json!(lines) }
+}
+
+fn describe_returned(units: &Return) -> Value {
+    let by_item = describe_lines(&units.lines, &units.sku_lines);
+    if units.basket_lines.is_empty() {
+        return by_item;
+    }
+    let by_line = units.basket_lines.iter().map(|line| {
+        json!(ReturnLine {
+            item_number: line.item_number.map(Into::into),
+            sku: line.sku.as_deref().map(Into::into),
+            quantity: line.quantity.into(),
+            line: Some(line.line.to_string()),
+        })
+    });
+    by_item.as_array().into_iter().flatten().cloned().chain(by_line).collect()
 }
 
 fn describe_reported(line: &ChannelLine) -> Value {

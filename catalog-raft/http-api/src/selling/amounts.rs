@@ -1,0 +1,66 @@
+//! Validates what a shop says about the lines of a purchase: their ids and their own prices.
+
+use catalog_model::{MAX_NUMBER, v2::LineTerms};
+
+use super::{invalid, line_id};
+use crate::{
+    json::{Integer, NewLine},
+    problem::{Problem, bad_request},
+};
+
+/// An amount of money that may be left out.
+pub(super) fn optional_amount(name: &str, amount: Option<&Integer>) -> Result<Option<u64>, Problem> {
+    let out_of_range = || invalid(format!("{name} must be an integer from 0 to {MAX_NUMBER}"));
+    amount.map(|amount| amount.at_least(0).ok_or_else(out_of_range)).transpose()
+}
+
+/// Refuses two lines with one id. `lines` must be in the order of the request, which gives the default ids.
+pub(super) fn check_ids(lines: &[NewLine]) -> Result<(), Problem> {
+    for (at, line) in lines.iter().enumerate() {
+        let Some(id) = &line.id else { continue };
+        if lines[..at].iter().any(|earlier| earlier.id == line.id) {
+            return Err(invalid(format!("two lines have the id \"{id:.60}\": give each its own")));
+        }
+        let position = id.parse::<usize>().ok().filter(|position| position.to_string() == *id);
+        let line_there = position.and_then(|position| lines.get(position.checked_sub(1)?));
+        if line_there.is_some_and(|other| other.id.is_none()) {
+            return Err(invalid(format!(
+                "the id {id:?} is also the default id of line {id}, which has none: give every line an id"
+            )));
+        }
+    }
+    Ok(())
+}
+
+/// The lines' own prices, if any has one.
+pub(super) fn unit_costs(lines: &[NewLine]) -> Result<Vec<Option<u64>>, Problem> {
+    if lines.iter().all(|line| line.unit_cost.is_none()) {
+        return Ok(Vec::new());
+    }
+    lines.iter().map(|line| optional_amount("unit_cost", line.unit_cost.as_ref())).collect()
+}
+
+/// Empty unless the lines need a basket, so that other purchases also work before an upgrade is finished.
+pub(super) fn line_terms(lines: &[NewLine]) -> Result<Vec<LineTerms>, Problem> {
+    let needs_basket = |line: &NewLine| line.id.is_some() || line.total.is_some() || has_other_price(line, lines);
+    if !lines.iter().any(needs_basket) {
+        return Ok(Vec::new());
+    }
+    lines.iter().map(terms_of).collect()
+}
+
+/// Whether `line` has a price of its own that another line of its item lacks.
+fn has_other_price(line: &NewLine, lines: &[NewLine]) -> bool {
+    let mut of_item = lines.iter().filter(|other| other.item_number == line.item_number && other.sku == line.sku);
+    line.unit_cost.is_some() && of_item.any(|other| other.unit_cost != line.unit_cost)
+}
+
+fn terms_of(line: &NewLine) -> Result<LineTerms, Problem> {
+    if line.total.is_some() && line.unit_cost.is_some() {
+        return Err(bad_request("a line has both total and unit_cost: give only one of the two"));
+    }
+    let mut terms = LineTerms::default();
+    terms.id = line.id.as_deref().map(line_id).transpose()?;
+    terms.total = optional_amount("total", line.total.as_ref())?;
+    Ok(terms)
+}
