@@ -19,6 +19,33 @@ pub fn of(problem: &Problem) -> String {
                  {item}@{cost}, and with a new --key if you gave one"
             )
         }
+        // These are about a part. A kit has no waiting list to join.
+        "out-of-stock" | "no-such-item" if problem.fields["kit"].is_u64() && !item.is_empty() => {
+            format!("{detail}; catalogctl show {} lists the parts", field("kit"))
+        }
+        "not-open" if problem.fields["kit"].is_u64() => format!(
+            "the sale of item {item}, a part of kit {}, opens at {}: catalogctl open {item} opens it now",
+            field("kit"),
+            local_time(&field("opens_at"))
+        ),
+        "item-is-kit" if !item.is_empty() => format!(
+            "item {item} is a kit, which has no stock of its own, and nothing was done: run this for its parts, which \
+             catalogctl show {item} lists"
+        ),
+        "cannot-be-kit" if problem.fields["kit"].is_u64() => format!("{detail}; see catalogctl show {}", field("kit")),
+        "cannot-be-kit" | "cannot-be-part" if !item.is_empty() => format!("{detail}; see catalogctl show {item}"),
+        "discount-too-large" => format!(
+            "the lines cost only {} in minor units, and nothing was done: give at most that as --discount, and a new \
+             --key if you gave one",
+            field("left")
+        ),
+        "refund-too-large" => format!("{detail}, in minor units, with a new --key if you gave one"),
+        "no-such-line" => format!("{detail}; see catalogctl orders ORDER"),
+        "price-unclear" => format!(
+            "item {item} was sold at different prices, and nothing was done: find its line with catalogctl orders \
+             ORDER, and give line:ID in place of the item, or line:ID part={item} for a part of a kit, with a new \
+             --key if you gave one"
+        ),
         "no-such-item" if problem.fields["sku"].is_string() => unknown_sku(&field("sku")),
         "not-on-sale" => format!("{detail}: catalogctl change {item} --on-sale yes puts it on sale"),
         "out-of-stock" if is_worth_waiting(problem) => {
@@ -133,6 +160,9 @@ fn is_worth_waiting(problem: &Problem) -> bool {
 
 /// The refusal of a SKU that no item has.
 pub fn unknown_sku(sku: &str) -> String {
+    if sku.starts_with("sku:") {
+        return format!("there is no item with the SKU {sku:?}: leave out that sku:, as in --parts '6 x CAN'");
+    }
     let step =
         match sku.match_indices(['x', ':', '@']).map(|(at, _)| &sku[at..]).find(|end| Units::parse(end).is_some()) {
             Some(units) => format!("if {units} is not part of it, give that as a separate argument"),

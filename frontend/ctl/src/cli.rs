@@ -3,6 +3,7 @@
 mod archive;
 mod arguments;
 mod backup;
+mod baskets;
 mod channels;
 mod checks;
 mod examples;
@@ -28,6 +29,7 @@ use self::values::{count, topic};
 pub use self::{
     archive::*,
     backup::*,
+    baskets::*,
     channels::*,
     holds::*,
     import::*,
@@ -116,6 +118,7 @@ pub enum Command {
         options: ListOptions,
     },
     /// Buy items: all of them, or nothing if one is out of stock
+    #[command(long_about = help::BUY)]
     Buy(Buy),
     /// Reserve units while a customer pays: all of them, or nothing if one is out of stock
     #[command(long_about = help::HOLD)]
@@ -149,6 +152,9 @@ pub enum Command {
     },
     /// Record a return: take back units of an order
     Return(Return),
+    /// Record money that was paid back without goods
+    #[command(long_about = help::REFUND)]
+    Refund(Refund),
     /// Remove a customer's id and notes from all orders and holds, permanently
     ///
     /// The orders keep their lines and amounts, and the customer's places in waiting lists end. The replicas then rewrite their files,
@@ -203,7 +209,7 @@ pub enum Command {
     Orders(Orders),
     /// List or follow every movement of stock and change of a price, oldest first
     Journal(Journal),
-    /// Report the units and money sold and returned, by default for the last 30 days
+    /// Report the units and money sold, returned and refunded, by default for the last 30 days
     Sales(Sales),
     /// Set the price of an item
     SetCost {
@@ -239,9 +245,9 @@ pub enum Command {
     /// Set the stock of an item to what you counted
     #[command(long_about = help::SET_STOCK)]
     SetStock(SetStock),
-    /// Add an item
+    /// Add an item, or a kit of other items
     Add(Box<Add>),
-    /// Change items: title, price, SKU, options, limit, or whether they are on sale
+    /// Change items: title, price, SKU, options, parts, limit, or whether they are on sale
     Change(Box<Change>),
     /// Show or set the currency of all prices. No cost is converted: with EUR, 1250 reads €12.50
     Currency {
@@ -260,7 +266,7 @@ pub enum Command {
         /// Keep sold units on the shelf until catalogctl ship records that they have left
         #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
         shipments: Option<bool>,
-        /// Refuse counts and cancellations that do not say whether sold units are on the shelf, instead of warning
+        /// Refuse requests that leave open where sold units are, or which price a returned unit had, instead of warning
         #[arg(long, value_name = "yes|no", value_parser = clap::builder::BoolishValueParser::new(), hide_possible_values = true)]
         strict_stock: Option<bool>,
         /// The web page marks an item as low on stock at this many available units

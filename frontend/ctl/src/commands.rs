@@ -2,6 +2,7 @@
 
 pub mod archive;
 pub mod backup;
+pub mod baskets;
 pub mod bench;
 pub mod cert;
 pub mod channels;
@@ -19,6 +20,7 @@ pub mod listing;
 pub mod lookup;
 pub mod operate;
 pub mod orders;
+pub mod refunds;
 pub mod returns;
 pub mod sales;
 pub mod selection;
@@ -163,6 +165,7 @@ pub async fn run(cli: Cli) -> Result<(), Failure> {
         Command::Extend { hold, duration } => holds::extend(&mut tools, &hold, duration.seconds).await,
         Command::Release { hold } => holds::release(&mut tools, &hold).await,
         Command::Return(units) => returns::take_back(&mut tools, &units).await,
+        Command::Refund(args) => refunds::refund(&mut tools, args).await,
         Command::Cancel { order, unless_bought, restock_shipped, why } => {
             returns::cancel(&mut tools, &order, unless_bought, restock_shipped, why.reason).await
         }

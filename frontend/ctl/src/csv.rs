@@ -38,6 +38,12 @@ impl CsvRow {
         self
     }
 
+    /// Adds a number, or an empty cell.
+    #[must_use]
+    pub fn optional_number(self, number: Option<impl Display>) -> Self {
+        self.number(number.map(|number| number.to_string()).unwrap_or_default())
+    }
+
     /// The row with its line break.
     pub fn finish(mut self, line_break: &str) -> Vec<u8> {
         self.0.pop();

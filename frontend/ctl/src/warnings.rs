@@ -9,10 +9,11 @@ use crate::{http::Answer, output::warn};
 const TOLD_BY_COMMANDS: [&str; 2] = ["count-unclear", "cancellation-unclear"];
 
 /// The store's advice names fields of requests.
-const OPTIONS: [(&str, &str); 4] = [
+const OPTIONS: [(&str, &str); 5] = [
     ("send arrived", "give --arrived"),
     ("send unshipped", "give --shipped or --unshipped"),
     ("send accept_shortage", "give --accept-shortage"),
+    ("check returned_total, and send line", "check the returned total, and give line:ID"),
     ("with add_quantity", "with catalogctl add-stock"),
 ];
 

@@ -4,8 +4,8 @@ use catalog_model::{MAX_HOLD_SECONDS, MAX_NUMBER, v2::MAX_GRACE_SECONDS};
 use clap::{Args, value_parser};
 
 use super::{
-    ItemFilter, ItemRef, LineWord, ProfileOptions, SourceOptions, WaitOptions,
-    lines::returned_word,
+    ItemFilter, ItemRef, ProfileOptions, ReturnWord, SaleWord, SourceOptions, WaitOptions,
+    baskets::amount,
     values::{
         CountOptions, KeyOption, ReasonOption, buyer_text, channel_code, count, item_number, location_code, title,
         topic,
@@ -45,11 +45,14 @@ pub struct ListOptions {
 #[derive(Debug, Args)]
 pub struct Buy {
     /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. One unit if only the item is given. With 4x2@50, nothing is
-    /// bought if a unit costs more than 50
+    /// bought if a unit costs more than 50. total=AMOUNT, unit-cost=AMOUNT and id=TEXT may follow the item
     #[arg(required_unless_present = "hold", value_name = "ITEM[xQUANTITY][@COST]")]
-    pub lines: Vec<LineWord>,
+    pub lines: Vec<SaleWord>,
+    /// An amount off the whole order, in minor units. It is spread over the lines. Needs the right price
+    #[arg(long, value_name = "AMOUNT", value_parser = amount)]
+    pub discount: Option<u64>,
     /// Buy the units of this hold, at its prices. However often you run it, they are bought once
-    #[arg(long, value_name = "HOLD", value_parser = key::parse, conflicts_with_all = ["lines", "customer", "note", "reference", "channel", "key", "location", "no_split"])]
+    #[arg(long, value_name = "HOLD", value_parser = key::parse, conflicts_with_all = ["lines", "discount", "customer", "note", "reference", "channel", "key", "location", "no_split"])]
     pub hold: Option<String>,
     /// Take free units although others wait for them, or the item is paused or not open yet. With --hold, a place in a waiting
     /// list can be bought too. Needs the right edit
@@ -73,9 +76,12 @@ pub struct Buy {
 #[derive(Debug, Args)]
 pub struct Hold {
     /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. One unit if only the item is given. With 4x2@50, nothing is held
-    /// if a unit costs more than 50
+    /// if a unit costs more than 50. total=AMOUNT, unit-cost=AMOUNT and id=TEXT may follow the item
     #[arg(required = true, value_name = "ITEM[xQUANTITY][@COST]")]
-    pub lines: Vec<LineWord>,
+    pub lines: Vec<SaleWord>,
+    /// An amount off the whole order, in minor units. It is spread over the lines. Needs the right price
+    #[arg(long, value_name = "AMOUNT", value_parser = amount)]
+    pub discount: Option<u64>,
     /// How long.
     #[command(flatten)]
     pub duration: HoldSeconds,
@@ -132,9 +138,9 @@ pub struct Return {
     #[arg(value_parser = key::parse)]
     pub order: String,
     /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. One unit if only the item is given. All that is left of the
-    /// order if no item is given
-    #[arg(value_name = "ITEM[xQUANTITY]", value_parser = returned_word)]
-    pub lines: Vec<LineWord>,
+    /// order if no item is given. line:ID x2 names a line, and line:ID part=ITEM x2 one part of its kit
+    #[arg(value_name = "ITEM[xQUANTITY]")]
+    pub lines: Vec<ReturnWord>,
     /// Do not put the units back into stock
     #[arg(long)]
     pub no_restock: bool,
@@ -173,8 +179,8 @@ pub struct Add {
     /// Price of one unit, in the shop's currency: 12.50
     #[arg(long, conflicts_with = "cost")]
     pub price: Option<String>,
-    /// Units in stock. With --tracked, 0 by default
-    #[arg(long, value_parser = count(), required_unless_present = "tracked")]
+    /// Units in stock. With --tracked, 0 by default. A kit has none of its own
+    #[arg(long, value_parser = count(), required_unless_present_any = ["tracked", "parts"])]
     pub quantity: Option<u64>,
     /// Identifiers, texts and switches.
     #[command(flatten)]

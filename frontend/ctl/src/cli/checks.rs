@@ -2,7 +2,7 @@
 
 use catalog_model::{MAX_LINES, MAX_TITLE};
 
-use super::{Buy, Cli, Command, Hold, Holds, Orders, Return, line_count};
+use super::{Buy, Cli, Command, Hold, Holds, Orders, Return, ReturnWord, SaleWord};
 use crate::output::Format;
 
 impl Cli {
@@ -23,16 +23,16 @@ impl Cli {
                 "an order has at most {MAX_LINES} lines, and this one has {}: place several orders",
                 line_count(lines)
             )),
-            Command::Hold(Hold { lines, waiting, .. }) if waiting.wait && line_count(lines) > 1 => {
+            Command::Hold(Hold { lines, waiting, .. }) if waiting.wait && has_several_items(lines) => {
                 Err("each item has its own waiting list: run hold --wait once for each".to_owned())
             }
             Command::Hold(Hold { lines, .. }) if line_count(lines) > MAX_LINES => Err(format!(
                 "a hold has at most {MAX_LINES} lines, and this one has {}: make several holds",
                 line_count(lines)
             )),
-            Command::Return(Return { lines, .. }) if line_count(lines) > MAX_LINES => Err(format!(
+            Command::Return(Return { lines, .. }) if return_line_count(lines) > MAX_LINES => Err(format!(
                 "a return has at most {MAX_LINES} lines, and this one has {}: make several returns",
-                line_count(lines)
+                return_line_count(lines)
             )),
             Command::Search { words, .. } if words.iter().map(|word| word.len() + 1).sum::<usize>() > MAX_TITLE => {
                 Err(format!("titles have at most {MAX_TITLE} bytes, and these words have more: give fewer words"))
@@ -41,4 +41,17 @@ impl Cli {
             _ => Ok(()),
         }
     }
+}
+
+fn line_count(words: &[SaleWord]) -> usize {
+    words.iter().filter_map(SaleWord::item).count()
+}
+
+fn return_line_count(words: &[ReturnWord]) -> usize {
+    words.iter().filter(|word| word.begins_line()).count()
+}
+
+fn has_several_items(words: &[SaleWord]) -> bool {
+    let mut items = words.iter().filter_map(SaleWord::item);
+    items.next().is_some_and(|first| items.any(|item| item != first))
 }

@@ -13,6 +13,23 @@ pub(super) const DISTRIBUTE: &str = "\
 These commands change the files that the layout names. If the servers run on other machines, run cluster-config apply afterwards, or
 copy the files there. No restart is needed. See docs/security.md in the manual.";
 
+pub(super) const BUY: &str = "\
+Buy items: all of them, or nothing if one is out of stock.
+
+Each item begins a line, and one item may stand on several lines. These words may follow it:
+  total=1000      what all units of the line cost together, in minor units
+  unit-cost=250   what each of them costs
+  id=TEXT         your own id for the line, which returns and refunds can name. By default its position, from 1
+
+A line without an amount has the item's list price. Amounts need the right price. A kit takes the stock of its parts.";
+
+pub(super) const REFUND: &str = "\
+Record money that was paid back without goods.
+
+The store moves no money: pay it back with your payment provider. If goods come back, use only catalogctl return, \
+which records their value. Returns and refunds together never exceed what was paid, and a refund cannot be undone. \
+Needs the rights buy and price.";
+
 pub(super) const HOLD: &str = "\
 Reserve units while a customer pays: all of them, or nothing if one is out of stock.
 

@@ -2,7 +2,7 @@
 
 use std::{path::PathBuf, str::FromStr, sync::Arc};
 
-use catalog_model::v2::ProfilePatch;
+use catalog_model::v2::{NewPart, ProfilePatch};
 use clap::{Args, ValueEnum};
 use money::{Currency, UnknownCurrency};
 
@@ -113,6 +113,18 @@ pub struct ProfileOptions {
     /// in this machine's time zone, 2030-12-01T18:00Z, or +10m. none opens the sale now
     #[arg(long, value_name = "TIME", value_parser = opens_at)]
     opens_at: Option<OpensAt>,
+    /// Make the item a kit, whose stock is what these parts allow: '6 x CAN; 1 x BOX' by SKU, or '6 x #12' by number.
+    /// '' makes a kit an ordinary item without units
+    #[arg(long, value_name = "PARTS", value_parser = parts, conflicts_with_all = ["tracked", "requires_shipping"])]
+    parts: Option<Parts>,
+}
+
+/// The value of `--parts`. clap would take a bare `Vec` for an option that is repeated.
+#[derive(Debug, Clone)]
+struct Parts(Vec<NewPart>);
+
+fn parts(text: &str) -> Result<Parts, String> {
+    item_files::parse_parts(text).map(Parts)
 }
 
 impl ProfileOptions {
@@ -131,6 +143,7 @@ impl ProfileOptions {
         patch.on_sale = self.on_sale.map(|given| given == YesNo::Yes);
         patch.requires_shipping = self.requires_shipping.map(|given| given == YesNo::Yes);
         patch.opens_at_ms = self.opens_at.map(|time| time.0);
+        patch.parts = self.parts.clone().map(|parts| parts.0);
         patch
     }
 }

@@ -51,7 +51,7 @@ impl FromStr for ItemRef {
     }
 }
 
-fn number(text: &str, min: u64) -> Option<u64> {
+pub(super) fn number(text: &str, min: u64) -> Option<u64> {
     text.parse().ok().filter(|number| (min..=MAX_NUMBER).contains(number))
 }
 
@@ -75,12 +75,12 @@ impl Units {
     }
 }
 
-/// One argument of `buy`, `hold` or `return`.
+/// An argument that names an item, its units, or both.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LineWord {
     /// `None` if the units belong to the SKU before this word.
-    item: Option<ItemRef>,
-    units: Units,
+    pub(super) item: Option<ItemRef>,
+    pub(super) units: Units,
 }
 
 impl FromStr for LineWord {
@@ -99,10 +99,6 @@ impl FromStr for LineWord {
 pub(super) fn returned_word(text: &str) -> Result<LineWord, String> {
     let word = text.parse().ok().filter(|word: &LineWord| word.units.max_unit_cost.is_none());
     word.ok_or_else(|| "write an item and its quantity as in 4x2, or sku:TEXT x2".to_owned())
-}
-
-pub(super) fn line_count(words: &[LineWord]) -> usize {
-    words.iter().filter(|word| word.item.is_some()).count()
 }
 
 /// Joins each SKU with the units that follow it.

@@ -39,7 +39,7 @@ pub struct Orders {
     /// Only orders with a shipment that has this reference, such as a tracking number
     #[arg(long, value_name = "TEXT", value_parser = buyer_text)]
     pub shipment_reference: Option<String>,
-    /// Only orders with this item: its number, or sku:TEXT
+    /// Only orders with this item or kit: its number, or sku:TEXT
     #[arg(long)]
     pub item: Option<ItemRef>,
     /// Only orders in this state
@@ -68,7 +68,7 @@ pub struct Journal {
     /// Keep printing new entries. Switches to another front end by itself
     #[arg(short, long, conflicts_with = "newest")]
     pub follow: bool,
-    /// Only this item: its number, or sku:TEXT
+    /// Only this item: its number, or sku:TEXT. The sales of a kit stand under its parts
     #[arg(long)]
     pub item: Option<ItemRef>,
     /// Only these kinds, separated by commas
@@ -100,6 +100,9 @@ pub struct Sales {
     /// One row for each day, or for each item with the best sellers first
     #[arg(long, default_value = "day", value_parser = ["day", "item"])]
     pub by: String,
+    /// Count the units and amounts of kits under their parts, or under the whole kits
+    #[arg(long, default_value = "parts", value_parser = ["parts", "whole"])]
+    pub kits: String,
     /// With --by item: list at most this many items
     #[arg(long, value_name = "COUNT", value_parser = value_parser!(u64).range(1..))]
     pub limit: Option<u64>,

@@ -106,7 +106,8 @@ pub struct Ship {
     /// Id of the order, or the key under which it was sent
     #[arg(value_parser = key::parse)]
     pub order: String,
-    /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. All that is left to ship if no item is given
+    /// An item, and how many units: 4x2, 4:2 or sku:TEXT x2. All that is left to ship if no item is given. A kit
+    /// stands for its parts
     #[arg(value_name = "ITEM[xQUANTITY]", value_parser = returned_word)]
     pub lines: Vec<LineWord>,
     /// The location that ships the units. Units that are committed elsewhere are exchanged for free ones there

@@ -3,6 +3,7 @@
 use futures::{StreamExt, stream};
 use http_api::json::{Item, ItemChange};
 use serde::Serialize;
+use server_kit::text::first_of;
 
 use super::{Tools, body, effects, items, selection, waiting};
 use crate::{
@@ -10,6 +11,7 @@ use crate::{
     failure::Failure,
     http::{Answer, Store, StoreRequest, path_with},
     key::Key,
+    output::warn,
 };
 
 const CONCURRENT_READS: usize = 16;
@@ -35,7 +37,11 @@ pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
     if change.sku.iter().chain(&change.source_id).any(Option::is_some) {
         return Err(Failure::usage("no two items have the same SKU or source id: change them one by one"));
     }
-    let items = selection::items(tools, &args.selection).await?;
+    let mut items = selection::items(tools, &args.selection).await?;
+    // With other changes beside it, the store's refusal of each kit is reported, so that none of them is lost.
+    if change == (ItemChange { tracked: change.tracked, ..ItemChange::default() }) {
+        skip_kits(&mut items);
+    }
     if args.selection.preview {
         return selection::preview(tools, &items, "changed");
     }
@@ -44,14 +50,25 @@ pub async fn change(tools: &mut Tools, args: &Change) -> Result<(), Failure> {
     let request = |number, key: &str| StoreRequest::patch(format!("/v1/items/{number}"), body(&change), key);
     let changed = selection::send_each(tools, &items, &key, "changed", request).await?.len();
     let mut holds = 0;
-    for item in items.iter().filter(|item| item.held > Some(0) && effects::concerns_customers(&change)) {
+    // The units of a held kit count under its parts.
+    let may_be_held = |item: &Item| item.held > Some(0) || item.is_kit();
+    for item in items.iter().filter(|item| may_be_held(item) && effects::concerns_customers(&change)) {
         holds += effects::holds(&tools.store, item.item_number).await;
     }
     effects::tell_of_customers(&change, places, holds);
+    effects::tell_of_kits(&change, &items);
     if tools.out.is_json() {
         return tools.out.json(&serde_json::json!({ "changed": changed }));
     }
     tools.out.line(format_args!("items changed: {changed}"))
+}
+
+fn skip_kits(items: &mut Vec<Item>) {
+    let kits: Vec<_> = items.iter().filter(|item| item.is_kit()).map(|kit| kit.item_number).collect();
+    if !kits.is_empty() {
+        warn(format_args!("skipped kits, whose parts decide whether they are tracked: {}", first_of(&kits)));
+    }
+    items.retain(|item| !item.is_kit());
 }
 
 async fn change_one(tools: &mut Tools, item: &ItemRef, change: &ItemChange, key: &Key) -> Result<(), Failure> {
@@ -77,6 +94,7 @@ async fn change_one(tools: &mut Tools, item: &ItemRef, change: &ItemChange, key:
     if change.tracked == Some(true) {
         effects::tell_of_committed(&tools.store, number).await;
     }
+    effects::tell_of_kits(change, std::slice::from_ref(&item));
     let limit = change.per_customer.as_ref().and_then(|limit| limit.as_ref()?.at_least(1));
     items::print(tools, &Item { per_customer: limit, ..item }).await
 }

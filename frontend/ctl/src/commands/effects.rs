@@ -61,6 +61,17 @@ pub fn tell_of_customers(change: &ItemChange, places: u64, holds: u64) {
     }
 }
 
+/// Says that `--requires-shipping` has no effect on the kits among these items.
+pub fn tell_of_kits(change: &ItemChange, items: &[Item]) {
+    let kits: Vec<_> = items.iter().filter(|item| item.is_kit()).map(|kit| kit.item_number).collect();
+    if change.requires_shipping.is_some() && !kits.is_empty() {
+        warn(format_args!(
+            "--requires-shipping has no effect on kits: {}; set it for their parts",
+            server_kit::text::first_of(&kits)
+        ));
+    }
+}
+
 /// Whether the command has an opening time that has passed.
 pub fn opens_in_the_past(patch: &ProfilePatch) -> bool {
     patch.opens_at_ms.flatten().is_some_and(|at_ms| at_ms.cast_signed() < Timestamp::now().as_millisecond())

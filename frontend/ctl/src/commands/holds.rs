@@ -6,11 +6,10 @@ use serde::Serialize;
 use server_kit::table::Align;
 
 use super::{
-    Tools, body,
+    Tools, baskets, body,
     listing::{Listed, Listing},
     lookup::Prices,
-    orders::{self, in_short},
-    waiting,
+    orders, waiting,
 };
 use crate::{
     cli,
@@ -29,6 +28,7 @@ pub async fn hold(tools: &mut Tools, hold: &cli::Hold) -> Result<(), Failure> {
         locations,
         split,
         lines: orders::new_lines(&hold.lines)?,
+        discount: hold.discount.map(Into::into),
         seconds: Some(u64::from(hold.duration.seconds).into()),
         customer: hold.buyer.customer.clone(),
         note: hold.buyer.note.clone(),
@@ -138,7 +138,8 @@ async fn print(tools: &mut Tools, hold: &Hold) -> Result<(), Failure> {
     };
     let prices = tools.prices().await.of_record(hold.currency.as_deref());
     tools.out.line(format_args!("{kind} {}, {status}, total {}", hold.id, prices.format(hold.total)))?;
-    orders::print_lines(tools, &hold.lines, prices)?;
+    orders::print_lines(tools, &hold.basket, &hold.lines, prices)?;
+    orders::print_amount(tools, "discount", hold.discount, prices)?;
     orders::print_texts(tools, [&hold.channel, &hold.reference, &hold.customer, &hold.note])
 }
 
@@ -172,12 +173,18 @@ impl Listed<6> for Hold {
     ];
     const CSV_HEADER: &'static str = "hold,time,state,seconds_left,position,customer,note,item_number,sku,title,quantity,unit_price,amount,currency,options,reference";
 
+    const CSV_LATER: &'static str = ",line,kit";
+
+    fn csv_later(&self, at: usize, row: CsvRow, _prices: Prices) -> CsvRow {
+        baskets::with_line_and_kit(row, &self.lines[at], &self.basket)
+    }
+
     fn time_and_currency(&self) -> (&str, Option<&str>) {
         (&self.time, self.currency.as_deref())
     }
 
     fn table_rows(&self, prices: Prices) -> Vec<[String; 6]> {
-        let items = in_short(self.lines.iter().map(|line| (line.item_number, line.quantity)));
+        let items = orders::ordered_items(&self.basket, &self.lines);
         let customer = self.customer.clone().unwrap_or_default();
         let state = match state(self) {
             HoldState::Waiting => waiting::standing(self),

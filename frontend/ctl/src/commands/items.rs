@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use http_api::json::{Item, ItemChange, ItemPage, LocationStock, NewItem};
+use http_api::json::{Item, ItemChange, ItemPage, KitPart, LocationStock, NewItem};
 use server_kit::{
     table::{Align, Columns},
     text::shown,
@@ -37,6 +37,9 @@ const SKU_COLUMNS: [(&str, Align); 6] =
 fn row(item: &Item, prices: Prices) -> [String; 5] {
     let quantity = if item.is_tracked() { item.quantity.to_string() } else { "untracked".to_owned() };
     let mut title = item.options.added_to(&item.title);
+    if item.is_kit() {
+        title += " (kit)";
+    }
     if !item.is_on_sale() {
         title += " (not on sale)";
     }
@@ -129,6 +132,8 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
     }
     let prices = tools.prices().await;
     let text = |text: &Option<String>| text.as_deref().map(|text| shown(text).into_owned());
+    // No unit of a kit lies on a shelf: its parts have these figures.
+    let physical = |units: Option<u64>| units.filter(|_| !item.is_kit()).map(|units| units.to_string());
     for (name, value) in [
         ("item", Some(item.item_number.to_string())),
         ("title", Some(shown(&item.title).into_owned())),
@@ -136,11 +141,11 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
         ("cost", Some(prices.format(item.cost))),
         ("quantity", Some(item.quantity.to_string())),
         ("revision", Some(item.revision.to_string())),
-        ("held", item.held.map(|units| units.to_string())),
-        ("on hand", item.on_hand.map(|units| units.to_string())),
+        ("held", physical(item.held)),
+        ("on hand", physical(item.on_hand)),
         ("set aside", item.set_aside.map(|units| units.to_string())),
-        ("committed", item.committed.map(|units| units.to_string())),
-        ("on shelf", item.on_shelf.map(|units| units.to_string())),
+        ("committed", physical(item.committed)),
+        ("on shelf", physical(item.on_shelf)),
         ("promised", item.promised.map(|units| units.to_string())),
         ("owed", item.owed.map(|units| units.to_string())),
         ("sellable", item.sellable.flatten().filter(|units| *units != item.quantity).map(|units| units.to_string())),
@@ -162,7 +167,20 @@ pub async fn print(tools: &mut Tools, item: &Item) -> Result<(), Failure> {
     for (kind, name, value) in options.chain(item.attributes.iter().map(|(name, value)| ("attribute", name, value))) {
         tools.out.line(format_args!("{kind:<10}{}={}", shown(name), shown(value)))?;
     }
-    print_locations(tools, &item.locations)
+    if item.is_kit() { print_kit(tools, item) } else { print_locations(tools, &item.locations) }
+}
+
+/// Prints the parts of a kit, and how many kits they make at each location.
+fn print_kit(tools: &mut Tools, kit: &Item) -> Result<(), Failure> {
+    for KitPart { item_number, quantity, title, sku } in &kit.parts {
+        let title = shown(title.as_deref().unwrap_or("withdrawn, so the kit cannot be sold"));
+        let sku = sku.as_ref().map(|sku| format!(" (sku:{})", shown(sku))).unwrap_or_default();
+        tools.out.line(format_args!("part      {quantity} x item {item_number}: {title}{sku}"))?;
+    }
+    for there in &kit.locations {
+        tools.out.line(format_args!("available at {}: {}", there.location, there.available))?;
+    }
+    Ok(())
 }
 
 pub async fn set_cost(
@@ -203,7 +221,7 @@ pub async fn add(tools: &mut Tools, new: &Add) -> Result<(), Failure> {
         title: new.title.clone(),
         topic: new.topic.clone(),
         cost: cost.ok_or_else(|| Failure::usage("give --price or --cost"))?.into(),
-        quantity: new.quantity.unwrap_or(0).into(),
+        quantity: Some(new.quantity.unwrap_or(0).into()),
         per_customer: new.per_customer.map(Into::into),
         ..NewItem::default()
     };

@@ -90,11 +90,17 @@ impl Listed<9> for JournalEntry {
     ];
     const CSV_HEADER: &'static str = "cursor,time,kind,item_number,sku,quantity,on_hand_change,unit_price,previous_unit_price,currency,order,by,reason,locations,reference";
 
-    const CSV_LATER: &'static str = ",channel,committed_change,owed_change,promised_change";
+    const CSV_LATER: &'static str =
+        ",channel,committed_change,owed_change,promised_change,line,kit,kit_quantity,refunded";
 
-    fn csv_later(&self, at: usize, row: CsvRow) -> CsvRow {
+    fn csv_later(&self, at: usize, row: CsvRow, prices: Prices) -> CsvRow {
         let row = row.text(self.channel.as_deref());
-        changes(&self.lines[at]).into_iter().fold(row, |row, (_, change)| row.number(change.unwrap_or(0)))
+        let line = &self.lines[at];
+        let row = changes(line).into_iter().fold(row, |row, (_, change)| row.number(change.unwrap_or(0)));
+        row.text(line.line.as_deref())
+            .optional_number(line.kit)
+            .optional_number(line.kit_quantity)
+            .optional_number(line.refunded.map(|amount| prices.decimal(amount)))
     }
 
     fn time_and_currency(&self) -> (&str, Option<&str>) {
@@ -111,6 +117,9 @@ impl Listed<9> for JournalEntry {
             let setting = line.requires_shipping.map(|yes| if yes { "required" } else { "not required" }.to_owned());
             let details: Vec<_> = [
                 self.order.clone(),
+                line.line.as_ref().map(|id| format!("line {id}")),
+                line.kit.map(|number| format!("in kit {number}")),
+                line.refunded.map(|amount| format!("refunded {}", prices.format(amount))),
                 shipment,
                 previous,
                 setting,

@@ -34,7 +34,7 @@ pub trait Listed<const N: usize>: Serialize {
     /// Its rows of the CSV.
     fn csv_rows(&self, prices: Prices) -> Vec<CsvRow>;
     /// Adds the cells of [`Listed::CSV_LATER`] to its row at this position.
-    fn csv_later(&self, _at: usize, row: CsvRow) -> CsvRow {
+    fn csv_later(&self, _at: usize, row: CsvRow, _prices: Prices) -> CsvRow {
         row
     }
 }
@@ -80,7 +80,7 @@ impl<const N: usize> Listing<N> {
                 let time = record.time_and_currency().0.parse::<Timestamp>().ok();
                 let day = time.map(|time| self.zone.to_datetime(time).date().to_string());
                 let rows = record.csv_rows(prices(record)).into_iter().enumerate();
-                rows.map(|(at, row)| record.csv_later(at, row.text(day.as_deref()))).collect::<Vec<_>>()
+                rows.map(|(at, row)| record.csv_later(at, row.text(day.as_deref()), prices(record))).collect::<Vec<_>>()
             };
             match tools.out.format {
                 Format::Json => records.try_for_each(|record| tools.out.json(record))?,

@@ -93,12 +93,7 @@ impl Tools {
                 "--price needs a currency, and the shop has none: set one, as with catalogctl currency USD",
             ));
         };
-        currency.parse(price).map(Some).map_err(|why| {
-            Failure::usage(format_args!(
-                "the price {price:?} {why}; prices here look like {}",
-                currency.format(123_450)
-            ))
-        })
+        parse_price(price, currency).map(Some)
     }
 
     /// The item with this SKU. A client that may only browse finds only what is on sale.
@@ -147,6 +142,13 @@ impl Tools {
         }
         Ok(found.item_number)
     }
+}
+
+/// The minor units of a price such as `12.50`.
+pub(super) fn parse_price(price: &str, currency: Currency) -> Result<u64, Failure> {
+    currency.parse(price).map_err(|why| {
+        Failure::usage(format_args!("the price {price:?} {why}; prices here look like {}", currency.format(123_450)))
+    })
 }
 
 /// The failure of a read that a write depends on.

@@ -1,18 +1,20 @@
 //! `buy` and `orders`.
 
-use http_api::json::{NewLine, NewOrder, Order, OrderLine, OrderPage, OrderState, ReportedLine, Shipment, UnitsToShip};
+use http_api::json::{
+    BasketLine, NewLine, NewOrder, Order, OrderLine, OrderPage, OrderState, ReportedLine, Shipment, UnitsToShip,
+};
 use server_kit::{
     table::{Align, Columns},
     text::shown,
 };
 
 use super::{
-    Tools, body,
+    Tools, baskets, body,
     listing::{Listed, Listing},
     lookup::Prices,
 };
 use crate::{
-    cli::{Buy, BuyerOptions, LineWord, Orders, lines_of},
+    cli::{Buy, BuyerOptions, Charge, Orders, SaleLine, SaleWord, sale_lines},
     csv::CsvRow,
     failure::Failure,
     http::{RequestError, StoreRequest, path_with},
@@ -20,15 +22,17 @@ use crate::{
 };
 
 /// The lines of a request.
-pub fn new_lines(words: &[LineWord]) -> Result<Vec<NewLine>, Failure> {
-    let lines = lines_of(words)?.into_iter().map(|(item, units)| {
+pub fn new_lines(words: &[SaleWord]) -> Result<Vec<NewLine>, Failure> {
+    let lines = sale_lines(words)?.into_iter().map(|SaleLine { item, units, id, charge }| {
         let (item_number, sku) = item.fields();
         NewLine {
             item_number,
             sku,
             quantity: units.quantity.into(),
             max_unit_cost: units.max_unit_cost.map(Into::into),
-            unit_cost: None,
+            unit_cost: if let Some(Charge::UnitCost(cost)) = charge { Some(cost.into()) } else { None },
+            total: if let Some(Charge::Total(total)) = charge { Some(total.into()) } else { None },
+            id,
         }
     });
     Ok(lines.collect())
@@ -60,6 +64,7 @@ pub async fn buy(tools: &mut Tools, args: &Buy) -> Result<(), Failure> {
         shipped,
         reference,
         channel,
+        discount: args.discount.map(Into::into),
     });
     let request =
         StoreRequest::post(path_with("/v1/orders", ahead_query(args.ahead)), body, &key.text).repeated(key.is_given);
@@ -93,13 +98,19 @@ pub async fn print(tools: &mut Tools, order: &Order) -> Result<(), Failure> {
     }
     let prices = tools.prices().await.of_record(order.currency.as_deref());
     tools.out.line(format_args!("order {} of {}, total {}", order.id, order.time, prices.format(order.total)))?;
-    print_lines(tools, &order.lines, prices)?;
+    print_lines(tools, &order.basket, &order.lines, prices)?;
+    print_amount(tools, "discount", order.discount, prices)?;
     if state(order) != OrderState::Placed {
         tools.out.line(format_args!("state: {}", state(order)))?;
     }
     if !order.returned.is_empty() {
         let units = order.returned.iter().map(|units| (units.item_number, units.quantity));
         tools.out.line(format_args!("returned: {}", in_short(units)))?;
+    }
+    // Otherwise the table has all that it takes to work out the value of the returns.
+    if !order.basket.is_empty() || order.refunded > Some(0) {
+        print_amount(tools, "returned total", order.returned_total, prices)?;
+        print_amount(tools, "refunded", order.refunded, prices)?;
     }
     if let Some(fulfilment) = order.fulfilment {
         tools.out.line(format_args!("fulfilment: {fulfilment}"))?;
@@ -158,8 +169,22 @@ pub fn print_shipments(tools: &mut Tools, shipments: &[Shipment]) -> Result<(), 
     Ok(())
 }
 
-/// Prints the lines of an order or hold.
-pub fn print_lines(tools: &mut Tools, lines: &[OrderLine], prices: Prices) -> Result<(), Failure> {
+/// Prints an amount, if it is above 0.
+pub fn print_amount(tools: &mut Tools, name: &str, amount: Option<u64>, prices: Prices) -> Result<(), Failure> {
+    let Some(amount @ 1..) = amount else { return Ok(()) };
+    tools.out.line(format_args!("{name}: {}", prices.format(amount)))
+}
+
+/// Prints the basket of an order or hold, or its lines if it has none.
+pub fn print_lines(
+    tools: &mut Tools,
+    basket: &[BasketLine],
+    lines: &[OrderLine],
+    prices: Prices,
+) -> Result<(), Failure> {
+    if !basket.is_empty() {
+        return tools.out.line(baskets::table(basket, lines, prices));
+    }
     let [item, quantity, cost] = ["ITEM", "QUANTITY", "UNIT COST"].map(|heading| (heading, Align::Right));
     let [sku, title] = ["SKU", "TITLE"].map(|heading| (heading, Align::Left));
     let rows = lines.iter().map(|line| {
@@ -198,6 +223,14 @@ pub fn in_short(units: impl Iterator<Item = (u64, u64)>) -> String {
     units.map(|(item_number, quantity)| format!("{item_number}x{quantity}")).collect::<Vec<_>>().join(" ")
 }
 
+/// What the customer asked for, in short: a kit, and not its parts.
+pub fn ordered_items(basket: &[BasketLine], lines: &[OrderLine]) -> String {
+    if basket.is_empty() {
+        return in_short(lines.iter().map(|line| (line.item_number, line.quantity)));
+    }
+    in_short(basket.iter().map(|line| (line.item_number, line.quantity)))
+}
+
 pub async fn list(tools: &mut Tools, args: &Orders) -> Result<(), Failure> {
     let mut filters = vec![
         ("order", args.newest.then(|| "newest".to_owned())),
@@ -233,10 +266,14 @@ impl Listed<5> for Order {
     ];
     const CSV_HEADER: &'static str = "order,time,state,customer,note,item_number,sku,title,quantity,unit_price,amount,currency,returned,options,to_ship,reference,list_price";
 
-    const CSV_LATER: &'static str = ",channel";
+    const CSV_LATER: &'static str = ",channel,line,kit,returned_total,refunded";
 
-    fn csv_later(&self, _at: usize, row: CsvRow) -> CsvRow {
-        row.text(self.channel.as_deref())
+    fn csv_later(&self, at: usize, row: CsvRow, prices: Prices) -> CsvRow {
+        // A sum of the column must count the amounts of the whole order once.
+        let once = |amount: Option<u64>| amount.filter(|_| at == 0).map(|amount| prices.decimal(amount));
+        baskets::with_line_and_kit(row.text(self.channel.as_deref()), &self.lines[at], &self.basket)
+            .optional_number(once(self.returned_total))
+            .optional_number(once(self.refunded))
     }
 
     fn time_and_currency(&self) -> (&str, Option<&str>) {
@@ -244,10 +281,13 @@ impl Listed<5> for Order {
     }
 
     fn table_rows(&self, prices: Prices) -> Vec<[String; 5]> {
-        let items = in_short(self.lines.iter().map(|line| (line.item_number, line.quantity)));
+        let items = ordered_items(&self.basket, &self.lines);
         let mut state = Some(to_ship(self))
             .filter(|units| !units.is_empty())
             .map_or_else(|| state(self).to_string(), |units| format!("{}; to ship: {units}", state(self)));
+        if let Some(amount @ 1..) = self.refunded {
+            state += &format!("; refunded {}", prices.format(amount));
+        }
         if let Some(channel) = &self.channel {
             state += format!("; {channel} {}", shown(self.reference.as_deref().unwrap_or_default())).trim_end();
         }
@@ -261,7 +301,7 @@ impl Listed<5> for Order {
         let order = CsvRow::default().text(&*self.id).text(&*self.time).text(&*state(self).to_string());
         let order = order.text(self.customer.as_deref()).text(self.note.as_deref());
         let row = |(at, line): (usize, &OrderLine)| {
-            // A channel's order can have an item on several lines, and a sum of the column must count its units once.
+            // An item can stand on several rows, and a sum of the column must count its units once.
             let is_first = self.lines[..at].iter().all(|earlier| earlier.item_number != line.item_number);
             let returned = self.returned.iter().find(|units| is_first && units.item_number == line.item_number);
             let of_line = |units: &UnitsToShip| {
@@ -269,7 +309,7 @@ impl Listed<5> for Order {
             };
             let to_ship: Option<u64> = self.to_ship.as_ref().map(|all| all.iter().map(of_line).sum());
             with_line(order.clone(), line, prices)
-                .number(returned.map_or(0, |units| units.quantity))
+                .number(baskets::returned_of_row(self, at).or(returned.map(|units| units.quantity)).unwrap_or(0))
                 .options(&line.options)
                 .number(to_ship.map_or_else(String::new, |units| units.to_string()))
                 .text(self.reference.as_deref())

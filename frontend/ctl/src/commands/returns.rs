@@ -1,11 +1,13 @@
 //! `return` and `cancel`.
 
+use std::collections::BTreeMap;
+
 use catalog_model::CommandId;
 use http_api::json::{Cancellation, Cancelled, NewReturn, Order, ReturnLine};
 
 use super::{Tools, body, orders};
 use crate::{
-    cli::{ItemRef, LineWord, Return, lines_of},
+    cli::{ItemRef, LineWord, Return, UnitsToReturn, lines_of, units_to_return},
     failure::Failure,
     http::{RequestError, StoreRequest},
     key,
@@ -13,24 +15,30 @@ use crate::{
     prompt,
 };
 
-/// The lines of a return, a shipment or a transfer. `None` without any, which means all that is left of an order.
+/// The lines of a shipment or a transfer. `None` without any, which means all that is left of an order.
 pub fn unpriced_lines(words: &[LineWord]) -> Result<Option<Vec<ReturnLine>>, Failure> {
     let lines = lines_of(words)?.into_iter().map(|(item, units)| {
         let (item_number, sku) = item.fields();
-        ReturnLine { item_number, sku, quantity: units.quantity.into() }
+        ReturnLine { item_number, sku, quantity: units.quantity.into(), line: None }
     });
     Ok((!words.is_empty()).then(|| lines.collect()))
 }
 
+fn return_line(UnitsToReturn { line, item, quantity }: UnitsToReturn) -> ReturnLine {
+    let (item_number, sku) = item.as_ref().map(ItemRef::fields).unwrap_or_default();
+    ReturnLine { item_number, sku, quantity: quantity.into(), line }
+}
+
 pub async fn take_back(tools: &mut Tools, units: &Return) -> Result<(), Failure> {
     let key = units.key.get();
+    let lines = units_to_return(&units.lines)?;
     let mut unshipped = (units.unshipped || units.shipped).then_some(units.unshipped);
     if unshipped.is_none() && prompt::can_ask() {
-        unshipped = ask_which_units(tools, units).await?;
+        unshipped = ask_which_units(tools, &units.order, &lines).await?;
     }
     let body = body(&NewReturn {
         if_returned: units.if_returned.map(Into::into),
-        lines: unpriced_lines(&units.lines)?,
+        lines: (!lines.is_empty()).then(|| lines.into_iter().map(return_line).collect()),
         restock: Some(!units.no_restock),
         reason: units.why.reason.clone(),
         location: units.location.clone(),
@@ -106,19 +114,38 @@ pub(super) async fn read_order(tools: &Tools, key: &str) -> Result<Option<Order>
     }
 }
 
+/// The item numbers and quantities that come back: for a kit, its parts.
+fn physical_units(order: &Order, units: &UnitsToReturn) -> Vec<(u64, u64)> {
+    let is_named = |line: Option<&String>, item_number: u64, sku: Option<&String>| {
+        let is_item = units.item.as_ref().is_none_or(|item| match item {
+            ItemRef::Number(number) => item_number == *number,
+            ItemRef::Sku(wanted) => sku == Some(wanted),
+        });
+        is_item && line.zip(units.line.as_ref()).is_none_or(|(id, wanted)| id == wanted)
+    };
+    let mut kits = order.basket.iter().filter(|line| !line.parts.is_empty());
+    if let Some(kit) = kits.find(|kit| is_named(Some(&kit.id), kit.item_number, kit.sku.as_ref())) {
+        return kit.parts.iter().map(|part| (part.item_number, part.quantity.saturating_mul(units.quantity))).collect();
+    }
+    let row = order.lines.iter().find(|row| is_named(row.line.as_ref(), row.item_number, row.sku.as_ref()));
+    row.map(|row| (row.item_number, units.quantity)).into_iter().collect()
+}
+
 /// Whether a return is of unshipped units. `None` if it makes no difference.
-async fn ask_which_units(tools: &mut Tools, args: &Return) -> Result<Option<bool>, Failure> {
-    let Some(order) = read_order(tools, &args.order).await? else { return Ok(None) };
-    let unclear = lines_of(&args.lines)?.into_iter().find_map(|(item, units)| {
-        let line = order.lines.iter().find(|line| match item {
-            ItemRef::Number(number) => line.item_number == *number,
-            ItemRef::Sku(sku) => line.sku.as_ref() == Some(sku),
-        })?;
-        let to_ship = order.to_ship.iter().flatten().filter(|units| units.item_number == line.item_number);
+async fn ask_which_units(tools: &mut Tools, key: &str, lines: &[UnitsToReturn]) -> Result<Option<bool>, Failure> {
+    let Some(order) = read_order(tools, key).await? else { return Ok(None) };
+    let mut wanted = BTreeMap::<u64, u64>::new();
+    for (item_number, quantity) in lines.iter().flat_map(|units| physical_units(&order, units)) {
+        let sum = wanted.entry(item_number).or_default();
+        *sum = sum.saturating_add(quantity);
+    }
+    let unclear = wanted.into_iter().find_map(|(item_number, quantity)| {
+        let bought: u64 = order.lines.iter().filter(|row| row.item_number == item_number).map(|row| row.quantity).sum();
+        let to_ship = order.to_ship.iter().flatten().filter(|units| units.item_number == item_number);
         let here: u64 = to_ship.map(|units| units.quantity).sum();
-        let returned = order.returned.iter().find(|units| units.item_number == line.item_number);
-        let out = line.quantity.saturating_sub(here + returned.map_or(0, |units| units.quantity));
-        (out > 0 && here > 0 && units.quantity < out + here).then_some((line.item_number, out, here))
+        let returned = order.returned.iter().find(|units| units.item_number == item_number);
+        let out = bought.saturating_sub(here + returned.map_or(0, |units| units.quantity));
+        (out > 0 && here > 0 && quantity < out + here).then_some((item_number, out, here))
     });
     let Some((item_number, out, here)) = unclear.filter(|_| order.reported.is_none()) else { return Ok(None) };
     let shipped = prompt::yes_or_no(format_args!(

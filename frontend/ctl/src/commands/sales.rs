@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use http_api::{
-    json::{SalesGrouping, SalesReport, SalesSum},
+    json::{SalesGrouping, SalesRefunds, SalesReport, SalesSum},
     page::MAX_PAGE,
 };
 use jiff::{Timestamp, civil::Time, tz::TimeZone};
@@ -46,17 +46,21 @@ pub async fn sales(tools: &mut Tools, args: &Sales) -> Result<(), Failure> {
 
 /// The report of one currency.
 async fn read(tools: &Tools, args: &Sales, currency: Option<String>) -> Result<SalesReport, Failure> {
-    let query =
-        args.period.query()?.into_iter().chain([("currency", currency), ("channel", args.channel.clone())]).collect();
+    let query = args.period.query()?.into_iter().chain([("currency", currency)]).chain(filters(args)).collect();
     match (args.by.as_str(), args.limit) {
-        ("item", limit) => read_by_item(tools, query, args.channel.as_deref(), limit.unwrap_or(u64::MAX)).await,
+        ("item", limit) => read_by_item(tools, query, args, limit.unwrap_or(u64::MAX)).await,
         (_, Some(_)) => Err(Failure::usage("--limit needs --by item: choose days with --from and --to")),
         (_, None) => tools.query("/v1/sales", query).await,
     }
 }
 
+/// What every page of a report repeats. The default view of kits is not sent, because older servers know none.
+fn filters(args: &Sales) -> Query {
+    vec![("channel", args.channel.clone()), ("kits", (args.kits != "parts").then(|| args.kits.clone()))]
+}
+
 /// Joins the pages of a report.
-async fn read_by_item(tools: &Tools, period: Query, channel: Option<&str>, limit: u64) -> Result<SalesReport, Failure> {
+async fn read_by_item(tools: &Tools, period: Query, args: &Sales, limit: u64) -> Result<SalesReport, Failure> {
     let read = |mut query: Query, offset: u64| {
         let limit = (limit - offset).min(MAX_PAGE.into());
         query.extend([
@@ -73,10 +77,8 @@ async fn read_by_item(tools: &Tools, period: Query, channel: Option<&str>, limit
         // A default period would move at midnight.
         let period = [("from", &report.from), ("to", &report.to), ("zone", &report.zone)];
         let currency = ("currency", report.currency.clone().filter(|_| !report.other_currencies.is_empty()));
-        let query = period
-            .into_iter()
-            .map(|(name, value)| (name, Some(value.clone())))
-            .chain([currency, ("channel", channel.map(Into::into))]);
+        let query =
+            period.into_iter().map(|(name, value)| (name, Some(value.clone()))).chain([currency]).chain(filters(args));
         let page = read(query.collect(), report.rows.len() as u64).await?;
         has_changed |= page.total != report.total;
         report.more = page.more;
@@ -107,32 +109,49 @@ fn caption(report: &SalesReport) -> String {
     format!("sales from {} to {}, time zone {}", shown(&report.from, false), shown(&report.to, true), report.zone)
 }
 
+/// The column of refunds appears only if the report has any.
 fn table(report: &SalesReport, prices: Prices) -> String {
-    let cells = |name: String, [sold, returned, net]: [SalesSum; 3], title: &str| {
-        let (units, amount) = (|sum: SalesSum| sum.units.to_string(), |sum: SalesSum| prices.format_sum(sum.amount));
-        [name, units(sold), amount(sold), units(returned), amount(returned), units(net), amount(net), title.to_owned()]
+    let cells = |name: String, [sold, returned, net]: [SalesSum; 3], refunds: Option<SalesRefunds>, title: &str| {
+        [
+            name,
+            sold.units.to_string(),
+            prices.format_sum(sold.amount),
+            returned.units.to_string(),
+            prices.format_sum(returned.amount),
+            prices.format_sum(refunds.map_or(0, |refunds| refunds.amount)),
+            net.units.to_string(),
+            prices.format_sum(net.amount),
+            title.to_owned(),
+        ]
     };
     let rows = report.rows.iter().map(|row| {
         let name = row.item_number.map(|number| number.to_string()).or_else(|| row.day.clone());
-        cells(
-            name.unwrap_or_default(),
-            [row.sold, row.returned, row.net],
-            &row.options.added_to(row.title.as_deref().unwrap_or_default()),
-        )
+        let title = row.options.added_to(row.title.as_deref().unwrap_or_default());
+        cells(name.unwrap_or_default(), [row.sold, row.returned, row.net], row.refunded, &title)
     });
     let remark = if report.more { "(with the items that are not listed)" } else { "" };
-    let total = cells("total".to_owned(), [report.total.sold, report.total.returned, report.total.net], remark);
+    let total = &report.total;
+    let rows = rows.chain([cells("total".to_owned(), [total.sold, total.returned, total.net], total.refunded, remark)]);
     let (name, title) = if report.by == SalesGrouping::Day { ("DAY", "") } else { ("ITEM", "TITLE") };
-    let [sold, returned, net, amount] = ["SOLD", "RETURNED", "NET", "AMOUNT"].map(|heading| (heading, Align::Right));
-    Columns::new([(name, Align::Left), sold, amount, returned, amount, net, amount, (title, Align::Left)])
-        .part(&rows.chain([total]).collect::<Vec<_>>())
+    let [sold, returned, refunded, net, amount] =
+        ["SOLD", "RETURNED", "REFUNDED", "NET", "AMOUNT"].map(|heading| (heading, Align::Right));
+    let columns = [(name, Align::Left), sold, amount, returned, amount, refunded, net, amount, (title, Align::Left)];
+    if total.refunded.is_some() {
+        return Columns::new(columns).part(&rows.collect::<Vec<_>>());
+    }
+    Columns::new(without_refunds(columns)).part(&rows.map(without_refunds).collect::<Vec<_>>())
+}
+
+fn without_refunds<T>(cells: [T; 9]) -> [T; 8] {
+    let [name, sold, sold_amount, returned, returned_amount, _, net, net_amount, title] = cells;
+    [name, sold, sold_amount, returned, returned_amount, net, net_amount, title]
 }
 
 fn csv_header(report: &SalesReport) -> CsvRow {
     let (first, last) =
         if report.by == SalesGrouping::Day { ("day", "") } else { ("item_number,sku,title", ",options") };
     CsvRow::header(&format!(
-        "{first},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,currency{last}"
+        "{first},sold_units,sold_amount,returned_units,returned_amount,net_units,net_amount,currency{last},refunded_amount"
     ))
 }
 
@@ -147,6 +166,7 @@ fn csv_rows(report: &SalesReport, prices: Prices) -> impl Iterator<Item = CsvRow
             cells = cells.number(sum.units).number(prices.decimal(sum.amount));
         }
         let cells = cells.text(prices.code());
-        if row.item_number.is_some() { cells.options(&row.options) } else { cells }
+        let cells = if row.item_number.is_some() { cells.options(&row.options) } else { cells };
+        cells.number(prices.decimal(row.refunded.map_or(0, |refunds| refunds.amount)))
     })
 }

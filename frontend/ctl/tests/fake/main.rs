@@ -1,5 +1,6 @@
 //! Runs `catalogctl` against a fake store that behaves as the test says: it loses answers, forgets keys, or is unavailable.
 
+mod baskets;
 mod catalogues;
 mod commands;
 mod counts;
@@ -8,6 +9,7 @@ mod edits;
 mod exports;
 mod fake_store;
 mod imports;
+mod kits;
 mod order_states;
 mod prices;
 mod questions;

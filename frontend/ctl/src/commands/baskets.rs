@@ -1,0 +1,105 @@
+//! Shows the basket of an order or a hold: each line with its exact amount, and the parts under their kit.
+
+use std::{cmp::Reverse, collections::BTreeMap};
+
+use http_api::json::{BasketLine, BasketPart, Order, OrderLine};
+use server_kit::table::{Align, Columns};
+
+use super::lookup::Prices;
+use crate::csv::CsvRow;
+
+/// There is no column for the cost of a unit, because the units of one line may differ by a cent.
+const COLUMNS: [(&str, Align); 6] = [
+    ("LINE", Align::Left),
+    ("ITEM", Align::Right),
+    ("QUANTITY", Align::Right),
+    ("TOTAL", Align::Right),
+    ("SKU", Align::Left),
+    ("TITLE", Align::Left),
+];
+
+/// `rows` are the `lines` of the same order or hold.
+pub fn table(basket: &[BasketLine], rows: &[OrderLine], prices: Prices) -> String {
+    let mut cells = Vec::new();
+    for line in basket {
+        cells.push(line_cells(line, rows, prices));
+        cells.extend(line.parts.iter().map(|part| part_cells(line, part, rows)));
+    }
+    Columns::new(COLUMNS).part(&cells)
+}
+
+fn line_cells(line: &BasketLine, rows: &[OrderLine], prices: Prices) -> [String; 6] {
+    let amounts = [
+        ("list price", line.list_cost),
+        ("discount", line.discount),
+        ("returns worth", line.returned_total),
+        ("refunded", line.refunded),
+    ];
+    let mut remarks = about_units(rows_of(line, line.item_number, rows), line.returned);
+    remarks.extend(amounts.into_iter().filter_map(|(name, amount)| Some(format!("{name} {}", prices.format(amount?)))));
+    [
+        line.id.clone(),
+        line.item_number.to_string(),
+        line.quantity.to_string(),
+        prices.format(line.total),
+        line.sku.as_deref().unwrap_or("-").to_owned(),
+        with_remarks(line.options.added_to(&line.title), &remarks),
+    ]
+}
+
+/// The quantity is that of all kits of the line, which is what a packer picks.
+fn part_cells(line: &BasketLine, part: &BasketPart, rows: &[OrderLine]) -> [String; 6] {
+    let first_row = rows_of(line, part.item_number, rows).next();
+    let title = first_row.map_or_else(|| part.title.clone(), |row| row.options.added_to(&part.title));
+    let remarks = about_units(rows_of(line, part.item_number, rows), part.returned);
+    [
+        String::new(),
+        part.item_number.to_string(),
+        part.quantity.saturating_mul(line.quantity).to_string(),
+        String::new(),
+        part.sku.as_deref().unwrap_or("-").to_owned(),
+        with_remarks(format!("- {title}"), &remarks),
+    ]
+}
+
+fn rows_of<'a>(line: &BasketLine, item_number: u64, rows: &'a [OrderLine]) -> impl Iterator<Item = &'a OrderLine> {
+    rows.iter().filter(move |row| row.item_number == item_number && row.line.as_ref() == Some(&line.id))
+}
+
+/// Where the units of these rows come from, and how many have come back.
+fn about_units<'a>(rows: impl Iterator<Item = &'a OrderLine>, returned: u64) -> Vec<String> {
+    let mut by_location = BTreeMap::<&str, u64>::new();
+    for units in rows.flat_map(|row| &row.from) {
+        *by_location.entry(&units.location).or_default() += units.quantity;
+    }
+    let sources = by_location.iter().map(|(location, quantity)| format!("{quantity} from {location}"));
+    sources.chain((returned > 0).then(|| format!("{returned} returned"))).collect()
+}
+
+fn with_remarks(title: String, remarks: &[String]) -> String {
+    if remarks.is_empty() { title } else { format!("{title} ({})", remarks.join(", ")) }
+}
+
+fn line_of<'a>(row: &OrderLine, basket: &'a [BasketLine]) -> Option<&'a BasketLine> {
+    basket.iter().find(|line| row.line.as_ref() == Some(&line.id))
+}
+
+/// Adds the cells `line` and `kit` of a row.
+pub fn with_line_and_kit(cells: CsvRow, row: &OrderLine, basket: &[BasketLine]) -> CsvRow {
+    let kit = line_of(row, basket).filter(|line| !line.parts.is_empty());
+    cells.text(row.line.as_deref()).optional_number(kit.map(|line| line.item_number))
+}
+
+/// The returned units of the row at this position, if the order has a basket. A line's dearer units come back first.
+pub fn returned_of_row(order: &Order, at: usize) -> Option<u64> {
+    let row = &order.lines[at];
+    let line = line_of(row, &order.basket)?;
+    let part = line.parts.iter().find(|part| part.item_number == row.item_number);
+    let returned = part.map_or(line.returned, |part| part.returned);
+    let comes_first = |(position, other): &(usize, &OrderLine)| {
+        let is_sibling = other.item_number == row.item_number && other.line == row.line;
+        is_sibling && (Reverse(other.unit_cost), *position) < (Reverse(row.unit_cost), at)
+    };
+    let earlier = order.lines.iter().enumerate().filter(comes_first).map(|(_, other)| other.quantity).sum();
+    Some(returned.saturating_sub(earlier).min(row.quantity))
+}
