@@ -1,4 +1,4 @@
-//! The journal, erasures, limited sales, the warehouse and webhooks across restarts and snapshots.
+//! The journal, erasures, limited sales, kits, the warehouse and webhooks across restarts and snapshots.
 
 use std::time::Duration;
 
@@ -39,7 +39,16 @@ async fn the_journal_and_waiting_lists_survive_restarts() {
     let violations: Vec<String> = report.violations.iter().map(ToString::to_string).collect();
     assert!(violations.is_empty(), "promises were broken:\n{}", violations.join("\n"));
     cluster.say(&format!("checked: {:?}", report.selling_checked));
-    for check in ["journal_once", "erasure", "opening", "durability"] {
+    for check in [
+        "journal_once",
+        "erasure",
+        "opening",
+        "durability",
+        "parts_conserved",
+        "kit_quantity",
+        "kit_freshness",
+        "net_sales",
+    ] {
         assert!(report.selling_checked.get(check) > Some(&0), "{check} found nothing to look at");
     }
 }
@@ -62,7 +71,9 @@ async fn the_warehouse_survives_restarts() {
     let (_, _, report) = trial.judge().await.expect("a cluster at rest can be read");
     let violations: Vec<String> = report.violations.iter().map(ToString::to_string).collect();
     assert!(violations.is_empty(), "promises were broken:\n{}", violations.join("\n"));
-    for check in ["never_negative", "location_sums", "one_state", "shelf_count", "true_shortage", "physical_units"] {
+    for check in
+        ["never_negative", "location_sums", "one_state", "shelf_count", "true_shortage", "physical_units", "net_sales"]
+    {
         assert!(report.selling_checked.get(check) > Some(&0), "{check} found nothing to look at");
     }
 }

@@ -9,6 +9,7 @@ pub mod all_or_none;
 pub mod conservation;
 pub mod freshness;
 pub mod integration;
+pub mod kits;
 pub mod linearizable;
 pub mod liveness;
 pub mod no_double;

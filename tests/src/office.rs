@@ -1,5 +1,5 @@
 //! The back office of a trial: a consumer of the journal, erasures of customers, limited sales with their customers, a warehouse,
-//! and another system.
+//! a shop with kits, and another system.
 //! They use items of their own, and wait for the level that they need.
 
 use std::sync::Arc;
@@ -15,11 +15,13 @@ use crate::{
 
 mod audit;
 mod caller;
+mod cashier;
 mod clerk;
 mod consumer;
 mod customer;
 mod eraser;
 mod follow_up;
+mod kit_shop;
 mod merchant;
 mod partner;
 pub mod restore;
@@ -47,6 +49,7 @@ impl Office {
         for kind in seller::Kind::ALL {
             tasks.spawn(seller::run(caller.fork(), kind));
         }
+        tasks.spawn(kit_shop::run(caller.fork()));
         Self { caller, tasks, partner: None }
     }
 
@@ -96,6 +99,7 @@ impl Office {
                 checks::reports::judge(&history, &reports),
                 checks::waiting::judge(&history.sales, &reports[0].journal),
                 checks::warehouse::judge(&history, &reports),
+                checks::kits::judge(&history.kits, &reports),
                 history
                     .integration
                     .iter()

@@ -129,8 +129,8 @@ impl Trial {
         Ok(Self { load, watchers, before, unserved: Vec::new(), clocks: Vec::new(), office: None, cluster })
     }
 
-    /// Adds a consumer of the journal, limited sales, and up to `erasures` erasures. The trial must have customers who hold, and
-    /// the group must have level 6 when it is judged.
+    /// Adds a consumer of the journal, limited sales, kits, and up to `erasures` erasures. The trial must have
+    /// customers who hold, and the group must have level 10 when it is judged.
     pub fn start_office(&mut self, seed: u64, erasures: u32) {
         self.office = Some(Office::start(&self.cluster.cluster.layout, seed, erasures, self.load.began()));
     }

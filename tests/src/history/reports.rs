@@ -12,11 +12,12 @@ use uuid::Uuid;
 
 use super::{
     Item, Revision,
+    kits::KitShop,
     waiting::LimitedSale,
     warehouse::{Chore, Shift},
 };
 
-/// An item of [`crate::office`] that never runs out. Those above it are in limited sales or in the warehouse.
+/// An item of [`crate::office`] that never runs out. Those above it belong to its other clients.
 pub const PLENTIFUL: Item = 300;
 
 /// The items of each clerk of the warehouse.
@@ -93,6 +94,7 @@ pub struct OfficeHistory {
     pub chores: Vec<Chore>,
     /// The merchant's chores.
     pub trades: Vec<Chore>,
+    pub kits: KitShop,
     /// If another system was connected.
     pub integration: Option<Integration>,
 }
@@ -132,7 +134,7 @@ pub struct Reports {
     pub journal: Vec<JournalEntry>,
     /// All orders, read without an index.
     pub orders: Vec<OrderDetails>,
-    /// Available plus held units of each tracked item that is not in [`STORED`] or [`KEPT`].
+    /// Available plus held units of each tracked item that is not in [`STORED`] or [`KEPT`]. A kit has none.
     pub on_hand: BTreeMap<Item, u64>,
     /// Some filters, and the orders that each has found.
     pub filtered: Vec<(OrderQuery, Vec<OrderId>)>,
@@ -140,4 +142,6 @@ pub struct Reports {
     pub bounds_ms: Vec<u64>,
     /// The sales in these periods.
     pub sales: Sales,
+    /// The same, with kits in place of their parts.
+    pub whole_kit_sales: Sales,
 }

@@ -7,7 +7,8 @@ use catalog_model::{
     NodeId,
     protocol::ReadAt,
     v2::{
-        Data, JournalEntry, JournalQuery, OrderDetails, OrderQuery, OrderState, ReadScope, SALES_STEP_MS, SalesQuery,
+        Data, JournalEntry, JournalQuery, OrderDetails, OrderQuery, OrderState, ReadScope, SALES_STEP_MS, Sales,
+        SalesQuery,
     },
 };
 use catalog_net::client::CatalogClient;
@@ -19,6 +20,7 @@ use crate::{
     Client, TIMEOUT, TestCluster,
     history::{
         Item,
+        kits::{CAN, GIFT, KITS},
         reports::{KEPT, Reports, STORED},
     },
     observe, try_eventually,
@@ -59,9 +61,25 @@ impl Replica<'_> {
         bounds_ms.dedup();
         let mut query = SalesQuery::new(bounds_ms.clone());
         query.item_limit = PAGE;
-        let Data::Sales(sales) = self.read(ReadScope::Sales(query)).await? else { bail!("{} has no sales", self.name) };
+        let sales = self.sales(query.clone()).await?;
+        query.whole_kits = true;
+        let whole_kit_sales = self.sales(query).await?;
         let on_hand = self.on_hand(items).await?;
-        Ok(Reports { name: self.name.to_owned(), journal, orders, on_hand, filtered, bounds_ms, sales })
+        Ok(Reports {
+            name: self.name.to_owned(),
+            journal,
+            orders,
+            on_hand,
+            filtered,
+            bounds_ms,
+            sales,
+            whole_kit_sales,
+        })
+    }
+
+    async fn sales(&self, query: SalesQuery) -> anyhow::Result<Sales> {
+        let Data::Sales(sales) = self.read(ReadScope::Sales(query)).await? else { bail!("{} has no sales", self.name) };
+        Ok(sales)
     }
 
     async fn read(&self, scope: ReadScope) -> anyhow::Result<Data> {
@@ -110,7 +128,9 @@ impl Replica<'_> {
             let (Data::Item(Some(details)), Data::Stock(Some(stock))) = both else {
                 bail!("{} lacks item {item}", self.name)
             };
-            if details.profile.is_none_or(|profile| !profile.untracked) {
+            if KITS.contains(&item) {
+                on_hand.insert(item, 0);
+            } else if details.profile.is_none_or(|profile| !profile.untracked) {
                 on_hand.insert(item, stock.available + stock.held);
             }
         }
@@ -130,6 +150,8 @@ fn filters(orders: &[OrderDetails]) -> Vec<OrderQuery> {
         query(&|query| query.customer = Some("customer-7".to_owned())),
         query(&|query| query.customer = Some(eraser::name(0))),
         query(&|query| query.item = Some(2)),
+        query(&|query| query.item = Some(CAN)),
+        query(&|query| query.item = Some(GIFT)),
         query(&|query| (query.item, query.newest_first) = (Some(102), true)),
         query(&|query| query.state = Some(OrderState::Cancelled)),
         query(&|query| (query.item, query.state) = (Some(101), Some(OrderState::PartlyReturned))),

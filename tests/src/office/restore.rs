@@ -84,8 +84,12 @@ impl RestoreProbe {
         consumer::catch_up(&mut caller).await?;
         let reports = audit::read_all(cluster).await?;
         let history = caller.history();
-        let findings =
-            [checks::reports::judge(&history, &reports), checks::warehouse::judge(&history, &reports)].concat();
+        let findings = [
+            checks::reports::judge(&history, &reports),
+            checks::warehouse::judge(&history, &reports),
+            checks::kits::judge(&history.kits, &reports),
+        ]
+        .concat();
         Ok(findings.into_iter().try_for_each(|(_, result)| result.map(drop))?)
     }
 

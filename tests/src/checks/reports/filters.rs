@@ -21,8 +21,9 @@ pub(super) fn check(_: &OfficeHistory, reports: &Reports) -> anyhow::Result<usiz
 
 fn matches(query: &OrderQuery, details: &OrderDetails) -> bool {
     let order = &details.order;
+    let has_kit = |item| details.basket().is_some_and(|basket| basket.kits().any(|kit| kit.item_number == item));
     query.customer.as_deref().is_none_or(|name| details.buyer.customer.as_deref() == Some(name))
-        && query.item.is_none_or(|item| order.lines.iter().any(|line| line.item_number == item))
+        && query.item.is_none_or(|item| has_kit(item) || order.lines.iter().any(|line| line.item_number == item))
         && query.state.is_none_or(|state| details.state() == state)
         && (query.from_ms.unwrap_or(0)..query.to_ms.unwrap_or(u64::MAX)).contains(&order.time_ms)
 }

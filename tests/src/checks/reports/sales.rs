@@ -6,7 +6,7 @@ use std::{
     collections::{BTreeMap, HashMap},
 };
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use catalog_model::v2::{EntryKind, Sum, Totals};
 
 use super::same;
@@ -30,18 +30,43 @@ pub(super) fn check(_: &OfficeHistory, reports: &Reports) -> anyhow::Result<usiz
     }
     for details in &reports.orders {
         for line in &details.order.lines {
-            let item = line.item_number;
+            add(details.order.time_ms, line.item_number, line.unit_cost, line.quantity, 0);
+        }
+        // Only an order from before the journal has undated returns, and it has one price for each item.
+        let costs: BTreeMap<_, _> = details.order.lines.iter().map(|line| (line.item_number, line.unit_cost)).collect();
+        for (item, cost) in costs {
             let returned =
                 details.returned.iter().find(|back| back.item_number == item).map_or(0, |back| back.quantity);
             let undated = returned.checked_sub(dated.get(&(Some(details.order.id), item)).copied().unwrap_or(0));
             let undated = undated.with_context(|| format!("the journal has more returns than {details:?}"))?;
-            add(details.order.time_ms, item, line.unit_cost, line.quantity, undated);
+            add(details.order.time_ms, item, cost, 0, undated);
         }
     }
+    check_refunds(reports)?;
     let mut items: Vec<_> = items.into_iter().collect();
     items.sort_by_key(|(_, totals)| Reverse(totals.sold.units.saturating_sub(totals.returned.units)));
     let reported: Vec<_> = reports.sales.items.iter().map(|row| (row.item_number, row.totals)).collect();
     Ok(same(&reports.sales.periods, &periods).context("by period")? + same(&reported, &items).context("by item")?)
+}
+
+fn check_refunds(reports: &Reports) -> anyhow::Result<()> {
+    let mut periods = Vec::new();
+    let mut items = HashMap::new();
+    for entry in reports.journal.iter().filter(|entry| entry.kind == EntryKind::Refund) {
+        // A report without refunds has no periods for them.
+        periods.resize(reports.bounds_ms.len() - 1, 0);
+        let period = reports.bounds_ms.partition_point(|bound| *bound <= entry.time_ms) - 1;
+        for line in &entry.lines {
+            periods[period] += u128::from(line.refunded);
+            *items.entry(line.item_number).or_insert(0) += u128::from(line.refunded);
+        }
+    }
+    same(&reports.sales.refunded, &periods).context("refunds by period")?;
+    for row in &reports.sales.items {
+        let refunded = items.get(&row.item_number).copied().unwrap_or(0);
+        ensure!(row.refunded == refunded, "the journal has refunds of {refunded} for {row:?}");
+    }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -53,6 +78,8 @@ mod tests {
         rejects("sales", |_, reports| reports.sales.periods[0].sold.amount += 1);
         rejects("sales", |_, reports| reports.sales.items[0].totals.returned.units -= 1);
         rejects("sales", |_, reports| reports.sales.items.clear());
+        rejects("sales", |_, reports| reports.sales.items[0].refunded = 1);
+        rejects("sales", |_, reports| reports.sales.refunded = vec![0, 1]);
         rejects("sales", |_, reports| reports.journal[2].time_ms = reports.journal[1].time_ms);
     }
 }

@@ -54,6 +54,7 @@ fn correct() -> (OfficeHistory, Reports) {
         filtered: vec![(OrderQuery::new(None, 10, false), vec![CommandId(1), CommandId(2)])],
         bounds_ms: vec![0, 10, 20],
         sales: Sales::new(vec![totals(4, 1), totals(0, 1)], vec![ItemSales::new(1, totals(4, 2))], false),
+        whole_kit_sales: Sales::new(Vec::new(), Vec::new(), false),
     };
     (OfficeHistory { consumed, erased: vec![erased], ..OfficeHistory::default() }, reports)
 }
