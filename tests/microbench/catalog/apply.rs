@@ -9,7 +9,7 @@ use criterion::{BatchSize, Criterion, Throughput};
 use crate::buys;
 
 /// Items in a catalogue, and in one too large for the CPU's cache.
-const ITEMS: u64 = 10_000;
+pub const ITEMS: u64 = 10_000;
 const MANY: u64 = 1_000_000;
 /// Units of each item: more than are ever bought here.
 const STOCK: u64 = 1 << 50;
@@ -35,7 +35,7 @@ impl Ledger for Nothing {
     }
 }
 
-fn stocked(items: u64) -> Catalogue {
+pub fn stocked(items: u64) -> Catalogue {
     let item = |n: u64| NewItem {
         item_number: n,
         title: format!("Book {n} of a shop").into(),

@@ -3,6 +3,7 @@
 
 mod apply;
 mod codec;
+mod kits;
 mod log_store;
 mod search;
 
@@ -20,5 +21,5 @@ fn buys(count: usize, items: u64, born: Revision) -> Vec<v2::Command> {
     (0..count).map(buy).collect()
 }
 
-criterion_group!(benches, apply::bench, codec::bench, log_store::bench, search::bench);
+criterion_group!(benches, apply::bench, kits::bench, codec::bench, log_store::bench, search::bench);
 criterion_main!(benches);
