@@ -4,6 +4,8 @@
 //! Many rows are proposed in parts, one entry each, in ascending order of item numbers. `Reads::check_loaded` refuses all other commands
 //! before the last part. So a store with nothing but the first rows was interrupted, and the next leader continues. It reads the file
 //! again: a replica that never leads has no use for the rows.
+//!
+//! Kits follow as imports, because a kit may have a lower number than the items that it needs.
 
 mod file;
 mod level;
@@ -13,12 +15,13 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use catalog_model::{
-    CommandId, KeyOrigin,
+    CommandId, Existing, KeyOrigin, MAX_IMPORT,
     encoding::encode,
     v2::{Action, Command, NewItem, Outcome, ShopPatch},
 };
 use catalog_rules::View;
 use cluster_config::Layout;
+use item_files::sets_parts;
 use openraft::{ServerState, async_runtime::watch::WatchReceiver};
 
 use crate::{
@@ -50,7 +53,7 @@ fn interrupted_at(view: &View, rows: &[NewItem]) -> Option<usize> {
     let is_loaded = |row: &NewItem| {
         row.item_number.and_then(|number| view.item(number)).is_some_and(|item| {
             let is_alike = alike(&item.title, &row.title) && alike(&item.topic, &row.topic);
-            is_alike && (item.cost, item.quantity) == (row.cost, row.quantity)
+            is_alike && item.cost == row.cost && (item.quantity == row.quantity || sets_parts(row))
         })
     };
     (given < rows.len() && rows[..given].iter().all(is_loaded)).then_some(given)
@@ -71,7 +74,20 @@ fn part(rows: &[NewItem], from: usize) -> &[NewItem] {
         first || bytes <= PART_BYTES
     };
     let rows = &rows[from..];
-    &rows[..rows.iter().take(PART_ROWS).take_while(fits).count()]
+    let are_kits = sets_parts(&rows[0]);
+    let most = if are_kits { MAX_IMPORT } else { PART_ROWS };
+    let alike = rows.iter().take(most).take_while(|row| sets_parts(row) == are_kits);
+    &rows[..alike.take_while(fits).count()]
+}
+
+/// The command that adds a part of the rows, and does nothing if it is repeated.
+fn adding(part: &[NewItem]) -> Action {
+    let items = part.to_vec();
+    if sets_parts(&part[0]) {
+        Action::ImportItems { items, existing: Existing::Keep }
+    } else {
+        Action::LoadItems { items }
+    }
 }
 
 /// Proposes the missing first items whenever this replica leads. Returns only if Raft ends.
@@ -144,7 +160,7 @@ async fn load(state: &State, proposals: &Proposals, layout: &Layout) -> anyhow::
     let (mut at, mut logged) = (from, from);
     while at < rows.len() {
         let part = part(&rows, at);
-        if !propose(proposals, Action::LoadItems { items: part.to_vec() }).await? {
+        if !propose(proposals, adding(part)).await? {
             return Ok(false);
         }
         at += part.len();
@@ -158,10 +174,16 @@ async fn load(state: &State, proposals: &Proposals, layout: &Layout) -> anyhow::
 
 /// Proposes one part. Returns false if it must be tried again.
 async fn propose(proposals: &Proposals, action: Action) -> anyhow::Result<bool> {
+    let has_kits = matches!(action, Action::ImportItems { .. });
     let command = Command::new(CommandId::new(), KeyOrigin::Made, 0, action);
     Ok(match proposals.submit(vec![command], TIMEOUT).await.as_deref() {
         Ok([answer]) => match answer.outcome {
-            Outcome::Loaded(_) | Outcome::ShopChanged(_) => true,
+            Outcome::Loaded(_) | Outcome::Imported { .. } | Outcome::ShopChanged(_) => true,
+            // An earlier release may have founded the store without this file's kits, and it must serve to be upgraded.
+            Outcome::UpgradeRequired { .. } if has_kits => {
+                tracing::error!("the first kits need level 10: run catalogctl upgrade finish, and import the file");
+                true
+            }
             Outcome::UpgradeRequired { .. } => bail!(
                 "a currency, limits and SKUs need level 6: start all replicas with this version, and run catalogctl upgrade finish"
             ),
@@ -208,6 +230,18 @@ mod tests {
         profile.attributes.push(("description".into(), Some("x".repeat(4000).into())));
         rows.iter_mut().for_each(|row| row.profile = Some(Box::new(profile.clone())));
         assert!(part(&rows, 5_000).len() * 4000 <= PART_BYTES);
+    }
+
+    #[test]
+    fn kits_follow_their_parts_also_after_an_interruption() {
+        let file = "item_number,title,topic,cost,quantity,parts\n1,Six,t,9,,6 x #3\n2,Two,t,4,,2 x #3\n3,Can,t,2,13,\n";
+        let rows = sheet::read(file.as_bytes(), "items.csv", None).unwrap();
+        let mut store = catalog_rules::MemoryStore::default();
+        for (part, next) in [(part(&rows, 0), Some(1)), (&rows[1..2], Some(2)), (part(&rows, 1), None)] {
+            store.submit(0, vec![Command::new(CommandId::new(), KeyOrigin::Made, 0, adding(part))]);
+            assert_eq!(interrupted_at(store.catalogue().items(), &rows), next);
+        }
+        assert_eq!([1, 2, 3].map(|number| store.catalogue().items().item(number).unwrap().quantity), [2, 6, 13]);
     }
 
     #[test]

@@ -28,7 +28,7 @@ async fn preview(cluster: &TestCluster, query: &str, file: &str) -> Value {
     send_file(cluster, query, file).await.expect(200).json()
 }
 
-async fn import(cluster: &TestCluster, query: &str, file: &str) -> Value {
+pub async fn import(cluster: &TestCluster, query: &str, file: &str) -> Value {
     let preview = preview(cluster, query, file).await;
     assert_eq!(preview["errors"], json!([]));
     for step in preview["requests"].as_array().unwrap() {
@@ -40,7 +40,7 @@ async fn import(cluster: &TestCluster, query: &str, file: &str) -> Value {
     preview
 }
 
-async fn export(cluster: &TestCluster, reader: &str) -> String {
+pub async fn export(cluster: &TestCluster, reader: &str) -> String {
     Client::new().get(format!("{}/v1/items:export?for={reader}", cluster.front())).await.expect(200).text()
 }
 

@@ -16,9 +16,9 @@ impl CountSheet {
         write_names(to, reader, &["item_number", "sku", "label", "expected", &format!("on_shelf:{}", self.0)]);
     }
 
-    /// Leaves out an item that is not tracked.
+    /// Leaves out a kit, and an item that is not tracked.
     pub fn write_row(&self, to: &mut Vec<u8>, reader: For, item: &StoredItem) {
-        if item.profile.untracked {
+        if item.profile.untracked || item.is_kit() {
             return;
         }
         to.extend(format!("{},", item.item_number).bytes());

@@ -1,6 +1,8 @@
 //! Turns the rows of a sheet into entries: what the file says of each item.
 
+mod composites;
 mod entry;
+mod kits;
 mod locations;
 mod numbers;
 mod options;
@@ -12,13 +14,13 @@ mod variants;
 
 use std::collections::{HashMap, HashSet};
 
-use catalog_model::v2::{MAX_OPTION_BYTES, Profile, Sells};
+use catalog_model::v2::{MAX_OPTION_BYTES, NewPart, Profile, Sells};
 use money::Currency;
 
 pub use self::entry::Entry;
-use self::{locations::RowJoiner, numbers::Separators};
+use self::{composites::Composites, locations::RowJoiner, numbers::Separators};
 use crate::{
-    AllLocations, BadRows, Faults, Options, Remedy, Sheet, WARNING,
+    AllLocations, BadRows, Faults, KIT_QUANTITIES, Options, Remedy, Sheet, WARNING,
     field::Field,
     formats::Rule,
     mapping::Mapping,
@@ -109,6 +111,8 @@ struct Reader<'a> {
     remarks: Remarks,
     /// If titles are the keys: those of several rows.
     repeated_titles: HashSet<&'a str>,
+    /// The parts of composite items, by line.
+    composites: HashMap<u64, Vec<NewPart>>,
 }
 
 impl Sheet {
@@ -116,7 +120,8 @@ impl Sheet {
         let (mapping, header) = (&self.mapping, self.header.0);
         let mut notes = Notes::default();
         let mut bad_rows = BadRows::new(self.options.skips_bad_rows);
-        let variants = self.variants(&mut notes, &mut bad_rows)?;
+        let composites = Composites::find(mapping, &self.lines, &mut notes);
+        let variants = self.variants(composites.as_ref(), &mut notes, &mut bad_rows)?;
         mapping.check_doubts(header, &self.lines)?;
         let warning = match prices::check_currency(&self, &variants, pricing) {
             Err(other) if matches!(pricing, Pricing::Store(Some(_))) => return Err(other.into()),
@@ -124,6 +129,7 @@ impl Sheet {
             checked => checked,
         };
         let mut reader = self.reader(pricing, Separators::of(&self, &variants, pricing)?, notes, &variants);
+        reader.composites = composites.unwrap_or_default().kits;
         let (mut entries, mut keys) = (Vec::with_capacity(variants.len()), HashMap::new());
         let mut joiner =
             mapping.all_locations.filter(|_| mapping.location_columns.is_empty()).map(|_| RowJoiner::default());
@@ -171,7 +177,8 @@ impl Sheet {
             }
         }
         let settings = self.location_settings()?;
-        let doubts = Vec::from_iter(mapping.doubt_about_trade_prices(header, &self.lines));
+        let mut doubts = Vec::from_iter(mapping.doubt_about_trade_prices(header, &self.lines));
+        doubts.extend(mapping.doubt_about_parts(header, &self.lines));
         let warnings = warning?.into_iter().chain(doubts.iter().map(|doubt| format!("{WARNING}{}", doubt.first[0].1)));
         let notes = warnings.chain(reader.notes.sentences()).chain(reader.remarks.sentences()).collect();
         Ok(Entries {
@@ -223,7 +230,8 @@ impl Sheet {
     /// Reads only what identifies each item, for [`find_items`](crate::find_items).
     pub fn keys(self) -> Result<Vec<Entry>, Faults> {
         let mut bad_rows = BadRows::default();
-        let variants = self.variants(&mut Notes::default(), &mut bad_rows)?;
+        let composites = Composites::find(&self.mapping, &self.lines, &mut Notes::default());
+        let variants = self.variants(composites.as_ref(), &mut Notes::default(), &mut bad_rows)?;
         bad_rows.check(false)?;
         let mut reader = self.reader(Pricing::FormOnly, Separators::default(), Notes::default(), &variants);
         let (mut entries, mut faults) = (Vec::with_capacity(variants.len()), Faults::default());
@@ -238,8 +246,13 @@ impl Sheet {
     }
 
     /// The rows that are items, and intact.
-    fn variants(&self, notes: &mut Notes, bad_rows: &mut BadRows) -> Result<Vec<Variant<'_>>, Faults> {
-        let mut variants = variants::find(&self.mapping, &self.lines, notes)?;
+    fn variants(
+        &self,
+        composites: Option<&Composites>,
+        notes: &mut Notes,
+        bad_rows: &mut BadRows,
+    ) -> Result<Vec<Variant<'_>>, Faults> {
+        let mut variants = variants::find(&self.mapping, &self.lines, composites, notes)?;
         for Variant { line, .. } in &variants {
             self.check_shape(line).unwrap_or_else(|why| bad_rows.add(line.number, self.mapping.label(line), why));
         }
@@ -276,6 +289,7 @@ impl Sheet {
             notes,
             remarks: Remarks::default(),
             repeated_titles,
+            composites: HashMap::new(),
         }
     }
 }
@@ -304,10 +318,15 @@ impl Reader<'_> {
     fn complete(&mut self, variant: Variant<'_>, mut entry: Entry) -> Result<Entry, String> {
         let (mapping, line) = (self.mapping, variant.line);
         entry.cost = self.cost(variant)?;
-        entry.on_hand = self.on_hand(line)?;
-        entry.expected = self.units_in(line, mapping.cell(line, Field::Expected))?;
-        if mapping.all_locations.is_some() {
-            self.read_locations(line, &mut entry)?;
+        self.read_parts(line, &mut entry)?;
+        if !entry.is_kit() {
+            entry.on_hand = self.on_hand(line)?;
+            entry.expected = self.units_in(line, mapping.cell(line, Field::Expected))?;
+            if mapping.all_locations.is_some() {
+                self.read_locations(line, &mut entry)?;
+            }
+        } else if mapping.has_units(line) {
+            self.notes.warn_of(KIT_QUANTITIES, line.number, mapping.label(line));
         }
         if !mapping.has(Field::Title) {
             if mapping.is_delivery {
@@ -338,6 +357,11 @@ impl Reader<'_> {
             entry.per_customer = Some(values::limit(mapping.text(line, Field::PerCustomer).as_bytes())?);
         }
         self.read_tracking(variant, &mut entry)?;
+        if entry.is_kit() {
+            entry.profile.tracked = None;
+            entry.in_stock = None;
+            entry.is_stock_blank = false;
+        }
         self.read_visibility(variant, &mut entry)?;
         if !Profile::default().patched(&entry.profile).is_well_formed() {
             return Err(format!("options need distinct names, and at most {MAX_OPTION_BYTES} bytes in all"));

@@ -1,8 +1,8 @@
 //! Writes items with the columns that are in use, so that they are read back as the same items.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
-use catalog_model::v2::{Location, LocationStock, MAIN, NamedTexts, Profile, Sells};
+use catalog_model::v2::{Location, LocationStock, MAIN, NamedTexts, NewPart, Profile, Sells};
 use jiff::Timestamp;
 use money::{Currency, Decimal};
 use xxhash_rust::xxh3::xxh3_64;
@@ -10,8 +10,9 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::{
     COLUMNS, For,
     columns::{BALANCE_COLUMNS, PROFILE_COLUMNS, STATE_COLUMN},
+    parts::{by_sku, write_parts},
     values,
-    write::{use_semicolons, write_cells, write_names, write_text},
+    write::{use_semicolons, write_cells, write_names, write_spreadsheet_text, write_text},
 };
 
 /// An item as a store has it.
@@ -37,9 +38,24 @@ pub struct StoredItem {
     pub owed: u64,
     /// Those of the free, held and committed units that have not arrived.
     pub promised: u64,
+    /// The SKUs of its parts, by item number.
+    pub part_skus: BTreeMap<u64, Arc<str>>,
 }
 
 impl StoredItem {
+    pub fn is_kit(&self) -> bool {
+        !self.profile.parts.is_empty()
+    }
+
+    /// Its parts, each named by its SKU if it has one.
+    pub fn parts(&self) -> Vec<NewPart> {
+        let parts = self.profile.parts.iter().map(|part| match self.part_skus.get(&part.item_number) {
+            Some(sku) => by_sku(sku, part.quantity),
+            None => NewPart::new(part.item_number, part.quantity),
+        });
+        parts.collect()
+    }
+
     /// Its units on hand, or on the shelf, at one location or at all. Promised and owed units are neither.
     pub fn units(&self, location: Option<&str>, is_shelf: bool) -> u64 {
         let goods = |there: &LocationStock| (there.available + there.held).saturating_sub(there.promised + there.owed);
@@ -51,11 +67,16 @@ impl StoredItem {
     pub fn state(&self) -> String {
         let (profile, no_shipping) = (cells(&self.profile, For::Programs), self.profile.no_shipping);
         let fields = serde_json::json!([self.title, self.topic, self.cost, self.per_customer, profile, no_shipping]);
-        format!("s{:012x}", xxh3_64(fields.to_string().as_bytes()) >> 16)
+        let mut text = fields.to_string();
+        text.extend(self.profile.parts.iter().map(|part| format!(";{}x{}", part.quantity, part.item_number)));
+        format!("s{:012x}", xxh3_64(text.as_bytes()) >> 16)
     }
 
-    /// Its stock at one location or at each.
+    /// Its stock at one location or at each. A kit has none: its quantity only repeats that of its parts.
     pub(crate) fn stock(&self, location: Option<&str>) -> Vec<LocationStock> {
+        if self.is_kit() {
+            return Vec::new();
+        }
         let mut all = self.locations.clone();
         if all.is_empty() {
             let mut main = LocationStock::new(MAIN.into(), self.quantity, self.held, self.committed);
@@ -74,6 +95,7 @@ pub struct ExportColumns {
     profile: [bool; PROFILE_COLUMNS.len()],
     requires_shipping: bool,
     balances: bool,
+    parts: bool,
     currency: Option<Currency>,
     locations: Vec<Location>,
     prices: Option<Decimal>,
@@ -92,6 +114,7 @@ impl ExportColumns {
             profile: [true; PROFILE_COLUMNS.len()],
             requires_shipping: true,
             balances: false,
+            parts: false,
             currency,
             locations: Vec::new(),
             prices: None,
@@ -110,12 +133,24 @@ impl ExportColumns {
         Self { balances, ..self }
     }
 
+    /// Adds the column `parts`, for a writer that cannot see the items first.
+    #[must_use]
+    pub fn with_parts(self, parts: bool) -> Self {
+        Self { parts, ..self }
+    }
+
     /// Writes prices as people do, if there is a currency. Spreadsheets that use a decimal comma expect semicolons.
     #[must_use]
     pub fn with_prices(self, prices: Option<Decimal>) -> Self {
         // The reader knows such a file by having all columns.
         if self.currency.and(prices).is_some() {
-            Self { prices, balances: self.balances, locations: self.locations, ..Self::all(self.currency) }
+            Self {
+                prices,
+                balances: self.balances,
+                parts: self.parts,
+                locations: self.locations,
+                ..Self::all(self.currency)
+            }
         } else {
             self
         }
@@ -135,6 +170,7 @@ impl ExportColumns {
     /// Adds the columns that this item needs.
     pub fn include(&mut self, StoredItem { held, per_customer, profile, owed, promised, .. }: &StoredItem) {
         self.balances |= *owed > 0 || *promised > 0;
+        self.parts |= !profile.parts.is_empty();
         self.stock |= *held > 0 || per_customer.is_some();
         self.requires_shipping |= profile.no_shipping;
         let needed = [
@@ -163,6 +199,7 @@ impl ExportColumns {
         // It comes last, so that the columns of release 1.1.0 keep their positions.
         locations.extend(self.requires_shipping.then(|| "requires_shipping".to_owned()));
         locations.extend(BALANCE_COLUMNS.into_iter().filter(|_| self.balances).map(Into::into));
+        locations.extend(self.parts.then(|| "parts".to_owned()));
         locations.extend(self.has_state(reader).then(|| STATE_COLUMN.to_owned()));
         let first = COLUMNS.map(|name| if name == "cost" && self.prices.is_some() { "price" } else { name });
         let names = first.into_iter().chain(stock).chain(self.in_use(PROFILE_COLUMNS)).chain(currency);
@@ -209,6 +246,12 @@ impl ExportColumns {
         if self.balances {
             rest.extend(format!(",{},{}", item.promised, item.owed).bytes());
         }
+        if self.parts {
+            rest.push(b',');
+            if item.is_kit() {
+                write_spreadsheet_text(&mut rest, &write_parts(&item.parts()));
+            }
+        }
         if self.has_state(reader) {
             rest.extend(format!(",{}", item.state()).bytes());
         }
@@ -218,6 +261,9 @@ impl ExportColumns {
 
     /// The available and the held units that exist. An import adds both to the shelf.
     fn goods(&self, item: &StoredItem) -> (u64, u64) {
+        if item.is_kit() {
+            return (0, 0);
+        }
         let (mut quantity, mut held) = (item.quantity, item.held);
         for there in item.stock(None) {
             let absent = there.promised + there.owed;
@@ -248,7 +294,8 @@ fn cells(profile: &Profile, reader: For) -> [String; PROFILE_COLUMNS.len()] {
         object(&profile.options),
         id(&profile.source_id),
         object(&profile.attributes),
-        (!profile.untracked).to_string(),
+        // A kit's tracking follows its parts, and must not look like an edit of the kit.
+        if profile.parts.is_empty() { (!profile.untracked).to_string() } else { String::new() },
         (!profile.off_sale).to_string(),
         profile.opens_at_ms.and_then(time).unwrap_or_default(),
     ]

@@ -61,6 +61,12 @@ pub enum Field {
     RowKind,
     /// A row with a value here is a part of the bundle that has its handle.
     Component,
+    /// Its units in one bundle. With them, the bundle can become a kit.
+    ComponentQuantity,
+    /// Whether a bundle is made in advance, and so has a stock of its own.
+    Production,
+    /// `6 x CAN; 1 x BOX`.
+    Parts,
     /// Added to the price of the variant's product.
     Surcharge,
     /// Taken from the price, in percent or as an amount.
@@ -91,7 +97,7 @@ pub enum Field {
 }
 
 /// The fields that `--column` can name.
-pub const NAMES: [(Field, &str); 29] = {
+pub const NAMES: [(Field, &str); 30] = {
     use Field::*;
     [
         (ItemNumber, "item_number"),
@@ -123,6 +129,7 @@ pub const NAMES: [(Field, &str); 29] = {
         (Type, "type"),
         (Options, "options"),
         (Attributes, "attributes"),
+        (Parts, "parts"),
     ]
 };
 

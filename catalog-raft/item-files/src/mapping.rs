@@ -6,6 +6,7 @@ mod destination;
 mod doubts;
 mod generic;
 mod identity;
+mod kits;
 pub mod languages;
 mod locations;
 mod looks;
@@ -172,6 +173,7 @@ impl Mapping {
         mapping.find_key(lines).map_err(|why| {
             mapping.ask_for_key(header, format!("{why}; the columns are: {}", mapping.found()), lines)
         })?;
+        mapping.settle_parts(lines);
         mapping.limit_if_delivery();
         mapping.limit_if_partial();
         mapping.fill_in(outline);
@@ -185,7 +187,7 @@ impl Mapping {
         (outline.format, outline.meanings) = (Some(self.format.name), fields.chain(attributes).collect());
     }
 
-    fn is_chosen(&self, field: Field) -> bool {
+    pub fn is_chosen(&self, field: Field) -> bool {
         self.chosen.contains(&field)
     }
 
@@ -348,6 +350,7 @@ impl Mapping {
                 OpensAt,
                 Attributes,
                 RequiresShipping,
+                Parts,
             ];
             self.fields.retain(|field, _| !others.contains(field));
             self.attributes.clear();

@@ -4,10 +4,11 @@ mod counts;
 mod delivery;
 mod doubts;
 mod keys;
+mod kits;
 
 use catalog_model::{
     Existing,
-    v2::{MAIN, MAX_NAMED_TEXTS, NewItem, Profile, ProfilePatch},
+    v2::{MAIN, MAX_NAMED_TEXTS, NewItem, NewPart, Profile, ProfilePatch},
 };
 use jiff::Timestamp;
 
@@ -16,6 +17,7 @@ pub use self::{
     delivery::Receipt,
     doubts::REVERTED_PRICES,
     keys::{find_items, loose_key},
+    kits::KIT_QUANTITIES,
 };
 use self::{counts::Counter, doubts::Doubts};
 use crate::{BadRows, Entries, Entry, Faults, StoredItem, notes::Notes};
@@ -42,6 +44,7 @@ pub struct Plan<'a> {
     /// These take SKUs from items before other items get them, which may be in another batch.
     pub releases: Vec<Step<'a>>,
     /// Rows with a number come first, so that the store does not give their numbers to other rows.
+    /// Kits come after their parts.
     pub steps: Vec<Step<'a>>,
     /// The number of existing items that have a count or a receipt, and no step.
     pub only_counted: u64,
@@ -63,6 +66,7 @@ pub struct Plan<'a> {
 
 impl<'a> Plan<'a> {
     /// `store` must have at least the items that share a number, a source id or the [`loose_key`] of a SKU with an entry.
+    /// For a file with kits, it must have their parts and all other kits too.
     pub fn new(
         mut file: Entries,
         store: &'a [StoredItem],
@@ -84,8 +88,10 @@ impl<'a> Plan<'a> {
             plan.unknown = unknown.map(|(entry, _)| (entry.line, entry.key().unwrap_or_default().1)).collect();
             rows.iter_mut().for_each(|(entry, _)| entry.profile = ProfilePatch::default());
         }
+        rows.iter_mut().for_each(|row| kits::skip_stock(row, &mut notes));
         let left_out = rows.extract_if(.., |(entry, item)| {
-            let differs = |item| update(entry.clone(), item, &mut Notes::default()).is_some();
+            let differs =
+                |item| kits::differ(entry, item) || update(entry.clone(), item, &mut Notes::default()).is_some();
             item.is_some_and(|item| {
                 doubts.may_concern(entry) && differs(item) && !doubts.may_change(entry, item, &mut notes)
             })
@@ -97,6 +103,7 @@ impl<'a> Plan<'a> {
             return Err(question);
         }
         index.assign_skus(&mut rows, &mut plan);
+        kits::settle(&mut rows, store, &mut plan, &mut notes)?;
         for (mut entry, before) in rows {
             let line = entry.line;
             if fit_attributes(&mut entry.profile, before.map_or(&Profile::default(), |item| &item.profile)) {
@@ -130,8 +137,8 @@ impl<'a> Plan<'a> {
         }
         plan.unclear = counter.finish()?;
         plan.doubts.extend(doubts.questions());
-        plan.steps.sort_by_key(|step| step.row.item_number.is_none());
-        plan.notes = notes.sentences().collect();
+        plan.steps.sort_by_key(kits::Turn::of);
+        plan.notes.extend(notes.sentences());
         Ok(plan)
     }
 
@@ -157,10 +164,11 @@ fn fit_attributes(patch: &mut ProfilePatch, before: &Profile) -> bool {
 
 fn addition(entry: Entry, notes: &mut Notes) -> NewItem {
     let mut profile = Profile::default().patched(&entry.profile);
-    profile.untracked = !entry.profile.tracked.unwrap_or(entry.on_hand.is_some() || entry.in_stock == Some(false));
+    let has_stock = entry.on_hand.is_some() || entry.is_kit();
+    profile.untracked = !entry.profile.tracked.unwrap_or(has_stock || entry.in_stock == Some(false));
     if profile.untracked {
         notes.warn("new items whose stock is not tracked, so they never run out", entry.line);
-    } else if entry.on_hand.is_none() {
+    } else if !has_stock {
         notes.warn("new items without a quantity, tracked at 0", entry.line);
     }
     if entry.cost.is_none() && !std::mem::replace(&mut profile.off_sale, true) {
@@ -179,7 +187,7 @@ fn addition(entry: Entry, notes: &mut Notes) -> NewItem {
         .filter(|(code, units)| **code != *MAIN && *units > 0)
         .collect();
     row.quantity -= row.elsewhere.iter().map(|(_, units)| units).sum::<u64>();
-    row.profile = difference(&Profile::default(), &profile);
+    row.profile = difference(&Profile::default(), &profile, entry.profile.parts);
     row
 }
 
@@ -234,12 +242,12 @@ fn update(mut entry: Entry, item: &StoredItem, notes: &mut Notes) -> Option<NewI
         }
     }
     row.per_customer = entry.per_customer.filter(|limit| *limit != item.per_customer);
-    row.profile = difference(&item.profile, &profile);
+    row.profile = difference(&item.profile, &profile, entry.profile.parts);
     (row != same).then_some(row)
 }
 
-/// The smallest patch from one profile to another.
-fn difference(before: &Profile, after: &Profile) -> Option<Box<ProfilePatch>> {
+/// The smallest patch from one profile to another. The new `parts` come apart, because a profile lacks their SKUs.
+fn difference(before: &Profile, after: &Profile, parts: Option<Vec<NewPart>>) -> Option<Box<ProfilePatch>> {
     fn changed<T: PartialEq + Clone>(before: &T, after: &T) -> Option<T> {
         (before != after).then(|| after.clone())
     }
@@ -253,6 +261,7 @@ fn difference(before: &Profile, after: &Profile) -> Option<Box<ProfilePatch>> {
     patch.on_sale = changed(&!before.off_sale, &!after.off_sale);
     patch.requires_shipping = changed(&!before.no_shipping, &!after.no_shipping);
     patch.opens_at_ms = changed(&before.opens_at_ms, &after.opens_at_ms);
+    patch.parts = parts;
     let removed = before.attributes.iter().filter(|(name, _)| after.attributes.iter().all(|(other, _)| other != name));
     let set = after.attributes.iter().filter(|pair| !before.attributes.contains(pair));
     patch.attributes.extend(removed.map(|(name, _)| (name.clone(), None)));

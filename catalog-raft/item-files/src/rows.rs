@@ -93,7 +93,7 @@ impl<R: Read> Rows<R> {
         let known = PROFILE_COLUMNS.map(header::plain);
         self.header.others.iter().any(|name| {
             known.contains(&header::plain(name))
-                || matches!(&*header::plain(name), "location" | "requiresshipping")
+                || matches!(&*header::plain(name), "location" | "requiresshipping" | "parts")
                 || name == STATE_COLUMN
                 || BALANCE_COLUMNS.contains(&&**name)
                 || name.starts_with("on_hand:")

@@ -21,7 +21,7 @@ const MAX_BYTES: usize = 2 << 30;
 /// The books of the original store.
 const SEVEN_BOOKS: &str = include_str!("seven_books.csv");
 
-/// The items that a new group starts with, sorted by number.
+/// The items that a new group starts with, sorted by number, with the kits last.
 pub fn first(layout: &Layout) -> anyhow::Result<Vec<NewItem>> {
     match &layout.items {
         None => parse(Cursor::new(SEVEN_BOOKS), "the seven books", None),

@@ -3,9 +3,9 @@
 use std::{collections::HashSet, io::Read};
 
 use catalog_model::{Existing, MAX_NUMBER, v2::NewItem};
-use item_files::{Currency, Faults, Options, Plan, Pricing, Sheet, Unreadable, WARNING};
+use item_files::{Currency, Faults, Options, Plan, Pricing, Sheet, Unreadable, WARNING, sets_parts};
 
-/// Sorted by number. Every replica gets the same numbers from the same file.
+/// Sorted by number, with the kits last. Every replica gets the same numbers from the same file.
 pub fn read(source: impl Read, name: &str, currency: Option<Currency>) -> Result<Vec<NewItem>, Faults> {
     let refuse = |why| Faults::from(Unreadable { line: 1, why });
     let sheet = Sheet::open(source, &Options::default())?;
@@ -44,6 +44,6 @@ pub fn read(source: impl Read, name: &str, currency: Option<Currency>) -> Result
     for row in &mut rows {
         row.item_number = row.item_number.or_else(|| free.next());
     }
-    rows.sort_unstable_by_key(|row| row.item_number);
+    rows.sort_unstable_by_key(|row| (sets_parts(row), row.item_number));
     Ok(rows)
 }

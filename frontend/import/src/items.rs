@@ -9,6 +9,8 @@ use item_files::{Entry, StoredItem, loose_key};
 /// An item as item files know it.
 pub fn stored(item: Item) -> StoredItem {
     let (profile, held) = (item.profile(), item.held.unwrap_or(0));
+    let part_skus =
+        item.parts.iter().filter_map(|part| Some((part.item_number, part.sku.as_deref()?.into()))).collect();
     let Item { item_number, title, topic, cost, quantity, per_customer, committed, locations, owed, promised, .. } =
         item;
     let stock = |there: LocationStock| {
@@ -32,6 +34,7 @@ pub fn stored(item: Item) -> StoredItem {
         locations,
         owed,
         promised,
+        part_skus,
     }
 }
 
@@ -42,12 +45,13 @@ pub struct Keys<'a> {
     source_ids: HashSet<&'a str>,
     skus: HashSet<String>,
     barcodes: HashSet<&'a str>,
+    has_kits: bool,
 }
 
 impl<'a> Keys<'a> {
     /// The keys of these entries.
     pub fn of(entries: &'a [Entry]) -> Self {
-        Self {
+        let mut keys = Self {
             numbers: entries.iter().filter_map(|entry| entry.item_number).collect(),
             source_ids: entries
                 .iter()
@@ -55,13 +59,22 @@ impl<'a> Keys<'a> {
                 .collect(),
             skus: entries.iter().filter_map(Entry::sku).map(loose_key).collect(),
             barcodes: entries.iter().filter_map(Entry::barcode).collect(),
+            has_kits: entries.iter().any(Entry::is_kit),
+        };
+        for part in entries.iter().flat_map(|entry| entry.parts.iter().flatten()) {
+            keys.numbers.insert(part.item_number);
+            // The plan asks about `#12` if that is a SKU too.
+            keys.skus.insert(part.sku.as_deref().map_or_else(|| format!("#{}", part.item_number), loose_key));
         }
+        keys
     }
 
-    /// Those of `items` that share a number, source id, SKU or barcode with an entry. A plan needs no others.
+    /// Those of `items` that share a number, source id, SKU or barcode with an entry or its parts, and all kits if
+    /// the file has any. A plan needs no others.
     pub fn related(&self, items: Vec<Item>) -> impl Iterator<Item = StoredItem> {
         let is_related = |item: &Item| {
             self.numbers.contains(&item.item_number)
+                || self.has_kits && !item.parts.is_empty()
                 || item.source_id.as_deref().is_some_and(|id| self.source_ids.contains(id))
                 || item.sku.as_deref().is_some_and(|sku| self.skus.contains(&loose_key(sku)))
                 || item.barcode.as_deref().is_some_and(|barcode| self.barcodes.contains(barcode))

@@ -1,8 +1,8 @@
 //! Describes a plan to the user.
 
-use catalog_model::v2::{Location, NewItem, Profile};
+use catalog_model::v2::{Location, NewItem, NewPart, Profile};
 use http_api::time::rfc3339;
-use item_files::{Faults, Plan, Receipt, Remedy, StoredItem, WARNING, escaped};
+use item_files::{Faults, Plan, Receipt, Remedy, StoredItem, WARNING, escaped, write_parts};
 
 /// How many items are added, updated, and kept as they are.
 pub fn sums(plan: &Plan<'_>) -> [u64; 3] {
@@ -62,10 +62,22 @@ fn patched(before: &Profile, row: &NewItem) -> Profile {
     row.profile.as_ref().map_or_else(|| before.clone(), |patch| before.patched(patch))
 }
 
+fn new_parts(row: &NewItem) -> Option<&[NewPart]> {
+    row.profile.as_ref()?.parts.as_deref()
+}
+
+fn listed(parts: &[NewPart]) -> String {
+    if parts.is_empty() { "none".to_owned() } else { escaped(&write_parts(parts)) }
+}
+
 /// What a new item has.
 pub fn addition(row: &NewItem, price: impl Fn(u64) -> String) -> String {
     let profile = patched(&Profile::default(), row);
-    let stock = if profile.untracked { "not tracked".to_owned() } else { format!("{} in stock", row.quantity) };
+    let stock = match new_parts(row) {
+        Some(parts) => format!("a kit of {}", listed(parts)),
+        None if profile.untracked => "not tracked".to_owned(),
+        None => format!("{} in stock", row.quantity),
+    };
     let mut parts = vec![price(row.cost), stock];
     parts.extend(row.elsewhere.iter().map(|(code, units)| format!("{units} at {code}")));
     parts.extend(profile.sku.map(|sku| format!("SKU {}", quoted(&sku))));
@@ -116,5 +128,6 @@ pub fn changes(item: &StoredItem, row: &NewItem, price: impl Fn(u64) -> String) 
         .map(|((name, old), (_, new))| format!("{name} {old} -> {new}"));
     let attributes =
         row.profile.iter().flat_map(|patch| &patch.attributes).map(|(name, _)| format!("attribute {name:?}"));
-    changed.chain(attributes).collect::<Vec<_>>().join(", ")
+    let parts = new_parts(row).map(|parts| format!("parts {} -> {}", listed(&item.parts()), listed(parts)));
+    changed.chain(parts).chain(attributes).collect::<Vec<_>>().join(", ")
 }

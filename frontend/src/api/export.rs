@@ -33,11 +33,16 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
     let currency = shop.currency.as_deref().and_then(Currency::from_code);
     let sheet = call.query("location").map(|code| count_sheet(&shop, code)).transpose()?;
     let name = sheet.as_ref().map_or_else(|| "items".to_owned(), |CountSheet(code)| format!("count-{code}"));
-    let balances = sheet.is_none() && has_balances(&front, origin.revision).await?;
-    let (columns, mut header) = (
-        ExportColumns::all(currency).with_prices(prices).with_locations(shop.locations).with_balances(balances),
-        Vec::new(),
-    );
+    let balances = sheet.is_none()
+        && (has_any(&front, origin.revision, |query| query.owed = true).await?
+            || has_any(&front, origin.revision, |query| query.promised = true).await?);
+    let parts = sheet.is_none() && has_any(&front, origin.revision, |query| query.kits = true).await?;
+    let columns = ExportColumns::all(currency)
+        .with_prices(prices)
+        .with_locations(shop.locations)
+        .with_balances(balances)
+        .with_parts(parts);
+    let mut header = Vec::new();
     match &sheet {
         Some(sheet) => sheet.write_header(&mut header, reader),
         None => columns.write_header(&mut header, reader),
@@ -60,20 +65,17 @@ pub async fn download(front: Arc<Front>, call: &Call) -> Handled {
     Ok(with_origin(&front, origin, response))
 }
 
-/// Whether any item has promised or owed units. The header is sent before the items are read.
-async fn has_balances(front: &Front, min_revision: u64) -> Result<bool, Refused> {
-    for owed in [true, false] {
-        let mut query = ItemQuery::new(None, None, None, Some(1));
-        (query.on_sale, query.owed, query.promised) = (SaleFilter::Any, owed, !owed);
-        let options = ReadOptions { linearizable: false, min_revision };
-        match front.read(ReadScope::Items(query), options, front.deadline()).await?.data {
-            Data::Items { items, .. } if items.is_empty() => {}
-            Data::Items { .. } => return Ok(true),
-            Data::UpgradeRequired => return Ok(false),
-            _ => return Err(Refused::unexpected_data()),
-        }
+/// Whether any item passes a filter. The header is sent before the items are read.
+async fn has_any(front: &Front, min_revision: u64, filter: fn(&mut ItemQuery)) -> Result<bool, Refused> {
+    let mut query = ItemQuery::new(None, None, None, Some(1));
+    query.on_sale = SaleFilter::Any;
+    filter(&mut query);
+    let options = ReadOptions { linearizable: false, min_revision };
+    match front.read(ReadScope::Items(query), options, front.deadline()).await?.data {
+        Data::Items { items, .. } => Ok(!items.is_empty()),
+        Data::UpgradeRequired => Ok(false),
+        _ => Err(Refused::unexpected_data()),
     }
-    Ok(false)
 }
 
 fn count_sheet(shop: &Shop, code: &str) -> Result<CountSheet, Refused> {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use catalog_model::v2::ProfilePatch;
+use catalog_model::v2::{NewPart, ProfilePatch};
 
 /// What a file says of one item. `None` means that it says nothing.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -21,6 +21,10 @@ pub struct Entry {
     pub(crate) in_stock: Option<bool>,
     pub(crate) per_customer: Option<Option<u64>>,
     pub(crate) profile: ProfilePatch,
+    /// As the file names them. The plan puts them into `profile` if they change.
+    pub parts: Option<Vec<NewPart>>,
+    /// Whether those are another system's, which allows more than a kit does.
+    pub(crate) is_composite: bool,
     /// The SKU that it gets if it is new and the file has none.
     pub(crate) default_sku: Option<Arc<str>>,
     /// Whether its source id is made of names, which can change: its handle or title, and its options.
@@ -54,6 +58,11 @@ impl Entry {
     pub fn has_switch_off(&self) -> bool {
         [self.profile.on_sale, self.profile.tracked, self.profile.requires_shipping].contains(&Some(false))
             || self.profile.opens_at_ms.is_some()
+    }
+
+    /// Whether the file gives it parts.
+    pub fn is_kit(&self) -> bool {
+        self.parts.as_ref().is_some_and(|parts| !parts.is_empty())
     }
 
     /// What a person would call it.

@@ -99,6 +99,9 @@ impl RowJoiner {
                 first.line
             ));
         }
+        if row.parts != first.parts {
+            return Err(format!("line {} has other parts for this item: write the same in all its rows", first.line));
+        }
         first.locations.extend(row.locations);
         first.on_hand = total(first)?;
         Ok(None)

@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use super::Variant;
+use super::{Variant, composites::Composites};
 use crate::{
     Unreadable,
     field::Field,
@@ -24,6 +24,7 @@ const TOTALS: &str = "total totals grandtotal subtotal sum summe gesamt gesamtsu
 pub(super) fn find<'a>(
     mapping: &Mapping,
     lines: &'a [Line],
+    composites: Option<&Composites>,
     notes: &mut Notes,
 ) -> Result<Vec<Variant<'a>>, Unreadable> {
     let text = |line: &'a Line, field| mapping.text(line, field).trim_start_matches('\'');
@@ -51,6 +52,9 @@ pub(super) fn find<'a>(
     let with_children: HashSet<_> = named.filter_map(|handle| Some(parents.get(handle)?.number)).collect();
     let (mut variants, mut above) = (Vec::new(), None);
     for line in lines {
+        if composites.is_some_and(|found| found.no_items.contains(&line.number)) {
+            continue;
+        }
         let (handle, kind) = (text(line, Field::Product), kind(line));
         if matches!(&*kind, "sku" | "rule") {
             let why = format!(
@@ -74,7 +78,8 @@ pub(super) fn find<'a>(
             || lines.last().is_some_and(|last| last.number == line.number)
                 && mapping.cell(line, Field::Variation).is_none()
                 && mapping.options.iter().all(|(_, column)| line.text(*column).is_empty());
-        if let Some(what) = no_item(text(line, Field::Type)).or(is_bundle.then_some(BUNDLES)) {
+        if let Some(what) = no_item(text(line, Field::Type)).or((is_bundle && composites.is_none()).then_some(BUNDLES))
+        {
             if what == PARENTS && style == Variants::NamedParent && !with_children.contains(&line.number) {
                 notes.warn_of(LONE_PARENTS, line.number, mapping.label(line));
             } else {

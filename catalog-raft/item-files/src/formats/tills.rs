@@ -41,6 +41,8 @@ pub const LOYVERSE: Format = Format {
         (Topic, "Category"),
         (Barcode, "Barcode"),
         (Component, "SKU of included item"),
+        (ComponentQuantity, "Quantity of included item"),
+        (Production, "Use production"),
         (Price, "Default price|Price"),
         (Tracked, "Track stock"),
         (Quantity, "In stock"),

@@ -83,6 +83,12 @@ impl<'a> Plan<'a> {
                 .transpose()
                 .map_or_else(|| by_barcode(entry), |found| confirm(entry, found?))
             {
+                Ok(item) if item.is_kit() => {
+                    let why =
+                        format!("\"{}\" is a kit, which has no stock: list its parts instead", shown(&item.title));
+                    plan.bad_rows.add(entry.line, entry.label(), why);
+                    continue;
+                }
                 Ok(item) => item,
                 Err(why) => {
                     plan.bad_rows.add(entry.line, entry.label(), why);

@@ -11,7 +11,7 @@ use super::{Plan, Step, unchanged};
 use crate::{BadRows, Entry, Faults, Remedy, StoredItem, notes::Notes, remarks::shown, values::is_blank};
 
 /// An entry, and its item if it has one.
-type Matched<'a> = (Entry, Option<&'a StoredItem>);
+pub(super) type Matched<'a> = (Entry, Option<&'a StoredItem>);
 
 pub(super) struct Index<'a> {
     numbers: HashMap<u64, &'a StoredItem>,

@@ -3,6 +3,7 @@
 mod bad_rows;
 mod doubts;
 mod formats;
+mod kits;
 mod languages;
 mod ordinary;
 mod properties;
@@ -89,6 +90,7 @@ impl Shop {
             committed: 0,
             owed: 0,
             promised: 0,
+            part_skus: details.parts.iter().filter_map(|part| Some((part.item_number, part.sku.clone()?))).collect(),
             locations: Vec::new(),
             per_customer: catalogue.stock(details.item.item_number).unwrap().per_customer,
             profile: details.profile.as_deref().cloned().unwrap_or_default(),

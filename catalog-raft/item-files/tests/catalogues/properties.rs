@@ -64,6 +64,7 @@ fn items() -> impl Strategy<Value = Vec<StoredItem>> {
                 locations: Vec::new(),
                 per_customer,
                 profile,
+                ..StoredItem::default()
             });
         }
         items

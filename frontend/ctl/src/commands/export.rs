@@ -139,7 +139,7 @@ async fn collect_sheet(tools: &Tools, reader: For, sheet: &CountSheet) -> Result
     let (mut csv, mut chunk, mut rows) = (SpooledTempFile::new(IN_MEMORY), Vec::new(), 0);
     sheet.write_header(&mut chunk, reader);
     let keep = |items: Vec<Item>| {
-        rows += items.iter().filter(|item| item.is_tracked()).count() as u64;
+        rows += items.iter().filter(|item| item.is_tracked() && item.parts.is_empty()).count() as u64;
         items.into_iter().for_each(|item| sheet.write_row(&mut chunk, reader, &stored(item)));
         csv.write_all(&std::mem::take(&mut chunk)).map_err(not_collected)
     };

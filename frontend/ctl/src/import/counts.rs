@@ -13,7 +13,7 @@ use std::{
 use futures::{StreamExt, stream};
 use http_api::json::{Counted, StockBatch, StockRow};
 use import_plan::{BATCH_ROWS, count_row, stored};
-use item_files::StoredItem;
+use item_files::{KIT_QUANTITIES, StoredItem};
 
 use super::{
     check::Faults,
@@ -27,7 +27,7 @@ use crate::{
     cli::CountOptions,
     http::{RequestError, Store, StoreRequest},
     key, legacy_stock,
-    output::note,
+    output::{note, warn},
     problem::Problem,
     stock, warnings,
 };
@@ -118,9 +118,14 @@ async fn count_part(
         }
         return Ok(false);
     };
+    let is_kit = |wanted: &&WantedCount| current.get(&wanted.item_number).is_some_and(|(item, _)| item.is_kit());
+    let skipped: Vec<_> = part.values().filter(is_kit).filter(|wanted| wanted.on_hand > 0).collect();
+    if let Some(first) = skipped.first() {
+        warn(format_args!("{KIT_QUANTITIES}: {} (first in line {})", skipped.len(), first.line));
+    }
     let count = |wanted: &WantedCount| {
         let &WantedCount { item_number, on_hand, ref location, is_shelf, without_committed, if_on_shelf, .. } = wanted;
-        let (item, revision) = current.get(&item_number)?;
+        let (item, revision) = current.get(&item_number).filter(|(item, _)| !item.is_kit())?;
         let there = item.locations.iter().find(|there| Some(&*there.location) == location.as_deref());
         let held = there.map_or(item.held, |there| there.held);
         let before = ItemStock { on_hand: item.units(location.as_deref(), is_shelf), held, revision: *revision };

@@ -86,7 +86,7 @@ pub async fn prepare(store: &Store, source: &Source, args: &Import) -> Result<Op
                     && streamable == Streamable::FiveColumns
                     && !shape.is_shelf
                     && !file.entries.has_locations()
-                    && !file.entries.entries.iter().any(Entry::has_switch_off) =>
+                    && !file.entries.entries.iter().any(|entry| entry.has_switch_off() || entry.is_kit()) =>
             {
                 note("columns such as sku are imported only with the right read besides edit");
                 return Ok(None);

@@ -128,9 +128,9 @@ impl Planned {
         })
     }
 
-    /// Whether each batch must wait for the one before: SKUs move, or the store chooses numbers.
+    /// Whether each batch must wait for the one before: SKUs move, the store chooses numbers, or kits need parts.
     pub fn is_ordered(&self) -> bool {
-        !self.releases.is_empty() || self.rows.iter().any(|(_, row)| row.item_number.is_none())
+        !self.releases.is_empty() || self.rows.iter().any(|(_, row)| row.item_number.is_none() || row.parts.is_some())
     }
 
     /// Existing items were refused by the plan already. With `keep`, a batch can be repeated at any time.

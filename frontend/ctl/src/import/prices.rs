@@ -37,7 +37,8 @@ pub async fn count_changes(store: &Store, source: &Source, stock: Stock) -> Resu
             let Some(&(cost, on_hand)) = rows.get(&item.item_number) else { continue };
             changed.extend((cost != item.cost).then_some((item.item_number, cost)));
             large.extend(is_large_change(item.cost, cost).then_some(item.item_number));
-            let differs = on_hand != item.quantity + item.held.unwrap_or(0);
+            let stored = if item.parts.is_empty() { item.quantity + item.held.unwrap_or(0) } else { 0 };
+            let differs = on_hand != stored;
             ignored.extend((differs && stock == Stock::Keep).then_some(item.item_number));
         }
         Ok(())

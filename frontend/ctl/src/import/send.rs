@@ -147,7 +147,7 @@ async fn send_whole(
 async fn without_limits(store: &Store, batch: &Batch, leniency: &Leniency) -> Result<Option<Vec<u8>>, RequestError> {
     let mut body: ImportBatch = serde_json::from_slice(&batch.body).expect("this program wrote the batch");
     let rows = batch.rows();
-    if rows.is_empty() {
+    if rows.is_empty() || has_parts(batch) {
         return Ok(None);
     }
     let mut stocks = stream::iter(rows).map(|row| stock::read(store, row.item_number)).buffered(LOOKS);
@@ -167,6 +167,11 @@ async fn without_limits(store: &Store, batch: &Batch, leniency: &Leniency) -> Re
         }
     }
     Ok(Some(serde_json::to_vec(&body).expect("a struct of text and numbers is always JSON")))
+}
+
+fn has_parts(batch: &Batch) -> bool {
+    let body: ImportBatch = serde_json::from_slice(&batch.body).expect("this program wrote the batch");
+    body.items.iter().any(|row| row.parts.is_some())
 }
 
 async fn refused(store: &Store, batch: &Batch, problem: &Problem, doubt: bool) -> Result<Imported, NotDone> {
@@ -208,6 +213,9 @@ fn refusal(batch: &Batch, problem: &Problem) -> Refused {
     let why = match problem.code.as_str() {
         "number-taken" => {
             format!("{count} rows have numbers that are taken, so nothing of their part was added")
+        }
+        _ if problem.needs_upgrade() && has_parts(batch) => {
+            "kits need level 10: upgrade the servers and run catalogctl upgrade finish, or add --column parts=".to_owned()
         }
         _ if problem.needs_upgrade() => "an import that changes limits (per_customer), or has other columns than our five, needs level 6: upgrade the \
              servers and run catalogctl upgrade finish".to_owned(),

@@ -1,0 +1,83 @@
+//! Decides whether a column `parts` has the parts of kits. It may as well have the pieces of a puzzle, or spare parts.
+
+use std::collections::HashSet;
+
+use catalog_model::v2::NewPart;
+
+use super::{Mapping, looks::values};
+use crate::{
+    Faults, Remedy,
+    field::Field,
+    formats::Rule,
+    parts::{has_multiplier, parse_parts},
+    table::Line,
+    values::is_digits,
+};
+
+impl Mapping {
+    /// Reads the column without being asked only where the file shows what it is.
+    pub(super) fn settle_parts(&mut self, lines: &[Line]) {
+        let [column] = self.open_parts_columns()[..] else { return };
+        let cells = values(lines, column);
+        let has_our_name = self.names[column] == "parts";
+        let names_rows = self.naming_rows(&cells, lines).into_iter().any(|text| has_our_name || has_multiplier(text));
+        let has_kits = if self.follows(Rule::Exact) {
+            names_rows || has_our_name && (cells.is_empty() || cells.iter().any(|text| has_multiplier(text)))
+        } else {
+            // An item with stock of its own is made of its parts, and not sold as them.
+            let is_assembled = |line: &Line| !line.text(column).is_empty() && self.has_units(line);
+            self.format.is_generic() && names_rows && !lines.iter().any(is_assembled)
+        };
+        if has_kits {
+            self.fields.insert(Field::Parts, column);
+        }
+    }
+
+    /// The question about a skipped column that looks like parts. It does not stop a script.
+    pub fn doubt_about_parts(&self, header: u64, lines: &[Line]) -> Option<Faults> {
+        let column = self.open_parts_columns().into_iter().find(|column| {
+            let cells = values(lines, *column);
+            cells.iter().any(|text| has_multiplier(text)) || !self.naming_rows(&cells, lines).is_empty()
+        })?;
+        let name = self.quoted(&[column], "");
+        let why = format!("{name} is skipped, but may have the parts of kits: say so with --column parts=COLUMN");
+        let remedies = vec![
+            self.remedy("parts", column, "has the parts of kits, which have no stock of their own", lines),
+            Remedy::new("--column", "parts=", "if these items are no kits"),
+        ];
+        Some(Faults::question(header, why, remedies))
+    }
+
+    /// Whether any cell of a row's stock has a number other than 0.
+    pub fn has_units(&self, line: &Line) -> bool {
+        let totals = [Field::Quantity, Field::NewQuantity, Field::OnHand, Field::Held];
+        let at_locations = self.location_columns.iter().flat_map(|location| &location.columns);
+        let mut columns = totals.iter().filter_map(|field| self.fields.get(field)).chain(at_locations);
+        columns.any(|column| line.text(*column).contains(|digit| matches!(digit, '1'..='9')))
+    }
+
+    /// Whether the file has item numbers that its rows will not get.
+    pub fn skips_item_numbers(&self) -> bool {
+        !self.has(Field::ItemNumber) && !self.find("item_number").is_empty()
+    }
+
+    fn open_parts_columns(&self) -> Vec<usize> {
+        if self.is_chosen(Field::Parts) || !self.has(Field::Title) || self.is_delivery {
+            return Vec::new();
+        }
+        self.unused().filter(|column| self.normalized[*column] == "parts").collect()
+    }
+
+    /// The cells that name a row of the file. A lone number would do so by chance.
+    fn naming_rows<'a>(&self, cells: &[&'a str], lines: &[Line]) -> Vec<&'a str> {
+        let [skus, numbers] = [Field::Sku, Field::ItemNumber].map(|field| {
+            lines.iter().map(|line| self.text(line, field).trim_start_matches('\'')).collect::<HashSet<_>>()
+        });
+        let is_row = |part: &NewPart| match &part.sku {
+            Some(sku) => skus.contains(&**sku),
+            None => numbers.contains(&*part.item_number.to_string()),
+        };
+        let names_row = |text: &&str| !is_digits(text) && parse_parts(text).is_ok_and(|parts| parts.iter().any(is_row));
+        cells.iter().copied().filter(names_row).collect()
+    }
+}
