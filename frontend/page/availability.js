@@ -57,6 +57,8 @@ export class Availability {
       this.#counts.delete(number);
       return "available";
     }
+    // A kit has no held units of its own that would tell.
+    if (item.parts) return this.#ownUnits(number) > 0 ? "mine" : "unknown";
     const known = this.#counts.get(number);
     if (known?.unsold === 0 && known.revision === item.revision) return "sold-out";
     if (!known || known.unsold === 0 || performance.now() - known.at > RECOUNT_MS) {

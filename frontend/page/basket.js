@@ -32,6 +32,7 @@ export class Basket {
       take: (number, quantity) => this.#settle(() => this.#set(number, quantity)),
       accept: (prices) => this.#settle(() => prices.forEach(({ item_number, cost }) => this.#lines.accept(item_number, cost))),
       introduce: (name) => this.#settle(() => { this.#saved.customer = customerId(name); }),
+      partsOf: (number) => catalogue.items.get(number)?.parts,
       wait: (number) => catalogue.items.has(number) && this.waiting.open(catalogue.items.get(number)),
     });
     this.total = h("b", {});
@@ -129,7 +130,7 @@ export class Basket {
       // This page may not know the new price yet, but it may know of others.
       problem.prices = [{ item_number, cost, known }, ...this.#risen().filter((one) => one.item_number !== item_number)];
     }
-    this.#short = problem?.type === "/problems/out-of-stock" ? problem.item_number : null;
+    this.#short = problem?.type === "/problems/out-of-stock" ? problem.kit ?? problem.item_number : null;
     this.#drawnState = "";
     const place = this.#notices.tell(end);
     this.#holdBox.update();

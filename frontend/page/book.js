@@ -5,6 +5,7 @@ import { byId, count, eachFrame, h, isolated, setText, topicName } from "./dom.j
 import { pictureFrame, showPicture } from "./pictures.js";
 import { plainText } from "./plain-text.js";
 import { money, noun } from "./settings.js";
+import { partsText } from "./sold.js";
 import { available, fullTitle, variantName } from "./variants.js";
 
 /** The stock is read this often, because other customers hold units and buy them. */
@@ -132,6 +133,7 @@ export class Book {
     this.facts.replaceChildren(
       fact("Price", money(item.cost)),
       ...Object.entries(item.options ?? {}).map(([name, value]) => fact(name, value)),
+      item.parts ? fact("Contains", partsText(item.parts)) : "",
       fact("Available", item.tracked === false ? "Yes" : count(this.#stock?.available ?? item.quantity)),
       this.#stock?.held ? fact("On hold for customers", count(this.#stock.held)) : "",
       this.#stock?.per_customer ? fact("Most for each customer", count(this.#stock.per_customer)) : "",

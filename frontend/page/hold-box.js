@@ -3,6 +3,7 @@
 import { count, h, isolated, setAttr, setText, singleClick } from "./dom.js";
 import { Hold, isPlace } from "./hold.js";
 import { money, noun, onSettings } from "./settings.js";
+import { partsText } from "./sold.js";
 import { lineTitle } from "./variants.js";
 
 /** How often the page asks the store how long the hold lasts. */
@@ -83,7 +84,8 @@ export class HoldBox {
       this.onKeep(lines.filter(({ quantity }) => quantity > 0));
     });
     return h("li", {},
-      h("div", {}, `${count(line.quantity)} × ${isolated(lineTitle(line))}`, h("span", {}, ` at\u00a0${money(line.unit_cost, this.saved.hold?.currency)}`)),
+      h("div", {}, `${count(line.quantity)} × ${isolated(lineTitle(line))}`, h("span", {}, ` at\u00a0${money(line.unit_cost, this.saved.hold?.currency)}`),
+        line.parts && h("span", { class: "parts" }, `Each: ${partsText(line.parts)}`)),
       canShrink && h("button", { type: "button", "aria-label": `Hold one less of ${lineTitle(line)}`, onclick }, "−"));
   }
 

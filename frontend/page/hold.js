@@ -21,7 +21,9 @@ const REQUESTS = {
 };
 
 /** What is saved of a hold, from the store's answer. */
-export function heldState({ id, lines, total, currency, seconds_left, state, ticket, position }) {
+export function heldState({ id, lines: rows, basket, total, currency, seconds_left, state, ticket, position }) {
+  // A kit must stay a kit when the hold is changed or let go. This page holds at list prices, so the division is exact.
+  const lines = basket?.map((line) => ({ ...line, unit_cost: line.total / line.quantity })) ?? rows;
   return { id, lines, total, currency, state, ticket, position, until: Date.now() + seconds_left * 1000, isOver: seconds_left === 0, wish: null };
 }
 

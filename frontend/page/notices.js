@@ -3,13 +3,14 @@
 import { byId, count, h, isolated } from "./dom.js";
 import { orderId, stateOf } from "./order-row.js";
 import { goods, money, noun } from "./settings.js";
+import { soldLines } from "./sold.js";
 
 const back = () => ` The ${noun()}s are back in your basket.`;
 
 export class Notices {
   /**
    * `titleOf(number)` is the title of an item. `basket` does what the customer chooses: `take(number, quantity)`,
-   * `accept(prices)`, `introduce(name)`, `wait(number)`.
+   * `accept(prices)`, `introduce(name)`, `wait(number)`. Its `partsOf(number)` has the parts of a kit.
    */
   constructor(titleOf, basket) {
     Object.assign(this, { titleOf, basket });
@@ -37,11 +38,18 @@ export class Notices {
     const nothing = isChange || isAddition ? "The hold was not changed" : isHold ? (isPlace ? "You have not joined" : "Nothing is on hold") : "Nothing was bought";
     const say = (why) => h("p", {}, `${nothing}${why && `: ${why}`}.${isReleased && !isPlace ? back() : ""}`);
     if (!problem) return [say(isTakenBack ? "the order had been placed already, and all of it was taken back" : "")];
-    const { item_number, left, wanted, limit, has, held, waiting } = problem;
-    const title = `“${isolated(this.titleOf(item_number))}”`;
+    const { item_number, left, wanted, limit, has, held, waiting, kit } = problem;
+    // A part may be off sale, so that only its kit has its title.
+    const part = this.basket.partsOf(kit)?.find((one) => one.item_number === item_number);
+    const title = `“${isolated(part?.title ?? this.titleOf(item_number))}”`;
     // These buttons change the basket, which does not have the held units.
     const act = (text, work) => isChange || isPlace ? "" : h("button", { type: "button", class: "quiet", onclick: work }, text);
-    const wait = (text) => h("button", { type: "button", class: "quiet wait", onclick: () => this.basket.wait(item_number) }, text);
+    const wait = (text) => this.basket.partsOf(item_number) ? "" : h("button", { type: "button", class: "quiet wait", onclick: () => this.basket.wait(item_number) }, text);
+    const aboutPart = kit && partRefusal(problem, title);
+    if (aboutPart) {
+      const name = `“${isolated(this.titleOf(kit))}”`;
+      return [say(`${name} contains ${aboutPart}`), act(`Take ${name} out`, () => this.basket.take(kit, 0))];
+    }
     switch (problem.type) {
       case "/problems/not-open":
         return [say(`the sale of ${title} has not opened yet`), wait("Join the draw"), act("Take it out", () => this.basket.take(item_number, 0))];
@@ -102,8 +110,25 @@ export class Notices {
   }
 }
 
+/** Continues "The kit contains". The numbers are units of the part, in the whole order. */
+function partRefusal({ type, wanted, left, waiting, limit, has }, title) {
+  switch (type) {
+    case "/problems/out-of-stock":
+      if (waiting > 0) return `${title}, for which others are waiting`;
+      return `${title}. You need ${count(wanted)} in all, and the shop has ${left === 0 ? "none" : `only ${count(left)}`} available`;
+    case "/problems/not-open":
+      return `${title}, whose sale has not opened yet`;
+    case "/problems/limit-reached":
+      return `${title}. Each customer can have ${count(limit)} of those, and you have ${has === 0 ? "none" : count(has)} so far`;
+    case "/problems/no-such-item":
+      return "a part that is no longer sold";
+    default:
+      return "";
+  }
+}
+
 function thanks({ order, source, isLate }) {
-  const books = order.lines.reduce((sum, line) => sum + line.quantity, 0);
+  const books = soldLines(order).reduce((sum, line) => sum + line.quantity, 0);
   const what = `${goods(books)} for ${money(order.total, order.currency)}`;
   // A retry gets the order as it is now.
   const [headline, rest] = {

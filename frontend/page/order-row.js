@@ -4,6 +4,7 @@ import { ask, tryOnce } from "./api.js";
 import { clock, count, h, isolated, setAttr, setText, singleClick } from "./dom.js";
 import { insist, settled } from "./sending.js";
 import { goods, money, noun } from "./settings.js";
+import { keptOf, priceText, soldLines } from "./sold.js";
 import { lineTitle } from "./variants.js";
 
 const day = new Intl.DateTimeFormat("en", { dateStyle: "medium", timeStyle: "medium", hour12: false });
@@ -15,8 +16,6 @@ const sum = (lines) => lines.reduce((books, { quantity }) => books + quantity, 0
 
 /** How many books of an order were returned. */
 const returnedBooks = (order) => sum(order.returned ?? []);
-
-const returnedOf = (order, number) => order.returned?.find((line) => line.item_number === number)?.quantity ?? 0;
 
 const BADGES = { "partly-returned": "Partly returned", returned: "All returned", cancelled: "Cancelled" };
 
@@ -51,6 +50,7 @@ export class OrderRow {
     this.total = h("span", { class: "cost" });
     this.badge = h("span", { class: "badge" });
     this.lines = h("ul", { class: "order-lines" });
+    this.refunded = h("p", { class: "line" });
     this.toggle = h("button", { type: "button", class: "quiet", "aria-expanded": "false", onclick: singleClick(() => this.#open(!this.#isOpen)) });
     this.all = h("button", { type: "button", class: "quiet", onclick: singleClick(() => this.#cancel()) });
     this.status = h("p", { role: "status" });
@@ -60,6 +60,7 @@ export class OrderRow {
       this.lines,
       customer && h("p", { class: "line" }, `For ${customer}`),
       note && h("p", { class: "line" }, note),
+      this.refunded,
       orderId(id),
       h("div", { class: "order-foot" },
         h("p", { class: "source" }, h("time", { datetime: time }, moment(new Date(time))), h("span", { class: "technical" }, ` · revision ${count(revision)}`)),
@@ -78,8 +79,10 @@ export class OrderRow {
     this.order = order;
     const hadFocus = this.element.contains(document.activeElement);
     const left = sum(order.lines) - returnedBooks(order);
-    this.lines.replaceChildren(...order.lines.map((line) => this.#line(line)));
-    setText(this.units, goods(sum(order.lines)));
+    this.lines.replaceChildren(...soldLines(order).map((line, index) => this.#line(line, index)));
+    setText(this.units, goods(sum(soldLines(order))));
+    setText(this.refunded, order.refunded ? `${money(order.refunded, order.currency)} refunded` : "");
+    this.refunded.hidden = !order.refunded;
     setText(this.total, money(order.total, order.currency));
     setText(this.badge, BADGES[stateOf(order)] ?? "");
     setText(this.toggle, this.#isOpen ? "Close" : "Return");
@@ -87,20 +90,20 @@ export class OrderRow {
     setAttr(this.toggle, "aria-expanded", String(this.#isOpen));
     this.toggle.hidden = left === 0 && !this.#isOpen;
     this.all.hidden = left === 0;
-    setText(this.all, order.returned ? `Return the other ${goods(left)}` : "Cancel the order");
+    setText(this.all, order.returned ? `Return the ${order.basket ? "rest" : `other ${goods(left)}`}` : "Cancel the order");
     setAttr(this.all, "aria-disabled", this.#isSending && "true");
     // The element with the focus may have been replaced.
     if (hadFocus && !this.element.contains(document.activeElement)) this.#refocus();
   }
 
-  #line(line) {
-    const { item_number, quantity, unit_cost } = line;
+  #line(line, index) {
     const title = lineTitle(line);
-    const returned = returnedOf(this.order, item_number);
-    const isLeft = this.#isOpen && returned < quantity;
+    const isLeft = this.#isOpen && keptOf(line) > 0;
+    const back = ({ returned }) => returned > 0 && h("b", {}, ` ${count(returned)}\u00a0returned`);
+    const parts = line.parts?.map((part) => h("span", { class: "parts" }, `${count(line.quantity * part.quantity)} × ${isolated(part.title)}`, back(part)));
     return h("li", {},
-      h("div", {}, `${count(quantity)} × ${isolated(title)}`, h("span", {}, ` at\u00a0${money(unit_cost, this.order.currency)}`), returned > 0 && h("b", {}, ` ${count(returned)}\u00a0returned`)),
-      isLeft && h("button", { type: "button", "aria-label": `Return one of ${title}`, "aria-disabled": this.#isSending && "true", onclick: singleClick(() => this.#returnOne(item_number)) }, "Return one"));
+      h("div", {}, `${count(line.quantity)} × ${isolated(title)}`, h("span", {}, ` ${priceText(line, this.order.currency)}`), back(line), parts),
+      isLeft && h("button", { type: "button", "aria-label": `Return one of ${title}`, "aria-disabled": this.#isSending && "true", onclick: singleClick(() => this.#returnOne(line, index)) }, "Return one"));
   }
 
   #refocus() {
@@ -125,13 +128,14 @@ export class OrderRow {
   }
 
   /**
-   * Returns one unit. The key says which one, so that it is returned once: if the answer is lost, if the page is loaded
+   * Returns one unit or kit. The key says which one, so that it is returned once: if the answer is lost, if the page is loaded
    * again, or if two people click at the same time.
    */
-  #returnOne(item_number) {
-    const { id } = this.order;
-    const key = `${id}/${item_number}/${returnedOf(this.order, item_number) + 1}`;
-    const body = { lines: [{ item_number, quantity: 1 }] };
+  #returnOne(line, index) {
+    const { id, basket } = this.order;
+    // A line's id can be any text, which a header cannot.
+    const key = `${id}/${basket ? `line-${index}` : line.item_number}/${line.returned + 1}`;
+    const body = { lines: [{ ...(basket ? { line: line.id } : { item_number: line.item_number }), quantity: 1 }] };
     this.#send(() => tryOnce(`/v1/orders/${id}/returns`, { method: "POST", key, body }), `One ${noun()} was returned.`).catch(reportError);
   }
 

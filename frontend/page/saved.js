@@ -92,9 +92,11 @@ export class SavedState {
     return this.lines.get(number)?.quantity ?? 0;
   }
 
-  /** How many units of an item are on hold. */
+  /** How many units of an item are on hold, loose or in kits. */
   heldOf(number) {
-    return this.hold?.isOver ? 0 : (this.hold?.lines.find((line) => line.item_number === number)?.quantity ?? 0);
+    if (!this.hold || this.hold.isOver) return 0;
+    const inOne = ({ item_number, parts }) => (item_number === number ? 1 : parts?.find((part) => part.item_number === number)?.quantity ?? 0);
+    return this.hold.lines.reduce((units, line) => units + line.quantity * inOne(line), 0);
   }
 
   /** Sets how many units of an item are in the basket. `cost` is ignored if the item is there already. */

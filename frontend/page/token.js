@@ -3,7 +3,7 @@
 import { h, setText } from "./dom.js";
 
 const STORED = "token";
-const TO = { browse: "see the shop", read: "see the shop and your orders", buy: "buy, hold or return items", edit: "change items", operate: "see the cluster" };
+const TO = { browse: "see the shop", read: "see the shop and your orders", buy: "buy, hold or return items", price: "set amounts or record refunds", edit: "change items", operate: "see the cluster" };
 
 let token = "";
 try {

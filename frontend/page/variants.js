@@ -9,6 +9,7 @@
  * @property {string} [product]
  * @property {Record<string, string>} [options]
  * @property {boolean} [tracked]
+ * @property {import("./sold.js").Part[]} [parts] of a kit
  */
 
 /** @typedef {Pick<Item, "title" | "sku" | "options">} Named An item, or a line of an order. */

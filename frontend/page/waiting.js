@@ -66,6 +66,8 @@ export class Waiting {
     const own = this.#places.get(item.item_number)?.state;
     if (own === "waiting") return "Waiting";
     if (own === "turn") return "Your turn";
+    // A kit has no waiting list.
+    if (item.parts) return "";
     const state = this.availabilityOf(item);
     return state === "scheduled" ? "Join the draw" : state === "held" ? "Wait for one" : "";
   }

@@ -1,6 +1,7 @@
 //! The Admin view, and the steps that its tests share.
 
 mod access;
+mod baskets;
 mod bulk;
 mod bulk_pairs;
 mod channels;

@@ -11,7 +11,7 @@ import { forgetUnconfirmed } from "./writes.js";
 let access = { tokens_required: false, name: null, rights: [] };
 
 /** @type {(right: string) => boolean} */
-export const may = (right) => access.rights.includes(right) || (right === "browse" && may("read")) || (right === "stock" && may("edit"));
+export const may = (right) => access.rights.includes(right) || (right === "browse" && may("read")) || (["stock", "price"].includes(right) && may("edit"));
 
 /** @param {AbortSignal} signal */
 export async function loadAccess(signal) {

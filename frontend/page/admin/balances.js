@@ -25,7 +25,7 @@ export class Balances {
     this.number = number;
   }
 
-  /** @type {(entry: {cursor: string}) => number | undefined} Unknown for an untracked item, and until it is worked out. */
+  /** @type {(entry: {cursor: string}) => number | undefined} Unknown for kits and untracked items, and at first. */
   after({ cursor }) {
     return this.#known.get(cursor);
   }
@@ -61,7 +61,7 @@ export class Balances {
   /** @param {AbortSignal} signal */
   async #begin(signal) {
     const { rows: [item], revision = 0 } = await getItems({ numbers: this.number, read: "linearizable" }, signal);
-    if (item?.tracked === false) return;
+    if (item?.tracked === false || item?.parts) return;
     const page = await this.#read({ order: "newest", limit: FIRST_PAGE }, signal);
     // What was sold between the two reads is not in that stock.
     const entries = page.entries.filter((entry) => entry.revision <= revision);

@@ -2,6 +2,7 @@
 
 import { count, h } from "../dom.js";
 import { money } from "../settings.js";
+import { partsText } from "../sold.js";
 import { dateTime } from "./format.js";
 import { origins } from "./locations.js";
 import { badge, link, muted, table, variantLink } from "./widgets.js";
@@ -13,19 +14,21 @@ import { badge, link, muted, table, variantLink } from "./widgets.js";
 /** @type {(order: Order, report: Report, locations: import("./types.js").Location[]) => import("./types.js").Child[]} */
 export function reportedLines(order, { lines, unmatched }, locations) {
   const describe = (/** @type {ReportedLine} */ line) => {
-    const item = line.unmatched ? undefined : order.lines.find((one) => one.item_number === line.item_number);
+    const kit = order.basket?.find((one) => one.parts && one.item_number === line.item_number);
+    const item = line.unmatched ? undefined : kit ?? order.lines.find((one) => one.item_number === line.item_number);
     // What is left to ship is known for an item, and not for each of its lines.
     const isFirst = item && line === lines.find((one) => one.item_number === line.item_number && !one.unmatched);
     const toShip = (isFirst && order.to_ship?.filter((units) => units.item_number === line.item_number)) || [];
     const left = toShip.reduce((sum, { quantity }) => sum + quantity, 0);
     const remarks = [
       item?.sku ?? line.sku ?? line.source_id,
-      left && `${count(left)} to ship${locations.length ? ` (${origins(locations, toShip)})` : ""}`,
+      left && `${count(left)} to ship${order.basket ? " in the whole order" : ""}${locations.length ? ` (${origins(locations, toShip)})` : ""}`,
       line.shipped && `${count(line.shipped)} reported as shipped`,
       line.returned && `${count(line.returned)} returned`,
     ];
+    const parts = item && kit?.parts && h("div", { class: "kit-part muted" }, `Each: ${partsText(kit.parts)}`);
     const name = item ? variantLink(item) : line.title ?? (line.item_number ? `Item #${line.item_number}` : "No title");
-    return [name, line.unmatched && " ", line.unmatched && badge("Unmatched", "warn"), h("div", { class: "muted" }, remarks.filter(Boolean).join(" · "))];
+    return [name, line.unmatched && " ", line.unmatched && badge("Unmatched", "warn"), h("div", { class: "muted" }, remarks.filter(Boolean).join(" · ")), parts];
   };
   const amount = (/** @type {ReportedLine} */ { unit_cost }, /** @type {number} */ units) => (unit_cost === undefined ? muted("–") : money(unit_cost * units, order.currency));
   return [

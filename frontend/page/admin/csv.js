@@ -1,16 +1,17 @@
-//! Downloads all orders of a search as CSV, one row for each item of an order.
+//! Downloads all orders of a search as CSV, one row for each item and price of an order.
 
 import { h, many, setText } from "../dom.js";
 import { currency } from "../settings.js";
 import { closeDialog, openDialog } from "./dialogs.js";
 import { saveCsv } from "./files.js";
 import { daysAgo, decimal, localTime } from "./format.js";
-import { pricedLinesOf, unitsIn } from "./purchases.js";
+import { pricedLinesOf, returnedTotal, unitsIn } from "./purchases.js";
 import { Problem, get, retrying } from "./requests.js";
 import { actions, button, toast } from "./widgets.js";
 
 /** Without the byte order mark, Excel does not read the file as UTF-8. */
-const HEADER = "\uFEFForder,time,state,customer,note,item_number,sku,title,quantity,returned,unit_price,amount,currency,options,day,to_ship,reference,list_price,channel\r\n";
+const HEADER = "\uFEFForder,time,state,customer,note,item_number,sku,title,quantity,returned,unit_price,amount,currency,options,day,to_ship,reference,list_price,channel"
+  + ",line,kit,kit_title,kit_quantity,discount,returned_total,refunded\r\n";
 const PAGE_SIZE = 1000;
 /** Enough to outlast an election. */
 const RETRIES = 6;
@@ -28,13 +29,21 @@ function rowsOf(order) {
   const lines = pricedLinesOf(order);
   const toShip = (/** @type {(typeof lines)[number]} */ line) =>
     (line === lines.find((one) => one.item_number === line.item_number) ? unitsIn(order.to_ship, line.item_number) : 0);
-  return lines.map((line) => `${[
+  const kitCells = (/** @type {(typeof lines)[number]} */ row) => {
+    const kit = order.basket?.find(({ id, parts }) => parts && id === row.line);
+    if (!kit) return ["", "", ""];
+    return [kit.item_number, textCell(kit.title), row === lines.find((one) => one.line === kit.id) ? kit.quantity : 0];
+  };
+  // Only an order's first row has these, so that their columns can be summed.
+  const sums = [order.discount ?? 0, returnedTotal(order), order.refunded ?? 0];
+  return lines.map((line, index) => `${[
     order.id, order.time, order.state, textCell(order.customer), textCell(order.note),
     line.item_number, textCell(line.sku), textCell(line.title), line.quantity, line.returned,
     decimal(line.unit_cost, decimals), decimal(BigInt(line.unit_cost) * BigInt(line.quantity), decimals), code,
     textCell(Object.entries(line.options ?? {}).map(([name, value]) => `${name}: ${value}`).join(", ")), day,
     order.to_ship ? toShip(line) : "",
     textCell(order.reference), line.list_cost === undefined ? "" : decimal(line.list_cost, decimals), textCell(order.channel),
+    textCell(line.line), ...kitCells(line), ...sums.map((amount) => decimal(index === 0 ? amount : 0, decimals)),
   ].join(",")}\r\n`);
 }
 

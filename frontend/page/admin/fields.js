@@ -131,18 +131,31 @@ export function choiceField(name, label, choices, missing) {
   return { ...field, read: () => field.read() ?? invalid(missing) };
 }
 
+/** @type {(text: string, what: string, own?: string) => number} `own`: an order's currency. Throws `Invalid`. */
+function parseMoney(text, what, own = undefined) {
+  const { code, decimals } = currency(own);
+  const symbol = money(0, own).replace(/[\d.\s]/g, "");
+  const example = decimal(1250 * 10 ** Math.max(decimals - 2, 0), decimals);
+  const help = code ? `Enter ${what} such as ${example}.` : "Enter a whole number: the shop has no currency.";
+  const typed = text.toUpperCase();
+  // Canadians type "$" for "CA$".
+  const sign = [code, symbol, symbol.replace(/[A-Z]/g, "")].find((one) => typed.startsWith(one) || typed.endsWith(one));
+  return parseAmount(typed.replace(sign ?? "", ""), decimals) ?? invalid(help);
+}
+
 /** @type {(cost?: number, attributes?: Record<string, unknown>) => Field} */
 export function priceField(cost, attributes = {}) {
   const { code, decimals } = currency();
-  const symbol = money(0).replace(/[\d.\s]/g, "");
   const value = cost === undefined ? "" : decimal(cost, decimals);
-  const help = code ? `Enter a price such as ${decimal(1250 * 10 ** Math.max(decimals - 2, 0), decimals)}.` : "Enter a whole number: the shop has no currency.";
-  return field("cost", code ? `Price (${code})` : "Price", { value, inputmode: "decimal", required: true, ...attributes }, (text) => {
-    const typed = text.toUpperCase();
-    // Canadians type "$" for "CA$".
-    const sign = [code, symbol, symbol.replace(/[A-Z]/g, "")].find((one) => typed.startsWith(one) || typed.endsWith(one));
-    return parseAmount(typed.replace(sign ?? "", ""), decimals) ?? invalid(help);
-  }, money);
+  const all = { value, inputmode: "decimal", required: true, ...attributes };
+  return field("cost", code ? `Price (${code})` : "Price", all, (text) => parseMoney(text, "a price"), money);
+}
+
+/** @type {(name: string, label: string, attributes: Record<string, unknown>, own?: string) => Field} */
+export function amountField(name, label, attributes, own = undefined) {
+  const { code } = currency(own);
+  return field(name, code ? `${label} (${code})` : label, { inputmode: "decimal", ...attributes },
+    (text) => (text || attributes.required ? parseMoney(text, "an amount", own) : null));
 }
 
 /** @type {(name: string, label: string, time: string | undefined, hint: string) => Field} */

@@ -5,6 +5,7 @@ import { hasShipments, money } from "../settings.js";
 import { Balances } from "./balances.js";
 import { dateTime, signed } from "./format.js";
 import { Filters, pagedList } from "./lists.js";
+import { unitsIn } from "./purchases.js";
 import { getRows } from "./requests.js";
 import { card, link, muted, table } from "./widgets.js";
 
@@ -12,7 +13,7 @@ import { card, link, muted, table } from "./widgets.js";
 /** @typedef {import("./types.js").Movement} Movement */
 
 const ROWS = 20;
-const KINDS = [["", "Everything"], ["order", "Orders"], ["return,cancel", "Returns"], ["opening,added,adjustment,count", "Stock changes"], ["price", "Prices"],
+const KINDS = [["", "Everything"], ["order", "Orders"], ["return,cancel", "Returns"], ["refund", "Refunds"], ["opening,added,adjustment,count", "Stock changes"], ["price", "Prices"],
   ["owed,promised", "Owed and promised"]];
 
 /** @type {Record<string, (line: Movement) => string>} */
@@ -21,6 +22,7 @@ const EVENTS = {
   added: () => "Item added",
   order: ({ quantity }) => `Sold ${count(quantity)}`,
   return: ({ quantity, on_hand_change }) => `Returned ${count(quantity)}${on_hand_change ? "" : ", not restocked"}`,
+  refund: ({ refunded = 0, currency }) => `Refunded ${money(refunded, currency)}`,
   cancel: () => "Order cancelled",
   adjustment: ({ quantity, on_hand_change }) => `${on_hand_change > 0 ? "Received" : on_hand_change < 0 ? "Removed" : "Adjusted by"} ${count(quantity)}`,
   count: ({ quantity, locations }) => (locations ? `Counted, ${count(quantity)} on hand in all` : `Counted ${count(quantity)}${hasShipments() ? " unsold" : ""}`),
@@ -59,9 +61,18 @@ function places({ locations = [] }) {
   return parts.length ? ` (${parts.join(", ")})` : "";
 }
 
-/** @type {(entry: Entry, number: number) => Movement} An order has other items too, and may have this one twice. */
-const movementOf = (entry, number) => entry.lines.filter((line) => line.item_number === number)
-  .reduce((a, b) => ({ ...a, quantity: a.quantity + b.quantity, on_hand_change: a.on_hand_change + b.on_hand_change }));
+/** @type {(entry: Entry, number: number) => Movement} An order may have several rows of this item, and others. */
+function movementOf(entry, number) {
+  const rows = entry.lines.filter((line) => line.item_number === number);
+  /** @type {(parts: Record<string, any>[], name: string) => number} */
+  const sum = (parts, name) => parts.reduce((total, part) => total + (part[name] ?? 0), 0);
+  const units = (/** @type {object[]} */ parts) =>
+    ({ quantity: sum(parts, "quantity"), on_hand_change: sum(parts, "on_hand_change") });
+  const shares = rows.flatMap((row) => row.locations ?? []);
+  const locations = [...new Set(shares.map(({ location }) => location))]
+    .map((location) => ({ location, ...units(shares.filter((share) => share.location === location)) }));
+  return { ...rows[0], ...units(rows), refunded: sum(rows, "refunded"), ...(shares.length > 0 && { locations }) };
+}
 
 /** @type {(entry: Entry) => string | undefined} The event names the order already. */
 const reasonOf = ({ reason, reference, order_reference }) => reason ?? (reference === order_reference ? undefined : reference);
@@ -71,7 +82,8 @@ export function historyCard(page, number) {
   const event = (/** @type {Entry} */ entry) => {
     const line = { ...movementOf(entry, number), currency: entry.currency };
     const order = [entry.channel, entry.order_reference && isolated(entry.order_reference)].filter(Boolean).join(" ");
-    const text = `${EVENTS[entry.kind]?.(line) ?? entry.kind}${places(line)}${order && ` · ${order}`}`;
+    const inKits = unitsIn(entry.lines.filter((row) => row.kit), number);
+    const text = `${EVENTS[entry.kind]?.(line) ?? entry.kind}${inKits ? `, ${count(inKits)} in kits` : ""}${places(line)}${order && ` · ${order}`}`;
     const details = [dateTime(entry.time), entry.by, reasonOf(entry)].flatMap((part) => (part ? [isolated(part)] : [])).join(" · ");
     return [entry.order ? link(text, `orders/${entry.order}`) : text, h("div", { class: "on-phone muted" }, details)];
   };

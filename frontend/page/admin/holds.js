@@ -2,6 +2,7 @@
 
 import { count, h } from "../dom.js";
 import { money } from "../settings.js";
+import { partsText, soldLines } from "../sold.js";
 import { may } from "./access.js";
 import { openForm } from "./dialogs.js";
 import { duration } from "./format.js";
@@ -24,13 +25,22 @@ function releaseButton(hold) {
   return button(form.submit, () => openForm({ ...form, isDestructive: true, write }));
 }
 
+/** @type {(hold: Hold) => HTMLElement[]} */
+const heldLines = (hold) => soldLines(hold).map((line) => h("div", {},
+  `${count(line.quantity)} × `, variantLink(line), hold.basket && muted(` for ${money(line.total, hold.currency)}`),
+  line.parts && h("div", { class: "kit-part hint" }, `Each: ${partsText(line.parts)}`)));
+
+/** @type {(hold: Hold) => import("./types.js").Child[]} */
+const totalOf = ({ total, discount = 0, currency }) =>
+  [money(total, currency), discount > 0 && h("div", { class: "hint" }, `after ${money(discount, currency)} discount`)];
+
 /** @type {(areWaiting: boolean) => Column[]} */
 function columns(areWaiting) {
   /** @type {Column[]} */
   const shown = [
-    ["Customer", (hold) => [customerOf(hold), h("div", { class: "on-phone muted" }, contents(hold))], "clip"],
-    ["Items", ({ lines }) => lines.map((line) => h("div", {}, `${count(line.quantity)} × `, variantLink(line))), "text extra"],
-    ["Total", ({ total, currency }) => money(total, currency), "number extra"],
+    ["Customer", (hold) => [customerOf(hold), h("div", { class: "on-phone muted" }, hold.basket ? [...heldLines(hold), "Total ", ...totalOf(hold)] : contents(hold))], "clip"],
+    ["Items", heldLines, "text extra"],
+    ["Total", totalOf, "number extra"],
     areWaiting
       ? ["Position", ({ position }) => (position ? count(position) : muted("Not drawn")), "number"]
       : ["Time left", (hold) => duration(hold.seconds_left), "number timer"],

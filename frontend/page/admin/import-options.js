@@ -14,7 +14,7 @@ const RARE = {
   item_number: "Item number", source_id: "Id in the other system", product: "Product handle", cost: "Price in minor units",
   currency: "Currency", on_hand: "Units on hand", held: "Held units", in_stock: "In stock", tracked: "Track stock", status: "Status",
   hidden: "Hidden", per_customer: "Limit per customer", opens_at: "Opening time", location: "Location", type: "Row type",
-  requires_shipping: "Needs shipping",
+  requires_shipping: "Needs shipping", parts: "Parts of a kit",
   sale_active: "Sale is active", sale_start: "Sale starts", sale_end: "Sale ends", options: "Options", attributes: "Attributes",
   "option:Size": "Size", "option:Color": "Colour", "attribute:tags": "Tags",
 };

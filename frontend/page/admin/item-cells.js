@@ -3,6 +3,7 @@
 import { count, h } from "../dom.js";
 import { pictureFrame, pictureOf, showPicture } from "../pictures.js";
 import { lowStock, money } from "../settings.js";
+import { available } from "../variants.js";
 import { may } from "./access.js";
 import { icon } from "./icons.js";
 import { waitingOrdersLink } from "./owed.js";
@@ -38,8 +39,17 @@ export function priceOf(items) {
   return h("span", { class: "price-range" }, low < high ? [h("span", {}, `${money(low)} –`), " "] : [], h("span", {}, money(high)));
 }
 
+/** @type {(kits: Item[]) => HTMLElement[]} Kits can share their parts, so they have no sum. */
+function kitStock(kits) {
+  const most = Math.max(...kits.map(available));
+  const units = most === Infinity ? muted("Not tracked") : h("span", {}, kits.length > 1 && most > 0 && "Up to ", count(most));
+  return [units, h("div", { class: "hint" }, kits.length > 1 ? "Kits" : "Kit")];
+}
+
 /** @type {(items: Item[]) => HTMLElement[]} The available units, and what their sum does not tell. */
-export function stockOf(items) {
+export function stockOf(all) {
+  const items = all.filter((item) => !item.parts);
+  if (items.length === 0) return kitStock(all);
   const tracked = items.filter((item) => item.tracked !== false);
   if (tracked.length === 0) return [muted("Not tracked")];
   const sum = (/** @type {(item: Item) => number} */ units) => tracked.reduce((total, item) => total + units(item), 0);
@@ -51,6 +61,7 @@ export function stockOf(items) {
     held > 0 && h("div", { class: "hint" }, `+ ${count(held)} held`),
     owing.length > 0 && h("div", { class: "hint" }, owing.length === 1 && may("read") ? waitingOrdersLink(owed, owing[0]) : owed),
     promised > 0 && h("div", { class: "hint" }, `${count(promised)} promised`),
+    items.length < all.length && h("div", { class: "hint" }, "Without kits"),
     tracked.length < items.length && h("div", { class: "hint" }, "Partly tracked"),
   ];
 }

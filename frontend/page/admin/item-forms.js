@@ -22,7 +22,7 @@ export const NO_PRICE = "Not saved yet: this item has no price, so anybody could
 export async function getItem(number, signal = undefined) {
   const path = `/v1/items/${number}`;
   const [item, stock] = await Promise.all([get(path, { read: "linearizable" }, signal), get(`${path}/stock`, {}, signal)]);
-  return { ...DEFAULTS, ...item, ...stock, quantity: stock.available };
+  return { ...DEFAULTS, ...item, ...stock, parts: item.parts, quantity: stock.available };
 }
 
 /** @type {(product: string, query: import("./types.js").Query) => Promise<Item[]>} */
@@ -106,7 +106,7 @@ export function editVariant(item, intro = "This changes only this variant.") {
 /** @type {(item: Item, waiting: number) => void} */
 export const editSale = (item, waiting) => openEditor(item, {
   title: "Limited sale",
-  intro: `Nothing is sold before the opening. Customers who join before it are put in random order, so being fast does not help.${
+  intro: item.parts ? "Nothing is sold before the opening. A kit has no waiting list, so the fastest customers get it." : `Nothing is sold before the opening. Customers who join before it are put in random order, so being fast does not help.${
     waiting || item.held ? ` A new time or limit leaves ${many(waiting, "waiting place")} and ${many(item.held, "held unit")} as they are.` : ""}`,
   fields: [
     futureTimeField("opens_at", "Opening time", item.opens_at, item.opens_at ? "Clearing it opens the sale now." : "Leave it empty to keep selling."),

@@ -10,6 +10,7 @@ import { historyCard } from "./history.js";
 import { statusOf, stockOf, thumbnail } from "./item-cells.js";
 import { editSale, editVariant, getItem, withdrawItem } from "./item-forms.js";
 import { getItems, itemSearch } from "./item-search.js";
+import { canBecomeKit, editParts, kitCard } from "./kits.js";
 import { Filters } from "./lists.js";
 import { Panel, patch } from "./live.js";
 import { loadLocations } from "./locations.js";
@@ -46,7 +47,7 @@ function detailCards(item) {
       ["Price", h("b", {}, money(item.cost))],
       ...labelled(item.options),
       ["Category", link(topicName(item.topic), "items", { topic: item.topic })],
-      ["Shipping", item.requires_shipping === false && "Not needed"],
+      ["Shipping", !item.parts && item.requires_shipping === false && "Not needed"],
       ["SKU", item.sku],
       ["Barcode", item.barcode],
       ["Number", `#${item.item_number}`])),
@@ -89,6 +90,7 @@ export function itemPage(page, number) {
       ...["orders", "holds"].map((path) => may("read") && link(`View ${path}`, path, { item: `#${number}` })),
       mayEdit && item.product && button("Add variant", () => editProduct(item, true)),
       mayEdit && (item.product || item.options) && button("Edit variant", () => editVariant(item)),
+      mayEdit && canBecomeKit(item) && button("Make it a kit", () => editParts(item)),
       mayEdit && button("Limited sale", () => editSale(item, list.waiting)),
       mayEdit && button("Withdraw", () => withdrawItem(item), "danger")),
     mayEdit && button("Edit", () => editProduct(item), "primary"),
@@ -103,8 +105,9 @@ export function itemPage(page, number) {
     [item, list] = found;
     page.title(fullTitle(item));
     drawControls(may("edit"));
+    const stock = item.parts ? await kitCard(latest, locations) : stockCard(latest, locations);
     return [h("div", { class: "columns item-page" },
-      h("div", { class: "stack" }, aboutCard(item), stockCard(latest, locations), orders, saleCard(latest, list), variants),
+      h("div", { class: "stack" }, aboutCard(item), stock, orders, saleCard(latest, list), variants),
       h("div", { class: "stack" }, detailCards(item)))];
   }, INTERVAL_MS);
   return [search, titleBar(page.title(`Item #${number}`), controls), panel.element, may("read") && historyCard(page, Number(number))];

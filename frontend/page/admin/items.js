@@ -5,6 +5,7 @@ import { lowStock } from "../settings.js";
 import { may } from "./access.js";
 import { downloadItems } from "./export.js";
 import { itemSearch } from "./item-search.js";
+import { addKit } from "./kits.js";
 import { Filters, pagedList } from "./lists.js";
 import { locationFilter } from "./locations.js";
 import { addProduct } from "./product-form/form.js";
@@ -72,6 +73,7 @@ export function itemsPage(page) {
     titleBar(page.title("Products"), actions(
       query.product && link("Show all products", "items"),
       may("read") && button("Export", downloadItems),
+      may("edit") && button("Add kit", addKit),
       may("edit") && button("Add product", addProduct, "primary"))),
     h("div", { class: "card" },
       h("div", { class: "list-tools" },

@@ -1,6 +1,7 @@
-//! When an order was placed, shipped, returned and cancelled.
+//! When an order was placed, shipped, returned, refunded and cancelled.
 
 import { count, h, isolated, many } from "../dom.js";
+import { money } from "../settings.js";
 import { lineTitle } from "../variants.js";
 import { may } from "./access.js";
 import { dateTime } from "./format.js";
@@ -19,29 +20,55 @@ const CLOCK_SKEW_MS = 3_600_000;
 const areAll = (order, entries, number) => unitsIn(entries.flatMap((entry) => entry.lines), number) >= unitsIn(order.returned, number)
   && (order.state !== "cancelled" || entries.some((entry) => entry.kind === "cancel"));
 
-/** @type {(order: Order, signal: AbortSignal) => Promise<Entry[]>} Only the journal has their times, and it is indexed by item. */
-async function findReturns(order, signal) {
+/** @type {(order: Order, entries: Entry[]) => boolean} */
+const hasAllRefunds = ({ refunded = 0 }, entries) =>
+  entries.reduce((sum, { kind, amount = 0 }) => sum + (kind === "refund" ? amount : 0), 0) >= refunded;
+
+/**
+ * Its returns and refunds. Only the journal has their times, and it is indexed by item.
+ * @type {(order: Order, signal: AbortSignal) => Promise<Entry[]>}
+ */
+async function findCredits(order, signal) {
   /** @type {Map<string, Entry>} */
   const found = new Map();
   const from = new Date(Date.parse(order.time) - CLOCK_SKEW_MS).toISOString();
-  for (const { item_number: item } of order.returned ?? []) {
+  /** @type {(item: number, kind: string, isDone: (entries: Entry[]) => boolean) => Promise<void>} */
+  const search = async (item, kind, isDone) => {
     let page = { entries: /** @type {Entry[]} */ ([]), next: "", more: true };
-    for (let pages = 0; page.more && pages < MAX_PAGES_PER_ITEM && !areAll(order, [...found.values()], item); pages += 1) {
-      page = await get("/v1/journal", { item, kind: "return,cancel", from, after: page.next, limit: 1000 }, signal);
+    for (let pages = 0; page.more && pages < MAX_PAGES_PER_ITEM && !isDone([...found.values()]); pages += 1) {
+      page = await get("/v1/journal", { item, kind, from, after: page.next, limit: 1000 }, signal);
       page.entries.filter((entry) => entry.order === order.id).forEach((entry) => found.set(entry.cursor, entry));
     }
+  };
+  for (const { item_number: item } of order.returned ?? []) {
+    await search(item, "return,cancel", (entries) => areAll(order, entries, item));
+  }
+  for (const item of new Set(order.lines.map((row) => row.item_number))) {
+    await search(item, "refund", (entries) => hasAllRefunds(order, entries));
   }
   return [...found.values()];
 }
 
-/** @type {(order: Order, returns: Entry[]) => HTMLElement} */
-function eventList(order, returns) {
-  const describe = (/** @type {import("./types.js").Units} */ { item_number, quantity }) =>
-    `${count(quantity)} × ${isolated(lineTitle(order.lines.find((line) => line.item_number === item_number) ?? { title: `#${item_number}` }))}`;
+/** @type {(order: Order, entry: Entry) => string} */
+function creditText(order, { kind, lines, amount = 0 }) {
+  if (kind === "refund") return `Refunded ${money(amount, order.currency)}`;
+  const describe = (/** @type {number} */ number) => {
+    const row = order.lines.find((line) => line.item_number === number) ?? { title: `#${number}` };
+    return `${count(unitsIn(lines, number))} × ${isolated(lineTitle(row))}`;
+  };
+  const items = [...new Set(lines.map((line) => line.item_number))];
+  const text = kind === "cancel" ? "Cancelled" : `Returned ${items.map(describe).join(", ")}`;
+  const worth = lines.reduce((sum, line) => sum + line.quantity * line.unit_cost, 0);
+  // Otherwise the order's prices tell it.
+  return order.basket || order.refunded ? `${text}, worth ${money(worth, order.currency)}` : text;
+}
+
+/** @type {(order: Order, credits: Entry[]) => HTMLElement} */
+function eventList(order, credits) {
   /** @type {{text: string, time?: string, by?: string, reason?: string}[]} */
   const events = [
     ...(order.shipments ?? []).map(({ time, lines, cancelled }) => ({ time, text: `Shipped ${many(unitsIn(lines), "unit")}${cancelled ? " (cancelled)" : ""}` })),
-    ...returns.map((entry) => ({ ...entry, text: entry.kind === "cancel" ? "Cancelled" : `Returned ${entry.lines.map(describe).join(", ")}` })),
+    ...credits.map((entry) => ({ ...entry, text: creditText(order, entry) })),
   ];
   events.sort((a, b) => Date.parse(a.time ?? order.time) - Date.parse(b.time ?? order.time)).unshift({ text: "Placed", time: order.time });
   return h("ol", { class: "milestones" }, events.map(({ text, time, by, reason }) => h("li", {}, h("p", {}, text),
@@ -50,16 +77,18 @@ function eventList(order, returns) {
 
 /** @returns {(order: Order, signal: AbortSignal) => Promise<HTMLElement>} Draws the card of one order, whose returns it keeps. */
 export function orderTimeline() {
-  let last = { version: "", returns: /** @type {Entry[]} */ ([]) };
+  let last = { version: "", credits: /** @type {Entry[]} */ ([]) };
   return async (order, signal) => {
-    const version = JSON.stringify([order.state, order.returned]);
-    let gap = may("read") ? "The times of some returns were not found. Look under History on their items’ pages." : "The times of returns need the right “read”.";
+    const version = JSON.stringify([order.state, order.returned, order.refunded]);
+    const what = order.refunded ? "returns and refunds" : "returns";
+    let gap = may("read") ? `The times of some ${what} were not found. Look under History on their items’ pages.` : `The times of ${what} need the right “read”.`;
     try {
-      if (may("read") && last.version !== version) last = { version, returns: await findReturns(order, signal) };
+      if (may("read") && last.version !== version) last = { version, credits: await findCredits(order, signal) };
     } catch (error) {
       if (!(error instanceof Problem)) throw error;
-      gap = `The times of returns are missing. ${error.message}`;
+      gap = `The times of ${what} are missing. ${error.message}`;
     }
-    return card("Timeline", null, eventList(order, last.returns), !order.reported && !areAll(order, last.returns) && h("p", { class: "hint" }, gap));
+    const isComplete = areAll(order, last.credits) && hasAllRefunds(order, last.credits);
+    return card("Timeline", null, eventList(order, last.credits), !order.reported && !isComplete && h("p", { class: "hint" }, gap));
   };
 }

@@ -8,6 +8,7 @@ import { ZONE, dateTime } from "./format.js";
 import { itemFilter } from "./item-search.js";
 import { Filters, PAGE_SIZE, pagedList } from "./lists.js";
 import { locationFilter } from "./locations.js";
+import { newOrder } from "./new-order.js";
 import { byNumber, suffixIn } from "./order-numbers.js";
 import { ORDER_STATES, contents, customerOf, orderLink, orderStatus } from "./purchases.js";
 import { get, getRows, unlessMissing } from "./requests.js";
@@ -87,7 +88,10 @@ export function ordersPage(page) {
   const date = { type: "date", max: "9999-12-31" };
   return [
     orderSearch(filters),
-    titleBar(page.title("Orders"), actions(hasShipments() && link("Orders to ship", "pack"), button("Download CSV", () => downloadOrders(selection)))),
+    titleBar(page.title("Orders"), actions(
+      hasShipments() && link("Orders to ship", "pack"),
+      button("Download CSV", () => downloadOrders(selection)),
+      may("buy") && button("New order", () => newOrder(page), "primary"))),
     h("div", { class: "card" },
       filters.folded(
         filters.input("item", "Item", { placeholder: "SKU or #number" }),

@@ -35,36 +35,47 @@ function otherCurrencies({ query }, currency, others) {
   return links ? [h("p", { class: "muted" }, `These are the sales in ${currency ?? "no currency"}. There are others in this period.`, links)] : [];
 }
 
-/** @type {(currency?: string, channel?: string) => import("./widgets.js").Column<import("./types.js").DaySales>[]} */
-const dayColumns = (currency, channel) => [
-  ["Day", ({ day }) => link(dayName(day), "orders", { from: day, to: day, channel })],
-  ["Net units", ({ net }) => count(net.units), "number extra"],
-  ["Sold", ({ sold }) => money(sold.amount, currency), "number"],
-  ["Returned", ({ returned }) => money(returned.amount, currency), "number"],
-  ["Net", ({ net }) => balance(net.amount, currency), "number"],
-];
+/** @typedef {import("./widgets.js").Column<import("./types.js").DaySales>} DayColumn */
+
+/** @type {(hasRefunds: boolean, currency?: string, channel?: string) => DayColumn[]} */
+function dayColumns(hasRefunds, currency, channel) {
+  /** @type {DayColumn} */
+  const refunds = ["Refunded", ({ refunded }) => money(refunded?.amount ?? 0, currency), "number"];
+  return [
+    ["Day", ({ day }) => link(dayName(day), "orders", { from: day, to: day, channel })],
+    ["Net units", ({ net }) => count(net.units), "number extra"],
+    ["Sold", ({ sold }) => money(sold.amount, currency), "number"],
+    ["Returned", ({ returned }) => money(returned.amount, currency), "number"],
+    ...(hasRefunds ? [refunds] : []),
+    ["Net", ({ net }) => balance(net.amount, currency), "number"],
+  ];
+}
 
 /** @type {(page: Page) => Panel} */
 const salesByDay = (page) => new Panel(page, async (signal) => {
   const { rows, total, currency, other_currencies } = await get("/v1/sales", { ...period(page), by: "day" }, signal);
   const totals = stats(["Net sales", balance(total.net.amount, currency)], ["Sold", money(total.sold.amount, currency)],
-    ["Returned", money(total.returned.amount, currency)], ["Net units", count(total.net.units)]);
+    ["Returned", money(total.returned.amount, currency)], ["Refunded", total.refunded && money(total.refunded.amount, currency)],
+    ["Net units", count(total.net.units)]);
   const others = otherCurrencies(page, currency, other_currencies);
-  if (!total.sold.units && !total.returned.units) return [...others, blank("No sales in this period.")];
-  return [totals, ...others, page.query.as === "table" ? table("Sales by day", dayColumns(currency, page.query.channel), rows.reverse(), ({ day }) => day) : salesChart(rows, currency)];
+  if (!total.sold.units && !total.returned.units && !total.refunded) return [...others, blank("No sales in this period.")];
+  return [totals, ...others, page.query.as === "table" ? table("Sales by day", dayColumns(Boolean(total.refunded), currency, page.query.channel), rows.reverse(), ({ day }) => day) : salesChart(rows, currency)];
 }, INTERVAL_MS);
 
 /** @type {(page: Page) => Panel} */
 const bestSellers = (page) => new Panel(page, async (signal) => {
   /** @type {{rows: import("./types.js").ItemSales[], currency?: string}} */
-  const { rows, currency } = await get("/v1/sales", { ...period(page), by: "item", limit: ROWS }, signal);
+  const { rows, currency } = await get("/v1/sales", { ...period(page), by: "item", kits: page.query.kits, limit: ROWS }, signal);
   const sellers = rows.filter(({ net }) => net.units > 0);
   if (!sellers.length) return [blank("No sales in this period.")];
   /** @type {import("./widgets.js").Column<import("./types.js").ItemSales>[]} */
   const columns = [
     ["Item", withSku, "text"],
     ["Units", ({ net }) => count(net.units), "number"],
-    ["Net sales", ({ net }) => balance(net.amount, currency), "number"],
+    ["Net sales", ({ net, refunded }) => [
+      balance(net.amount, currency),
+      refunded?.amount ? h("div", { class: "hint" }, `${money(refunded.amount, currency)} refunded`) : null,
+    ], "number"],
   ];
   return [table("Best sellers", columns, sellers, (row) => row.item_number)];
 }, INTERVAL_MS);
@@ -91,5 +102,6 @@ export function overviewPage(page) {
   const filters = new Filters(page, days, best);
   const controls = h("div", { class: "filters inline" },
     filters.select("days", "Period", PERIODS), filters.select("as", "View", [["", "Chart"], ["table", "Table"]]), filters.channel());
-  return [...top, ...firstStepsOr(page, card("Sales by day", controls, days.element), h("div", { class: "columns" }, card("Best sellers", null, best.element), low))];
+  const kits = h("div", { class: "filters inline" }, filters.select("kits", "Count kits", [["", "As their parts"], ["whole", "As kits"]]));
+  return [...top, ...firstStepsOr(page, card("Sales by day", controls, days.element), h("div", { class: "columns" }, card("Best sellers", kits, best.element), low))];
 }

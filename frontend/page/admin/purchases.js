@@ -1,7 +1,8 @@
 //! What the pages of orders and holds have in common.
 
 import { count, h, isolated } from "../dom.js";
-import { fullTitle } from "../variants.js";
+import { partsOf } from "../sold.js";
+import { fullTitle, lineTitle } from "../variants.js";
 import { badge, link, muted } from "./widgets.js";
 
 /** @typedef {import("./types.js").Purchase} Purchase */
@@ -24,6 +25,7 @@ function shippingStatus({ to_ship, shipped }) {
 /** @type {(order: import("./types.js").Order) => HTMLElement} */
 export const orderStatus = (order) =>
   h("span", {}, badge(ORDER_STATES[order.state]?.label ?? order.state, ORDER_STATES[order.state]?.tone), order.fulfilment && " ", shippingStatus(order),
+    Boolean(order.refunded) && [" ", badge("Refund", "warn")],
     order.reported?.unmatched && [" ", badge("Unmatched", "warn")]);
 
 /** @type {(lines: import("./types.js").Units[] | undefined, number?: number) => number} Those of one item, or of all. */
@@ -42,11 +44,26 @@ export const orderLink = (order, query, section = "orders") => link(order.refere
 /** @type {(purchase: Purchase) => string | HTMLElement} */
 export const customerOf = ({ customer, erased }) => customer ?? muted(erased ? "Erased" : "No customer");
 
-/** @type {(purchase: {lines: (import("../variants.js").Named & {quantity: number})[]}) => string} "2 × Shirt and 3 more" */
-export const contents = ({ lines: [first, ...others] }) =>
-  (first ? `${count(first.quantity)} × ${isolated(fullTitle(first))}${others.length ? ` and ${others.length} more` : ""}` : "No known item");
+/** @typedef {import("../variants.js").Named & {quantity: number}} NamedUnits */
 
-/** @type {(order: import("./types.js").Order) => OrderLine[]} One line for each item, because returns count by item. */
+/** @type {(purchase: {lines: NamedUnits[], basket?: NamedUnits[]}) => string} "2 × Shirt and 3 more" */
+export function contents({ lines, basket }) {
+  const [first, ...others] = basket ?? lines;
+  if (!first) return "No known item";
+  return `${count(first.quantity)} × ${isolated(fullTitle(first))}${others.length ? ` and ${others.length} more` : ""}`;
+}
+
+/** @type {(line: import("../sold.js").SoldLine) => string} Two lines of a basket can have the same item. */
+export const lineLabel = (line) => (line.id === undefined ? lineTitle(line) : `${lineTitle(line)}, line ${isolated(line.id)}`);
+
+/** @type {(order: import("./types.js").Order) => number} Older servers do not say it. */
+export const returnedTotal = (order) =>
+  order.returned_total ?? pricedLinesOf(order).reduce((sum, line) => sum + line.returned * line.unit_cost, 0);
+
+/** @type {(order: import("./types.js").Order) => number} What the customer has paid and not got back. */
+export const netOf = (order) => order.total - returnedTotal(order) - (order.refunded ?? 0);
+
+/** @type {(order: import("./types.js").Order) => OrderLine[]} One line for each item, to count units only. */
 export function linesOf(order) {
   /** @type {Map<number, OrderLine>} */
   const lines = new Map();
@@ -57,8 +74,21 @@ export function linesOf(order) {
   return [...lines.values()];
 }
 
-/** @type {(order: import("./types.js").Order) => OrderLine[]} As `linesOf`, but a channel can sell one item at several prices. */
+/** @type {(order: import("./types.js").Order, line: import("../sold.js").SoldLine) => OrderLine[]} */
+const rowsOfLine = (order, line) => partsOf(line).flatMap(({ item_number, returned = 0 }) => {
+  const rows = order.lines.filter((row) => row.line === line.id && row.item_number === item_number);
+  // The store takes the dearer units back first.
+  rows.sort((a, b) => b.unit_cost - a.unit_cost);
+  return rows.map((row, index) => ({
+    ...row,
+    list_cost: line.parts ? undefined : line.list_cost,
+    returned: Math.min(row.quantity, Math.max(returned - unitsIn(rows.slice(0, index)), 0)),
+  }));
+});
+
+/** @type {(order: import("./types.js").Order) => OrderLine[]} As `linesOf`, with a line for each price of an item. */
 export function pricedLinesOf(order) {
+  if (order.basket) return order.basket.flatMap((line) => rowsOfLine(order, line));
   return order.reported?.lines.flatMap(({ item_number, quantity, unit_cost = 0, returned, unmatched }) => {
     const line = quantity > 0 && !unmatched && order.lines.find((one) => one.item_number === item_number);
     return line ? [{ ...line, quantity, unit_cost, returned: order.state === "cancelled" ? quantity : returned }] : [];

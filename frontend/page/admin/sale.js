@@ -13,7 +13,7 @@ import { actions, badge, button, card, facts, link, stats } from "./widgets.js";
 /** @param {Item} item */
 const openNow = (item) => openForm({
   title: "Open the sale now?",
-  intro: `Customers who wait for “${item.title}” are put in random order, and the first get their turn at once. This cannot be undone.`,
+  intro: item.parts ? `Customers can buy “${item.title}” at once.` : `Customers who wait for “${item.title}” are put in random order, and the first get their turn at once. This cannot be undone.`,
   submit: "Open now",
   write: () => ({ method: "POST", path: `/v1/items/${item.item_number}/open`, done: `Opened the sale of “${item.title}”.` }),
 });
@@ -22,7 +22,8 @@ const openNow = (item) => openForm({
 function status(item, { state, opens_at, waiting }) {
   if (!item.on_sale) return badge(waiting || opens_at ? "Paused: the list is kept, and nobody can join" : "Hidden: nobody can join", "warn");
   if (state === "drawing") return badge("Drawing places", "info");
-  if (state === "open") return item.tracked && item.on_hand === (item.set_aside ?? 0) ? badge("Sold out", "bad") : badge("Open", "good");
+  const isSoldOut = item.parts ? item.quantity === 0 : item.on_hand === (item.set_aside ?? 0);
+  if (state === "open") return item.tracked && isSoldOut ? badge("Sold out", "bad") : badge("Open", "good");
   const seconds = Math.ceil((Date.parse(opens_at ?? "") - Date.now()) / 1000);
   return badge(seconds > 0 ? `Opens in ${duration(seconds)}` : "About to open", "info");
 }

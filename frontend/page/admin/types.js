@@ -26,6 +26,7 @@
  * @property {boolean} [requires_shipping]
  * @property {number} [per_customer]
  * @property {string} [opens_at]
+ * @property {import("../sold.js").Part[]} [parts] of a kit, whose stock is what they allow
  */
 
 /**
@@ -57,9 +58,11 @@
 /** @typedef {{item_number: number, quantity: number}} Units */
 /** @typedef {{location: string, quantity: number}} UnitsAt */
 
-/** @typedef {Units & {title: string, unit_cost: number, list_cost?: number, sku?: string, options?: Record<string, string>, from?: UnitsAt[]}} Line */
-/** @typedef {{id: string, lines: Line[], total: number, currency?: string, time: string, state: string, customer?: string, note?: string, reference?: string, channel?: string, erased?: boolean}} Purchase */
-/** @typedef {Purchase & {returned?: Units[], fulfilment?: string, shipped?: Units[], to_ship?: (Units & UnitsAt)[], references?: string[], shipments?: Shipment[], reported?: Report}} Order */
+/** @typedef {Units & {title: string, unit_cost: number, list_cost?: number, sku?: string, options?: Record<string, string>, from?: UnitsAt[], line?: string}} Line */
+/** @typedef {{basket?: import("../sold.js").SoldLine[], discount?: number}} Basket */
+/** @typedef {{returned_total?: number, refunded?: number}} Credits */
+/** @typedef {{id: string, lines: Line[], total: number, currency?: string, time: string, state: string, customer?: string, note?: string, reference?: string, channel?: string, erased?: boolean} & Basket} Purchase */
+/** @typedef {Purchase & Credits & {returned?: Units[], fulfilment?: string, shipped?: Units[], to_ship?: (Units & UnitsAt)[], references?: string[], shipments?: Shipment[], reported?: Report}} Order */
 /** @typedef {{lines: ReportedLine[], unmatched: boolean, sold_at?: string}} Report */
 /** @typedef {{item_number?: number, sku?: string, source_id?: string, title?: string, quantity: number, unit_cost?: number, shipped: number, returned: number, unmatched: boolean}} ReportedLine */
 /** @typedef {{id: number, lines: (Units & UnitsAt)[], time?: string, reference?: string, cancelled?: boolean}} Shipment */
@@ -67,10 +70,11 @@
 
 /** @typedef {{location: string, on_hand_change: number, quantity?: number}} ChangeAt */
 /** @typedef {{committed_change?: number, owed_change?: number, promised_change?: number}} Changes */
-/** @typedef {Units & Changes & {on_hand_change: number, unit_cost: number, previous_unit_cost?: number, currency?: string, locations?: ChangeAt[], requires_shipping?: boolean}} Movement */
-/** @typedef {{cursor: string, time: string, kind: string, order?: string, by?: string, reason?: string, reference?: string, order_reference?: string, channel?: string, currency?: string, lines: Movement[]}} Entry */
+/** @typedef {{line?: string, kit?: number, kit_quantity?: number, refunded?: number}} InBasket */
+/** @typedef {Units & Changes & InBasket & {on_hand_change: number, unit_cost: number, previous_unit_cost?: number, currency?: string, locations?: ChangeAt[], requires_shipping?: boolean}} Movement */
+/** @typedef {{cursor: string, time: string, kind: string, order?: string, by?: string, reason?: string, reference?: string, order_reference?: string, channel?: string, currency?: string, amount?: number, lines: Movement[]}} Entry */
 
-/** @typedef {Record<"sold" | "returned" | "net", {units: number, amount: number}>} Sales */
+/** @typedef {Record<"sold" | "returned" | "net", {units: number, amount: number}> & {refunded?: {amount: number}}} Sales */
 /** @typedef {Sales & {day: string}} DaySales */
 /** @typedef {Sales & {item_number: number, title?: string, sku?: string}} ItemSales */
 

@@ -53,7 +53,7 @@ function showSecret({ secret }) {
 /** @param {Webhook} [webhook] a new one if it is missing */
 function edit(webhook) {
   const url = textField("url", "URL", webhook?.url ?? "", { required: true, inputmode: "url", maxlength: 2048, hint: "Whoever runs the store must have allowed its address." });
-  const types = textField("types", "Events", webhook?.types.join(", ") ?? "order.*", { hint: "Such as order.placed, stock.* or * for all movements. item.changed, alone, sends whole items." });
+  const types = textField("types", "Events", webhook?.types.join(", ") ?? "order.*", { hint: "Such as order.placed, order.refunded, stock.* or * for all movements. item.changed, alone, sends whole items." });
   const batch = unitsField("batch", "Events per request", { value: webhook?.batch ?? 1, min: 1, max: 1000, required: true });
   const after = selectField("after", "Begin", [["now", "With the next event"], ["start", "With all past events"]]);
   openForm({

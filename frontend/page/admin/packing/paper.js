@@ -1,9 +1,10 @@
 //! What the pick list and the packing slips have in common: sheets, their tables, and the page that prints them.
 
-import { h } from "../../dom.js";
+import { count, h } from "../../dom.js";
 import { productTitle } from "../../variants.js";
 import { Problem } from "../requests.js";
 import { actions, blank, button, titleBar } from "../widgets.js";
+import { kitHeading } from "./kit-rows.js";
 
 /** @typedef {import("../types.js").Child} Child */
 
@@ -11,6 +12,15 @@ import { actions, blank, button, titleBar } from "../widgets.js";
 export const itemCell = (line) => [
   h("bdi", {}, productTitle(line)),
   line.options && h("div", { class: "options" }, Object.entries(line.options).flatMap(([name, value], index) => [index > 0 && " · ", h("bdi", {}, `${name}: `, h("bdi", {}, value))])),
+];
+
+/** @typedef {import("../../variants.js").Named & Omit<import("./kit-rows.js").Row, "item_number">} NamedRow */
+
+/** @type {import("../widgets.js").Column<NamedRow>[]} */
+export const UNIT_COLUMNS = [
+  ["Item", (row) => (row.heads ? kitHeading(row.heads) : h("div", { class: row.partOf && "kit-part" }, itemCell(row)))],
+  ["SKU", (row) => h("bdi", {}, (row.heads?.line ?? row).sku), "sku"],
+  ["Units", ({ heads, quantity }) => !heads && count(quantity), "number"],
 ];
 
 /** @type {() => HTMLElement} For a pen. */

@@ -7,18 +7,20 @@ import { dateTime, parseAmount } from "../format.js";
 import { locationName } from "../locations.js";
 import { customerOf, orderStatus, unitsIn } from "../purchases.js";
 import { actions, button, card, facts, link, table } from "../widgets.js";
+import { kitHeading, parcelsBefore, rowsUnderKits } from "./kit-rows.js";
 import { itemCell } from "./paper.js";
-import { Shelves, dueAt, lineOf, sourcesOf, unmatchedOf, without } from "./parcels.js";
+import { Shelves, byItem, dueAt, lineOf, sourcesOf, unmatchedOf, without } from "./parcels.js";
 import { guardQuantity } from "./tracking.js";
 
 /** @typedef {import("../types.js").Units} Units */
+/** @typedef {import("./kit-rows.js").Row & {input?: HTMLInputElement, missing?: number}} Row */
 
 export class ParcelForm {
   /** Whether the packer has scanned this order's number, and so has it in hand. */
   isInHand = false;
   /** Whether a shipment of it was sent, and its answer lost. */
   isUnconfirmed = false;
-  /** @type {(Units & {input: HTMLInputElement})[]} */
+  /** @type {Row[]} */
   #rows = [];
 
   /**
@@ -55,26 +57,34 @@ export class ParcelForm {
   /** @type {(location: string, shelves: Shelves, tracking: HTMLInputElement) => HTMLElement} */
   #table(location, shelves, tracking) {
     const { order } = this;
-    const packed = shelves.pack(order, location).lines;
-    this.#rows = dueAt(order, location).map(({ item_number, quantity }) => {
-      const label = `Units of ${fullTitle(lineOf(order, item_number))}`;
-      const input = h("input", { name: `item-${item_number}`, value: unitsIn(packed, item_number), inputmode: "numeric", autocomplete: "off", "aria-label": label });
+    let packed = shelves.pack(order, location).lines;
+    const rows = rowsUnderKits(order, dueAt(order, location), parcelsBefore(order, location));
+    this.#rows = rows.map((row, index) => {
+      if (row.heads) return row;
+      const { item_number, quantity, partOf } = row;
+      const value = Math.min(quantity, unitsIn(packed, item_number));
+      packed = without(packed, [row]);
+      const name = partOf ? `part-${index}` : `item-${item_number}`;
+      const label = `Units of ${fullTitle(lineOf(order, item_number))}${partOf ? ` in ${fullTitle(partOf.line)}` : ""}`;
+      const input = h("input", { name, value, inputmode: "numeric", autocomplete: "off", "aria-label": label });
       guardQuantity(input, quantity, tracking);
-      return { item_number, quantity, input };
+      return { ...row, input, missing: quantity - value };
     });
-    const shortage = (/** @type {Units} */ { item_number, quantity }) => {
+    const shortage = (/** @type {Row} */ { item_number, missing }) => {
       const { on_shelf = 0, committed = 0 } = shelves.stockAt(item_number, location);
-      const [why, missing] = [shelves.shortage(item_number, location), quantity - unitsIn(packed, item_number)];
+      const why = shelves.shortage(item_number, location);
       if (missing) return h("div", { class: "missing" }, `${count(missing)} not on the shelf: ${why}`);
       return Boolean(why) && on_shelf < committed && h("div", { class: "missing" }, `The shelf has only ${count(on_shelf)} of the ${count(committed)} that orders wait for.`);
     };
     return table("Items to pack", [
       ["Item", (row) => {
+        if (row.heads) return kitHeading(row.heads);
         const line = shelves.items.get(row.item_number) ?? lineOf(order, row.item_number);
-        return [...itemCell(line), line.sku && h("div", { class: "muted" }, h("bdi", {}, line.sku)), shortage(row)];
+        const cell = [...itemCell(line), line.sku && h("div", { class: "muted" }, h("bdi", {}, line.sku)), shortage(row)];
+        return row.partOf ? h("div", { class: "kit-part" }, cell) : cell;
       }, "text stretch"],
-      ["Units", ({ input, quantity }) => h("span", { class: "packed" }, input, `of ${count(quantity)}`), "number"],
-    ], this.#rows, (row) => row.item_number);
+      ["Units", ({ input, quantity }) => input && h("span", { class: "packed" }, input, `of ${count(quantity)}`), "number"],
+    ], this.#rows, (_, index) => index);
   }
 
   /** @type {(number: number) => boolean} */
@@ -86,11 +96,12 @@ export class ParcelForm {
   read() {
     const { order, location } = this;
     if (!location) invalid(this.hasUnits ? "Choose which location’s part you pack." : "This order has nothing to ship here. Go on to the next one.");
-    const lines = this.#rows.map(({ item_number, quantity, input }) => {
-      const units = parseAmount(input.value.trim() || "0", 0);
+    const entered = this.#rows.map(({ item_number, quantity, input }) => {
+      const units = parseAmount(input?.value.trim() || "0", 0);
       if (units === null || units > quantity) invalid(`Enter from 0 to ${count(quantity)} units of “${fullTitle(lineOf(order, item_number))}”.`);
       return { item_number, quantity: units };
     }).filter(({ quantity }) => quantity > 0);
+    const lines = byItem(entered);
     return lines.length ? { order, location, lines } : invalid("The parcel is empty. Enter its units, or skip this order.");
   }
 }

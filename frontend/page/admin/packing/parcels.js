@@ -17,10 +17,13 @@ import { unitsIn } from "../purchases.js";
 /** @type {(order: Order, only?: string) => string[]} The locations that have something of it to ship. */
 export const sourcesOf = ({ to_ship = [] }, only) => [...new Set(to_ship.map(({ location }) => location))].filter((code) => !only || code === only);
 
+/** @type {(rows: Units[]) => Units[]} One line for each item. */
+export const byItem = (rows) =>
+  [...new Set(rows.map((row) => row.item_number))].map((item_number) => ({ item_number, quantity: unitsIn(rows, item_number) }));
+
 /** @type {(order: Order, location?: string) => Units[]} What is left to ship there, or anywhere, with one line for each item. */
 export function dueAt({ to_ship = [] }, location = undefined) {
-  const there = to_ship.filter((units) => !location || units.location === location);
-  return [...new Set(there.map(({ item_number }) => item_number))].map((item_number) => ({ item_number, quantity: unitsIn(there, item_number) }));
+  return byItem(to_ship.filter((units) => !location || units.location === location));
 }
 
 /** @type {(lines: Units[], taken: Units[]) => Units[]} */

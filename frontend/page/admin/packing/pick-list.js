@@ -6,7 +6,8 @@ import { dateTime } from "../format.js";
 import { loadLocations, locationName } from "../locations.js";
 import { orderName, unitsIn } from "../purchases.js";
 import { link } from "../widgets.js";
-import { itemCell, paperPage, paperTable, tickBox } from "./paper.js";
+import { kitsIn, parcelsBefore, rowsOfKit } from "./kit-rows.js";
+import { UNIT_COLUMNS, itemCell, paperPage, paperTable, tickBox } from "./paper.js";
 import { Shelves, dueAt, lineOf, sourcesOf, unmatchedOf } from "./parcels.js";
 import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries, withUnmatchedLines } from "./queue.js";
 
@@ -42,6 +43,25 @@ function picksOf(orders, shelves, only) {
   return [...picks.values()].sort((a, b) => compare(a.sku ?? a.title, b.sku ?? b.title));
 }
 
+/** @type {(orders: Order[], shelves: Shelves, location: string) => import("./paper.js").NamedRow[]} */
+function kitRowsAt(orders, shelves, location) {
+  /** @type {Map<string | number, {kit: import("./kit-rows.js").Kit, order: Order}>} */
+  const sums = new Map();
+  for (const order of orders.filter(({ basket }) => basket)) {
+    for (const kit of kitsIn(order, dueAt(order, location), parcelsBefore(order, location))) {
+      // Orders keep the parts that they were sold with, so one kit can have several recipes.
+      const recipe = kit.parts.map(({ item_number, quantity }) => [item_number, quantity / kit.complete]);
+      const key = kit.complete ? JSON.stringify([kit.line.item_number, recipe]) : sums.size;
+      const earlier = sums.get(key)?.kit;
+      kit.complete += earlier?.complete ?? 0;
+      kit.parts.forEach((part) => (part.quantity += unitsIn(earlier?.parts, part.item_number)));
+      sums.set(key, { kit, order });
+    }
+  }
+  return [...sums.values()].flatMap(({ kit, order }) =>
+    rowsOfKit(kit).map((row) => ({ ...(shelves.items.get(row.item_number) ?? lineOf(order, row.item_number)), ...row })));
+}
+
 /** @type {(need: Need) => string} */
 const describeNeed = ({ order, quantity, missing }) => `${orderName(order)} × ${count(quantity)}${missing ? ` (${count(missing)} missing)` : ""}`;
 
@@ -67,7 +87,8 @@ export function pickListPage(page) {
       withRetries(() => loadLocations(true, signal)), oldestToShip(scope, MAX_ORDERS, signal), withUnmatchedLines(scope, signal),
     ]);
     if (orders.length + unmatched.length === 0) return { sheets: [], remarks: [`No orders to ship${describeScope(scope, locations)}.`] };
-    const picks = picksOf(orders, new Shelves(await itemsOf(orders, signal)), scope.location);
+    const shelves = new Shelves(await itemsOf(orders, signal));
+    const picks = picksOf(orders, shelves, scope.location);
     const [units, missing] = [picks.reduce((sum, pick) => sum + pick.quantity, 0), picks.reduce((sum, pick) => sum + (pick.missing ?? 0), 0)];
     const codes = [...new Set(picks.map(({ location = "" }) => location))].sort(compare);
     const unknown = unmatched.flatMap((order) => unmatchedOf(order).map((line) => ({ ...line, needs: [{ order, quantity: line.quantity }] })));
@@ -77,7 +98,10 @@ export function pickListPage(page) {
         h("p", {}, `As of ${dateTime(new Date().toISOString())}`)),
       h("p", {}, `${many(units, "unit")} for ${many(orders.length, "order")}.`, missing > 0 && ` Not on the shelf: ${many(missing, "more unit")}.`),
       hasMore && h("p", { class: "missing" }, `These are only the oldest ${count(MAX_ORDERS)} orders. Ship them, and then print the next list.`),
-      codes.map((code) => paperTable(locations.length ? `Location: ${isolated(locationName(locations, code))}` : "Items", COLUMNS, picks.filter(({ location }) => location === code))),
+      codes.flatMap((code) => [
+        paperTable(locations.length ? `Location: ${isolated(locationName(locations, code))}` : "Items", COLUMNS, picks.filter(({ location }) => location === code)),
+        paperTable("Kits to put together: their parts are included above", UNIT_COLUMNS, kitRowsAt(orders, shelves, code)),
+      ]),
       paperTable("Unmatched lines: sold by a channel, with no item or location here", COLUMNS, unknown));
     return { sheets: [sheet], remarks: [] };
   });

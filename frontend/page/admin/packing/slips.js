@@ -8,7 +8,8 @@ import { linesOf, orderName } from "../purchases.js";
 import { get, unlessMissing } from "../requests.js";
 import { barcode } from "../scan/code128.js";
 import { link } from "../widgets.js";
-import { itemCell, paperPage, paperTable, tickBox } from "./paper.js";
+import { parcelsBefore, rowsUnderKits } from "./kit-rows.js";
+import { UNIT_COLUMNS, paperPage, paperTable, tickBox } from "./paper.js";
 import { Shelves, dueAt, lineOf, sourcesOf, unmatchedOf, without } from "./parcels.js";
 import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries } from "./queue.js";
 
@@ -20,9 +21,6 @@ import { describeScope, itemsOf, oldestToShip, scopeOf, withRetries } from "./qu
 /** A ream of paper. */
 const MAX_ORDERS = 500;
 const MAX_WIDE_CODE = 12;
-
-/** @type {import("../widgets.js").Column<import("../../variants.js").Named & {quantity: number}>[]} */
-const COLUMNS = [["Item", itemCell], ["SKU", ({ sku }) => h("bdi", {}, sku), "sku"], ["Units", ({ quantity }) => count(quantity), "number"]];
 
 /** @type {(order: Order) => SVGElement} Its name, or its id if Code 128 lacks a character or the sheet is too narrow. */
 function orderBarcode(order) {
@@ -36,8 +34,9 @@ function orderBarcode(order) {
 /** @type {(parcel: Parcel, locations: Location[]) => HTMLElement} */
 export function slip({ order, location, lines, shipment }, locations) {
   const name = orderName(order);
-  const section = (/** @type {string} */ title, /** @type {Units[]} */ units) =>
-    paperTable(title, COLUMNS, units.map(({ item_number, quantity }) => ({ ...lineOf(order, item_number), quantity })));
+  /** @type {(title: string, units: Units[], earlier: Units[][]) => import("../types.js").Child} */
+  const section = (title, units, earlier) => paperTable(title, UNIT_COLUMNS,
+    rowsUnderKits(order, units, earlier).map((row) => ({ ...lineOf(order, row.item_number), ...row })));
   const details = [
     ["Ordered", dateTime(order.reported?.sold_at ?? order.time)],
     ["Customer", order.customer],
@@ -45,16 +44,19 @@ export function slip({ order, location, lines, shipment }, locations) {
     ["Tracking number", shipment?.reference],
   ].filter(([, value]) => value);
   const isToShip = Boolean(location) && !shipment;
+  const earlierShipments = (order.shipments ?? []).filter(({ id, cancelled }) => !cancelled && id < (shipment?.id ?? 0));
+  const before = isToShip ? parcelsBefore(order, location) : earlierShipments.map((one) => one.lines);
+  const dueHere = dueAt(order, location);
   return h("article", { class: "sheet" },
     h("div", { class: "sheet-head" },
       h("div", {}, h("p", { class: "shop-name" }, h("bdi", {}, shopName())), h("h2", {}, `Packing slip for order ${name}`)),
       orderBarcode(order)),
     h("dl", {}, details.map(([term, value]) => h("div", {}, h("dt", {}, term), h("dd", {}, h("bdi", {}, value))))),
-    section(`In this parcel of order ${name}`, lines),
-    paperTable("Also ordered: in this parcel if ticked", [...COLUMNS, ["Packed", tickBox, "box"]], unmatchedOf(order)),
-    section("Follows later", isToShip ? without(dueAt(order, location), lines) : dueAt(order)),
-    isToShip && section("Comes in another parcel", without(dueAt(order), dueAt(order, location))),
-    location && section("Sent separately", without(order.shipped ?? [], shipment?.lines ?? [])),
+    section(`In this parcel of order ${name}`, lines, before),
+    paperTable("Also ordered: in this parcel if ticked", [...UNIT_COLUMNS, ["Packed", tickBox, "box"]], unmatchedOf(order)),
+    isToShip ? section("Follows later", without(dueHere, lines), [...before, lines]) : section("Follows later", dueAt(order), parcelsBefore(order)),
+    isToShip && section("Comes in another parcel", without(dueAt(order), dueHere), before.length > 1 ? parcelsBefore(order) : [...before, dueHere]),
+    location && section("Sent separately", without(order.shipped ?? [], shipment?.lines ?? []), shipment && before.length === 0 ? [lines] : []),
     order.note && h("div", { class: "note" }, h("h3", {}, "Note"), h("p", { dir: "auto" }, order.note)));
 }
 

@@ -36,6 +36,8 @@ export function readChanges(rows, { title, shared, table }, more) {
       return withinLimits({ row, values: Object.fromEntries(values) });
     }
     const values = differing({ title: retitled(item, options, { from: shared.storedTitle, to: title }), ...edits, ...more, ...wanted }, item);
+    // The store refuses to switch the tracking of a kit, which follows its parts.
+    if (item.parts) delete values.tracked;
     const newAttributes = differing(attributes, item.attributes ?? {});
     return withinLimits({ row, values: Object.keys(newAttributes).length ? { ...values, attributes: newAttributes } : values });
   });

@@ -12,11 +12,11 @@ import { topicField } from "../topics.js";
 const VARIES = "Differs between variants";
 const KNOWN_ATTRIBUTES = { description: "Description", image: "Picture address", vendor: "Vendor" };
 
-/** @type {(item: Partial<Item>) => Field[]} */
+/** @type {(item: Partial<Item>) => Field[]} For a kit, its parts decide about tracking and shipping. */
 export const switchFields = (item) => [
   checkField("on_sale", "Active", item.on_sale !== false, "If off, it is hidden from the shop."),
-  checkField("tracked", "Track stock", item.tracked !== false, "If off, it never runs out."),
-  ...(hasShipments() ? [checkField("requires_shipping", "Needs shipping", item.requires_shipping !== false, "Turn this off for gift cards and downloads.")] : []),
+  ...(item.parts ? [] : [checkField("tracked", "Track stock", item.tracked !== false, "If off, it never runs out.")]),
+  ...(hasShipments() && !item.parts ? [checkField("requires_shipping", "Needs shipping", item.requires_shipping !== false, "Turn this off for gift cards and downloads.")] : []),
 ];
 
 /** @type {(attributes?: Record<string, string>) => Field} */
@@ -76,7 +76,8 @@ export class SharedFields {
     this.price = priceField(this.#common.cost, { placeholder: varies("cost") && VARIES });
     this.topic = topicField(this.#common.topic);
     if (varies("topic")) Object.assign(inputOf(this.topic), { placeholder: VARIES, required: false });
-    this.switches = switchFields(this.#common).map((field) => (varies(field.name) ? undecided(field) : field));
+    const parts = items.every((item) => item.parts) ? first.parts : undefined;
+    this.switches = switchFields({ ...this.#common, parts }).map((field) => (varies(field.name) ? undecided(field) : field));
     this.attributes = attributesField(attributes);
     for (const name of Object.keys(KNOWN_ATTRIBUTES).filter(attributeVaries)) this.attributes.element.querySelector(`[name=${name}]`)?.setAttribute("placeholder", VARIES);
   }

@@ -16,6 +16,11 @@ import { say } from "./signals.js";
 /** @type {(seen: import("./draft.js").Seen) => string} */
 const labelOf = ({ title, sku, number }) => `${title} (${sku ?? `#${number}`})`;
 
+/** @type {(seen: import("./draft.js").Seen) => string} */
+const whyNoStock = ({ title, parts }) => (parts
+  ? `“${title}” is a kit, so it has no stock of its own. Scan its parts instead: ${parts}.`
+  : `“${title}” is not tracked, so it has no stock. To track it, count it on its own page.`);
+
 /** @type {(id: string, change: (next: Draft, entry: Entry) => Entry | undefined) => void} Another tab may have answered already. */
 function resolve(id, change) {
   /** @type {Entry | undefined} */
@@ -82,7 +87,7 @@ export function doubtQuestion(mode) {
     say({ tone: "good", text: `“${code}” stays in the list, and is not saved.` });
   };
   const text = doubt === "untracked"
-    ? `“${choices[0].title}” is not tracked, so it has no stock. To track it, count it on its own page.`
+    ? whyNoStock(choices[0])
     : `No item has the SKU or barcode “${code}”.${may("read") ? "" : " Your token finds hidden items only by their SKU."}`;
   return { text, details, choices: [remove, ["Keep it for later", park], ["Look it up again", () => lookAgain(scans)], ...(doubt === "unknown" ? asQuantity(entry) : [])] };
 }

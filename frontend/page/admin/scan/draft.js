@@ -13,7 +13,8 @@ import { newKey } from "../../api.js";
  * @property {number} number
  * @property {string} title
  * @property {string} [sku]
- * @property {boolean} isTracked
+ * @property {boolean} isTracked whether it has stock of its own
+ * @property {string} [parts] those of a kit, as text
  * @property {number} stock what a count should have found at the location
  * @property {number} revision
  * @property {boolean} [isLate] the stock was read long after the scan

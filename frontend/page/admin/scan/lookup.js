@@ -1,5 +1,6 @@
 //! Reads the items that scanned codes and the lines of a draft name, with their latest stock.
 
+import { partsText } from "../../sold.js";
 import { fullTitle } from "../../variants.js";
 import { may } from "../access.js";
 import { getItems } from "../item-search.js";
@@ -69,5 +70,12 @@ export async function findByNumbers(numbers) {
 export const latestRevision = async () => (await list({ limit: 1 })).revision;
 
 /** @type {(item: Item, at: string, revision: number) => import("./draft.js").Seen} */
-export const seenAs = (item, at, revision) =>
-  ({ number: item.item_number, title: fullTitle(item), sku: item.sku, isTracked: item.tracked !== false, stock: recorded(item, at), revision });
+export const seenAs = (item, at, revision) => ({
+  number: item.item_number,
+  title: fullTitle(item),
+  sku: item.sku,
+  isTracked: item.tracked !== false && !item.parts,
+  parts: item.parts && partsText(item.parts),
+  stock: recorded(item, at),
+  revision,
+});

@@ -41,7 +41,7 @@ export function rowsOf(lines, { items, revision }) {
   const byNumber = new Map(items.map((item) => [item.item_number, item]));
   return lines.flatMap((line) => {
     const item = byNumber.get(line.seen.number);
-    if (!item || item.tracked === false) return [];
+    if (!item || item.tracked === false || item.parts) return [];
     // After a restore, a number may have gone to another item.
     const { sku, title } = seenAs(item, line.at, revision);
     if (isOtherHistory(line.seen.revision, revision) && (sku ? sku !== line.seen.sku : title !== line.seen.title)) return [];
@@ -61,7 +61,7 @@ export function aboutItems(lines, rows, revision, goOn) {
       update((draft) => removeLines(draft, gone.map(({ key }) => key)));
       goOn();
     };
-    return { text: "These items were withdrawn, or are no longer tracked.", details: gone.map(nameOf), choices: [["Remove them and save", leaveOut], NOT_NOW] };
+    return { text: "These items were withdrawn, or are no longer tracked, or have become kits.", details: gone.map(nameOf), choices: [["Remove them and save", leaveOut], NOT_NOW] };
   }
   const old = rows.filter(({ seen }) => isOtherHistory(seen.revision, revision));
   if (old.length === 0) return undefined;

@@ -16,7 +16,7 @@ import { ask, say } from "./signals.js";
 /** The store's limit for one batch. */
 const MAX_ROWS = 1000;
 /** Refusals that another look at the stock explains, or gets past. */
-const RACES = ["stock-changed", "below-zero", "delivery-unclear", "no-such-item"];
+const RACES = ["stock-changed", "below-zero", "delivery-unclear", "no-such-item", "item-is-kit"];
 const MAX_RACES = 5;
 
 /** The key that this tab has just made. The store was read a moment before, so it needs no check for a restore. */

@@ -95,7 +95,7 @@ export function itemList(page, place, field) {
         ["Item", ({ item, seen }) => pictured(thumbnail(item), h("bdi", {}, seen.title), item.sku && h("div", { class: "hint" }, muted(item.sku))), "text stretch"],
         [before, ({ seen }) => (seen.isTracked ? count(seen.stock) : muted("–")), "number"],
         [heading, ({ key, mode, at, seen }) =>
-          (seen.isTracked ? field({ mode, at }, () => shown.get(key) ?? seen, `count-${seen.number}`, `${heading}: ${seen.title} ${seen.sku ?? ""}`) : muted("Not tracked")), "number counted"],
+          (seen.isTracked ? field({ mode, at }, () => shown.get(key) ?? seen, `count-${seen.number}`, `${heading}: ${seen.title} ${seen.sku ?? ""}`) : muted(seen.parts ? "Kit" : "Not tracked")), "number counted"],
       ], rows, ({ key }) => key);
     },
     empty: () => (place().at ? "No items here." : "Choose the location first."),

@@ -1,0 +1,114 @@
+//! Kits: the forms that add one and change its parts, and the card that a kit has in place of its stock.
+
+import { count, h } from "../dom.js";
+import { partsText } from "../sold.js";
+import { may } from "./access.js";
+import { openForm } from "./dialogs.js";
+import { MAX_BYTES, checkField, invalid, priceField, textField, valuesOf } from "./fields.js";
+import { stockOf } from "./item-cells.js";
+import { getItem } from "./item-forms.js";
+import { ItemRows } from "./item-rows.js";
+import { locationName } from "./locations.js";
+import { findByNumbers } from "./scan/lookup.js";
+import { topicField } from "./topics.js";
+import { address, badge, button, card, itemLink, muted, stats, table, variantLink } from "./widgets.js";
+
+/** @typedef {import("./types.js").Item} Item */
+/** @typedef {import("../sold.js").Part} Part */
+
+const ABOUT = "A kit has no stock of its own: selling it takes its parts.";
+
+/** @type {(rows: import("./item-rows.js").ItemRow[]) => import("./types.js").Units[]} */
+function partsIn(rows) {
+  const kit = rows.find(({ item }) => item.parts)?.item;
+  if (kit) invalid(`“${kit.title}” is a kit, so it cannot be a part. Enter its parts instead.`);
+  return rows.map(({ item, quantity }) => ({ item_number: item.item_number, quantity }));
+}
+
+export function addKit() {
+  const code = { "data-scanned": true, maxBytes: MAX_BYTES.identifier };
+  const fields = [
+    textField("title", "Title", "", { required: true, maxBytes: MAX_BYTES.title }),
+    priceField(undefined),
+    topicField("Other"),
+    textField("sku", "SKU", "", code),
+    textField("barcode", "Barcode", "", code),
+  ];
+  const rows = new ItemRows("Parts of one kit", "Add part");
+  const active = checkField("on_sale", "Active", true, "If off, it is hidden from the shop.");
+  openForm({
+    title: "Add kit",
+    intro: `For a pack or a gift box. ${ABOUT}`,
+    fields: [...fields, rows, active],
+    submit: "Add kit",
+    write: () => {
+      const values = valuesOf([...fields, active]);
+      return rows.read().then(partsIn).then((parts) => {
+        if (parts.length === 0) invalid("Enter at least one part.");
+        return { method: "POST", path: "/v1/items", body: { ...values, parts }, done: `Added “${values.title}”.` };
+      });
+    },
+    onDone: ({ item_number }) => location.assign(address(`items/${item_number}`)),
+  });
+}
+
+/** @type {(item: Item) => boolean} The store checks the rest, such as whether it is a part. */
+export const canBecomeKit = (item) => !(item.parts || item.on_hand || item.held || item.committed || item.owed);
+
+/** @param {Item} item a kit, or an item that is to become one */
+export function editParts(item) {
+  const rows = new ItemRows("Parts of one kit", "Add part", { parts: item.parts });
+  let seen = item.parts;
+  openForm({
+    title: item.parts ? "Edit parts" : "Make it a kit",
+    intro: item.parts
+      ? "Orders and holds keep the parts that they have."
+        + ` Without parts, “${item.title}” becomes an ordinary item with 0 units.`
+      : ABOUT,
+    fields: [rows],
+    submit: "Save",
+    write: () => rows.read().then(partsIn).then((parts) => {
+      if (parts.length === 0 && !seen) invalid("Enter at least one part.");
+      const if_unchanged = { parts: (seen ?? []).map(({ item_number, quantity }) => ({ item_number, quantity })) };
+      const done = parts.length ? `Saved the parts of “${item.title}”.` : `“${item.title}” is no longer a kit.`;
+      return { method: "PATCH", path: `/v1/items/${item.item_number}`, body: { parts, if_unchanged }, done };
+    }),
+    explain: async ({ code }) => {
+      const now = code === "edit-conflict" && await getItem(item.item_number).catch(() => null);
+      if (!now) return undefined;
+      seen = now.parts;
+      return `Not saved: this item changed while you were editing, and now has ${seen ? partsText(seen) : "no parts"}.`
+        + " Save again to replace that, or cancel to keep it.";
+    },
+  });
+}
+
+/** @type {(parts: Part[], items: Item[]) => HTMLElement} */
+function partsTable(parts, items) {
+  const rows = parts.map((part) => ({ part, item: items.find((one) => one.item_number === part.item_number) }));
+  return table("Parts", [
+    ["Part", ({ part, item }) => [
+      item ? variantLink(item) : itemLink(part),
+      part.sku && h("div", { class: "hint" }, muted(part.sku)),
+      item?.opens_at && badge("Scheduled", "info"),
+    ], "text"],
+    ["In one kit", ({ part }) => count(part.quantity), "number"],
+    ["Available", ({ item }) => (item ? stockOf([item]) : badge("Withdrawn", "bad")), "number"],
+  ], rows, ({ part }) => part.item_number);
+}
+
+/** @type {(latest: () => Item, locations: import("./types.js").Location[]) => Promise<HTMLElement>} */
+export async function kitCard(latest, locations) {
+  const { parts = [], quantity, sellable, tracked, locations: stock = [] } = latest();
+  const { items } = await findByNumbers(parts.map((part) => part.item_number));
+  return card("Kit", may("edit") && button("Edit parts", () => editParts(latest())),
+    stats(
+      ["Available", tracked ? count(quantity) : "No limit"],
+      ["Sellable now", typeof sellable === "number" && (!tracked || sellable !== quantity) && count(sellable)]),
+    h("p", { class: "hint" }, `${ABOUT} Count, receive and transfer those.`),
+    partsTable(parts, items),
+    tracked && locations.length > 0 && stock.length > 0 && table("Kits by location", [
+      ["Location", (row) => locationName(locations, row.location), "text"],
+      ["Complete kits", (row) => count(row.available), "number"],
+    ], stock, (row) => row.location));
+}

@@ -1,0 +1,92 @@
+//! Sorts the units of a parcel under the kits that they were sold in.
+//!
+//! Shipments count by item, so the store does not know which line's can has left. One parcel after another gets
+//! complete kits first, then loose units, and then what there is of the other kits.
+
+import { count, h } from "../../dom.js";
+import { keptOfPart, partsOf } from "../../sold.js";
+import { fullTitle } from "../../variants.js";
+import { unitsIn } from "../purchases.js";
+import { byItem, dueAt, sourcesOf, without } from "./parcels.js";
+
+/** @typedef {import("../types.js").Order} Order */
+/** @typedef {import("../types.js").Units} Units */
+/** @typedef {import("../../sold.js").SoldLine} SoldLine */
+/** @typedef {{item_number: number, each: number, left: number}} Need `each`: units in one kit */
+/** @typedef {{line: SoldLine, needs: Need[]}} OpenLine */
+/** @typedef {{line: SoldLine, complete: number, parts: Units[]}} Kit `complete` is 0 if parts are missing */
+
+/** @type {(order: Order) => OpenLine[]} Without the parts that need no shipping. */
+function openLines({ basket = [], fulfilment, shipped = [], to_ship = [] }) {
+  const ships = (/** @type {Units} */ part) => !fulfilment || unitsIn([...shipped, ...to_ship], part.item_number) > 0;
+  return basket.map((line) => ({
+    line,
+    needs: partsOf(line)
+      .filter((part) => ships(part) || part.returned)
+      .map((part) => ({ item_number: part.item_number, each: part.quantity, left: keptOfPart(line, part) })),
+  }));
+}
+
+/** @type {(lines: OpenLine[], units: Units[]) => Kit[]} Lowers what the lines still need. */
+function allot(lines, units) {
+  const pool = new Map(byItem(units).map(({ item_number, quantity }) => [item_number, quantity]));
+  const inPool = (/** @type {Need} */ need) => pool.get(need.item_number) ?? 0;
+  /** @type {Map<Need, number>} */
+  const given = new Map();
+  const give = (/** @type {OpenLine} */ { needs }, mostKits = Infinity) => {
+    for (const need of needs) {
+      const quantity = Math.min(need.left, inPool(need), mostKits * need.each);
+      need.left -= quantity;
+      pool.set(need.item_number, inPool(need) - quantity);
+      given.set(need, quantity + (given.get(need) ?? 0));
+    }
+  };
+  const kits = lines.filter(({ line }) => line.parts);
+  for (const kit of kits) {
+    const scarce = kit.needs.filter((need) => inPool(need) < need.left);
+    give(kit, Math.min(...scarce.map((need) => Math.floor(inPool(need) / need.each))));
+  }
+  lines.filter(({ line }) => !line.parts).forEach((loose) => give(loose));
+  kits.forEach((kit) => give(kit));
+  return kits.map(({ line, needs }) => {
+    const parts = needs.map((need) => ({ item_number: need.item_number, quantity: given.get(need) ?? 0 }));
+    const shares = needs.map((need, index) => parts[index].quantity / need.each);
+    const isComplete = shares.every((share) => Number.isInteger(share) && share === shares[0]);
+    return { line, complete: isComplete ? shares[0] : 0, parts: parts.filter(({ quantity }) => quantity > 0) };
+  }).filter(({ parts }) => parts.length > 0);
+}
+
+/** @type {(order: Order, units: Units[], earlier: Units[][]) => Kit[]} `earlier`: the parcels before this one */
+export function kitsIn(order, units, earlier) {
+  const lines = openLines(order);
+  earlier.forEach((parcel) => allot(lines, parcel));
+  return allot(lines, units);
+}
+
+/**
+ * The units that go before those to ship at a location: what has left for good, and what earlier locations ship.
+ * @type {(order: Order, location?: string) => Units[][]}
+ */
+export function parcelsBefore(order, location = undefined) {
+  const gone = without(byItem(order.lines), [...(order.returned ?? []), ...dueAt(order)]);
+  const sources = sourcesOf(order);
+  return [gone, ...sources.slice(0, location ? sources.indexOf(location) : 0).map((code) => dueAt(order, code))];
+}
+
+/** @typedef {Units & {heads?: Kit, partOf?: Kit}} Row A kit's heading has no units. */
+
+/** @type {(kit: Kit) => Row[]} */
+export const rowsOfKit = (kit) => [
+  { item_number: kit.line.item_number, quantity: 0, heads: kit },
+  ...kit.parts.map((part) => ({ ...part, partOf: kit })),
+];
+
+/** @type {(order: Order, units: Units[], earlier: Units[][]) => Row[]} Kits with their parts, then loose units. */
+export function rowsUnderKits(order, units, earlier) {
+  const rows = kitsIn(order, units, earlier).flatMap(rowsOfKit);
+  return [...rows, ...without(units, rows)];
+}
+
+/** @type {(kit: Kit) => HTMLElement} Its number stays out of the column of units, which people add up. */
+export const kitHeading = ({ line, complete }) =>
+  h("b", {}, complete ? `${count(complete)} × ` : "Part of ", h("bdi", {}, fullTitle(line)));

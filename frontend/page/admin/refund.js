@@ -1,0 +1,43 @@
+//! The form that records money which was paid back without goods.
+
+import { isolated } from "../dom.js";
+import { money } from "../settings.js";
+import { openForm } from "./dialogs.js";
+import { amountField, invalid, reasonField, selectField, valuesOf } from "./fields.js";
+import { lineLabel, netOf, orderName } from "./purchases.js";
+import { get } from "./requests.js";
+
+const CHANGED = "Not saved: another refund was recorded since you opened this form. Close it and check the order.";
+
+/** @param {import("./types.js").Order} order */
+export function refundOrder(order) {
+  const format = (/** @type {number} */ amount) => money(amount, order.currency);
+  const lines = (order.basket ?? []).flatMap((line) => {
+    const left = Math.min(line.total - (line.returned_total ?? 0) - (line.refunded ?? 0), netOf(order));
+    return left > 0 ? [[line.id ?? "", `${isolated(lineLabel(line))}: up to ${format(left)}`]] : [];
+  });
+  const fields = [
+    amountField("amount", "Amount", { required: true, hint: `Up to ${format(netOf(order))}.` }, order.currency),
+    ...(lines.length ? [selectField("line", "For", [["", "The whole order"], ...lines])] : []),
+    reasonField("arrived late"),
+  ];
+  openForm({
+    title: `Record a refund for order ${orderName(order)}`,
+    intro: "For money that you pay back without getting goods back. A return counts its own value, so it needs"
+      + " no refund here. This cannot be undone. Pay the money with your payment provider.",
+    fields,
+    submit: "Record refund",
+    write: () => {
+      const body = valuesOf(fields);
+      if (body.amount === 0) invalid("Enter an amount above zero.");
+      const path = `/v1/orders/${order.id}`;
+      const done = `Recorded a refund of ${format(body.amount)} for order ${orderName(order)}.`;
+      const write = { method: "POST", path: `${path}/refunds`, body, done };
+      // The store would take the same refund from two colleagues.
+      return get(path, { read: "linearizable" }).then(({ refunded = 0 }) =>
+        (refunded === (order.refunded ?? 0) ? write : invalid(CHANGED)));
+    },
+    explain: ({ code, facts }) =>
+      (code === "refund-too-large" ? `Not saved: only ${format(facts.left)} is left to pay back.` : undefined),
+  });
+}
