@@ -86,6 +86,8 @@ async fn returns_cancellations_and_counts_have_their_lines() {
         let order: Value =
             post("/v1/orders").json(&json!({"lines": lines})).send().await.unwrap().json().await.unwrap();
         let (id, file) = (order["id"].as_str().unwrap(), format!("{node}.audit"));
+        status(post(&format!("/v1/orders/{id}/refunds")).json(&json!({"amount": 5}))).await;
+        line(&cluster, &file, done(json!({"order": id, "refunded": 5}))).await;
         status(post(&format!("/v1/orders/{id}/returns")).json(&json!({"lines": lines}))).await;
         line(&cluster, &file, done(json!({"order": id, "returned": lines, "restock": true}))).await;
         status(post(&format!("/v1/orders/{id}/cancel"))).await;

@@ -25,7 +25,7 @@ async fn every_write_has_its_token_in_the_journal() {
 
     let anyone = json!({"tokens_required": true, "name": null, "rights": ["browse"]});
     assert_eq!(document(get(&front, "/v1/access")).await, anyone);
-    let own = json!({"tokens_required": true, "name": "till-3", "rights": ["browse", "read", "buy", "edit", "stock"]});
+    let own = json!({"tokens_required": true, "name": "till-3", "rights": ["browse", "read", "buy", "edit", "stock", "price"]});
     assert_eq!(document(get(&front, "/v1/access").bearer_auth(&till)).await, own);
 
     let newest =

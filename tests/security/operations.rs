@@ -9,15 +9,27 @@ use tests::{Options, TestCluster};
 use crate::stranger::{client, edit_layout, status, token};
 
 /// Each single right, and the pairs that some requests need.
-const TOKENS: [&str; 9] =
-    ["browse", "read", "buy", "stock", "edit", "operate", "buy,edit", "buy,stock", "operate,read"];
+const TOKENS: [&str; 11] = [
+    "browse",
+    "read",
+    "buy",
+    "price",
+    "stock",
+    "edit",
+    "operate",
+    "buy,price",
+    "buy,edit",
+    "buy,stock",
+    "operate,read",
+];
 /// A space in the rights means "or", and a comma "and".
-const OPERATIONS: [(&str, &str); 10] = [
+const OPERATIONS: [(&str, &str); 11] = [
     ("", "describeProblem getAccess isAlive isReady getDescription"),
     ("browse read", "listItems countItems getItem getStock getShop getWaitingList listLocations watchItems"),
     ("read", "listChangedItems exportItems listOrders listHolds readJournal getSales"),
     ("read buy", "getOrder getHold listShipments getChannelOrder"),
     ("buy,stock buy,edit", "reportOrder"),
+    ("buy,price buy,edit", "refundOrder"),
     ("buy", "placeOrder placeOrders returnUnits cancelOrder holdUnits releaseHold extendHold buyHold"),
     (
         "stock edit",
@@ -53,14 +65,15 @@ fn rights_for_body(operation: &str, body: &Value, node: &str) -> &'static str {
     let is_about_stock = |name: &String| {
         ["add_quantity", "location", "reason", "promised", "arrived", "accept_shortage"].contains(&name.as_str())
     };
-    let needs_edit = match (operation, node) {
-        ("placeOrder" | "holdUnits", "frontend-1" | "order-1") | ("placeOrders", "frontend-1") => {
-            body.to_string().contains("\"unit_cost\"")
+    let sets_prices =
+        ["unit_cost", "total", "discount"].iter().any(|name| body.to_string().contains(&format!("{name:?}")));
+    match (operation, node) {
+        ("placeOrder" | "holdUnits", "frontend-1" | "order-1") | ("placeOrders", "frontend-1") if sets_prices => {
+            "price edit"
         }
-        ("changeItem", "frontend-1") => !body.as_object().unwrap().keys().all(is_about_stock),
-        _ => false,
-    };
-    if needs_edit { "edit" } else { "" }
+        ("changeItem", "frontend-1") if !body.as_object().unwrap().keys().all(is_about_stock) => "edit",
+        _ => "",
+    }
 }
 
 fn permits(token: &str, needed: &str) -> bool {
@@ -99,10 +112,16 @@ fn bodies(operation: &Value) -> Vec<Value> {
     else {
         return vec![example.clone()];
     };
-    let mut bodies = vec![example.clone(); 4];
-    bodies[0].pointer_mut(at).and_then(Value::as_object_mut).unwrap().remove("unit_cost");
+    let order = at.trim_end_matches("/lines/0");
+    let mut plain = example.clone();
+    plain.pointer_mut(at).and_then(Value::as_object_mut).unwrap().remove("unit_cost");
+    plain.pointer_mut(order).and_then(Value::as_object_mut).unwrap().remove("discount");
+    let mut bodies = vec![plain; 6];
+    bodies[1] = example.clone();
     bodies[2].pointer_mut(at).unwrap()["unit_cost"] = 0.into();
     *bodies[3].pointer_mut(at).unwrap() = json!({"sku": "A", "quantity": 1, "unit_cost": 0});
+    bodies[4].pointer_mut(at).unwrap()["total"] = 0.into();
+    bodies[5].pointer_mut(order).unwrap()["discount"] = 1.into();
     bodies
 }
 

@@ -9,7 +9,7 @@ use tests::{Options, TestCluster};
 use crate::stranger::{client, edit_layout, logs, status, token};
 
 const PORTS: [&str; 3] = ["frontend-1", "order-1", "catalog-1"];
-const RIGHTS: [&str; 6] = ["browse", "read", "buy", "stock", "edit", "operate"];
+const RIGHTS: [&str; 7] = ["browse", "read", "buy", "price", "stock", "edit", "operate"];
 /// Rights, and methods and paths that need one of them.
 const NEEDS: [(&str, &str, &str); 20] = [
     ("", "GET HEAD", "/ /page/app.js /livez /readyz /openapi.json /problems/invalid"),
@@ -94,7 +94,9 @@ async fn each_route_needs_its_right_on_every_port() {
     let partner = token(&cluster, "partner", &["--can", "operate,read"]).await;
     assert_eq!(status(http.get(cluster.front() + "/v1/webhooks").bearer_auth(partner)).await, 200);
     let coupon = json!({"lines": [{"item_number": 2, "quantity": 1, "unit_cost": 1}]});
-    for (name, rights, is_allowed) in [("till", "buy", false), ("backend", "buy,edit", true)] {
+    for (name, rights, is_allowed) in
+        [("till", "buy", false), ("checkout", "buy,price", true), ("backend", "buy,edit", true)]
+    {
         let token = token(&cluster, name, &["--can", rights]).await;
         for (path, body) in
             [("orders", coupon.clone()), ("holds", coupon.clone()), ("orders:batch", json!({"orders": [coupon]}))]

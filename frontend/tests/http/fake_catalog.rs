@@ -251,6 +251,14 @@ impl CatalogState {
         self.events.clear();
     }
 
+    /// Ticks once a second, as a leader does, because holds do not age during an outage.
+    pub fn pass_seconds(&mut self, seconds: u32) {
+        for _ in 0..seconds {
+            self.time_ms += 1000;
+            self.apply(Vec::new());
+        }
+    }
+
     /// Applies one log entry. At time 0, its commands are numbered from 0.
     fn apply(&mut self, commands: Vec<Command>) -> Vec<Answer> {
         for command in commands.iter().filter(|command| !matches!(command.action, Action::ReportWebhook(_))) {

@@ -61,23 +61,37 @@ fn the_audit_log_has_every_field_of_a_change() {
 
 #[test]
 fn the_json_of_an_item_has_every_field() {
-    // These go into the `ETag` and into cursors.
-    assert_uses_all_fields(|item: &ItemDetails| json::to_vec(&json::Item::from(item)), &["version.n", "rank"]);
+    // These go into the `ETag` and into cursors. `parts` repeats those of the profile, with their names.
+    assert_uses_all_fields(
+        |item: &ItemDetails| json::to_vec(&json::Item::from(item)),
+        &["version.n", "rank", "profile.parts"],
+    );
 }
 
 #[test]
 fn the_json_of_an_order_has_every_field() {
     // The first goes into cursors, and the second into a warning. The order's own `lines` show the others.
+    // A sample has one line, so no position points at it: the scripts check `line_of_row`.
     assert_uses_all_fields(
         |order: &OrderDetails| json::to_vec(&json::Order::from(order)),
-        &["version.n", "presumed_back", "reported.lines.item.quantity", "reported.lines.item.title"],
+        &[
+            "version.n",
+            "presumed_back",
+            "reported.lines.item.title",
+            "reported.lines.parts",
+            "basket.lines.parts.unit_cost",
+            "line_of_row",
+        ],
     );
 }
 
 #[test]
 fn the_json_of_a_hold_has_every_field() {
-    // Clients see only the revision of a version.
-    assert_uses_all_fields(|hold: &HoldDetails| json::to_vec(&json::Hold::from(hold)), &["version.n"]);
+    // Clients see only the revision of a version. The others are exempt as in an order.
+    assert_uses_all_fields(
+        |hold: &HoldDetails| json::to_vec(&json::Hold::from(hold)),
+        &["version.n", "basket.lines.parts.unit_cost", "line_of_row"],
+    );
 }
 
 #[test]
@@ -107,7 +121,11 @@ fn an_export_has_every_field_of_an_item() {
         row
     };
     // Another store has other versions and orders, and the locations' columns include what is set aside. The rest gives `sellable`.
-    assert_uses_all_fields(export, &["version", "rank", "committed", "set_aside", "sellable"]);
+    // `parts` repeats those of the profile, and each part has its title in its own row.
+    assert_uses_all_fields(
+        export,
+        &["version", "rank", "committed", "set_aside", "sellable", "profile.parts", "parts.title"],
+    );
 }
 
 #[test]
@@ -137,7 +155,8 @@ async fn an_import_of_an_export_adds_and_updates_every_field_of_a_profile() {
     };
     let (full, empty) = (format!("{:#?}", profile(&source)), format!("{:#?}", Profile::default()));
     let unset = Vec::from_iter(empty.lines().filter(|line| line.contains(':') && full.contains(line)));
-    assert!(unset.is_empty(), "set these in the example of addItem: {unset:?}");
+    // A kit can have neither stock nor tracking of its own, so the tests of item files make its round trip.
+    assert_eq!(unset, ["    parts: [],"], "set the others in the example of addItem");
 
     let file = source.get("/v1/items:export").await.body;
     for existing in [1, number] {

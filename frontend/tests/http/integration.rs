@@ -165,7 +165,7 @@ async fn a_price_and_a_reference_reach_the_order_the_journal_and_the_sales() {
     assert_eq!(["sold", "returned"].map(|name| sales["total"][name]["amount"].clone()), [180, 20]);
 
     let two_prices = json!({"lines": [{"sku": "A", "quantity": 1, "unit_cost": 1}, {"item_number": 1, "quantity": 1}]});
-    shop.expect("POST /v1/orders", two_prices, 422, NONE).await;
+    shop.expect("POST /v1/orders", two_prices, 201, json!({"total": 61})).await;
 }
 
 #[tokio::test]

@@ -23,6 +23,7 @@ mod released;
 mod sales;
 mod schema;
 mod script;
+mod script_files;
 mod selling;
 mod shop;
 mod skus;

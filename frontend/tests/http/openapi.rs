@@ -147,10 +147,12 @@ async fn the_described_bodies_are_accepted() {
             assert!(named.remove("foreign"), "{refused:?}");
             assert_eq!(named, properties.keys().map(String::as_str).collect(), "{path} {at}: {refused:?}");
             // A line has either a number or a SKU, and a count one of two figures. A row's promise goes with `add_quantity`.
+            // `total` stands in for `unit_cost`, `line` for an item, and `parts` for the `quantity` of a new item.
             let is_line = properties.contains_key("sku") && !properties.contains_key("title");
             let is_either = |name: &str| {
                 ["on_hand", "on_shelf", "add_quantity"].contains(&name)
-                    || is_line && ["sku", "item_number", "promised", "arrived"].contains(&name)
+                    || is_line && ["sku", "item_number", "promised", "arrived", "total", "line"].contains(&name)
+                    || path == "/v1/items" && at.is_empty() && name == "quantity"
             };
             for name in properties.keys().filter(|name| !is_either(name)) {
                 let without =
@@ -164,7 +166,7 @@ async fn the_described_bodies_are_accepted() {
         }
         bodies += 1;
     }
-    assert_eq!(bodies, 24);
+    assert_eq!(bodies, 25);
 }
 
 #[tokio::test]
@@ -173,6 +175,12 @@ async fn the_schemas_of_requests_refuse_what_the_store_refuses() {
     for (name, body, is_valid) in [
         ("NewLine", json!({"quantity": 1}), false),
         ("ReturnLine", json!({"quantity": 1, "sku": "A", "item_number": 1}), false),
+        ("NewLine", json!({"quantity": 1, "sku": "A", "unit_cost": 1, "total": 1}), false),
+        ("NewLine", json!({"quantity": 1, "sku": "A", "total": 1}), true),
+        ("ReturnLine", json!({"quantity": 1}), false),
+        ("ReturnLine", json!({"quantity": 1, "line": "a"}), true),
+        ("NewItem", json!({"title": "a", "topic": "b", "cost": 1}), false),
+        ("NewItem", json!({"title": "a", "topic": "b", "cost": 1, "parts": [{"sku": "A", "quantity": 1}]}), true),
         ("StockCount", json!({"on_hand": 1, "on_shelf": 1}), false),
         ("StockCount", json!({"on_hand": 1, "on_shelf": null}), true),
         ("StockRow", json!({"sku": "A", "on_hand": 1, "add_quantity": 1}), false),

@@ -185,6 +185,7 @@ async fn answers_have_the_described_form() {
     for (request, body, status) in [
         ("PUT /v1/channels/etsy/orders/1".to_owned(), json!({"version": 1, "lines": line(3, 9)}), 200),
         ("GET /v1/channels/etsy/orders/1".to_owned(), Value::Null, 200),
+        (format!("POST {}/refunds", placed.header("location")), json!({"amount": 1}), 200),
         (format!("POST {}/erase", placed.header("location")), Value::Null, 200),
         ("GET /v1/webhooks".to_owned(), Value::Null, 200),
         (format!("GET {webhook}"), Value::Null, 200),

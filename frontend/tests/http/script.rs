@@ -28,10 +28,14 @@ pub async fn play(script: &str) -> Described {
 
 impl Described {
     /// Each line is `METHOD /path [key] [body] => status [part of the response]`, or a comment after `#`. The path `$ORDER` is
-    /// that of the last order that a response was. Returns the last response.
+    /// that of the last order that a response was. `WAIT 5 seconds` moves the clock. Returns the last response.
     pub async fn play(&self, script: &str) -> Value {
         let (mut response, mut order) = (NONE, String::new());
         for line in script.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#')) {
+            if let Some(seconds) = line.strip_prefix("WAIT ").and_then(|rest| rest.strip_suffix(" seconds")) {
+                self.frontend.catalog.with(|state| state.pass_seconds(seconds.parse().unwrap()));
+                continue;
+            }
             let (request, expected) = line.split_once(" => ").unwrap();
             let ((request, body), (status, part)) = (split_json(request), split_json(expected));
             self.frontend.catalog.with(|state| state.time_ms += 1);

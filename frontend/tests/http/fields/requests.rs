@@ -19,6 +19,10 @@ const MORE_REQUESTS: &str = r#"
     PATCH /v1/holds/other {"seconds": 9}
     DELETE /v1/holds/other
     POST /v1/orders/other/cancel
+    POST /v1/orders {"lines": [{"sku": "A", "quantity": 1, "total": 9}, {"item_number": 1, "quantity": 1}]}
+    POST /v1/orders/other/refunds {"amount": 1}
+    POST /v1/orders/other/returns {"lines": [{"line": "a", "sku": "A", "quantity": 1}, {"line": "b", "item_number": 1, "quantity": 1}]}
+    PATCH /v1/items/1 {"parts": [{"sku": "A", "quantity": 1}, {"item_number": 3, "quantity": 1}]}
     POST /v1/orders/other/returns {"lines": [{"sku": "A", "quantity": 1}]}
     POST /v1/orders/other/shipments {"lines": [{"sku": "A", "quantity": 1}]}
     POST /v1/orders/other/shipments/2/cancel

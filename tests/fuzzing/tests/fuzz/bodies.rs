@@ -4,8 +4,8 @@ use catalog_model::{
     Buyer, CommandId, Existing, GuardedLine, Line, MAX_BUYER_TEXT, MAX_HOLD_SECONDS, MAX_LINES, MAX_NUMBER, MAX_TITLE,
     MAX_TOPIC,
     v2::{
-        Action, Cancellation, CountRow, ItemPatch, MAX_GRACE_SECONDS, MAX_REASON, MAX_WAIT_SECONDS, NewHold, NewItem,
-        ProfilePatch, Purchase, Return, SkuLine, StockCount, Wait,
+        Action, Cancellation, CountRow, ItemPatch, LineTerms, MAX_GRACE_SECONDS, MAX_REASON, MAX_WAIT_SECONDS, NewHold,
+        NewItem, ProfilePatch, Purchase, Refund, Return, SkuLine, StockCount, Wait,
     },
 };
 use fuzzing::{frugal, fuzz, paid_by, spoil, spoilings};
@@ -14,7 +14,7 @@ use http_api::{
     compat::{Operation, error_body, parse_post},
     items::{parse_change, parse_count, parse_counts, parse_import, parse_new_item},
     json::ItemChange,
-    selling::{parse_cancellation, parse_extension, parse_hold, parse_purchase, parse_return},
+    selling::{parse_cancellation, parse_extension, parse_hold, parse_purchase, parse_refund, parse_return},
 };
 use proptest::{collection::vec, prelude::*, sample::Index};
 use serde_json::{Value, json};
@@ -22,7 +22,10 @@ use serde_json::{Value, json};
 const JSON: Option<&str> = Some("application/json");
 /// The order or hold in the path.
 const ID: CommandId = CommandId(7);
-const KEYS: [&str; 27] = [
+const KEYS: [&str; 30] = [
+    "amount",
+    "line",
+    "parts",
     "sku",
     "options",
     "attributes",
@@ -191,6 +194,21 @@ fn of_lines(mut numbered: Value, by_sku: &[SkuLine]) -> Value {
     if numbered == json!([]) { Value::Null } else { numbered }
 }
 
+/// The lines of a purchase in the order of their request.
+fn of_purchase(purchase: &Purchase) -> Value {
+    let sorted = of_lines(json!(purchase.lines), &purchase.sku_lines);
+    let mut lines = sorted.clone();
+    for (at, line) in sorted.as_array().expect("an array").iter().enumerate() {
+        let position = purchase.positions.get(at).map_or(at, |position| usize::from(*position));
+        lines[position] = line.clone();
+        if let Some(terms) = purchase.line_terms.get(at) {
+            lines[position]["id"] = json!(terms.id);
+            lines[position]["total"] = json!(terms.total);
+        }
+    }
+    lines
+}
+
 /// The body for an action, without absent fields.
 fn of_action(action: &Action) -> Value {
     let value = match action {
@@ -205,12 +223,12 @@ fn of_action(action: &Action) -> Value {
         Action::ImportItems { items, existing } => {
             json!({ "items": Value::from_iter(items.iter().map(of_item)), "existing": existing })
         }
-        Action::Buy(Purchase { lines, sku_lines, buyer, .. }) => {
-            let lines = of_lines(json!(lines), sku_lines);
-            json!({ "lines": lines, "customer": buyer.customer, "note": buyer.note })
+        Action::Buy(purchase @ Purchase { buyer, discount, .. }) => {
+            let lines = of_purchase(purchase);
+            json!({ "lines": lines, "discount": discount, "customer": buyer.customer, "note": buyer.note })
         }
         Action::Hold(NewHold { purchase, seconds, replaces, grace_seconds, wait, .. }) => {
-            let (lines, buyer) = (of_lines(json!(purchase.lines), &purchase.sku_lines), &purchase.buyer);
+            let (lines, buyer) = (of_purchase(purchase), &purchase.buyer);
             json!({
                 "lines": lines, "customer": buyer.customer, "note": buyer.note, "seconds": seconds,
                 "replaces": replaces.map(|id| id.to_string()), "grace_seconds": grace_seconds,
@@ -222,6 +240,7 @@ fn of_action(action: &Action) -> Value {
         Action::Return(Return { lines, sku_lines, restock, .. }) => {
             json!({ "lines": of_lines(json!(lines), sku_lines), "restock": restock })
         }
+        Action::Refund(refund) => json!({ "amount": refund.amount, "line": refund.line, "reason": refund.reason }),
         Action::Cancel(cancellation) => json!({ "unless_bought": cancellation.unless_bought }),
         Action::CountStock(StockCount { rows, end_holds, reason, .. }) => {
             let row = |row: &CountRow| json!({ "item_number": row.item_number, "on_hand": row.on_hand, "if_on_hand": row.if_on_hand });
@@ -356,6 +375,36 @@ fn purchases() -> impl Strategy<Value = Purchase> {
 #[test]
 fn orders() {
     v1("bodies of orders", purchases().prop_map(Action::Buy), |body| parse_purchase(JSON, body));
+}
+
+#[test]
+fn baskets() {
+    let good = (purchases(), texts(40), numbers(), prop::option::of(numbers())).prop_map(
+        |(mut purchase, id, total, discount)| {
+            let count = purchase.lines.len() + purchase.sku_lines.len();
+            purchase.line_terms = vec![LineTerms::default(); count];
+            purchase.line_terms[0].id = Some(format!("#{id}").into());
+            purchase.line_terms[count - 1].total = Some(total);
+            purchase.discount = discount;
+            if !purchase.sku_lines.is_empty() {
+                // The request has the lines by SKU first.
+                purchase.positions = (0..=u8::MAX).take(count).collect();
+                purchase.positions.rotate_left(purchase.sku_lines.len());
+            }
+            Action::Buy(purchase)
+        },
+    );
+    v1("bodies of baskets", good, |body| parse_purchase(JSON, body));
+}
+
+#[test]
+fn refunds() {
+    let good = (numbers(), prop::option::of(texts(40))).prop_map(|(amount, line)| {
+        let mut refund = Refund::new(ID, amount);
+        refund.line = line.map(Into::into);
+        Action::Refund(refund)
+    });
+    v1("bodies of refunds", good, |body| parse_refund(ID, JSON, body));
 }
 
 #[test]
