@@ -27,7 +27,7 @@ RENAMED = {"Cancelled": "CancelResult"}  # `Cancelled` is an error.
 ITEM_EXTRAS = ["tracked", "on_sale", "in_stock"]  # The libraries set these in every item.
 BODIES = "Cancellation ItemChange LocationChange NewItem NewReturn NewShipment ShopChange StockCount".split()
 BODIES += "ImportRow NewLine NewReallocation OrderBatchEntry ReturnLine StockRow NewWebhook WebhookChange".split()
-BODIES += ["ReportLine"]
+BODIES += ["NewRefund", "ReportLine"]
 # Bodies without the member that a method takes by position.
 OPTIONS = {
     "HoldOptions": ("NewHold", "lines"),
@@ -57,7 +57,7 @@ PARAMETERS: dict[str, Json] = {
     "on_sale": {"oneOf": [{"type": "boolean"}, {"enum": ["any"]}]},
 }
 # The libraries refuse a null for these.
-BODY_SELECTORS = ["from", "lines", "location", "locations"]
+BODY_SELECTORS = ["from", "line", "lines", "location", "locations"]
 # The libraries retry these, so they are never refusals.
 RETRIED = """index-not-ready outcome-unknown overloaded rate-exceeded request-timeout too-many-holds too-many-places
     unavailable""".split()

@@ -69,6 +69,35 @@ class Routes(Scenario):
         self.call("customers.erase", customer)
         self.assertTrue(self.call("orders.get", order["id"])["erased"])
 
+    def test_baskets_kits_and_refunds(self) -> None:
+        can = cluster.new_item(20, cost=349)
+        key = new_key()
+        six = self.call("items.create", title="Six", topic="Beer", cost=1799, sku=key, parts=lines(can, 6))
+        self.assertEqual((six["quantity"], six["in_stock"]), (3, True))
+        self.fails("ItemIsKit", "stock.count", six["sku"], on_hand=1)
+        short = self.fails("OutOfStock", "holds.create", lines(six, 4), key=new_key())
+        self.assertEqual(short["problem"]["kit"], six["item_number"])
+        wanted = [*lines(six), {"id": "ü/2", "sku": can["sku"], "quantity": 3, "total": 1000}]
+        self.call("holds.create", wanted, key=key, discount=100)
+        order = self.call("holds.buy", key)
+        self.assertEqual([(line["id"], line["total"]) for line in order["basket"]], [("1", 1735), ("ü/2", 964)])
+        for widened in ({"line": None, "sku": can["sku"]}, {"line": "1", "sku": None}):
+            self.fails("misuse", "orders.take_back", key, lines=[{**widened, "quantity": 1}], key=new_key())
+        self.fails("misuse", "orders.refund", key, amount=1, line=None, key=new_key())
+        self.fails("misuse", "orders.refund", key, amount=1)
+        back = [{"line": "ü/2", "quantity": 1}, {"line": "1", "sku": can["sku"], "quantity": 1}]
+        self.assertEqual(self.call("orders.take_back", key, lines=back, key=new_key())["returned_total"], 322 + 290)
+        self.proxies.script.append(lose_response)
+        self.assertEqual(self.call("orders.refund", key, amount=45, line="1", key=new_key())["refunded"], 45)
+        error = self.fails("RefundTooLarge", "orders.refund", key, amount=1401, line="1", key=new_key())
+        self.assertEqual(error["problem"]["left"], 1400)
+        [entry] = self.iterate("journal.list", item=can["item_number"], kind="refund")
+        self.assertEqual(entry["amount"], 45)
+        report = self.call("sales.get", by="item", kits="whole", limit=1000, **{"from": order["time"][:10]})
+        self.assertIn((six["sku"], 1400), [(row.get("sku"), row["net"]["amount"]) for row in report["rows"]])
+        self.assertNotIn("parts", self.call("items.update", six["sku"], parts=None))
+        self.call("orders.cancel", key)
+
     def test_every_short_line_is_named(self) -> None:
         one, other = cluster.new_item(1), cluster.new_item(2)
         error = self.fails("OutOfStock", "holds.create", lines(one, 3) + lines(other, 3), key=new_key())

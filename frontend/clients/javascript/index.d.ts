@@ -98,6 +98,8 @@ export class Store {
     cancel(id: string, options?: T.Cancellation & CallOptions): Promise<T.CancelResult>;
     /** A return of `lines`, or of all that is left. */
     takeBack(id: string, options: T.NewReturn & NeedsKey): Promise<T.Order>;
+    /** Records an `amount` that was paid back without goods, for one `line` or the whole order. */
+    refund(id: string, options: T.NewRefund & NeedsKey): Promise<T.Order>;
     /** A shipment of `lines`, or of all that is left. */
     ship(id: string, options?: T.NewShipment & Key): Promise<T.Order>;
     /** Oldest first, with those that were cancelled. */

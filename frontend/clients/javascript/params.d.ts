@@ -30,6 +30,7 @@ export interface HoldOptions {
   split?: boolean | null;
   reference?: string | null;
   channel?: string | null;
+  discount?: number | null;
 }
 
 export interface ImportOptions {
@@ -54,6 +55,7 @@ export interface ImportRow {
   on_sale?: boolean | null;
   requires_shipping?: boolean | null;
   opens_at?: Date | string | null;
+  parts?: Array<NewPart> | null;
 }
 
 export interface ItemChange {
@@ -78,6 +80,7 @@ export interface ItemChange {
   on_sale?: boolean | null;
   requires_shipping?: boolean | null;
   opens_at?: Date | string | null;
+  parts?: Array<NewPart> | null;
 }
 
 export interface ItemFilter {
@@ -118,6 +121,7 @@ export interface ItemValues {
   on_sale?: boolean | null;
   requires_shipping?: boolean | null;
   opens_at?: Date | string | null;
+  parts?: Array<NewPart> | null;
 }
 
 export interface JournalFilter {
@@ -146,7 +150,7 @@ export interface NewItem {
   title: string;
   topic: string;
   cost: number;
-  quantity: number;
+  quantity?: number;
   per_customer?: number | null;
   locations?: Array<UnitsAt>;
   sku?: string | null;
@@ -159,6 +163,7 @@ export interface NewItem {
   on_sale?: boolean | null;
   requires_shipping?: boolean | null;
   opens_at?: Date | string | null;
+  parts?: Array<NewPart> | null;
 }
 
 export interface NewLine {
@@ -167,6 +172,14 @@ export interface NewLine {
   quantity: number;
   max_unit_cost?: number | null;
   unit_cost?: number | null;
+  id?: string | null;
+  total?: number | null;
+}
+
+export interface NewPart {
+  item_number?: number;
+  sku?: string;
+  quantity: number;
 }
 
 export interface NewReallocation {
@@ -174,6 +187,12 @@ export interface NewReallocation {
   from?: string;
   lines?: Array<ReturnLine>;
   restock?: boolean | null;
+  reason?: string | null;
+}
+
+export interface NewRefund {
+  amount: number;
+  line?: string;
   reason?: string | null;
 }
 
@@ -211,6 +230,7 @@ export interface OrderBatchEntry {
   shipped?: boolean | null;
   reference?: string | null;
   channel?: string | null;
+  discount?: number | null;
 }
 
 export interface OrderFilter {
@@ -242,6 +262,7 @@ export interface OrderOptions {
   shipped?: boolean | null;
   reference?: string | null;
   channel?: string | null;
+  discount?: number | null;
 }
 
 export interface ReportLine {
@@ -268,6 +289,7 @@ export interface ReturnLine {
   item_number?: number;
   sku?: string;
   quantity: number;
+  line?: string;
 }
 
 export interface SalesFilter {
@@ -280,6 +302,7 @@ export interface SalesFilter {
   read?: "linearizable";
   currency?: string;
   channel?: string;
+  kits?: "parts" | "whole";
   min_revision?: number | null;
 }
 

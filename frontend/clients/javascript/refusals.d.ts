@@ -13,6 +13,8 @@ export class BelowPromised extends Refused {}
 export class BelowZero extends Refused {}
 export class CancellationUnclear extends Refused {}
 export class Cancelled extends Refused {}
+export class CannotBeKit extends Refused {}
+export class CannotBePart extends Refused {}
 export class CannotFill extends Refused {}
 export class CannotPromise extends Refused {}
 export class ChangedSince extends Refused {}
@@ -23,6 +25,7 @@ export class CountUnclear extends Refused {}
 export class CursorGone extends Refused {}
 export class CustomerNeeded extends Refused {}
 export class DeliveryUnclear extends Refused {}
+export class DiscountTooLarge extends Refused {}
 export class EditConflict extends Refused {}
 export class Expired extends Refused {}
 export class FetchedAhead extends Refused {}
@@ -31,6 +34,7 @@ export class HeadersTooLarge extends Refused {}
 export class Invalid extends Refused {}
 export class InvalidItem extends Refused {}
 export class InvalidOrder extends Refused {}
+export class ItemIsKit extends Refused {}
 export class KeyReused extends Refused {}
 export class LimitReached extends Refused {}
 export class LocationInUse extends Refused {}
@@ -39,6 +43,7 @@ export class MethodNotAllowed extends Refused {}
 export class NeverSells extends Refused {}
 export class NoSuchHold extends Refused {}
 export class NoSuchItem extends Refused {}
+export class NoSuchLine extends Refused {}
 export class NoSuchLocation extends Refused {}
 export class NoSuchOrder extends Refused {}
 export class NoSuchShipment extends Refused {}
@@ -54,6 +59,8 @@ export class NumberTaken extends Refused {}
 export class OrderOfChannel extends Refused {}
 export class OutOfStock extends Refused { lines: NonNullable<Problem["lines"]>; }
 export class PriceChanged extends Refused {}
+export class PriceUnclear extends Refused {}
+export class RefundTooLarge extends Refused {}
 export class ReturnsChanged extends Refused {}
 export class SaleRunning extends Refused {}
 export class ShipmentReturned extends Refused {}
@@ -66,6 +73,7 @@ export class TlsNeeded extends Refused {}
 export class TokenNeeded extends Refused {}
 export class TooLarge extends Refused {}
 export class TooManyLocations extends Refused {}
+export class TooManyRows extends Refused {}
 export class TooManyWebhooks extends Refused {}
 export class UnitsCommitted extends Refused {}
 export class UnitsPromised extends Refused {}

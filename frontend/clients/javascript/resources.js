@@ -86,6 +86,10 @@ export function resources(http) {
       const { key, ...rest } = keyed(options);
       return http.write("POST", `/orders/${segment(id)}/returns`, members(rest), key);
     },
+    async refund(id, options) {
+      const { key, ...rest } = keyed(options);
+      return http.write("POST", `/orders/${segment(id)}/refunds`, members(rest), key);
+    },
     async ship(id, options = {}) {
       const { key, ...rest } = named(options);
       return http.write("POST", `/orders/${segment(id)}/shipments`, members(rest), key);

@@ -4,6 +4,30 @@ export * from "./params.js";
 
 export type Event = OrderEvent | JournalEvent | ItemEvent | RestoreEvent | ProbeEvent;
 
+export interface BasketLine {
+  id: string;
+  item_number: number;
+  title: string;
+  sku?: string;
+  options?: Record<string, string>;
+  quantity: number;
+  total: number;
+  returned: number;
+  discount?: number;
+  list_cost?: number;
+  returned_total?: number;
+  refunded?: number;
+  parts?: Array<BasketPart>;
+}
+
+export interface BasketPart {
+  item_number: number;
+  title: string;
+  sku?: string;
+  quantity: number;
+  returned: number;
+}
+
 export interface CancelResult {
   id: string;
   cancelled: boolean;
@@ -40,6 +64,8 @@ export interface Hold {
   currency?: string;
   reference?: string;
   channel?: string;
+  basket?: Array<BasketLine>;
+  discount?: number;
 }
 
 export interface Imported {
@@ -78,6 +104,7 @@ export interface Item {
   promised?: number;
   sellable?: number | null;
   warnings?: Array<StockWarning>;
+  parts?: Array<KitPart>;
   in_stock: boolean;
 }
 
@@ -127,6 +154,7 @@ export interface JournalEntry {
   order_reference?: string;
   revision?: number;
   channel?: string;
+  amount?: number;
 }
 
 export interface JournalEvent {
@@ -150,6 +178,17 @@ export interface JournalLine {
   committed_change?: number;
   owed_change?: number;
   promised_change?: number;
+  line?: string;
+  kit?: number;
+  kit_quantity?: number;
+  refunded?: number;
+}
+
+export interface KitPart {
+  item_number: number;
+  quantity: number;
+  title?: string;
+  sku?: string;
 }
 
 export interface Location {
@@ -192,6 +231,10 @@ export interface Order {
   channel?: string;
   reported?: ReportedOrder;
   warnings?: Array<StockWarning>;
+  basket?: Array<BasketLine>;
+  discount?: number;
+  returned_total?: number;
+  refunded?: number;
 }
 
 export interface OrderEntry {
@@ -208,10 +251,11 @@ export interface OrderEntry {
   order_reference?: string;
   revision?: number;
   channel?: string;
+  amount?: number;
 }
 
 export interface OrderEvent {
-  type: "order.placed" | "order.returned" | "order.cancelled" | "order.shipped" | "order.shipment_changed" | "order.shipment_cancelled" | "order.reallocated" | "order.reported";
+  type: "order.placed" | "order.returned" | "order.cancelled" | "order.shipped" | "order.shipment_changed" | "order.shipment_cancelled" | "order.reallocated" | "order.reported" | "order.refunded";
   id: string;
   timestamp: string;
   data: OrderEntry;
@@ -227,6 +271,7 @@ export interface OrderLine {
   options?: Record<string, string>;
   from?: Array<UnitsAt>;
   list_cost?: number;
+  line?: string;
 }
 
 export interface ProbeEvent {
@@ -277,6 +322,8 @@ export interface Problem {
   promised?: number;
   returned?: number;
   version?: number;
+  line?: string;
+  kit?: number;
 }
 
 export interface ProblemRow {
@@ -317,6 +364,10 @@ export interface RestoreNotice {
   resume_after: string;
 }
 
+export interface SalesRefunds {
+  amount: number;
+}
+
 export interface SalesReport {
   from: string;
   to: string;
@@ -339,6 +390,7 @@ export interface SalesRow {
   sold: SalesSum;
   returned: SalesSum;
   net: SalesSum;
+  refunded?: SalesRefunds;
 }
 
 export interface SalesSum {
@@ -350,6 +402,7 @@ export interface SalesTotals {
   sold: SalesSum;
   returned: SalesSum;
   net: SalesSum;
+  refunded?: SalesRefunds;
 }
 
 export interface Shipment {

@@ -3,7 +3,7 @@
 const MAX_SKUS = 200;
 const MAX_QUERY_BYTES = 7000; // Proxies such as nginx refuse a request line of more than 8 KiB.
 // These choose what is changed or read, so a missing value must not pass for an absent argument.
-const BODY_SELECTORS = ["from", "lines", "location", "locations"];
+const BODY_SELECTORS = ["from", "line", "lines", "location", "locations"];
 const FILTERS = ["barcode", "currency", "customer", "fulfilment", "id_suffix", "in_stock", "item", "kind", "max_quantity",
   "numbers", "product", "q", "reference", "shipment_reference", "sku", "state", "to", "topic", "channel", "owed", "promised", "unmatched"];
 
@@ -61,8 +61,19 @@ export function checked(options, selectors = BODY_SELECTORS) {
   for (const [name, value] of Object.entries(named(options))) {
     if (value == null && selectors.includes(name)) throw new TypeError(`${name} is ${value}: give it a value, or leave it out if you mean all or the default`);
     if (["counts", "items", "orders"].includes(name) && Array.isArray(value)) value.forEach((row) => checked(row));
+    if (name === "lines" && Array.isArray(value)) value.forEach(checkBasketLine);
   }
   return options;
+}
+
+/**
+ * Without its `line`, a return would take from any line, and without its part, whole kits.
+ * @param {Record<string, unknown>} row
+ */
+function checkBasketLine(row) {
+  if (!("line" in Object(row))) return;
+  const namesPart = row.sku != null || row.item_number != null;
+  checked(row, namesPart ? ["line"] : ["line", "sku", "item_number"]);
 }
 
 /**

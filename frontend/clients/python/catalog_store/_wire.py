@@ -16,7 +16,7 @@ MAX_SKUS = 200
 # Proxies such as nginx refuse a request line of more than 8 KiB.
 MAX_QUERY_BYTES = 7000
 # These choose what is changed or read, so a missing value must not pass for an absent argument.
-BODY_SELECTORS = {"from", "lines", "location", "locations"}
+BODY_SELECTORS = {"from", "line", "lines", "location", "locations"}
 FILTERS = {"barcode", "currency", "customer", "fulfilment", "id_suffix", "in_stock", "item", "kind", "max_quantity"}
 FILTERS |= {"numbers", "product", "q", "reference", "shipment_reference", "sku", "state", "to", "topic"}
 FILTERS |= {"channel", "owed", "promised", "unmatched"}
@@ -54,7 +54,17 @@ def checked(options: Mapping[str, Any], selectors: set[str] = BODY_SELECTORS) ->
         if name in ("counts", "items", "orders") and isinstance(value, list | tuple):
             for row in value:
                 checked(row)
+        if name == "lines" and isinstance(value, list | tuple):
+            for row in value:
+                _check_basket_line(row)
     return options
+
+
+def _check_basket_line(row: object) -> None:
+    """Without its `line`, a return would take from any line, and without its part, whole kits."""
+    if isinstance(row, Mapping) and "line" in row:
+        names_part = row.get("sku") is not None or row.get("item_number") is not None
+        checked(row, {"line"} if names_part else {"line", "sku", "item_number"})
 
 
 def members(options: Mapping[str, Any], **more: Any) -> Json:

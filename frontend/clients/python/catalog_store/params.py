@@ -40,6 +40,7 @@ class HoldOptions(TypedDict, total=False):
     split: bool | None
     reference: str | None
     channel: str | None
+    discount: int | None
 
 
 class ImportOptions(TypedDict, total=False):
@@ -64,6 +65,7 @@ class ImportRow(TypedDict, total=False):
     on_sale: bool | None
     requires_shipping: bool | None
     opens_at: date | str | None
+    parts: Sequence[NewPart] | None
 
 
 class ItemChange(TypedDict, total=False):
@@ -88,6 +90,7 @@ class ItemChange(TypedDict, total=False):
     on_sale: bool | None
     requires_shipping: bool | None
     opens_at: date | str | None
+    parts: Sequence[NewPart] | None
 
 
 class ItemFilter(TypedDict, total=False):
@@ -128,6 +131,7 @@ class ItemValues(TypedDict, total=False):
     on_sale: bool | None
     requires_shipping: bool | None
     opens_at: date | str | None
+    parts: Sequence[NewPart] | None
 
 
 class JournalFilter(TypedDict, total=False):
@@ -156,7 +160,7 @@ class NewItem(TypedDict, total=False):
     title: Required[str]
     topic: Required[str]
     cost: Required[int]
-    quantity: Required[int]
+    quantity: int
     per_customer: int | None
     locations: Sequence[UnitsAt]
     sku: str | None
@@ -169,6 +173,7 @@ class NewItem(TypedDict, total=False):
     on_sale: bool | None
     requires_shipping: bool | None
     opens_at: date | str | None
+    parts: Sequence[NewPart] | None
 
 
 class NewLine(TypedDict, total=False):
@@ -177,6 +182,14 @@ class NewLine(TypedDict, total=False):
     quantity: Required[int]
     max_unit_cost: int | None
     unit_cost: int | None
+    id: str | None
+    total: int | None
+
+
+class NewPart(TypedDict, total=False):
+    item_number: int
+    sku: str
+    quantity: Required[int]
 
 
 class NewReallocation(TypedDict, total=False):
@@ -184,6 +197,12 @@ class NewReallocation(TypedDict, total=False):
     from_: str
     lines: Sequence[ReturnLine]
     restock: bool | None
+    reason: str | None
+
+
+class NewRefund(TypedDict, total=False):
+    amount: Required[int]
+    line: str
     reason: str | None
 
 
@@ -221,6 +240,7 @@ class OrderBatchEntry(TypedDict, total=False):
     shipped: bool | None
     reference: str | None
     channel: str | None
+    discount: int | None
 
 
 class OrderFilter(TypedDict, total=False):
@@ -252,6 +272,7 @@ class OrderOptions(TypedDict, total=False):
     shipped: bool | None
     reference: str | None
     channel: str | None
+    discount: int | None
 
 
 class ReportLine(TypedDict, total=False):
@@ -278,6 +299,7 @@ class ReturnLine(TypedDict, total=False):
     item_number: int
     sku: str
     quantity: Required[int]
+    line: str
 
 
 class SalesFilter(TypedDict, total=False):
@@ -290,6 +312,7 @@ class SalesFilter(TypedDict, total=False):
     read: Literal["linearizable"]
     currency: str
     channel: str
+    kits: Literal["parts", "whole"]
     min_revision: int | None
 
 

@@ -7,6 +7,30 @@ from typing import Literal
 from ._document import Document, WebhookEvent
 
 
+class BasketLine(Document):
+    id: str
+    item_number: int
+    title: str
+    sku: str | None
+    options: dict[str, str] | None
+    quantity: int
+    total: int
+    returned: int
+    discount: int | None
+    list_cost: int | None
+    returned_total: int | None
+    refunded: int | None
+    parts: list[BasketPart] | None
+
+
+class BasketPart(Document):
+    item_number: int
+    title: str
+    sku: str | None
+    quantity: int
+    returned: int
+
+
 class CancelResult(Document):
     id: str
     cancelled: bool
@@ -43,6 +67,8 @@ class Hold(Document):
     currency: str | None
     reference: str | None
     channel: str | None
+    basket: list[BasketLine] | None
+    discount: int | None
 
 
 class Imported(Document):
@@ -81,6 +107,7 @@ class Item(Document):
     promised: int | None
     sellable: int | None
     warnings: list[StockWarning] | None
+    parts: list[KitPart] | None
     in_stock: bool
 
 
@@ -130,6 +157,7 @@ class JournalEntry(Document):
     order_reference: str | None
     revision: int | None
     channel: str | None
+    amount: int | None
 
 
 class JournalEvent(WebhookEvent):
@@ -153,6 +181,17 @@ class JournalLine(Document):
     committed_change: int | None
     owed_change: int | None
     promised_change: int | None
+    line: str | None
+    kit: int | None
+    kit_quantity: int | None
+    refunded: int | None
+
+
+class KitPart(Document):
+    item_number: int
+    quantity: int
+    title: str | None
+    sku: str | None
 
 
 class Location(Document):
@@ -195,6 +234,10 @@ class Order(Document):
     channel: str | None
     reported: ReportedOrder | None
     warnings: list[StockWarning] | None
+    basket: list[BasketLine] | None
+    discount: int | None
+    returned_total: int | None
+    refunded: int | None
 
 
 class OrderEntry(Document):
@@ -211,10 +254,11 @@ class OrderEntry(Document):
     order_reference: str | None
     revision: int | None
     channel: str | None
+    amount: int | None
 
 
 class OrderEvent(WebhookEvent):
-    type: Literal["order.placed", "order.returned", "order.cancelled", "order.shipped", "order.shipment_changed", "order.shipment_cancelled", "order.reallocated", "order.reported"]  # noqa: E501
+    type: Literal["order.placed", "order.returned", "order.cancelled", "order.shipped", "order.shipment_changed", "order.shipment_cancelled", "order.reallocated", "order.reported", "order.refunded"]  # noqa: E501
     id: str
     timestamp: str
     data: OrderEntry
@@ -230,6 +274,7 @@ class OrderLine(Document):
     options: dict[str, str] | None
     from_: list[UnitsAt] | None
     list_cost: int | None
+    line: str | None
 
 
 class ProbeEvent(WebhookEvent):
@@ -280,6 +325,8 @@ class Problem(Document):
     promised: int | None
     returned: int | None
     version: int | None
+    line: str | None
+    kit: int | None
 
 
 class ProblemRow(Document):
@@ -320,6 +367,10 @@ class RestoreNotice(Document):
     resume_after: str
 
 
+class SalesRefunds(Document):
+    amount: int
+
+
 class SalesReport(Document):
     from_: str
     to: str
@@ -342,6 +393,7 @@ class SalesRow(Document):
     sold: SalesSum
     returned: SalesSum
     net: SalesSum
+    refunded: SalesRefunds | None
 
 
 class SalesSum(Document):
@@ -353,6 +405,7 @@ class SalesTotals(Document):
     sold: SalesSum
     returned: SalesSum
     net: SalesSum
+    refunded: SalesRefunds | None
 
 
 class Shipment(Document):

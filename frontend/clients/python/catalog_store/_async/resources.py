@@ -158,6 +158,11 @@ class Orders(Resource):
         path = f"/orders/{segment(id)}/returns"
         return types.Order(await self._http.write("POST", path, members(options), checked_key(key)))
 
+    async def refund(self, id: Key, *, key: Key, **options: Unpack[params.NewRefund]) -> types.Order:
+        """Records an `amount` that was paid back without goods, for one `line` or the whole order."""
+        path = f"/orders/{segment(id)}/refunds"
+        return types.Order(await self._http.write("POST", path, members(options), checked_key(key)))
+
     async def ship(self, id: Key, *, key: Key | None = None, **options: Unpack[params.NewShipment]) -> types.Order:
         """A shipment of `lines`, or of all that is left."""
         return types.Order(await self._http.write("POST", f"/orders/{segment(id)}/shipments", members(options), key))
