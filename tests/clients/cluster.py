@@ -103,6 +103,12 @@ def send(method: str, path: str, body: object = None, *, url: str = URLS[-1], to
     return eventually(attempt)[0]
 
 
+def new_token(rights: str) -> str:
+    token = catalogctl("token", "add", f"shop-{uuid.uuid4().hex[:8]}", "--can", rights).strip()
+    eventually(lambda: all("rights" in send("GET", "/v1/access", url=url, token=token) for url in URLS))
+    return token
+
+
 def new_item(quantity: int = 10, **members: Any) -> Json:
     sku = f"SKU-{uuid.uuid4().hex[:12]}"
     item = {"title": "A book", "topic": "Books", "cost": 50, "quantity": quantity, "sku": sku, **members}

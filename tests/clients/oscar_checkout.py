@@ -6,6 +6,7 @@ import unittest
 import uuid
 from contextlib import AbstractContextManager
 from decimal import Decimal
+from functools import cache
 from typing import Any
 from unittest import mock
 
@@ -39,7 +40,9 @@ from oscar_shop.checkout.views import gateway  # noqa: E402
 Order = get_model("order", "Order")
 
 
+@cache
 def setUpModule() -> None:
+    """Once, although each module that imports it runs it."""
     call_command("makemigrations", "catalog_store_oscar", check=True, dry_run=True, verbosity=0)
     # Oscar's own migrations take many seconds, so its tables are made directly.
     others = {app.label: None for app in apps.get_app_configs() if app.label != "catalog_store_oscar"}
@@ -47,6 +50,9 @@ def setUpModule() -> None:
         call_command("migrate", run_syncdb=True, verbosity=0)
     factories.CountryFactory(iso_3166_1_a2="DE", is_shipping_country=True)
     get_model("order", "ShippingEventType").objects.create(name="Shipped")
+    get_model("order", "ShippingEventType").objects.create(name="Returned")
+    for name in ("Goodwill", "Refunded"):
+        get_model("order", "PaymentEventType").objects.create(name=name)
     cluster.send("PATCH", "/v1/shop", {"currency": "EUR", "shipments": True})
 
 
@@ -69,6 +75,14 @@ class Shop(unittest.TestCase):
         """Oscar's own figure is wrong, and must not matter."""
         self.item = cluster.new_item(quantity, cost=2500)
         self.product = factories.create_product(partner_sku=self.item["sku"], price=Decimal(25), num_in_stock=99)
+
+    def sell_packs(self, cans: int) -> None:
+        """`item` is the can, and `product` the six-pack. Its box has no SKU."""
+        self.item = cluster.new_item(cans, cost=349)
+        box = cluster.new_item(10, sku=None, on_sale=False)
+        parts = [{"sku": self.item["sku"], "quantity": 6}, {"item_number": box["item_number"], "quantity": 1}]
+        pack = cluster.new_item(0, cost=1900, parts=parts)
+        self.product = factories.create_product(partner_sku=pack["sku"], price=Decimal("17.99"), num_in_stock=99)
 
     def at_preview(self, quantity: int = 1) -> Any:
         buyer = signed_in()
@@ -102,6 +116,19 @@ class Shop(unittest.TestCase):
         form = {"selected_line": line, f"selected_line_qty_{line}": quantity, "shipping_event_type": "shipped"}
         form["reference"] = "1Z999"
         self.assertIn("Shipping event created", self.manage(order, line_action="create_shipping_event", **form))
+
+    def record(self, order: Any, code: str, quantity: int = 1, position: int = 0, amount: str = "") -> None:
+        """Enters an event for one line: a payment event if it has an amount."""
+        line = order.lines.order_by("pk")[position].pk
+        kind = "payment" if amount else "shipping"
+        form = {"selected_line": line, f"selected_line_qty_{line}": quantity, f"{kind}_event_type": code}
+        messages = self.manage(order, line_action=f"create_{kind}_event", amount=amount, reference="", **form)
+        self.assertIn("event created", messages)
+
+    def assert_money(self, order: Any, total: int, returned: int = 0, refunded: int = 0) -> None:
+        [sold] = self.in_store(order)
+        found = sold["total"], sold.get("returned_total", 0), sold.get("refunded", 0)
+        self.assertEqual(found, (total, returned, refunded))
 
     def assert_stock(self, available: int, held: int = 0, committed: int = 0) -> None:
         stock = cluster.stock(self.item)

@@ -1,9 +1,13 @@
-"""The store goes back to a backup, and Oscar does not."""
+"""The store goes back to a backup, and Oscar does not. Oscar's token lacks the right `edit`."""
+
+from unittest import mock
 
 from django.apps import apps
+from django.conf import settings
 from django.core.management import CommandError
 
 import cluster
+from catalog_store_oscar.conf import store
 from oscar_checkout import Shop, setUpModule  # noqa: F401
 from oscar_shop.checkout.views import gateway
 
@@ -49,6 +53,30 @@ class Restore(Shop):
         self.assertEqual(self.sync(), "")
         self.assert_stock(1, committed=5)
         self.bought(buyer)
+
+    def test_lost_kits_returns_and_refunds_are_sent_again(self) -> None:
+        self.sell_packs(36)
+        returned, refunded = (self.bought(self.at_preview(2)) for _ in range(2))
+        self.ship(returned, 2)
+        self.sync()
+        restore = cluster.back_up()
+        lost = self.bought(self.at_preview(2))
+        self.record(returned, "returned")
+        self.record(refunded, "goodwill", amount="2.50")
+        restore()
+        self.sync()
+        self.ship(lost, 1)
+        self.assert_money(returned, 3598, returned=1799)
+        self.assert_money(refunded, 3598, refunded=250)
+        self.assert_money(lost, 3598)
+        self.assert_stock(6, committed=18)
+
+    def test_a_checkout_writes_with_buy_and_price_alone(self) -> None:
+        self.sell_packs(6)
+        self.addCleanup(store.cache_clear)
+        store.cache_clear()
+        with mock.patch.dict(settings.CATALOG_STORE, TOKEN=cluster.new_token("read,buy,price")):
+            self.assert_money(self.bought(self.at_preview()), 1799)
 
     def test_an_order_that_no_longer_fits_is_named_until_its_units_arrive(self) -> None:
         self.sell(1)

@@ -49,3 +49,6 @@ class NoThumbnails:
 INSTALLED_APPS += ["catalog_store_oscar"]
 OSCAR_DYNAMIC_CLASS_LOADER = "catalog_store_oscar.loading.load_classes"
 CATALOG_STORE = {"URLS": cluster.URLS, "TIMEOUT": cluster.TIMEOUT, "PAGE_TIMEOUT": cluster.TIMEOUT}
+CATALOG_STORE |= {"RETURNED_EVENTS": ["returned"], "REFUND_EVENTS": ["goodwill"]}
+if cluster.TOKEN:
+    CATALOG_STORE |= {"TOKEN": cluster.new_token("read,buy,price,stock"), "CA": cluster.CA}

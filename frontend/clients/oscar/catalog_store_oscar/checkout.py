@@ -1,6 +1,7 @@
 """Holds the units before the customer pays, and sells them with the order."""
 
 import logging
+from contextlib import suppress
 from datetime import timedelta
 from typing import TYPE_CHECKING, Any
 
@@ -13,7 +14,7 @@ from oscar.core.loading import get_class, get_model
 
 from catalog_store import CustomerNeeded, LimitReached, NoSuchHold, NotPermitted, Refused, StoreError, TokenNeeded
 
-from . import sales
+from . import amounts, sales
 from .conf import setting, store
 from .models import Attempt
 from .strategy import SESSION_KEY
@@ -37,8 +38,14 @@ def lines_of(basket: Any) -> list[sales.Line]:
 def explain(refusal: Refused, basket: Any) -> str:
     """A sentence for the customer."""
     skus = {line.sku for line in refusal.problem.lines or []} or {refusal.problem.sku}
+    if refusal.problem.kit is not None:
+        # The refusal names a part, which Oscar may not know.
+        with suppress(StoreError):
+            skus.add(store("PAGE_TIMEOUT").items.get(refusal.problem.kit).sku)
     titles = [line.product.get_title() for line in basket.all_lines() if line.stockrecord.partner_sku in skus]
     facts = {"titles": ", ".join(titles) or _("A product"), "limit": refusal.problem.limit, "has": refusal.problem.has}
+    if isinstance(refusal, LimitReached) and refusal.problem.kit is not None:
+        facts["titles"] = _("An item in %(titles)s") % facts
     if isinstance(refusal, LimitReached):
         return str(_("%(titles)s is limited to %(limit)s per customer, and you have %(has)s already.") % facts)
     if isinstance(refusal, CustomerNeeded):
@@ -92,8 +99,9 @@ class OrderCreatorMixin(Base):
         number = kwargs.pop("order_number", None)
         number = number or get_class("order.utils", "OrderNumberGenerator")().order_number(basket)
         lines = lines_of(basket)
+        purchase = number, lines, total.currency, user
         try:
-            attempt = (_held(number, lines) or sales.hold(number, lines, total.currency, user)) if lines else None
+            attempt = (_held(*purchase) or sales.hold(*purchase)) if lines else None
         except StoreError as error:
             log.error("order %s cannot be placed; refund any payment for it: %s", number, error)
             raise UnableToPlaceOrder(_not_placed()) from error
@@ -120,18 +128,22 @@ def _not_placed() -> str:
     return str(_("Your order could not be placed. If you have paid, please contact customer services."))
 
 
-def _held(order_number: object, lines: list[sales.Line]) -> Attempt | None:
+def _held(order_number: object, lines: list[sales.Line], currency: str, user: Any) -> Attempt | None:
     """The attempt that still holds these lines."""
     attempt: Attempt | None = Attempt.objects.filter(order_number=str(order_number), is_placed=False).last()
     if attempt is None or attempt.units != sales.units_of(lines):
         return None
     seconds = setting("HOLD_SECONDS")
     try:
-        store().holds.extend(str(attempt.key), seconds=seconds)
+        hold = store().holds.extend(str(attempt.key), seconds=seconds)
+        wanted = amounts.exact_lines(lines, amounts.decimals_of(currency))
     except NoSuchHold:
         return None
     except StoreError:
         # The customer has paid. An outage must not cost them the order while their hold lasts.
         if timezone.now() - attempt.created >= timedelta(seconds=seconds):
             raise
-    return attempt
+        return attempt
+    # A payment's callback applies the offers again, and they may have changed since the hold.
+    is_current = all(line.items() <= held.items() for line, held in zip(wanted, hold.basket or [], strict=False))
+    return attempt if is_current else sales.reprice(attempt, lines, currency, user)

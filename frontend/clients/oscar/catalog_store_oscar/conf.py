@@ -17,6 +17,9 @@ DEFAULTS: dict[str, Any] = {
     "HOLD_SECONDS": 2100,
     "CANCELLED_STATUSES": ["Cancelled", "Canceled"],
     "SHIPPED_EVENTS": ["shipped", "dispatched"],
+    # Empty, because a shop that sends its returns itself would have them counted twice.
+    "RETURNED_EVENTS": [],
+    "REFUND_EVENTS": [],
 }
 
 

@@ -1,4 +1,4 @@
-"""Sends shipments and cancellations to the store, and takes units again for an order that is reopened."""
+"""Sends shipments, returns, refunds and cancellations to the store, and takes units again for a reopened order."""
 
 from typing import TYPE_CHECKING, Any
 
@@ -34,6 +34,13 @@ class EventHandlerMixin(Base):
         with transaction.atomic():
             event = super().handle_shipping_event(order, *args, **kwargs)
             sales.mark_changed(order.number)
+        return event
+
+    def create_payment_event(self, order: Any, event_type: Any, *args: Any, **kwargs: Any) -> Any:
+        with transaction.atomic():
+            event = super().create_payment_event(order, event_type, *args, **kwargs)
+            if event_type.code in setting("REFUND_EVENTS"):
+                sales.mark_changed(order.number)
         return event
 
     def handle_order_status_change(self, order: Any, new_status: str, *args: Any, **kwargs: Any) -> Any:

@@ -1,13 +1,12 @@
 """Finds what a restored store has lost of Oscar's orders."""
 
-from collections import Counter
 from collections.abc import Callable
 
 from oscar.core.loading import get_model
 
 from catalog_store import NoSuchOrder
 
-from . import sales
+from . import matching, refunds, returns
 from .conf import setting, store
 from .models import Attempt
 
@@ -15,7 +14,7 @@ PROGRESS_EVERY = 1000
 
 
 def mark_lost(say: Callable[[str], object]) -> None:
-    """An old order can have a lost shipment, so all are compared."""
+    """An old order can have a lost shipment, return or refund, so all are compared."""
     attempts = list(Attempt.objects.filter(is_placed=True))
     for count, attempt in enumerate(attempts, 1):
         for key in attempt.former_keys:
@@ -35,10 +34,11 @@ def _is_behind(attempt: Attempt) -> bool:
     order = get_model("order", "Order").objects.filter(number=attempt.order_number).first()
     if order is None or sold.state in ("cancelled", "returned"):
         return False
-    units = Counter[str](attempt.units)
-    shipped = (sales.shipped_units(order) & units).total()
-    undone = sum(line.quantity for parcel in sold.shipments or [] if parcel.cancelled for line in parcel.lines)
-    if sold.to_ship and shipped > undone + sum(line.quantity for line in sold.shipped or []):
+    undone = matching.by_item(line for parcel in sold.shipments or [] if parcel.cancelled for line in parcel.lines)
+    if sold.to_ship and matching.unsent_parcel(order, sold) - undone:
         return True
-    returned = sum(line.quantity for line in sold.returned or [])
-    return order.status in setting("CANCELLED_STATUSES") and returned < units.total() - shipped
+    if returns.next_return(order, sold) or refunds.next_refund(order, sold):
+        return True
+    if order.status not in setting("CANCELLED_STATUSES"):
+        return False
+    return any(line.units(line.quantity - line.shipped) - line.taken_back for line in matching.matches(order, sold))

@@ -10,15 +10,28 @@ import logging
 import uuid
 from collections import Counter
 from collections.abc import Iterable
-from decimal import ROUND_HALF_UP, Decimal
+from contextlib import suppress
+from decimal import Decimal
+from functools import partial
 from typing import Any, NamedTuple
 
 from django.db import transaction
 from oscar.core.loading import get_model
 
-from catalog_store import Cancelled, NoSuchHold, NoSuchOrder, NotOnShelf, Refused, StoreError, params, types
+from catalog_store import (
+    Cancelled,
+    NoSuchHold,
+    NoSuchOrder,
+    NotOnShelf,
+    NotPermitted,
+    Refused,
+    StoreError,
+    Unavailable,
+    params,
+    types,
+)
 
-from . import feed
+from . import amounts, feed, matching, refunds, returns
 from .conf import setting, store
 from .models import Attempt
 
@@ -42,7 +55,7 @@ def units_of(lines: Iterable[Line]) -> Counter[str]:
 
 
 def ordered_lines(order: Any, attempt: Attempt) -> list[Line]:
-    lines = [Line(line.partner_sku, line.quantity, line.line_price_excl_tax) for line in order.lines.all()]
+    lines = [Line(line.partner_sku, line.quantity, line.line_price_excl_tax) for line in order.lines.order_by("pk")]
     return [line for line in lines if line.sku in attempt.units]
 
 
@@ -50,28 +63,37 @@ def _customer(user: Any) -> str | None:
     return f"oscar-{user.pk}" if user and user.is_authenticated else None
 
 
-def _priced(lines: list[Line], currency: str) -> list[params.NewLine]:
-    shop, units = store().shop.get(), units_of(lines)
-    wanted: list[params.NewLine] = [{"sku": sku, "quantity": quantity} for sku, quantity in units.items()]
-    # Amounts in another currency would be wrong in the store's sales, so those keep its own prices.
-    if shop.currency == currency and shop.decimals is not None:
-        for line in wanted:
-            price = sum((one.price for one in lines if one.sku == line["sku"]), Decimal()).scaleb(shop.decimals)
-            line["unit_cost"] = int((price / line["quantity"]).to_integral_value(ROUND_HALF_UP))
-    return wanted
-
-
 def hold(order_number: object, lines: list[Line], currency: str, user: Any) -> Attempt:
     """Begins a new attempt, in place of any earlier one."""
     abandon(order_number)
     if feed.is_restored():
         raise StoreError("it was restored, and may offer sold units until manage.py sync_store has run")
-    wanted, customer, seconds = _priced(lines, currency), _customer(user), setting("HOLD_SECONDS")
-    attempt: Attempt = Attempt.objects.create(order_number=str(order_number))
-    store().holds.create(wanted, key=str(attempt.key), reference=str(order_number), customer=customer, seconds=seconds)
+    return _begin(str(order_number), lines, currency, user)
+
+
+def _begin(order_number: str, lines: list[Line], currency: str, user: Any, replaces: str | None = None) -> Attempt:
+    attempt: Attempt = Attempt.objects.create(order_number=order_number)
+    options: params.HoldOptions = {
+        "reference": order_number,
+        "customer": _customer(user),
+        "seconds": setting("HOLD_SECONDS"),
+        "replaces": replaces,
+    }
     attempt.units = dict(units_of(lines))
+    amounts.submit(partial(store().holds.create, key=str(attempt.key), **options), lines, attempt.units, currency)
     Attempt.objects.filter(key=attempt.key).update(units=attempt.units)
     return attempt
+
+
+def reprice(attempt: Attempt, lines: list[Line], currency: str, user: Any) -> Attempt:
+    """Replaces a hold by one with other amounts, without freeing its units in between."""
+    try:
+        new = _begin(attempt.order_number, lines, currency, user, replaces=str(attempt.key))
+    except (Refused, Unavailable) as error:
+        log.error("order %s keeps the amounts of its hold, which differ from Oscar's: %s", attempt.order_number, error)
+        return attempt
+    Attempt.objects.filter(key=attempt.key, is_placed=False).delete()
+    return new
 
 
 def abandon(order_number: object) -> None:
@@ -120,10 +142,9 @@ def sync(order_number: object) -> str | None:
 
 def shipped_units(order: Any) -> Counter[str]:
     """A line counts once, even if it has passed several of the events."""
-    events = get_model("order", "ShippingEventType").objects.filter(code__in=setting("SHIPPED_EVENTS"))
     units: Counter[str] = Counter()
     for line in order.lines.all():
-        units[line.partner_sku] += max((line.shipping_event_quantity(event) for event in events), default=0)
+        units[line.partner_sku] += matching.passed(line, "SHIPPED_EVENTS")
     return +units
 
 
@@ -143,15 +164,24 @@ def _buy(attempt: Attempt, order: Any) -> types.Order:
     except NoSuchHold as absent:
         if absent.released or absent.cancelled:
             raise
-    prices = {line["sku"]: line for line in _priced(ordered_lines(order, attempt), order.currency)}
-    # The quantities are those of the hold: a shop that edits orders sends the edits itself.
-    wanted: list[params.NewLine] = [
-        {"sku": sku, "quantity": quantity, "unit_cost": prices[sku].get("unit_cost") if sku in prices else None}
-        for sku, quantity in sorted(attempt.units.items())
-    ]
+    # It may have been placed again already, in a form that a repeated request would not match.
+    with suppress(NoSuchOrder):
+        sold = store().orders.get(attempt.key, read="linearizable")
+        if sold.state == "cancelled":
+            raise LookupError(f"{attempt.key} was cancelled in the store: cancel the order in Oscar too")
+        return sold
     options: params.OrderOptions = {"reference": attempt.order_number, "customer": _customer(order.user)}
+
+    def place(wanted: list[params.NewLine]) -> types.Order:
+        try:
+            return store().orders.create(wanted, key=attempt.key, ahead=True, **options)
+        except NotPermitted:
+            # Going ahead needs the right `edit`, and matters only in a limited sale.
+            return store().orders.create(wanted, key=attempt.key, **options)
+
     try:
-        return store().orders.create(wanted, key=attempt.key, ahead=True, **options)
+        # The quantities are those of the hold: a shop that edits orders sends the edits itself.
+        return amounts.submit(place, ordered_lines(order, attempt), attempt.units, order.currency)
     except Refused as refusal:
         # A refused key stays refused, also after a delivery.
         if refusal.problem.status in (404, 409) and not isinstance(refusal, Cancelled):
@@ -167,23 +197,35 @@ def _send(attempt: Attempt, order: Any) -> None:
         store().orders.cancel(key)
         return
     sold = _buy(attempt, order)
-    if sold.to_ship:
-        sku_of = {line.item_number: line.sku for line in sold.lines}
-        known = Counter({str(sku_of[line.item_number]): line.quantity for line in sold.shipped or []})
-        if parcel := shipped - known:
-            # The same state gives the same key, so a shipment that is still on its way counts once.
-            # A shipment that was cancelled in the store has used its key.
-            state = _digest(known)
-            state += "".join([f".{one.id}" for one in sold.shipments or [] if one.cancelled][-1:])
-            sold = _ship(key, parcel, f"{key}.shipment.{state}")
-    # A cancellation would put the shipped units back into stock too.
-    if is_cancelled and sold.to_ship:
-        store().orders.take_back(key, unshipped=True, key=f"{key}.rest.{_digest([sold.to_ship, sold.returned])}")
-    elif is_cancelled and not sold.fulfilment and (rest := units - shipped):
-        store().orders.take_back(key, lines=_lines(rest), key=f"{key}.rest")
+    # The same state gives the same key, so a request that is still on its way counts once.
+    unsent = sorted(matching.unsent_parcel(order, sold).items()) if sold.to_ship else []
+    for start in range(0, len(unsent), amounts.MAX_LINES):
+        parcel = matching.Units(dict(unsent[start : start + amounts.MAX_LINES]))
+        # A shipment that was cancelled in the store has used its key.
+        undone = [one.id for one in sold.shipments or [] if one.cancelled][-1:]
+        sold = _ship(key, parcel, f"{key}.shipment.{_digest([sold.shipped, undone])}")
+    # A cancellation would put the shipped units back into stock too, so the rest is a return.
+    while back := returns.next_return(order, sold):
+        state = _digest([sold.to_ship, sold.returned])
+        sold = _changed(sold, store().orders.take_back(key, key=f"{key}.return.{state}", **back))
+    # Without shipments and without events, the store's returns do not show whether they are the shop's own or the rest.
+    if is_cancelled and not sold.fulfilment and not setting("RETURNED_EVENTS"):
+        if rest := returns.unshipped_lines(order, sold):
+            sold = store().orders.take_back(key, lines=rest, key=f"{key}.rest")
+    # Last, so that a store below level 10, which refuses refunds, has the right stock.
+    while refund := refunds.next_refund(order, sold):
+        state = f"{sold.refunded or 0}.{sold.returned_total or 0}"
+        sold = _changed(sold, store().orders.refund(key, key=f"{key}.refund.{state}", **refund))
 
 
-def _ship(order: str, parcel: Counter[str], key: str) -> types.Order:
+def _changed(before: types.Order, after: types.Order) -> types.Order:
+    """Ends a loop that would otherwise repeat one request for ever."""
+    if (before.returned, before.refunded) == (after.returned, after.refunded):
+        raise StoreError(f"a return or refund has not changed {after.id}: compare it with Oscar's order")
+    return after
+
+
+def _ship(order: str, parcel: matching.Units, key: str) -> types.Order:
     try:
         return store().orders.ship(order, lines=_lines(parcel), key=key)
     except NotOnShelf:
@@ -196,5 +238,5 @@ def _digest(state: object) -> str:
     return hashlib.sha256(json.dumps(state, sort_keys=True).encode()).hexdigest()[:16]
 
 
-def _lines(units: Counter[str]) -> list[params.ReturnLine]:
-    return [{"sku": sku, "quantity": quantity} for sku, quantity in sorted(units.items())]
+def _lines(units: matching.Units) -> list[params.ReturnLine]:
+    return [{"item_number": item, "quantity": quantity} for item, quantity in sorted(units.items())]

@@ -1,6 +1,7 @@
 """Availability comes from the store. It only advises: the hold at the checkout decides."""
 
 import logging
+from collections import Counter
 from collections.abc import Iterable
 from functools import cached_property
 from typing import TYPE_CHECKING, Any
@@ -51,7 +52,15 @@ class AvailabilityMixin(Base):
         except StoreError as error:
             log.warning("cannot read the hold %s: %s", key, error)
             return {}
-        return {line.sku: line.quantity for line in hold.lines} if hold and hold.state == "held" else {}
+        if not hold or hold.state != "held":
+            return {}
+        units = Counter[str | None]()
+        for row in hold.lines:
+            units[row.sku] += row.quantity
+        for line in hold.basket or []:
+            if line.parts:
+                units[line.sku] += line.quantity
+        return units
 
     def prefetch(self, skus: Iterable[str]) -> None:
         """Reads the SKUs of a page in one request."""

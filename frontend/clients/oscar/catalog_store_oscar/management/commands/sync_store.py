@@ -18,7 +18,7 @@ FORGET_AFTER = timedelta(days=2)
 
 
 class Command(BaseCommand):
-    help = "Sends the orders, shipments and cancellations that the store has missed or lost. Run it every minute."
+    help = "Sends the orders, and the changes of orders, that the store has missed or lost. Run it every minute."
 
     def handle(self, *args: Any, **options: Any) -> None:
         Attempt.objects.filter(is_placed=False, created__lt=timezone.now() - FORGET_AFTER).delete()
