@@ -11,6 +11,7 @@ use tests::{Options, TestCluster};
 use tokio::process::Command;
 
 const SCENARIOS: [&str; 4] = ["scenarios_faults", "scenarios_routes", "scenarios_reads", "scenarios_channels"];
+const COMMIT_OF_1_3_0: &str = "9a52a890";
 const NAMES: &str = "tests/released-api/names.py";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -45,14 +46,26 @@ async fn the_libraries_install_and_their_pages_run() {
 async fn oscar_sells_through_the_store() {
     let Some(path) = python_path(&["python-clients", "python-oscar"]) else { return };
     let cluster = TestCluster::start("oscar", Options::new().frontends(2)).await;
-    passes(unittest(&cluster, &path).arg("oscar_checkout")).await;
+    passes(unittest(&cluster, &path).args(["oscar_baskets", "oscar_checkout"])).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn oscar_has_the_true_stock_after_a_restore() {
     let Some(path) = python_path(&["python-clients", "python-oscar"]) else { return };
-    let cluster = TestCluster::start("oscar-restore", Options::single()).await;
+    let cluster = TestCluster::start("oscar-restore", Options::single().secure()).await;
     passes(unittest(&cluster, &path).arg("oscar_restore")).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_libraries_and_the_consumer_of_1_3_0_get_the_right_sums() {
+    let can_run = has("node", "nodejs") && has("git", "git");
+    let Some(path) = python_path(&["python-clients"]).filter(|_| can_run) else { return };
+    let lookup = Command::new("git").args(["cat-file", "-e", COMMIT_OF_1_3_0]).current_dir(file("tests")).output();
+    if !lookup.await.expect("git runs").status.success() {
+        return tests::skip(format!("the history lacks {COMMIT_OF_1_3_0}, which is 1.3.0; use a full clone"));
+    }
+    let cluster = TestCluster::start("released-libraries", Options::single()).await;
+    passes(unittest(&cluster, &path).arg("released_sums").env("RELEASED_COMMIT", COMMIT_OF_1_3_0)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
