@@ -8,6 +8,8 @@ import { NoSuchOrder, OutOfStock, Refused, Store } from "catalog-store";
 const store = new Store(process.env.STORE ?? "http://127.0.0.1:35303", { token: process.env.CATALOG_STORE_TOKEN });
 const PROVIDER = process.env.PROVIDER ?? "http://127.0.0.1:8001";
 const HOLD_SECONDS = Number(process.env.HOLD_SECONDS ?? 2100); // A Stripe checkout lasts at least 30 minutes.
+// What each code takes off, in minor units.
+const VOUCHERS = new Map(Object.entries(JSON.parse(process.env.VOUCHERS ?? "{}")));
 const EXTRA_DECIMALS = new Map([["ISK", 2], ["UGX", 2], ["MGA", -2]]); // Stripe has so many more than ISO 4217 and the store, or fewer.
 const IN_TENS = ["BHD", "JOD", "KWD", "OMR", "TND"]; // Of their three decimals, the last must be 0.
 
@@ -19,21 +21,33 @@ class ReviewError extends Error {}
 
 // The customer presses "Buy". Without a response, the page sends the same again, with the same key.
 /** @param {Json} request @returns {Promise<Reply>} */
-async function checkout({ key, customer, lines, replaces }) {
-  // Not `unit_cost`: the customer must not choose the price.
+async function checkout({ key, customer, lines, replaces, voucher }) {
+  if (voucher && !VOUCHERS.has(voucher)) {
+    return [404, { type: "/problems/no-such-voucher", detail: "this voucher is unknown: check its code" }];
+  }
+  const discount = VOUCHERS.get(voucher);
+  // Not `unit_cost`, `total` or `discount`: the customer must not choose the price.
   const wanted = Array.from(lines, ({ item_number, sku, quantity, max_unit_cost }) => ({ item_number, sku, quantity, max_unit_cost }));
-  const hold = await store.holds.create(wanted, { key, customer, replaces, seconds: HOLD_SECONDS });
+  const hold = await store.holds.create(wanted, { key, customer, replaces, discount, seconds: HOLD_SECONDS });
   const { id, total, seconds_left } = hold;
   if (seconds_left === 0) return [409, { type: "/problems/hold-ended", detail: "the time is over: check out with a new key" }];
   // Everything comes from the hold, because a retry must have the same parameters. Metadata has 500 characters.
-  const kept = JSON.stringify(hold.lines.map((line) => [line.item_number, line.quantity, line.unit_cost]));
+  const kept = JSON.stringify(listedLines(hold));
   const metadata = { order: id, customer: hold.customer ?? "", lines: kept.length <= 500 ? kept : "[]" };
+  if (hold.discount) Object.assign(metadata, { discount: String(hold.discount) });
   const expires_at = Math.floor(Date.parse(hold.time) / 1000) + HOLD_SECONDS;
   const terms = { amount: providerAmount(hold), currency: hold.currency ?? null, expires_at, metadata };
   const payment = terms.amount !== null && (await provider("", terms, id));
   if (payment) return [201, { order: id, payment: payment.id, total, seconds_left, pay_at: payment.pay_at }];
   await store.holds.release(id);
   return [402, { detail: "the payment provider refuses this payment" }];
+}
+
+// Each line's item, quantity and list price. With a basket, `lines` has discounted units and the parts of kits.
+/** @param {import("catalog-store").Types.Hold} hold */
+function listedLines({ basket, lines }) {
+  if (!basket) return lines.map((line) => [line.item_number, line.quantity, line.unit_cost]);
+  return basket.map((line) => [line.item_number, line.quantity, (line.total + (line.discount ?? 0)) / line.quantity]);
 }
 
 // The customer gives up. If the money has come or still comes, its callback refunds it.
@@ -74,10 +88,9 @@ async function settle(payment, id) {
   if (!order) await store.orders.cancel(id, { unless_bought: true }); // After this, no request that is on its way can buy it.
   if (status === "pending") return "pending";
   if (!order || order.state === "cancelled") return refund(payment.id, amount, amount - refunded);
-  const costs = Object.fromEntries(order.lines.map((line) => [line.item_number, line.unit_cost]));
-  const returned = (order.returned ?? []).reduce((sum, line) => sum + costs[line.item_number] * line.quantity, 0);
-  const extras = returned ? Math.max(amount - subtotal, 0) : 0; // Tax and shipping.
-  if (!paysFor(payment, order) || (refunded - extras) * order.total > returned * subtotal) {
+  const credited = (order.returned_total ?? 0) + (order.refunded ?? 0);
+  const extras = credited ? Math.max(amount - subtotal, 0) : 0; // Tax and shipping.
+  if (!paysFor(payment, order) || (refunded - extras) * order.total > credited * subtotal) {
     throw new ReviewError("the order stands, but the money does not match it");
   }
   if (order.returned) return "returned"; // Perhaps for an exchange: whoever took the units back decides about the money.
@@ -95,7 +108,8 @@ async function buy(payment, id) {
       if (gone.code !== "no-such-hold" || gone.order || gone.cancelled || gone.released) throw gone;
       // After a restore: hold it again, under the same id.
       const lines = Array.from(JSON.parse(payment.metadata.lines), ([n, q, c]) => ({ item_number: n, quantity: q, max_unit_cost: c }));
-      return store.holds.create(lines, { key: id, customer: payment.metadata.customer || null });
+      const discount = Number(payment.metadata.discount ?? 0) || null;
+      return store.holds.create(lines, { key: id, discount, customer: payment.metadata.customer || null });
     });
     if (!paysFor(payment, hold)) throw new ReviewError("the amount is not the total of the hold");
     return await store.holds.buy(id);

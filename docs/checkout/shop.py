@@ -18,6 +18,7 @@ env = os.environ.get
 store = Store(env("STORE", "http://127.0.0.1:35303"), token=env("CATALOG_STORE_TOKEN"), ca=env("STORE_CA"))
 payments = httpx.Client(base_url=env("PROVIDER", "http://127.0.0.1:8001"))
 HOLD_SECONDS = int(env("HOLD_SECONDS", "2100"))  # A Stripe checkout lasts at least 30 minutes.
+VOUCHERS: dict[str, int] = json.loads(env("VOUCHERS", "{}"))  # What each code takes off, in minor units.
 EXTRA_DECIMALS = {"ISK": 2, "UGX": 2, "MGA": -2}  # Stripe has so many more than ISO 4217 and the store, or fewer.
 IN_TENS = ("BHD", "JOD", "KWD", "OMR", "TND")  # Of their three decimals, the last must be 0.
 
@@ -28,16 +29,21 @@ class ReviewError(Exception):
 
 def checkout(request: Json) -> tuple[int, Json]:
     """The customer presses "Buy". Without a response, the page sends the same again, with the same key."""
-    # Not `unit_cost`: the customer must not choose the price.
+    voucher = request.get("voucher") or ""
+    if voucher and voucher not in VOUCHERS:
+        return 404, {"type": "/problems/no-such-voucher", "detail": "this voucher is unknown: check its code"}
+    # Not `unit_cost`, `total` or `discount`: the customer must not choose the price.
     names = "item_number", "sku", "quantity", "max_unit_cost"
     wanted: Any = [{name: line[name] for name in names if name in line} for line in request["lines"]]
     options: Json = {name: request.get(name) for name in ("key", "customer", "replaces")}
-    hold = store.holds.create(wanted, seconds=HOLD_SECONDS, **options)
+    hold = store.holds.create(wanted, seconds=HOLD_SECONDS, discount=VOUCHERS.get(voucher), **options)
     if hold.seconds_left == 0:
         return 409, {"type": "/problems/hold-ended", "detail": "the time is over: check out with a new key"}
     # Everything comes from the hold, because a retry must have the same parameters. Metadata has 500 characters.
-    lines = json.dumps([[line.item_number, line.quantity, line.unit_cost] for line in hold.lines])
+    lines = json.dumps(listed_lines(hold))
     metadata = {"order": hold.id, "customer": hold.customer or "", "lines": lines if len(lines) <= 500 else "[]"}
+    if hold.discount:
+        metadata["discount"] = str(hold.discount)
     expires_at = int(datetime.fromisoformat(hold.time.replace("Z", "+00:00")).timestamp()) + HOLD_SECONDS
     terms = {"amount": provider_amount(hold), "currency": hold.currency, "expires_at": expires_at, "metadata": metadata}
     if terms["amount"] is None or not (payment := provider("", terms, hold.id)):
@@ -45,6 +51,13 @@ def checkout(request: Json) -> tuple[int, Json]:
         return 402, {"detail": "the payment provider refuses this payment"}
     shown = {"total": hold.total, "seconds_left": hold.seconds_left, "pay_at": payment["pay_at"]}
     return 201, {"order": hold.id, "payment": payment["id"], **shown}
+
+
+def listed_lines(hold: types.Hold) -> list[list[int]]:
+    """Each line's item, quantity and list price. With a basket, `lines` has discounted units and the parts of kits."""
+    if not hold.basket:
+        return [[line.item_number, line.quantity, line.unit_cost] for line in hold.lines]
+    return [[one.item_number, one.quantity, (one.total + (one.discount or 0)) // one.quantity] for one in hold.basket]
 
 
 def cancel(request: Json) -> tuple[int, Json]:
@@ -90,10 +103,9 @@ def settle(payment: Json, id: str) -> str:
         return "pending"
     if order is None or order.state == "cancelled":
         return refund(payment["id"], payment["amount"], payment["amount"] - payment["refunded"])
-    costs = {line.item_number: line.unit_cost for line in order.lines}
-    returned = sum(costs[line.item_number] * line.quantity for line in order.returned or [])
-    extras = max(payment["amount"] - payment["subtotal"], 0) if returned else 0  # Tax and shipping.
-    if not pays_for(payment, order) or (payment["refunded"] - extras) * order.total > returned * payment["subtotal"]:
+    credited = (order.returned_total or 0) + (order.refunded or 0)
+    extras = max(payment["amount"] - payment["subtotal"], 0) if credited else 0  # Tax and shipping.
+    if not pays_for(payment, order) or (payment["refunded"] - extras) * order.total > credited * payment["subtotal"]:
         raise ReviewError("the order stands, but the money does not match it")
     if order.returned:
         return "returned"  # Perhaps for an exchange: whoever took the units back decides about the money.
@@ -114,7 +126,9 @@ def buy(payment: Json, id: str) -> types.Order | None:
             # After a restore: hold it again, under the same id.
             kept = json.loads(payment["metadata"]["lines"])
             lines: Any = [{"item_number": n, "quantity": q, "max_unit_cost": c} for n, q, c in kept]
-            hold = store.holds.create(lines, key=id, customer=payment["metadata"].get("customer") or None)
+            customer = payment["metadata"].get("customer") or None
+            discount = int(payment["metadata"].get("discount", 0)) or None
+            hold = store.holds.create(lines, key=id, customer=customer, discount=discount)
         if not pays_for(payment, hold):
             raise ReviewError("the amount is not the total of the hold")
         return store.holds.buy(id)

@@ -1,4 +1,5 @@
-//! The shops of `docs/guides/checkout.md` in the situations that the guide names, over TLS and with a token that may only buy.
+//! The shops of `docs/guides/checkout.md` in the situations that the guide names, over TLS and with a token that may
+//! only buy and set prices.
 
 use cluster_config::Right;
 use futures::future::join_all;
@@ -37,8 +38,14 @@ async fn sell(example: &Example) {
     let items = format!("item_number,title,topic,cost,quantity\n1,Plenty,Books,50,100\n{}", rare.concat());
     let options = Options::single().items_csv(items).secure().quiet();
     let (cluster, token) = TestCluster::start_after("checkout", options, |cluster| {
-        token_file::add(&cluster.cluster.layout.roles.as_ref().unwrap().tokens, "shop", &[Right::Buy], None, None)
-            .unwrap()
+        token_file::add(
+            &cluster.cluster.layout.roles.as_ref().unwrap().tokens,
+            "shop",
+            &[Right::Buy, Right::Price],
+            None,
+            None,
+        )
+        .unwrap()
     })
     .await;
     let store = cluster.front();
@@ -55,9 +62,30 @@ async fn sell(example: &Example) {
     a_refund_includes_tax_and_shipping(&shop).await;
     a_free_payment_sells_and_a_disputed_one_is_reviewed(&shop).await;
     a_pause_refunds_nothing(&shop).await;
+    a_voucher_is_paid_and_paid_back_to_the_cent(&shop).await;
     resent_payments_give_a_restored_store_its_true_stock(&shop).await;
     a_restore_refunds_no_sale(&shop).await;
     amounts_are_in_the_unit_of_the_provider(&shop).await;
+}
+
+async fn a_voucher_is_paid_and_paid_back_to_the_cent(shop: &ShopServer) {
+    shop.ask("/checkout", &with_voucher(PLENTY, 3, "constructor")).await.expect(404);
+    shop.ask("/checkout", &with_voucher(PLENTY, 3, "LARGE")).await.expect(422);
+    let checkout = sold(shop, &with_voucher(PLENTY, 3, "WELCOME")).await;
+    assert_eq!(shop.provider.payment(&checkout.payment).amount, 130);
+    // The units cost 44, 43 and 43.
+    let one = json!({"lines": [{"line": "1", "quantity": 1}]});
+    shop.post(&format!("/orders/{}/returns", checkout.order), one).await.expect(200);
+    shop.provider.edit(&checkout.payment, |payment| payment.refunded = 45);
+    expect(shop, &checkout, ("review", Some("partly-returned"), 45)).await;
+    shop.post(&format!("/orders/{}/refunds", checkout.order), json!({"amount": 1})).await.expect(200);
+    expect(shop, &checkout, ("returned", Some("partly-returned"), 45)).await;
+}
+
+fn with_voucher(item_number: u64, quantity: u64, code: &str) -> Value {
+    let mut request = wanted(item_number, quantity);
+    request["voucher"] = json!(code);
+    request
 }
 
 async fn a_refund_includes_tax_and_shipping(shop: &ShopServer) {
@@ -153,6 +181,8 @@ async fn a_refused_checkout_holds_nothing(shop: &ShopServer) {
     shop.ask("/checkout", &json!({"key": "", "lines": wanted(2, 1)["lines"]})).await.expect(400);
     let mut free = wanted(PLENTY, 1);
     free["lines"][0]["unit_cost"] = json!(0);
+    free["lines"][0]["total"] = json!(0);
+    free["discount"] = json!(50);
     assert_eq!(shop.ask("/checkout", &free).await.expect(201).json()["total"], 50, "the page cannot set a price");
     shop.provider.treat_next([Reject(402)]);
     shop.ask("/checkout", &wanted(2, 1)).await.expect(402);
@@ -253,16 +283,23 @@ async fn a_new_checkout_replaces_the_old_one(shop: &ShopServer) {
 
 async fn resent_payments_give_a_restored_store_its_true_stock(shop: &ShopServer) {
     let stock = async || shop.read(&format!("/items/{PLENTY}")).await["quantity"].as_u64().expect("a quantity");
+    let parts = json!([{"item_number": PLENTY, "quantity": 3}]);
+    let pack = json!({"item_number": 200, "title": "Pack", "topic": "Books", "cost": 139, "parts": parts});
+    shop.post("/items", pack).await.expect(201);
     let (kept, held) = (sold(shop, &wanted(PLENTY, 1)).await, shop.checkout(&wanted(PLENTY, 2)).await);
     shop.back_up().await;
     assert_eq!(shop.advance(&held, Paid).await, "sold");
+    let packs = sold(shop, &with_voucher(200, 2, "WELCOME")).await;
     let (lost, truth) = (sold(shop, &wanted(PLENTY, 4)).await, stock().await);
     shop.restore().await;
-    assert_eq!(stock().await, truth + 4);
-    for checkout in [&kept, &held, &lost, &lost] {
+    assert_eq!(stock().await, truth + 6 + 4);
+    for checkout in [&kept, &held, &packs, &lost, &lost] {
         expect(shop, checkout, ("sold", Some("placed"), 0)).await;
     }
     assert_eq!(stock().await, truth);
+    let order = shop.read(&format!("/orders/{}", packs.order)).await;
+    assert_eq!(order["total"], 258);
+    assert_eq!(order["basket"][0]["title"], "Pack");
 }
 
 async fn a_restore_refunds_no_sale(shop: &ShopServer) {

@@ -163,6 +163,43 @@ def only_what_can_be_bought_is_offered(world: World) -> None:
     assert world.market.listings[withdrawn] == 0
 
 
+def a_kit_and_its_part_share_their_units(world: World) -> None:
+    store = world.store
+    market = world.market
+    store.items.create(sku="CAN", title="Can", topic="Beer", cost=349, quantity=7)
+    market.listings.update(CAN=0, TWO=0)
+    line = {"sku": "TWO", "ordered": 2, "price": 599, "sent": 0, "restocked": 0}
+    order = market.book["kit"] = {"number": "kit", "cancelled": False, "lines": [line]}
+
+    def expect(cans: int, packs: int, owed: int = 0) -> None:
+        world.sync()
+        found = market.listings["CAN"], market.listings["TWO"], store.stock.get("CAN").owed or 0
+        assert found == (cans, packs, owed), (found, order)
+
+    def change(**figures: int) -> None:
+        line.update(figures)
+        market.clock += 1
+        order["updated"] = market.clock
+
+    change()
+    expect(cans=7, packs=0)
+    store.items.create(sku="TWO", title="Two-pack", topic="Beer", cost=650, parts=[{"sku": "CAN", "quantity": 2}])
+    expect(cans=3, packs=1)
+    assert store.channels.get(connector.CHANNEL, "kit").total == 1198
+    change(ordered=4, sent=2)
+    expect(cans=0, packs=0, owed=1)
+    change(restocked=1)
+    expect(cans=1, packs=0)
+    order["cancelled"] = True
+    change()
+    expect(cans=5, packs=2)
+    # From here on, only the feed tells the connector of the kit.
+    market.sell(SKUS[5])
+    world.sync()
+    store.orders.create([{"sku": "CAN", "quantity": 2}], key="loose")
+    expect(cans=3, packs=1)
+
+
 def main() -> None:
     seed = int(os.environ.get("MARKETPLACE_SEED", "1"))
     print(f"MARKETPLACE_SEED={seed}", flush=True)
@@ -202,6 +239,7 @@ def main() -> None:
     cancelled = {number for number, order in world.market.book.items() if order["cancelled"]}
     assert unmatched - cancelled == strangers - cancelled, (unmatched, strangers)
     only_what_can_be_bought_is_offered(world)
+    a_kit_and_its_part_share_their_units(world)
 
     seen = world.seen + world.market.events
     print(dict(seen))

@@ -89,6 +89,7 @@ impl ShopServer {
             .arg(example.install(&cluster.data("shop")))
             .env("PYTHONPATH", example.python_path().expect("its packages"))
             .envs([("STORE", store), ("PROVIDER", &provider.server.url), ("PORT", "0")])
+            .env("VOUCHERS", r#"{"WELCOME": 20, "LARGE": 5000}"#)
             .envs(token.iter().map(|token| ("CATALOG_STORE_TOKEN", token)))
             .envs(token.iter().map(|_| (example.authority, cluster.data("tls/ca.crt"))))
             // These stand in for the system's authorities, which know the provider and not the store.
