@@ -278,7 +278,9 @@ impl Catalogue {
         let mut context = Context { view: &mut self.view, selling: &mut self.selling, changes, ledger };
         context.sweep_openings(self.limits.steps);
         quantity_update::advance(&mut context);
-        advance(&mut context, self.limits.steps)
+        advance(&mut context, self.limits.steps)?;
+        context.update_kits();
+        Ok(())
     }
 
     /// Ends the entry: makes its event and its rows, updates the hashes, and forgets what the horizon has passed.

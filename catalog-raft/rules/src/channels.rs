@@ -8,26 +8,31 @@
 //! - The units that an order has out of stock depend only on its newest version and on the store's own shipments.
 //! - A report is never refused for lack of stock, for a limit or for a waiting list.
 
+pub(crate) mod kits;
 mod lines;
 mod stock;
 
 use std::{collections::BTreeMap, io, sync::Arc};
 
 use catalog_model::{
-    ItemNumber, Line, OrderId, OrderLine, Version,
+    ItemNumber, Line, OrderId, Version,
     v2::{
         ChannelOrder, ChannelReport, EntryKind, JournalLine, Outcome, Shop, Terms, WarehouseFault, WarehouseRefusal,
         channel_order_id,
     },
 };
 
-use self::lines::{Sold, net_sales};
+use self::{
+    kits::units_of,
+    lines::{Sold, net_sales},
+};
 use crate::{
     context::{Context, Stop},
     currencies::{code_of, era_for, present_era},
     idempotency::body::merged,
     orders::{lookup::find, rules::record},
     rows::{OrderExtras, OrderSource, StoredReport},
+    units::Units,
     warehouse::locations,
 };
 
@@ -66,7 +71,7 @@ pub(crate) fn report(context: &mut Context<'_>, report: &ChannelReport) -> Resul
     }
     let (sold_before, sold_now) = (net_sales(&before), net_sales(&now));
     let version = order.as_ref().map_or(context.changes.version, |order| order.version);
-    count_for_limits(context, version, (&before, &sold_before), (&now, &sold_now))?;
+    count_for_limits(context, version, &before, &now)?;
     let taken_back = if now.cancelled { EntryKind::Cancel } else { EntryKind::Return };
     let entries = [
         (EntryKind::Order, excess(&sold_now, &sold_before, &now)),
@@ -146,16 +151,16 @@ fn next_version(
     let mut order = ChannelOrder::new(report.version, lines::matched(context, report, &stored.order));
     lines::check_sums(&order)?;
     (order.locations, order.sold_at_ms) = (report.locations.clone(), report.sold_at_ms);
-    let items = Vec::from_iter(order.lines.iter().filter_map(|line| line.item.clone()));
-    let returned = order.lines.iter().filter_map(|line| {
-        let OrderLine { item_number, quantity, .. } = *line.item.as_ref()?;
-        let quantity = if report.cancelled { quantity } else { line.reported.returned.min(quantity) };
-        (quantity > 0).then_some(Line { item_number, quantity })
+    let items: Units = order.lines.iter().flat_map(|line| units_of(line, 0)).collect();
+    let returned = order.lines.iter().flat_map(|line| {
+        let quantity = line.reported.quantity;
+        units_of(line, if report.cancelled { quantity } else { line.reported.returned.min(quantity) })
     });
-    now.returned = merged(returned.collect());
+    now.returned = merged(returned.filter(|units| units.quantity > 0).collect());
     (stored.order, stored.commits) = (order, stored.commits && shop.shipments);
     stored.has_sales |= !items.is_empty();
     (now.currency_era, now.cancelled) = (Some(era), report.cancelled);
+    kits::update_basket(context, &mut now)?;
     // The first name of an item stays, as in any order. Those of removed lines go, unless the store has shipped them.
     let is_kept = |item_number: ItemNumber| {
         items.iter().any(|line| line.item_number == item_number)
@@ -179,27 +184,24 @@ fn next_version(
 fn excess(more: &Sold, less: &Sold, extras: &OrderExtras) -> Vec<JournalLine> {
     let line = |(key @ &(item_number, cost), units): (&(ItemNumber, u64), &u64)| {
         let units = units.checked_sub(less.get(key).copied().unwrap_or(0)).filter(|units| *units > 0)?;
-        Some(stock::journal_line(extras, item_number, units, cost))
+        Some(kits::journal_rows(extras, item_number, units, cost))
     };
-    more.iter().filter_map(line).collect()
+    let mut lines: Vec<_> = more.iter().filter_map(line).flatten().collect();
+    lines.sort_by_key(|line| line.item_number);
+    lines
 }
 
 /// No limit refuses the order, but its units count towards its customer's.
 fn count_for_limits(
     context: &mut Context<'_>,
     version: Version,
-    (before, sold_before): (&OrderExtras, &Sold),
-    (now, sold_now): (&OrderExtras, &Sold),
+    before: &OrderExtras,
+    now: &OrderExtras,
 ) -> io::Result<()> {
-    let units = |sold: &Sold| {
-        merged(sold.iter().map(|(&(item_number, _), &quantity)| Line { item_number, quantity }).collect())
-    };
-    context.remove_bought_units(before.buyer.customer.as_deref(), version, &units(sold_before))?;
+    context.remove_bought_units(before.buyer.customer.as_deref(), version, &lines::limited_units(before))?;
     let is_counted =
         |line: &Line| context.selling.limits.get(&line.item_number).is_some_and(|limit| version > limit.since);
-    let priceless =
-        |Line { item_number, quantity }| OrderLine { item_number, title: Arc::default(), quantity, unit_cost: 0 };
-    let counted: Vec<_> = units(sold_now).into_iter().filter(is_counted).map(priceless).collect();
+    let counted: Units = lines::limited_units(now).iter().copied().filter(is_counted).collect();
     context.add_units(now.buyer.customer.as_deref(), &counted)?;
     context.note_overtaking(now.buyer.customer.as_deref(), &counted)?;
     if let Some(former) = before.buyer.customer.clone().filter(|_| before.buyer != now.buyer) {

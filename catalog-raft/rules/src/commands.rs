@@ -3,8 +3,8 @@
 use std::{io, sync::Arc};
 
 use catalog_model::v2::{
-    Action, Cancellation, Command, ItemPatch, MAX_REASON, Opening, Outcome, Reallocation, Return, ShipmentChange,
-    StockCount, Transfer, Withdrawal, is_channel_order_id,
+    Action, Cancellation, Command, ItemPatch, MAX_REASON, Opening, Outcome, Reallocation, Refund, Return,
+    ShipmentChange, StockCount, Transfer, Withdrawal, is_channel_order_id,
 };
 
 use crate::{
@@ -15,7 +15,7 @@ use crate::{
     idempotency::body::Body,
     items::{count, import, profile_rules, rules as items},
     level::Level,
-    orders::{returns, rules as orders, supply::Supply},
+    orders::{refunds, returns, rules as orders, supply::Supply},
     waiting::{ahead, rules as waiting},
     warehouse::{corrections, location_rules, shipments, transfers},
     webhooks,
@@ -45,6 +45,7 @@ fn reason_of(action: &Action) -> Option<&Arc<str>> {
         | Action::Transfer(Transfer { reason, .. })
         | Action::ChangeShipment(ShipmentChange { reason, .. })
         | Action::Reallocate(Reallocation { reason, .. })
+        | Action::Refund(Refund { reason, .. })
         | Action::Return(Return { reason, .. })
         | Action::Cancel(Cancellation { reason, .. }) => reason.as_ref(),
         _ => None,
@@ -86,6 +87,7 @@ fn decide(context: &mut Context<'_>, command: &Command, body: &Body) -> Result<O
         Action::ReleaseHold { hold } => holds::release(context, *hold),
         Action::Return(units) => returns::take_back(context, units, body.lines()),
         Action::Cancel(cancellation) => returns::cancel(context, cancellation),
+        Action::Refund(refund) => refunds::refund(context, refund),
         Action::ChangeShop(patch) => Ok(profile_rules::change_shop(context, patch)),
         Action::Erase(ids) => erasure::erase(context, ids),
         Action::Open(opening) => waiting::open(context, opening),

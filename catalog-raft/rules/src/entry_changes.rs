@@ -122,6 +122,11 @@ impl EntryChanges {
         self.rewritten.push((item.item_number, Before { topic: Some(item.topic.clone()), withdrawn }));
     }
 
+    /// The items whose first change so far was a sale.
+    pub fn sold(&self) -> impl Iterator<Item = ItemNumber> {
+        self.sold.iter().copied()
+    }
+
     /// The items that were changed by something else than an order so far, some of them more than once.
     pub fn rewritten(&self) -> impl Iterator<Item = ItemNumber> {
         self.rewritten.iter().map(|(item_number, _)| *item_number)

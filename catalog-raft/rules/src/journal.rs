@@ -31,6 +31,32 @@ pub(crate) fn add_change(line: &mut JournalLine, code: &LocationCode, change: i6
     }
 }
 
+/// Divides the changes of an item's stock among its rows, none of which gets more than its units.
+pub(crate) fn share_changes(whole: &JournalLine, rows: &mut [JournalLine]) {
+    let take = |left: &mut i64, most: i64| {
+        let taken = (*left).clamp(-most, most);
+        *left -= taken;
+        taken
+    };
+    let mut committed = whole.committed_change;
+    let mut left: Vec<_> = whole.locations.iter().map(|(_, change)| *change).collect();
+    for row in rows {
+        let units = row.quantity.cast_signed();
+        row.committed_change = take(&mut committed, units);
+        row.on_hand_change = 0;
+        for ((code, all), left) in whole.locations.iter().zip(&mut left) {
+            let change = take(left, units - row.on_hand_change.abs());
+            if change != 0 || *all == 0 {
+                add_change(row, code, change);
+            }
+        }
+        // A row without a location would be read as one at main.
+        if let Some((code, _)) = whole.locations.last().filter(|_| row.locations.is_empty()) {
+            add_change(row, code, 0);
+        }
+    }
+}
+
 impl Context<'_> {
     /// Adds an entry for the present command.
     pub fn journal(&mut self, kind: EntryKind, order: Option<OrderId>, mut lines: Vec<JournalLine>) {
@@ -121,6 +147,7 @@ impl Context<'_> {
     /// The free and the held units of an item, at all locations.
     pub fn on_hand(&self, item_number: ItemNumber) -> u64 {
         stock_of(self.view, self.selling, item_number)
+            .filter(|_| !self.view.is_kit(item_number))
             .map_or(0, |stock| stock.available + stock.held + self.view.shelves.set_aside(item_number))
     }
 

@@ -38,20 +38,33 @@ pub enum Level {
     /// Owed and promised units, and orders of other channels. The shelf stays right while an item is untracked. A hold can shrink
     /// while others wait, and a place outlasts the closing of the location that holds its units.
     Nine = 9,
+    /// Baskets with exact amounts, returns by line, refunds, and kits.
+    Ten = 10,
 }
 
 const _: () = assert!(Level::NEWEST as u8 == catalog_model::wire::NEWEST_LEVEL);
 
 impl Level {
-    pub const NEWEST: Self = Self::Nine;
+    pub const NEWEST: Self = Self::Ten;
     /// The lowest level of new entries. All programs that can share a group know it.
     pub const LOWEST_WRITTEN: Self = Self::Four;
 
     /// The level with this number, if this program knows it.
     pub fn of(number: u8) -> Option<Self> {
-        [Self::One, Self::Two, Self::Three, Self::Four, Self::Five, Self::Six, Self::Seven, Self::Eight, Self::Nine]
-            .into_iter()
-            .find(|level| *level as u8 == number)
+        [
+            Self::One,
+            Self::Two,
+            Self::Three,
+            Self::Four,
+            Self::Five,
+            Self::Six,
+            Self::Seven,
+            Self::Eight,
+            Self::Nine,
+            Self::Ten,
+        ]
+        .into_iter()
+        .find(|level| *level as u8 == number)
     }
 
     /// The version of the storage format in which the state of a group of this level is kept.
@@ -63,6 +76,7 @@ impl Level {
             Self::Seven => 8,
             Self::Eight => 9,
             Self::Nine => 10,
+            Self::Ten => 11,
         }
     }
 
@@ -79,7 +93,7 @@ impl Level {
             Self::Two | Self::Three | Self::Four | Self::Five | Self::Six => {
                 (time_ms.wrapping_mul(SPREAD) >> 33) as u32
             }
-            Self::Seven | Self::Eight | Self::Nine => (group >> 97) as u32,
+            Self::Seven | Self::Eight | Self::Nine | Self::Ten => (group >> 97) as u32,
         }
     }
 }

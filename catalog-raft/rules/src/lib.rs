@@ -5,9 +5,10 @@
 //! chance. So replicas that apply the same log give the same answers, rows and hashes.
 //!
 //! [`Restore`] makes a catalogue from stored rows. The rules are grouped by subject, in `items`, `orders`, `holds`, `waiting`,
-//! `warehouse`, `channels`, `webhooks`, `journal` and `idempotency`.
+//! `sale`, `baskets`, `kits`, `warehouse`, `channels`, `webhooks`, `journal` and `idempotency`.
 //! `commands` picks the rule, each rule works on a `Context`, and [`rows`] knows how its results are stored.
 
+mod baskets;
 mod catalogue;
 mod channels;
 mod commands;
@@ -19,6 +20,7 @@ mod holds;
 mod idempotency;
 mod items;
 mod journal;
+mod kits;
 mod ledger;
 mod level;
 mod limits;
@@ -29,12 +31,14 @@ mod reads;
 pub mod reports;
 mod restore;
 pub mod rows;
+mod sale;
 mod schedule;
 mod search;
 mod selling;
 mod selling_rows;
 #[cfg(test)]
 mod tests;
+mod units;
 mod waiting;
 mod warehouse;
 mod webhooks;

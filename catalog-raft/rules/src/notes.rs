@@ -3,15 +3,18 @@
 use std::{collections::BTreeSet, sync::Arc};
 
 use catalog_model::{
-    Line,
+    ItemNumber, Line,
     outcomes::{Reveals, facts},
     v2::{Action, NewHold, Notes, Outcome, Purchase, ShortLine},
 };
 
 use crate::{
     context::Context,
-    idempotency::body::{merged, unguarded, unpriced},
-    orders::{rules::shortage, supply::Supply},
+    idempotency::body::unguarded,
+    orders::supply::Supply,
+    rows::StoredHold,
+    sale::check::shortage,
+    units::{Units, kits_in},
 };
 
 /// The other faults of a command that has just been refused for its first. It has changed nothing, so they can still be seen.
@@ -20,6 +23,10 @@ pub(crate) fn note_further_faults(context: &Context<'_>, action: &Action, outcom
         Outcome::OutOfStock { .. } => notes.short = several(short_lines(context, action)),
         Outcome::NoSuchSku { .. } => notes.unknown_skus = several(unknown_skus(context, action)),
         _ => {}
+    }
+    let facts = facts(outcome);
+    if let (Some(_), Reveals::Item(item_number)) = (facts.refusal, facts.reveals) {
+        notes.kit = kit_with(context, action, item_number);
     }
 }
 
@@ -35,19 +42,50 @@ fn several<T>(faults: Vec<T>) -> Vec<T> {
     if faults.len() > 1 { faults } else { Vec::new() }
 }
 
+/// The first kit in a purchase that has an item as its part.
+fn kit_with(context: &Context<'_>, action: &Action, part: ItemNumber) -> Option<ItemNumber> {
+    if let Action::Buy(purchase) | Action::Hold(NewHold { purchase, .. }) = action {
+        context.view.profiles.kits_with(part).next()?;
+        let mut asked = asked_lines(context, purchase).map(|line| line.item_number);
+        return asked.find(|kit| context.view.parts(*kit).iter().any(|line| line.item_number == part));
+    }
+    let mut kits = kits_in(hold_to_buy(context, action)?.terms.as_deref());
+    kits.find(|kit| kit.parts.iter().any(|line| line.item_number == part)).map(|kit| kit.item_number)
+}
+
+fn hold_to_buy<'a>(context: &'a Context<'_>, action: &Action) -> Option<&'a StoredHold> {
+    match action {
+        Action::BuyHold { hold } => context.selling.holds.get(*hold),
+        Action::BuyHoldAhead(purchase) | Action::BuyHoldWith(purchase) => context.selling.holds.get(purchase.hold),
+        _ => None,
+    }
+}
+
+fn asked_lines(context: &Context<'_>, purchase: &Purchase) -> impl Iterator<Item = Line> {
+    let by_sku = purchase
+        .sku_lines
+        .iter()
+        .filter_map(|line| Some(Line { item_number: context.resolve(&line.sku).ok()?, quantity: line.quantity }));
+    unguarded(&purchase.lines).into_iter().chain(by_sku)
+}
+
+/// What a purchase would take out of stock.
+fn needed_units(context: &Context<'_>, purchase: &Purchase) -> Units {
+    let mut units = Units::default();
+    for line in asked_lines(context, purchase) {
+        let parts = context.view.parts(line.item_number);
+        if parts.is_empty() {
+            units.add(line);
+        }
+        for part in parts {
+            units.add(Line { quantity: part.quantity.saturating_mul(line.quantity), ..*part });
+        }
+    }
+    units
+}
+
 fn short_lines(context: &Context<'_>, action: &Action) -> Vec<ShortLine> {
     let holds = &context.selling.holds;
-    let of_purchase = |purchase: &Purchase| {
-        let by_sku = purchase
-            .sku_lines
-            .iter()
-            .filter_map(|line| Some(Line { item_number: context.resolve(&line.sku).ok()?, quantity: line.quantity }));
-        merged(unguarded(&purchase.lines).into_iter().chain(by_sku).collect())
-    };
-    let of_hold = |id| {
-        let hold = holds.get(id)?;
-        Some((unpriced(&hold.lines), hold.sourcing.as_deref()))
-    };
     let supply = match action {
         Action::Hold(hold) => {
             Supply::Stock { replaced: hold.replaces.and_then(|old| holds.get(old)).filter(|old| !old.has_ended) }
@@ -57,13 +95,11 @@ fn short_lines(context: &Context<'_>, action: &Action) -> Vec<ShortLine> {
     };
     let found = match action {
         // A sold-out item is asked for most often, and alone.
-        _ if action.line_count() == 1 => None,
+        _ if action.line_count() == 1 && !context.view.profiles.has_kits() => None,
         Action::Buy(purchase) | Action::Hold(NewHold { purchase, .. }) => {
-            Some((of_purchase(purchase), purchase.sourcing.as_deref()))
+            Some((needed_units(context, purchase), purchase.sourcing.as_deref()))
         }
-        Action::BuyHold { hold } => of_hold(*hold),
-        Action::BuyHoldAhead(purchase) | Action::BuyHoldWith(purchase) => of_hold(purchase.hold),
-        _ => None,
+        _ => hold_to_buy(context, action).map(|hold| (Units::of_rows(&hold.lines), hold.sourcing.as_deref())),
     };
     let (lines, sourcing) = found.unwrap_or_default();
     let short = |Line { item_number, quantity }| {
@@ -72,7 +108,7 @@ fn short_lines(context: &Context<'_>, action: &Action) -> Vec<ShortLine> {
         let sku = context.view.profiles.get(item_number).and_then(|profile| profile.sku.clone());
         Some(ShortLine { item_number, sku, wanted, left })
     };
-    lines.into_iter().filter_map(short).collect()
+    lines.iter().copied().filter_map(short).collect()
 }
 
 /// Returns and shipments are left out: they also know the SKUs that their order had.

@@ -1,7 +1,8 @@
-//! Orders: placing, returning and cancelling them, and limits for each customer.
+//! Orders: placing, refunding, returning and cancelling them, and limits for each customer.
 
 pub(crate) mod customers;
 pub(crate) mod lookup;
+pub(crate) mod refunds;
 pub(crate) mod returns;
 pub(crate) mod rules;
 pub(crate) mod supply;

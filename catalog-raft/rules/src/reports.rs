@@ -14,6 +14,7 @@
 //! - The indexes are derived: not hashed, in no snapshot, and never read by `apply`.
 
 mod channels;
+mod figures;
 mod indexer;
 mod journal;
 mod names;

@@ -15,6 +15,7 @@ use crate::{
         self, DedupRecord, Hashes, IdempotencyKeyRecords, Meta, OrderExtras, OrderSource, Remembered, Row, Table,
         misplaced,
     },
+    units::Units,
 };
 
 /// A catalogue that is being restored. The rows of each table must come in ascending order of their keys.
@@ -286,7 +287,7 @@ impl Restore {
 impl Catalogue {
     /// Subtracts an order from the stock of its items, where their rows on disk lack it.
     fn replay_order(&mut self, order: &Order) -> io::Result<()> {
-        for line in &order.lines {
+        for line in Units::of_rows(&order.lines).iter() {
             // A switch of tracking rewrites the item's row, so the orders that the row lacks were placed under today's setting.
             if !self.view.is_tracked(line.item_number) {
                 continue;

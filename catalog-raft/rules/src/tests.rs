@@ -2,11 +2,13 @@
 
 mod absent_random;
 mod absent_units;
+mod books;
 mod channel_versions;
 mod channels;
 mod corrections;
 mod counts;
 mod dedup;
+mod draws;
 mod erasure;
 mod extremes;
 mod fates;
@@ -16,6 +18,7 @@ mod golden;
 mod idempotency_keys;
 mod import;
 mod journal;
+mod kit_limits;
 mod level_five;
 mod model;
 mod past_orders;
@@ -24,6 +27,7 @@ mod physical;
 mod profiles;
 mod random;
 mod released_hashes;
+mod released_sales;
 mod reports;
 mod restore;
 mod rules;
@@ -142,7 +146,10 @@ pub(super) fn hash_of_items<'a>(
         let mut row = rows::read_item(value).unwrap();
         let mut sold = false;
         for order in orders.iter().filter(|order| order.version.revision >= horizon) {
-            for line in order.lines.iter().filter(|line| rows::item_key(line.item_number)[..] == key[..]) {
+            for line in crate::units::Units::of_rows(&order.lines)
+                .iter()
+                .filter(|line| rows::item_key(line.item_number)[..] == key[..])
+            {
                 if let Row::Live(item) = &mut row
                     && item.version < order.version
                 {

@@ -124,6 +124,8 @@ record! {
         promised: bool = (tag 19, level 9),
         /// Only the variants of these products.
         products: Option<Vec<Arc<str>>> = (tag 20, level 9),
+        /// Only kits.
+        kits: bool = (tag 21, level 10),
     }
 }
 

@@ -47,6 +47,8 @@ pub const EVENT_TYPES: &[(EntryKind, &str)] = &[
     (EntryKind::ChannelOrder, "order.reported"),
     (EntryKind::Refund, "order.refunded"),
 ];
+/// The most patterns in a subscription. It decides outcomes, so it cannot grow with the list of types.
+const MAX_TYPES: usize = 40;
 /// The most patterns that replicas of level 7 accept in a subscription.
 const MAX_TYPES_AT_LEVEL_7: usize = 22;
 
@@ -109,7 +111,7 @@ impl Position {
             Self::Items(_) => matches!(types, [only] if **only == *ITEM_CHANGED),
             Self::Journal(_) => {
                 let is_known = |pattern| !kinds_of_types(std::slice::from_ref(pattern)).is_empty();
-                (1..=2 * EVENT_TYPES.len()).contains(&types.len()) && types.iter().all(is_known)
+                (1..=MAX_TYPES).contains(&types.len()) && types.iter().all(is_known)
             }
         }
     }

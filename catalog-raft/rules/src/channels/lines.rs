@@ -3,14 +3,17 @@
 use std::{collections::BTreeMap, sync::Arc};
 
 use catalog_model::{
-    ItemNumber, MAX_BUYER_TEXT, MAX_LINES, MAX_NUMBER, MAX_TITLE, OrderLine,
+    ItemNumber, Line, MAX_BUYER_TEXT, MAX_LINES, MAX_NUMBER, MAX_TITLE, OrderLine,
     v2::{
         ChannelLine, ChannelOrder, ChannelReport, MAX_IDENTIFIER, MAX_LOCATIONS, MAX_REASON, MatchedLine, Outcome,
         is_location_code,
     },
 };
 
-use crate::{context::Context, items::profiles::Identifier, rows::OrderExtras};
+use super::kits::units_of;
+use crate::{
+    baskets::amounts::checked_sum, context::Context, items::profiles::Identifier, rows::OrderExtras, units::Units,
+};
 
 /// Units by item and price.
 pub(super) type Sold = BTreeMap<(ItemNumber, u64), u64>;
@@ -65,21 +68,42 @@ pub(super) fn matched(context: &Context<'_>, report: &ChannelReport, known: &Cha
         let item = earlier(&|other| key(other) == key(line)).or_else(|| earlier(&names)).or_else(today)?;
         Some(OrderLine { quantity: line.quantity, unit_cost: line.unit_cost.unwrap_or(item.unit_cost), ..item })
     };
-    report.lines.iter().map(|line| MatchedLine::new(line.clone(), find(line))).collect()
+    // The order keeps the parts that it was first reported with.
+    let parts = |item_number| {
+        let has_item = |line: &&MatchedLine| line.item.as_ref().is_some_and(|item| item.item_number == item_number);
+        known.lines.iter().find(has_item).map_or_else(|| view.priced_parts(item_number), |line| line.parts.clone())
+    };
+    let with_parts = |reported: &ChannelLine| {
+        let mut line = MatchedLine::new(reported.clone(), find(reported));
+        line.parts = line.item.as_ref().map(|item| parts(item.item_number)).unwrap_or_default();
+        line
+    };
+    report.lines.iter().map(with_parts).collect()
 }
 
 /// Refuses an order whose total, or whose units of one item, are more than a number can be.
 pub(super) fn check_sums(order: &ChannelOrder) -> Result<(), Outcome> {
-    let (mut total, mut units) = (0_u128, BTreeMap::<ItemNumber, u64>::new());
-    for (line, item) in order.lines.iter().filter_map(|line| Some((&line.reported, line.item.as_ref()?))) {
-        total += u128::from(item.quantity) * u128::from(item.unit_cost);
-        *units.entry(item.item_number).or_default() += line.quantity.max(line.shipped);
-    }
-    if total > MAX_NUMBER.into() || units.values().any(|units| *units > MAX_NUMBER) {
+    let items = order.lines.iter().filter_map(|line| line.item.as_ref());
+    checked_sum(items.map(|item| item.quantity.saturating_mul(item.unit_cost)))?;
+    let units = order.lines.iter().flat_map(|line| units_of(line, line.reported.quantity.max(line.reported.shipped)));
+    if Units::from_iter(units).iter().any(|units| units.quantity > MAX_NUMBER) {
         Err(Outcome::TooLarge)
     } else {
         Ok(())
     }
+}
+
+/// What the order counts for towards its customer's limits.
+pub(super) fn limited_units(extras: &OrderExtras) -> Units {
+    let mut units = Units::default();
+    for line in extras.report.iter().filter(|_| !extras.cancelled).flat_map(|report| &report.order.lines) {
+        let quantity = line.reported.quantity.saturating_sub(line.reported.returned);
+        units_of(line, quantity).for_each(|line| units.add(line));
+        if let Some(kit) = line.item.as_ref().filter(|_| !line.parts.is_empty()) {
+            units.add(Line { item_number: kit.item_number, quantity });
+        }
+    }
+    units
 }
 
 /// What the order counts for in the sales: its units without those that were returned or cancelled.

@@ -6,9 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog_model::{
     ItemNumber, MAX_LINES, MAX_NUMBER, OrderId,
-    v2::{Allocation, EntryKind, JournalLine, LocationCode, Outcome},
+    v2::{Allocation, ChannelLine, EntryKind, JournalLine, LocationCode, Outcome},
 };
 
+use super::kits::units_of;
 use crate::{
     context::Context,
     items::stock::Cause,
@@ -43,7 +44,7 @@ impl Move {
 pub(super) fn plan(context: &Context<'_>, extras: &mut OrderExtras) -> Plan {
     let (before, shop) = (extras.sources.clone(), &context.selling.shop);
     let report = extras.report.as_deref_mut().expect("it has a report");
-    let reported = report.order.lines.iter().filter_map(|line| Some(line.item.as_ref()?.item_number));
+    let reported = report.order.lines.iter().flat_map(|line| units_of(line, 0)).map(|units| units.item_number);
     let items: BTreeSet<_> = reported.chain(before.iter().map(|source| source.item_number)).collect();
     let has_shipments = report.commits && shop.shipments;
     let commits = |item_number| has_shipments && context.view.requires_shipping(item_number);
@@ -98,16 +99,13 @@ impl Units<'_> {
     /// Unless it `commits`, the units that have not left count as shipped too, as in any order of a shop without shipments.
     fn follow_version(&mut self, context: &Context<'_>, is_cancelled: bool, commits: bool) {
         let item_number = self.item_number;
-        let lines = self
-            .report
-            .order
-            .lines
-            .iter()
-            .filter(|line| line.item.as_ref().is_some_and(|it| it.item_number == item_number));
-        let (ordered, shipped, returned) = lines.fold((0, 0, 0), |(ordered, shipped, returned), line| {
-            let line = &line.reported;
-            (ordered + line.quantity, shipped + line.shipped.max(line.returned), returned + line.returned)
-        });
+        let reported = |count: fn(&ChannelLine) -> u64| -> u64 {
+            let units = self.report.order.lines.iter().flat_map(|line| units_of(line, count(&line.reported)));
+            units.filter(|units| units.item_number == item_number).map(|units| units.quantity).sum()
+        };
+        let ordered = reported(|line| line.quantity);
+        let shipped = reported(|line| line.shipped.max(line.returned));
+        let returned = reported(|line| line.returned);
         let by_channel = self.report.shipped_by_channel.iter().filter(|units| units.item_number == item_number);
         let by_channel: u64 = by_channel.map(|units| units.quantity).sum();
         let by_store = self.sum(|source| source.shipped) - by_channel;
@@ -186,12 +184,6 @@ impl Units<'_> {
     }
 }
 
-pub(super) fn journal_line(extras: &OrderExtras, item_number: ItemNumber, quantity: u64, cost: u64) -> JournalLine {
-    let mut line = JournalLine::new(item_number, quantity, 0, cost);
-    line.sku = extras.skus.iter().find(|(number, _)| *number == item_number).map(|(_, sku)| sku.clone());
-    line
-}
-
 impl Plan {
     pub fn check(&self, context: &Context<'_>) -> Result<(), Outcome> {
         let shelves = &context.view.shelves;
@@ -239,7 +231,7 @@ impl Plan {
                 None => {
                     if others.last().is_none_or(|last| last.item_number != item_number) {
                         let cost = context.view.item(item_number).map_or(0, |item| item.cost);
-                        others.push(journal_line(extras, item_number, 0, cost));
+                        others.push(extras.journal_line(item_number, 0, cost));
                     }
                     others.last_mut().expect("it was just added")
                 }

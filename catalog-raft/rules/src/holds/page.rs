@@ -8,7 +8,7 @@ use catalog_model::{
     v2::{Data, HoldFilter, HoldQuery, HoldState, Terms},
 };
 
-use crate::catalogue::Catalogue;
+use crate::{catalogue::Catalogue, units::Units};
 
 /// The most ids that one page looks at, since `apply` waits meanwhile. An index would slow every checkout.
 const MAX_SCAN: usize = 5_000;
@@ -23,7 +23,7 @@ impl Catalogue {
             let reference = terms.as_ref().and_then(|terms| terms.reference.as_deref());
             query.reference.as_deref().is_none_or(|wanted| reference == Some(wanted))
                 && query.customer.as_deref().is_none_or(|customer| buyer.customer.as_deref() == Some(customer))
-                && query.item.is_none_or(|item| lines.iter().any(|line| line.item_number == item))
+                && query.item.is_none_or(|item| Units::limited(lines, terms.as_deref()).of_item(item) > 0)
         };
         let count = |state| if query.state == state || query.state == HoldFilter::Any { scan + 1 } else { 0 };
 

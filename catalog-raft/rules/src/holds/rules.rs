@@ -3,7 +3,7 @@
 use std::{io, sync::Arc};
 
 use catalog_model::{
-    Buyer, MAX_HOLD_SECONDS, MAX_NUMBER, OrderId, OrderLine,
+    Buyer, Line, MAX_HOLD_SECONDS, MAX_NUMBER, OrderId,
     v2::{Absence, HoldState, MAX_GRACE_SECONDS, NewHold, Outcome},
 };
 
@@ -11,11 +11,13 @@ use super::set::SLACK_MS;
 use crate::{
     context::{Context, Stop},
     currencies::inherited_mark,
-    idempotency::body::{Body, unpriced},
+    idempotency::body::Body,
     items::stock::Cause,
     level::Level,
     orders::{rules as orders, supply::Supply},
     rows::{Claim, OrderExtras, OrderSource, StoredHold, Table, id_key},
+    sale::{Sale, Taker},
+    units::Units,
     waiting::rules::join,
 };
 
@@ -47,21 +49,22 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
     }
     let holds = &context.selling.holds;
     let replaced = replaces.and_then(|old| holds.get(old)).filter(|old| !old.has_ended);
-    let (lines, terms) = orders::check_purchase(context, purchase, body.lines(), Supply::Stock { replaced })?;
-    let from = context.allocate(&lines, purchase.sourcing.as_deref(), Supply::Stock { replaced })?;
+    let supply = Supply::Stock { replaced };
+    let mut sale = Sale::checked(context, purchase, supply)?;
+    sale.allocate(context, purchase.sourcing.as_deref(), supply, false)?;
     // Otherwise a hold from a list could outlast its claim by replacing itself, while others wait.
-    let awaited = lines.iter().find(|line| context.selling.waiting.count(line.item_number) > 0);
+    let awaited = sale.units.iter().find(|line| context.selling.waiting.count(line.item_number) > 0);
     let mut claim = replaced
         .and_then(|old| old.claim.clone())
         .filter(|_| awaited.is_some() && context.changes.level >= Level::Nine);
-    if let Some(line) = awaited.filter(|_| claim.is_some() && lines.len() > 1) {
+    if let Some(line) = awaited.filter(|_| claim.is_some() && sale.units.len() > 1) {
         return Err(context.out_of_stock(line.item_number, line.quantity, 0).into());
     }
     // No stock bounds the held units of an untracked item.
-    let is_too_many = |line: &OrderLine| {
+    let is_too_many = |line: &Line| {
         holds.held(line.item_number) + line.quantity > MAX_NUMBER && !context.view.is_tracked(line.item_number)
     };
-    if lines.iter().any(is_too_many) {
+    if sale.units.iter().any(is_too_many) {
         return Err(Outcome::TooLarge.into());
     }
     let is_full = holds.len() as u64 >= context.selling.max_holds;
@@ -73,19 +76,18 @@ pub(crate) fn hold(context: &mut Context<'_>, id: OrderId, new: &NewHold, body: 
         context.leave(old);
     }
     context.forget_hold_if_full();
-    context.take_stock(&lines, &from, Cause::Hold);
-    context.add_units(purchase.buyer.customer.as_deref(), &lines)?;
+    sale.take(context, purchase.buyer.customer.as_deref(), Taker::Hold)?;
     let ends_ms = context.end_within(seconds, claim.as_deref_mut());
     let hold = StoredHold {
         version: context.changes.version,
         time_ms: context.changes.time_ms,
-        skus: context.skus_of(&lines).into(),
-        options: context.options_of(&lines).into(),
+        skus: context.skus_of(&sale.units).into(),
+        options: context.options_of(&sale.units).into(),
         currency_era: None,
-        from: from.into(),
+        from: sale.from.into(),
         sourcing: purchase.sourcing.clone(),
-        terms,
-        lines,
+        terms: sale.terms,
+        lines: sale.rows,
         buyer: purchase.buyer.clone(),
         ends_ms,
         has_ended: false,
@@ -112,40 +114,33 @@ pub(crate) fn buy(
             None => Err(context.no_such_hold(id)?.into()),
         };
     };
-    context.check_commitment(&hold.lines)?;
-    let (mut source, mut from) = (OrderSource::Hold, hold.from.to_vec());
+    let units = Units::of_rows(&hold.lines);
+    context.check_commitment(&units)?;
+    let mut from = hold.from.to_vec();
     if hold.has_ended {
         let customer = hold.buyer.customer.as_deref();
-        // Whether all can be had. The prices stay those of the hold.
-        orders::price(context, &unpriced(&hold.lines), &[], hold.sourcing.as_deref(), supply)?;
+        let mut sale = Sale::priced(hold.lines.clone(), hold.terms.clone());
+        sale.check_again(context, hold.sourcing.as_deref(), supply)?;
         if !hold.erased {
-            context.check_limits(customer, &hold.lines, None)?;
-            context.check_limits_with_places(customer, &hold.lines, supply)?;
+            sale.check_limits(context, customer, supply)?;
         }
-        from = context.allocate(&hold.lines, hold.sourcing.as_deref(), supply)?;
-        if is_shipped {
-            context.check_real_units(&hold.lines, &from, hold.sourcing.as_deref(), supply)?;
-        }
-        context.take_stock(&hold.lines, &from, Cause::Sale);
-        context.add_units(customer, &hold.lines)?;
-        if matches!(supply, Supply::Ahead) {
-            context.note_overtaking(customer, &hold.lines)?;
-        }
-        source = OrderSource::EndedHold;
+        sale.allocate(context, hold.sourcing.as_deref(), supply, is_shipped)?;
+        sale.take(context, customer, Taker::order(supply))?;
+        from = sale.from;
     } else if context.changes.level >= Level::Six {
         if is_shipped {
             context.check_held_on_shelf(&hold)?;
         }
         context.add_missed_units(&hold)?;
         // The units on hand fall, although no item changes.
-        for line in &hold.lines {
+        for line in units.iter() {
             context.ensure_opening(line.item_number);
         }
     }
     context.put_hold(id, None);
     let extras = OrderExtras {
-        source,
-        sources: context.commit(&hold.lines, &from, is_shipped),
+        source: if hold.has_ended { OrderSource::EndedHold } else { OrderSource::Hold },
+        sources: context.commit(&units, &from, is_shipped),
         buyer: hold.buyer,
         terms: hold.terms,
         skus: hold.skus.into(),
@@ -265,7 +260,7 @@ impl Context<'_> {
     /// Puts the units of a hold back into stock, unless it has ended.
     pub fn give_back(&mut self, id: OrderId) -> io::Result<()> {
         let Some(hold) = self.selling.holds.get(id).filter(|hold| !hold.has_ended).cloned() else { return Ok(()) };
-        self.move_lines(&hold.lines, &hold.from, 1, Cause::Hold);
+        self.move_lines(&Units::of_rows(&hold.lines), &hold.from, 1, Cause::Hold);
         self.remove_held_units(&hold)
     }
 

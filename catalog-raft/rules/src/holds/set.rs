@@ -10,7 +10,12 @@ use catalog_model::{
     v2::{HoldDetails, LocationCode, MAIN, MAX_GRACE_SECONDS, Shop},
 };
 
-use crate::{currencies::currency_of, rows::StoredHold, warehouse::locations::or_main};
+use crate::{
+    currencies::currency_of,
+    rows::StoredHold,
+    units::{Units, kits_in},
+    warehouse::locations::or_main,
+};
 
 /// A hold lasts that much longer than it was asked for, so that one jump of a leader's clock ends none early.
 pub(crate) const SLACK_MS: u64 = 2_000;
@@ -29,6 +34,8 @@ pub(crate) struct Holds {
     held: BTreeMap<ItemNumber, u64>,
     /// Those of them that are not at main.
     elsewhere: BTreeMap<ItemNumber, BTreeMap<LocationCode, u64>>,
+    /// The lines of kits in holds that have not ended.
+    kit_lines: usize,
 }
 
 impl Holds {
@@ -96,11 +103,13 @@ impl Holds {
     /// The live holds that have any of `items`, the newest first. This scans them all: only rare edits need it, and an index would
     /// slow every checkout.
     pub fn newest_with(&self, items: &BTreeSet<ItemNumber>) -> Vec<OrderId> {
-        if !items.iter().any(|item_number| self.held.contains_key(item_number)) {
+        if !items.iter().any(|item_number| self.kit_lines > 0 || self.held.contains_key(item_number)) {
             return Vec::new();
         }
-        let found =
-            self.live_after(None).filter(|(_, hold)| hold.lines.iter().any(|line| items.contains(&line.item_number)));
+        let found = self.live_after(None).filter(|(_, hold)| {
+            hold.lines.iter().any(|line| items.contains(&line.item_number))
+                || kits_in(hold.terms.as_deref()).any(|kit| items.contains(&kit.item_number))
+        });
         let mut found: Vec<_> = found.map(|(id, hold)| (hold.version, id)).collect();
         found.sort_unstable();
         found.into_iter().rev().map(|(_, id)| id).collect()
@@ -113,6 +122,7 @@ impl Holds {
             self.ended_by_id.insert(id, Box::new(hold));
         } else {
             self.live.insert((hold.ends_ms, id));
+            self.kit_lines += kits_in(hold.terms.as_deref()).count();
             for line in &hold.lines {
                 *self.held.entry(line.item_number).or_default() += line.quantity;
             }
@@ -131,6 +141,7 @@ impl Holds {
             return Some(*hold);
         };
         self.live.remove(&(hold.ends_ms, id));
+        self.kit_lines -= kits_in(hold.terms.as_deref()).count();
         for line in &hold.lines {
             let held = self.held(line.item_number);
             if held > line.quantity {
@@ -154,7 +165,7 @@ impl Holds {
 impl StoredHold {
     /// Its units of an item.
     pub(crate) fn units_of(&self, item_number: ItemNumber) -> u64 {
-        self.lines.iter().find(|line| line.item_number == item_number).map_or(0, |line| line.quantity)
+        self.lines.iter().filter(|row| row.item_number == item_number).map(|row| row.quantity).sum()
     }
 
     /// Those of them at some locations.
@@ -181,7 +192,7 @@ pub(crate) fn as_answer(id: OrderId, hold: &StoredHold, now_ms: u64, shop: &Shop
     details.terms.clone_from(&hold.terms);
     (details.options, details.currency) = (hold.options.to_vec(), currency_of(shop, version, hold.currency_era));
     if shop.had_locations_at(version) {
-        details.from = or_main(&hold.from, lines);
+        details.from = or_main(&hold.from, &Units::of_rows(lines));
     }
     details.ticket = hold.claim.as_ref().map(|claim| claim.ticket);
     details

@@ -112,7 +112,9 @@ impl Catalogue {
             Outcome::TooManyHolds | Outcome::TooManyPlaces => return,
             Outcome::Placed(_) => Remembered::Placed,
             Outcome::Held(_) => Remembered::Held,
-            Outcome::Returned(_) | Outcome::Shipped(_) | Outcome::Reported(_) => Remembered::Returned,
+            Outcome::Returned(_) | Outcome::Refunded(_) | Outcome::Shipped(_) | Outcome::Reported(_) => {
+                Remembered::Returned
+            }
             _ => outcome.into(),
         };
         let record = DedupRecord { id: command.id, fingerprint: body.fingerprint(), outcome };

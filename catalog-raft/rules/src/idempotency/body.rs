@@ -6,13 +6,16 @@ use std::{
 };
 
 use catalog_model::{
-    Buyer, GuardedLine, Line, Order, OrderLine,
+    Buyer, GuardedLine, Line, Order,
     v2::{Action, Purchase, SkuLine},
 };
 use serde::Serialize;
 use xxhash_rust::xxh3::xxh3_64;
 
-use crate::rows::{OrderExtras, encode_onto};
+use crate::{
+    rows::{OrderExtras, encode_onto},
+    units::Units,
+};
 
 /// The body of a command. Orders that differ only in how their lines are split or sorted have the same body. So have those that
 /// differ in the prices that they allow: what became of an order stays so, whatever its client would pay now. Nor does
@@ -57,6 +60,7 @@ impl Body {
                     .with("location", units.location.as_ref())
                     .with("unshipped", units.unshipped.then_some(()))
                     .with("if_returned", units.if_returned)
+                    .with("basket_lines", Some(&units.basket_lines).filter(|lines| !lines.is_empty()))
             }
             Action::Ship(shipment) => {
                 let lines = merged(shipment.lines.clone());
@@ -97,9 +101,15 @@ impl Body {
         let by_number = purchase.lines.iter().map(|line| (line.item_number, None));
         let items = by_number.chain(purchase.sku_lines.iter().map(|line| (0, Some(&line.sku))));
         let costs = (!purchase.unit_costs.is_empty()).then(|| items.zip(&purchase.unit_costs).collect::<BTreeSet<_>>());
+        // The order of the lines decides their default ids, and who gets the remainder of a discount.
+        let basket = (!purchase.line_terms.is_empty() || purchase.discount.is_some()).then(|| {
+            let by_sku: Vec<_> = purchase.sku_lines.iter().map(|line| (&line.sku, line.quantity)).collect();
+            (unguarded(&purchase.lines), by_sku, &purchase.unit_costs, &purchase.line_terms, purchase.discount)
+        });
         self.with("reference", purchase.reference.as_ref())
             .with("unit_costs", costs)
             .with("channel", purchase.channel.as_ref())
+            .with("basket", basket)
     }
 
     /// Whether `action`, whose body this is, is the one that placed `order`.
@@ -108,11 +118,12 @@ impl Body {
             return Self::fingerprint_of_placed(order, extras) == self.fingerprint;
         }
         let Action::Buy(purchase) = action else { return false };
-        let by_sku = purchase.sku_lines.iter().map(|line| {
-            let as_bought = extras.skus.iter().find(|(_, sku)| *sku == line.sku);
-            Line { item_number: as_bought.map_or(0, |(item_number, _)| *item_number), quantity: line.quantity }
-        });
-        merged(self.lines().iter().copied().chain(by_sku).collect()) == unpriced(&order.lines)
+        let by_sku = purchase
+            .sku_lines
+            .iter()
+            .map(|line| Line { item_number: extras.item_with(&line.sku).unwrap_or(0), quantity: line.quantity });
+        merged(self.lines().iter().copied().chain(by_sku).collect())
+            == *Units::bought(&order.lines, extras.terms.as_deref())
     }
 
     /// Adds lines by SKU as they were sent, so that a retry is the same command even if the SKU has moved.
@@ -130,7 +141,8 @@ impl Body {
 
     /// The fingerprint of the command that placed `order`.
     pub fn fingerprint_of_placed(order: &Order, extras: &OrderExtras) -> u64 {
-        extras.fingerprint.unwrap_or_else(|| fingerprint_of_order(&unpriced(&order.lines), &extras.buyer))
+        let derived = || fingerprint_of_order(&Units::bought(&order.lines, extras.terms.as_deref()), &extras.buyer);
+        extras.fingerprint.unwrap_or_else(derived)
     }
 
     /// The fingerprint to store with an order, unless it follows from the order's lines and buyer.
@@ -147,10 +159,6 @@ impl Body {
     pub fn lines(&self) -> &[Line] {
         self.lines.as_deref().unwrap_or_default()
     }
-}
-
-pub(crate) fn unpriced(lines: &[OrderLine]) -> Vec<Line> {
-    lines.iter().map(|line| Line { item_number: line.item_number, quantity: line.quantity }).collect()
 }
 
 pub(crate) fn unguarded(lines: &[GuardedLine]) -> Vec<Line> {
@@ -194,6 +202,7 @@ mod tests {
             // A retry may differ in these: see `Body`.
             "max_unit_cost",
             "ahead",
+            "positions",
             "Open.seed",
             "ChangeWebhook.secret",
             // Only an order can have it.
@@ -211,6 +220,6 @@ mod tests {
             assert_eq!(found, body.fingerprint());
             found
         };
-        assert_uses_all_fields(of_ledger, &["max_unit_cost", "ahead"]);
+        assert_uses_all_fields(of_ledger, &["max_unit_cost", "ahead", "positions"]);
     }
 }

@@ -61,6 +61,7 @@ pub(crate) fn answer(
                 Action::Return(Return { order, .. }) | Action::Cancel(Cancellation { order, .. }) => {
                     (*order, Outcome::Returned)
                 }
+                Action::Refund(refund) => (refund.order, Outcome::Refunded),
                 Action::Ship(shipment) => (shipment.order, Outcome::Shipped),
                 Action::ChangeShipment(change) => (change.order, Outcome::Shipped),
                 Action::Reallocate(reallocation) => (reallocation.order, Outcome::Shipped),
@@ -96,7 +97,8 @@ pub(crate) fn of_ledger(context: &Context<'_>, command: &Command, body: &Body) -
 fn of_order(context: &Context<'_>, order: Arc<Order>) -> io::Result<Answer> {
     let extras = context.extras(&order)?;
     // Returns happened after the first answer. Released programs expect the current version for an order with a buyer too.
-    let is_as_placed = extras.returned.is_empty() && extras.buyer == Buyer::default() && !extras.erased;
+    let is_as_placed =
+        extras.returned.is_empty() && extras.credits.is_none() && extras.buyer == Buyer::default() && !extras.erased;
     let version = if is_as_placed { order.version } else { context.changes.version };
     Ok(Answer { version, outcome: Outcome::Placed(extras.into_details(order, &context.selling.shop)) })
 }

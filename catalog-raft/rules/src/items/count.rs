@@ -40,6 +40,7 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
     let mut positions: BTreeMap<ItemNumber, Vec<(u32, &CountRow)>> = BTreeMap::new();
     for (index, row) in (0..).zip(&count.rows) {
         let item_number = row.sku.as_ref().map_or(Ok(row.item_number), |sku| context.resolve(sku))?;
+        context.check_not_kit(item_number, Some(index))?;
         let of_item = positions.entry(item_number).or_default();
         if let Some(&(earlier, _)) = of_item.iter().find(|(_, other)| overlap(row, other)) {
             return Err(Outcome::RowRefused { index, fault: RowFault::Repeats(earlier) }.into());

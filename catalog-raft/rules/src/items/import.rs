@@ -16,7 +16,10 @@ use super::{
     rules::{check_first_stock, first_profile, insert, is_title, is_topic, replace},
     view::View,
 };
-use crate::context::{Context, Stop};
+use crate::{
+    context::{Context, Stop},
+    kits::parts::NewSkus,
+};
 
 pub(crate) fn load(context: &mut Context<'_>, rows: &[NewItem]) -> Result<Outcome, Stop> {
     if !are_valid(rows) || rows.iter().any(|row| row.item_number.is_none()) {
@@ -43,6 +46,7 @@ pub(crate) fn import(context: &mut Context<'_>, rows: &[NewItem], existing: Exis
 fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Result<Outcome, Stop> {
     let numbers = numbers_of(context.view, rows)?;
     check_taken(context.view, &numbers, existing)?;
+    let new_skus = new_skus(context.view, rows, &numbers, existing);
     let (mut new, mut updates, mut limits, mut profiles) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     for ((index, item_number), row) in (0..).zip(numbers).zip(rows) {
         match context.view.item(item_number) {
@@ -52,11 +56,12 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
             None => {
                 check_first_stock(context, row)?;
                 new.push((item_number, row));
-                profiles.extend(first_profile(context, index, item_number, row));
+                profiles.extend(first_profile(context, index, item_number, row, &new_skus)?);
             }
             Some(item) if existing == Existing::Update => {
                 let limit = row.per_customer.filter(|limit| *limit != context.selling.limit(item_number));
-                let profile = context.patched_profile(item_number, row.profile.as_deref());
+                let resolved = context.resolve_parts(row.profile.as_deref(), index, &new_skus)?;
+                let profile = context.patched_profile(item_number, resolved.as_ref().or(row.profile.as_deref()));
                 let changed = updated(item, row);
                 if changed != *item || limit.is_some() || profile.is_some() {
                     updates.push(Item { version: context.changes.version, ..changed });
@@ -73,6 +78,7 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
         }
     }
     context.check_profiles(&profiles)?;
+    context.check_kits(&profiles, &new.iter().map(|(item_number, _)| *item_number).collect())?;
 
     let (added, updated) = (new.len() as u64, updates.len() as u64);
     updates.into_iter().for_each(|item| replace(context, item));
@@ -80,6 +86,12 @@ fn upsert(context: &mut Context<'_>, rows: &[NewItem], existing: Existing) -> Re
     context.set_limits(limits)?;
     insert(context, new, profiles)?;
     Ok(Outcome::Imported { added, updated, kept: rows.len() as u64 - added - updated })
+}
+
+fn new_skus<'a>(view: &View, rows: &'a [NewItem], numbers: &[ItemNumber], existing: Existing) -> NewSkus<'a> {
+    let applied =
+        rows.iter().zip(numbers).filter(|(_, number)| existing == Existing::Update || view.item(**number).is_none());
+    applied.filter_map(|(row, number)| Some((row.profile.as_ref()?.sku.as_ref()?.as_ref()?, *number))).collect()
 }
 
 /// The number of each row: its own, that of the item with its key, or a new one.

@@ -6,7 +6,7 @@ use std::{
 };
 
 use catalog_model::{
-    ItemNumber, OrderLine,
+    ItemNumber, Line,
     v2::{
         EntryKind, LineOptions, LineSkus, Location, LocationCode, MAX_FORMER_CURRENCIES, MAX_IDENTIFIER, Outcome,
         Profile, ProfilePatch, RowFault, Shop, ShopPatch, WarehouseFault, WarehouseRefusal,
@@ -18,6 +18,7 @@ use crate::{
     context::Context,
     level::Level,
     rows::{Table, item_key},
+    units::Units,
     waiting::set::List,
     warehouse::{locations::locations_of, refusal_of_units},
 };
@@ -33,7 +34,7 @@ pub(crate) struct ProfileChange {
 }
 
 impl Context<'_> {
-    /// The item's profile after `patch`, if that changes it.
+    /// The item's profile after `patch`, whose parts are resolved, if that changes it.
     pub fn patched_profile(&self, item_number: ItemNumber, patch: Option<&ProfilePatch>) -> Option<Profile> {
         let (patch, none) = (patch?, Profile::default());
         let before = self.view.profiles.get(item_number).map_or(&none, |profile| profile);
@@ -42,6 +43,12 @@ impl Context<'_> {
         if self.changes.level >= Level::Seven && before.opens_at_ms.is_none() {
             now.opens_at_ms.take_if(|at_ms| *at_ms <= self.changes.time_ms);
         }
+        if !now.parts.is_empty() {
+            // The parts decide that.
+            now.untracked = before.untracked;
+        } else if !before.parts.is_empty() {
+            now.untracked = patch.tracked == Some(false);
+        }
         (now != *before).then_some(now)
     }
 
@@ -49,7 +56,8 @@ impl Context<'_> {
     pub fn has_profile_values(&self, item_number: ItemNumber, seen: &ProfilePatch) -> bool {
         let none = Profile::default();
         let profile = self.view.profiles.get(item_number).map_or(&none, |profile| profile);
-        profile.patched(seen) == *profile
+        let resolved = self.resolve_parts(Some(seen), 0, &BTreeMap::new());
+        resolved.is_ok_and(|resolved| profile.patched(resolved.as_ref().unwrap_or(seen)) == *profile)
     }
 
     /// Checks changes of distinct items by their joint result, so that one command can swap two SKUs.
@@ -105,6 +113,12 @@ impl Context<'_> {
 
     /// Stores a checked profile. The caller rewrites the item's own row, which tells caches and watchers.
     pub fn set_profile(&mut self, item_number: ItemNumber, mut profile: Profile) {
+        if self.view.is_kit(item_number) {
+            if profile.parts.is_empty() {
+                self.show_kits(item_number, 0);
+            }
+            return self.store_profile(item_number, profile);
+        }
         let is_live = self.view.item(item_number).is_some();
         let awaits_draw = |list: &List| list.early > 0 && list.stored.draw.is_none();
         if is_live && self.selling.waiting.lists.get(&item_number).is_some_and(awaits_draw) {
@@ -122,6 +136,14 @@ impl Context<'_> {
                 self.move_stock_at(item_number, &code, if profile.untracked { held } else { -held }, Cause::Tracking);
             }
         }
+        self.store_profile(item_number, profile);
+        if starts_tracking {
+            self.start_tracking(item_number);
+        }
+    }
+
+    /// Replaces a profile in memory and on disk, and moves no units.
+    pub fn store_profile(&mut self, item_number: ItemNumber, profile: Profile) {
         let now = (profile != Profile::default()).then(|| Arc::new(profile));
         self.changes.selling.change(
             Table::Profiles,
@@ -130,9 +152,6 @@ impl Context<'_> {
             now.as_ref(),
         );
         self.view.set_profile(item_number, now);
-        if starts_tracking {
-            self.start_tracking(item_number);
-        }
     }
 
     /// Adds an entry to the journal if a profile is about to change whether an existing item requires shipping.
@@ -161,7 +180,7 @@ impl Context<'_> {
     }
 
     /// The SKUs that the items of these lines have now.
-    pub fn skus_of(&self, lines: &[OrderLine]) -> LineSkus {
+    pub fn skus_of(&self, lines: &Units) -> LineSkus {
         lines
             .iter()
             .filter_map(|line| Some((line.item_number, self.view.profiles.get(line.item_number)?.sku.clone()?)))
@@ -169,8 +188,8 @@ impl Context<'_> {
     }
 
     /// The options that the items of these lines have now. Rows keep them from level 7 on.
-    pub fn options_of(&self, lines: &[OrderLine]) -> LineOptions {
-        let options = |line: &OrderLine| {
+    pub fn options_of(&self, lines: &Units) -> LineOptions {
+        let options = |line: &Line| {
             let profile = self.view.profiles.get(line.item_number).filter(|profile| !profile.options.is_empty())?;
             Some((line.item_number, profile.options.clone()))
         };

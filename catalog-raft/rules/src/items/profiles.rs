@@ -44,6 +44,8 @@ pub(crate) struct Profiles {
     indexes: [OrdSet<(Arc<str>, ItemNumber)>; 4],
     /// The items whose sale has not opened and is not paused, by when it will.
     openings: OrdSet<(u64, ItemNumber)>,
+    /// Each part with each kit that has it.
+    kits: OrdSet<(ItemNumber, ItemNumber)>,
 }
 
 impl Profiles {
@@ -72,6 +74,15 @@ impl Profiles {
         self.openings.range(..=(time_ms, ItemNumber::MAX)).map(|(_, item_number)| *item_number)
     }
 
+    pub fn has_kits(&self) -> bool {
+        !self.kits.is_empty()
+    }
+
+    /// The kits that an item is part of.
+    pub fn kits_with(&self, part: ItemNumber) -> impl Iterator<Item = ItemNumber> {
+        self.kits.range((part, 0)..=(part, ItemNumber::MAX)).map(|(_, kit)| *kit)
+    }
+
     /// Replaces or removes a profile.
     pub fn set(&mut self, item_number: ItemNumber, profile: Option<Arc<Profile>>) {
         let before = match &profile {
@@ -85,6 +96,12 @@ impl Profiles {
             self.openings.remove(&old);
         }
         self.openings.extend(opening(&profile));
+        for part in before.iter().flat_map(|profile| &profile.parts) {
+            self.kits.remove(&(part.item_number, item_number));
+        }
+        for part in profile.iter().flat_map(|profile| &profile.parts) {
+            self.kits.insert((part.item_number, item_number));
+        }
         for identifier in Identifier::ALL {
             let entry = |profile: &Option<Arc<Profile>>| Some((identifier.of(profile.as_ref()?)?.clone(), item_number));
             let index = &mut self.indexes[identifier as usize];

@@ -147,7 +147,7 @@ impl View {
     fn passes(&self, query: &ItemQuery, item: &Item) -> bool {
         let number = item.item_number;
         let text_of = |identifier: Identifier| Some(&**identifier.of(self.profiles.get(number)?)?);
-        let free = || query.location.as_ref().map_or(item.quantity, |code| self.available_at(number, code));
+        let free = || query.location.as_ref().map_or(item.quantity, |code| self.obtainable_at(number, code));
         let balances = || {
             let all = self.shelves.balances(number).iter();
             all.filter(|balance| query.location.as_ref().is_none_or(|code| balance.location == *code))
@@ -155,6 +155,7 @@ impl View {
         query.max_quantity.is_none_or(|most| free() <= most && self.is_tracked(number))
             && (!query.in_stock || free() > 0 || !self.is_tracked(number))
             && (query.on_sale == SaleFilter::Any || self.is_paused(number) == (query.on_sale == SaleFilter::OffSale))
+            && (!query.kits || self.is_kit(number))
             && (!query.owed || balances().any(|balance| balance.owed > 0))
             && (!query.promised || balances().any(|balance| balance.promised > 0))
             && identifiers(query).all(|(identifier, text)| text_of(identifier) == Some(text))
@@ -169,7 +170,9 @@ impl View {
     /// `None` stands for any number.
     pub(crate) fn offer(&self, item: &Item) -> Option<u64> {
         let number = item.item_number;
-        if self.is_paused(number) || self.opens_at_ms(number).is_some() || self.awaited.contains(&number) {
+        let is_blocked = |number| self.opens_at_ms(number).is_some() || self.awaited.contains(&number);
+        let has_blocked_part = self.parts(number).iter().any(|part| is_blocked(part.item_number));
+        if self.is_paused(number) || is_blocked(number) || has_blocked_part {
             return Some(0);
         }
         self.is_tracked(number).then(|| self.sellable(item))
@@ -178,6 +181,7 @@ impl View {
     fn with_profile(&self, item: &Item) -> ItemDetails {
         let mut details = ItemDetails::new(item.clone());
         details.profile = self.profiles.get(item.item_number).cloned();
+        details.parts = self.named_parts(item.item_number);
         details
     }
 }

@@ -2,16 +2,17 @@
 //!
 //! Each command checks everything before its first change, so a refused command has changed nothing.
 
-use std::io;
+use std::{collections::BTreeSet, io};
 
 use catalog_model::{
     Item, ItemNumber, MAX_NUMBER, MAX_TITLE, MAX_TOPIC, Version,
-    v2::{EntryKind, ItemPatch, ItemValues, MAIN, NewItem, Outcome, Profile, WarehouseFault, Withdrawal},
+    v2::{BasketFault, EntryKind, ItemPatch, ItemValues, MAIN, NewItem, Outcome, Profile, WarehouseFault, Withdrawal},
 };
 
 use super::{profile_rules::ProfileChange, stock::Cause, view::View};
 use crate::{
     context::{Context, Stop},
+    kits::parts::{NewSkus, kit_refusal},
     level::Level,
     rows::Row,
     warehouse::{deliveries::Delivery, locations, refusal_of_units},
@@ -30,9 +31,11 @@ pub(crate) fn add(context: &mut Context<'_>, row: &NewItem) -> Result<Outcome, S
         return Err(Outcome::NumberTaken { item_number }.into());
     }
     check_first_stock(context, row)?;
-    let profiles = Vec::from_iter(first_profile(context, 0, item_number, row));
+    let profiles = Vec::from_iter(first_profile(context, 0, item_number, row, &NewSkus::new())?);
     context.check_profiles(&profiles)?;
+    context.check_kits(&profiles, &BTreeSet::new())?;
     insert(context, vec![(item_number, row)], profiles)?;
+    context.update_kit(item_number);
     Ok(Outcome::Added(context.view.details(item_number).expect("it was just added")))
 }
 
@@ -77,6 +80,8 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     if patch.if_unchanged.as_ref().is_some_and(|seen| !has_values(context, item, seen)) {
         return Err(Outcome::EditConflict { item_number }.into());
     }
+    let resolved = context.resolve_parts(patch.profile.as_deref(), 0, &NewSkus::new())?;
+    check_stock_of_kit(context, patch)?;
     let ItemPatch { promised, arrived, accept_shortage, .. } = *patch;
     let delivery = Delivery {
         change: add_quantity.unwrap_or(0),
@@ -86,7 +91,7 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
         accept_shortage,
     };
     let adjustment = delivery.check(context, item)?;
-    let profile = context.patched_profile(item_number, patch.profile.as_deref());
+    let profile = context.patched_profile(item_number, resolved.as_ref().or(patch.profile.as_deref()));
     if promised && profile.as_ref().is_some_and(|profile| profile.untracked || profile.no_shipping) {
         return Err(
             Outcome::WarehouseRefused(refusal_of_units(WarehouseFault::CannotPromise, item_number, None, 0)).into()
@@ -95,6 +100,7 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
     let profile =
         profile.map(|profile| ProfileChange { index: 0, item_number, profile, moves: adjustment.moves.clone() });
     context.check_profiles(profile.as_slice())?;
+    context.check_kits(profile.as_slice(), &BTreeSet::new())?;
     let changed = Item {
         title: title.as_ref().unwrap_or(&item.title).clone(),
         topic: topic.as_ref().unwrap_or(&item.topic).clone(),
@@ -110,7 +116,21 @@ pub(crate) fn change(context: &mut Context<'_>, patch: &ItemPatch) -> Result<Out
         context.set_profile(item_number, change.profile);
     }
     context.set_limits(per_customer.map(|limit| (item_number, limit)))?;
+    context.update_kit(item_number);
     Ok(Outcome::Changed(context.view.details(item_number).expect("it was just changed")))
+}
+
+/// Refuses a patch that gives units to a kit, or switches its tracking.
+fn check_stock_of_kit(context: &Context<'_>, patch: &ItemPatch) -> Result<(), Outcome> {
+    let item_number = patch.item_number;
+    let parts = patch.profile.as_ref().and_then(|profile| profile.parts.as_ref());
+    let tracked = patch.profile.as_ref().and_then(|profile| profile.tracked);
+    let is_kit = context.view.is_kit(item_number) || parts.is_some_and(|parts| !parts.is_empty());
+    let switches_tracking = parts.is_none() && tracked == Some(!context.view.is_tracked(item_number));
+    if is_kit && (switches_tracking || patch.add_quantity.is_some_and(|change| change != 0)) {
+        return Err(kit_refusal(BasketFault::KitHasNoStock, item_number, None));
+    }
+    Ok(())
 }
 
 fn has_values(context: &Context<'_>, item: &Item, seen: &ItemValues) -> bool {
@@ -174,13 +194,19 @@ pub(super) fn first_profile(
     index: u32,
     item_number: ItemNumber,
     row: &NewItem,
-) -> Option<ProfileChange> {
-    let mut profile = context.patched_profile(item_number, row.profile.as_deref());
+    new_skus: &NewSkus<'_>,
+) -> Result<Option<ProfileChange>, Outcome> {
+    let resolved = context.resolve_parts(row.profile.as_deref(), index, new_skus)?;
+    let mut profile = context.patched_profile(item_number, resolved.as_ref().or(row.profile.as_deref()));
+    let has_stock = row.quantity > 0 || row.elsewhere.iter().any(|(_, units)| *units > 0);
+    if has_stock && profile.as_ref().is_some_and(|profile| !profile.parts.is_empty()) {
+        return Err(kit_refusal(BasketFault::KitHasNoStock, item_number, Some(index)));
+    }
     if row.keep_cost {
         // An item without a price must not be free.
         profile.get_or_insert_default().off_sale = true;
     }
-    Some(ProfileChange { index, item_number, profile: profile?, moves: Vec::new() })
+    Ok(profile.map(|profile| ProfileChange { index, item_number, profile, moves: Vec::new() }))
 }
 
 /// Adds items whose numbers are distinct and were never taken, and stores checked profiles of these and other items.

@@ -154,9 +154,9 @@ impl View {
         self.profiles.get(item_number).is_none_or(|profile| !profile.no_shipping)
     }
 
-    /// Whether the item is live and tracked.
+    /// Whether the item is live and tracked, and not a kit.
     pub(crate) fn is_stocked(&self, item_number: ItemNumber) -> bool {
-        self.item(item_number).is_some() && self.is_tracked(item_number)
+        self.item(item_number).is_some() && self.is_tracked(item_number) && !self.is_kit(item_number)
     }
 
     /// Whether sales, holds and returns change the item's quantity.

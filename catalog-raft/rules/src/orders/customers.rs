@@ -5,30 +5,37 @@
 
 use std::{collections::BTreeSet, io};
 
-use catalog_model::{ItemNumber, Line, OrderLine, Version, v2::Outcome};
+use catalog_model::{ItemNumber, Line, Version, v2::Outcome};
 
 use super::supply::Supply;
 use crate::{
     context::{Context, Stop},
     level::Level,
     rows::{CustomerLimit, StoredHold, Table, customer_key, item_key},
+    units::Units,
 };
+
+impl StoredHold {
+    fn limited_units(&self) -> Units {
+        Units::limited(&self.lines, self.terms.as_deref())
+    }
+}
 
 impl Context<'_> {
     /// Refuses lines with which a customer would have more than one customer can. The units of `replaced`, a live hold, do not count.
     pub fn check_limits(
         &self,
         customer: Option<&str>,
-        lines: &[OrderLine],
+        lines: &[Line],
         replaced: Option<&StoredHold>,
     ) -> Result<(), Stop> {
-        for &OrderLine { item_number, quantity, .. } in lines {
+        for &Line { item_number, quantity } in lines {
             let Some(limit) = self.selling.limit(item_number) else { continue };
             let customer = customer.ok_or(Outcome::CustomerNeeded { item_number })?;
             let is_counted = |hold: &&StoredHold| {
                 hold.buyer.customer.as_deref() == Some(customer) && self.counts_hold(hold, item_number)
             };
-            let freed = replaced.filter(is_counted).map_or(0, |hold| hold.units_of(item_number));
+            let freed = replaced.filter(is_counted).map_or(0, |hold| hold.limited_units().of_item(item_number));
             let has = self.units_of(customer, item_number)?.saturating_sub(freed);
             if has.saturating_add(quantity) > limit {
                 return Err(Outcome::LimitReached { item_number, limit, has }.into());
@@ -41,13 +48,11 @@ impl Context<'_> {
     pub fn check_limits_with_places(
         &self,
         customer: Option<&str>,
-        lines: &[OrderLine],
+        lines: &[Line],
         supply: Supply<'_>,
     ) -> Result<(), Stop> {
         let waiting = &self.selling.waiting;
-        for &OrderLine { item_number, quantity, .. } in
-            lines.iter().filter(|line| supply.waits_for(self, line.item_number))
-        {
+        for &Line { item_number, quantity } in lines.iter().filter(|line| supply.waits_for(self, line.item_number)) {
             let (Some(customer), Some(limit)) = (customer, self.selling.limit(item_number)) else { continue };
             let place = waiting.lists[&item_number].customers.get(customer).and_then(|id| waiting.place(*id));
             let Some(place) = place else { continue };
@@ -60,7 +65,7 @@ impl Context<'_> {
     }
 
     /// Counts units that a customer has from now on.
-    pub fn add_units(&mut self, customer: Option<&str>, lines: &[OrderLine]) -> io::Result<()> {
+    pub fn add_units(&mut self, customer: Option<&str>, lines: &[Line]) -> io::Result<()> {
         lines
             .iter()
             .try_for_each(|line| self.count(customer, line.item_number, |has| has.saturating_add(line.quantity)))
@@ -78,7 +83,7 @@ impl Context<'_> {
 
     /// Stops counting the units of a live hold.
     pub fn remove_held_units(&mut self, hold: &StoredHold) -> io::Result<()> {
-        for &OrderLine { item_number, quantity, .. } in &hold.lines {
+        for &Line { item_number, quantity } in hold.limited_units().iter() {
             if self.counts_hold(hold, item_number) {
                 self.count(hold.buyer.customer.as_deref(), item_number, |has| has.saturating_sub(quantity))?;
             }
@@ -88,7 +93,7 @@ impl Context<'_> {
 
     /// Counts those units of a live hold that a limit from below level 6 has missed, because the hold is being bought.
     pub fn add_missed_units(&mut self, hold: &StoredHold) -> io::Result<()> {
-        for &OrderLine { item_number, quantity, .. } in &hold.lines {
+        for &Line { item_number, quantity } in hold.limited_units().iter() {
             if !self.counts_hold(hold, item_number) {
                 self.count(hold.buyer.customer.as_deref(), item_number, |has| has.saturating_add(quantity))?;
             }
@@ -141,9 +146,11 @@ impl Context<'_> {
             self.selling.limits.insert(item_number, now);
         }
         for id in self.selling.holds.newest_with(&first_limits) {
-            let StoredHold { mut lines, buyer, .. } = self.selling.holds.get(id).expect("it is live").clone();
+            let hold = self.selling.holds.get(id).expect("it is live");
+            let customer = hold.buyer.customer.clone();
+            let mut lines = hold.limited_units().to_vec();
             lines.retain(|line| first_limits.contains(&line.item_number));
-            self.add_units(buyer.customer.as_deref(), &lines)?;
+            self.add_units(customer.as_deref(), &lines)?;
         }
         Ok(())
     }

@@ -1,22 +1,25 @@
 //! How units of an order are taken back, and how an order is cancelled whatever has become of it.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use catalog_model::{
-    ItemNumber, Line, MAX_NUMBER, Order,
+    Line, MAX_LINES, MAX_NUMBER, Order,
     v2::{
-        Cancellation, EntryKind, LocationCode, Outcome, Return, WarehouseFault, WarehouseRefusal, is_channel_order_id,
+        BasketFault, Cancellation, EntryKind, JournalLine, LocationCode, MAX_LINE_ID, Outcome, Return, WarehouseFault,
+        WarehouseRefusal, is_channel_order_id,
     },
 };
 
-use super::lookup::{find, journal_line_of, lines_of};
+use super::lookup::{check_own, find, item_of, journal_line_of, named_items};
 use crate::{
+    baskets::{account::Account, refusal, selection::Selection},
     context::{Context, Stop},
     items::stock::Cause,
-    journal::add_change,
+    journal::{add_change, share_changes},
     level::Level,
     orders::rules as orders,
     rows::{OrderExtras, Source},
+    units::{Units, kits_in},
     warehouse::{locations, shipments::left_to_ship, sources::with_customer},
 };
 
@@ -41,20 +44,11 @@ pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line
         refusal.units = returned;
         return Err(Outcome::WarehouseRefused(refusal).into());
     }
-    let left = left_of(&order, &extras);
-    let mut lines = lines_of(context, &extras, lines, &units.sku_lines)?;
-    units.location.as_ref().map(|code| locations::find(&context.selling.shop, code)).transpose()?;
-    if units.unshipped {
-        lines = left_to_ship(context, &extras, &extras.sources_of(&order), lines)?;
-    } else if lines.is_empty() {
-        lines = left.iter().map(|(&item_number, &quantity)| Line { item_number, quantity }).collect();
-        lines.retain(|line| line.quantity > 0);
-    }
-    let too_many = |line: &&Line| left.get(&line.item_number).is_none_or(|left| line.quantity > *left);
-    let nothing_left = || order.lines.first().filter(|_| lines.is_empty()).map(|line| line.item_number);
-    if let Some(item_number) = lines.iter().find(too_many).map(|line| line.item_number).or_else(nothing_left) {
-        let left = left.get(&item_number).copied().unwrap_or(0);
-        return Err(Outcome::NotBought { item_number, left }.into());
+    let account = Account::of(&order, &extras);
+    let selection = select(context, units, lines, &order, &extras, &account)?;
+    let lines = selection.by_item();
+    if let Some(line) = selection.unclear.first().filter(|_| context.selling.shop.strict_stock) {
+        return Err(refusal(BasketFault::ReturnUnclear, |refusal| refusal.item_number = Some(line.item_number)).into());
     }
     let terms = Terms {
         cause: Cause::Return,
@@ -66,17 +60,49 @@ pub(crate) fn take_back(context: &mut Context<'_>, units: &Return, lines: &[Line
     };
     let is_unclear = !units.unshipped && context.changes.level >= Level::Nine;
     let presumed = if is_unclear { presumed_shipped(&extras.sources, &lines) } else { Vec::new() };
-    let outcome = give_back(context, order, extras, &lines, &terms)?;
+    let outcome = give_back(context, order, &extras, &selection, &terms)?;
+    context.changes.noted.presumed_price = selection.unclear;
     context.changes.noted.presumed_shipped = presumed;
     Ok(outcome)
 }
 
-/// The channel's next version would undo a return that it does not know of.
-fn check_own(extras: &OrderExtras) -> Result<(), Outcome> {
-    match extras.report {
-        Some(_) => Err(Outcome::WarehouseRefused(WarehouseRefusal::new(WarehouseFault::OrderOfChannel))),
-        None => Ok(()),
+/// The units that a return means. Its lines with ids choose first, then its kits, and then its other items.
+fn select<'a>(
+    context: &Context<'_>,
+    request: &Return,
+    by_number: &[Line],
+    order: &Order,
+    extras: &OrderExtras,
+    account: &'a Account<'_>,
+) -> Result<Selection<'a>, Outcome> {
+    let named = named_items(context, extras, by_number, &request.sku_lines)?;
+    request.location.as_ref().map(|code| locations::find(&context.selling.shop, code)).transpose()?;
+    let takes_all = named.is_empty() && request.basket_lines.is_empty();
+    let mut selection = Selection::new(account);
+    for (at, line) in request.basket_lines.iter().enumerate() {
+        if at >= MAX_LINES || line.quantity == 0 || line.line.len() > MAX_LINE_ID {
+            return Err(Outcome::Invalid);
+        }
+        let by_sku = line.sku.as_ref().map(|sku| item_of(context, extras, sku)).transpose()?;
+        selection.add_line(&line.line, by_sku.or(line.item_number), line.quantity)?;
     }
+    let is_kit = |line: &Line| kits_in(extras.terms.as_deref()).any(|kit| kit.item_number == line.item_number);
+    let (kits, mut items): (Vec<_>, Vec<_>) = named.into_iter().partition(is_kit);
+    kits.into_iter().try_for_each(|line| selection.add_item(line))?;
+    if request.unshipped {
+        let asked: Units = selection.by_item().iter().chain(&items).copied().collect();
+        let unshipped = left_to_ship(context, extras, &extras.sources_of(order), asked.to_vec())?;
+        if takes_all {
+            items = unshipped;
+        }
+    } else if takes_all {
+        items = left_of(order, extras);
+    }
+    if let Some(first) = order.lines.first().filter(|_| takes_all && items.is_empty()) {
+        return Err(Outcome::NotBought { item_number: first.item_number, left: 0 });
+    }
+    items.into_iter().try_for_each(|line| selection.add_item(line))?;
+    Ok(selection)
 }
 
 /// The shipped units that a return takes where it could take unshipped ones instead.
@@ -98,8 +124,9 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
         if cancellation.unless_bought && !extras.cancelled {
             return Err(Outcome::OrderStands { order: id }.into());
         }
-        let left = left_of(&order, &extras).into_iter().filter(|(_, quantity)| *quantity > 0);
-        let lines: Vec<_> = left.map(|(item_number, quantity)| Line { item_number, quantity }).collect();
+        let account = Account::of(&order, &extras);
+        let mut selection = Selection::new(&account);
+        left_of(&order, &extras).into_iter().try_for_each(|line| selection.add_item(line))?;
         let terms = Terms {
             cause: Cause::Cancellation,
             restock_shipped: cancellation.restock_shipped.unwrap_or(true),
@@ -108,7 +135,7 @@ pub(crate) fn cancel(context: &mut Context<'_>, cancellation: &Cancellation) -> 
             location: None,
             presumed_back: presumed_back(context, cancellation, &order, &extras)?,
         };
-        return give_back(context, order, extras, &lines, &terms);
+        return give_back(context, order, &extras, &selection, &terms);
     }
     if is_channel_order_id(id) && context.changes.level >= Level::Nine {
         return Err(Outcome::NoSuchOrder.into());
@@ -138,7 +165,8 @@ fn presumed_back(
         return Ok(0);
     }
     let sources = extras.sources_of(order);
-    let counted = order.lines.iter().filter(|line| {
+    let units = Units::of_rows(&order.lines);
+    let counted = units.iter().filter(|line| {
         context.counts_shipped(extras, line.item_number) && context.view.requires_shipping(line.item_number)
     });
     let mut refusal = WarehouseRefusal::new(WarehouseFault::CancellationUnclear);
@@ -147,12 +175,10 @@ fn presumed_back(
 }
 
 /// The units of each item that were bought and not taken back.
-fn left_of(order: &Order, extras: &OrderExtras) -> BTreeMap<ItemNumber, u64> {
-    let mut left: BTreeMap<_, _> = order.lines.iter().map(|line| (line.item_number, line.quantity)).collect();
-    for Line { item_number, quantity } in &extras.returned {
-        left.entry(*item_number).and_modify(|left| *left -= quantity);
-    }
-    left
+fn left_of(order: &Order, extras: &OrderExtras) -> Vec<Line> {
+    let returned: Units = extras.returned.iter().copied().collect();
+    let left = |line: &Line| Line { quantity: line.quantity - returned.of_item(line.item_number), ..*line };
+    Units::of_rows(&order.lines).iter().map(left).filter(|line| line.quantity > 0).collect()
 }
 
 /// Marks units of an item as taken back: first shipped ones, unless `only_committed`, and then committed ones, whose commitment ends.
@@ -186,14 +212,16 @@ fn take_from(
 fn give_back(
     context: &mut Context<'_>,
     order: Arc<Order>,
-    extras: OrderExtras,
-    lines: &[Line],
+    extras: &OrderExtras,
+    selection: &Selection<'_>,
     terms: &Terms<'_>,
 ) -> Result<Outcome, Stop> {
-    let (cause, level) = (terms.cause, context.changes.level);
+    let cause = terms.cause;
+    let level = context.changes.level;
+    let lines = selection.by_item();
     let restocks = |context: &Context<'_>, item_number, is_shipped| match is_shipped {
-        true => terms.restock_shipped && context.counts_shipped(&extras, item_number),
-        false => terms.restock_committed && context.counts_committed(&extras, item_number),
+        true => terms.restock_shipped && context.counts_shipped(extras, item_number),
+        false => terms.restock_committed && context.counts_committed(extras, item_number),
     };
     // The holds of a withdrawn item count too: what an earlier release has refused must stay refused.
     let may_grow = |item_number| {
@@ -205,11 +233,14 @@ fn give_back(
             return Err(Outcome::TooLarge.into());
         }
     }
-    let (mut journal, mut sources) = (Vec::with_capacity(lines.len()), extras.sources_of(&order));
+    let mut account = Account::of(&order, extras);
+    let mut journal = account.book_return(&selection.units);
+    let mut sources = extras.sources_of(&order);
     let mut missing = Vec::new();
-    for line @ &Line { item_number, .. } in lines {
+    let rows_by_item = journal.chunk_by_mut(|one, other| one.item_number == other.item_number);
+    for (line @ &Line { item_number, .. }, rows) in lines.iter().zip(rows_by_item) {
         context.ensure_opening(item_number);
-        let mut entry = journal_line_of(&order, &extras, line);
+        let mut entry = JournalLine::new(item_number, line.quantity, 0, 0);
         for (origin, units, is_shipped) in take_from(context, &mut sources, line, terms.only_committed) {
             let named = terms.location.filter(|_| is_shipped || level < Level::Eight);
             let code = named.unwrap_or(locations::or_main_if_gone(&context.selling.shop, &origin));
@@ -226,21 +257,20 @@ fn give_back(
                 context.move_untracked(item_number, code, units.cast_signed());
             }
         }
-        journal.push(entry);
+        share_changes(&entry, rows);
     }
     if lines.is_empty() && level >= Level::Eight {
         // Nothing is left to take back, but readers look for the entry under the order's items.
-        let none = order.lines.iter().map(|line| Line { item_number: line.item_number, quantity: 0 });
-        journal.extend(none.map(|line| journal_line_of(&order, &extras, &line)));
+        let units = Units::of_rows(&order.lines);
+        let none = units.iter().map(|line| Line { item_number: line.item_number, quantity: 0 });
+        journal.extend(none.map(|line| journal_line_of(&order, extras, &line)));
     }
-    context.remove_bought_units(extras.buyer.customer.as_deref(), order.version, lines)?;
-    let mut returned: BTreeMap<_, _> = extras.returned.iter().map(|line| (line.item_number, line.quantity)).collect();
-    for line in lines {
-        *returned.entry(line.item_number).or_default() += line.quantity;
-    }
-    let returned = returned.into_iter().map(|(item_number, quantity)| Line { item_number, quantity }).collect();
+    let kits = journal.iter().filter_map(|row| Some(Line { item_number: row.kit?, quantity: row.kit_quantity }));
+    let limited: Units = lines.iter().copied().chain(kits).collect();
+    context.remove_bought_units(extras.buyer.customer.as_deref(), order.version, &limited)?;
+    let returned = Units::from_iter(extras.returned.iter().chain(lines.iter()).copied()).to_vec();
     let cancelled = extras.cancelled || (cause == Cause::Cancellation && context.changes.level >= Level::Six);
-    let mut now = OrderExtras { returned, cancelled, ..extras.clone() };
+    let mut now = OrderExtras { returned, cancelled, credits: account.into_credits(), ..extras.clone() };
     if !extras.sources.is_empty() {
         now.sources = sources;
     }
@@ -248,13 +278,13 @@ fn give_back(
     if level >= Level::Eight {
         now.presumed_back = presumed_back;
     }
-    if now != extras {
+    if now != *extras {
         let kind = if cause == Cause::Cancellation { EntryKind::Cancel } else { EntryKind::Return };
         context.journal(kind, Some(order.id), journal);
         if order.version.revision < context.selling.journal.since {
             now.undated_returns.get_or_insert_with(|| extras.returned.clone());
         }
-        context.put_extras(order.version, &extras, &now);
+        context.put_extras(order.version, extras, &now);
     }
     missing.iter().for_each(|(item_number, code, units)| context.write_off(*item_number, code, *units, order.id));
     Ok(Outcome::Returned(OrderExtras { presumed_back, ..now }.into_details(order, &context.selling.shop)))

@@ -79,6 +79,9 @@ impl Reports<'_> {
                 postings.add_item(ItemPosting { version, item: sale.item, kind: EntryKind::Order });
                 sales.add(Sale { channel: extras.and_then(channel_of).cloned(), ..sale });
             }
+            if let Some(extras) = extras {
+                self.kit_sales_of(&order, extras).into_iter().for_each(|sale| sales.add(sale));
+            }
         }
         extras.extend(
             reported.into_iter().filter(|order| !span.contains(*order)).map(|order| (order, self.extras(order))),

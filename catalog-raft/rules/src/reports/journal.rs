@@ -17,9 +17,11 @@ use super::{
     scan::{Scan, Span},
 };
 use crate::{
+    baskets::rows::label_rows,
     currencies::currency_of,
+    journal::{add_change, share_changes},
     level::is_of_group,
-    rows::{JournalRow, Table, id_key, version_key},
+    rows::{JournalRow, OrderExtras, Table, id_key, version_key},
     warehouse::locations::main,
 };
 
@@ -122,20 +124,7 @@ impl Reports<'_> {
         // The sales of a channel's order are stored entries, which are complete.
         if entry.kind == EntryKind::Order && !entry.order.is_some_and(is_channel_order_id) {
             let extras = self.extras(entry.cursor.version);
-            for line in &mut entry.lines {
-                line.sku = sku_of(&extras.skus, line.item_number);
-                line.list_cost = extras.terms.as_ref().and_then(|terms| terms.list_cost(line.item_number));
-                if extras.unstocked.contains(&line.item_number) {
-                    line.on_hand_change = 0;
-                }
-                if extras.committed_items.contains(&line.item_number) {
-                    line.committed_change = line.quantity.cast_signed();
-                }
-                let sign = line.on_hand_change.signum();
-                let sources =
-                    extras.sources.iter().filter(|one| one.item_number == line.item_number && one.ordered > 0);
-                line.locations = sources.map(|one| (one.location.clone(), sign * one.ordered.cast_signed())).collect();
-            }
+            complete_rows(&extras, &mut entry.lines);
             entry.channel = channel_of(&extras).cloned();
             (entry.by, mark) = (extras.by, extras.currency_era);
             entry.reference = extras.terms.and_then(|terms| terms.reference.clone());
@@ -163,8 +152,35 @@ impl Reports<'_> {
     }
 }
 
+/// Adds to the rows of an order's entry what its extras know.
+fn complete_rows(extras: &OrderExtras, rows: &mut [JournalLine]) {
+    for rows in rows.chunk_by_mut(|one, other| one.item_number == other.item_number) {
+        let item_number = rows[0].item_number;
+        let quantity: u64 = rows.iter().map(|row| row.quantity).sum();
+        let sign = if extras.unstocked.contains(&item_number) { 0 } else { -1 };
+        let mut whole = JournalLine::new(item_number, quantity, 0, 0);
+        for source in extras.sources.iter().filter(|one| one.item_number == item_number && one.ordered > 0) {
+            add_change(&mut whole, &source.location, sign * source.ordered.cast_signed());
+        }
+        if whole.locations.is_empty() {
+            add_change(&mut whole, main(), sign * quantity.cast_signed());
+        }
+        if extras.committed_items.contains(&item_number) {
+            whole.committed_change = quantity.cast_signed();
+        }
+        share_changes(&whole, rows);
+        for row in rows {
+            row.sku = sku_of(&extras.skus, item_number);
+            row.list_cost = extras.terms.as_ref().and_then(|terms| terms.list_cost(item_number));
+        }
+    }
+    if let Some(basket) = extras.basket() {
+        label_rows(basket, rows);
+    }
+}
+
 fn has_stock(kind: EntryKind) -> bool {
-    !matches!(kind, EntryKind::Price | EntryKind::ItemShipping)
+    !matches!(kind, EntryKind::Price | EntryKind::ItemShipping | EntryKind::Refund)
 }
 
 fn wants(query: &JournalQuery, kind: EntryKind) -> bool {

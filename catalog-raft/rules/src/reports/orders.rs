@@ -6,21 +6,24 @@ use catalog_model::{
     ItemNumber, Order, Version,
     protocol::CHUNK,
     v2::{
-        Allocation, Data, EntryKind, Fulfilment, LineSkus, OrderDetails, OrderQuery, OrderState, SALES_STEP_MS,
-        is_channel_order_id,
+        Allocation, BasketLine, Data, EntryKind, Fulfilment, LineSkus, OrderDetails, OrderQuery, OrderState,
+        SALES_STEP_MS, is_channel_order_id,
     },
 };
 
 use super::{
     Reports,
     channels::ChannelTerm,
+    figures::Column,
     postings::Term,
     scan::{Scan, Span},
     shipments::has_reference,
 };
 use crate::{
     currencies::present_era,
+    level::Level,
     rows::{JournalRow, Table, id_key},
+    units::{Units, kits_in},
     warehouse::locations::or_main,
 };
 
@@ -37,9 +40,16 @@ pub(super) fn wants_unshipped(query: &OrderQuery) -> bool {
     query.fulfilment.is_some_and(|wanted| wanted != Fulfilment::Shipped)
 }
 
+/// The line of the kit that a query asks for.
+fn wanted_kit<'a>(details: &'a OrderDetails, query: &OrderQuery) -> Option<&'a BasketLine> {
+    kits_in(details.terms.as_deref()).find(|kit| Some(kit.item_number) == query.item)
+}
+
 fn fits_warehouse(details: &OrderDetails, query: &OrderQuery) -> bool {
+    let parts = wanted_kit(details, query).map_or(&[][..], |kit| &kit.parts);
+    let is_part = |item| parts.iter().any(|part| part.item_number == item);
     let is_wanted = |units: &Allocation| {
-        query.item.is_none_or(|item| units.item_number == item)
+        query.item.is_none_or(|item| units.item_number == item || is_part(units.item_number))
             && query.location.as_ref().is_none_or(|code| units.location == *code)
     };
     let shipping = details.shipping.as_deref();
@@ -50,7 +60,8 @@ fn fits_warehouse(details: &OrderDetails, query: &OrderQuery) -> bool {
         && if wants_unshipped(query) {
             shipping.is_some_and(|shipping| shipping.to_ship.iter().any(is_wanted))
         } else {
-            query.location.is_none() || or_main(&details.from, &details.order.lines).iter().any(is_wanted)
+            query.location.is_none()
+                || or_main(&details.from, &Units::of_rows(&details.order.lines)).iter().any(is_wanted)
         }
 }
 
@@ -83,12 +94,15 @@ impl Reports<'_> {
         // Released programs expect a line, so an order without a known item is listed only for those who ask for it.
         let is_asked_for = query.item.is_none()
             && (query.channel.is_some() || query.unmatched || query.customer.is_some() || query.reference.is_some());
-        let fits = (has_item(&order) || is_channel_order_id(order.id))
+        let may_have_kit = self.meta.level >= Level::Ten && !order.lines.is_empty();
+        let fits = (has_item(&order) || may_have_kit || is_channel_order_id(order.id))
             && query.id_suffix.is_none_or(|suffix| order.id.0 as u32 == suffix)
             && query.from_ms.is_none_or(|from_ms| from_ms <= order.time_ms)
             && query.to_ms.is_none_or(|to_ms| order.time_ms < to_ms);
         fits.then(|| self.extras(order.version).into_details(Arc::new(order), &self.shop)).filter(|details| {
-            (has_item(&details.order) || (is_asked_for && details.reported.is_some()))
+            (has_item(&details.order)
+                || wanted_kit(details, query).is_some()
+                || (is_asked_for && details.reported.is_some()))
                 && (query.channel.is_none()
                     || details.terms.as_ref().is_some_and(|terms| terms.channel == query.channel))
                 && (!query.unmatched || details.reported.as_ref().is_some_and(|order| order.is_unmatched()))
@@ -141,7 +155,7 @@ impl Reports<'_> {
         }
         let quarters = from_ms.unwrap_or(0) / SALES_STEP_MS..to_ms.unwrap_or(u64::MAX).div_ceil(SALES_STEP_MS);
         let eras: Vec<_> = (0..=present_era(&self.shop)).collect();
-        let orders = self.summary(&eras, None, quarters).orders;
+        let orders = self.summary(&eras, None, Column::Goods, quarters).orders;
         orders.map_or(Span::of_revisions(0..0), |(first, last)| Span::inclusive(first, last))
     }
 

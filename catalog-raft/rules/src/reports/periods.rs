@@ -9,7 +9,7 @@ use catalog_model::{
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 
-use super::{Reports, channels::ChannelTerm, postings::bucket_of};
+use super::{Reports, channels::ChannelTerm, figures::Column, postings::bucket_of};
 use crate::{
     currencies::Era,
     rows::{RowWrite, Table, read_value},
@@ -29,11 +29,12 @@ type Key = (Table, Vec<u8>);
 pub(super) struct Book {
     era: Era,
     channel: Option<[u8; 8]>,
+    column: Column,
 }
 
 impl Book {
-    pub fn new(era: Era, channel: Option<&str>) -> Self {
-        Self { era, channel: channel.map(|code| ChannelTerm::Sales(code).hash()) }
+    pub fn new(era: Era, channel: Option<&str>, column: Column) -> Self {
+        Self { era, column, channel: channel.map(|code| ChannelTerm::Sales(code).hash()) }
     }
 }
 
@@ -46,9 +47,11 @@ enum Part {
 }
 
 /// The number of a period takes less than six bytes, so the era of its currency has the two before it.
-fn key(part: Part, tier: usize, Book { era, channel }: Book, quarter: u64, bucket: u8) -> Key {
+fn key(part: Part, tier: usize, Book { era, channel, column }: Book, quarter: u64, bucket: u8) -> Key {
     let mut key = [0; 11];
-    (key[0], key[1], key[10]) = (part as u8, tier as u8, bucket);
+    key[0] = 2 * column as u8 + part as u8;
+    key[1] = tier as u8;
+    key[10] = bucket;
     key[2..10].copy_from_slice(&(quarter / LENGTHS[tier]).to_be_bytes());
     key[2..4].copy_from_slice(&era.to_be_bytes());
     channel
@@ -76,6 +79,7 @@ pub(super) struct Sale {
     pub time_ms: u64,
     /// Of the order's currency.
     pub era: Era,
+    pub column: Column,
     pub item: ItemNumber,
     pub totals: Totals,
     /// The order, unless this is a return.
@@ -103,10 +107,10 @@ impl Summary {
 pub(super) struct NewSales(BTreeMap<(Book, u64, u8), (Summary, ItemTotals)>);
 
 impl NewSales {
-    pub fn add(&mut self, Sale { time_ms, era, item, totals, placed, channel }: Sale) {
+    pub fn add(&mut self, Sale { time_ms, era, column, item, totals, placed, channel }: Sale) {
         for channel in std::iter::once(None).chain(channel.as_deref().map(Some)) {
             let (summary, items) =
-                self.0.entry((Book::new(era, channel), time_ms / SALES_STEP_MS, bucket_of(item))).or_default();
+                self.0.entry((Book::new(era, channel, column), time_ms / SALES_STEP_MS, bucket_of(item))).or_default();
             *summary = summary.plus(Summary { totals, orders: placed.zip(placed) });
             match items.last_mut() {
                 Some((last, sum)) if *last == item => *sum += totals,
@@ -117,7 +121,7 @@ impl NewSales {
 
     /// Lets a search by time find an order that has no lines in the ledger.
     pub fn add_order(&mut self, time_ms: u64, order: Version) {
-        let (summary, _) = self.0.entry((Book::new(0, None), time_ms / SALES_STEP_MS, 0)).or_default();
+        let (summary, _) = self.0.entry((Book::new(0, None, Column::Goods), time_ms / SALES_STEP_MS, 0)).or_default();
         *summary = summary.plus(Summary { totals: Totals::default(), orders: Some((order, order)) });
     }
 
@@ -157,9 +161,9 @@ fn sum_by_item(items: &mut ItemTotals) {
 
 impl Reports<'_> {
     /// The indexed sales of a range, in the currencies of `eras`.
-    pub(super) fn summary(&self, eras: &[Era], channel: Option<&str>, quarters: Quarters) -> Summary {
+    pub(super) fn summary(&self, eras: &[Era], channel: Option<&str>, column: Column, quarters: Quarters) -> Summary {
         let periods =
-            eras.iter().flat_map(|era| self.periods(Part::Summary, Book::new(*era, channel), quarters.clone()));
+            eras.iter().flat_map(|era| self.periods(Part::Summary, Book::new(*era, channel, column), quarters.clone()));
         periods.fold(Summary::default(), Summary::plus)
     }
 

@@ -5,19 +5,21 @@ use std::{cmp::Reverse, collections::BTreeSet};
 use catalog_model::{
     ItemNumber, Order, OrderId, Version,
     protocol::CHUNK,
-    v2::{EntryKind, ItemSales, SALES_STEP_MS, Sales, SalesQuery, Sum, Totals},
+    v2::{EntryKind, ItemSales, JournalLine, SALES_STEP_MS, Sales, SalesQuery, Sum, Totals},
 };
 use foldhash::HashMap;
 
 use super::{
     Reports,
     channels::channel_of,
-    periods::{Book, ItemTotals, Sale},
+    figures::{Column, Figures, bookings},
+    periods::{Book, Sale},
 };
 use crate::{
+    baskets::rows::label_rows,
     currencies::{Era, all_eras, code_of, era_at, present_era},
     items::view::View,
-    rows::{JournalRow, Table, id_key},
+    rows::{JournalRow, OrderExtras, Table, id_key},
 };
 
 /// Checks the bounds of a query.
@@ -51,29 +53,45 @@ impl Reports<'_> {
         version.map_or(0, |version| self.extras(version).currency_era.unwrap_or_else(|| era_at(&self.shop, version)))
     }
 
-    /// The returns in a row, and what a channel's order sells in it.
+    /// The returns and refunds in a row, and what a channel's order sells in it.
     pub(super) fn sales_in(&self, row: &JournalRow) -> impl Iterator<Item = Sale> {
-        let entries = row
-            .entries
-            .iter()
-            .filter(|entry| matches!(entry.kind, EntryKind::Order | EntryKind::Return | EntryKind::Cancel));
+        let entries = row.entries.iter().filter(|entry| {
+            matches!(entry.kind, EntryKind::Order | EntryKind::Return | EntryKind::Cancel | EntryKind::Refund)
+        });
         entries.flat_map(move |entry| {
             let era = entry.order.map_or(0, |order| self.era_of_id(order));
             let channel = entry.order.and_then(|order| self.channel_of_id(order));
-            entry.lines.iter().filter(|line| line.quantity > 0).map(move |line| {
-                let mut totals = Totals::default();
-                *if entry.kind == EntryKind::Order { &mut totals.sold } else { &mut totals.returned } =
-                    sum(line.quantity, line.unit_cost);
-                Sale {
-                    time_ms: row.time_ms,
-                    era,
-                    item: line.item_number,
-                    totals,
-                    placed: None,
-                    channel: channel.clone(),
-                }
+            let bookings = entry.lines.iter().flat_map(|line| bookings(entry.kind, line));
+            bookings.map(move |(column, item, totals)| Sale {
+                time_ms: row.time_ms,
+                era,
+                column,
+                item,
+                totals,
+                placed: None,
+                channel: channel.clone(),
             })
         })
+    }
+
+    /// What an order of the ledger adds to the columns of kits.
+    pub(super) fn kit_sales_of(&self, order: &Order, extras: &OrderExtras) -> Vec<Sale> {
+        let Some(basket) = extras.basket() else { return Vec::new() };
+        let mut rows: Vec<_> =
+            order.lines.iter().map(|row| JournalLine::new(row.item_number, row.quantity, 0, row.unit_cost)).collect();
+        label_rows(basket, &mut rows);
+        let era = self.era_of(order.version);
+        let sale = |(column, item, totals)| Sale {
+            time_ms: order.time_ms,
+            era,
+            column,
+            item,
+            totals,
+            placed: None,
+            channel: channel_of(extras).cloned(),
+        };
+        let sales = rows.iter().flat_map(|row| bookings(EntryKind::Order, row)).map(sale);
+        sales.filter(|sale| sale.column != Column::Goods).collect()
     }
 
     /// Includes the returns from before the journal, which have no time of their own. It leaves the channel to the caller.
@@ -88,6 +106,7 @@ impl Reports<'_> {
             Sale {
                 time_ms: order.time_ms,
                 era,
+                column: Column::Goods,
                 item: line.item_number,
                 totals,
                 placed: Some(order.version),
@@ -102,17 +121,23 @@ impl Reports<'_> {
         let mut tail = Vec::new();
         let channel = query.channel.as_deref();
         let is_wanted = |version| channel.is_none() || channel_of(&self.extras(version)) == query.channel.as_ref();
-        self.orders(self.tail())
-            .filter(|(version, _)| is_wanted(*version))
-            .for_each(|(_, order)| tail.extend(self.sales_of(&order)));
+        for (version, order) in self.orders(self.tail()).filter(|(version, _)| is_wanted(*version)) {
+            tail.extend(self.sales_of(&order));
+            if query.whole_kits {
+                tail.extend(self.kit_sales_of(&order, &self.extras(version)));
+            }
+        }
         for (_, row) in self.journal_rows(self.tail()) {
             tail.extend(self.sales_in(&row).filter(|sale| channel.is_none() || sale.channel == query.channel));
         }
         tail.retain(|sale| whole.contains(&(sale.time_ms / SALES_STEP_MS)));
 
+        let is_indexed =
+            |eras: &[Era], column| self.summary(eras, channel, column, whole.clone()).totals != Totals::default();
         let has_sales = |era: &Era| {
             tail.iter().any(|sale| sale.era == *era)
-                || self.summary(&[*era], channel, whole.clone()).totals != Totals::default()
+                || is_indexed(&[*era], Column::Goods)
+                || is_indexed(&[*era], Column::Refunds)
         };
         let code = |era: &Era| code_of(&self.shop, *era);
         let mut eras: Vec<_> = all_eras(&self.shop).filter(has_sales).collect();
@@ -121,26 +146,40 @@ impl Reports<'_> {
         let others: BTreeSet<_> =
             eras.extract_if(.., |era| code(era) != currency).filter_map(|era| code(&era)).collect();
 
-        let mut periods: Vec<_> =
-            bounds.windows(2).map(|ends| self.summary(&eras, channel, ends[0]..ends[1]).totals).collect();
-        let mut by_item = HashMap::<ItemNumber, Totals>::default();
+        let mut periods = vec![Figures::default(); bounds.len() - 1];
+        let mut by_item = HashMap::<ItemNumber, Figures>::default();
         let lists_items = query.item_limit > 0;
-        for era in eras.iter().filter(|_| lists_items) {
-            self.item_totals(Book::new(*era, channel), whole.clone())
-                .for_each(|(item, sums)| *by_item.entry(item).or_default() += sums);
-        }
-        for sale in tail.iter().filter(|sale| eras.contains(&sale.era)) {
-            periods[query.bounds_ms.partition_point(|bound| *bound <= sale.time_ms) - 1] += sale.totals;
-            if lists_items {
-                *by_item.entry(sale.item).or_default() += sale.totals;
+        let columns = Column::of_report(query.whole_kits);
+        for &column in columns.iter().filter(|column| is_indexed(&eras, **column)) {
+            for (period, ends) in periods.iter_mut().zip(bounds.windows(2)) {
+                period.book(column, self.summary(&eras, channel, column, ends[0]..ends[1]).totals);
+            }
+            for era in eras.iter().filter(|_| lists_items) {
+                self.item_totals(Book::new(*era, channel, column), whole.clone())
+                    .for_each(|(item, totals)| by_item.entry(item).or_default().book(column, totals));
             }
         }
+        for sale in tail.iter().filter(|sale| eras.contains(&sale.era) && columns.contains(&sale.column)) {
+            periods[query.bounds_ms.partition_point(|bound| *bound <= sale.time_ms) - 1].book(sale.column, sale.totals);
+            if lists_items {
+                by_item.entry(sale.item).or_default().book(sale.column, sale.totals);
+            }
+        }
+        by_item.retain(|_, figures| *figures != Figures::default());
 
         let offset = query.item_offset as usize;
         let count = offset + CHUNK.min(query.item_limit as usize);
         let more = by_item.len() > count;
         let listed = best(by_item.into_iter().collect(), count).into_iter().skip(offset);
-        let mut sales = Sales::new(periods, listed.map(|(item, totals)| ItemSales::new(item, totals)).collect(), more);
+        let listed = listed.map(|(item, figures)| {
+            let mut row = ItemSales::new(item, figures.totals);
+            row.refunded = figures.refunded;
+            row
+        });
+        let mut sales = Sales::new(periods.iter().map(|period| period.totals).collect(), listed.collect(), more);
+        if periods.iter().any(|period| period.refunded > 0) {
+            sales.refunded = periods.iter().map(|period| period.refunded).collect();
+        }
         self.name_items(&mut sales.items, items);
         (sales.currency, sales.other_currencies) = (currency, others.into_iter().collect());
         sales
@@ -148,8 +187,8 @@ impl Reports<'_> {
 }
 
 /// The first `count` items by net units.
-fn best(mut items: ItemTotals, count: usize) -> ItemTotals {
-    let rank = |(item, totals): &(ItemNumber, Totals)| {
+fn best(mut items: Vec<(ItemNumber, Figures)>, count: usize) -> Vec<(ItemNumber, Figures)> {
+    let rank = |(item, Figures { totals, .. }): &(ItemNumber, Figures)| {
         (Reverse(totals.sold.units.cast_signed() - totals.returned.units.cast_signed()), *item)
     };
     if count < items.len() {

@@ -12,7 +12,11 @@ use super::{
     waiting::Claim,
     warehouse::{Source, StoredReport},
 };
-use crate::currencies::{Era, currency_of};
+use crate::{
+    baskets::rows::rows_of,
+    currencies::{Era, currency_of},
+    units::kits_in,
+};
 
 /// The value in [`Table::Items`](super::Table::Items). Append-only.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -179,6 +183,8 @@ record! {
         committed_items: Vec<ItemNumber> = (tag 16, level 9),
         /// With [`OrderSource::Channel`].
         report: Option<Box<StoredReport>> = (tag 17, level 9),
+        /// See [`v2::OrderDetails::credits`].
+        credits: Option<Box<v2::Credits>> = (tag 18, level 10),
     }
 }
 
@@ -198,9 +204,29 @@ record! {
 }
 
 impl OrderExtras {
+    pub(crate) fn basket(&self) -> Option<&v2::Basket> {
+        self.terms.as_ref()?.basket.as_deref()
+    }
+
+    /// The item or kit that had a SKU when it was sold.
+    pub(crate) fn item_with(&self, sku: &Arc<str>) -> Option<ItemNumber> {
+        let item = self.skus.iter().find(|(_, other)| other == sku).map(|(item_number, _)| *item_number);
+        item.or_else(|| Some(kits_in(self.terms.as_deref()).find(|kit| kit.sku.as_ref() == Some(sku))?.item_number))
+    }
+
+    /// The journal's line for units of the order, without a change of stock.
+    pub(crate) fn journal_line(&self, item_number: ItemNumber, quantity: u64, unit_cost: u64) -> v2::JournalLine {
+        let mut line = v2::JournalLine::new(item_number, quantity, 0, unit_cost);
+        line.sku = self.skus.iter().find(|(number, _)| *number == item_number).map(|(_, sku)| sku.clone());
+        line
+    }
+
     /// The ledger's order, with the lines that its channel has last reported if it has one.
     pub(crate) fn with_reported_lines(&self, order: Arc<Order>) -> Arc<Order> {
         let Some(report) = &self.report else { return order };
+        if let Some(basket) = self.basket() {
+            return Arc::new(Order { lines: rows_of(&basket.lines).0, ..*order });
+        }
         let matched = report.order.lines.iter().filter_map(|line| line.item.clone());
         let mut lines: Vec<_> = matched.filter(|line| line.quantity > 0).collect();
         lines.sort_by_key(|line| line.item_number);
@@ -215,6 +241,7 @@ impl OrderExtras {
         (details.from, details.shipping) = (from, shipping);
         (details.cancelled, details.reported) = (self.cancelled, self.report.map(|report| Box::new(report.order)));
         details.skus = self.skus;
+        details.credits = self.credits;
         (details.erased, details.terms) = (self.erased, self.terms);
         (details.options, details.currency) = (self.options, currency);
         details

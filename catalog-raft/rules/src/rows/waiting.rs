@@ -8,13 +8,15 @@ use catalog_model::{
 };
 use serde::{Deserialize, Serialize};
 
+use crate::baskets::rows::rows_of;
+
 record! {
     pub struct StoredPlace: Row {
         /// The change that made it.
         version: Version,
         /// When it was proposed, in milliseconds since the Unix epoch.
         time_ms: u64,
-        /// What it waits for, at the price of joining.
+        /// What it waits for, at the price of joining. If `terms` have a basket, that has the exact amount.
         line: OrderLine,
         /// The SKU that the item had.
         sku: Option<Arc<str>>,
@@ -42,6 +44,16 @@ record! {
         erased: bool = (tag 2, level 7),
         /// Its reference and list prices, if it has any.
         terms: Option<Arc<Terms>> = (tag 3, level 7),
+    }
+}
+
+impl StoredPlace {
+    /// The rows of the hold or the order that it may become.
+    pub(crate) fn rows(&self) -> Vec<OrderLine> {
+        match self.terms.as_ref().and_then(|terms| terms.basket.as_deref()) {
+            Some(basket) => rows_of(&basket.lines).0,
+            None => vec![self.line.clone()],
+        }
     }
 }
 

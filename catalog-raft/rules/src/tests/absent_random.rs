@@ -12,7 +12,10 @@ use super::{
     channels::{line, report_with},
     warehouse_random::{CODES, ITEMS, KINDS, Step, Units, run, stock},
 };
-use crate::warehouse::locations::{is_pooled, or_main};
+use crate::{
+    units,
+    warehouse::locations::{is_pooled, or_main},
+};
 
 const NEW_KINDS: u8 = 40;
 
@@ -85,9 +88,11 @@ pub(super) fn check_entry(replica: &Replica, commands: &[Command], answers: &[An
     let ([command], [answer]) = (commands, answers) else { return };
     let is_new = |version: Version| version.revision == replica.catalogue.applied();
     let granted = match (&command.action, &answer.outcome) {
-        (Action::Buy(_), Outcome::Placed(it)) if is_new(it.order.version) => or_main(&it.from, &it.order.lines),
+        (Action::Buy(_), Outcome::Placed(it)) if is_new(it.order.version) => {
+            or_main(&it.from, &units::Units::of_rows(&it.order.lines))
+        }
         (Action::Hold(_), Outcome::Held(it)) if is_new(it.version) && it.position.is_none() => {
-            or_main(&it.from, &it.lines)
+            or_main(&it.from, &units::Units::of_rows(&it.lines))
         }
         _ => return,
     };
@@ -107,6 +112,6 @@ proptest! {
         upgrades_at in prop_oneof![Just(0), 0..15_usize],
         entries in vec(vec((0..KINDS + NEW_KINDS, 1..3_u64, 0..9_u64, [0..4_usize, 0..4_usize], 1..9_usize), 0..3), 10..90),
     ) {
-        run([Level::Eight, Level::Nine], opens_at, upgrades_at, &entries);
+        run([Level::Eight, Level::NEWEST], opens_at, upgrades_at, &entries);
     }
 }

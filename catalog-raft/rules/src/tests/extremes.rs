@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 use catalog_model::{
     CommandId, KeyOrigin, MAX_NUMBER,
     v2::{
-        Action, Cancellation, Command, LocationChange, NewItem, Outcome, ReadScope, SALES_STEP_MS, Shipment, ShopPatch,
+        Action, Cancellation, Command, LocationChange, NewItem, NewPart, Outcome, ReadScope, SALES_STEP_MS, Shipment,
+        ShopPatch,
     },
 };
 use fuzzing::{
@@ -76,6 +77,10 @@ impl Run {
             (profile.sku, profile.tracked) = (Some(Some(number.to_string().into())), Some(is_tracked));
             assert!(self.submit([Action::AddItem(item)]));
         }
+        let mut kit = NewItem::new(Some(6), "a".into(), "a".into(), self.pick(&VALID), 0);
+        let parts = [self.pick(&[1, 3]), self.pick(&[2, 2, 4])].map(|part| NewPart::new(part, self.pick(&VALID[1..7])));
+        kit.profile.get_or_insert_default().parts = Some(parts.into());
+        assert_eq!(self.submit([Action::AddItem(kit)]), self.store.level >= Level::Ten);
         let mut shop = ShopPatch::default();
         shop.shipments = Some(self.below(3) > 0);
         self.submit([Action::ChangeShop(shop)]);
@@ -143,7 +148,9 @@ impl Choices for Run {
         }
         match field(path) {
             "item_number" if path[0] == "LoadItems" => self.pick(&[9, MAX_NUMBER]),
-            "item_number" | "item" | "numbers" | "Item" | "Stock" | "WaitingList" => self.pick(&[1, 1, 2, 2, 3, 4, 5]),
+            "item_number" | "item" | "numbers" | "Item" | "Stock" | "WaitingList" => {
+                self.pick(&[1, 1, 2, 2, 3, 4, 5, 6])
+            }
             "shipment" => 1,
             "version" if path[0] == "ReportOrder" => self.last_id as u64,
             "shipped" | "returned" | "unit_cost" if self.below(3) > 0 => 0,
@@ -171,6 +178,7 @@ impl Choices for Run {
             _ if self.below(50) == 0 => &["", "\u{1f600}", "18446744073709551616"],
             "location" | "locations" | "elsewhere" | "code" | "from" | "to" => &LOCATIONS,
             "sku" | "skus" => &["1", "2", "3", "4"],
+            "line" => &["1", "1", "2"],
             "currency" => &["EUR", "JPY"],
             _ => &["a", "b"],
         };
@@ -191,6 +199,8 @@ impl Choices for Run {
     fn length(&mut self, path: &Path) -> usize {
         match field(path) {
             _ if self.below(200) == 0 && path.len() < 4 => self.pick(&[100, 100, REPEATS]),
+            // They would have most purchases refused at earlier levels.
+            "line_terms" | "positions" | "basket_lines" if self.store.level < Level::Ten => 0,
             "lines" if ["Ship", "Return", "Reallocate"].contains(&path[0]) => self.below(2),
             "lines" | "rows" | "items" | "locations" => self.pick(&[0, 1, 1, 1, 2]),
             _ => self.pick(&[0, 0, 0, 0, 1]),
@@ -203,7 +213,7 @@ impl Choices for Run {
             "WithdrawItem" => 1,
             "Buy" | "Hold" => 80,
             "ChangeItem" | "CountStock" | "ReportOrder" => 40,
-            "Ship" | "ChangeShipment" | "Reallocate" | "Return" | "Transfer" => 20,
+            "Ship" | "ChangeShipment" | "Reallocate" | "Return" | "Refund" | "Transfer" => 20,
             _ => 8,
         };
         self.pick(&Vec::from_iter(names.iter().enumerate().flat_map(|(at, name)| vec![at; weight(name)])))

@@ -23,7 +23,10 @@ use super::{
     sold_units::{buy_at_till, cancel, strict},
     warehouse::{count_shelf, lines, location, purchase_from, ship, shipments, transfer},
 };
-use crate::warehouse::locations::{locations_of, or_main};
+use crate::{
+    units,
+    warehouse::locations::{locations_of, or_main},
+};
 
 /// The kind of command, its item, a number, two locations, and how far back the command is that it refers to.
 pub(super) type Step = (u8, u64, u64, [usize; 2], usize);
@@ -181,7 +184,11 @@ fn check_orders(replica: &Replica) {
         let of_item = |all: Vec<Allocation>| -> u64 {
             all.iter().filter(|units| units.item_number == line.item_number).map(|units| units.quantity).sum()
         };
-        assert_eq!(of_item(or_main(&order.from, &order.order.lines)), line.quantity, "{order:?}");
+        assert_eq!(
+            of_item(or_main(&order.from, &units::Units::of_rows(&order.order.lines))),
+            line.quantity,
+            "{order:?}"
+        );
         let Some(shipping) = &order.shipping else { continue };
         let [shipped, returned] = [&shipping.shipped, &order.returned]
             .map(|all| all.iter().find(|units| units.item_number == line.item_number).map_or(0, |it| it.quantity));
@@ -200,7 +207,7 @@ fn check_holds(replica: &Replica, sent: &[Command]) {
     let holds: BTreeMap<_, _> = found.map(|hold| (hold.id, hold)).collect();
     let live =
         holds.values().filter(|hold| catalogue.selling.holds.get(hold.id).is_some_and(|stored| !stored.has_ended));
-    let held = live.flat_map(|hold| or_main(&hold.from, &hold.lines));
+    let held = live.flat_map(|hold| or_main(&hold.from, &units::Units::of_rows(&hold.lines)));
     let held = held.filter(|units| catalogue.view.is_stocked(units.item_number));
     assert_eq!(allocated(held), stock(replica, |stock| stock.held));
     for first in holds.values().filter(|place| place.position == Some(1) && !catalogue.has_backlog()) {
@@ -243,7 +250,10 @@ fn check_allocation(purchase: &Purchase, supply: &[(String, Vec<u64>)], outcome:
                 let units = units.flat_map(|(code, free)| (0..free[at]).map(move |_| (line.item_number, code, 1)));
                 expected.extend(units.take(line.quantity as usize));
             }
-            assert_eq!(allocated(or_main(&order.from, &order.order.lines).into_iter()), sum(expected));
+            assert_eq!(
+                allocated(or_main(&order.from, &units::Units::of_rows(&order.order.lines)).into_iter()),
+                sum(expected)
+            );
         }
         _ => {}
     }
@@ -309,7 +319,7 @@ pub(super) fn run(levels: [Level; 2], opens_at: usize, upgrades_at: usize, entri
             }
         }
         check_quantities(&replicas[0]);
-        check_journal(&replicas[0], levels[1] == Level::Nine && upgrades_at == 0);
+        check_journal(&replicas[0], levels[1] >= Level::Nine && upgrades_at == 0);
         absent_random::check_debts(&replicas[0]);
         check_orders(&replicas[0]);
         check_holds(&replicas[0], &sent);

@@ -8,10 +8,10 @@ use xxhash_rust::xxh3::xxh3_128_with_seed;
 use crate::{
     context::Context,
     currencies::inherited_mark,
-    items::stock::Cause,
     level::Level,
     orders::supply::Supply,
     rows::{Claim, Draw, StoredHold, StoredList, StoredPlace, Table, Turn, item_key},
+    sale::{Sale, Taker},
 };
 
 /// Takes one step in a list, and returns whether there was one to take.
@@ -120,17 +120,16 @@ fn sell_out(context: &mut Context<'_>, item_number: ItemNumber, id: OrderId) {
 fn promote(context: &mut Context<'_>, id: OrderId, ticket: u64) -> io::Result<()> {
     let place = context.put_place(id, None).expect("it is in a list");
     let item_number = place.line.item_number;
-    let lines = vec![place.line];
+    let mut sale = Sale::priced(place.rows(), place.terms);
     // Each hold has its own version, so that a count which ends the newest holds ends those with the highest tickets.
     context.changes.version.n += 1;
     context.forget_hold_if_full();
-    let from = context.allocate(&lines, None, Supply::List).expect("an order that may be split is never refused");
-    context.take_stock(&lines, &from, Cause::Hold);
-    context.add_units(place.buyer.customer.as_deref(), &lines)?;
+    sale.allocate(context, None, Supply::List, false).expect("an order that may be split is never refused");
+    sale.take(context, place.buyer.customer.as_deref(), Taker::Hold)?;
     let hold = StoredHold {
         version: context.changes.version,
         time_ms: context.changes.time_ms,
-        lines,
+        lines: sale.rows,
         erased: place.buyer.customer.is_none(),
         buyer: place.buyer,
         ends_ms: context.end_after(place.claim_seconds),
@@ -140,9 +139,9 @@ fn promote(context: &mut Context<'_>, id: OrderId, ticket: u64) -> io::Result<()
         grace_seconds: place.grace_seconds,
         skus: place.sku.map(|sku| (item_number, sku)).into_iter().collect(),
         options: place.options,
-        from: from.into(),
+        from: sale.from.into(),
         sourcing: None,
-        terms: place.terms,
+        terms: sale.terms,
         currency_era: inherited_mark(&context.selling.shop, place.version, None),
         claim: Some(Box::new(Claim { ticket, seconds: place.seconds, latest_end_ms: None })),
     };

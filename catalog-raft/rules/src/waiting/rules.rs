@@ -3,7 +3,7 @@
 use std::io;
 
 use catalog_model::{
-    Buyer, ItemNumber, MAX_HOLD_SECONDS, OrderId, OrderLine,
+    Buyer, ItemNumber, Line, MAX_HOLD_SECONDS, OrderId, OrderLine,
     v2::{HoldState, MAX_GRACE_SECONDS, MAX_WAIT_SECONDS, NewHold, Opening, Outcome, Profile, Wait},
 };
 
@@ -12,8 +12,9 @@ use crate::{
     context::{Context, Stop},
     idempotency::body::Body,
     level::Level,
-    orders::{rules::check_purchase, supply::Supply},
+    orders::supply::Supply,
     rows::{Draw, StoredPlace, Table, Turn, id_key},
+    sale::Sale,
 };
 
 /// Makes a place, or returns `None` if there is no need to wait.
@@ -32,11 +33,12 @@ pub(crate) fn join(
         && (1..=MAX_HOLD_SECONDS).contains(&wait.claim_seconds)
         && wait.wait_seconds.is_none_or(|seconds| (1..=MAX_WAIT_SECONDS).contains(&seconds));
     let customer = new.purchase.buyer.customer.as_ref().filter(|_| is_valid).ok_or(Outcome::Invalid)?;
-    let (lines, terms) = check_purchase(context, &new.purchase, body.lines(), Supply::List)?;
-    let sku = context.skus_of(&lines).pop().map(|(_, sku)| sku);
-    let options = context.options_of(&lines).into();
-    let [line] = lines.try_into().map_err(|_| Outcome::Invalid)?;
-    let (item_number, waiting) = (line.item_number, &context.selling.waiting);
+    let Sale { mut rows, terms, units, .. } = Sale::checked(context, &new.purchase, Supply::List)?;
+    let [Line { item_number, quantity }] = units[..] else { return Err(Outcome::Invalid.into()) };
+    let line = OrderLine { quantity, ..rows.swap_remove(0) };
+    let sku = context.skus_of(&units).pop().map(|(_, sku)| sku);
+    let options = context.options_of(&units).into();
+    let waiting = &context.selling.waiting;
     if waiting.lists.get(&item_number).is_some_and(|list| list.customers.contains_key(customer)) {
         return Err(Outcome::AlreadyWaiting { item_number }.into());
     }
@@ -133,14 +135,14 @@ impl Context<'_> {
 
     /// Keeps the lists right after units were sold ahead of them. Their customer's own place ends if it would exceed the limit: that
     /// is checked only when a place joins.
-    pub fn note_overtaking(&mut self, customer: Option<&str>, lines: &[OrderLine]) -> io::Result<()> {
-        for &OrderLine { item_number, .. } in lines {
+    pub fn note_overtaking(&mut self, customer: Option<&str>, lines: &[Line]) -> io::Result<()> {
+        for &Line { item_number, .. } in lines {
             let waiting = &mut self.selling.waiting;
             waiting.wake(item_number);
             let own = customer.and_then(|customer| waiting.lists.get(&item_number)?.customers.get(customer).copied());
             let Some(id) = own else { continue };
-            let line = waiting.place(id).expect("it is in a list").line.clone();
-            match self.check_limits(customer, &[line], None) {
+            let quantity = waiting.place(id).expect("it is in a list").line.quantity;
+            match self.check_limits(customer, &[Line { item_number, quantity }], None) {
                 Ok(()) => {}
                 Err(Stop::Refused(_)) => _ = self.leave(id),
                 Err(Stop::Disk(error)) => return Err(error),

@@ -131,7 +131,7 @@ impl Waiting {
         if state == HoldState::Ended {
             return Some(Err(Absence::Released));
         }
-        let hold = Hold { id, version, time_ms, lines: vec![line.clone()], buyer: buyer.clone(), left_ms: 0 };
+        let hold = Hold { id, version, time_ms, lines: self.place(id)?.rows(), buyer: buyer.clone(), left_ms: 0 };
         let mut details = HoldDetails::new(hold);
         details.skus.extend(sku.clone().map(|sku| (line.item_number, sku)));
         (details.options, details.currency) = (options.to_vec(), currency_of(shop, version, None));

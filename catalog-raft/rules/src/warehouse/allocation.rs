@@ -1,7 +1,7 @@
 //! Which locations give the units of an order or a hold.
 
 use catalog_model::{
-    ItemNumber, Line, OrderLine,
+    ItemNumber, Line,
     v2::{Allocation, LocationCode, MAIN, MAX_LOCATIONS, Outcome, Sells, Sourcing, WarehouseFault},
 };
 
@@ -9,7 +9,7 @@ use super::{
     locations::{self, is_pooled, locations_of},
     refusal_at, refusal_of_units,
 };
-use crate::{Level, context::Context, idempotency::body::unpriced, items::stock::Cause, orders::supply::Supply};
+use crate::{Level, context::Context, items::stock::Cause, orders::supply::Supply, units::Units};
 
 /// Takes all lines from the first candidate that has them. Otherwise, with `split`, each line from the first that has it, or from each
 /// in turn. The candidates together must have every line.
@@ -89,7 +89,7 @@ impl Context<'_> {
     /// Where checked lines come from. Empty if all come from main.
     pub fn allocate(
         &self,
-        lines: &[OrderLine],
+        lines: &Units,
         sourcing: Option<&Sourcing>,
         supply: Supply<'_>,
     ) -> Result<Vec<Allocation>, Outcome> {
@@ -98,19 +98,19 @@ impl Context<'_> {
         }
         let split = sourcing.is_none_or(|sourcing| !sourcing.no_split);
         let free = |item_number, code: &_| self.free_at(item_number, code, supply);
-        let (lines, candidates) = (unpriced(lines), self.candidates(sourcing));
+        let candidates = self.candidates(sourcing);
         // The real units, and as many promised ones as those leave to be desired.
         let preferred = |item_number, code: &LocationCode| {
             let real = |code: &LocationCode| self.real_of(item_number, code, free(item_number, code));
-            let wanted = lines.iter().find(|line| line.item_number == item_number).map_or(0, |line| line.quantity);
+            let wanted = lines.of_item(item_number);
             let lacking = candidates.iter().fold(wanted, |left, code| left.saturating_sub(real(code)));
             let earlier = candidates.iter().take_while(|other| **other != code);
             let lacking = earlier.fold(lacking, |left, code| left.saturating_sub(free(item_number, code) - real(code)));
             free(item_number, code).min(real(code).saturating_add(lacking))
         };
         let has_promise = lines.iter().any(|line| self.view.shelves.promised(line.item_number) > 0);
-        let from = has_promise.then(|| allocate(&lines, &candidates, split, preferred).ok()).flatten();
-        let from = from.map_or_else(|| allocate(&lines, &candidates, split, free), Ok)?;
+        let from = has_promise.then(|| allocate(lines, &candidates, split, preferred).ok()).flatten();
+        let from = from.map_or_else(|| allocate(lines, &candidates, split, free), Ok)?;
         Ok(if from.iter().all(|units| *units.location == *MAIN) { Vec::new() } else { from })
     }
 
@@ -126,13 +126,8 @@ impl Context<'_> {
         from.into_iter().flatten().map(|units| (units.location, -units.quantity.cast_signed())).collect()
     }
 
-    /// Takes the units of checked lines out of stock, from where they are allocated.
-    pub fn take_stock(&mut self, lines: &[OrderLine], from: &[Allocation], cause: Cause) {
-        self.move_lines(lines, from, -1, cause);
-    }
-
     /// Adds the units of lines, times `sign`, to the stock where they are allocated.
-    pub fn move_lines(&mut self, lines: &[OrderLine], from: &[Allocation], sign: i64, cause: Cause) {
+    pub fn move_lines(&mut self, lines: &Units, from: &[Allocation], sign: i64, cause: Cause) {
         for line in lines.iter().filter(|_| from.is_empty()) {
             self.move_stock_at(line.item_number, locations::main(), sign * line.quantity.cast_signed(), cause);
         }

@@ -12,7 +12,7 @@
 //! - Each change of either is an entry in the journal.
 
 use catalog_model::{
-    ItemNumber, OrderId, OrderLine,
+    ItemNumber, OrderId,
     v2::{Allocation, EntryKind, LocationCode, Outcome, Sourcing, WarehouseFault},
 };
 
@@ -26,6 +26,7 @@ use crate::{
     journal::add_change,
     orders::supply::Supply,
     rows::{Balance, StoredHold, StoredShelves},
+    units::Units,
 };
 
 impl Context<'_> {
@@ -139,7 +140,7 @@ impl Context<'_> {
     /// Refuses a sale at a till whose allocation has promised units.
     pub fn check_real_units(
         &self,
-        lines: &[OrderLine],
+        lines: &Units,
         from: &[Allocation],
         sourcing: Option<&Sourcing>,
         supply: Supply<'_>,
@@ -151,14 +152,14 @@ impl Context<'_> {
         let from = or_main(from, lines);
         let short = from.iter().find(|units| units.quantity > real(units.item_number, &units.location));
         let Some(&Allocation { item_number, .. }) = short else { return Ok(()) };
-        let wanted = lines.iter().filter(|line| line.item_number == item_number).map(|line| line.quantity).sum::<u64>();
+        let wanted = lines.of_item(item_number);
         let left = self.candidates(sourcing).into_iter().map(|code| real(item_number, code)).sum::<u64>();
         Err(self.out_of_stock(item_number, wanted, left.min(wanted - 1)))
     }
 
     /// Refuses to hand out a live hold whose units have not arrived, or are needed for earlier orders that have them.
     pub fn check_held_on_shelf(&self, hold: &StoredHold) -> Result<(), Outcome> {
-        for Allocation { item_number, location, quantity } in or_main(&hold.from, &hold.lines) {
+        for Allocation { item_number, location, quantity } in or_main(&hold.from, &Units::of_rows(&hold.lines)) {
             if self.selling.shop.shipments && self.view.requires_shipping(item_number) {
                 let stock = self.selling.stock_at(self.view, item_number, &location);
                 let unsold = if stock.promised > 0 {

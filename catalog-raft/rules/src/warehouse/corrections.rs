@@ -63,6 +63,7 @@ pub(crate) fn change_shipment(context: &mut Context<'_>, change: &ShipmentChange
 fn check_cancellation(context: &Context<'_>, sources: &[Source], lines: &[Line]) -> Result<(), Outcome> {
     check_shipments_on(context)?;
     for &Line { item_number, quantity } in lines {
+        context.check_not_kit(item_number, None)?;
         let left = with_customer(sources, item_number);
         if left < quantity {
             return Err(Outcome::WarehouseRefused(refusal_of_units(

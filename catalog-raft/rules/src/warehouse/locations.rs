@@ -3,11 +3,12 @@
 use std::sync::LazyLock;
 
 use catalog_model::{
-    OrderLine,
+    Line,
     v2::{Allocation, Location, LocationCode, MAIN, Outcome, Sells, Shop, WarehouseFault, is_location_code},
 };
 
 use super::refusal_at;
+use crate::units::Units;
 
 /// The locations of a shop that has never changed one.
 static DEFAULT: LazyLock<[Location; 1]> = LazyLock::new(|| [Location::with_code(MAIN.into())]);
@@ -36,12 +37,9 @@ pub(crate) fn is_pooled(shop: &Shop, code: &str) -> bool {
 }
 
 /// The allocations of lines, given what is stored of them: nothing if all are at main.
-pub(crate) fn or_main(from: &[Allocation], lines: &[OrderLine]) -> Vec<Allocation> {
-    let at_main = |line: &OrderLine| Allocation {
-        item_number: line.item_number,
-        location: main().clone(),
-        quantity: line.quantity,
-    };
+pub(crate) fn or_main(from: &[Allocation], lines: &Units) -> Vec<Allocation> {
+    let at_main =
+        |line: &Line| Allocation { item_number: line.item_number, location: main().clone(), quantity: line.quantity };
     if from.is_empty() { lines.iter().map(at_main).collect() } else { from.to_vec() }
 }
 

@@ -29,10 +29,10 @@ use crate::{
 };
 
 impl View {
-    /// The free units of an item at a location.
+    /// The free units of an item at a location. A kit has none of its own.
     pub(crate) fn available_at(&self, item_number: ItemNumber, code: &str) -> u64 {
         let shelves = self.shelves.of(item_number).iter();
-        if code != MAIN || !self.shelves.is_in_quantity(item_number, MAIN) {
+        if code != MAIN || !self.shelves.is_in_quantity(item_number, MAIN) || self.is_kit(item_number) {
             return shelves.filter(|shelf| *shelf.location == *code).map(|shelf| shelf.available).sum();
         }
         let pooled = shelves.filter(|shelf| self.shelves.is_in_quantity(item_number, &shelf.location));
@@ -85,6 +85,9 @@ impl Selling {
         if self.shop.locations_since.is_some() {
             stock.set_aside = view.shelves.set_aside(item_number);
             stock.locations = self.stock_everywhere(view, item_number).collect();
+            for one in stock.locations.iter_mut().filter(|_| view.is_kit(item_number)) {
+                one.available = view.obtainable_at(item_number, &one.location);
+            }
         }
         stock
     }

@@ -1,7 +1,7 @@
 //! What an order knows of its units: where they came from, and whether they have left.
 
 use catalog_model::{
-    ItemNumber, Line, MAX_NUMBER, Order, OrderLine,
+    ItemNumber, Line, MAX_NUMBER, Order,
     v2::{Allocation, LocationCode, Outcome, Shipping, Shop},
 };
 
@@ -11,6 +11,7 @@ use crate::{
     idempotency::body::merged,
     level::Level,
     rows::{OrderExtras, Source},
+    units::Units,
 };
 
 impl Source {
@@ -53,13 +54,13 @@ impl OrderExtras {
 
     /// The sources of `order`, also if they are not stored.
     pub(crate) fn sources_of(&self, order: &Order) -> Vec<Source> {
-        let at_main = |&OrderLine { item_number, quantity, .. }| {
+        let at_main = |&Line { item_number, quantity }| {
             let returned = self.returned.iter().find(|line| line.item_number == item_number);
             let returned = returned.map_or(0, |line| line.quantity);
             Source { ordered: quantity, shipped: quantity, returned, ..Source::empty(item_number, main().clone()) }
         };
         if self.sources.is_empty() && self.report.is_none() {
-            order.lines.iter().map(at_main).collect()
+            Units::of_rows(&order.lines).iter().map(at_main).collect()
         } else {
             self.sources.clone()
         }
@@ -104,13 +105,13 @@ impl Context<'_> {
     }
 
     /// Refuses lines whose committed units would be more than a number can be. No stock bounds those of an untracked item.
-    pub fn check_commitment(&self, lines: &[OrderLine]) -> Result<(), Outcome> {
-        let is_too_many = |line: &OrderLine| self.view.shelves.committed(line.item_number) + line.quantity > MAX_NUMBER;
+    pub fn check_commitment(&self, lines: &Units) -> Result<(), Outcome> {
+        let is_too_many = |line: &Line| self.view.shelves.committed(line.item_number) + line.quantity > MAX_NUMBER;
         if self.selling.shop.shipments && lines.iter().any(is_too_many) { Err(Outcome::TooLarge) } else { Ok(()) }
     }
 
     /// Commits the units of a new order if the shop has shipments, and returns the sources to store.
-    pub fn commit(&mut self, lines: &[OrderLine], from: &[Allocation], is_shipped: bool) -> Vec<Source> {
+    pub fn commit(&mut self, lines: &Units, from: &[Allocation], is_shipped: bool) -> Vec<Source> {
         if is_shipped && lines.iter().any(|line| !self.view.is_tracked(line.item_number)) {
             for units in or_main(from, lines) {
                 self.move_untracked(units.item_number, &units.location, -units.quantity.cast_signed());

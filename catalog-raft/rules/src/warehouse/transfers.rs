@@ -27,6 +27,7 @@ pub(crate) fn transfer(context: &mut Context<'_>, transfer: &Transfer) -> Result
     let lines = merged(lines);
     for &Line { item_number, quantity } in &lines {
         context.view.item(item_number).ok_or(Outcome::NoSuchItem { item_number })?;
+        context.check_not_kit(item_number, None)?;
         let free = context.real_of(item_number, from, context.view.available_at(item_number, from));
         if free < quantity {
             let refusal = refusal_of_units(WarehouseFault::BelowZero, item_number, Some(from), free);

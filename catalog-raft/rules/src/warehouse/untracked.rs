@@ -15,7 +15,8 @@ const MAX_DRIFT: i64 = MAX_NUMBER.cast_signed();
 
 impl Context<'_> {
     pub fn add_drift(&mut self, item_number: ItemNumber, code: &LocationCode, change: i64) {
-        if change != 0 && self.changes.level >= Level::Nine && self.view.item(item_number).is_some() {
+        let has_shelf = self.view.item(item_number).is_some() && !self.view.is_kit(item_number);
+        if change != 0 && self.changes.level >= Level::Nine && has_shelf {
             self.change_balance(item_number, code, |one| one.drift = (one.drift + change).clamp(-MAX_DRIFT, MAX_DRIFT));
         }
     }

@@ -66,6 +66,7 @@ impl ReadScope {
                 owed: _,
                 promised: _,
                 products: _,
+                kits: _,
             }) => {
                 let (after, limit) = if sku.or(barcode).or(product).is_some()
                     || on_sale == SaleFilter::OffSale

@@ -1,0 +1,21 @@
+//! The money of an order: how its amounts become rows at whole prices, and what returns and refunds are worth.
+//!
+//! # Invariants
+//!
+//! - The rows of a line add up to its total, and the lines to what the customer paid.
+//! - The price of each unit follows from its line alone, so no later refund or edit of a kit changes it.
+//! - Returns and refunds never exceed what was paid, and reach exactly that once all units are back.
+
+pub(crate) mod account;
+pub(crate) mod amounts;
+pub(crate) mod rows;
+pub(crate) mod selection;
+
+use catalog_model::v2::{BasketFault, BasketRefusal, Outcome};
+
+/// A refusal, with the details that `describe` adds.
+pub(crate) fn refusal(fault: BasketFault, describe: impl FnOnce(&mut BasketRefusal)) -> Outcome {
+    let mut refusal = BasketRefusal::new(fault);
+    describe(&mut refusal);
+    Outcome::BasketRefused(Box::new(refusal))
+}

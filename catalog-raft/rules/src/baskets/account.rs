@@ -1,0 +1,162 @@
+//! The account of one order: what each line cost, and what has been paid back for it.
+
+use std::{borrow::Cow, sync::Arc};
+
+use catalog_model::{
+    ItemNumber, Order, OrderLine,
+    v2::{BasketFault, BasketLine, Credits, JournalLine, LineCredit, Outcome},
+};
+
+use super::{
+    amounts::{AtPrice, spread, whole_prices, worth},
+    refusal,
+    rows::{parts_of, prices_of},
+};
+use crate::rows::OrderExtras;
+
+/// An order without a basket has a line for each row here, so that all orders share the rules.
+pub(crate) struct Account<'a> {
+    extras: &'a OrderExtras,
+    pub(super) lines: Cow<'a, [BasketLine]>,
+    credits: Credits,
+}
+
+impl<'a> Account<'a> {
+    pub fn of(order: &Order, extras: &'a OrderExtras) -> Self {
+        let line_of_row = |row: &OrderLine| {
+            let total = row.quantity * row.unit_cost;
+            BasketLine::new(Arc::default(), row.item_number, row.title.clone(), row.quantity, total)
+        };
+        let lines: Cow<'_, [_]> = match extras.basket() {
+            Some(basket) => Cow::Borrowed(&basket.lines),
+            None => order.lines.iter().map(line_of_row).collect(),
+        };
+        // Only an order without a basket can have returns and no stored credits.
+        let derived_credit = |line: &BasketLine| {
+            let returned = extras.returned.iter().find(|units| units.item_number == line.item_number);
+            let returned = returned.map_or(0, |units| units.quantity);
+            LineCredit::new(vec![returned; line.parts.len().max(1)], returned * (line.total / line.quantity), 0)
+        };
+        let stored = extras.credits.as_deref().cloned();
+        let credits = stored.unwrap_or_else(|| Credits::new(lines.iter().map(derived_credit).collect(), 0));
+        Self { extras, lines, credits }
+    }
+
+    /// The credits to store, unless the order's returned units tell them.
+    pub fn into_credits(self) -> Option<Box<Credits>> {
+        (self.extras.basket().is_some() || self.credits.refunded > 0).then(|| Box::new(self.credits))
+    }
+
+    /// The position of the line with an id.
+    pub(super) fn position(&self, id: &Arc<str>) -> Result<usize, Outcome> {
+        let fault = match (self.extras.basket(), self.lines.len()) {
+            (Some(basket), _) => match basket.lines.iter().position(|line| line.id == *id) {
+                Some(at) => return Ok(at),
+                None => BasketFault::NoSuchLine,
+            },
+            (None, 1) if &**id == "1" => return Ok(0),
+            (None, 1) => BasketFault::NoSuchLine,
+            // The rows are sorted by item, so the positions in the request are lost.
+            (None, _) => BasketFault::NoBasket,
+        };
+        Err(refusal(fault, |refusal| refusal.line = Some(id.clone())))
+    }
+
+    /// For each part of a line, the units that have not been taken back.
+    pub(super) fn units_left(&self, at: usize) -> Vec<u64> {
+        let line = &self.lines[at];
+        let returned = &self.credits.lines[at].returned;
+        parts_of(line).iter().zip(returned).map(|(part, returned)| line.quantity * part.quantity - returned).collect()
+    }
+
+    fn left_of_line(&self, at: usize) -> u64 {
+        let credit = &self.credits.lines[at];
+        self.lines[at].total - credit.returned_total - credit.refunded
+    }
+
+    fn left_of_order(&self) -> u64 {
+        let paid: u64 = self.lines.iter().map(|line| line.total).sum();
+        let returned: u64 = self.credits.lines.iter().map(|credit| credit.returned_total).sum();
+        paid - returned - self.credits.refunded
+    }
+
+    /// For each part of a line, the prices of so many of the units that are next to come back.
+    fn next_prices(&self, at: usize, units: &[u64]) -> Vec<Vec<AtPrice>> {
+        let ranges = self.credits.lines[at].returned.iter().zip(units).map(|(from, units)| *from..from + units);
+        ranges.enumerate().map(|(part, range)| prices_of(&self.lines[at], part, range)).collect()
+    }
+
+    /// Books the return of `units`, by line and part. Returns the journal's rows, sorted by item, without changes of stock.
+    pub fn book_return(&mut self, units: &[Vec<u64>]) -> Vec<JournalLine> {
+        let claim =
+            |(at, units): (usize, &Vec<u64>)| worth(&self.next_prices(at, units).concat()).min(self.left_of_line(at));
+        let claims: Vec<_> = units.iter().enumerate().map(claim).collect();
+        let granted = spread(self.left_of_order().min(claims.iter().sum()), &claims);
+        let mut rows = Vec::new();
+        for (at, amount) in granted.into_iter().enumerate() {
+            rows.extend(self.book_line(at, &units[at], amount));
+        }
+        rows.sort_by_key(|row| row.item_number);
+        rows
+    }
+
+    fn book_line(&mut self, at: usize, units: &[u64], amount: u64) -> Vec<JournalLine> {
+        let line = &self.lines[at];
+        let mut prices = self.next_prices(at, units);
+        let worths: Vec<_> = prices.iter().map(|units| worth(units)).collect();
+        if amount < worths.iter().sum() {
+            // Refunds have paid the rest. Readers of the journal multiply, so the rows get lower prices.
+            let shares = spread(amount, &worths).into_iter().zip(units);
+            prices = shares.map(|(share, units)| whole_prices(share, *units).collect()).collect();
+        }
+        let mut rows = Vec::new();
+        for (part, prices) in parts_of(line).iter().zip(prices) {
+            rows.extend(prices.into_iter().map(|units| self.journal_row(line, part.item_number, units)));
+        }
+        let credit = &mut self.credits.lines[at];
+        let kits_before = line.returned(credit);
+        credit.returned.iter_mut().zip(units).for_each(|(returned, units)| *returned += units);
+        credit.returned_total += amount;
+        if let Some(first) = rows.first_mut().filter(|_| line.is_kit()) {
+            first.kit_quantity = line.returned(credit) - kits_before;
+        }
+        rows
+    }
+
+    /// Books a refund. Returns the journal's rows, which share it in proportion to what is left of each item.
+    pub fn book_refund(&mut self, amount: u64, id: Option<&Arc<str>>) -> Result<Vec<JournalLine>, Outcome> {
+        let named = id.map(|id| self.position(id)).transpose()?;
+        let refundable = |at| if named.is_none_or(|named| named == at) { self.left_of_line(at) } else { 0 };
+        let refundable: Vec<_> = (0..self.lines.len()).map(refundable).collect();
+        let left = self.left_of_order().min(refundable.iter().sum());
+        if amount > left {
+            return Err(refusal(BasketFault::RefundTooLarge, |refusal| {
+                refusal.line = id.cloned();
+                refusal.left = left;
+            }));
+        }
+        let mut rows = Vec::new();
+        for (at, share) in spread(amount, &refundable).into_iter().enumerate() {
+            let line = &self.lines[at];
+            let worths: Vec<_> = self.next_prices(at, &self.units_left(at)).iter().map(|units| worth(units)).collect();
+            for (part, share) in parts_of(line).iter().zip(spread(share, &worths)).filter(|(_, share)| *share > 0) {
+                let mut row = self.journal_row(line, part.item_number, AtPrice { quantity: 0, unit_cost: 0 });
+                row.refunded = share;
+                rows.push(row);
+            }
+        }
+        self.credits.refunded += amount;
+        if let Some(at) = named {
+            self.credits.lines[at].refunded += amount;
+        }
+        rows.sort_by_key(|row| row.item_number);
+        Ok(rows)
+    }
+
+    fn journal_row(&self, line: &BasketLine, item_number: ItemNumber, units: AtPrice) -> JournalLine {
+        let mut row = self.extras.journal_line(item_number, units.quantity, units.unit_cost);
+        row.line = self.extras.basket().map(|_| line.id.clone());
+        row.kit = line.is_kit().then_some(line.item_number);
+        row
+    }
+}

@@ -1,0 +1,101 @@
+//! What the parts of a kit allow.
+
+use std::collections::BTreeMap;
+
+use catalog_model::{
+    ItemNumber, Line, OrderLine,
+    v2::{KitPart, Profile},
+};
+
+use crate::{context::Context, items::view::View};
+
+impl View {
+    /// Empty unless the item is a kit.
+    pub(crate) fn parts(&self, item_number: ItemNumber) -> &[Line] {
+        if !self.profiles.has_kits() {
+            return &[];
+        }
+        self.profiles.get(item_number).map_or(&[], |profile| &profile.parts)
+    }
+
+    pub(crate) fn is_kit(&self, item_number: ItemNumber) -> bool {
+        !self.parts(item_number).is_empty()
+    }
+
+    pub(crate) fn named_parts(&self, kit: ItemNumber) -> Box<[KitPart]> {
+        let named = |&Line { item_number, quantity }| {
+            let mut part = KitPart::new(item_number, quantity);
+            part.title = self.item(item_number).map(|item| item.title.clone());
+            part.sku = self.profiles.get(item_number).and_then(|profile| profile.sku.clone());
+            part
+        };
+        self.parts(kit).iter().map(named).collect()
+    }
+
+    /// The parts as an order keeps them. Only a channel can sell a kit with a withdrawn part.
+    pub(crate) fn priced_parts(&self, kit: ItemNumber) -> Vec<OrderLine> {
+        let priced = |&Line { item_number, quantity }| match self.item(item_number) {
+            Some(item) => OrderLine { item_number, title: item.title.clone(), quantity, unit_cost: item.cost },
+            None => OrderLine { item_number, title: "Withdrawn item".into(), quantity, unit_cost: 0 },
+        };
+        self.parts(kit).iter().map(priced).collect()
+    }
+
+    /// The free units of an item at a location, or the kits that the free parts there make.
+    pub(crate) fn obtainable_at(&self, item_number: ItemNumber, code: &str) -> u64 {
+        let kits = self.complete_kits(item_number, |part| self.available_at(part, code));
+        kits.unwrap_or_else(|| self.available_at(item_number, code))
+    }
+
+    /// `None` if no part is tracked.
+    fn complete_kits(&self, kit: ItemNumber, units: impl Fn(ItemNumber) -> u64) -> Option<u64> {
+        let tracked = self.parts(kit).iter().filter(|part| self.is_tracked(part.item_number));
+        tracked.map(|part| units(part.item_number) / part.quantity).min()
+    }
+}
+
+impl Context<'_> {
+    /// Updates the kits whose parts the entry has changed. This comes last, so many orders update a kit once.
+    pub fn update_kits(&mut self) {
+        let profiles = &self.view.profiles;
+        if !profiles.has_kits() {
+            return;
+        }
+        // A sale can only change a kit's quantity. Any other change may concern a part's name, opening or list.
+        let mut must_renew = BTreeMap::new();
+        must_renew.extend(self.changes.sold().flat_map(|part| profiles.kits_with(part)).map(|kit| (kit, false)));
+        for item_number in self.changes.rewritten() {
+            let kits = profiles.kits_with(item_number).chain(self.view.is_kit(item_number).then_some(item_number));
+            must_renew.extend(kits.map(|kit| (kit, true)));
+        }
+        let revision = self.changes.version.revision;
+        for (kit, must_renew) in must_renew {
+            self.update_kit(kit);
+            if must_renew && self.view.item(kit).is_some_and(|item| item.version.revision < revision) {
+                self.renew_version(kit);
+            }
+        }
+    }
+
+    /// Gives an item the quantity and the tracking that its parts allow, if it is a kit.
+    pub fn update_kit(&mut self, kit: ItemNumber) {
+        let view = &*self.view;
+        let Some(profile) = view.profiles.get(kit).filter(|profile| !profile.parts.is_empty()) else { return };
+        let allowed = view.complete_kits(kit, |part| view.item(part).map_or(0, |item| view.sellable(item)));
+        if profile.untracked != allowed.is_none() {
+            let mut profile = Profile::clone(profile);
+            profile.untracked = allowed.is_none();
+            self.store_profile(kit, profile);
+            self.renew_version(kit);
+        }
+        self.show_kits(kit, allowed.unwrap_or(0));
+    }
+
+    /// Sets the quantity of a kit, or of an item that has just ceased to be one. No units move.
+    pub fn show_kits(&mut self, kit: ItemNumber, quantity: u64) {
+        if self.view.item(kit).is_some_and(|item| item.quantity != quantity) {
+            self.renew_version(kit);
+            self.view.item_mut(kit).expect("it is live").quantity = quantity;
+        }
+    }
+}

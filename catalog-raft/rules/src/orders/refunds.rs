@@ -1,0 +1,25 @@
+//! How money is paid back without goods.
+
+use catalog_model::v2::{EntryKind, MAX_LINE_ID, Outcome, Refund};
+
+use super::lookup::{check_own, find};
+use crate::{
+    baskets::account::Account,
+    context::{Context, Stop},
+    rows::OrderExtras,
+};
+
+pub(crate) fn refund(context: &mut Context<'_>, refund: &Refund) -> Result<Outcome, Stop> {
+    if refund.amount == 0 || refund.line.as_ref().is_some_and(|id| id.len() > MAX_LINE_ID) {
+        return Err(Outcome::Invalid.into());
+    }
+    let (order, extras) = find(context, refund.order)?.ok_or(Outcome::NoSuchOrder)?;
+    check_own(&extras)?;
+    let mut account = Account::of(&order, &extras);
+    let rows = account.book_refund(refund.amount, refund.line.as_ref())?;
+    let now = OrderExtras { credits: account.into_credits(), ..extras.clone() };
+    rows.iter().for_each(|row| context.ensure_opening(row.item_number));
+    context.journal(EntryKind::Refund, Some(order.id), rows);
+    context.put_extras(order.version, &extras, &now);
+    Ok(Outcome::Refunded(now.into_details(order, &context.selling.shop)))
+}

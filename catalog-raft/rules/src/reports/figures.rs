@@ -1,0 +1,82 @@
+//! The columns in which sales are summed, and how a report combines them.
+//!
+//! Every amount counts under the item that left the stock. What was sold in kits is summed twice more, by part and by
+//! kit, so a report can move it from the one to the other. A shop without kits and refunds fills only the first column.
+
+use catalog_model::{
+    ItemNumber,
+    v2::{EntryKind, JournalLine, Sum, Totals},
+};
+
+/// Its number is part of stored keys.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Column {
+    Goods = 0,
+    Refunds = 1,
+    GoodsByKit = 2,
+    RefundsByKit = 3,
+    GoodsInKits = 4,
+    RefundsInKits = 5,
+}
+
+impl Column {
+    /// The columns of a report. Those that it subtracts come last.
+    pub fn of_report(whole_kits: bool) -> &'static [Self] {
+        use Column::*;
+        if whole_kits {
+            &[Goods, Refunds, GoodsByKit, RefundsByKit, GoodsInKits, RefundsInKits]
+        } else {
+            &[Goods, Refunds]
+        }
+    }
+}
+
+/// What a line of the journal adds to which column and item. The columns of refunds use `Totals::returned`.
+pub(super) fn bookings(
+    kind: EntryKind,
+    line: &JournalLine,
+) -> impl Iterator<Item = (Column, ItemNumber, Totals)> + use<> {
+    let [all, by_kit, in_kits] = match kind {
+        EntryKind::Refund => [Column::Refunds, Column::RefundsByKit, Column::RefundsInKits],
+        _ => [Column::Goods, Column::GoodsByKit, Column::GoodsInKits],
+    };
+    let amount = u128::from(line.quantity) * u128::from(line.unit_cost) + u128::from(line.refunded);
+    let totals = |units: u64| {
+        let sum = Sum { units: units.into(), amount };
+        match kind {
+            EntryKind::Order => Totals { sold: sum, ..Totals::default() },
+            _ => Totals { returned: sum, ..Totals::default() },
+        }
+    };
+    let bookings = [
+        Some((all, line.item_number, totals(line.quantity))),
+        line.kit.map(|kit| (by_kit, kit, totals(line.kit_quantity))),
+        line.kit.map(|_| (in_kits, line.item_number, totals(line.quantity))),
+    ];
+    bookings.into_iter().flatten().filter(|(_, _, totals)| *totals != Totals::default())
+}
+
+/// One row of a report.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) struct Figures {
+    pub totals: Totals,
+    pub refunded: u128,
+}
+
+impl Figures {
+    pub fn book(&mut self, column: Column, totals: Totals) {
+        let subtract = |sum: &mut Sum, less: Sum| {
+            sum.units -= less.units;
+            sum.amount -= less.amount;
+        };
+        match column {
+            Column::Goods | Column::GoodsByKit => self.totals += totals,
+            Column::Refunds | Column::RefundsByKit => self.refunded += totals.returned.amount,
+            Column::GoodsInKits => {
+                subtract(&mut self.totals.sold, totals.sold);
+                subtract(&mut self.totals.returned, totals.returned);
+            }
+            Column::RefundsInKits => self.refunded -= totals.returned.amount,
+        }
+    }
+}

@@ -1,0 +1,121 @@
+//! The one path of a sale: resolve, price, check, allocate, take.
+//!
+//! A new order or hold goes all the way. A place in a waiting list stops after the check, and goes on when it is served.
+//! An ended hold, or a place that goes ahead, has its prices already, and begins with the check.
+//!
+//! # Invariants
+//!
+//! - Only the last step changes anything, so a refused sale leaves no trace.
+//! - Stock and limits see only `Units`: the sum of each item, however it was packed or priced.
+//! - Refusals are stored and hashed, so the order of the checks is part of the rules of each level.
+
+pub(crate) mod check;
+pub(crate) mod price;
+mod resolve;
+
+use std::{io, sync::Arc};
+
+use catalog_model::{
+    OrderLine,
+    v2::{Allocation, Outcome, Purchase, Sourcing, Terms},
+};
+
+use crate::{
+    context::{Context, Stop},
+    items::stock::Cause,
+    orders::supply::Supply,
+    units::Units,
+};
+
+/// A purchase with its prices.
+pub(crate) struct Sale {
+    /// Sorted by item.
+    pub rows: Vec<OrderLine>,
+    /// With the basket, if what was bought differs from the rows.
+    pub terms: Option<Arc<Terms>>,
+    /// What leaves the stock.
+    pub units: Units,
+    /// Where that comes from, once it is allocated. Empty if all comes from main.
+    pub from: Vec<Allocation>,
+}
+
+/// Whom a sale takes its units for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Taker {
+    Hold,
+    Order,
+    /// An order that goes ahead of waiting lists.
+    OrderAhead,
+}
+
+impl Taker {
+    pub fn order(supply: Supply<'_>) -> Self {
+        if matches!(supply, Supply::Ahead) { Self::OrderAhead } else { Self::Order }
+    }
+}
+
+impl Sale {
+    /// Resolves, prices and checks a new purchase.
+    pub fn checked(context: &Context<'_>, purchase: &Purchase, supply: Supply<'_>) -> Result<Self, Stop> {
+        let request = resolve::resolve(context, purchase, supply)?;
+        let sale = price::price(context, &request)?;
+        check::price_guards(&request)?;
+        check::stock(context, &sale.units, purchase.sourcing.as_deref(), supply)?;
+        sale.check_limits(context, purchase.buyer.customer.as_deref(), supply)?;
+        check::terms(&request, &sale.rows)?;
+        Ok(sale)
+    }
+
+    pub fn priced(rows: Vec<OrderLine>, terms: Option<Arc<Terms>>) -> Self {
+        Self { units: Units::of_rows(&rows), rows, terms, from: Vec::new() }
+    }
+
+    /// Checks that what was priced earlier can still be had.
+    pub fn check_again(
+        &self,
+        context: &Context<'_>,
+        sourcing: Option<&Sourcing>,
+        supply: Supply<'_>,
+    ) -> Result<(), Outcome> {
+        for line in Units::bought(&self.rows, self.terms.as_deref()).iter() {
+            resolve::on_offer(context, line, supply)?;
+        }
+        check::stock(context, &self.units, sourcing, supply)
+    }
+
+    pub fn check_limits(&self, context: &Context<'_>, customer: Option<&str>, supply: Supply<'_>) -> Result<(), Stop> {
+        if context.selling.limits.is_empty() {
+            return Ok(());
+        }
+        context.check_limits(customer, &Units::limited(&self.rows, self.terms.as_deref()), supply.replaced())?;
+        context.check_limits_with_places(customer, &self.units, supply)
+    }
+
+    /// Chooses the locations. What `is_shipped` at once must have arrived there.
+    pub fn allocate(
+        &mut self,
+        context: &Context<'_>,
+        sourcing: Option<&Sourcing>,
+        supply: Supply<'_>,
+        is_shipped: bool,
+    ) -> Result<(), Outcome> {
+        self.from = context.allocate(&self.units, sourcing, supply)?;
+        if is_shipped {
+            context.check_real_units(&self.units, &self.from, sourcing, supply)?;
+        }
+        Ok(())
+    }
+
+    /// Takes the allocated units out of stock, and counts them towards the customer's limits.
+    pub fn take(&self, context: &mut Context<'_>, customer: Option<&str>, taker: Taker) -> io::Result<()> {
+        let cause = if taker == Taker::Hold { Cause::Hold } else { Cause::Sale };
+        context.move_lines(&self.units, &self.from, -1, cause);
+        if customer.is_some() {
+            context.add_units(customer, &Units::limited(&self.rows, self.terms.as_deref()))?;
+        }
+        if taker == Taker::OrderAhead {
+            context.note_overtaking(customer, &self.units)?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,93 @@
+//! The third step of a sale: whether its prices are accepted, and its units can be had.
+
+use catalog_model::{
+    Item, Line, MAX_NUMBER, OrderLine,
+    v2::{Outcome, Purchase, Sourcing, is_location_code as is_channel_code},
+};
+
+use super::resolve::{Request, check_open};
+use crate::{
+    baskets::amounts::checked_sum, context::Context, orders::supply::Supply, units::Units, warehouse::allocation::named,
+};
+
+/// The maximum length of an order's reference, in characters.
+const MAX_REFERENCE: usize = 255;
+
+/// Refuses an item or a kit whose list price is more than one of its lines allows.
+pub(super) fn price_guards(request: &Request<'_>) -> Result<(), Outcome> {
+    for &(&Item { item_number, cost, .. }, _) in &request.items {
+        let lines = request.lines.iter().filter(|line| line.item_number == item_number);
+        if let Some(max_unit_cost) = lines.filter_map(|line| line.max_unit_cost).min().filter(|most| cost > *most) {
+            return Err(Outcome::PriceChanged { item_number, cost, max_unit_cost });
+        }
+    }
+    Ok(())
+}
+
+/// Refuses units that cannot be had. Their items need not be on sale: a box may be sold only in kits.
+pub(super) fn stock(
+    context: &Context<'_>,
+    units: &Units,
+    sourcing: Option<&Sourcing>,
+    supply: Supply<'_>,
+) -> Result<(), Outcome> {
+    let mut list_total = 0_u64;
+    for line @ &Line { item_number, quantity } in units.iter() {
+        let item = context.view.item(item_number).ok_or(Outcome::NoSuchItem { item_number })?;
+        check_open(context, line, supply)?;
+        if !matches!(supply, Supply::List) {
+            shortage(context, item, quantity, sourcing, supply).map_or(Ok(()), Err)?;
+        }
+        list_total = list_total.saturating_add(quantity.saturating_mul(item.cost));
+    }
+    if list_total > MAX_NUMBER { Err(Outcome::TooLarge) } else { Ok(()) }
+}
+
+/// Checks the reference, the channel and the prices that the shop has given.
+pub(super) fn terms(request: &Request<'_>, rows: &[OrderLine]) -> Result<(), Outcome> {
+    let Purchase { reference, unit_costs, channel, line_terms, .. } = request.purchase;
+    // Without `line_terms`, the fingerprint adds up lines that name their item alike, so a retry could swap their prices.
+    let mut conflicts = request.price_conflicts().filter(|_| line_terms.is_empty());
+    if reference.as_ref().is_some_and(|text| !(1..=MAX_REFERENCE).contains(&text.chars().count()))
+        || !channel.as_deref().is_none_or(is_channel_code)
+        || ![0, request.lines.len()].contains(&unit_costs.len())
+        || conflicts.any(|(one, other)| !request.needs_basket || one.is_by_sku == other.is_by_sku)
+    {
+        return Err(Outcome::Invalid);
+    }
+    checked_sum(rows.iter().map(|row| row.quantity.saturating_mul(row.unit_cost))).map(drop)
+}
+
+/// The refusal of a line whose candidates together lack its units.
+pub(crate) fn shortage(
+    context: &Context<'_>,
+    item: &Item,
+    wanted: u64,
+    sourcing: Option<&Sourcing>,
+    supply: Supply<'_>,
+) -> Option<Outcome> {
+    let item_number = item.item_number;
+    let selling = &*context.selling;
+    if context.view.is_kit(item_number) {
+        // An ended hold can have loose units of an item that has become a kit since.
+        return Some(context.out_of_stock(item_number, wanted, 0));
+    }
+    if named(sourcing).is_some() {
+        let codes = context.candidates(sourcing);
+        let left = codes.iter().map(|code| context.free_at(item_number, code, supply)).fold(0, u64::saturating_add);
+        let held = codes.iter().map(|code| selling.holds.held_at(item_number, code)).sum();
+        let waiting = selling.waiting.count(item_number);
+        return (left < wanted).then_some(Outcome::OutOfStock { item_number, wanted, left, held, waiting });
+    }
+    let left = if supply.replaced().is_some() {
+        let codes = context.candidates(None).into_iter();
+        codes.map(|code| context.free_at(item_number, code, supply)).fold(0, u64::saturating_add)
+    } else if supply.waits_for(context, item_number) {
+        0
+    } else if context.view.is_tracked(item_number) {
+        context.view.sellable(item)
+    } else {
+        u64::MAX
+    };
+    (left < wanted).then(|| context.out_of_stock(item_number, wanted, left))
+}

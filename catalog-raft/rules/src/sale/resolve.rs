@@ -1,0 +1,126 @@
+//! The first step of a sale: checks the form of a purchase, and finds its items.
+
+use std::sync::Arc;
+
+use catalog_model::{
+    Buyer, GuardedLine, Item, ItemNumber, Line, MAX_BUYER_TEXT, MAX_LINES, MAX_NUMBER,
+    v2::{LineTerms, Outcome, Purchase},
+};
+use smallvec::SmallVec;
+
+use crate::{context::Context, level::Level, orders::supply::Supply, units::Units};
+
+/// A purchase whose items exist and are on offer.
+pub(super) struct Request<'a> {
+    pub purchase: &'a Purchase,
+    /// In the order in which the shop has sent them.
+    pub lines: SmallVec<[AskedLine<'a>; 2]>,
+    /// Each item or kit once, with its units. Sorted by number.
+    pub items: SmallVec<[(&'a Item, u64); 4]>,
+    /// Whether one row for each item could not say what was bought.
+    pub needs_basket: bool,
+}
+
+pub(super) struct AskedLine<'a> {
+    pub item_number: ItemNumber,
+    pub quantity: u64,
+    pub max_unit_cost: Option<u64>,
+    pub unit_cost: Option<u64>,
+    pub terms: Option<&'a LineTerms>,
+    pub is_by_sku: bool,
+    position: Option<u8>,
+}
+
+impl Request<'_> {
+    /// The pairs of lines that have the same item and another `unit_cost`.
+    pub fn price_conflicts(&self) -> impl Iterator<Item = (&AskedLine<'_>, &AskedLine<'_>)> {
+        let priced = self.lines.iter().filter(|line| line.unit_cost.is_some());
+        let pairs = priced.flat_map(|one| self.lines.iter().map(move |other| (one, other)));
+        pairs.filter(|(one, other)| one.item_number == other.item_number && one.unit_cost != other.unit_cost)
+    }
+}
+
+pub(super) fn resolve<'a>(
+    context: &'a Context<'_>,
+    purchase: &'a Purchase,
+    supply: Supply<'_>,
+) -> Result<Request<'a>, Outcome> {
+    let mut request = Request { purchase, lines: SmallVec::new(), items: SmallVec::new(), needs_basket: false };
+    for line in &purchase.lines {
+        request.lines.push(asked_line(purchase, request.lines.len(), line));
+    }
+    for line in &purchase.sku_lines {
+        let item_number = context.resolve(&line.sku)?;
+        let line = GuardedLine { item_number, quantity: line.quantity, max_unit_cost: line.max_unit_cost };
+        request.lines.push(asked_line(purchase, request.lines.len(), &line));
+    }
+    request.lines.sort_by_key(|line| line.position);
+    let units = check_form(&request)?;
+    context.check_sourcing(purchase.sourcing.as_deref())?;
+    for line in units.iter() {
+        request.items.push((on_offer(context, line, supply)?, line.quantity));
+    }
+    request.needs_basket = context.changes.level >= Level::Ten
+        && (!purchase.line_terms.is_empty()
+            || purchase.discount.is_some()
+            || units.iter().any(|line| context.view.is_kit(line.item_number))
+            || request.price_conflicts().next().is_some());
+    Ok(request)
+}
+
+fn asked_line<'a>(purchase: &'a Purchase, at: usize, line: &GuardedLine) -> AskedLine<'a> {
+    let GuardedLine { item_number, quantity, max_unit_cost } = *line;
+    AskedLine {
+        item_number,
+        quantity,
+        max_unit_cost,
+        unit_cost: purchase.unit_costs.get(at).copied().flatten(),
+        terms: purchase.line_terms.get(at),
+        is_by_sku: at >= purchase.lines.len(),
+        position: purchase.positions.get(at).copied(),
+    }
+}
+
+/// Returns the units of each item or kit.
+fn check_form(Request { purchase, lines, .. }: &Request<'_>) -> Result<Units, Outcome> {
+    let fits_lines = |length| length == 0 || length == lines.len();
+    if !(1..=MAX_LINES).contains(&lines.len())
+        || lines.iter().any(|line| line.quantity == 0)
+        || !fits_lines(purchase.line_terms.len())
+        || !fits_lines(purchase.positions.len())
+    {
+        return Err(Outcome::Invalid);
+    }
+    let units: Units =
+        lines.iter().map(|line| Line { item_number: line.item_number, quantity: line.quantity }).collect();
+    if units.iter().any(|line| line.quantity > MAX_NUMBER) {
+        return Err(Outcome::TooLarge);
+    }
+    let Buyer { customer, note } = &purchase.buyer;
+    let is_text = |text: &Arc<str>| (1..=MAX_BUYER_TEXT).contains(&text.chars().count());
+    if customer.iter().chain(note).all(is_text) { Ok(units) } else { Err(Outcome::Invalid) }
+}
+
+/// The item or kit of a line, if customers can ask for it now.
+pub(super) fn on_offer<'a>(context: &'a Context<'_>, line: &Line, supply: Supply<'_>) -> Result<&'a Item, Outcome> {
+    let Line { item_number, quantity } = *line;
+    let item = context.view.item(item_number).ok_or(Outcome::NoSuchItem { item_number })?;
+    if context.view.is_paused(item_number) && !matches!(supply, Supply::Ahead) {
+        return Err(Outcome::NotOnSale { item_number, wanted: quantity });
+    }
+    if matches!(supply, Supply::List) {
+        context.check_not_kit(item_number, None)?;
+    }
+    check_open(context, line, supply)?;
+    Ok(item)
+}
+
+pub(super) fn check_open(context: &Context<'_>, line: &Line, supply: Supply<'_>) -> Result<(), Outcome> {
+    let Line { item_number, quantity } = *line;
+    match context.view.opens_at_ms(item_number) {
+        Some(opens_at_ms) if matches!(supply, Supply::Stock { .. }) => {
+            Err(Outcome::NotOpen { item_number, wanted: quantity, opens_at_ms })
+        }
+        _ => Ok(()),
+    }
+}
