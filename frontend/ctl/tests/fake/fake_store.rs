@@ -267,7 +267,12 @@ impl StoreState {
 
     fn submit(&mut self, id: CommandId, origin: KeyOrigin, action: Action) -> Answer {
         let command = Command::new(CommandId(id.0 ^ self.key_epoch), origin, self.store.catalogue().applied(), action);
-        self.store.submit(0, vec![command]).answers.remove(0)
+        let mut applied = self.store.submit(0, vec![command]);
+        let mut answer = applied.answers.remove(0);
+        if let Some((_, notes)) = applied.notes.pop() {
+            answer.outcome.annotate(notes);
+        }
+        answer
     }
 
     /// Applies the command of another client.
