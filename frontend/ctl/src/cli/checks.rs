@@ -23,7 +23,7 @@ impl Cli {
                 "an order has at most {MAX_LINES} lines, and this one has {}: place several orders",
                 line_count(lines)
             )),
-            Command::Hold(Hold { lines, waiting, .. }) if waiting.wait && has_several_items(lines) => {
+            Command::Hold(Hold { lines, waiting, .. }) if waiting.wait && line_count(lines) > 1 => {
                 Err("each item has its own waiting list: run hold --wait once for each".to_owned())
             }
             Command::Hold(Hold { lines, .. }) if line_count(lines) > MAX_LINES => Err(format!(
@@ -49,9 +49,4 @@ fn line_count(words: &[SaleWord]) -> usize {
 
 fn return_line_count(words: &[ReturnWord]) -> usize {
     words.iter().filter(|word| word.begins_line()).count()
-}
-
-fn has_several_items(words: &[SaleWord]) -> bool {
-    let mut items = words.iter().filter_map(SaleWord::item);
-    items.next().is_some_and(|first| items.any(|item| item != first))
 }

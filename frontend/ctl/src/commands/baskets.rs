@@ -90,7 +90,8 @@ pub fn with_line_and_kit(cells: CsvRow, row: &OrderLine, basket: &[BasketLine]) 
     cells.text(row.line.as_deref()).optional_number(kit.map(|line| line.item_number))
 }
 
-/// The returned units of the row at this position, if the order has a basket. A line's dearer units come back first.
+/// The returned units of the row at this position, if the order has a basket. The store counts them for each line
+/// and item, and they are put on the dearer rows first.
 pub fn returned_of_row(order: &Order, at: usize) -> Option<u64> {
     let row = &order.lines[at];
     let line = line_of(row, &order.basket)?;
