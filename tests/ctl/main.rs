@@ -11,6 +11,7 @@ mod erasure;
 mod imports;
 mod installed;
 mod journal;
+mod kit_files;
 mod operating;
 mod previews;
 mod searching;
