@@ -13,6 +13,8 @@ pub const PACK: Item = 8103;
 pub const GIFT: Item = 8104;
 pub const PARTS: [Item; 2] = [CAN, GLASS];
 pub const KITS: [Item; 2] = [PACK, GIFT];
+/// List prices that leave remainders when a kit's amount is split.
+pub const PRICES: [(Item, u64); 4] = [(CAN, 349), (GLASS, 500), (PACK, 1000), (GIFT, 1099)];
 
 /// Physical units, by part.
 pub type Units = BTreeMap<Item, u64>;
@@ -54,9 +56,15 @@ pub struct Receipt {
 #[derive(Debug, Clone)]
 pub struct AskedLine {
     pub item: Item,
-    pub units: Units,
+    pub quantity: u64,
     /// Before the discount.
     pub total: u64,
+}
+
+impl AskedLine {
+    pub fn units(&self) -> Units {
+        units_of(self.item, self.quantity)
+    }
 }
 
 /// The store's response to an order.
@@ -103,12 +111,12 @@ pub struct Glance {
 impl Receipt {
     /// The units of a part that were asked for, loose or in kits.
     pub fn sold(&self, part: Item) -> u64 {
-        self.asked.iter().filter_map(|line| line.units.get(&part)).sum()
+        self.asked.iter().filter_map(|line| line.units().remove(&part)).sum()
     }
 
     /// The units of a line that the customer still has.
     pub fn kept(&self, position: usize) -> Units {
-        let mut kept = self.asked[position].units.clone();
+        let mut kept = self.asked[position].units();
         for claim in &self.claims {
             if let Claim::Return { line, units, .. } = claim
                 && *line == position

@@ -13,11 +13,8 @@ use super::{
 };
 use crate::history::{
     Item,
-    kits::{AskedLine, CAN, Claim, GIFT, GLASS, PACK, Placed, Receipt, line_id, units_of},
+    kits::{AskedLine, Claim, PRICES, Placed, Receipt, line_id, units_of},
 };
-
-/// List prices that leave remainders when a kit's amount is split.
-pub(super) const PRICES: [(Item, u64); 4] = [(CAN, 349), (GLASS, 500), (PACK, 1000), (GIFT, 1099)];
 
 pub(super) async fn run(mut caller: Caller) -> anyhow::Result<()> {
     while !caller.is_stopped() {
@@ -56,7 +53,7 @@ fn draw_line(rng: &mut StdRng, position: usize) -> (AskedLine, Value) {
             own_price
         }
     };
-    (AskedLine { item, units: units_of(item, quantity), total }, request)
+    (AskedLine { item, quantity, total }, request)
 }
 
 async fn sell(caller: &mut Caller) -> anyhow::Result<Option<Receipt>> {

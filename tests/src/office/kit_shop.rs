@@ -7,13 +7,13 @@ use serde_json::{Value, json};
 
 use super::{
     caller::{Caller, POLL_MS, line},
-    cashier::{self, PRICES},
+    cashier,
 };
 use crate::{
     Request,
     history::{
         Item,
-        kits::{Glance, KITS, PARTS, Shown, units_of},
+        kits::{Glance, KITS, PARTS, PRICES, Shown, units_of},
     },
 };
 

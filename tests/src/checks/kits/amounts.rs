@@ -1,14 +1,12 @@
 //! The store's amounts equal the shop's own to the cent.
 
-use std::{
-    collections::{BTreeMap, BinaryHeap, HashMap},
-    iter::repeat_n,
-};
+use std::collections::{BTreeMap, HashMap, VecDeque};
 
 use anyhow::{Context, ensure};
 
 use crate::history::{
-    kits::{Claim, KITS, KitShop, PARTS, Receipt, Units},
+    Item,
+    kits::{AskedLine, Claim, KITS, KitShop, PARTS, PRICES, Receipt, Units, units_of},
     reports::Reports,
 };
 
@@ -24,7 +22,7 @@ pub(super) fn totals(shop: &KitShop) -> anyhow::Result<usize> {
             ensure!(is_within_a_cent, "line {line} does not have its share: {receipt:?}");
             let mut units = Units::new();
             receipt.rows(line).for_each(|row| *units.entry(row.item_number).or_default() += row.quantity);
-            ensure!(units == asked.units, "line {line} has other units: {receipt:?}");
+            ensure!(units == asked.units(), "line {line} has other units: {receipt:?}");
         }
     }
     Ok(shop.receipts.len())
@@ -52,25 +50,41 @@ pub(super) fn net_sales(shop: &KitShop, reports: &Reports) -> anyhow::Result<usi
     Ok(shop.receipts.len())
 }
 
-/// Values each claim by the prices of the sale: the dearest units first, and never more than is left.
-fn left_in_till(receipt: &Receipt) -> anyhow::Result<u64> {
-    let mut of_order = receipt.placed.total;
-    let mut of_lines = Vec::new();
-    let mut prices = BTreeMap::<_, BinaryHeap<u64>>::new();
-    for line in 0..receipt.asked.len() {
-        of_lines.push(receipt.paid(line));
-        for row in receipt.rows(line) {
-            prices
-                .entry((line, row.item_number))
-                .or_default()
-                .extend(repeat_n(row.unit_cost, row.quantity.try_into()?));
+/// Whole prices that add up to `total`, the dearer first.
+fn divide(total: u64, count: u64) -> impl Iterator<Item = u64> {
+    (0..count).map(move |at| total / count + u64::from(at < total % count))
+}
+
+/// The prices of each part's units, in the order of their return: kit by kit, so that a whole kit is worth its price.
+fn unit_prices(asked: &AskedLine, paid: u64) -> BTreeMap<Item, VecDeque<u64>> {
+    let parts = units_of(asked.item, 1);
+    let list_costs = BTreeMap::from(PRICES);
+    let mut prices = BTreeMap::<_, VecDeque<_>>::new();
+    for mut left in divide(paid, asked.quantity) {
+        let mut weight_left: u64 = parts.iter().map(|(part, units)| list_costs[part] * units).sum();
+        for (part, units) in &parts {
+            let weight = list_costs[part] * units;
+            // For two parts, rounding gives the same as the largest remainder.
+            let share = (left * weight + weight_left / 2) / weight_left;
+            prices.entry(*part).or_default().extend(divide(share, *units));
+            left -= share;
+            weight_left -= weight;
         }
     }
+    prices
+}
+
+/// Values each claim by the prices of the sale, but never above what is left.
+fn left_in_till(receipt: &Receipt) -> anyhow::Result<u64> {
+    let mut of_order = receipt.placed.total;
+    let mut of_lines: Vec<_> = (0..receipt.asked.len()).map(|line| receipt.paid(line)).collect();
+    let mut prices: Vec<_> =
+        receipt.asked.iter().zip(&of_lines).map(|(asked, paid)| unit_prices(asked, *paid)).collect();
     for claim in &receipt.claims {
         let (line, amount) = match *claim {
             Claim::Return { line, ref units, .. } => {
                 let each_unit = units.iter().flat_map(|(part, count)| (0..*count).map(|_| *part));
-                let worth: u64 = each_unit.filter_map(|part| prices.get_mut(&(line, part))?.pop()).sum();
+                let worth: u64 = each_unit.filter_map(|part| prices[line].get_mut(&part)?.pop_front()).sum();
                 (Some(line), worth.min(of_lines[line]).min(of_order))
             }
             Claim::Refund { line, amount, is_granted } => {

@@ -19,7 +19,7 @@ use crate::{
 
 /// A pack and a can at half price. One can of the pack comes back for 334, and the loose one for what a refund left.
 fn shop() -> KitShop {
-    let asked = |item, total| AskedLine { item, units: units_of(item, 1), total };
+    let asked = |item, total| AskedLine { item, quantity: 1, total };
     let row = |line, quantity, unit_cost| Row { line: line_id(line), item_number: CAN, quantity, unit_cost };
     let rows = vec![row(0, 1, 334), row(0, 2, 333), row(1, 1, 200)];
     let receipt = Receipt {
