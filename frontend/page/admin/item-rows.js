@@ -79,6 +79,8 @@ export class ItemRows {
     const status = h("p", { class: "hint", role: "status", dir: "auto" }, title);
     input.addEventListener("input", () => setText(status, ""));
     input.addEventListener("change", () => showItem(input, status));
+    // The dialog swallows a scanner's Enter, so no change is reported for it.
+    input.addEventListener("keydown", ({ key }) => key === "Enter" && showItem(input, status));
     const remove = button("Remove", () => {
       this.#rows.delete(row);
       element.remove();

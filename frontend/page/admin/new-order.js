@@ -54,6 +54,10 @@ function openOrderForm(locations) {
     onDone: ({ id }) => location.assign(address(`orders/${id}`)),
   });
   dialog.querySelector(".dialog-foot")?.prepend(question);
+  // A double click must not confirm a total that nobody has read.
+  dialog.querySelector("button[type=submit]")?.addEventListener("click", (event) => {
+    if (event instanceof MouseEvent && event.detail > 1) event.preventDefault();
+  });
   dialog.addEventListener("input", () => setText(question, ""));
 }
 

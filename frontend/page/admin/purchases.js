@@ -77,7 +77,7 @@ export function linesOf(order) {
 /** @type {(order: import("./types.js").Order, line: import("../sold.js").SoldLine) => OrderLine[]} */
 const rowsOfLine = (order, line) => partsOf(line).flatMap(({ item_number, returned = 0 }) => {
   const rows = order.lines.filter((row) => row.line === line.id && row.item_number === item_number);
-  // The store takes the dearer units back first.
+  // Dearer units come back first. The store goes kit by kit, so only `returned_total` has their exact worth.
   rows.sort((a, b) => b.unit_cost - a.unit_cost);
   return rows.map((row, index) => ({
     ...row,

@@ -66,12 +66,13 @@ async fn a_basket_is_sold_returned_and_refunded_to_the_cent() {
     admin.choose("Add line").await;
     admin.fill_in(&[("row-2-code", "CAN"), ("row-2-units", "3"), ("row-2-total", "10"), ("discount", "2")]).await;
     admin.is_refused("The customer pays €43.98.").await;
+    admin.second_click("#admin-dialog [type=submit]").await;
     admin.looks_right("new-order").await;
     admin.save().await;
     admin.sees(ITEMS, "€1.57 discount – 2 €34.41 Can CAN 12 Carton BOX 2").await;
     admin.sees(ITEMS, "€3.19 3 €9.57 Before the discount €45.98 Discount −€2.00 Total €43.98").await;
 
-    // The packs have nine cans at 2.87 and three at 2.86. A loose one cost 3.19.
+    // The first pack cost 17.21, a can of the second 2.87, and a loose one 3.19.
     admin.choose("Return items").await;
     admin.click("#admin-dialog summary").await;
     admin.fill_in(&[("line-1", "2"), ("line-1-part-1", "1"), ("line-2", "1")]).await;
@@ -79,8 +80,8 @@ async fn a_basket_is_sold_returned_and_refunded_to_the_cent() {
     admin.looks_right("return-parts").await;
     admin.fill("line-1", "1").await;
     admin.save().await;
-    admin.sees(".admin .toast", "Returned 9 units worth €23.28").await;
-    admin.sees(".milestones", "Returned 8 × Can (CAN), 1 × Carton (BOX), worth €23.28").await;
+    admin.sees(".admin .toast", "Returned 9 units worth €23.27").await;
+    admin.sees(".milestones", "Returned 8 × Can (CAN), 1 × Carton (BOX), worth €23.27").await;
     assert_eq!(admin.free_cans().await, 93);
 
     admin.choose("Refund").await;
@@ -91,7 +92,7 @@ async fn a_basket_is_sold_returned_and_refunded_to_the_cent() {
     admin.fill("amount", "5").await;
     shop::lose_first_answers(&admin).await;
     admin.save().await;
-    admin.sees(ITEMS, "Total €43.98 Returned −€23.28 Refunded −€5.00 Net €15.70").await;
+    admin.sees(ITEMS, "Total €43.98 Returned −€23.27 Refunded −€5.00 Net €15.71").await;
     admin.sees(".milestones li:last-child", "Refunded €5.00").await;
     admin.looks_right("basket").await;
 
@@ -102,10 +103,11 @@ async fn a_basket_is_sold_returned_and_refunded_to_the_cent() {
     assert_eq!(rows, ["1,8,9,7,25.83,5.00", "1,8,3,0,8.58,0.00", "1,8,2,1,0.00,0.00", "2,,3,1,9.57,0.00"]);
     admin.visit("items/1", "Sold 15, 12 in kits").await;
     admin.sees(HISTORY, "Refunded €5.00 dented office 0 93").await;
-    admin.visit("?as=table&days=7", "Net sales €15.70 Sold €43.98 Returned €23.28 Refunded €5.00").await;
-    admin.sees("[data-key='Best sellers']", "Can CAN 7 €15.70").await;
+    admin.picture("admin-kit-history.png", false).await;
+    admin.visit("?as=table&days=7", "Net sales €15.71 Sold €43.98 Returned €23.27 Refunded €5.00").await;
+    admin.sees("[data-key='Best sellers']", "Can CAN 7 €15.71").await;
     admin.select("kits", "whole").await;
-    admin.sees("[data-key='Best sellers']", "Six-pack SIX 1 €14.32").await;
+    admin.sees("[data-key='Best sellers']", "Six-pack SIX 1 €14.33").await;
     admin.looks_right("refunded-sales").await;
 
     let lines = json!([{"id": "<i>a</i> \"ü\"", "sku": "SIX", "quantity": 1}]);
@@ -141,6 +143,7 @@ async fn a_kit_is_made_and_packed_but_never_counted() {
     admin.fill_in(&[("row-1-code", "TIN"), ("row-1-units", "6")]).await;
     admin.is_refused("No item has the code “TIN”").await;
     admin.fill("row-1-code", &format!("CAN{ENTER}")).await;
+    admin.sees(DIALOG, "Can · €3.49").await;
     admin.looks_right("add-kit").await;
     admin.save().await;
     admin.choose("Edit parts").await;
@@ -159,8 +162,11 @@ async fn a_kit_is_made_and_packed_but_never_counted() {
     }
     admin.visit("items?product=ale", "100 Without kits").await;
     admin.sees(VIEW, "16 Kit").await;
+    admin.picture("admin-kit-variants.png", false).await;
     admin.visit("count", "SIX – Kit").await;
     admin.scan("SIX").await;
+    admin.sees(super::scan::QUESTION, "is a kit").await;
+    admin.picture("admin-kit-scanned.png", false).await;
     admin.answers("Scan its parts instead: 6 × Can, 1 × Carton.", "Remove").await;
 
     let lines = json!([{"sku": "SIX", "quantity": 2}, {"sku": "CAN", "quantity": 3, "total": 1000}]);
@@ -223,5 +229,6 @@ async fn a_customer_holds_buys_and_returns_whole_kits() {
     page.sees("#book", "Contains 6 × Can, 1 × Carton").await;
     page.until("document.querySelector(\".row[data-number='8'] [data-level=soon]\")").await;
     assert_eq!(page.text(".row[data-number='8'] .add").await, "Add", "a kit has no draw");
+    page.picture("shop-kit.png", false).await;
     page.has_no_errors().await;
 }
