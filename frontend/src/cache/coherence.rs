@@ -17,7 +17,7 @@
 //!    * An earlier answer may come from the cache. Then it was valid at a position that is at most the current one.
 //!    * An earlier outcome, an acknowledgement or a refusal, was decided at `w`, which may be beyond the position. It
 //!      reveals items as they are at `w`. Before it is sent, every key that shows such an item is invalidated at `w`. A
-//!      new entry of that key was read at `w` or later.
+//!      new entry of that key was read at `w` or later. A key that shows a kit also shows its parts.
 //!    * `proven` is a time `t` at which a ReadIndex was asked that returned `R <= position`. So the entry includes all
 //!      writes that were acknowledged anywhere before `t`, and `t` is at most the freshness bound ago.
 //! 2. *A miss* asks a replica for at least `max(position, floor, X-Min-Revision)`. `floor` is at least every revision

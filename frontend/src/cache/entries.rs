@@ -20,6 +20,8 @@
 //!   empty answer has the tag of the list. Both are compared at each lookup, like pages, but not hidden, so they stay
 //!   cached while other items sell. Instead, an outcome beyond `applied` leaves a tombstone for each SKU that it names.
 //! * The answer for several SKUs has the tags of all their items, or that of the list if it lacks one.
+//! * An answer that shows a kit also has the tags of the kit's parts, and is compared with them at each lookup. An
+//!   outcome names only the parts that it has changed, and not the kits that follow from them.
 
 use std::{hash::BuildHasher, num::NonZeroUsize, sync::Arc};
 
@@ -53,7 +55,8 @@ pub enum CacheKey {
     Skus(Arc<ItemQuery>),
 }
 
-/// The items that the answer for SKUs shows, if it has one for each.
+/// The items on which an answer depends although its key does not name them: the parts of its kits, and the items of
+/// its SKUs. `None` for SKUs of which one has no item.
 pub type Owners = Option<Arc<[ItemNumber]>>;
 
 /// The limits of the cache.
@@ -148,7 +151,7 @@ impl<V: Clone> Cache<V> {
         }
         let entry = self.entries.get(key)?;
         let (revision, owners, value) = (entry.revision, entry.owners.clone(), entry.value.clone());
-        if matches!(key, CacheKey::Sku(_) | CacheKey::Skus(_))
+        if (owners.is_some() || matches!(key, CacheKey::Sku(_) | CacheKey::Skus(_)))
             && revision < self.last_invalidation(key, owners.as_deref())
         {
             self.counts.invalidations += u64::from(self.drop_entry(key));
@@ -163,7 +166,7 @@ impl<V: Clone> Cache<V> {
         self.fill_with_owners(key, None, revision, weight, value)
     }
 
-    /// As [`Cache::fill`]. The answer for SKUs depends only on its `owners`.
+    /// As [`Cache::fill`], for a value that a change of one of its `owners` invalidates.
     pub fn fill_with_owners(
         &mut self,
         key: CacheKey,
@@ -296,11 +299,8 @@ impl<V: Clone> Cache<V> {
     }
 
     fn last_invalidation(&self, key: &CacheKey, owners: Option<&[ItemNumber]>) -> Revision {
-        let shown = || {
-            owners.map_or(self.list, |items| {
-                items.iter().map(|item| self.tombstones.of(Tag::Item(*item))).fold(0, u64::max)
-            })
-        };
+        let of_owners = owners.and_then(|items| items.iter().map(|item| self.tombstones.of(Tag::Item(*item))).max());
+        let shown = || of_owners.unwrap_or(self.list);
         let noted = match key {
             CacheKey::Lookup(n) | CacheKey::Quantity(n) | CacheKey::V1Item(n) | CacheKey::WaitingList(n) => {
                 self.tombstones.of(Tag::Item(*n))
@@ -315,7 +315,7 @@ impl<V: Clone> Cache<V> {
                 page.topic.as_ref().map_or(self.list, |topic| self.tombstones.of(Tag::Topic(topic)))
             }
         };
-        noted.max(self.known_from)
+        noted.max(of_owners.unwrap_or(0)).max(self.known_from)
     }
 
     fn drop_below(&mut self, key: &CacheKey, revision: Revision) {

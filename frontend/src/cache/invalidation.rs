@@ -5,13 +5,13 @@ use std::sync::Arc;
 use catalog_model::{
     ItemNumber,
     outcomes::{Reveals, facts},
-    v2::{Action, NewHold, Outcome},
+    v2::{Action, Basket, BasketLine, NewHold, Outcome},
 };
 
 /// The items about which an outcome reveals something. `named`: the items in its command. A refusal counts too: it
 /// reveals that an item is sold out, withdrawn or changed.
 pub fn revealed_items(named: Vec<ItemNumber>, outcome: &Outcome) -> Vec<ItemNumber> {
-    match facts(outcome).reveals {
+    let mut items = match facts(outcome).reveals {
         Reveals::Nothing => Vec::new(),
         Reveals::Item(item_number) if !named.contains(&item_number) => [named, vec![item_number]].concat(),
         Reveals::Lines(lines) => {
@@ -21,7 +21,30 @@ pub fn revealed_items(named: Vec<ItemNumber>, outcome: &Outcome) -> Vec<ItemNumb
             items
         }
         Reveals::Item(_) | Reveals::Named | Reveals::Unnamed => named,
+    };
+    items.extend(sold_kits(outcome.plain()).map(|kit| kit.item_number));
+    if let Outcome::Annotated(annotated) = outcome {
+        items.extend(annotated.notes.kit);
+        items.extend(annotated.notes.short.iter().map(|line| line.item_number));
     }
+    match outcome.plain() {
+        Outcome::Added(item) | Outcome::Changed(item) => items.extend(item.parts.iter().map(|part| part.item_number)),
+        Outcome::BasketRefused(refusal) => items.extend(refusal.kit),
+        _ => {}
+    }
+    items
+}
+
+/// The kits of an order or a hold, whose rows name only their parts.
+fn sold_kits(outcome: &Outcome) -> impl Iterator<Item = &BasketLine> {
+    let basket = match outcome {
+        Outcome::Placed(order) | Outcome::Returned(order) | Outcome::Refunded(order) | Outcome::Shipped(order) => {
+            order.basket()
+        }
+        Outcome::Held(hold) => hold.basket(),
+        _ => None,
+    };
+    basket.into_iter().flat_map(Basket::kits)
 }
 
 /// Whether an outcome reveals a change of items that neither it nor its command names: the units of a hold are back in
@@ -62,14 +85,16 @@ pub fn skus_in(action: &Action) -> Vec<Arc<str>> {
 pub fn revealed_skus(mut named: Vec<Arc<str>>, outcome: &Outcome) -> Vec<Arc<str>> {
     match outcome {
         Outcome::Added(item) | Outcome::Changed(item) => {
-            named.extend(item.profile.as_ref().and_then(|profile| profile.sku.clone()))
+            named.extend(item.profile.as_ref().and_then(|profile| profile.sku.clone()));
+            named.extend(item.parts.iter().filter_map(|part| part.sku.clone()));
         }
-        Outcome::Placed(order) | Outcome::Returned(order) | Outcome::Shipped(order) => {
+        Outcome::Placed(order) | Outcome::Returned(order) | Outcome::Refunded(order) | Outcome::Shipped(order) => {
             named.extend(order.skus.iter().map(|(_, sku)| sku.clone()))
         }
         Outcome::Held(hold) => named.extend(hold.skus.iter().map(|(_, sku)| sku.clone())),
         _ => {}
     }
+    named.extend(sold_kits(outcome).filter_map(|kit| kit.sku.clone()));
     named
 }
 
@@ -102,6 +127,7 @@ pub fn items_in(action: &Action) -> Vec<ItemNumber> {
         | Action::ExtendHold { .. }
         | Action::ReleaseHold { .. }
         | Action::Cancel(_)
+        | Action::Refund(_)
         | Action::Erase(_)
         | Action::ChangeShop(_) => Vec::new(),
         _ => Vec::new(),

@@ -116,14 +116,23 @@ impl CachedValue {
             _ => return None,
         };
         let revision = HeaderValue::from(revision);
-        let owners = match data {
-            Data::Items { items, .. } if !items.is_empty() && items.len() == skus_in(key) => {
-                Some(items.iter().map(|details| details.item.item_number).collect())
-            }
-            _ => None,
-        };
+        let owners = owners_of(key, data);
         Some(Self::Response(Arc::new(CachedResponse { status, body, revision, served_by, etag, owners })))
     }
+}
+
+fn owners_of(key: &CacheKey, data: &Data) -> Owners {
+    let (items, mut owners) = match (key, data) {
+        (_, Data::Item(item)) => (item.as_slice(), Vec::new()),
+        (CacheKey::Page(query), Data::Items { items, .. }) if query.topic.is_some() => (&items[..], Vec::new()),
+        (_, Data::Items { items, .. }) if items.len() == skus_in(key) => {
+            (&items[..], items.iter().map(|details| details.item.item_number).collect())
+        }
+        // Every change invalidates the other lists. `/search` and waiting lists show nothing that depends on a part.
+        _ => return None,
+    };
+    owners.extend(items.iter().flat_map(|details| &details.parts).map(|part| part.item_number));
+    (!owners.is_empty()).then(|| owners.into())
 }
 
 /// How many SKUs a key asks for.

@@ -1,6 +1,7 @@
 //! Which answers come from the cache, and which never may.
 
 use catalog_model::Action;
+use serde_json::{Value, json};
 
 use crate::test_frontend::{TestFrontend, book};
 
@@ -284,4 +285,81 @@ async fn before_the_first_quorum_the_front_end_is_alive_but_not_ready() {
     assert!([200, 503].contains(&ready.status));
     frontend.catalog.with(|state| state.quorum = true);
     crate::fake_catalog::eventually("it is ready", async || frontend.get("/readyz").await.status == 200).await;
+}
+
+/// Twelve cans, and a six-pack and a pair of them, which have another topic. All `paths` are cached.
+async fn brewery(paths: &[&str]) -> TestFrontend {
+    let books = vec![book(1, "cans", 12), book(2, "other", 5)];
+    let frontend = TestFrontend::open_with("freshness_ms = 60000", books).await;
+    for (number, sku, cans) in [(3, "SIX", 6), (4, "PAIR", 2)] {
+        let parts = json!([{"item_number": 1, "quantity": cans}]);
+        let kit = json!({"item_number": number, "sku": sku, "title": sku, "topic": "packs", "cost": 9, "parts": parts});
+        assert_eq!(frontend.json(reqwest::Method::POST, "/v1/items", &kit.to_string()).await.status, 201);
+    }
+    frontend.caught_up().await;
+    for path in paths {
+        frontend.get(path).await;
+        assert!(frontend.get(path).await.is_hit(), "{path}");
+    }
+    frontend
+}
+
+#[tokio::test]
+async fn kits_and_parts_are_never_older_than_what_was_revealed_of_each_other() {
+    // A miss would keep the whole cache unused until the stream is back, and so hide an outdated entry. So each path is
+    // the first to be read after its own change.
+    let paths = [
+        "/v1/items/3",
+        "/lookup/3",
+        "/get_quantity/3",
+        "/v1/items?sku=SIX",
+        "/v1/items?sku=SIX&sku=PAIR",
+        "/v1/items?topic=packs",
+        "/list",
+    ];
+    let order = |line: Value| json!({"lines": [line]});
+    let can = order(json!({"item_number": 1, "quantity": 1}));
+    let pair = order(json!({"sku": "PAIR", "quantity": 1}));
+    let too_many = order(json!({"sku": "PAIR", "quantity": 6}));
+    let mut cases = Vec::from(paths.map(|path| ("POST /v1/orders", can.clone(), 201, path)));
+    for path in ["/get_quantity/1", "/get_quantity/3"] {
+        cases.extend([
+            ("POST /v1/holds", pair.clone(), 201, path),
+            ("POST /v1/orders", too_many.clone(), 409, path),
+            ("POST /v1/orders:batch", json!({"orders": [pair]}), 200, path),
+            ("PATCH /v1/items/4", json!({"cost": 8}), 200, path),
+            ("GET /v1/items/1?read=linearizable", Value::Null, 200, path),
+        ]);
+    }
+    for (route, body, status, path) in cases {
+        let frontend = brewery(&[path, "/lookup/2"]).await;
+        frontend.catalog.with(|state| state.stream = false);
+        let lines = vec![catalog_model::Line { item_number: 1, quantity: 1 }];
+        frontend.catalog.write(Action::PlaceOrder { lines });
+        let before = frontend.get(path).await;
+        assert!(before.is_hit(), "nothing has revealed the sale elsewhere");
+
+        let (method, target) = route.split_once(' ').unwrap();
+        let revealing = frontend.json(method.parse().unwrap(), target, &body.to_string()).await;
+        assert_eq!(revealing.status, status, "{route}: {revealing:?}");
+        assert!(method == "GET" || frontend.get("/lookup/2").await.is_hit(), "{route} leaves other items cached");
+        let after = frontend.get(path).await;
+        assert!(after.is_miss() && after.body != before.body, "{path} after {route}: {after:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_cached_kit_follows_the_title_of_its_part_and_outlasts_other_sales() {
+    let paths = ["/v1/items/3", "/v1/items?sku=SIX", "/v1/items?topic=packs"];
+    let frontend = brewery(&paths).await;
+    frontend.get("/buy/2").await;
+    frontend.caught_up().await;
+    for path in paths {
+        assert!(frontend.get(path).await.is_hit(), "{path}");
+    }
+    frontend.json(reqwest::Method::PATCH, "/v1/items/1", r#"{"title": "Lager"}"#).await;
+    frontend.caught_up().await;
+    for path in paths {
+        assert!(frontend.get(path).await.body.contains("Lager"), "{path}");
+    }
 }
