@@ -16,6 +16,7 @@ mod import;
 mod items;
 mod layouts;
 mod logs;
+mod long_responses;
 mod malformed;
 mod metrics;
 mod monitoring;

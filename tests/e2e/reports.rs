@@ -78,6 +78,40 @@ async fn a_replica_has_the_same_reports_after_a_snapshot_and_never_guesses_that_
     read_at(cluster, away, &scope).await.expect_err("alone, it cannot know whether it only lags");
 }
 
+/// Sells a kit and a loose can with a discount, takes one can of the kit back, refunds some money, and holds a kit.
+async fn sell_baskets(shop: &Shop<'_>) {
+    let can = json!({"item_number": 9001, "title": "Can", "topic": "Beer", "cost": 349, "quantity": 30});
+    let parts = json!([{"item_number": 9001, "quantity": 6}]);
+    let kit = json!({"item_number": 9002, "title": "Six-pack", "topic": "Beer", "cost": 1799, "parts": parts});
+    let pack = json!({"id": "pack", "item_number": 9002, "quantity": 1});
+    let broken = json!({"line": "pack", "item_number": 9001, "quantity": 1});
+    for (key, path, body) in [
+        ("can", "/v1/items", can),
+        ("kit", "/v1/items", kit),
+        ("basket", "/v1/orders", json!({"lines": [pack, {"item_number": 9001, "quantity": 1}], "discount": 100})),
+        ("broken", "/v1/orders/basket/returns", json!({"lines": [broken], "restock": false})),
+        ("late", "/v1/orders/basket/refunds", json!({"amount": 250})),
+        ("held-kit", "/v1/holds", json!({"lines": [pack], "discount": 9})),
+    ] {
+        let answer = shop.post_under(key, "frontend-1", path, body).await;
+        assert!(answer.status < 300, "{key}: {answer:?}");
+    }
+}
+
+/// `order` is what [`sell_baskets`] has left.
+async fn assert_baskets_go_on(shop: &Shop<'_>, order: &serde_json::Value) {
+    let retry = shop.post_under("late", "frontend-1", "/v1/orders/basket/refunds", json!({"amount": 250})).await;
+    assert_eq!(retry.expect(200).json()["refunded"], 250);
+    assert_eq!(shop.get("/v1/orders/basket").await.expect(200).json(), *order);
+    assert_eq!([shop.stock(9001).await, shop.stock(9002).await], [17, 2]);
+    let bought = shop.post("/v1/holds/held-kit/order", json!({})).await.expect(201).json();
+    assert_eq!(bought["basket"][0]["total"], 1790);
+    let returned = shop.post("/v1/orders/basket/returns", json!({})).await.expect(200).json();
+    assert_eq!(returned["returned_total"], 1799 + 349 - 100 - 250);
+    shop.patch("/v1/items/9001", json!({"add_quantity": 1})).await.expect(200);
+    assert_eq!([shop.stock(9001).await, shop.stock(9002).await], [24, 4]);
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_restore_keeps_the_journal_of_the_backup_and_refuses_later_cursors() {
     let cluster = &TestCluster::prepare("books-restore", &Options::single()).await;
@@ -92,6 +126,8 @@ async fn a_restore_keeps_the_journal_of_the_backup_and_refuses_later_cursors() {
         journal(shop, "").await.pop().expect("an entry")
     };
     start_from(concat!(env!("CARGO_MANIFEST_DIR"), "/e2e/released/8f07379/store.backup")).await;
+    sell_baskets(shop).await;
+    let basket = shop.get("/v1/orders/basket").await.expect(200).json();
     sell_beyond_the_tail(shop).await;
     assert_reports_agree(shop).await;
     let kept = journal(shop, "").await;
@@ -110,5 +146,6 @@ async fn a_restore_keeps_the_journal_of_the_backup_and_refuses_later_cursors() {
     let refusal = shop.get(&after(&dropped["cursor"])).await.expect(410).json();
     assert_eq!(shop.get(&after(&refusal["resume_after"])).await.expect(200).json()["entries"], json!([new]));
     assert_eq!(journal(shop, "").await, [kept, vec![new]].concat(), "no item is opened twice");
+    assert_baskets_go_on(shop, &basket).await;
     assert_reports_agree(shop).await;
 }

@@ -237,9 +237,8 @@ async fn restore_backup(release: Release, backup: &str) {
 fn released_members(now: &Value, recorded: &Value) -> Value {
     match now {
         Value::Object(members) => {
-            let is_new = |name: &str| {
-                recorded.get(name).is_none() && ["currency", "shipments", "revision", "order_reference"].contains(&name)
-            };
+            let added = ["currency", "shipments", "revision", "order_reference", "returned_total", "refunded"];
+            let is_new = |name: &str| recorded.get(name).is_none() && added.contains(&name);
             let known = members.iter().filter(|(name, _)| !is_new(name));
             known.map(|(name, value)| (name.clone(), released_members(value, &recorded[name]))).collect()
         }

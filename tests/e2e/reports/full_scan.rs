@@ -1,6 +1,6 @@
 //! Compares filters, sales and stock with a full scan of the ledger and the journal.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde_json::{Value, json};
 use tests::{eventually, shop::Shop};
@@ -49,14 +49,17 @@ pub async fn assert_reports_agree(shop: &Shop<'_>) {
     }
     for (day, expected) in sales(&orders, &entries) {
         let sums = |row: &Value| {
-            ["/sold/units", "/sold/amount", "/returned/units", "/returned/amount"]
-                .map(|at| number(row.pointer(at).expect(at)))
+            let sums = ["/sold/units", "/sold/amount", "/returned/units", "/returned/amount", "/net/amount"];
+            let [sold_units, sold, returned_units, returned, net] = sums.map(|at| number(row.pointer(at).expect(at)));
+            let refunded = row.pointer("/refunded/amount").map_or(0, number);
+            assert_eq!(net, sold - returned - refunded, "{row}");
+            [sold_units, sold, returned_units, returned, refunded]
         };
         let path = format!("/v1/sales?from={day}&to={day}");
         let report = when_ready(shop, &format!("{path}&by=item&limit=1000")).await;
         let found: BTreeMap<_, _> = list(&report["rows"]).map(|row| (number(&row["item_number"]), sums(row))).collect();
         assert_eq!(found, expected, "{day}");
-        let total = [0, 1, 2, 3].map(|at| expected.values().map(|sums| sums[at]).sum::<i64>());
+        let total = [0, 1, 2, 3, 4].map(|at| expected.values().map(|sums| sums[at]).sum::<i64>());
         assert_eq!(sums(&when_ready(shop, &path).await["rows"][0]), total, "{day}");
     }
 }
@@ -69,7 +72,9 @@ pub async fn journal(shop: &Shop<'_>, filter: &str) -> Vec<Value> {
 async fn journal_that_sums_to_stock(shop: &Shop<'_>) -> Vec<Value> {
     let mut on_hand = BTreeMap::new();
     for item in pages(shop, "/v1/items?limit=1000&on_sale=any", "items").await {
-        on_hand.insert(number(&item["item_number"]), number(&item["quantity"]));
+        // The units of a kit are those of its parts.
+        let units = if item["parts"].is_array() { 0 } else { number(&item["quantity"]) };
+        on_hand.insert(number(&item["item_number"]), units);
     }
     for line in pages(shop, "/v1/holds?limit=1000", "holds").await.iter().flat_map(|hold| list(&hold["lines"])) {
         on_hand.entry(number(&line["item_number"])).and_modify(|units| *units += number(&line["quantity"]));
@@ -95,7 +100,8 @@ async fn journal_that_sums_to_stock(shop: &Shop<'_>) -> Vec<Value> {
 type Matches = BTreeMap<&'static str, BTreeMap<String, Vec<Value>>>;
 
 fn add_matches(matches: &mut Matches, document: &Value, filters: impl Iterator<Item = (&'static str, String)>) {
-    let items = list(&document["lines"]).map(|line| ("item", line["item_number"].to_string()));
+    let lines = list(&document["lines"]).chain(list(&document["basket"]));
+    let items: BTreeSet<_> = lines.map(|line| ("item", line["item_number"].to_string())).collect();
     for (name, value) in filters.chain(items) {
         matches.entry(name).or_default().entry(value).or_default().push(document.clone());
     }
@@ -109,16 +115,20 @@ fn sample(matches: Matches) -> impl Iterator<Item = (String, Vec<Value>)> {
     })
 }
 
-/// Units and amount sold, and units and amount returned, by day and item.
-fn sales(orders: &[Value], entries: &[Value]) -> BTreeMap<String, BTreeMap<i64, [i64; 4]>> {
-    let mut days = BTreeMap::<String, BTreeMap<_, [i64; 4]>>::new();
+/// Units and amount sold, units and amount returned, and the amount refunded, by day and item.
+fn sales(orders: &[Value], entries: &[Value]) -> BTreeMap<String, BTreeMap<i64, [i64; 5]>> {
+    let mut days = BTreeMap::<String, BTreeMap<_, [i64; 5]>>::new();
     let returns: Vec<_> = entries.iter().filter(|entry| ["return", "cancel"].contains(&text(&entry["kind"]))).collect();
-    let (reported, own): (Vec<_>, Vec<_>) = orders.iter().partition(|order| order["reported"].is_object());
-    // A channel's order shows only its newest version, whereas sales count what each version has changed.
-    for entry in entries.iter().filter(|entry| reported.iter().any(|order| order["id"] == entry["order"])) {
+    // A channel's order shows only its newest version, whereas sales count what each version has changed. With
+    // a basket or a refund, only the journal says what each return was worth.
+    let needs_journal = |order: &&Value| {
+        order["reported"].is_object() || order["basket"].is_array() || order["refunded"].as_u64() > Some(0)
+    };
+    let (journalled, own): (Vec<_>, Vec<_>) = orders.iter().partition(needs_journal);
+    for entry in entries.iter().filter(|entry| journalled.iter().any(|order| order["id"] == entry["order"])) {
         let at = match text(&entry["kind"]) {
             "order" => 0,
-            "return" | "cancel" => 2,
+            "return" | "cancel" | "refund" => 2,
             _ => continue,
         };
         for line in list(&entry["lines"]) {
@@ -126,6 +136,7 @@ fn sales(orders: &[Value], entries: &[Value]) -> BTreeMap<String, BTreeMap<i64, 
             let sums = days.entry(day(entry).to_owned()).or_default().entry(number(&line["item_number"])).or_default();
             sums[at] += units;
             sums[at + 1] += units * number(&line["unit_cost"]);
+            sums[4] += line["refunded"].as_i64().unwrap_or(0);
         }
     }
     for order in own {
