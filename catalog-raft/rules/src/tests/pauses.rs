@@ -173,3 +173,14 @@ fn erasure_ends_a_waiting_place_so_that_its_customer_has_one_chance() {
     assert!(shop.hold(first).is_err() && !shop.send(first, wait("a", 1)).took_effect());
     assert_eq!((states(&shop, [second]), shop.stock(1)), ([Held], (1, 1)));
 }
+
+#[test]
+fn a_restore_pauses_the_kits_of_a_paused_sale() {
+    let mut shop = Shop::new(&[5, 0]);
+    shop.ok(edit_profile(2, |profile| profile.parts = Some(vec![catalog_model::v2::NewPart::new(1, 2)])));
+    shop.ok(schedule(Some(LATER_MS)));
+    shop.ok(wait("a", 1));
+    shop.ok(open(1, 1));
+    assert_eq!(restore(&mut shop), [1, 2].into());
+    assert_eq!(shop.act(hold(&[(2, 1)])), Outcome::NotOnSale { item_number: 2, wanted: 1 });
+}

@@ -14,12 +14,15 @@ use crate::{
 };
 
 /// Pauses each sale whose opening time has passed, or for which somebody waits or has a hold from the list.
+/// Their kits are paused too, because a part that is off sale stops no kit.
 pub(crate) fn pause_sales(context: &mut Context<'_>) {
     context.selling.must_pause_sales = false;
     let (holds, waiting) = (&context.selling.holds, &context.selling.waiting);
     let mut items: BTreeSet<_> = context.view.profiles.opening_by(context.changes.time_ms).collect();
     items.extend(waiting.lists.keys().filter(|item_number| waiting.count(**item_number) > 0));
     items.extend(holds.live_after(None).filter_map(|(_, hold)| item_from_list(hold)));
+    let kits: Vec<_> = items.iter().flat_map(|part| context.view.profiles.kits_with(*part)).collect();
+    items.extend(kits);
     items.retain(|item_number| context.view.item(*item_number).is_some() && !context.view.is_paused(*item_number));
     for &item_number in &items {
         let mut profile = context.view.profiles.get(item_number).map(|now| Profile::clone(now)).unwrap_or_default();
@@ -42,6 +45,8 @@ pub struct SalesInBackup {
     with_list: BTreeSet<ItemNumber>,
     openings: Vec<(ItemNumber, u64)>,
     paused: BTreeSet<ItemNumber>,
+    /// Each part with each kit that has it.
+    kits: Vec<(ItemNumber, ItemNumber)>,
 }
 
 impl SalesInBackup {
@@ -50,7 +55,8 @@ impl SalesInBackup {
         if table == Table::Profiles {
             let (item_number, profile): (_, Profile) = (read_item_key(key)?, read_value(value)?);
             self.paused.extend(profile.off_sale.then_some(item_number));
-            self.openings.extend(profile.opens_at_ms.map(|at_ms| (item_number, at_ms)));
+            self.openings.extend(profile.opens_at_ms.filter(|_| !profile.off_sale).map(|at_ms| (item_number, at_ms)));
+            self.kits.extend(profile.parts.iter().map(|part| (part.item_number, item_number)));
         } else if table == Table::Holds {
             self.with_list.extend(item_from_list(&read_value(value)?));
         } else if table == Table::Places {
@@ -63,6 +69,8 @@ impl SalesInBackup {
     /// The items that a restore at `time_ms` pauses.
     pub fn to_pause(&self, time_ms: u64) -> BTreeSet<ItemNumber> {
         let due = self.openings.iter().filter(|(_, at_ms)| *at_ms <= time_ms).map(|(item_number, _)| item_number);
-        self.with_list.iter().chain(due).filter(|item_number| !self.paused.contains(item_number)).copied().collect()
+        let sales: BTreeSet<_> = self.with_list.iter().chain(due).copied().collect();
+        let kits = self.kits.iter().filter(|(part, _)| sales.contains(part)).map(|(_, kit)| kit);
+        sales.iter().chain(kits).filter(|item_number| !self.paused.contains(item_number)).copied().collect()
     }
 }
