@@ -111,7 +111,7 @@ impl ReadScope {
             (Self::Items(query), _) if query.fuzzy || query.by_relevance || query.sort.is_some() || query.in_stock => {
                 Data::UpgradeRequired
             }
-            (Self::Items(query), _) if query.owed || query.promised || query.products.is_some() => {
+            (Self::Items(query), _) if query.owed || query.promised || query.kits || query.products.is_some() => {
                 Data::UpgradeRequired
             }
             (Self::Orders(query), _) if query.min_level() > 0 => Data::UpgradeRequired,
