@@ -95,11 +95,12 @@ fn actions_keep_their_bytes_and_their_levels() {
             Action::ReportOrder(Box::new(ChannelReport::new("a".into(), "b".into(), 3, vec![ChannelLine::new(2)]))),
             "19016101620301020000",
         ),
+        (Action::Refund(Refund { line: Some("a".into()), ..Refund::new(ID, 5) }), "1a0905010103010161"),
     ];
     variants_keep(&actions);
     assert_eq!(
         actions.each_ref().map(|(action, _)| action.min_level()),
-        [6, 4, 6, 1, 6, 1, 6, 4, 4, 4, 4, 6, 6, 6, 6, 6, 7, 7, 7, 7, 7, 7, 8, 8, 8, 9]
+        [6, 4, 6, 1, 6, 1, 6, 4, 4, 4, 4, 6, 6, 6, 6, 6, 7, 7, 7, 7, 7, 7, 8, 8, 8, 9, 10]
     );
     for (action, _) in actions {
         let back = action.to_legacy().map(Action::from);
@@ -178,6 +179,8 @@ fn outcomes_keep_their_bytes() {
         (Outcome::WebhookChanged(WebhookChanged::new()), "3300"),
         (Outcome::WebhookRefused(WebhookRefusal::new(WebhookFault::TooMany)), "340100"),
         (Outcome::Reported(cancelled()), "35090304050000000001010101"),
+        (Outcome::Refunded(cancelled()), "36090304050000000001010101"),
+        (Outcome::BasketRefused(Box::new(BasketRefusal::new(BasketFault::TooManyKits))), "370c00"),
     ];
     variants_keep(&outcomes);
     for (outcome, _) in outcomes {
@@ -308,7 +311,7 @@ fn profiles_keep_their_bytes() {
 fn the_journal_and_waiting_lists_keep_their_bytes() {
     let tags = [
         "00", "01", "02", "03", "04", "05", "06", "07", "08", "09", "0a", "0b", "0c", "0d", "0e", "0f", "10", "11",
-        "12", "13", "14",
+        "12", "13", "14", "15",
     ];
     let mut kinds = [EntryKind::ALL, &[EntryKind::Unrecognized]].concat();
     kinds[9..].rotate_right(1);
