@@ -9,7 +9,7 @@ from proxy import hang
 from scenario import Raised, Scenario, lines, new_key
 
 # These choose how a result is cut, ordered or shown, or are narrowest when they are absent.
-NO_SELECTORS = "after attributes by limit match offset on_sale order read sort stock zone".split()
+NO_SELECTORS = "after attributes by kits limit match offset on_sale order read sort stock zone".split()
 READS = {"items.page": "items", "orders.page": "orders", "holds.page": "holds", "journal.page": "journal"}
 READS |= {"sales.get": "sales", "items.summary": "items:summary"}
 SECRET = "whsec_" + "A" * 44
