@@ -110,8 +110,9 @@ impl Admin {
     }
 
     async fn reload(&self) {
-        self.script("document.body.replaceChildren(); location.reload()").await;
-        self.until("document.querySelector('#admin-title')").await;
+        // The old page runs until the new one arrives, so it must keep its elements.
+        self.script("window.isOldPage = true; location.reload()").await;
+        self.until("!window.isOldPage && document.querySelector('#admin-title')").await;
     }
 
     /// Waits for a text as it is rendered, with single spaces between its parts.
