@@ -163,7 +163,7 @@ impl Delivery {
         let server = self.servers.choose(self.turn, &excluded)?;
         let known = self.servers.level(server);
         if known < NEWEST_LEVEL {
-            self.refuse_unsupported();
+            self.refuse_unsupported(server);
         }
         let mut sent = Vec::with_capacity(self.items.len());
         for (i, (item, result)) in self.items.iter().zip(&mut self.results).enumerate() {
@@ -201,8 +201,9 @@ impl Delivery {
     }
 
     /// Ends the commands whose level no live server knows. Waiting for one would hold up the orders behind them.
-    fn refuse_unsupported(&mut self) {
-        let live = (0..self.servers.len()).filter(|i| self.servers.is_live(*i));
+    /// The `chosen` server counts as live, since it may have started after its last health check.
+    fn refuse_unsupported(&mut self, chosen: usize) {
+        let live = (0..self.servers.len()).filter(|i| *i == chosen || self.servers.is_live(*i));
         let known = live.map(|i| self.servers.level(i)).fold(FIRST_LEVEL - 1, u8::max);
         for (Item { command, tries }, result) in self.items.iter_mut().zip(&mut self.results) {
             command.action.drop_hints_above(known);

@@ -37,10 +37,20 @@ enum Mode {
     Unknown,
     /// Answers as a release that knows only the frozen types.
     Legacy,
+    /// Answers as a release of level 9 that has not passed a health check yet.
+    StartingAtLevelNine,
 }
 
-const MODES: [Mode; 7] =
-    [Mode::Answer, Mode::Hang, Mode::Fail, Mode::Refuse, Mode::Overloaded, Mode::Unknown, Mode::Legacy];
+const MODES: [Mode; 8] = [
+    Mode::Answer,
+    Mode::Hang,
+    Mode::Fail,
+    Mode::Refuse,
+    Mode::Overloaded,
+    Mode::Unknown,
+    Mode::Legacy,
+    Mode::StartingAtLevelNine,
+];
 
 #[derive(Debug, Default)]
 struct Fake {
@@ -79,7 +89,7 @@ impl Fake {
 async fn ready(State(fake): State<Arc<Fake>>) -> StatusCode {
     match fake.mode() {
         Mode::Hang => std::future::pending().await,
-        Mode::Refuse => StatusCode::SERVICE_UNAVAILABLE,
+        Mode::Refuse | Mode::StartingAtLevelNine => StatusCode::SERVICE_UNAVAILABLE,
         _ => StatusCode::OK,
     }
 }
@@ -89,6 +99,9 @@ async fn batch(State(fake): State<Arc<Fake>>, body: Bytes) -> impl IntoResponse 
         return (StatusCode::BAD_REQUEST, vec![]);
     }
     let batch = v2::Batch::decode(&body).unwrap();
+    if fake.mode() == Mode::StartingAtLevelNine && batch.commands.iter().any(|command| command.action.min_level() > 9) {
+        return (StatusCode::BAD_REQUEST, vec![]);
+    }
     let ids: Vec<CommandId> = batch.commands.iter().map(|command| command.id).collect();
     fake.batches.lock().unwrap().push(ids);
     let answer = |command: catalog_model::v2::Command| match fake.mode() {
@@ -372,4 +385,16 @@ async fn a_new_command_goes_to_a_new_server_or_is_refused_alone() {
             assert_eq!(outcomes, [served(1), expected.clone(), served(2)]);
         }
     }
+}
+
+#[tokio::test]
+async fn an_earlier_release_that_has_just_started_gets_the_commands_that_it_knows() {
+    use catalog_model::v2::{Action, Command, Outcome, SkuLine};
+    let mut command = Command::from(order(1));
+    let Action::Buy(purchase) = &mut command.action else { panic!("not an order") };
+    purchase.sku_lines.push(SkuLine::new("a".into(), 1, None));
+    purchase.positions = vec![1, 0];
+    let (_, server) = Fake::start("order-1", Mode::StartingAtLevelNine).await;
+    let result = client(&[&server]).place_all_v2(vec![command], within(10_000)).await.remove(0);
+    assert_eq!(result.unwrap().answer.outcome, Outcome::NoSuchItem { item_number: 0 });
 }
