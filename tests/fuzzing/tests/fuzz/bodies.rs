@@ -228,7 +228,8 @@ fn of_action(action: &Action) -> Value {
             json!({ "lines": lines, "discount": discount, "customer": buyer.customer, "note": buyer.note })
         }
         Action::Hold(NewHold { purchase, seconds, replaces, grace_seconds, wait, .. }) => {
-            let (lines, buyer) = (of_purchase(purchase), &purchase.buyer);
+            let lines = of_purchase(purchase);
+            let buyer = &purchase.buyer;
             json!({
                 "lines": lines, "customer": buyer.customer, "note": buyer.note, "seconds": seconds,
                 "replaces": replaces.map(|id| id.to_string()), "grace_seconds": grace_seconds,
