@@ -28,6 +28,7 @@ mod sorting;
 mod tests;
 mod waiting;
 mod warehouse;
+mod warnings;
 mod webhooks;
 
 pub use self::{
@@ -72,6 +73,7 @@ pub use self::{
         ShipmentRecord, Shipping, Transfer, Transferred, WarehouseCount, WarehouseFault, WarehouseRefusal,
         WarehouseStock,
     },
+    warnings::{MAX_WARNINGS, OrderWarning, WarningKind},
     webhooks::{
         Attempt, EVENT_TYPES, FAILING_AFTER_MS, Health, ITEM_CHANGED, MAX_WEBHOOK_BATCH, MAX_WEBHOOK_URL, MAX_WEBHOOKS,
         PausedBy, Position, SECRET_OVERLAP_MS, Secret, SecretHeaders, Webhook, WebhookChange, WebhookChanged,

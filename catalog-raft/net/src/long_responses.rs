@@ -22,7 +22,7 @@ const ALWAYS_FIT: usize = 4;
 pub fn may_be_long(answer: &Answer) -> bool {
     match answer.outcome.plain() {
         Outcome::Placed(order) | Outcome::Returned(order) | Outcome::Refunded(order) | Outcome::Shipped(order) => {
-            order.basket().is_some()
+            order.basket().is_some() || !order.warnings.is_empty()
         }
         Outcome::Held(hold) => hold.basket().is_some(),
         Outcome::Added(item) | Outcome::Changed(item) => is_kit(item),

@@ -5,31 +5,41 @@
 //!
 //! # Invariants
 //!
-//! - The units that an order has out of stock depend only on its newest version and on the store's own shipments.
+//! - A unit that has left comes back only when the channel says so: as returned, or with a lower figure of its own.
+//! - Apart from that, and from the store's own shipments, the units that are out of stock follow the newest version.
+//! - Where a version has two readings, the order gets a warning that names the item.
 //! - A report is never refused for lack of stock, for a limit or for a waiting list.
 
-pub(crate) mod kits;
-mod lines;
+mod entries;
+mod figures;
+mod kept;
+mod level_nine;
+pub(crate) mod lines;
+mod matching;
+mod money;
+mod placement;
 mod stock;
+mod warnings;
 
 use std::{collections::BTreeMap, io, sync::Arc};
 
 use catalog_model::{
     ItemNumber, Line, OrderId, Version,
     v2::{
-        ChannelOrder, ChannelReport, EntryKind, JournalLine, Outcome, Shop, Terms, WarehouseFault, WarehouseRefusal,
+        ChannelLine, ChannelOrder, ChannelReport, MatchedLine, Outcome, Shop, Terms, WarehouseFault, WarehouseRefusal,
         channel_order_id,
     },
 };
 
 use self::{
-    kits::units_of,
-    lines::{Sold, net_sales},
+    lines::units_of,
+    matching::{has_price, matched},
 };
 use crate::{
     context::{Context, Stop},
     currencies::{code_of, era_for, present_era},
-    idempotency::body::merged,
+    erasure::erase_titles,
+    level::Level,
     orders::{lookup::find, rules::record},
     rows::{OrderExtras, OrderSource, StoredReport},
     units::Units,
@@ -45,39 +55,40 @@ pub(crate) fn report(context: &mut Context<'_>, report: &ChannelReport) -> Resul
         _ if context.order(id)?.is_some() => return Err(Outcome::KeyReused.into()),
         _ => (None, unreported(context, report)),
     };
-    let known = &before.report.as_deref().expect("it has a report").order;
+    let known = &before.stored_report().order;
     let current = |context: &Context<'_>, extras: OrderExtras, order| {
         Outcome::Reported(extras.into_details(order, &context.selling.shop))
     };
     if let Some(order) = order.clone().filter(|_| report.version <= known.version) {
         let is_same_version = report.version == known.version;
-        if is_same_version && !is_repeat(&context.selling.shop, report, &before) {
+        if is_same_version && !is_repeat(context, report, &before) {
             return Err(conflict(WarehouseFault::VersionConflict, known.version).into());
         }
-        if !is_same_version || lines::matched(context, report, known) == known.lines {
+        if !is_same_version || !has_new_matches(context, report, known) {
             return Ok(current(context, before, order));
         }
     }
     let mut shop = context.selling.shop.clone();
-    for code in report.locations.iter().filter(|code| !shop.former_locations.contains(code)) {
+    let of_lines = report.lines.iter().filter_map(|line| line.location.as_ref());
+    for code in report.locations.iter().chain(of_lines).filter(|code| !shop.former_locations.contains(code)) {
         locations::find(&shop, code)?;
     }
     let mut now = next_version(context, &mut shop, report, &before)?;
-    let plan = stock::plan(context, &mut now);
+    let plan = stock::plan(context, &before, &mut now);
     plan.check(context)?;
+    let is_level_nine = context.changes.level < Level::Ten;
+    let entries = if is_level_nine { level_nine::entries(&before, &now) } else { entries::entries(&before, &now)? };
 
     if shop != context.selling.shop {
         context.put_shop(shop);
     }
-    let (sold_before, sold_now) = (net_sales(&before), net_sales(&now));
     let version = order.as_ref().map_or(context.changes.version, |order| order.version);
     count_for_limits(context, version, &before, &now)?;
-    let taken_back = if now.cancelled { EntryKind::Cancel } else { EntryKind::Return };
-    let entries = [
-        (EntryKind::Order, excess(&sold_now, &sold_before, &now)),
-        (taken_back, excess(&sold_before, &sold_now, &before)),
-    ];
-    plan.apply(context, id, &now, entries.into_iter().filter(|(_, lines)| !lines.is_empty()).collect(), true);
+    plan.apply(context, id, &now, entries, true);
+    if !is_level_nine {
+        let warnings = warnings::of_version(context, version, &before, &mut now)?;
+        context.warn(id, &mut now, warnings);
+    }
     let Some(order) = order else {
         context.changes.channel_orders += 1;
         return Ok(Outcome::Reported(record(context, id, Vec::new(), now)));
@@ -89,7 +100,7 @@ pub(crate) fn report(context: &mut Context<'_>, report: &ChannelReport) -> Resul
 /// Brings the stock in line with the newest version again, after the store has cancelled a shipment of its own.
 pub(crate) fn reconcile(context: &mut Context<'_>, id: OrderId, extras: &mut OrderExtras) {
     let mut now = extras.clone();
-    let plan = stock::plan(context, &mut now);
+    let plan = stock::plan(context, extras, &mut now);
     if plan.check(context).is_ok() {
         plan.apply(context, id, &now, Vec::new(), false);
         *extras = now;
@@ -116,10 +127,26 @@ fn conflict(fault: WarehouseFault, version: u64) -> Outcome {
     Outcome::WarehouseRefused(refusal)
 }
 
-/// Whether a report says what the stored one has said.
-fn is_repeat(shop: &Shop, report: &ChannelReport, extras: &OrderExtras) -> bool {
-    let Some(StoredReport { order, .. }) = extras.report.as_deref() else { return false };
-    report.lines.iter().eq(order.lines.iter().map(|line| &line.reported))
+/// Whether a repeated version gives a line its item or its id.
+fn has_new_matches(context: &Context<'_>, report: &ChannelReport, known: &ChannelOrder) -> bool {
+    let differ = |(new, old): (&MatchedLine, &MatchedLine)| new.item != old.item || new.reported.id != old.reported.id;
+    matched(context.view, &report.lines, known).iter().zip(&known.lines).any(differ)
+}
+
+/// Whether a report says what the stored one has said. It may add ids, as a connector does after its upgrade.
+fn is_repeat(context: &Context<'_>, report: &ChannelReport, extras: &OrderExtras) -> bool {
+    let shop = &context.selling.shop;
+    let order = &extras.stored_report().order;
+    let has_ids = order.lines.iter().any(|line| line.reported.id.is_some());
+    let comparable = |line: &ChannelLine| {
+        let mut line = line.clone();
+        line.none_shipped = false;
+        line.id.take_if(|_| !has_ids);
+        line.title.take_if(|_| extras.erased && context.changes.level >= Level::Ten);
+        line
+    };
+    report.lines.iter().map(comparable).eq(order.lines.iter().map(|line| comparable(&line.reported)))
+        && report.discount.unwrap_or(0) == order.discount.unwrap_or(0)
         && (report.cancelled, &report.locations, report.sold_at_ms)
             == (extras.cancelled, &order.locations, order.sold_at_ms)
         && (report.customer.is_none() || extras.erased || report.customer == extras.buyer.customer)
@@ -145,22 +172,26 @@ fn next_version(
         (None, None) => present_era(shop),
     };
     // The items' own prices are in the shop's currency.
-    if code_of(shop, era) != shop.currency && report.lines.iter().any(|line| line.unit_cost.is_none()) {
+    if code_of(shop, era) != shop.currency && report.lines.iter().any(|line| !has_price(line)) {
         return Err(other_currency);
     }
-    let mut order = ChannelOrder::new(report.version, lines::matched(context, report, &stored.order));
+    let mut order = ChannelOrder::new(report.version, matched(context.view, &report.lines, &stored.order));
+    order.locations = report.locations.clone();
+    order.sold_at_ms = report.sold_at_ms;
+    order.discount = report.discount;
+    if context.changes.level >= Level::Ten {
+        if before.erased {
+            erase_titles(&mut stored.order);
+            erase_titles(&mut order);
+        }
+        kept::keep_missing_units(&stored.order, &mut order)?;
+    }
     lines::check_sums(&order)?;
-    (order.locations, order.sold_at_ms) = (report.locations.clone(), report.sold_at_ms);
-    let items: Units = order.lines.iter().flat_map(|line| units_of(line, 0)).collect();
-    let returned = order.lines.iter().flat_map(|line| {
-        let quantity = line.reported.quantity;
-        units_of(line, if report.cancelled { quantity } else { line.reported.returned.min(quantity) })
-    });
-    now.returned = merged(returned.filter(|units| units.quantity > 0).collect());
+    let items: Units = order.all_lines().flat_map(|line| units_of(line, 0)).collect();
     (stored.order, stored.commits) = (order, stored.commits && shop.shipments);
     stored.has_sales |= !items.is_empty();
     (now.currency_era, now.cancelled) = (Some(era), report.cancelled);
-    kits::update_basket(context, &mut now)?;
+    money::update_basket(context.view, &mut now)?;
     // The first name of an item stays, as in any order. Those of removed lines go, unless the store has shipped them.
     let is_kept = |item_number: ItemNumber| {
         items.iter().any(|line| line.item_number == item_number)
@@ -178,17 +209,6 @@ fn next_version(
         now.buyer.customer.clone_from(&report.customer);
     }
     Ok(now)
-}
-
-/// The journal's lines for the units that `more` has beyond `less`.
-fn excess(more: &Sold, less: &Sold, extras: &OrderExtras) -> Vec<JournalLine> {
-    let line = |(key @ &(item_number, cost), units): (&(ItemNumber, u64), &u64)| {
-        let units = units.checked_sub(less.get(key).copied().unwrap_or(0)).filter(|units| *units > 0)?;
-        Some(kits::journal_rows(extras, item_number, units, cost))
-    };
-    let mut lines: Vec<_> = more.iter().filter_map(line).flatten().collect();
-    lines.sort_by_key(|line| line.item_number);
-    lines
 }
 
 /// No limit refuses the order, but its units count towards its customer's.

@@ -4,7 +4,7 @@ use std::io;
 
 use catalog_model::{
     Buyer, OrderId,
-    v2::{Action, Command, Erasure, HoldState, MAX_ERASED_IDS, Outcome},
+    v2::{Action, ChannelOrder, Command, Erasure, HoldState, MAX_ERASED_IDS, Outcome},
 };
 
 use crate::{
@@ -31,7 +31,10 @@ pub(crate) fn erase(context: &mut Context<'_>, erasure: &Erasure) -> Result<Outc
 pub(crate) fn note_retry(context: &mut Context<'_>, command: &Command, outcome: &Outcome) -> io::Result<()> {
     let is_erased = match (&command.action, outcome) {
         (Action::Buy(_), Outcome::Placed(order)) => order.erased,
-        (Action::ReportOrder(report), Outcome::Reported(order)) => order.erased && report.customer.is_some(),
+        (Action::ReportOrder(report), Outcome::Reported(order)) => {
+            let has_titles = report.lines.iter().any(|line| line.title.is_some());
+            order.erased && (report.customer.is_some() || (has_titles && context.changes.level >= Level::Ten))
+        }
         (Action::Hold(new), Outcome::Held(hold)) => hold.buyer != new.purchase.buyer,
         (Action::Hold(_), Outcome::NoSuchHold(_)) => {
             context.selling.waiting.place(command.id).is_some_and(|place| place.erased)
@@ -73,12 +76,22 @@ fn erase_hold(context: &mut Context<'_>, id: OrderId) -> io::Result<bool> {
 fn erase_order(context: &mut Context<'_>, id: OrderId) -> io::Result<bool> {
     let Some(order) = context.order(id)? else { return Ok(false) };
     let before = context.extras(&order)?;
-    if before.buyer == Buyer::default() {
+    let mut now = OrderExtras { buyer: Buyer::default(), ..before.clone() };
+    if let Some(report) = now.report.as_deref_mut().filter(|_| context.changes.level >= Level::Ten) {
+        erase_titles(&mut report.order);
+    }
+    if now == before {
         return Ok(false);
     }
     // The fingerprint is a hash of the name. The mark also keeps the row from being the default, which is never stored.
-    let now = OrderExtras { buyer: Buyer::default(), fingerprint: None, erased: true, ..before.clone() };
+    now.fingerprint = None;
+    now.erased = true;
     context.changes.selling.change(Table::OrderExtras, &version_key(order.version), Some(&before), Some(&now));
     context.changes.erased.extend(before.buyer.customer.map(|customer| (customer, order.version)));
     Ok(true)
+}
+
+/// A channel's title for a line can have a name in it, as that of an engraved gift does.
+pub(crate) fn erase_titles(order: &mut ChannelOrder) {
+    order.lines.iter_mut().chain(&mut order.kept).for_each(|line| line.reported.title = None);
 }

@@ -14,6 +14,7 @@ pub(crate) mod range;
 pub(crate) mod rules;
 mod sorted;
 pub(crate) mod stock;
+pub(crate) mod surpluses;
 mod title_order;
 pub(crate) mod view;
 pub(crate) mod writeback;

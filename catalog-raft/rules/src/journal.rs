@@ -65,7 +65,8 @@ impl Context<'_> {
             return;
         }
         // Main alone is not stored, so a shop without locations has the rows of earlier levels.
-        for line in lines.iter_mut().filter(|line| line.locations.iter().all(|(code, _)| **code == *MAIN)) {
+        let of_stock = lines.iter_mut().filter(|line| line.warning.is_none());
+        for line in of_stock.filter(|line| line.locations.iter().all(|(code, _)| **code == *MAIN)) {
             line.locations = Vec::new();
         }
         let row =

@@ -38,7 +38,8 @@ pub enum Level {
     /// Owed and promised units, and orders of other channels. The shelf stays right while an item is untracked. A hold can shrink
     /// while others wait, and a place outlasts the closing of the location that holds its units.
     Nine = 9,
-    /// Baskets with exact amounts, returns by line, refunds, and kits.
+    /// Baskets with exact amounts, returns by line, refunds, and kits. A channel's order keeps the units that have left,
+    /// and has corrections and warnings. Tracking an item accounts for all its shelves.
     Ten = 10,
 }
 

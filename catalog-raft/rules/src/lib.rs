@@ -53,3 +53,4 @@ pub use restore::Restore;
 pub use rows::{IdempotencyKeys, Row};
 pub use selling::LONGEST_STEP_MS;
 pub use waiting::{WaitingCounts, pause::SalesInBackup};
+pub use warehouse::shortages::Shortages;

@@ -68,6 +68,7 @@ impl MemoryStore {
 
     pub(crate) fn reports(&self) -> Reports<'_> {
         Reports::new(self.tables(), self.catalogue.applied(), Meta { level: self.level, ..self.catalogue.meta() })
+            .with_shortages(self.catalogue.shortages())
     }
 
     pub(crate) fn write_index(&mut self, batch: &IndexBatch) {
@@ -100,7 +101,10 @@ impl MemoryStore {
             ReadScope::ItemSummary(query) => {
                 Data::ItemSummary(catalogue.items().summary(query).expect("a catalogue that began empty has its index"))
             }
-            ReadScope::Order(id) => Data::Order(catalogue.order(*id, ledger).expect(INTACT)),
+            ReadScope::Order(id) => {
+                let order = catalogue.order(*id, ledger).expect(INTACT);
+                Data::Order(order.map(|order| self.reports().mark_waiting(order).expect(INTACT)))
+            }
             ReadScope::Orders(_) | ReadScope::Journal(_) | ReadScope::Sales(_) => {
                 self.reports().read(scope, catalogue.applied(), Some(catalogue.items())).expect(INTACT).1
             }

@@ -6,3 +6,4 @@ pub(crate) mod refunds;
 pub(crate) mod returns;
 pub(crate) mod rules;
 pub(crate) mod supply;
+pub(crate) mod warnings;

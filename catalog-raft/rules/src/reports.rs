@@ -24,6 +24,7 @@ mod postings;
 mod sales;
 mod scan;
 mod shipments;
+mod waiting_orders;
 
 use std::{cell::Cell, io};
 
@@ -44,6 +45,7 @@ use crate::{
     items::view::View,
     level::Level,
     rows::{Meta, Table},
+    warehouse::shortages::Shortages,
 };
 
 /// The keys and values of a scan.
@@ -81,6 +83,7 @@ pub struct Reports<'a> {
     revision: Revision,
     meta: Meta,
     shop: Shop,
+    shortages: Shortages,
     progress: Progress,
     pub(crate) bounds: Bounds,
     bytes_read: Cell<usize>,
@@ -92,10 +95,16 @@ impl<'a> Reports<'a> {
     /// `revision` and `meta` are those of `tables`.
     pub fn new(tables: &'a dyn Tables, revision: Revision, meta: Meta) -> Self {
         let (shop, progress, bounds, bytes_read, error) = Default::default();
-        let mut reports = Self { tables, revision, meta, shop, progress, bounds, bytes_read, error };
+        let shortages = Shortages::default();
+        let mut reports = Self { tables, revision, meta, shop, shortages, progress, bounds, bytes_read, error };
         reports.progress = reports.get(Table::Postings, &postings::PROGRESS_KEY).unwrap_or_default();
         reports.shop = reports.get(Table::Shop, &[]).unwrap_or_default();
         reports
+    }
+
+    /// Lets orders say what they wait for. The shortages must not be newer than the tables.
+    pub fn with_shortages(self, shortages: Shortages) -> Self {
+        Self { shortages, ..self }
     }
 
     /// Reads orders, the journal or sales, and returns the revision of the result. If the tail is too long, that is the last indexed

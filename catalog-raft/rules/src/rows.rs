@@ -29,7 +29,7 @@ pub use values::{
     read_dedup, read_idempotency_key_id, read_idempotency_keys, read_item, read_order_id, read_orders, read_value,
 };
 pub use waiting::{Claim, Draw, StoredList, StoredPlace, Turn};
-pub use warehouse::{Balance, Shelf, Source, StoredReport, StoredShelves};
+pub use warehouse::{Balance, Shelf, Source, StoredReport, StoredShelves, Surplus};
 pub use webhook::StoredWebhook;
 pub use write::{RowWrite, derived_rows, put_idempotency_key_id, put_item, put_order_id, row_hash};
 

@@ -3,6 +3,8 @@
 mod absent_random;
 mod absent_units;
 mod books;
+mod channel_doubts;
+mod channel_money;
 mod channel_versions;
 mod channels;
 mod corrections;
@@ -20,6 +22,7 @@ mod import;
 mod journal;
 mod kit_limits;
 mod level_five;
+mod merchant;
 mod model;
 mod past_orders;
 mod pauses;

@@ -11,6 +11,7 @@ pub(crate) mod shelf_set;
 pub(crate) mod shelves;
 pub(crate) mod shipment_records;
 pub(crate) mod shipments;
+pub(crate) mod shortages;
 pub(crate) mod sources;
 pub(crate) mod transfers;
 pub(crate) mod untracked;

@@ -91,7 +91,7 @@ impl Store for Leader {
             return Some(Data::Changes(view.changes(group, query)));
         }
         let at_least = self.state.written_revision().ok()?;
-        Some(self.state.read_reports(scope, at_least, None).ok()?.1)
+        Some(self.state.read_reports(scope, at_least, None, Default::default()).ok()?.1)
     }
 
     async fn still_leads(&self) -> bool {

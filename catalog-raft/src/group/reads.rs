@@ -163,7 +163,7 @@ impl Reads {
             ReadAt::Linearizable => self.read_index_from_leader(deadline).await?,
         };
         self.wait_for(revision, deadline).await?;
-        if !is_bulk(view) {
+        if !is_bulk(view) && !matches!(view, ReadScope::Order(_)) {
             return self.read_state(view);
         }
         self.check_fault()?;
@@ -182,7 +182,8 @@ impl Reads {
             ReadAt::AtLeast(revision) => revision <= *self.state.watch_buffer().progress().borrow(),
             ReadAt::Linearizable => false,
         };
-        (reached && !is_bulk(view)).then(|| self.read_state(view))
+        let read = (reached && !is_bulk(view)).then(|| self.read_state(view));
+        read.filter(|read| !read.as_ref().is_ok_and(Parts::may_wait))
     }
 
     /// As [`Reads::confirm_read_index`], but refuses until the first items are loaded. A front end or follower that starts here

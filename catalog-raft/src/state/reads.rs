@@ -56,7 +56,7 @@ impl State {
     }
 
     /// Reads memory and disk at one revision. A disk that cannot be read ends the process.
-    fn read_ledger<T>(
+    pub(super) fn read_ledger<T>(
         &self,
         read: impl FnOnce(&Catalogue, &DiskLedger<'_>) -> io::Result<T>,
     ) -> Result<(Revision, T), Installing> {

@@ -7,11 +7,11 @@ mod tests;
 use std::{io, sync::atomic::Ordering::SeqCst};
 
 use catalog_model::{
-    Revision,
-    v2::{Data, ReadScope},
+    OrderId, Revision,
+    v2::{Absence, Data, OrderDetails, ReadScope},
 };
 use catalog_rules::{
-    View,
+    Shortages, View,
     reports::{Reports, Rows, Tables},
     rows::Table,
 };
@@ -23,6 +23,8 @@ use crate::disk::{
     Db,
     keys::{CF_STATE, STATE_APPLIED},
 };
+
+type FoundOrder = Result<(Shortages, OrderDetails), Absence>;
 
 /// The stored state at one revision.
 struct DiskTables<'a> {
@@ -64,8 +66,25 @@ impl State {
         scope: &ReadScope,
         at_least: Revision,
         items: Option<&View>,
+        shortages: Shortages,
     ) -> Result<(Revision, Data), Installing> {
-        Ok(or_fatal(self.tables()?.reports().read(scope, at_least, items)))
+        Ok(or_fatal(self.tables()?.reports().with_shortages(shortages).read(scope, at_least, items)))
+    }
+
+    pub fn shortages(&self) -> Result<Shortages, Installing> {
+        Ok(self.readable()?.shortages())
+    }
+
+    /// An order or why there is none, and the shortages of the shelves that it needs.
+    pub fn order_and_shortages(&self, id: OrderId) -> Result<(Revision, FoundOrder), Installing> {
+        self.read_ledger(|catalog, disk| {
+            Ok(catalog.order(id, disk)?.map(|order| (catalog.shortages_of(&order), order)))
+        })
+    }
+
+    /// See [`Reports::mark_waiting`]. The rows of the shortages' revision must be [written](State::written_revision).
+    pub fn mark_waiting(&self, order: OrderDetails, shortages: Shortages) -> Result<OrderDetails, Installing> {
+        Ok(or_fatal(self.tables()?.reports().with_shortages(shortages).mark_waiting(order)))
     }
 
     fn tables(&self) -> Result<DiskTables<'_>, Installing> {

@@ -175,7 +175,7 @@ async fn an_installed_state_equals_the_original() {
 
 fn order_page(state: &super::State, after: Option<Version>) -> (Vec<OrderDetails>, bool) {
     let scope = ReadScope::Orders(OrderQuery::new(after, 1000, false));
-    match state.read_reports(&scope, state.written_revision().unwrap(), None).unwrap().1 {
+    match state.read_reports(&scope, state.written_revision().unwrap(), None, Default::default()).unwrap().1 {
         Data::Orders { orders, more, resume: None } => (orders, more),
         other => panic!("{other:?}"),
     }

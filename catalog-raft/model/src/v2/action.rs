@@ -180,13 +180,17 @@ impl Action {
         }
     }
 
-    /// Drops [`Purchase::positions`] if a reader of `level` could not decode them. The same is sold without them.
+    /// Drops [`Purchase::positions`] and [`ChannelLine::none_shipped`](super::ChannelLine::none_shipped) if a reader of
+    /// `level` could not decode them. Its rules do the same without them.
     #[doc(hidden)]
     pub fn drop_hints_above(&mut self, level: u8) {
-        if let Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) = self
-            && level < 10
-        {
+        if level >= 10 {
+            return;
+        }
+        if let Self::Buy(purchase) | Self::Hold(NewHold { purchase, .. }) = self {
             purchase.positions.clear();
+        } else if let Self::ReportOrder(report) = self {
+            report.lines.iter_mut().for_each(|line| line.none_shipped = false);
         }
     }
 

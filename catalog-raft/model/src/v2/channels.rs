@@ -43,12 +43,14 @@ record! {
         cancelled: bool = (tag 1, level 9),
         /// See [`Buyer::customer`](crate::Buyer::customer). `None` keeps that of an earlier version.
         customer: Option<Arc<str>> = (tag 2, level 9),
-        /// Where further units come from, in order of preference. Without any, the locations that sell always.
+        /// Where its units come from, in order of preference. Without any, the locations that sell always.
         locations: Vec<LocationCode> = (tag 3, level 9),
-        /// When the channel sold it, in milliseconds since the Unix epoch. No rule depends on it.
+        /// When the channel sold it, in milliseconds since the Unix epoch. Only a warning depends on it.
         sold_at_ms: Option<u64> = (tag 4, level 9),
         /// The currency of its costs, if it may differ from the shop's.
         currency: Option<Arc<str>> = (tag 5, level 9),
+        /// An amount off the whole order, which is spread over the lines that sell.
+        discount: Option<u64> = (tag 6, level 10),
     }
 }
 
@@ -74,6 +76,17 @@ record! {
         shipped: u64 = (tag 6, level 9),
         /// All units that are back on the shelf.
         returned: u64 = (tag 7, level 9),
+        /// See [`LineTerms::id`](super::LineTerms::id). A line with an id keeps its item when it loses its SKU.
+        id: Option<Arc<str>> = (tag 8, level 10),
+        /// The price of all its units, in place of `unit_cost`.
+        total: Option<u64> = (tag 9, level 10),
+        /// Where its units come from or go to, in place of the order's locations.
+        location: Option<LocationCode> = (tag 10, level 10),
+        /// Units of another sale that are back on the shelf, and were paid back. The line has no other units then.
+        taken_back: u64 = (tag 11, level 10),
+        /// Tells a `shipped` of 0 from none: only with it does 0 revoke an earlier figure. A sender can drop it for a
+        /// store below level 10.
+        none_shipped: bool = (tag 12, level 10),
     }
 }
 
@@ -91,6 +104,11 @@ record! {
         locations: Vec<LocationCode> = (tag 1, level 9),
         /// See [`ChannelReport::sold_at_ms`].
         sold_at_ms: Option<u64> = (tag 2, level 9),
+        /// See [`ChannelReport::discount`].
+        discount: Option<u64> = (tag 3, level 10),
+        /// Up to [`MAX_LINES`](crate::MAX_LINES) lines for units of earlier versions that `lines` do not account for.
+        /// They count like those, and each has an item and a `total`.
+        kept: Vec<MatchedLine> = (tag 4, level 10),
     }
 }
 
@@ -106,13 +124,48 @@ record! {
     optional {
         /// If the item was a kit when it first matched: see [`BasketLine::parts`](super::BasketLine::parts).
         parts: Vec<OrderLine> = (tag 1, level 10),
+        /// Whether it has no item, and may be one of the [kept](ChannelOrder::kept) lines under another name.
+        may_be_renamed: bool = (tag 2, level 10),
+    }
+}
+
+impl ChannelLine {
+    /// Whether it names an item in any way.
+    pub fn has_identifier(&self) -> bool {
+        self.item_number.is_some() || self.sku.is_some() || self.source_id.is_some()
+    }
+
+    /// The units that have left. A unit cannot be back without that.
+    pub fn have_left(&self) -> u64 {
+        self.shipped.max(self.returned)
+    }
+}
+
+impl MatchedLine {
+    /// Whether it has units and no item.
+    pub fn is_unmatched(&self) -> bool {
+        self.item.is_none() && (self.reported.quantity > 0 || self.reported.taken_back > 0)
     }
 }
 
 impl ChannelOrder {
     /// Whether a line has units and no item.
     pub fn is_unmatched(&self) -> bool {
-        self.lines.iter().any(|line| line.item.is_none() && line.reported.quantity > 0)
+        self.lines.iter().any(MatchedLine::is_unmatched)
+    }
+
+    /// Whether a line without an item could get one, and would then change its stock.
+    pub fn awaits_item(&self, is_cancelled: bool) -> bool {
+        let moves_stock = |line: &ChannelLine| {
+            line.shipped > line.returned || (!is_cancelled && (line.quantity > line.returned || line.taken_back > 0))
+        };
+        let mut unmatched = self.lines.iter().filter(|line| line.item.is_none()).map(|line| &line.reported);
+        unmatched.any(|line| line.has_identifier() && moves_stock(line))
+    }
+
+    /// The reported lines, and then the kept ones.
+    pub fn all_lines(&self) -> impl Iterator<Item = &MatchedLine> + Clone {
+        self.lines.iter().chain(&self.kept)
     }
 }
 

@@ -4,7 +4,7 @@ use std::{fmt, str::FromStr, sync::Arc};
 
 use serde::{Deserialize, Serialize};
 
-use super::locations::LocationCode;
+use super::{locations::LocationCode, warnings::WarningKind};
 use crate::{ItemNumber, OrderId, Version, record};
 
 /// The position of an entry. Its text is `revision-n-step`.
@@ -93,6 +93,10 @@ pub enum EntryKind {
     ChannelOrder,
     /// Money was paid back without goods. The lines have no units, and share the amount.
     Refund,
+    /// A channel has changed what units of its order cost. The lines have no units.
+    Correction,
+    /// The store had to assume something about units of an order. The lines change no stock.
+    Warning,
 }
 
 impl EntryKind {
@@ -119,6 +123,8 @@ impl EntryKind {
         Self::Promised,
         Self::ChannelOrder,
         Self::Refund,
+        Self::Correction,
+        Self::Warning,
     ];
 
     /// The first level that knows it.
@@ -156,6 +162,8 @@ impl EntryKind {
             Self::Promised => "promised",
             Self::ChannelOrder => "channel-order",
             Self::Refund => "refund",
+            Self::Correction => "correction",
+            Self::Warning => "warning",
             Self::Unrecognized => "unrecognized",
         }
     }
@@ -234,6 +242,10 @@ record! {
         kit_quantity: u64 = (tag 12, level 10),
         /// For [`EntryKind::Refund`]: this item's share of the amount.
         refunded: u64 = (tag 13, level 10),
+        /// For [`EntryKind::Correction`]: the change of the amount that this item was sold for.
+        corrected: i64 = (tag 14, level 10),
+        /// For [`EntryKind::Warning`]. `quantity`, `line` and `locations` are the warning's.
+        warning: Option<WarningKind> = (tag 15, level 10),
     }
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::warehouse::WarehouseStock;
+use super::warehouse::{Allocation, WarehouseStock};
 use crate::{ItemNumber, Line, record};
 
 record! {
@@ -37,6 +37,8 @@ record! {
         presumed_price: Vec<Line> = (tag 11, level 10),
         /// The kit in a purchase that needs the item which its refusal names.
         kit: Option<ItemNumber> = (tag 12, level 10),
+        /// Units of a shipment whose shelf has too few for the orders that are left to ship.
+        short_shelves: Vec<Allocation> = (tag 13, level 10),
     }
 }
 

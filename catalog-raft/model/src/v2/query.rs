@@ -172,8 +172,11 @@ record! {
         shipment_reference: Option<String> = (tag 10, level 8),
         /// Only orders of this channel.
         channel: Option<Arc<str>> = (tag 11, level 9),
-        /// Only channels' orders with a line that has no item.
+        /// Only channels' orders that [await an item](super::ChannelOrder::awaits_item).
         unmatched: bool = (tag 12, level 9),
+        /// Only orders with units left to ship that do not [wait](super::Shipping::waiting_for), or only those that do.
+        /// With `location`, only the units there count.
+        ready: Option<bool> = (tag 13, level 10),
     }
 }
 

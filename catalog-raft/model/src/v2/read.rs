@@ -222,6 +222,8 @@ record! {
         reported: Option<Box<ChannelOrder>> = (tag 9, level 9),
         /// Once it has a refund, or has a basket and a return.
         credits: Option<Box<Credits>> = (tag 10, level 10),
+        /// What the store had to assume about its units, oldest first.
+        warnings: Box<[super::OrderWarning]> = (tag 11, level 10),
     }
 }
 

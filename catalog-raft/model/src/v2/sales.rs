@@ -78,6 +78,8 @@ record! {
         options: NamedTexts = (tag 3, level 7),
         /// Its share of the refunds.
         refunded: u128 = (tag 4, level 10),
+        /// What channels have added to its amounts afterwards.
+        corrected: i128 = (tag 5, level 10),
     }
 }
 
@@ -99,5 +101,7 @@ record! {
         other_currencies: Vec<Arc<str>> = (tag 2, level 7),
         /// The refunds of each period; empty if there are none in any.
         refunded: Vec<u128> = (tag 3, level 10),
+        /// The corrections of each period; empty if there are none in any.
+        corrected: Vec<i128> = (tag 4, level 10),
     }
 }

@@ -88,6 +88,8 @@ record! {
         shipments: Vec<ShipmentRecord> = (tag 2, level 8),
         /// Shipped units that its cancellation restocked without being told that they are back.
         presumed_back: u64 = (tag 3, level 8),
+        /// Those of `to_ship` that are not on their shelf, once older orders have theirs. Only a read fills this in.
+        waiting_for: Vec<Allocation> = (tag 4, level 10),
     }
 }
 

@@ -46,6 +46,8 @@ pub const EVENT_TYPES: &[(EntryKind, &str)] = &[
     (EntryKind::Promised, "stock.promised"),
     (EntryKind::ChannelOrder, "order.reported"),
     (EntryKind::Refund, "order.refunded"),
+    (EntryKind::Correction, "order.corrected"),
+    (EntryKind::Warning, "stock.warning"),
 ];
 /// The most patterns in a subscription. It decides outcomes, so it cannot grow with the list of types.
 const MAX_TYPES: usize = 40;

@@ -115,6 +115,12 @@ impl Catalogue {
             Outcome::Returned(_) | Outcome::Refunded(_) | Outcome::Shipped(_) | Outcome::Reported(_) => {
                 Remembered::Returned
             }
+            Outcome::Annotated(annotated)
+                if changes.level >= Level::Ten
+                    && matches!(annotated.outcome, Outcome::Returned(_) | Outcome::Shipped(_)) =>
+            {
+                Remembered::ReturnedWith(Box::new(annotated.notes.clone()))
+            }
             _ => outcome.into(),
         };
         let record = DedupRecord { id: command.id, fingerprint: body.fingerprint(), outcome };

@@ -79,6 +79,12 @@ impl Body {
                 change.position.take_if(|_| change.is_from_now);
                 Self::new(fingerprint(&("webhook", change)), None)
             }
+            // An attempt that passed through an earlier release has lost its hints.
+            Action::ReportOrder(_) => {
+                let mut action = action.clone();
+                action.drop_hints_above(9);
+                Self::new(fingerprint(&("v2", action)), None)
+            }
             // A retry across an upgrade must have the fingerprint that the earlier release stored.
             other => match other.to_legacy() {
                 Some(legacy) => Self::new(fingerprint(&(false, legacy)), None),
@@ -203,6 +209,7 @@ mod tests {
             "max_unit_cost",
             "ahead",
             "positions",
+            "none_shipped",
             "Open.seed",
             "ChangeWebhook.secret",
             // Only an order can have it.

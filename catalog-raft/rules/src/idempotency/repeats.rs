@@ -56,6 +56,11 @@ pub(crate) fn answer(
             let hold = if let Action::ExtendHold { hold, .. } = &command.action { *hold } else { command.id };
             context.held(hold).map_or_else(|| context.no_such_hold(hold), Ok)?
         }
+        Remembered::ReturnedWith(notes) => {
+            let mut outcome = answer(context, command, first, &Remembered::Returned)?.outcome;
+            outcome.annotate((**notes).clone());
+            outcome
+        }
         Remembered::Returned => {
             let (order, outcome): (_, fn(_) -> _) = match &command.action {
                 Action::Return(Return { order, .. }) | Action::Cancel(Cancellation { order, .. }) => {

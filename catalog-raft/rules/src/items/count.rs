@@ -68,7 +68,8 @@ pub(crate) fn count(context: &mut Context<'_>, count: &StockCount) -> Result<Out
 
     let (ended_holds, mut changed) = (end_holds(context, &rows)?, 0);
     for row in &rows {
-        context.take_drift(row.item_number, row.location);
+        let drift = context.take_drift(row.item_number, row.location);
+        context.note_count(row.item_number, row.location, row.change - row.owed_change - drift)?;
         context.note_withdrawn_twin(row.item_number);
         context.changes.note_committed(row.item_number, row.unclear);
     }

@@ -100,7 +100,8 @@ impl Context<'_> {
             if !profile.untracked && !self.view.is_tracked(item_number) {
                 for Location { code, .. } in locations_of(&self.selling.shop) {
                     let moved = moves.iter().filter(|(other, _)| other == code).map(|(_, change)| change).sum();
-                    let on_hand = self.view.available_at(item_number, code).saturating_add_signed(moved);
+                    let on_hand = self.view.available_at(item_number, code).saturating_add_signed(moved)
+                        + self.regained(item_number, code);
                     let held = self.selling.holds.held_at(item_number, code);
                     if on_hand < held {
                         return Err(Outcome::BelowHeld { item_number, on_hand, held });
@@ -129,7 +130,9 @@ impl Context<'_> {
         if profile.untracked && self.view.is_tracked(item_number) {
             self.suspend_debts(item_number);
         }
-        if profile.untracked == self.view.is_tracked(item_number) {
+        if starts_tracking {
+            self.ensure_opening(item_number);
+        } else if profile.untracked == self.view.is_tracked(item_number) {
             // Holds take nothing from an untracked item. The units on hand stay the same across the switch.
             for Location { code, .. } in locations_of(&self.selling.shop).to_vec() {
                 let held = self.selling.holds.held_at(item_number, &code).cast_signed();

@@ -148,12 +148,14 @@ impl View {
         let number = item.item_number;
         let text_of = |identifier: Identifier| Some(&**identifier.of(self.profiles.get(number)?)?);
         let free = || query.location.as_ref().map_or(item.quantity, |code| self.obtainable_at(number, code));
+        let sellable =
+            || query.location.as_ref().map_or_else(|| self.sellable(item), |code| self.sellable_at(number, code));
         let balances = || {
             let all = self.shelves.balances(number).iter();
             all.filter(|balance| query.location.as_ref().is_none_or(|code| balance.location == *code))
         };
         query.max_quantity.is_none_or(|most| free() <= most && self.is_tracked(number))
-            && (!query.in_stock || free() > 0 || !self.is_tracked(number))
+            && (!query.in_stock || sellable() > 0 || !self.is_tracked(number))
             && (query.on_sale == SaleFilter::Any || self.is_paused(number) == (query.on_sale == SaleFilter::OffSale))
             && (!query.kits || self.is_kit(number))
             && (!query.owed || balances().any(|balance| balance.owed > 0))

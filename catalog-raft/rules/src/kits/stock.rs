@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog_model::{
     ItemNumber, Line, OrderLine,
-    v2::{KitPart, Profile},
+    v2::{KitPart, LocationCode, Profile},
 };
 
 use crate::{context::Context, items::view::View};
@@ -45,6 +45,12 @@ impl View {
     pub(crate) fn obtainable_at(&self, item_number: ItemNumber, code: &str) -> u64 {
         let kits = self.complete_kits(item_number, |part| self.available_at(part, code));
         kits.unwrap_or_else(|| self.available_at(item_number, code))
+    }
+
+    /// The same without the units that are kept for a debt.
+    pub(crate) fn sellable_at(&self, item_number: ItemNumber, code: &LocationCode) -> u64 {
+        let unclaimed = |item_number| self.unclaimed_at(item_number, code, None);
+        self.complete_kits(item_number, unclaimed).unwrap_or_else(|| unclaimed(item_number))
     }
 
     /// `None` if no part is tracked.

@@ -237,6 +237,7 @@ fn give_back(
     let mut journal = account.book_return(&selection.units);
     let mut sources = extras.sources_of(&order);
     let mut missing = Vec::new();
+    let mut restocked = Units::default();
     let rows_by_item = journal.chunk_by_mut(|one, other| one.item_number == other.item_number);
     for (line @ &Line { item_number, .. }, rows) in lines.iter().zip(rows_by_item) {
         context.ensure_opening(item_number);
@@ -255,6 +256,9 @@ fn give_back(
                 missing.extend((!terms.restock_committed).then(|| (item_number, code.clone(), units)));
             } else if terms.restock_shipped {
                 context.move_untracked(item_number, code, units.cast_signed());
+                if change > 0 || context.has_drift(item_number) {
+                    restocked.add(Line { item_number, quantity: units });
+                }
             }
         }
         share_changes(&entry, rows);
@@ -281,6 +285,11 @@ fn give_back(
     if now != *extras {
         let kind = if cause == Cause::Cancellation { EntryKind::Cancel } else { EntryKind::Return };
         context.journal(kind, Some(order.id), journal);
+        let mut warnings = Vec::new();
+        for &units in restocked.iter() {
+            warnings.extend(context.counted_since(units, order.version, extras.first_shipped_ms(units.item_number))?);
+        }
+        context.warn(order.id, &mut now, warnings);
         if order.version.revision < context.selling.journal.since {
             now.undated_returns.get_or_insert_with(|| extras.returned.clone());
         }

@@ -57,6 +57,9 @@ pub(crate) fn record(
         extras.committed_items.extend(extras.sources.iter().filter(|one| one.committed > 0).map(|one| one.item_number));
         extras.committed_items.dedup();
     }
+    if changes.level >= Level::Ten && extras.committed_items.is_empty() && !lines.is_empty() {
+        extras.tracked_later.extend(extras.unstocked.iter().filter(|number| context.has_drift(**number)));
+    }
     if extras != OrderExtras::default() {
         context.put_extras(context.changes.version, &OrderExtras::default(), &extras);
     }

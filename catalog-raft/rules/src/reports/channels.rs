@@ -13,7 +13,7 @@ use super::{
     scan::{Scan, Span},
 };
 use crate::{
-    channels::kits::units_of,
+    channels::lines::units_of,
     level::Level,
     rows::{JournalRow, OrderExtras, RowWrite, Table, id_key},
     units::kits_in,
@@ -48,11 +48,12 @@ pub(super) fn channel_of(extras: &OrderExtras) -> Option<&Arc<str>> {
 /// The rows for an order as it is now.
 pub(super) fn channel_rows(extras: &OrderExtras, order: Version) -> impl Iterator<Item = RowWrite> {
     let reported = extras.report.as_ref().map(|report| &report.order);
-    let items = reported.into_iter().flat_map(|order| &order.lines).flat_map(|line| units_of(line, 0));
+    let items = reported.into_iter().flat_map(|order| order.all_lines()).flat_map(|line| units_of(line, 0));
     let terms = channel_of(extras).map(|code| ChannelTerm::Channel(code)).into_iter();
     let terms = terms.chain(items.map(|line| ChannelTerm::Item(line.item_number)));
     let terms = terms.chain(kits_in(extras.terms.as_deref()).map(|kit| ChannelTerm::Item(kit.item_number)));
-    let terms = terms.chain(reported.filter(|order| order.is_unmatched()).map(|_| ChannelTerm::Unmatched));
+    let terms =
+        terms.chain(reported.filter(|order| order.awaits_item(extras.cancelled)).map(|_| ChannelTerm::Unmatched));
     terms.map(move |term| RowWrite::put(Table::CustomerOrders, &key_of(term.hash(), order), &(), 24))
 }
 

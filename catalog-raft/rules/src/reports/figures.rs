@@ -1,7 +1,7 @@
 //! The columns in which sales are summed, and how a report combines them.
 //!
 //! Every amount counts under the item that left the stock. What was sold in kits is summed twice more, by part and by
-//! kit, so a report can move it from the one to the other. A shop without kits and refunds fills only the first column.
+//! kit, so a report can move it from the one to the other. Plain sales and returns fill only the first column.
 
 use catalog_model::{
     ItemNumber,
@@ -17,6 +17,9 @@ pub(super) enum Column {
     RefundsByKit = 3,
     GoodsInKits = 4,
     RefundsInKits = 5,
+    Corrections = 6,
+    CorrectionsByKit = 7,
+    CorrectionsInKits = 8,
 }
 
 impl Column {
@@ -24,28 +27,40 @@ impl Column {
     pub fn of_report(whole_kits: bool) -> &'static [Self] {
         use Column::*;
         if whole_kits {
-            &[Goods, Refunds, GoodsByKit, RefundsByKit, GoodsInKits, RefundsInKits]
+            &[
+                Goods,
+                Refunds,
+                Corrections,
+                GoodsByKit,
+                RefundsByKit,
+                CorrectionsByKit,
+                GoodsInKits,
+                RefundsInKits,
+                CorrectionsInKits,
+            ]
         } else {
-            &[Goods, Refunds]
+            &[Goods, Refunds, Corrections]
         }
     }
 }
 
-/// What a line of the journal adds to which column and item. The columns of refunds use `Totals::returned`.
+/// What a line of the journal adds to which column and item. Whatever lowers the sales is in `Totals::returned`.
 pub(super) fn bookings(
     kind: EntryKind,
     line: &JournalLine,
 ) -> impl Iterator<Item = (Column, ItemNumber, Totals)> + use<> {
     let [all, by_kit, in_kits] = match kind {
         EntryKind::Refund => [Column::Refunds, Column::RefundsByKit, Column::RefundsInKits],
+        EntryKind::Correction => [Column::Corrections, Column::CorrectionsByKit, Column::CorrectionsInKits],
         _ => [Column::Goods, Column::GoodsByKit, Column::GoodsInKits],
     };
-    let amount = u128::from(line.quantity) * u128::from(line.unit_cost) + u128::from(line.refunded);
+    let amount = u128::from(line.quantity) * u128::from(line.unit_cost)
+        + u128::from(line.refunded + line.corrected.unsigned_abs());
     let totals = |units: u64| {
         let sum = Sum { units: units.into(), amount };
-        match kind {
-            EntryKind::Order => Totals { sold: sum, ..Totals::default() },
-            _ => Totals { returned: sum, ..Totals::default() },
+        match kind == EntryKind::Order || line.corrected > 0 {
+            true => Totals { sold: sum, ..Totals::default() },
+            false => Totals { returned: sum, ..Totals::default() },
         }
     };
     let bookings = [
@@ -61,6 +76,7 @@ pub(super) fn bookings(
 pub(super) struct Figures {
     pub totals: Totals,
     pub refunded: u128,
+    pub corrected: i128,
 }
 
 impl Figures {
@@ -69,6 +85,7 @@ impl Figures {
             sum.units -= less.units;
             sum.amount -= less.amount;
         };
+        let balance = totals.sold.amount.cast_signed() - totals.returned.amount.cast_signed();
         match column {
             Column::Goods | Column::GoodsByKit => self.totals += totals,
             Column::Refunds | Column::RefundsByKit => self.refunded += totals.returned.amount,
@@ -77,6 +94,8 @@ impl Figures {
                 subtract(&mut self.totals.returned, totals.returned);
             }
             Column::RefundsInKits => self.refunded -= totals.returned.amount,
+            Column::Corrections | Column::CorrectionsByKit => self.corrected += balance,
+            Column::CorrectionsInKits => self.corrected -= balance,
         }
     }
 }

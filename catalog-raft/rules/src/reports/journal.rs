@@ -143,7 +143,7 @@ impl Reports<'_> {
         for line in &mut entry.lines {
             if !has_locations {
                 line.locations.clear();
-            } else if line.locations.is_empty() {
+            } else if line.locations.is_empty() && line.warning.is_none() {
                 line.locations.push((main().clone(), line.on_hand_change));
             }
         }
@@ -180,7 +180,7 @@ fn complete_rows(extras: &OrderExtras, rows: &mut [JournalLine]) {
 }
 
 fn has_stock(kind: EntryKind) -> bool {
-    !matches!(kind, EntryKind::Price | EntryKind::ItemShipping | EntryKind::Refund)
+    !matches!(kind, EntryKind::Price | EntryKind::ItemShipping | EntryKind::Refund | EntryKind::Correction)
 }
 
 fn wants(query: &JournalQuery, kind: EntryKind) -> bool {

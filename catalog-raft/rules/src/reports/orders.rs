@@ -18,6 +18,7 @@ use super::{
     postings::Term,
     scan::{Scan, Span},
     shipments::has_reference,
+    waiting_orders::WaitingOrders,
 };
 use crate::{
     currencies::present_era,
@@ -37,7 +38,7 @@ pub(super) fn sku_of(skus: &LineSkus, item: ItemNumber) -> Option<Arc<str>> {
 
 /// Whether all that a query can match have units left to ship.
 pub(super) fn wants_unshipped(query: &OrderQuery) -> bool {
-    query.fulfilment.is_some_and(|wanted| wanted != Fulfilment::Shipped)
+    query.ready.is_some() || query.fulfilment.is_some_and(|wanted| wanted != Fulfilment::Shipped)
 }
 
 /// The line of the kit that a query asks for.
@@ -65,17 +66,26 @@ fn fits_warehouse(details: &OrderDetails, query: &OrderQuery) -> bool {
         }
 }
 
+fn fits_readiness(details: &OrderDetails, query: &OrderQuery) -> bool {
+    let mut missing = details.shipping.iter().flat_map(|shipping| &shipping.waiting_for);
+    let waits = missing.any(|units| query.location.as_ref().is_none_or(|code| units.location == *code));
+    query.ready != Some(waits)
+}
+
 impl Reports<'_> {
     pub(super) fn order_page(&self, query: &OrderQuery) -> Data {
         let all = Span { backwards: query.newest_first, ..Span::of_revisions(0..self.revision + 1) };
         let span = query.after.map_or(all, |after| all.after(after));
         let (limit, is_filtered) = (CHUNK.min(query.limit as usize), is_filtered(query));
         let (mut orders, mut examined) = (Vec::new(), None);
+        let mut waiting = WaitingOrders::new(self);
         for (version, order) in self.order_candidates(query, span) {
             if is_filtered && examined.is_some() && self.is_page_spent() {
                 return Data::Orders { orders, more: true, resume: examined };
             }
-            if let Some(details) = order.and_then(|order| self.matching(order, query)) {
+            let mut found = order.and_then(|order| self.matching(order, query));
+            found.iter_mut().for_each(|details| waiting.mark(details));
+            if let Some(details) = found.filter(|details| fits_readiness(details, query)) {
                 // Released clients continue behind the last order, so a page without filters must have one.
                 if orders.len() == limit || (self.is_page_spent() && !orders.is_empty()) {
                     return Data::Orders { orders, more: true, resume: None };
@@ -105,7 +115,8 @@ impl Reports<'_> {
                 || (is_asked_for && details.reported.is_some()))
                 && (query.channel.is_none()
                     || details.terms.as_ref().is_some_and(|terms| terms.channel == query.channel))
-                && (!query.unmatched || details.reported.as_ref().is_some_and(|order| order.is_unmatched()))
+                && (!query.unmatched
+                    || details.reported.as_ref().is_some_and(|order| order.awaits_item(details.cancelled)))
                 && query.customer.as_deref().is_none_or(|customer| details.buyer.customer.as_deref() == Some(customer))
                 && query.state.is_none_or(|state| details.state() == state)
                 && query.reference.as_deref().is_none_or(|wanted| {

@@ -53,10 +53,13 @@ impl Reports<'_> {
         version.map_or(0, |version| self.extras(version).currency_era.unwrap_or_else(|| era_at(&self.shop, version)))
     }
 
-    /// The returns and refunds in a row, and what a channel's order sells in it.
+    /// The returns, refunds and corrections in a row, and what a channel's order sells in it.
     pub(super) fn sales_in(&self, row: &JournalRow) -> impl Iterator<Item = Sale> {
         let entries = row.entries.iter().filter(|entry| {
-            matches!(entry.kind, EntryKind::Order | EntryKind::Return | EntryKind::Cancel | EntryKind::Refund)
+            matches!(
+                entry.kind,
+                EntryKind::Order | EntryKind::Return | EntryKind::Cancel | EntryKind::Refund | EntryKind::Correction
+            )
         });
         entries.flat_map(move |entry| {
             let era = entry.order.map_or(0, |order| self.era_of_id(order));
@@ -136,8 +139,7 @@ impl Reports<'_> {
             |eras: &[Era], column| self.summary(eras, channel, column, whole.clone()).totals != Totals::default();
         let has_sales = |era: &Era| {
             tail.iter().any(|sale| sale.era == *era)
-                || is_indexed(&[*era], Column::Goods)
-                || is_indexed(&[*era], Column::Refunds)
+                || Column::of_report(false).iter().any(|column| is_indexed(&[*era], *column))
         };
         let code = |era: &Era| code_of(&self.shop, *era);
         let mut eras: Vec<_> = all_eras(&self.shop).filter(has_sales).collect();
@@ -174,11 +176,15 @@ impl Reports<'_> {
         let listed = listed.map(|(item, figures)| {
             let mut row = ItemSales::new(item, figures.totals);
             row.refunded = figures.refunded;
+            row.corrected = figures.corrected;
             row
         });
         let mut sales = Sales::new(periods.iter().map(|period| period.totals).collect(), listed.collect(), more);
         if periods.iter().any(|period| period.refunded > 0) {
             sales.refunded = periods.iter().map(|period| period.refunded).collect();
+        }
+        if periods.iter().any(|period| period.corrected != 0) || sales.items.iter().any(|row| row.corrected != 0) {
+            sales.corrected = periods.iter().map(|period| period.corrected).collect();
         }
         self.name_items(&mut sales.items, items);
         (sales.currency, sales.other_currencies) = (currency, others.into_iter().collect());

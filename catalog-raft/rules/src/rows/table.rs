@@ -121,6 +121,8 @@ tables! {
     Unshipped = 20 { name: "unshipped", key_length: 12, hash: None, access: Queue, load: Nothing, since: Seven }
     /// Subscription id → [`StoredWebhook`](super::StoredWebhook).
     Webhooks = 21 { name: "webhooks", key_length: 16, hash: Some(Selling), access: InMemory, load: All, since: Seven }
+    /// Item number → its last [`Surplus`](super::Surplus).
+    Surpluses = 22 { name: "surpluses", key_length: 8, hash: Some(Selling), access: Lookup, load: Nothing, since: Ten }
 }
 
 impl Table {

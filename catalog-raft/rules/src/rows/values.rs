@@ -71,6 +71,8 @@ pub enum Remembered {
     Returned,
     /// Any outcome that it cannot. Since level 6.
     Extended(Box<v2::Outcome>),
+    /// As `Returned`, with notes. Since level 10: before, the whole order was stored, where no erasure reached it.
+    ReturnedWith(Box<v2::Notes>),
 }
 
 impl From<&v2::Outcome> for Remembered {
@@ -175,7 +177,7 @@ record! {
         terms: Option<Arc<v2::Terms>> = (tag 12, level 7),
         /// `None` without `sources`, and until an order from below level 8 is shipped or corrected.
         shipments: Option<Vec<v2::ShipmentRecord>> = (tag 13, level 8),
-        /// Those of `unstocked` that were tracked when units were shipped, so that a return restocks them.
+        /// Those of `unstocked` whose shipped units were deducted all the same, so that a return restocks them.
         tracked_later: Vec<ItemNumber> = (tag 14, level 8),
         /// See [`v2::Shipping::presumed_back`].
         presumed_back: u64 = (tag 15, level 8),
@@ -185,6 +187,8 @@ record! {
         report: Option<Box<StoredReport>> = (tag 17, level 9),
         /// See [`v2::OrderDetails::credits`].
         credits: Option<Box<v2::Credits>> = (tag 18, level 10),
+        /// See [`v2::OrderDetails::warnings`].
+        warnings: Vec<v2::OrderWarning> = (tag 19, level 10),
     }
 }
 
@@ -204,6 +208,11 @@ record! {
 }
 
 impl OrderExtras {
+    /// Only for a channel's order.
+    pub(crate) fn stored_report(&self) -> &StoredReport {
+        self.report.as_deref().expect("it has a report")
+    }
+
     pub(crate) fn basket(&self) -> Option<&v2::Basket> {
         self.terms.as_ref()?.basket.as_deref()
     }
@@ -242,6 +251,7 @@ impl OrderExtras {
         (details.cancelled, details.reported) = (self.cancelled, self.report.map(|report| Box::new(report.order)));
         details.skus = self.skus;
         details.credits = self.credits;
+        details.warnings = self.warnings.into();
         (details.erased, details.terms) = (self.erased, self.terms);
         (details.options, details.currency) = (self.options, currency);
         details

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use catalog_model::{
-    ItemNumber, record,
+    ItemNumber, Version, record,
     v2::{Allocation, ChannelOrder, LocationCode},
 };
 use serde::{Deserialize, Serialize};
@@ -76,6 +76,30 @@ record! {
         commits: bool,
         /// Whether a version has sold anything, which has fixed the currency.
         has_sales: bool,
+    }
+    optional {
+        /// Where the units of other sales went that it has taken back.
+        taken_back: Vec<Allocation> = (tag 1, level 10),
+        /// When the channel reported the order's first parcel; 0 if that is not known.
+        first_shipped_ms: u64 = (tag 2, level 10),
+    }
+}
+
+impl StoredReport {
+    /// See `shipped_by_channel`.
+    pub(crate) fn shipped_at(&self, item_number: ItemNumber, code: &LocationCode) -> u64 {
+        let mut all = self.shipped_by_channel.iter();
+        all.find(|units| units.item_number == item_number && units.location == *code).map_or(0, |units| units.quantity)
+    }
+}
+
+record! {
+    /// A count that found more units than the store knew of, in [`Table::Surpluses`](super::Table::Surpluses).
+    pub struct Surplus: Row {
+        version: Version,
+        /// In milliseconds since the Unix epoch.
+        time_ms: u64,
+        location: LocationCode,
     }
     optional {}
 }

@@ -1,8 +1,13 @@
 //! The random histories of `warehouse_random`, with owed and promised units and channels' orders among their commands.
 
+use std::collections::BTreeMap;
+
 use catalog_model::{
     OrderId, Version,
-    v2::{Action, Answer, Command, JournalEntry, JournalLine, LocationStock, Outcome, Shipment},
+    v2::{
+        Action, Answer, Command, Data, JournalEntry, JournalLine, LocationStock, OrderQuery, Outcome, ReadScope,
+        Shipment,
+    },
 };
 use proptest::{collection::vec, prelude::*, test_runner::RngSeed};
 
@@ -10,6 +15,7 @@ use super::{
     Level, Replica,
     absent_units::{arrive, count_short, promise},
     channels::{line, report_with},
+    corrections::read,
     warehouse_random::{CODES, ITEMS, KINDS, Step, Units, run, stock},
 };
 use crate::{
@@ -25,7 +31,14 @@ pub(super) fn action((kind, item, number, [one, other], back): Step, version: u6
     match kind - KINDS {
         kind @ 0..=17 => {
             let shipped = (other as u64).min(number);
-            let lines = [line(item, number, shipped, shipped / 2), line(back as u64 % 4, 1, u64::from(kind % 2), 0)];
+            let mut lines =
+                [line(item, number, shipped, shipped / 2), line(back as u64 % 4, 1, u64::from(kind % 2), 0)];
+            lines[0].id = (back % 3 == 0).then(|| "a".into());
+            lines[0].location = (back == 2).then(|| CODES[other].into());
+            lines[0].none_shipped = shipped == 0 && one > 1;
+            if kind % 4 == 2 {
+                lines[1].taken_back = std::mem::take(&mut lines[1].quantity);
+            }
             let version = if kind == 0 { version / 2 } else { version };
             report_with(&(kind % 3).to_string(), version, &lines[..=usize::from(flag)], |report| {
                 report.cancelled = kind > 14;
@@ -67,6 +80,29 @@ pub(super) fn check_debts(replica: &Replica) {
             assert!(stock.owed + stock.promised == 0 || view.is_stocked(item), "{stock:?}");
         }
         assert_eq!(view.awaited.contains(&item), selling.waiting.count(item) > 0);
+    }
+    check_waiting_orders(replica);
+}
+
+/// Hands out each shelf to the oldest orders first. The others must say what they wait for.
+fn check_waiting_orders(replica: &Replica) {
+    let list = |ready, newest_first| {
+        let mut query = OrderQuery::new(None, 1000, newest_first);
+        query.ready = Some(ready);
+        let Data::Orders { orders, .. } = read(replica, &ReadScope::Orders(query)) else { panic!() };
+        orders.into_iter().map(move |order| (order.order.version, (ready, order.shipping.unwrap())))
+    };
+    let mut shelves = stock(replica, LocationStock::on_shelf);
+    for (ready, shipping) in BTreeMap::from_iter(list(true, false).chain(list(false, true))).into_values() {
+        let mut missing = shipping.to_ship.clone();
+        for units in &mut missing {
+            let shelf = shelves.entry((units.item_number, units.location.to_string())).or_default();
+            let taken = units.quantity.cast_signed().min(*shelf);
+            *shelf -= taken;
+            units.quantity -= taken.unsigned_abs();
+        }
+        missing.retain(|units| units.quantity > 0);
+        assert_eq!((ready, shipping.waiting_for), (missing.is_empty(), missing));
     }
 }
 

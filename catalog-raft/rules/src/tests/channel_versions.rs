@@ -8,6 +8,7 @@ use catalog_model::v2::{
 use proptest::{collection::vec, prelude::*, test_runner::RngSeed};
 
 use super::{
+    Level,
     channels::{line, report_with},
     corrections::{index, read},
     shop::{Shop, buy, set_currency},
@@ -34,6 +35,20 @@ fn versions() -> impl Strategy<Value = Version> {
     });
     (vec(lines, 0..4), prop::bool::weighted(0.25), prop::sample::select(&CUSTOMERS[..]))
         .prop_map(|(lines, cancelled, customer)| Version { lines, cancelled, customer })
+}
+
+/// Makes a version state its figures for all lines that any other can have. `merchant` has those that do not.
+fn state_all(version: &mut Version, has_unmatched: bool) {
+    version.lines.retain(|line| line.item_number != Some(0));
+    version.lines.extend(has_unmatched.then(|| line(0, 1, 0, 0)));
+    for item in [1, 2] {
+        let stated = version.lines.iter().filter(|line| line.item_number == Some(item)).count();
+        version.lines.extend((stated..3).map(|_| line(item, 0, 0, 0)));
+    }
+    for line in &mut version.lines {
+        line.none_shipped = line.shipped == 0;
+        line.unit_cost.get_or_insert(1);
+    }
 }
 
 fn check_stock(shop: &Shop, newest: &[&Version], has_shipments: bool) {
@@ -70,7 +85,10 @@ fn check_reports(shop: &Shop, newest: &BTreeMap<usize, &Version>) {
         assert_eq!(found, Vec::from_iter(newest.iter().filter(|(at, it)| is_wanted(**at, it)).map(|(at, _)| *at)));
     };
     let has = |it: &Version, item| it.lines.iter().any(|line| line.item_number == Some(item) && line.quantity > 0);
-    agree(orders(shop, |query| query.unmatched = true), &|_, it| has(it, 0));
+    agree(orders(shop, |query| query.unmatched = true), &|_, it| {
+        let mut unmatched = it.lines.iter().filter(|line| line.item_number == Some(0));
+        unmatched.any(|line| line.returned < if it.cancelled { line.shipped } else { line.quantity })
+    });
     agree(orders(shop, |query| query.item = Some(1)), &|_, it| has(it, 1));
     agree(orders(shop, |query| query.from_ms = Some(1)), &|_, it| has(it, 1) || has(it, 2));
     agree(orders(shop, |query| query.customer = Some("bob".into())), &|_, it| it.customer == "bob");
@@ -86,7 +104,8 @@ fn check_reports(shop: &Shop, newest: &BTreeMap<usize, &Version>) {
             let mut query = SalesQuery::new(vec![0, 3_000_000 * SALES_STEP_MS]);
             (query.channel, query.currency) = (filter.map(Into::into), Some(currency.into()));
             let Data::Sales(sales) = read(&shop.replica, &ReadScope::Sales(query)) else { panic!() };
-            assert_eq!(sales.periods[0].sold.amount - sales.periods[0].returned.amount, amount.into());
+            let sold = sales.periods[0].sold.amount.cast_signed() + sales.corrected.iter().sum::<i128>();
+            assert_eq!(sold - sales.periods[0].returned.amount.cast_signed(), amount.into());
         }
         let mut query = JournalQuery::new(None, 1000, false);
         query.channel = Some(channel.into());
@@ -96,15 +115,20 @@ fn check_reports(shop: &Shop, newest: &BTreeMap<usize, &Version>) {
 }
 
 proptest! {
-    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1042), ..ProptestConfig::with_cases(150) })]
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1042), ..ProptestConfig::with_cases(300) })]
 
     #[test]
     fn only_the_newest_version_counts(
         (has_shipments, has_north) in (any::<bool>(), any::<bool>()),
-        all in vec(vec(versions(), 4), 3),
+        level in prop::sample::select(&[Level::Nine, Level::NEWEST][..]),
+        mut all in vec(vec(versions(), 4), 3),
         sent in vec((0..3_usize, 0..4_usize, prop::bool::weighted(0.3)), 1..16),
     ) {
         let mut shop = Shop::new(&STOCK);
+        shop.set_level(level);
+        for (order, versions) in all.iter_mut().enumerate().filter(|_| level > Level::Nine) {
+            versions.iter_mut().for_each(|version| state_all(version, order == 2));
+        }
         shop.ok(set_currency("EUR"));
         shop.act(shipments(has_shipments));
         if has_north {

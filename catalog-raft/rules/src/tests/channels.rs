@@ -35,7 +35,7 @@ pub(super) fn report_with(
 }
 
 #[track_caller]
-fn reported(outcome: Outcome) -> OrderDetails {
+pub(super) fn reported(outcome: Outcome) -> OrderDetails {
     let Outcome::Reported(order) = outcome else { panic!("{outcome:?}") };
     order
 }

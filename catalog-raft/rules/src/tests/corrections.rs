@@ -40,6 +40,7 @@ fn ship_one(order: OrderId, reference: &str) -> Action {
 
 fn reports(replica: &Replica) -> Reports<'_> {
     Reports::new(&replica.store, replica.catalogue.applied(), replica.catalogue.meta())
+        .with_shortages(replica.catalogue.shortages())
 }
 
 pub(super) fn read(replica: &Replica, scope: &ReadScope) -> Data {

@@ -136,6 +136,8 @@ fn rows_of_holds_limits_and_returns_keep_their_bytes() {
         StoredHold { lines: vec![], buyer: Buyer::default(), released: true, grace_seconds: Some(9), ..hold };
     keeps(&released, "fc0403020105fd0068e5cf8b010000000000fb2c0101070201010102020109");
     keeps(&Remembered::from(&v2::Outcome::NoSuchHold(v2::Absence::Released)), "041201");
+    keeps(&Remembered::ReturnedWith(Box::default()), "0500");
+    keeps(&rows::Surplus::new(VERSION, 7, "a".into()), "fc0403020105070161");
     for (outcome, byte) in [(Remembered::Held, "02"), (Remembered::Returned, "03")] {
         keeps(&outcome, byte);
     }

@@ -75,7 +75,7 @@ impl Context<'_> {
     /// The units of an item that an order can have from a location.
     pub fn free_at(&self, item_number: ItemNumber, code: &LocationCode, supply: Supply<'_>) -> u64 {
         let free = || match self.view.is_tracked(item_number) {
-            true => self.unclaimed_at(item_number, code, supply.replaced()),
+            true => self.view.unclaimed_at(item_number, code, supply.replaced()),
             false => u64::MAX,
         };
         if !supply.waits_for(self, item_number) || !is_pooled(&self.selling.shop, code) {

@@ -16,13 +16,10 @@ use catalog_model::{
     v2::{Allocation, EntryKind, LocationCode, Outcome, Sourcing, WarehouseFault},
 };
 
-use super::{
-    locations::{is_pooled, locations_of, or_main},
-    refusal_of_units,
-};
+use super::{locations::or_main, refusal_of_units};
 use crate::{
     context::Context,
-    items::stock::Cause,
+    items::{stock::Cause, view::View},
     journal::add_change,
     orders::supply::Supply,
     rows::{Balance, StoredHold, StoredShelves},
@@ -106,29 +103,6 @@ impl Context<'_> {
         }
     }
 
-    /// The free units of a tracked item at a location that no debt claims, once the hold `replaced` is released. The debts of the
-    /// locations that sell always claim the units of the others, beginning with the one that orders ask last.
-    pub(super) fn unclaimed_at(
-        &self,
-        item_number: ItemNumber,
-        code: &LocationCode,
-        replaced: Option<&StoredHold>,
-    ) -> u64 {
-        let (shop, shelves) = (&self.selling.shop, &self.view.shelves);
-        let free = |code: &str| {
-            self.view.available_at(item_number, code)
-                + replaced.map_or(0, |hold| hold.units_at(item_number, |at| at == code))
-        };
-        let spare = |code: &str| free(code).saturating_sub(shelves.owed_at(item_number, code));
-        if shelves.owed_in_pool(item_number) == 0 || !is_pooled(shop, code) {
-            return spare(code);
-        }
-        let pooled = locations_of(shop).iter().map(|location| &location.code).filter(|code| is_pooled(shop, code));
-        let debt: u64 = pooled.clone().map(|code| shelves.owed_at(item_number, code).saturating_sub(free(code))).sum();
-        let spare_later: u64 = pooled.rev().take_while(|other| *other != code).map(|other| spare(other)).sum();
-        spare(code).saturating_sub(debt.saturating_sub(spare_later))
-    }
-
     /// Those of `free` units at a location that have arrived. Orders take real units first, so the promised ones are the last free.
     pub fn real_of(&self, item_number: ItemNumber, code: &LocationCode, free: u64) -> u64 {
         match self.view.shelves.promised_at(item_number, code) {
@@ -189,5 +163,30 @@ impl Context<'_> {
             return Ok(());
         }
         Err(Outcome::WarehouseRefused(refusal_of_units(WarehouseFault::NotOnShelf, item_number, Some(code), left)))
+    }
+}
+
+impl View {
+    /// The free units of a tracked item at a location that no debt claims, once the hold `replaced` is released. The debts of the
+    /// locations that sell always claim the units of the others, beginning with the one that orders ask last.
+    pub(crate) fn unclaimed_at(
+        &self,
+        item_number: ItemNumber,
+        code: &LocationCode,
+        replaced: Option<&StoredHold>,
+    ) -> u64 {
+        let shelves = &self.shelves;
+        let free = |code: &str| {
+            self.available_at(item_number, code)
+                + replaced.map_or(0, |hold| hold.units_at(item_number, |at| at == code))
+        };
+        let spare = |code: &str| free(code).saturating_sub(shelves.owed_at(item_number, code));
+        if shelves.owed_in_pool(item_number) == 0 || !shelves.pooled.contains(code) {
+            return spare(code);
+        }
+        let pooled = shelves.pooled.iter();
+        let debt: u64 = pooled.clone().map(|code| shelves.owed_at(item_number, code).saturating_sub(free(code))).sum();
+        let spare_later: u64 = pooled.rev().take_while(|other| *other != code).map(|other| spare(other)).sum();
+        spare(code).saturating_sub(debt.saturating_sub(spare_later))
     }
 }

@@ -23,6 +23,10 @@ pub(crate) struct Shelves {
     withdrawn: OrdSet<(Arc<str>, ItemNumber)>,
     /// The shop's locations whose units are missing from the quantities of some or all items.
     apart: Arc<[Location]>,
+    /// The shop's locations that sell always, in the order in which an order asks them.
+    pub(super) pooled: Arc<[LocationCode]>,
+    /// The items with committed units as well as owed or promised ones.
+    maybe_short: OrdSet<ItemNumber>,
 }
 
 impl Shelves {
@@ -34,6 +38,8 @@ impl Shelves {
     pub fn set_locations(&mut self, shop: &Shop) {
         self.apart =
             shop.locations.iter().filter(|one| one.sells != Sells::Always || one.updating.is_some()).cloned().collect();
+        let pooled = shop.locations.iter().filter(|one| one.sells == Sells::Always);
+        self.pooled = pooled.map(|one| one.code.clone()).collect();
     }
 
     /// Adds a stored row. Its codes share their memory with those of `shop`.
@@ -53,6 +59,10 @@ impl Shelves {
             self.promised += u128::from(balance.promised);
         }
         self.withdrawn.extend(row.former_sku.clone().map(|sku| (sku, item_number)));
+        if row.balances.iter().any(|one| one.owed + one.promised > 0) && row.shelves.iter().any(|one| one.committed > 0)
+        {
+            self.maybe_short.insert(item_number);
+        }
         self.rows.insert(item_number, row);
     }
 
@@ -65,7 +75,15 @@ impl Shelves {
         if let Some(sku) = &row.former_sku {
             self.withdrawn.remove(&(sku.clone(), item_number));
         }
+        if !row.balances.is_empty() {
+            self.maybe_short.remove(&item_number);
+        }
         Some(row)
+    }
+
+    /// Includes all shelves that have fewer units than are committed.
+    pub fn maybe_short(&self) -> impl Iterator<Item = (ItemNumber, &LocationCode)> {
+        self.maybe_short.iter().flat_map(|item| self.balances(*item).iter().map(|one| (*item, &one.location)))
     }
 
     /// The owed and the promised units of all items.

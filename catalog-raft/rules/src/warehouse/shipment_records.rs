@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use catalog_model::v2::{MAIN, MAX_REFERENCES, MAX_SHIPMENT_LINES, MAX_SHIPMENTS, ShipmentRecord};
+use catalog_model::{
+    ItemNumber,
+    v2::{MAIN, MAX_REFERENCES, MAX_SHIPMENT_LINES, MAX_SHIPMENTS, ShipmentRecord},
+};
 
 use super::sources::allocations;
 use crate::rows::OrderExtras;
@@ -28,6 +31,16 @@ impl OrderExtras {
             && (!self.references.is_empty()
                 || self.sources.iter().all(|source| *source.location == *MAIN)
                 || self.sources.iter().any(|source| source.shipped != source.ordered))
+    }
+
+    /// A time before which no unit of an item left; 0 if none is known.
+    pub(crate) fn first_shipped_ms(&self, item_number: ItemNumber) -> u64 {
+        if let Some(report) = self.report.as_ref().filter(|report| !report.shipped_by_channel.is_empty()) {
+            return report.first_shipped_ms;
+        }
+        let complete = self.shipments.iter().filter(|records| records.first().is_some_and(|first| first.id == 1));
+        let has_item = |record: &&ShipmentRecord| record.lines.iter().any(|units| units.item_number == item_number);
+        complete.flatten().find(has_item).and_then(|record| record.time_ms).unwrap_or(0)
     }
 
     /// Stores the last of `records`, as many as an order keeps.

@@ -78,6 +78,11 @@ pub(crate) fn ship(context: &mut Context<'_>, shipment: &Shipment, lines: &[Line
     }
     context.journal_shipment(EntryKind::Shipment, order.id, &record, journal);
     shipment.reference.iter().for_each(|reference| now.add_reference(reference));
+    if context.changes.level >= Level::Ten {
+        let is_short =
+            |units: &&Allocation| context.selling.shortage_at(context.view, units.item_number, &units.location) > 0;
+        context.changes.noted.short_shelves = record.lines.iter().filter(is_short).cloned().collect();
+    }
     if context.changes.level >= Level::Eight {
         records.push(record);
         now.keep_shipments(records);

@@ -98,9 +98,12 @@ impl Context<'_> {
             || (self.changes.level >= Level::Eight && self.view.is_stocked(item_number))
     }
 
-    /// Whether its shipped ones were. Those that left while the item was untracked took no stock, so they bring none back.
+    /// Whether its shipped ones were. Those that left while the item was untracked bring none back, unless tracking it
+    /// has deducted them.
     pub fn counts_shipped(&self, extras: &OrderExtras, item_number: ItemNumber) -> bool {
-        let took_none = extras.unstocked.contains(&item_number) && !extras.tracked_later.contains(&item_number);
+        let were_deducted = extras.tracked_later.contains(&item_number)
+            || (self.changes.level >= Level::Ten && extras.committed_items.contains(&item_number));
+        let took_none = extras.unstocked.contains(&item_number) && !were_deducted;
         self.view.is_stocked(item_number) && (self.changes.level < Level::Seven || !took_none)
     }
 

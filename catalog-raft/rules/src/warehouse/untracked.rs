@@ -8,7 +8,7 @@ use catalog_model::{
     v2::{EntryKind, Location, LocationCode},
 };
 
-use super::locations::locations_of;
+use super::locations::{locations_of, main};
 use crate::{context::Context, items::stock::Cause, level::Level, rows::Balance};
 
 const MAX_DRIFT: i64 = MAX_NUMBER.cast_signed();
@@ -21,18 +21,34 @@ impl Context<'_> {
         }
     }
 
+    /// Whether an item is untracked, and what comes and goes is noted all the same.
+    pub fn has_drift(&self, item_number: ItemNumber) -> bool {
+        !self.view.is_tracked(item_number) && self.selling.shop.shipments && self.view.requires_shipping(item_number)
+    }
+
+    /// The units on a shelf, tracked or not. It is negative if more have left than the store knew of.
+    pub fn shelf_balance(&self, item_number: ItemNumber, code: &LocationCode) -> i64 {
+        let stock = self.selling.stock_at(self.view, item_number, code);
+        let shelves = &self.view.shelves;
+        let known =
+            (stock.available + stock.held + stock.committed).saturating_sub(shelves.undeducted(item_number, code));
+        known.cast_signed() + shelves.drift_at(item_number, code) - (stock.owed + stock.promised).cast_signed()
+    }
+
     /// Notes that units have come onto a shelf or left it, if their item is untracked. No more leave than the shelf had.
-    pub fn move_untracked(&mut self, item_number: ItemNumber, code: &LocationCode, change: i64) {
-        if self.view.is_tracked(item_number)
-            || !self.selling.shop.shipments
-            || !self.view.requires_shipping(item_number)
-        {
+    /// Such orders are allocated whatever the stock, so from level 10 on, the rest has left from the other shelves that
+    /// sell always.
+    pub fn move_untracked(&mut self, item_number: ItemNumber, code: &LocationCode, mut change: i64) {
+        if !self.has_drift(item_number) {
             return;
         }
-        let (stock, shelves) = (self.selling.stock_at(self.view, item_number, code), &self.view.shelves);
-        let known = (stock.available + stock.committed).saturating_sub(shelves.undeducted(item_number, code));
-        let on_shelf = known.saturating_add_signed(shelves.drift_at(item_number, code));
-        self.add_drift(item_number, code, change.max(-on_shelf.cast_signed()));
+        let others = self.candidates(None).into_iter().filter(|_| self.changes.level >= Level::Ten);
+        let codes: Vec<_> = std::iter::once(code).chain(others).cloned().collect();
+        for code in &codes {
+            let moved = change.max(-self.shelf_balance(item_number, code).max(0));
+            self.add_drift(item_number, code, moved);
+            change -= moved;
+        }
     }
 
     /// Forgets what has happened at a location while the item was untracked. Returns what that adds to its free units.
@@ -42,26 +58,52 @@ impl Context<'_> {
         drift - self.take_undeducted(item_number, code).cast_signed()
     }
 
-    /// Brings the free units in line with the shelf as far as they go. From level 9 on, the rest is owed.
+    /// The units that have come back to a shelf of an untracked item, and that holds can count on from level 10 on.
+    pub fn regained(&self, item_number: ItemNumber, code: &LocationCode) -> u64 {
+        let shelves = &self.view.shelves;
+        let units = shelves.drift_at(item_number, code) - shelves.undeducted(item_number, code).cast_signed();
+        if self.changes.level >= Level::Ten { units.max(0).unsigned_abs() } else { 0 }
+    }
+
+    /// Brings the free units in line with the shelf as far as they go, and takes the held ones out of them. From
+    /// level 9 on, the rest is owed.
     pub fn start_tracking(&mut self, item_number: ItemNumber) {
         let mut codes =
             Vec::from_iter(locations_of(&self.selling.shop).iter().map(|Location { code, .. }| code.clone()));
         codes.sort_unstable();
-        let (mut changes, mut debts) = (Vec::new(), Vec::new());
-        for code in codes {
-            let room = MAX_NUMBER.saturating_sub(self.most_on_hand(item_number)).cast_signed();
-            let (wanted, stock) =
-                (self.take_drift(item_number, &code).min(room), self.selling.stock_at(self.view, item_number, &code));
-            let change = wanted.max(-stock.available.cast_signed());
-            if change != 0 {
-                changes.push((code.clone(), self.move_stock_at(item_number, &code, change, Cause::Tracking)));
+        let owes_shipped = self.changes.level >= Level::Ten;
+        for Balance { location, .. } in self.view.shelves.balances(item_number).to_vec() {
+            if owes_shipped && !codes.contains(&location) {
+                // A removed location has no units, but what it lacks was taken from the others' figures.
+                let drift = self.take_drift(item_number, &location);
+                self.add_drift(item_number, main(), drift.min(0));
             }
-            debts.push((code, (change - wanted).min((stock.committed + stock.held).cast_signed())));
+        }
+        let held_of_regained: Vec<_> = codes.iter().map(|code| self.deduct_held(item_number, code)).collect();
+        let mut changes = Vec::new();
+        let mut debts = Vec::new();
+        for (code, held) in codes.into_iter().zip(held_of_regained) {
+            let room = MAX_NUMBER.saturating_sub(self.most_on_hand(item_number)).cast_signed();
+            let wanted = (self.take_drift(item_number, &code) - held).min(room);
+            let stock = self.selling.stock_at(self.view, item_number, &code);
+            let change = wanted.max(-stock.available.cast_signed());
+            if change != 0 || held != 0 {
+                changes.push((code.clone(), held + self.move_stock_at(item_number, &code, change, Cause::Tracking)));
+            }
+            let most = if owes_shipped { MAX_NUMBER } else { stock.committed + stock.held };
+            debts.push((code, (change - wanted).min(most.cast_signed())));
         }
         self.journal_stock_at(EntryKind::Count, item_number, &changes);
         if self.changes.level >= Level::Nine {
             debts.iter().for_each(|(code, units)| self.add_owed(item_number, code, *units, None));
         }
+    }
+
+    /// Takes the held units out of the free ones, and returns how many more are held.
+    fn deduct_held(&mut self, item_number: ItemNumber, code: &LocationCode) -> i64 {
+        let held = self.selling.holds.held_at(item_number, code).cast_signed();
+        let free = self.view.available_at(item_number, code).cast_signed();
+        held + self.move_stock_at(item_number, code, -held.min(free), Cause::Tracking)
     }
 
     /// An untracked item never runs out, so it owes nothing until it is tracked again.

@@ -83,12 +83,22 @@ impl Parts {
                 let (revision, data) = reads.read_reports(view, deadline).await?;
                 Ok(Self { revision, first: Some(data), rest: None })
             }
+            ReadScope::Order(id) => {
+                let (revision, data) = reads.read_order(*id, deadline).await?;
+                Ok(Self { revision, first: Some(data), rest: None })
+            }
             ReadScope::Changes(query) => {
                 let (revision, data) = reads.read_changes(query, deadline).await?;
                 Ok(Self { revision, first: Some(data), rest: None })
             }
             _ => Self::read(state, view, replica),
         }
+    }
+
+    /// Whether this is an order with units left to ship, which only [`Parts::read_in`] reads completely.
+    pub(super) fn may_wait(&self) -> bool {
+        let Some(Data::Order(Ok(order))) = &self.first else { return false };
+        order.shipping.as_ref().is_some_and(|shipping| !shipping.to_ship.is_empty())
     }
 
     /// Adds the stock if `query` asks for it. Such a list has one part, because a view has no stock.

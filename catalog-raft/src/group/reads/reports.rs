@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use catalog_model::{
-    Revision,
+    OrderId, Revision,
     protocol::Refusal,
     v2::{ChangeQuery, Data, JournalQuery, ReadScope},
 };
-use catalog_rules::reports::check_sales_query;
+use catalog_rules::{Shortages, reports::check_sales_query};
 use tokio::time::{Instant, timeout_at};
 
 use super::{Reads, parts::unavailable};
@@ -28,6 +28,20 @@ impl IndexWait {
 }
 
 impl Reads {
+    /// Only an order that needs a short shelf goes to the pool, to find out whether it is one of those that wait.
+    pub(super) async fn read_order(&self, id: OrderId, deadline: Instant) -> Result<(Revision, Data), Refusal> {
+        let (revision, found) = self.state.order_and_shortages(id).map_err(unavailable)?;
+        let order = match found {
+            Ok((shortages, order)) if !shortages.is_empty() => {
+                self.state.written_revision().map_err(unavailable)?;
+                let state = self.state.clone();
+                Ok(self.bulk.run(deadline, move || state.mark_waiting(order, shortages)).await?.map_err(unavailable)?)
+            }
+            found => found.map(|(_, order)| order),
+        };
+        Ok((revision, Data::Order(order)))
+    }
+
     /// Waits for the revision of a cursor. Either this replica lags or the cursor is from another history, and only the end of the log
     /// tells which.
     async fn reach_cursor(&self, revision: Revision, deadline: Instant) -> Result<(), Refusal> {
@@ -53,7 +67,9 @@ impl Reads {
 
     pub(super) async fn read_reports(&self, scope: &ReadScope, deadline: Instant) -> Result<(Revision, Data), Refusal> {
         let mut items = None;
+        let mut shortages = Shortages::default();
         match scope {
+            ReadScope::Orders(_) => shortages = self.state.shortages().map_err(unavailable)?,
             ReadScope::Journal(JournalQuery { after: Some(cursor), .. }) => {
                 self.reach_cursor(cursor.version.revision, deadline).await?
             }
@@ -66,7 +82,8 @@ impl Reads {
         let (at_least, mut wait) = (self.state.written_revision().map_err(unavailable)?, IndexWait::default());
         loop {
             let (state, scope, items) = (self.state.clone(), scope.clone(), items.clone());
-            let read = self.bulk.run(deadline, move || state.read_reports(&scope, at_least, items.as_ref()));
+            let shortages = shortages.clone();
+            let read = self.bulk.run(deadline, move || state.read_reports(&scope, at_least, items.as_ref(), shortages));
             let (revision, data) = read.await?.map_err(unavailable)?;
             let Data::IndexNotReady { percent } = data else { return Ok((revision, data)) };
             if timeout_at(wait.until(Instant::now(), percent, deadline), self.indexer.hurry()).await.is_err() {

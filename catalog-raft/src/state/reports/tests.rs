@@ -42,7 +42,7 @@ async fn buy(machine: &mut StateMachine) -> CommandId {
 /// `None` while the index is not ready.
 fn units_sold(state: &State) -> Option<u128> {
     let scope = ReadScope::Sales(SalesQuery::new(vec![0, SALES_STEP_MS]));
-    match state.read_reports(&scope, state.applied(), None).unwrap().1 {
+    match state.read_reports(&scope, state.applied(), None, Default::default()).unwrap().1 {
         Data::Sales(sales) => Some(sales.periods[0].sold.units),
         Data::IndexNotReady { .. } => None,
         other => panic!("{other:?}"),
@@ -113,7 +113,9 @@ async fn a_long_tail_is_not_ready_until_the_indexer_has_caught_up() {
 fn a_read_needs_no_lock_and_is_refused_during_an_installation() {
     let dir = tempfile::tempdir().unwrap();
     let state = open(&dir).state();
-    let read = || state.read_reports(&ReadScope::Orders(OrderQuery::new(None, 1, false)), 0, None).map(drop);
+    let read = || {
+        state.read_reports(&ReadScope::Orders(OrderQuery::new(None, 1, false)), 0, None, Default::default()).map(drop)
+    };
     let _applying = state.write_lock();
     assert_eq!(read(), Ok(()));
     state.set_installing(true);

@@ -1,0 +1,116 @@
+//! Gives a channel's order the basket and the credits that the same sale would have in the store's own checkout.
+
+use std::sync::Arc;
+
+use catalog_model::{
+    Line,
+    v2::{BasketLine, ChannelOrder, Credits, LineCredit, MatchedLine, Outcome},
+};
+
+use super::{
+    lines::{id_of, portion, units_of},
+    matching::has_price,
+};
+use crate::{
+    baskets::{
+        amounts::{checked_sum, worth},
+        rows::{basket_of, prices_of},
+    },
+    items::view::View,
+    rows::OrderExtras,
+    sale::price::take_off,
+    units::Units,
+    warehouse::sources::with_customer,
+};
+
+/// A line for `quantity` units, before any discount. Without an item, its number is 0.
+pub(super) fn basket_line(id: Arc<str>, matched: &MatchedLine, quantity: u64) -> BasketLine {
+    let item = matched.item.as_ref();
+    let unit_cost = item.map(|item| item.unit_cost).or(matched.reported.unit_cost).unwrap_or(0);
+    let total = matched.reported.total.filter(|_| quantity > 0).unwrap_or(unit_cost.saturating_mul(quantity));
+    let title = item.map(|item| item.title.clone()).unwrap_or_default();
+    let mut line = BasketLine::new(id, item.map_or(0, |item| item.item_number), title, quantity, total);
+    line.parts = matched.parts.clone();
+    line
+}
+
+/// What each of `all_lines` sells. An unmatched line takes its share of the discount, or the others would bear it.
+pub(super) fn priced_lines(order: &ChannelOrder) -> Result<Vec<BasketLine>, Outcome> {
+    let reported = order.lines.iter().enumerate();
+    let mut lines: Vec<_> =
+        reported.map(|(at, line)| basket_line(id_of(at, &line.reported), line, line.reported.quantity)).collect();
+    if let Some(mut discount) = order.discount {
+        if order.lines.iter().any(|line| line.is_unmatched() && !has_price(&line.reported)) {
+            // The rest may belong to the line whose price is not known yet.
+            discount = discount.min(checked_sum(lines.iter().map(|line| line.total))?);
+        }
+        take_off(discount, &mut lines)?;
+    }
+    for (number, line) in (1..).zip(&order.kept) {
+        lines.push(basket_line(format!("kept-{number}").into(), line, line.reported.quantity));
+    }
+    Ok(lines)
+}
+
+fn is_sale(line: &MatchedLine) -> bool {
+    line.item.is_some() && line.reported.quantity > 0
+}
+
+/// The lines that have an item and units, with their prices.
+pub(super) fn sales(order: &ChannelOrder) -> Result<impl Iterator<Item = (&MatchedLine, BasketLine)>, Outcome> {
+    Ok(order.all_lines().zip(priced_lines(order)?).filter(|(matched, _)| is_sale(matched)))
+}
+
+/// Gives an order the basket of its newest version, if its rows alone cannot tell what was sold.
+pub(super) fn update_basket(view: &View, extras: &mut OrderExtras) -> Result<(), Outcome> {
+    let order = &extras.stored_report().order;
+    let has_terms =
+        |line: &MatchedLine| !line.parts.is_empty() || line.reported.id.is_some() || line.reported.total.is_some();
+    let needs_basket = order.discount.is_some() || order.all_lines().any(has_terms);
+    let mut lines = Vec::new();
+    for (_, mut line) in sales(order)?.filter(|_| needs_basket) {
+        let mut earlier = extras.basket().into_iter().flat_map(|basket| &basket.lines);
+        if let Some(earlier) = earlier.find(|other| other.item_number == line.item_number) {
+            line.sku = earlier.sku.clone();
+            line.options = earlier.options.clone();
+        } else if let Some(profile) = view.profiles.get(line.item_number) {
+            line.sku = profile.sku.clone();
+            line.options = profile.options.clone();
+        }
+        if let Some((_, sku)) = extras.skus.iter().find(|(item_number, _)| *item_number == line.item_number) {
+            line.sku = Some(sku.clone());
+        }
+        lines.push(line);
+    }
+    let (basket, _) = basket_of(lines)?;
+    Arc::make_mut(extras.terms.get_or_insert_default()).basket = needs_basket.then(|| Box::new(basket));
+    Ok(())
+}
+
+/// Notes what was taken back, once the sources are up to date. A cancellation takes back all of the money, but none of
+/// the units that are with the customer.
+pub(super) fn update_credits(extras: &mut OrderExtras) {
+    let lines: Vec<_> = extras.stored_report().order.all_lines().filter(|line| is_sale(line)).collect();
+    let units_back = |line: &&MatchedLine| {
+        let reported = &line.reported;
+        let unshipped = if extras.cancelled { reported.quantity.saturating_sub(reported.have_left()) } else { 0 };
+        Vec::from_iter(units_of(line, reported.returned.min(reported.quantity) + unshipped))
+    };
+    let mut returned: Vec<_> = lines.iter().map(units_back).collect();
+    let ordered: Units = lines.iter().flat_map(|line| units_of(line, line.reported.quantity)).collect();
+    // The lines do not know of the store's own shipments.
+    for &Line { item_number, quantity } in ordered.iter().filter(|_| extras.cancelled) {
+        let mut back = quantity.saturating_sub(with_customer(&extras.sources, item_number));
+        for units in returned.iter_mut().flatten().filter(|units| units.item_number == item_number) {
+            units.quantity = portion(&mut back, units.quantity);
+        }
+    }
+    let credit = |(line, units): (&BasketLine, &Vec<Line>)| {
+        let worths = units.iter().enumerate().map(|(part, units)| worth(&prices_of(line, part, 0..units.quantity)));
+        let amount = if extras.cancelled { line.total } else { worths.sum() };
+        LineCredit::new(units.iter().map(|units| units.quantity).collect(), amount, 0)
+    };
+    let credits = extras.basket().map(|basket| basket.lines.iter().zip(&returned).map(credit).collect());
+    extras.credits = credits.map(|lines| Box::new(Credits::new(lines, 0)));
+    extras.returned = Units::from_iter(returned.into_iter().flatten().filter(|units| units.quantity > 0)).to_vec();
+}

@@ -1,0 +1,115 @@
+//! What the store had to assume about a version.
+
+use std::io;
+
+use catalog_model::{
+    ItemNumber, Line, Version,
+    v2::{OrderWarning, WarningKind},
+};
+
+use super::{
+    figures::Reported,
+    lines::{id_of, items_of, portion, units_of},
+};
+use crate::{
+    context::Context,
+    rows::{OrderExtras, Source},
+    units::Units,
+};
+
+/// How long before its report a till is presumed to have taken goods back, unless it says when.
+const REPORT_DELAY_MS: u64 = 24 * 60 * 60 * 1000;
+
+/// Removes the warnings that `now` resolves, and returns the new ones. The order was first reported at `placed`.
+pub(super) fn of_version(
+    context: &Context<'_>,
+    placed: Version,
+    before: &OrderExtras,
+    now: &mut OrderExtras,
+) -> io::Result<Vec<OrderWarning>> {
+    let is_same = |one: &OrderWarning, other: &OrderWarning| {
+        (one.kind, one.item_number, one.quantity, &one.line)
+            == (other.kind, other.item_number, other.quantity, &other.line)
+    };
+    let mut warnings = of_lines(context, now);
+    now.warnings.retain(|old| {
+        !matches!(old.kind, WarningKind::UnitsKept | WarningKind::OverShipped)
+            || warnings.iter().any(|new| is_same(old, new))
+    });
+    warnings.retain(|new| !now.warnings.iter().any(|old| is_same(old, new)));
+    for &item_number in items_of(before).union(&items_of(now)) {
+        warnings.extend(of_change(context, placed, before, now, item_number)?);
+    }
+    Ok(warnings)
+}
+
+/// Those that hold for as long as the lines stay as they are.
+fn of_lines(context: &Context<'_>, extras: &OrderExtras) -> Vec<OrderWarning> {
+    let order = &extras.stored_report().order;
+    let mut kept = Units::default();
+    for line in &order.kept {
+        let wanted = if extras.cancelled { 0 } else { line.reported.quantity };
+        units_of(line, wanted.max(line.reported.shipped) - line.reported.returned).for_each(|units| kept.add(units));
+    }
+    let mut warnings: Vec<_> = kept.iter().map(|units| context.warning(WarningKind::UnitsKept, *units)).collect();
+    for (at, line) in order.lines.iter().enumerate() {
+        let reported = &line.reported;
+        for units in units_of(line, reported.shipped.saturating_sub(reported.quantity.max(reported.returned))) {
+            let mut warning = context.warning(WarningKind::OverShipped, units);
+            warning.line = Some(id_of(at, reported));
+            warnings.push(warning);
+        }
+    }
+    warnings.retain(|warning| warning.quantity > 0);
+    warnings
+}
+
+/// Those about units that this version has put back on a shelf, or on sale.
+fn of_change(
+    context: &Context<'_>,
+    placed: Version,
+    before: &OrderExtras,
+    now: &OrderExtras,
+    item_number: ItemNumber,
+) -> io::Result<Vec<OrderWarning>> {
+    let old = Reported::of(&context.selling.shop, before, item_number).all;
+    let new = Reported::of(&context.selling.shop, now, item_number).all;
+    let units = |quantity| Line { item_number, quantity };
+    let sum = |extras: &OrderExtras, count: &dyn Fn(&Source) -> u64| -> u64 {
+        extras.sources.iter().filter(|source| source.item_number == item_number).map(count).sum()
+    };
+    let decrease = |count: &dyn Fn(&Source) -> u64| sum(before, count).saturating_sub(sum(now, count));
+    let report = now.stored_report();
+
+    let unshipped = decrease(&|source| source.shipped);
+    let lowered = unshipped.min(old.left.saturating_sub(new.left));
+    let mut warnings = vec![context.warning(WarningKind::ShippedLowered, units(lowered))];
+
+    let mut explained = unshipped;
+    for earlier in before.stored_report().shipped_by_channel.iter().filter(|units| units.item_number == item_number) {
+        let fewer = earlier.quantity.saturating_sub(report.shipped_at(item_number, &earlier.location));
+        let moved = (fewer - portion(&mut explained, fewer)).min(old.left);
+        let mut warning = context.warning(WarningKind::LocationChanged, units(moved));
+        warning.location = Some(earlier.location.clone());
+        warnings.push(warning);
+    }
+
+    let in_both = new.shipped.saturating_sub(sum(now, &|source| report.shipped_at(item_number, &source.location)));
+    let freed = decrease(&|source| source.committed + source.shipped);
+    warnings.push(context.warning(WarningKind::ParcelUnclear, units(in_both.min(freed))));
+
+    // Without shipments, cancelled units count as coming back too.
+    let came_back = new.returned.saturating_sub(old.returned) + unshipped - lowered;
+    let were_out = sum(before, &|source| source.shipped - source.returned);
+    warnings.extend(context.counted_since(
+        units(came_back.min(were_out)),
+        placed,
+        before.first_shipped_ms(item_number),
+    )?);
+
+    let taken_back = new.taken_back.saturating_sub(old.taken_back);
+    let sold_at_ms = report.order.sold_at_ms.unwrap_or(context.changes.time_ms.saturating_sub(REPORT_DELAY_MS));
+    warnings.extend(context.counted_since(units(taken_back), Version { revision: 0, n: 0 }, sold_at_ms)?);
+    warnings.retain(|warning| warning.quantity > 0);
+    Ok(warnings)
+}

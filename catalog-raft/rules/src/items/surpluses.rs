@@ -1,0 +1,45 @@
+//! Remembers the last count of each item that found more than the store knew of. Those units may be a return that is
+//! recorded only later, and would then be in stock twice. The journal has all counts, but no rule can search it.
+
+use std::io;
+
+use catalog_model::{
+    ItemNumber, Line, Version,
+    v2::{LocationCode, OrderWarning, WarningKind},
+};
+
+use crate::{
+    context::Context,
+    level::Level,
+    rows::{Surplus, Table, item_key},
+};
+
+impl Context<'_> {
+    fn last_surplus(&self, item_number: ItemNumber) -> io::Result<Option<Surplus>> {
+        self.changes.selling.read(Table::Surpluses, &item_key(item_number), self.ledger)
+    }
+
+    /// Notes that a count has changed the units on a shelf by `change`.
+    pub fn note_count(&mut self, item_number: ItemNumber, code: &LocationCode, change: i64) -> io::Result<()> {
+        if change > 0 && self.changes.level >= Level::Ten {
+            let before = self.last_surplus(item_number)?;
+            let now = Surplus::new(self.changes.version, self.changes.time_ms, code.clone());
+            self.changes.selling.change(Table::Surpluses, &item_key(item_number), before.as_ref(), Some(&now));
+        }
+        Ok(())
+    }
+
+    /// The warning for restocked units that were sold at `sold` and left at `left_ms`, if a count has found a surplus
+    /// since. Goods can come back to any location.
+    pub fn counted_since(&self, units: Line, sold: Version, left_ms: u64) -> io::Result<Option<OrderWarning>> {
+        if units.quantity == 0 || self.changes.level < Level::Ten || self.view.item(units.item_number).is_none() {
+            return Ok(None);
+        }
+        let surplus = self.last_surplus(units.item_number)?;
+        Ok(surplus.filter(|surplus| surplus.version > sold && surplus.time_ms >= left_ms).map(|surplus| {
+            let mut warning = self.warning(WarningKind::CountedSince, units);
+            warning.location = Some(surplus.location);
+            warning
+        }))
+    }
+}

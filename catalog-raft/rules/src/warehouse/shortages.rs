@@ -1,0 +1,51 @@
+//! The shelves that have fewer units than are left to ship from them.
+
+use std::collections::BTreeMap;
+
+use catalog_model::{
+    ItemNumber, Revision,
+    v2::{LocationCode, OrderDetails},
+};
+
+use crate::{catalogue::Catalogue, items::view::View, selling::Selling};
+
+/// How many units each of them lacks. The rows on disk do not tell, so a query of orders brings this along.
+#[derive(Debug, Clone, Default)]
+pub struct Shortages {
+    pub(crate) revision: Revision,
+    pub(crate) units: BTreeMap<(ItemNumber, LocationCode), u64>,
+}
+
+impl Shortages {
+    pub fn is_empty(&self) -> bool {
+        self.units.is_empty()
+    }
+}
+
+impl Selling {
+    pub fn shortage_at(&self, view: &View, item_number: ItemNumber, code: &LocationCode) -> u64 {
+        let stock = self.stock_at(view, item_number, code);
+        stock.committed.saturating_sub(stock.on_shelf())
+    }
+}
+
+impl Catalogue {
+    /// Those of all shelves.
+    pub fn shortages(&self) -> Shortages {
+        self.shortages_at(self.view.shelves.maybe_short())
+    }
+
+    /// Those of the shelves from which an order has units left to ship.
+    pub fn shortages_of(&self, order: &OrderDetails) -> Shortages {
+        let to_ship = order.shipping.iter().flat_map(|shipping| &shipping.to_ship);
+        self.shortages_at(to_ship.map(|units| (units.item_number, &units.location)))
+    }
+
+    fn shortages_at<'a>(&self, shelves: impl Iterator<Item = (ItemNumber, &'a LocationCode)>) -> Shortages {
+        let short = shelves.filter_map(|(item_number, code)| {
+            let units = self.selling.shortage_at(&self.view, item_number, code);
+            (units > 0).then(|| ((item_number, code.clone()), units))
+        });
+        Shortages { revision: self.applied(), units: short.collect() }
+    }
+}
