@@ -311,11 +311,14 @@ fn profiles_keep_their_bytes() {
 fn the_journal_and_waiting_lists_keep_their_bytes() {
     let tags = [
         "00", "01", "02", "03", "04", "05", "06", "07", "08", "09", "0a", "0b", "0c", "0d", "0e", "0f", "10", "11",
-        "12", "13", "14", "15",
+        "12", "13", "14", "15", "16", "17",
     ];
     let mut kinds = [EntryKind::ALL, &[EntryKind::Unrecognized]].concat();
     kinds[9..].rotate_right(1);
     variants_keep(&kinds.into_iter().zip(tags).collect::<Vec<_>>());
+    use WarningKind::*;
+    let warnings = [CountedSince, UnitsKept, OverShipped, ShippedLowered, LocationChanged, ParcelUnclear];
+    variants_keep(&warnings.into_iter().zip(tags).collect::<Vec<_>>());
     use HoldState::*;
     variants_keep(&[Held, Ended, Waiting, SoldOut, TimedOut, Withdrawn].into_iter().zip(tags).collect::<Vec<_>>());
     let line = JournalLine { sku: Some("a".into()), previous_unit_cost: Some(4), ..JournalLine::new(7, 2, -2, 5) };
